@@ -26,21 +26,29 @@ const MAX_COMPARED_FILES = 100_000;
 export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<Match> {
 	// Tools put markers such as `_SUCCESS` and checksums next to their output. `_year=2026` is data.
 	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))/;
-	const includes = (path: string): boolean => format !== "files" && (isMarker(path) || !ignored.test(`/${path}`));
+	const includes = (path: string): boolean => format !== "files" && !ignored.test(`/${path}`);
 	for (const address of addresses) {
 		const directory = address.replace(/\/*$/, "/");
 		let isMissing = true;
 		const onMissing = (path: string): never => {
 			throw noMatch(`${path} in ${address}`);
 		};
+		// A marker is listed before the parts of its directory.
+		let incomplete: string | undefined;
+		const onUnmatched = (other: string): void => {
+			if (other.endsWith(`/${INCOMPLETE_MARKER}`)) incomplete = other.slice(0, -INCOMPLETE_MARKER.length);
+		};
 		const earlier = new BoundedMap<string, string>(MAX_COMPARED_FILES);
-		for await (const file of listMatches(address, { signal }, { includes, onMissing })) {
+		for await (const file of listMatches(address, { signal }, { includes, onUnmatched, onMissing })) {
 			const { version } = file;
-			if (isMarker(file.address)) {
-				process.emitWarning(`${address} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
+			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) {
+				onUnmatched(file.address);
 				continue;
 			}
-			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) continue;
+			if (incomplete !== undefined && file.address.startsWith(incomplete)) {
+				process.emitWarning(`${incomplete} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
+				incomplete = undefined;
+			}
 			if (version && file.size > 0 && format !== "files" && isOnDisk(address)) {
 				if (earlier.has(version)) throw linked(earlier.get(version)!, file.address);
 				earlier.set(version, file.address);
@@ -51,8 +59,6 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 		if (isMissing) throw noMatch(address);
 	}
 }
-
-const isMarker = (path: string): boolean => path.endsWith(`/${INCOMPLETE_MARKER}`);
 
 const noMatch = (what: string): SkeinError =>
 	new SkeinError("SKEIN_FILES_MISSING", `ENOENT: no file matches ${what}`, { details: { errno: "ENOENT" } });

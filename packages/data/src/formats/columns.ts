@@ -29,6 +29,23 @@ export function findColumns(wanted: readonly string[], names: readonly string[],
 export const unwritable = (problem: string, row: unknown): SkeinError =>
 	new SkeinError("SKEIN_DATA_ROW", `${problem}. The row is: ${excerpt(inspect(row, { breakLength: Infinity }))}`);
 
+/** @throws SKEIN_DATA_ROW if UTF-8 would replace a character. For Latin-1, V8 does not even look at the text. */
+export function wellFormed(text: string): string {
+	if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return text;
+	const at = text.search(/\p{Cs}/u);
+	const start = Math.max(text.lastIndexOf("\n", at) + 1, at - 100);
+	throw new SkeinError(
+		"SKEIN_DATA_ROW",
+		`the text ${JSON.stringify(text.slice(start, at + 1))} has half of a surrogate pair, which UTF-8 cannot store; cut strings between characters, or call toWellFormed()`,
+	);
+}
+
+/** A row that lacks a column such as `constructor` inherits a function of that name. */
+export function valueAt(row: Record<string, unknown>, name: string): unknown {
+	const value = row[name];
+	return typeof value === "function" && name in Object.prototype && !Object.hasOwn(row, name) ? undefined : value;
+}
+
 /** @param inferred the columns, unless the user has chosen them. Another property would be lost, so it is an error. */
 export function recordOf(row: unknown, writer: string, inferred?: ReadonlySet<string>): Record<string, unknown> {
 	if (!isOrdinaryObject(row)) throw unwritable(`${writer} needs objects as rows; use map() to name the columns`, row);

@@ -37,6 +37,8 @@ export interface ReadCsvOptions extends ReadLinesOptions {
 	readonly dateOrder?: "dmy" | "mdy";
 	/** Removes white space around unquoted strings. Default: only if the header has a space after each separator. */
 	readonly trim?: boolean;
+	/** With `false`, a row of empty fields is data. Databases write a row of nulls that way. Default: `true`. */
+	readonly skipEmptyRows?: boolean;
 	/** With `false`, `"` is an ordinary character, and each line is a row. Default: `true`. */
 	readonly quotes?: boolean;
 }
@@ -53,7 +55,7 @@ export interface ReadParquetOptions extends Pick<ReadJsonlOptions, "bigIntegers"
 export interface WriteCsvOptions {
 	/** The properties to write, in order. Default: those of each file's first row. */
 	readonly columns?: readonly string[];
-	/** One character. Default: a comma. */
+	/** One character. Default: a comma, or a tab for a file named `.tsv`. */
 	readonly separator?: string;
 	/** Whether the first line names the columns. Default: `true`. */
 	readonly header?: boolean;
@@ -160,6 +162,7 @@ const CSV: Rules<ReadCsvOptions> = {
 	decimal: oneOf(".", ","),
 	dateOrder: oneOf("dmy", "mdy"),
 	trim: BOOLEAN,
+	skipEmptyRows: BOOLEAN,
 	quotes: BOOLEAN,
 };
 

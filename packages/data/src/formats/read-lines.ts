@@ -1,8 +1,8 @@
 /** Reads the formats in which each line is a row: plain lines and JSON Lines. */
-import { findCompression, readLineBatches, type TextOptions } from "@skein/files";
+import { findCompression, readLineBatches, readText, splitLines, type TextOptions } from "@skein/files";
 import { type RowProblem, reportBadRows } from "./bad-rows.js";
 import type { Reader, Reading, Split, Splitting } from "./format.js";
-import { parseJson } from "./json/parse-json.js";
+import { mayHaveBigInteger, parseJson } from "./json/parse-json.js";
 import type { ReadJsonlOptions, ReadLinesOptions } from "./options.js";
 
 export const linesReader: Reader<ReadLinesOptions> = {
@@ -14,8 +14,11 @@ export const jsonlReader: Reader<ReadJsonlOptions> = {
 	split: splitText,
 	async *read(reading) {
 		let line = 1;
-		for await (const lines of readLineBatches(reading.file, textOptionsOf(reading))) {
-			const { rows, problems } = parseLines(lines, line, reading.options);
+		for await (const text of readText(reading.file, textOptionsOf(reading))) {
+			const lines = splitLines(text);
+			// One search of the whole text usually spares that of each line.
+			const bigIntegers = mayHaveBigInteger(text) ? reading.options.bigIntegers : "number";
+			const { rows, problems } = parseLines(lines, line, bigIntegers);
 			await reportBadRows(reading, problems);
 			line += lines.length;
 			yield rows;
@@ -39,7 +42,7 @@ export const textOptionsOf = ({ range, options }: Reading<ReadLinesOptions>): Te
 	once: true,
 });
 
-function parseLines(lines: readonly string[], firstLine: number, { bigIntegers }: ReadJsonlOptions) {
+function parseLines(lines: readonly string[], firstLine: number, bigIntegers: ReadJsonlOptions["bigIntegers"]) {
 	const parsed = { rows: [] as unknown[], problems: [] as RowProblem[] };
 	for (let index = 0; index < lines.length; index++) {
 		// This also removes the byte-order marks of files that were concatenated.

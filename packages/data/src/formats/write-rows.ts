@@ -2,7 +2,7 @@
 import { pipeline } from "node:stream";
 import { createGzip } from "node:zlib";
 import { writeFile } from "@skein/files";
-import { unwritable } from "./columns.js";
+import { unwritable, wellFormed } from "./columns.js";
 import type { Batches, Columns, Sink, WriteRows } from "./format.js";
 import { toJson } from "./json/encode-json.js";
 import { invalid } from "./options.js";
@@ -10,9 +10,10 @@ import { invalid } from "./options.js";
 export const writeRows: WriteRows = async (sink, address, batches, options) => {
 	if (sink.format !== "parquet" && /\.(?:zstd?|bz2|xz|lz4|br|zip)$/i.test(address))
 		throw invalid(`${address}: only gzip can be written; end the name in .gz`);
+	const isTsv = sink.format === "csv" && /\.tsv(?:\.gz)?$/i.test(address);
 	let columns: Columns | undefined;
 	async function* chunks(): AsyncGenerator<string | Uint8Array> {
-		columns = yield* encode(sink, batches);
+		columns = yield* encode(isTsv ? { ...sink, options: { separator: "\t", ...sink.options } } : sink, batches);
 	}
 	const isCompressed = sink.format !== "parquet" && /\.gz$/i.test(address);
 	await writeFile(address, isCompressed ? gzip(chunks()) : chunks(), options);
@@ -39,11 +40,11 @@ async function* encode(
 		for (const row of rows) {
 			text += `${encodeRow(row)}\n`;
 			if (text.length < CHUNK_LENGTH) continue;
-			yield text;
+			yield wellFormed(text);
 			text = "";
 		}
 	}
-	yield text;
+	yield wellFormed(text);
 	return csv?.getColumns();
 }
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { toAddress } from "../../src/formats/addresses.js";
 import { createSink, createSource } from "../../src/formats/options.js";
 import { read, useScratchFiles } from "./scratch-files.js";
@@ -43,6 +43,18 @@ it("reads a directory that a glob matches as if it were named", async () => {
 	for (const glob of ["*.txt", "**/*.txt", "{jan,feb}.txt"])
 		expect((await read("lines", `${directory}/${glob}`)).rows).toEqual(["feb.txt", "jan.txt/a"]);
 	expect((await read("files", `${directory}/*`)).rows).toHaveLength(1);
+});
+
+it("warns of an incomplete directory however its parts are found", async () => {
+	const directory = newPath();
+	mkdirSync(`${directory}/day`, { recursive: true });
+	for (const name of ["day/.skein-incomplete", "day/a.txt", "day/b.txt", "other.log"])
+		save(name, `${directory}/${name}`);
+	for (const glob of ["day", "d*", "day/*.txt", "**/*.txt", "**/*.log"]) {
+		using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		await read("lines", `${directory}/${glob}`);
+		expect(warn).toHaveBeenCalledTimes(glob.endsWith("log") ? 0 : 1);
+	}
 });
 
 it("refuses a missing name in braces, and a link that would double rows", async () => {

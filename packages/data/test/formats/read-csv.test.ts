@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { RowParser } from "../../src/formats/csv/row-parser.js";
 import type { ReadCsvOptions } from "../../src/formats/options.js";
 import { read, useScratchFiles } from "./scratch-files.js";
@@ -7,6 +7,11 @@ import { read, useScratchFiles } from "./scratch-files.js";
 const { save } = useScratchFiles();
 const rowsOf = async (content: string | Uint8Array, options: ReadCsvOptions = {}): Promise<unknown[]> =>
 	(await read("csv", save(content), { ...options })).rows;
+
+beforeEach(() => {
+	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	return () => warn.mockRestore();
+});
 
 describe("CSV as people save it", () => {
 	const CLEAN = "city,price\nKöln,12.5\nOslo,7\n";
@@ -50,6 +55,7 @@ describe("CSV as people save it", () => {
 		"Customers\nname;city\nAnn;Oslo\n",
 		"Full name,\nAnn Lee,x\nBob Ray,y\n",
 		"name,city\nAnn,Oslo\n\nCy,Bern,CH\nDi,Rome,IT\n",
+		"name,n\nAnn,1\n\nname,n,city\nCy,2,Bern\nDi,3,Rome\n",
 		"Sales report\n\nname\nAnn\n",
 		"name,,\nAnn,2020,2021\nBo,2019,2022\n",
 		"Report of March 3, 2026\n\nname,n\nAnn,1\n",
@@ -88,6 +94,22 @@ describe("CSV as people save it", () => {
 		const long = "x\n".repeat(20_000);
 		expect(await rowsOf(`1;"${long}"\n`, { header: false })).toEqual([{ column1: "1", column2: long }]);
 		await expect(rowsOf("1,GET,(X11; Linux)\n", { header: false })).rejects.toThrow("set `separator`");
+	});
+
+	it("shows what it leaves out as a title, once for files of one shape", async () => {
+		for (const title of ["# note", "Scores", "More scores"]) await rowsOf(`${title}\nplayer,score\nBob,1\n`);
+		expect(process.emitWarning).toHaveBeenCalledExactlyOnceWith(
+			expect.stringContaining('"Scores" is left out'),
+			"SkeinWarning",
+		);
+	});
+
+	it("reads rows of bare separators on request", async () => {
+		const options = { skipEmptyRows: false, columns: { a: "number" } } as const;
+		const empty = { a: null, b: "" };
+		expect(await rowsOf("a,b\n,\n\n1,x\n", options)).toEqual([empty, { a: 1, b: "x" }]);
+		expect(await rowsOf(";\n;\n", { ...options, header: ["a", "b"] })).toEqual([empty, empty]);
+		expect(await rowsOf("a\n\n1\n", options)).toEqual([{ a: null }, { a: 1 }]);
 	});
 
 	it("follows the options instead of detecting", async () => {
@@ -145,7 +167,10 @@ describe("typed columns", () => {
 	});
 
 	it("doubts a decimal point if another column or a late row has a decimal comma", async () => {
-		for (const content of ["a\tb\n1.234\t12,50", `a\tb\n${"1.234\tx\n".repeat(101)}1.234,5\tx`])
+		for (const content of [
+			"a\tb\n1.234\t12,50",
+			...["1", "1.234", "1.5"].map((first) => `a\tb\n${`${first}\tx\n`.repeat(101)}1.234\tx\n12,5\tx`),
+		])
 			await expect(rowsOf(content, { columns: { a: "number" }, onBadRow: "skip" })).rejects.toThrow("`decimal`");
 	});
 });
@@ -175,6 +200,8 @@ describe("malformed CSV", () => {
 	});
 
 	it.each([
+		["a,b,\r\r\nAnn,Oslo,x\r\r\nBob,Rome,y\r\r\n", { columns: { Ann: "string", c: "string" } }, 'no column "Ann"'],
+		["a,b\nx,y\na,b,c\nx,y,1\n", { columns: { c: "number" } }, "`skipRows`"],
 		["<!DOCTYPE html><html>Sign in</html>", {}, "is HTML"],
 		[",\nx,1\n", { skipRows: 0 }, "has no names"],
 		["Ann,a;b\n", { header: ["name", "tags"] }, "set `separator`"],

@@ -21,6 +21,17 @@ it("writes the chosen columns of CSV, even without rows or values", async () => 
 	expect(await textOf(write("csv", rows, options))).toBe('b;a\n1970-01-01T00:00:00.000Z;[1]\n"";\n');
 });
 
+it("reads back CSV rows whose values are all null", async () => {
+	for (const columns of [["column1"], ["column1", "column2"]])
+		for (const header of [true, false])
+			expect((await read("csv", await write("csv", [{}, {}], { columns, header }), { header })).rows).toHaveLength(2);
+});
+
+it("separates a .tsv file with tabs, and leaves a missing column empty whatever its name is", async () => {
+	const options = { path: newPath(".tsv"), columns: ["a", "constructor"] };
+	expect(await textOf(write("csv", [{ a: "😀" }], options))).toBe("a\tconstructor\n😀\t\n");
+});
+
 it("creates directories, compresses a .gz file, and loses no digit of a bigint", async () => {
 	const path = await write("jsonl", [{ a: 1n }, [2n ** 60n]], { path: newPath("/a/b.jsonl.gz") });
 	expect(String(gunzipSync(readFileSync(path)))).toBe('{"a":1}\n["1152921504606846976"]\n');
@@ -44,6 +55,12 @@ it.each([
 		],
 		"Money] would lose its contents",
 	],
+	["lines", ["a\ud83d"], "surrogate"],
+	["csv", [{ a: "\ud83d" }], "surrogate"],
+	["parquet", [{ a: "\ude00" }], "surrogate"],
+	["jsonl", [{ a: [Symbol.iterator] }], "a symbol would be lost"],
+	["csv", [{ a: Math.abs }], "a function would be lost"],
+	["parquet", [{ a: Math.abs }], "a function would be lost"],
 	["csv", [{}], "at least one column"],
 	["csv", [1], "needs objects"],
 	["parquet", [{ a: 1 }, { a: "x" }], "has the type number, not string"],

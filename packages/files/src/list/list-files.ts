@@ -1,5 +1,5 @@
 /** `listFiles` finds the files that an address or a glob names. */
-import { parseFileAddress } from "../file-address.js";
+import { addressBelow, parseFileAddress } from "../file-address.js";
 import { fileError } from "../file-error.js";
 import { loadSources, openSource, type StoreOptions, sourceOptions } from "../open-source.js";
 import { readSettings } from "../read/read-settings.js";
@@ -46,6 +46,8 @@ export interface Match extends ListedFile {
 interface Omissions {
 	/** Whether to include a path in a directory that the glob matches. It begins with the name of that directory. */
 	includes(path: string): boolean;
+	/** Gets the address of each file that is left out of a directory that is searched. */
+	onUnmatched(address: string): void;
 	/** Gets each path that its braces spell out, but that has no match. */
 	onMissing(path: string): void;
 }
@@ -72,7 +74,10 @@ export async function* listMatches(
 	const [firstNamed] = namedPaths();
 	const matched = new Set<string>();
 	const matches = (path: string): boolean => {
-		if (!glob.matches(path) && !isInMatch(path)) return false;
+		if (!glob.matches(path) && !isInMatch(path)) {
+			omissions?.onUnmatched(addressBelow(glob.folder, path));
+			return false;
+		}
 		if (firstNamed === undefined) return true;
 		let prefix = "";
 		for (const [name] of path.matchAll(firstNamed.endsWith("/") ? /[^/]+\//g : /[^/]+\/?/g)) {

@@ -1,5 +1,5 @@
 /** Encodes rows as CSV, with the quoting of RFC 4180. */
-import { checkSpelling, recordOf, unwritable } from "../columns.js";
+import { checkSpelling, recordOf, unwritable, valueAt } from "../columns.js";
 import { toJson } from "../json/encode-json.js";
 import type { WriteCsvOptions } from "../options.js";
 
@@ -52,7 +52,7 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 		}
 		if (isFirst) checkSpelling(columns, record, "writeCsv");
 		isFirst = false;
-		const line = columns.map((name) => fieldOf(record[name], row)).join(separator);
+		const line = columns.map((name) => fieldOf(valueAt(record, name), row)).join(separator);
 		// Readers skip a line of bare separators.
 		return line.length < columns.length ? `""${line}` : line;
 	}

@@ -20,6 +20,14 @@ export const FIRST_ROW: Header = { index: 0, isAmbiguous: false };
 
 /** @param wanted the folded names that the header must have */
 export function findHeader(rows: readonly SampleRow[], separator: string, wanted: readonly string[]): Header {
+	const { index, isAmbiguous } = likeliestHeader(rows, separator, wanted);
+	// An export that has gained a column repeats its header below the earlier rows.
+	const isEarlierHeader = ({ fields, width }: SampleRow): boolean =>
+		width > 1 && hasNames(rows[index]!, fields.slice(0, width).map(foldName));
+	return { index, isAmbiguous: isAmbiguous || rows.slice(0, index).some(isEarlierHeader) };
+}
+
+function likeliestHeader(rows: readonly SampleRow[], separator: string, wanted: readonly string[]): Header {
 	const found = belowNarrowTitle(rows, separator) ?? belowWideTitle(rows) ?? FIRST_ROW;
 	const named = rows.findIndex((row) => hasNames(row, wanted));
 	if (wanted.length === 0 || named < 0) return found;

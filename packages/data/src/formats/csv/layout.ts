@@ -1,5 +1,6 @@
 /** Finds the separator and the header of a CSV file. Only a fixed sample at its start decides, however it is split. */
 import { type OpenedFile, readText } from "@skein/files";
+import { BoundedMap } from "@skein/kernel";
 import { excerpt } from "../bad-rows.js";
 import { findColumns, foldName } from "../columns.js";
 import { invalid, type ReadCsvOptions } from "../options.js";
@@ -27,7 +28,8 @@ export interface Head {
 interface Table {
 	readonly separator: string;
 	readonly rows: readonly SampleRow[];
-	/** Whether the rows above `rows` may be data. */
+	readonly title: readonly SampleRow[];
+	/** Whether the rows of the title may be data. */
 	readonly isAmbiguous: boolean;
 	/** Criteria in order of importance; higher is better. */
 	readonly rank: readonly number[];
@@ -87,6 +89,7 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 /** For the lines before the first row. */
 function isBlank(line: string, declared: string | undefined, options: ReadCsvOptions, fileName: string): boolean {
 	const { separator = declared, header = true, skipRows } = options;
+	if (header !== true && options.skipEmptyRows === false) return false;
 	if (line.trim() === "") return true;
 	const isBare =
 		separator === undefined ? /^(?:[ ,]*|[ ;]*)[\r\n]*$/.test(line) : line.replaceAll(separator, "").trim() === "";
@@ -123,7 +126,24 @@ function chooseTable(sample: string, options: ReadCsvOptions, fileName: string):
 		throw invalid(
 			`${fileName}: "${best.separator}" or "${second.separator}" may separate the fields of "${textOf(best)}"; set \`separator\``,
 		);
+	warnOfTitle(best, fileName);
 	return best;
+}
+
+const reportedTitles = new BoundedMap<string, true>(100);
+
+/** No evidence of a title is proof. Files of the same shape are reported once in each thread. */
+function warnOfTitle({ title, rows, separator }: Table, fileName: string): void {
+	if (title.every(isComment)) return;
+	const textOf = (some: readonly SampleRow[]) => excerpt(some.map(({ fields }) => fields.join(separator)).join("\n"));
+	const header = textOf(rows.slice(0, 1));
+	const shape = `${title.length} ${header}`;
+	if (reportedTitles.has(shape)) return;
+	reportedTitles.set(shape, true);
+	process.emitWarning(
+		`${fileName}: "${textOf(title)}" is left out as a title above the header "${header}"; set \`skipRows\` to confirm or correct this`,
+		"SkeinWarning",
+	);
 }
 
 /** Tabs are rare in values, so they win a tie. */
@@ -139,7 +159,8 @@ function tableOf(sample: string, separator: string, options: ReadCsvOptions): Ta
 	const { index, isAmbiguous } =
 		header === true && skipRows === undefined ? findHeader(all, separator, wanted) : FIRST_ROW;
 	const rows = all.slice(index);
-	if (rows[0] === undefined || rows[0].isMalformed) return { separator, rows: [], isAmbiguous: false, rank: [-1] };
+	if (rows[0] === undefined || rows[0].isMalformed)
+		return { separator, rows: [], title: [], isAmbiguous: false, rank: [-1] };
 	const width = typeof header === "object" ? header.length : header ? rows[0].width : rows[0].fields.length;
 	const fitting = rows.filter((row) => !row.isMalformed && row.width <= width && row.fields.length >= width).length;
 	const isDivided = width > 1 || rows[0].fields.length > 1;
@@ -152,7 +173,7 @@ function tableOf(sample: string, separator: string, options: ReadCsvOptions): Ta
 		";\t".includes(separator) && width > 1 && hasOnlyDecimalCommas(rows.slice(header === true ? 1 : 0)),
 		header === true && width,
 	];
-	return { separator, rows, isAmbiguous, rank: rank.map(Number) };
+	return { separator, rows, title: all.slice(0, index), isAmbiguous, rank: rank.map(Number) };
 }
 
 function hasOnlyDecimalCommas(rows: readonly SampleRow[]): boolean {
@@ -171,7 +192,12 @@ function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
 		rows.push({ fields, width, end: scanner.position, followsBlank, isMalformed: scanner.isMalformed });
 		if (!isComment(rows.at(-1)!)) count++;
 	}
-	return rows;
+	// Without a header, rows of empty fields may be all that shows the number of columns.
+	if (rows.length === 0 && !scanner.isOpen)
+		return [{ fields: scanner.fields, width: 0, end: scanner.position, followsBlank: false, isMalformed: false }];
+	// If lines end in CR CR LF, an empty row sets nothing off.
+	const isDoubleSpaced = rows.length > 2 && rows.slice(1).every(({ followsBlank }) => followsBlank);
+	return isDoubleSpaced ? rows.map((row) => ({ ...row, followsBlank: false })) : rows;
 }
 
 function layoutOf({ separator, rows }: Table, options: ReadCsvOptions, fileName: string): Layout {

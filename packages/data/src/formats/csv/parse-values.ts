@@ -4,10 +4,8 @@ import type { ColumnType, ReadCsvOptions } from "../options.js";
 
 /** What the first rows of a file reveal about its decimal separator. */
 export interface DecimalEvidence {
-	/** Whether `1.234` could mean 1234. */
+	/** Whether `1.234` could mean 1234. If not, any partition may read it as a fraction, so a decimal comma is refused. */
 	readonly isPointAmbiguous: boolean;
-	/** Whether a decimal comma would contradict the points that were read as decimal. */
-	readonly isCommaAmbiguous?: boolean;
 }
 
 export type Notation = Pick<ReadCsvOptions, "decimal" | "dateOrder"> & DecimalEvidence;
@@ -47,8 +45,7 @@ export function decimalEvidenceOf(
 	const hasComma = (field: string): boolean => WITH_COMMA.test(field.trim()) && !WITH_POINT.test(field.trim());
 	const hasPoint = (field: string): boolean => WITH_POINT.test(field.trim()) && !WITH_COMMA.test(field.trim());
 	if (numbers.some(hasPoint)) return { isPointAmbiguous: numbers.some(hasComma) };
-	if (separator === ";" || fields.some(hasComma)) return { isPointAmbiguous: true };
-	return { isPointAmbiguous: false, isCommaAmbiguous: numbers.some((field) => /\d\.\d/.test(field)) };
+	return { isPointAmbiguous: separator === ";" || fields.some(hasComma) };
 }
 
 const WITH_POINT =
@@ -69,7 +66,7 @@ function smallInteger(field: string): number | undefined {
 }
 
 /** Returns the number as JavaScript writes it. */
-function plainNumber(text: string, { decimal, isPointAmbiguous, isCommaAmbiguous }: Notation): string | BadValue {
+function plainNumber(text: string, { decimal, isPointAmbiguous }: Notation): string | BadValue {
 	if (decimal !== "," && !isPointAmbiguous && /^-?\d+(?:\.\d+)?$/.test(text)) return text;
 	const point = decimal !== "," && WITH_POINT.test(text);
 	const comma = decimal !== "." && WITH_COMMA.test(text);
@@ -77,8 +74,11 @@ function plainNumber(text: string, { decimal, isPointAmbiguous, isCommaAmbiguous
 		return new BadValue(`is not a number${decimal === undefined ? "" : ` with decimal: "${decimal}"`}`);
 	if (point && comma && (text.includes(",") || (isPointAmbiguous && text.includes("."))))
 		return new BadValue('is ambiguous; set the option `decimal` to "." or ","', true);
-	if (!point && decimal === undefined && isCommaAmbiguous)
-		return new BadValue('makes the points in earlier rows ambiguous; set the option `decimal` to "." or ","', true);
+	if (!point && decimal === undefined && !isPointAmbiguous)
+		return new BadValue(
+			'suggests decimal commas, but the first rows do not; set the option `decimal` to "." or ","',
+			true,
+		);
 	const signed = text.replace("−", "-");
 	return point ? signed.replace(/[^\d.e+-]/gi, "") : signed.replace(/[^\d,e+-]/gi, "").replace(",", ".");
 }

@@ -18,6 +18,7 @@ export class RowParser {
 	readonly #converters: readonly (Converter | undefined)[];
 	readonly #build: RowBuilder;
 	readonly #readPlainRows: PlainRowReader;
+	readonly #skipsEmptyRows: boolean;
 	/** The beginning of a row whose quoted field continues in the next text. */
 	#open = "";
 	/** The number of the first line that is not parsed yet. */
@@ -28,6 +29,7 @@ export class RowParser {
 		const notation = { ...options, ...layout };
 		this.#layout = layout;
 		this.#line = line;
+		this.#skipsEmptyRows = options.skipEmptyRows ?? true;
 		this.#converters = layout.names.map((name) => {
 			const type = types.get(name) ?? "string";
 			return type === "string" ? undefined : createConverter(name, type, notation);
@@ -77,7 +79,7 @@ export class RowParser {
 				this.#line += rows.length - before;
 			}
 			if (!scanner.next()) break;
-			if (scanner.isBlank) continue;
+			if (scanner.isBlank && (this.#skipsEmptyRows || !this.#hasWidth(scanner))) continue;
 			try {
 				rows.push(this.#rowOf(scanner));
 			} catch (error) {

@@ -1,4 +1,4 @@
-/** Encodes JSON for all writers. Unlike `JSON.stringify`, it never turns a value with contents into `{}`. */
+/** Encodes JSON for all writers. Unlike `JSON.stringify`, it never drops a function, or turns contents into `{}`. */
 import { types } from "node:util";
 import { unwritable } from "../columns.js";
 
@@ -18,8 +18,10 @@ export function toJson(value: unknown, row: unknown): string | undefined {
 	}
 }
 
+const isCode = (value: unknown): boolean => typeof value === "function" || typeof value === "symbol";
+
 function isPlain(value: unknown, depth: number): boolean {
-	if (typeof value !== "object" || value === null) return typeof value !== "bigint";
+	if (typeof value !== "object" || value === null) return typeof value !== "bigint" && !isCode(value);
 	if (depth === 0) return false;
 	if (Array.isArray(value)) return value.every((item) => isPlain(item, depth - 1));
 	if (value.constructor !== Object) return value instanceof Date && !Number.isNaN(value.getTime());
@@ -30,6 +32,7 @@ function isPlain(value: unknown, depth: number): boolean {
 /** @param value the result of `toJSON`, if the original has that method */
 function replace(this: Record<string, unknown>, name: string, value: unknown): unknown {
 	if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+	if (isCode(value)) throw new Error(`a ${typeof value} would be lost; remove or convert it with map()`);
 	if (typeof value !== "object") return value;
 	const original = this[name];
 	if (original instanceof Uint8Array) return Buffer.from(original).toString("base64");
@@ -47,6 +50,7 @@ function replace(this: Record<string, unknown>, name: string, value: unknown): u
 
 function fromMap(map: Map<unknown, unknown>): object {
 	const keys = [...map.keys()];
-	const areNames = keys.every((key) => typeof key !== "object") && new Set(keys.map(String)).size === map.size;
+	const areNames =
+		keys.every((key) => typeof key !== "object" && !isCode(key)) && new Set(keys.map(String)).size === map.size;
 	return areNames ? Object.fromEntries(map) : Array.from(map, ([key, value]) => ({ key, value }));
 }

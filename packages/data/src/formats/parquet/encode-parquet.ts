@@ -1,6 +1,6 @@
 /** Encodes rows as Parquet with hyparquet-writer, one row group at a time. */
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from "hyparquet-writer";
-import { checkSpelling, recordOf, unwritable } from "../columns.js";
+import { checkSpelling, recordOf, unwritable, valueAt, wellFormed } from "../columns.js";
 import type { Batches } from "../format.js";
 import { toJson } from "../json/encode-json.js";
 import type { ParquetColumnType, WriteParquetOptions } from "../options.js";
@@ -97,20 +97,23 @@ function sourceOf(name: string, data: unknown[]): ColumnSource {
 /** Undefined for what is stored as null. */
 function typeOf(value: unknown): ParquetColumnType | undefined {
 	const type = typeof value;
-	if (value === null || type === "undefined" || type === "function" || type === "symbol") return undefined;
-	if (type !== "object") return type;
+	if (value === null || type === "undefined") return undefined;
+	if (type !== "object" && type !== "function" && type !== "symbol") return type;
 	if (value instanceof Date) return "date";
 	return value instanceof Uint8Array ? "bytes" : "json";
 }
 
 const schemaOf = (columns: Columns): SchemaElement[] => [
 	{ name: "root", num_children: columns.size },
-	...Array.from(columns, ([name, type]): SchemaElement => ({ name, ...STORED[type], repetition_type: "OPTIONAL" })),
+	...Array.from(
+		columns,
+		([name, type]): SchemaElement => ({ name: wellFormed(name), ...STORED[type], repetition_type: "OPTIONAL" }),
+	),
 ];
 
 function valuesOf(rows: readonly Row[], name: string, type: StoredType): unknown[] {
 	return rows.map((row) => {
-		const given = row[name];
+		const given = valueAt(row, name);
 		const value = type === "bigint" && Number.isSafeInteger(given) ? BigInt(given as number) : given;
 		const found = typeOf(value);
 		if (found === undefined) return null;
@@ -123,6 +126,6 @@ function valuesOf(rows: readonly Row[], name: string, type: StoredType): unknown
 			);
 		if (typeof value === "bigint" ? BigInt.asIntN(64, value) !== value : type === "date" && Number.isNaN(Number(value)))
 			throw unwritable(`writeParquet: the ${type} in the column "${name}" is out of range`, row);
-		return value;
+		return typeof value === "string" ? wellFormed(value) : value;
 	});
 }
