@@ -1,5 +1,5 @@
 /** How channels use their thread's event loop: they yield to it, keep it alive, and linger before the process exits. */
-import { KeepAlive, nextTurn, realClock, wait } from "@skein/kernel";
+import { KeepAlive, nextTurn, onProcessEvent, realClock, wait } from "@skein/kernel";
 
 /** How long other work may have to wait. */
 const MAX_TURN_MS = 5;
@@ -114,6 +114,17 @@ export function lingerAtEnd(isInFlight: () => boolean): () => void {
 	if (senders.size === 0) process.on("beforeExit", onBeforeExit);
 	senders.add(isInFlight);
 	return () => forget(isInFlight);
+}
+
+/** Warns if `process.exit()` keeps the program from lingering. Returns a function that cancels this. */
+export function warnAtEarlyExit(isInFlight: () => boolean): () => void {
+	const end = realClock.now() + LINGER_MS;
+	return onProcessEvent("exit", () => {
+		if (!isInFlight() || realClock.now() >= end) return;
+		const message = "the program exits before anybody has read a closed channel; let it end without process.exit()";
+		// `emitWarning` would wait for a tick that never comes.
+		process.emit("warning", Object.assign(new Error(message), { name: "SkeinWarning" }));
+	});
 }
 
 function forget(isInFlight: () => boolean): void {

@@ -108,6 +108,10 @@ export function channel<T, V = T>(address: string, options: ChannelOptions<T, V>
 	const features = checkSocketOptions(address, of as unknown as MessageType<unknown>, options as WireOptions);
 	const settings = { address, of, ...sizes, whenFull, producers, consumers, secret, features };
 	const known = findOpen(address, of, features);
+	// In a worker thread, the earlier call may be that of another task.
+	if (isMainThread && !address.endsWith(":0"))
+		for (const one of open.values())
+			if (one instanceof SocketChannel && one.address === address && !one.isClosed) one.noteSecondEnd();
 	if (known !== undefined) return known;
 	const opened = openNew(settings, origins);
 	if (options.hugePages) void askForHugePages(opened);

@@ -57,6 +57,12 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 		return new SocketChannel(this.#options, opening);
 	}
 
+	/** Called when the program has opened this address more than once. */
+	noteSecondEnd(): void {
+		if (this.#open === undefined) void this.opened.then(() => this.#open?.noteSecondEnd?.());
+		else this.#open.noteSecondEnd?.();
+	}
+
 	/** Needed by the receiver of the channel as a value. */
 	get secret(): string | undefined {
 		return this.#options.secret;

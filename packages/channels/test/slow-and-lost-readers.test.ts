@@ -164,6 +164,14 @@ it.each(["hosts", "connects"])(
 	},
 );
 
+it("`close()` does not wait for a second end of its program to begin reading (H7)", async () => {
+	const address = `ipc://second-${process.pid}`;
+	const [writer, reader] = await Promise.all([open(address), open(address)]);
+	await writer.send([1]);
+	expect(await Promise.race([writer.close(), setImmediate("waits")])).toBeUndefined();
+	expect(await reader.receive()).toEqual(Float64Array.of(1));
+});
+
 it("`close()` of a writer in the host's program waits for a slow reader in another program (H6)", async () => {
 	const settings = { address: "tcp://127.0.0.1:0", of, slots: 2, whenFull: "wait" } as const;
 	const { channel: host } = await openSocket({ ...settings, target: socketTarget(settings), mayHost: true });

@@ -100,7 +100,12 @@ function opened<T, V>(
 	hub.lingerAtEnd();
 	const [close, arrived] = [() => hub.close(), () => hub.arrived()];
 	const channel = new RingChannel({ address, of, to: ring, from: ring, whenFull, close, arrived, ...carried });
-	return { channel, read: () => hub.readHere(), position: () => ring.position };
+	return {
+		channel,
+		read: () => hub.readHere(),
+		position: () => ring.position,
+		noteSecondEnd: () => hub.noteSecondEnd(),
+	};
 }
 
 /** How long a new connection has to send its handshake. */

@@ -14,10 +14,20 @@
  *     from one that waits for `close`, so a timeout decides. It does not run while a reader in another process is busy.
  * H6  A writer in this process may close while the ring is full. It then waits for busy readers in other processes, and
  *     so does the exit, also for those that connect later.
+ * H7  `close` does not wait for a first reader if the program has a second end, and no other program has connected. H4 still
+ *     holds, and an explicit exit that leaves the messages unread warns.
  */
 import type { Socket } from "node:net";
 import { realClock } from "@skein/kernel";
-import { holdLoop, isLingering, LINGER_MS, linger, lingerAtEnd, unlessStalled } from "../event-loop.js";
+import {
+	holdLoop,
+	isLingering,
+	LINGER_MS,
+	linger,
+	lingerAtEnd,
+	unlessStalled,
+	warnAtEarlyExit,
+} from "../event-loop.js";
 import type { Sharers } from "../mapped/sharers.js";
 import type { MessageDescription, MessageType } from "../message/message-type.js";
 import { enterWriter, REFUSED } from "../occupied.js";
@@ -62,6 +72,9 @@ export class Hub {
 	#closedAt = 0;
 	/** Whether the main thread reads. Then it knows itself what it leaves in the ring. */
 	#isReadHere = false;
+	#hasSecondEnd = false;
+	#hasMetOthers = false;
+	#cancelExitWarning: (() => void) | undefined;
 	#stopLingering = (): void => undefined;
 
 	constructor({ ring, of, features = {}, sharers, onRelease, isLocal }: HubOptions) {
@@ -86,6 +99,11 @@ export class Hub {
 		this.#isReadHere = true;
 	}
 
+	/** See H7. */
+	noteSecondEnd(): void {
+		this.#hasSecondEnd = true;
+	}
+
 	/** See H4. */
 	lingerAtEnd(): void {
 		this.#stopLingering = lingerAtEnd(() => this.#isInFlight);
@@ -93,7 +111,9 @@ export class Hub {
 
 	/** Resolves after `close` when the readers have everything. */
 	async arrived(): Promise<void> {
-		await linger(() => this.#isInFlight && this.#sendings.size === 0);
+		const lacksReader = (): boolean => this.#isInFlight && this.#sendings.size === 0;
+		if (!this.#hasSecondEnd || this.#hasMetOthers) await linger(lacksReader);
+		else if (lacksReader()) this.#cancelExitWarning ??= warnAtEarlyExit(lacksReader);
 		const isSent = await this.#sent();
 		// A reader disconnects when it has received the end of the stream.
 		if (isSent) await linger(() => this.#sendings.size > 0);
@@ -161,6 +181,7 @@ export class Hub {
 	#release(): void {
 		this.#onRelease();
 		this.#stopLingering();
+		this.#cancelExitWarning?.();
 		this.#sharers?.release();
 	}
 
@@ -189,6 +210,7 @@ export class Hub {
 			rejectHandshake(socket, "SKEIN_CHANNEL_INVALID", (error as Error).message);
 			return;
 		}
+		if (hello.instance !== INSTANCE) this.#hasMetOthers = true;
 		const hasControlFrames = (hello.knows ?? 1) >= 2;
 		const isPacked = hasControlFrames && (compress || this.#features.compress === true);
 		const asked = hello.of === undefined ? { of: JSON.parse(this.#of) as MessageDescription } : {};

@@ -127,4 +127,6 @@ export interface OpenSocket<T, V> {
 	read(): void;
 	/** See `Channel.position`. */
 	position?(): number | undefined;
+	/** Only the end that hosts the ring has this. */
+	readonly noteSecondEnd?: () => void;
 }
