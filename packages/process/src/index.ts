@@ -3,3 +3,4 @@ export type { ProcessEnd, ProcessLimits, ProcessRun, ProcessStatus } from "./pro
 export { ProcessService } from "./process-service.js";
 export type { ProcessOptions } from "./spawn-process.js";
 export { spawnProcess } from "./spawn-process.js";
+export { StdioPipes } from "./stdio-pipes.js";

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { open } from "node:fs/promises";
-import { Writable } from "node:stream";
+import { PassThrough, Readable, Writable } from "node:stream";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
-import { completeWrites, exitIfUnread } from "../src/cli/standard-output.js";
+import { completeWrites, exitIfUnread, relayOutput } from "../src/cli/standard-output.js";
 
 it("an output reports that its file did not take all bytes", async () => {
 	await using readOnly = await open(new URL(import.meta.url));
@@ -19,4 +19,16 @@ it.each([0, 1])("a finished command is forced to exit only by unread output (%i 
 	exitIfUnread([stream], clock);
 	clock.advance(1_000);
 	expect(exit).toHaveBeenCalledTimes(bytes);
+});
+
+it("a relay waits a second for its reader, and then drops and counts what it cannot buffer", async () => {
+	const [to, clock] = [new PassThrough(), createVirtualClock()];
+	const relayed = relayOutput(Readable.from([Buffer.alloc(2 ** 24), Buffer.from("lost")]), to, clock);
+	expect(
+		await Promise.race([relayed.then(() => "ended"), new Promise((turned) => setImmediate(turned))]),
+	).toBeUndefined();
+	clock.advance(1_000);
+	await relayed;
+	to.read(2 ** 24);
+	expect(String(await once(to, "data"))).toContain("dropped 4 bytes");
 });

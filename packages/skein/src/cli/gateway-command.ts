@@ -1,11 +1,7 @@
 /** `skein gateway` offers the exposed functions of a program to clients that are not nodes, until SIGINT or SIGTERM. */
 import "../internal/services.js";
 import "../internal/control.js";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { fstatSync } from "node:fs";
 import { Socket } from "node:net";
-import { constants } from "node:os";
 import type * as Grpc from "@grpc/grpc-js";
 import { KeepAlive, parseDuration, SkeinError } from "@skein/kernel";
 import { type HttpAddress, parseHttpAddress } from "@skein/kernel/http";
@@ -15,6 +11,7 @@ import { configFromFlags, loadConfig, mergeConfig, type ResolvedConfig } from "@
 import { storedRuns } from "../internal/dashboard-jobs.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { respondOnOwnPipe } from "./respond-on-own-pipe.js";
 import { exitIfUnread } from "./standard-output.js";
 import { hasTerminal, stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
@@ -138,22 +135,4 @@ function addressOf(flag: string, address: string, { insecure }: ResolvedConfig):
 		"SKEIN_TRANSPORT_INSECURE",
 		`${flag} is ${address}, so anyone who can reach this machine could call the exposed functions; use 127.0.0.1:${parsed.port} behind a proxy that does authentication and TLS, which the gateway does not, or pass --insecure`,
 	);
-}
-
-/**
- * Starts this command again in a process that separates its responses from its other output. Threads and programs print
- * directly to standard output, and a client that reads messages there would take that text for one.
- * Requests get their own descriptor too, because a program that inherits standard input would consume them.
- */
-async function respondOnOwnPipe(args: readonly string[]): Promise<number> {
-	const stats = process.platform === "win32" ? undefined : fstatSync(0);
-	const isPipe = stats !== undefined && (stats.isFIFO() || stats.isSocket());
-	const flags = ["--answers-to", "3", ...(isPipe ? ["--requests-from", "4"] : [])];
-	const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args, ...flags], {
-		// The output of that process goes to our standard error, and its responses go to our standard output.
-		stdio: isPipe ? ["ignore", 2, 2, 1, 0] : ["inherit", 2, 2, 1],
-	});
-	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
-	const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
-	return code ?? 128 + constants.signals[signal!];
 }

@@ -1,9 +1,10 @@
 /** Corrects how Node.js treats a standard output that is on a full disk, or that nobody reads. */
 import { fstatSync, writeFileSync } from "node:fs";
-import type { Writable } from "node:stream";
+import type { Readable, Writable } from "node:stream";
 import { type Clock, realClock } from "@skein/kernel";
 
 const UNREAD_TIMEOUT_MS = 1_000;
+const MAX_UNREAD_BYTES = 16 * 2 ** 20;
 
 /** Node.js ignores a partial write to a file. After this call the stream writes the rest, or reports the error. */
 export function completeWrites(stream: Writable & { readonly fd: number }): void {
@@ -23,4 +24,35 @@ export function exitIfUnread(streams: readonly Writable[], clock: Clock = realCl
 	clock.schedule(UNREAD_TIMEOUT_MS, () => {
 		if (streams.some(({ writableLength }) => writableLength > 0)) process.exit();
 	});
+}
+
+/**
+ * Copies with backpressure while `to` is being read. Once its reader stalls, this buffers up to a limit and drops the rest,
+ * and says so when the reader has caught up.
+ */
+export async function relayOutput(from: Readable, to: Writable, clock: Clock = realClock): Promise<void> {
+	let pendingWrites = 0;
+	let dropped = 0;
+	let resume = (): void => undefined;
+	const onWritten = (): void => {
+		pendingWrites -= 1;
+		if (pendingWrites > 0) return;
+		if (dropped > 0) to.write(`\nskein: dropped ${dropped} bytes of output, because standard error was not read\n`);
+		dropped = 0;
+		resume();
+	};
+	for await (const chunk of from as AsyncIterable<Buffer>) {
+		if (dropped > 0 || (pendingWrites > 0 && to.writableLength >= MAX_UNREAD_BYTES)) {
+			dropped += chunk.length;
+			continue;
+		}
+		pendingWrites += 1;
+		to.write(chunk, onWritten);
+		if (pendingWrites > 1) continue;
+		const timer = clock.schedule(UNREAD_TIMEOUT_MS, () => resume());
+		await new Promise<void>((resolve) => {
+			resume = resolve;
+		});
+		timer.cancel();
+	}
 }
