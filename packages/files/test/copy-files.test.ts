@@ -142,7 +142,7 @@ it("continues after a restart of the store", async () => {
 
 it("writeFile reserves its input at once, and releases it if the file cannot be opened", async () => {
 	const release = vi.fn();
-	const input = Object.assign(["x"], { [RESERVE]: vi.fn(() => release) });
+	const input = Object.assign(["x"], { [RESERVE]: vi.fn(() => [["x"], release]) });
 	const written = expect(writeFile(`file:${folder}`, input)).rejects.toThrow("EISDIR");
 	expect(input[RESERVE]).toHaveBeenCalled();
 	await written;

@@ -133,6 +133,7 @@ export const errorCodes = {
 	SKEIN_OVERLOADED: again("the caller has too many pending calls"),
 	SKEIN_PENDING_TIMEOUT: again("no node had capacity for the call within its pending timeout"),
 	SKEIN_PROCESS_DENIED: final("the node's configuration does not allow it to start this program"),
+	SKEIN_PROCESS_LAGGED: final("a reader of a program's output stopped far behind another one"),
 	SKEIN_PROCESS_OPTIONS: final("the process options are unknown or invalid"),
 	SKEIN_PROCESS_START: final("a program could not be started on its node"),
 	SKEIN_RUNTIME_CLOSED: final("the runtime was shut down"),

@@ -116,6 +116,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_PENDING_TIMEOUT:
 		"Start more nodes, or increase `pendingTimeout`. `skein explain` shows what a call is waiting for.",
 	SKEIN_PROCESS_DENIED: "Add the program to `processes.allow` on the node.",
+	SKEIN_PROCESS_LAGGED: "Read the output once, and pass the chunks on.",
 	SKEIN_PROCESS_OPTIONS: "The message names the option.",
 	SKEIN_PROCESS_START: "The message includes the operating system's error. The program must be installed on the node.",
 	SKEIN_RUNTIME_CLOSED: "Make the calls before `shutdown()`.",

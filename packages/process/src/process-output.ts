@@ -6,9 +6,9 @@
  * O3  a reservation counts as reading, so a consumer that needs time to start loses nothing.
  * O4  when that consumer has ended and no other follows at once, `sigpipe` closes the output. Without it, O2 holds.
  * O5  a reader that has stopped without leaving its loop does not hide the end of a program that was killed.
- * O6  each chunk goes to one reader, so readers that overlap cause a warning.
  */
-import { type Clock, nextTurn, RESERVE, realClock } from "@skein/kernel";
+import { type Clock, nextTurn, RESERVE, type ReservedInput, realClock } from "@skein/kernel";
+import { OutputTee } from "./output-tee.js";
 
 /** How many bytes are kept for a later reader. */
 const MAX_BUFFERED_BYTES = 1024 * 1024;
@@ -18,8 +18,8 @@ const MAX_FINAL_BYTES = 64 * 1024 * 1024;
 const LATE_READER_MS = 10_000;
 
 /**
- * The stdout or stderr of a program, as chunks in order. It can be read once: a second loop continues where the first
- * one stopped.
+ * The stdout or stderr of a program, as chunks in order. Concurrent readers each get every chunk. A later loop continues
+ * where the earlier one stopped.
  */
 export interface ProcessOutput extends AsyncIterable<Buffer> {
 	/** How many bytes were dropped. Until the output is read, only its last 1 MiB is retained. */
@@ -40,10 +40,7 @@ export class KeptOutput implements ProcessOutput {
 	#isUnwanted = false;
 	#isClosed = false;
 	#isLeaving = false;
-	/** The iterator that read last, and the first one that read during the current reservations (O6). */
-	#lastReader: object | undefined;
-	#reservedReader: object | undefined;
-	#isShared = false;
+	readonly #tee: OutputTee;
 	/** With more bytes than this, the program waits for the reader. */
 	#capacity = MAX_BUFFERED_BYTES;
 	#end: { readonly error?: unknown } | undefined;
@@ -61,17 +58,20 @@ export class KeptOutput implements ProcessOutput {
 		this.#onRead = onRead;
 		this.#name = name;
 		this.#clock = clock;
+		const source = { name: name ?? "an output of a program", next: () => this.#next(), leave: () => this.#leave() };
+		this.#tee = new OutputTee(source, clock);
 	}
 
-	[RESERVE](): () => void {
+	[RESERVE](): ReservedInput<AsyncIterable<Buffer>> {
 		this.#reservations += 1;
-		this.#isUnwanted = false;
-		return () => {
+		const reader = this.#openReader(true);
+		const release = (): void => {
+			void reader.return?.();
 			this.#reservations -= 1;
-			if (this.#reservations === 0) this.#reservedReader = undefined;
 			this.#isUnwanted = true;
-			nextTurn(() => this.#closeIfUnwanted());
+			if (!this.#tee.isRead) this.#leave();
 		};
+		return [{ [Symbol.asyncIterator]: () => reader }, release];
 	}
 
 	/** Called when the program was told to end (O5). */
@@ -108,18 +108,13 @@ export class KeptOutput implements ProcessOutput {
 	}
 
 	[Symbol.asyncIterator](): AsyncIterator<Buffer, undefined> {
+		return this.#openReader(false);
+	}
+
+	#openReader(isReserved: boolean): AsyncIterator<Buffer, undefined> {
 		this.#isUnwanted = false;
 		if (this.#isClosed) this.#warnIfUnread("may lack its end, because it was closed when its consumer ended");
-		let hasRead = false;
-		const next = (): Promise<Next> => {
-			const isInterleaved = hasRead && this.#lastReader !== next;
-			if (this.#reservations > 0) this.#reservedReader ??= next;
-			if (isInterleaved || (this.#reservedReader ?? next) !== next) this.#warnOfSharing();
-			hasRead = true;
-			this.#lastReader = next;
-			return this.#next();
-		};
-		return { next, return: async () => this.#leave() };
+		return this.#tee.open(isReserved);
 	}
 
 	#next(): Promise<Next> {
@@ -137,35 +132,27 @@ export class KeptOutput implements ProcessOutput {
 		return Promise.resolve({ done: false, value: piece });
 	}
 
-	#warnOfSharing(): void {
-		if (this.#isShared) return;
-		this.#isShared = true;
-		const what = "has several readers, and each gets only a part; read it once, and pass the chunks on";
-		process.emitWarning(`${this.#name ?? "an output of a program"} ${what}`, "SkeinWarning");
-	}
-
 	#warnIfUnread(what: string): void {
 		if (!this.#isRead && this.#name !== undefined) process.emitWarning(`${this.#name} ${what}`, "SkeinWarning");
 	}
 
 	#closeIfUnwanted(): void {
-		if (!this.#isUnwanted || this.#reservations > 0 || this.#end !== undefined) return;
+		if (!this.#isUnwanted || this.#isClosed || this.#end !== undefined) return;
 		this.#isClosed = this.onUnwanted !== undefined;
 		this.onUnwanted?.();
-		this.#leave();
 	}
 
-	#leave(): Next {
+	#leave(): void {
 		this.#isRead = false;
 		// A loop that follows at once loses nothing.
 		this.#isLeaving = true;
 		nextTurn(() => {
 			this.#isLeaving = false;
 			if (this.#isRead || this.#reservations > 0) return;
+			this.#closeIfUnwanted();
 			this.#drop();
 			this.#goOn();
 		});
-		return { done: true, value: undefined };
 	}
 
 	async #tellEnd(): Promise<Next> {

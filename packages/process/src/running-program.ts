@@ -10,6 +10,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { callClock, type Timer } from "@skein/kernel";
 import { OutputReader } from "./output-reader.js";
 import type { ProcessEnd, ProgramEnd, ProgramInput } from "./process-run.js";
@@ -59,7 +60,8 @@ export class RunningProgram {
 		this.output = new OutputReader(child.stdout!, child.stderr!);
 		keepers.limits.hold(this.pid, () => this.#send("SIGKILL"));
 		keepers.reaper.add(this.pid, keepers.limits.paths);
-		this.ended = once(child, "exit").then(([code, signal]) => this.#over(code, signal));
+		const realTimeCode = watchRealTimeSignal(child);
+		this.ended = once(child, "exit").then(([code, signal]) => this.#over(code === 0 ? realTimeCode() : code, signal));
 		this.ended.catch(() => undefined);
 		if (timeout !== undefined) this.#after(timeout, () => this.#timeIsUp());
 	}
@@ -153,6 +155,36 @@ export class RunningProgram {
 			if (code !== "EPERM") throw error;
 			process.emitWarning(`this node is not permitted to send ${signal} to the program ${this.pid}`, "SkeinWarning");
 		}
+	}
+}
+
+const [SIGRTMIN, PF_EXITING] = [32, 4];
+
+/**
+ * Node.js reports death by a real-time signal as exit code 0. It sees the outputs close before it reaps the process, and
+ * until then Linux shows the true status. Returns a function that gives 128 plus such a signal, as a shell does, or 0.
+ */
+function watchRealTimeSignal(child: ChildProcess): () => number {
+	let code = 0;
+	const inspect = (): void => {
+		if (process.platform !== "linux" || child.exitCode !== null || child.signalCode !== null) return;
+		const fields = readStat(child.pid!);
+		const [flags, signal] = [Number(fields[6]), Number(fields[49]) & 0x7f];
+		if ((flags & PF_EXITING) !== 0 && signal >= SIGRTMIN) code = 128 + signal;
+	};
+	child.stdout!.on("end", inspect);
+	// Unlike `end`, this does not wait until the caller has read everything.
+	child.stderr!.on("readable", inspect);
+	return () => code;
+}
+
+/** The fields after the program's name. There are none if the process was reaped, or if `/proc` hides it. */
+function readStat(pid: number): string[] {
+	try {
+		const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
+		return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+	} catch {
+		return [];
 	}
 }
 

@@ -36,17 +36,23 @@ function spawnBy(
 	options: ProcessOptions = {},
 ): ProcessRun {
 	const order = { ...orderOf(program, args, options), id: randomUUID() };
-	const { cpu, memory, gpu, stdin } = options;
+	const { cpu, memory, gpu } = options;
 	const held = Object.entries({ cpu, memory, gpu }).filter(([, amount]) => amount !== undefined);
 	const placer = held.length === 0 ? where : where.withResources(Object.fromEntries(held));
-	const call =
-		stdin === undefined
-			? placer.spawnStream(runProgram, order)
-			: placer.spawnStream(runProgram, order, inPieces(stdin));
-	const run = new RemoteRun(order, call, where);
-	if (options.sigpipe === true) run.enableSigpipe();
-	run.onSettled(reserveInput(stdin));
-	return run;
+	const [stdin, release] = reserveInput(options.stdin);
+	try {
+		const call =
+			stdin === undefined
+				? placer.spawnStream(runProgram, order)
+				: placer.spawnStream(runProgram, order, inPieces(stdin));
+		const run = new RemoteRun(order, call, where);
+		if (options.sigpipe === true) run.enableSigpipe();
+		run.onSettled(release);
+		return run;
+	} catch (error) {
+		release();
+		throw error;
+	}
 }
 
 const inPieces = (stdin: NonNullable<ProcessOptions["stdin"]>): ProgramInput =>

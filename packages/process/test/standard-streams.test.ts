@@ -60,17 +60,44 @@ it("a child that stays and a daemon that keeps writing do not keep a run open (R
 	expect(warn).toHaveBeenCalledWith(expect.stringContaining("may lack its end"), "SkeinWarning");
 });
 
-it.each([
-	["aabb", false, 0],
-	["abab", false, 1],
-	["aabb", true, 1],
-])("readers in the order %s, reserved: %s, cause %i warnings (O6)", (order, isReserved, warnings) => {
+it("two programs and a loop each get the whole output (T1)", async () => {
+	await using runtime = await start();
+	const { stdout } = runtime.place().spawnProcess("sh", ["-c", "head -c 3000000 /dev/zero"], { sigpipe: true });
+	const through = (script: string) =>
+		text(runtime.place().spawnProcess("sh", ["-c", script], { stdin: stdout }).stdout);
+	const outputs = await Promise.all([through("cat"), through("head -c 1"), text(stdout)]);
+	expect(outputs.map(({ length }) => length)).toEqual([3_000_000, 1, 3_000_000]);
+});
+
+it("a reader that starts late causes a warning, and takes nothing from the first (T1)", async () => {
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const output = new KeptOutput(() => undefined);
-	if (isReserved) reserveInput(output);
-	const [a, b] = [output[Symbol.asyncIterator](), output[Symbol.asyncIterator]()];
-	for (const name of order) void (name === "a" ? a : b).next();
-	expect(warn).toHaveBeenCalledTimes(warnings);
+	for (const chunk of "ab") await output.add(Buffer.from(chunk));
+	output.end();
+	const first = output[Symbol.asyncIterator]();
+	await first.next();
+	expect([await text(output), warn.mock.calls.length]).toEqual(["b", 0]);
+	expect([String((await first.next()).value), warn.mock.calls.length]).toEqual(["b", 1]);
+});
+
+it("a reader waits for one that is far behind, but not forever (T2, T3)", async () => {
+	const clock = createVirtualClock();
+	const output = new KeptOutput(() => undefined, undefined, clock);
+	const [idle, busy] = [output[Symbol.asyncIterator](), output[Symbol.asyncIterator]()];
+	await Promise.all([busy.next(), output.add(new Uint8Array(2 ** 26 + 1))]);
+	output.end();
+	const end = busy.next();
+	expect(await Promise.race([end, new Promise((turned) => setImmediate(turned))])).toBeUndefined();
+	clock.advance(10_000);
+	expect((await end).done).toBe(true);
+	await expect(idle.next()).rejects.toMatchObject({ code: "SKEIN_PROCESS_LAGGED" });
+});
+
+it.runIf(process.platform === "linux")("a program that a real-time signal kills has failed", async () => {
+	await using runtime = await start();
+	const run = runtime.place().spawnProcess("sh", ["-c", "echo; exec sleep 600"]);
+	for await (const _ of run.stdout) setImmediate(() => process.kill(run.pid!, 35));
+	expect(await run).toEqual({ code: 163, signal: null, status: "failed" });
 });
 
 it.each(["koffi", "perl"])(
@@ -163,7 +190,7 @@ it("warns of a reader that keeps a program waiting, and of one that comes too la
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const clock = createVirtualClock();
 	const output = new KeptOutput(() => undefined, "the output of cat", clock);
-	const release = reserveInput(output);
+	const [, release] = reserveInput(output);
 	const added = output.add(new Uint8Array(2 ** 21));
 	clock.advance(10_000);
 	release();

@@ -54,7 +54,7 @@ export async function writeFile(
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
 	const isOne = typeof data === "string" || ArrayBuffer.isView(data) || data instanceof ArrayBuffer;
 	const size = isOne ? Buffer.byteLength(data as string | ArrayBuffer, encoding) : undefined;
-	const release = reserveInput(data);
+	const [input, release] = reserveInput(data);
 	// A stream may fail while the destination is being opened. Without a listener, that would end the process.
 	let failure: Error | undefined;
 	if (data instanceof Stream)
@@ -63,7 +63,7 @@ export async function writeFile(
 		});
 	try {
 		const file = await openForWriting(address, flag, rest, { size, signal, isKnown });
-		if (failure === undefined) return await writeAll(file, data, all);
+		if (failure === undefined) return await writeAll(file, input, all);
 		await file.discard();
 		throw failure;
 	} finally {
