@@ -7,7 +7,7 @@
  * H3  an actor that is stopped or killed from outside has ended permanently.
  * H4  a program keeps running as long as an actor of `spawnActor` has something to do, or others can reach it. Then all actors stop gracefully.
  */
-import { BoundedMap, type Clock, isSkeinError, type Timer } from "@skein/kernel";
+import { BoundedMap, type Clock, isExitOnly, isSkeinError, type Timer } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { ActorEnd } from "./actor-call.js";
 import { actorGone, internString } from "./actor-call.js";
@@ -24,8 +24,7 @@ const MAX_RETAINED_ENDS = 1_000;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** The listeners that `skein run --profile` and progress bars add are not the program's. */
-const isHandled = (signal: NodeJS.Signals): boolean =>
-	process.listeners(signal).some((listener) => !(Symbol.for("skein.exitsOnly") in listener));
+const isHandled = (signal: NodeJS.Signals): boolean => !process.listeners(signal).every(isExitOnly);
 
 /** Actors without rules or arguments of their own share these values. */
 const ANYWHERE = {};

@@ -1,3 +1,4 @@
+export { LogAppender, type LogTarget, rotateLog, type ThreadLogLine } from "./append-log.js";
 export { backoff, reconnectBackoff, withJitter } from "./backoff.js";
 export { BoundedMap } from "./bounded-map.js";
 export { callClock, followCallTime, skipCallTime } from "./call-clock.js";
@@ -199,7 +200,7 @@ export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
 export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
-export { allowThreadOutput, listenForAbort, onProcessEvent } from "./listeners.js";
+export { allowThreadOutput, isExitOnly, listenForAbort, markExitOnly, onProcessEvent } from "./listeners.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
 export { beginSoon, type Database, inOneCommit, openSqlite, openSqliteInMemory } from "./open-sqlite.js";
 export { checkOptions, checkOptionValues } from "./option/check-options.js";

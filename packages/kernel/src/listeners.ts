@@ -20,6 +20,13 @@ export function onProcessEvent<T>(event: string, listener: (value: T) => void): 
 	};
 }
 
+const EXITS_ONLY = Symbol.for("skein.exitsOnly");
+
+/** Marks a signal listener of Skein that lets the signal end the process, so that it does not count as the program's handler. */
+export const markExitOnly = (listener: () => void): (() => void) => Object.assign(listener, { [EXITS_ONLY]: true });
+
+export const isExitOnly = (listener: object): boolean => EXITS_ONLY in listener;
+
 /**
  * Node.js pipes the output of each thread into that of the process, so the program's own `pipe` would get the warning.
  * Call this for each thread, and its result when the thread has ended.

@@ -17,7 +17,7 @@ const REMOTE = new Map([
 
 /** These are safe while only one machine uses the file. */
 const MAYBE_SHARED =
-	/^(?:9p|virtiofs|vboxsf|prl_fs|fakeowner|gfs2|ocfs2|gpfs|beegfs|nfs|smbfs|afpfs|webdav|macfuse|fuse|fuse\.(?!fuse-overlayfs).+)$/;
+	/^(?:9p|virtiofs|vboxsf|prl_fs|fakeowner|gfs2|ocfs2|gpfs|beegfs|nfs4?|cifs|smb3|ceph|lustre|smbfs|afpfs|webdav|macfuse|fuse|fuse\.(?!fuse-overlayfs).+)$/;
 
 /** Returns the name of the network file system on which the directory is, or undefined. */
 export const networkOf = (folder: string): string | undefined =>
@@ -33,9 +33,13 @@ export function warnIfShared(file: string): void {
 	);
 }
 
-function findSharedType(file: string): string | undefined {
+/** Returns the type of the file system if other machines may use it too. */
+export function findSharedType(
+	file: string,
+	resolve: (file: string) => string = realpathSync.native,
+): string | undefined {
 	try {
-		const path = realpathSync.native(file);
+		const path = resolve(file);
 		if (process.platform === "win32") return path.startsWith("\\\\") ? "a network drive" : undefined;
 		if (process.platform === "linux") return sharedTypeIn(readFileSync("/proc/self/mounts", "utf8"), path);
 		const { execFileSync } = process.getBuiltinModule("node:child_process");

@@ -10,6 +10,7 @@ import {
 	frameIn,
 	HEADER_BYTES,
 	type LogLine,
+	type LogTarget,
 	type SkeinError,
 	writeHeader,
 } from "@skein/kernel";
@@ -48,6 +49,8 @@ export interface LaneOpening {
 	readonly logs?: "text" | "json" | undefined;
 	/** Lines below this level are dropped. */
 	readonly logLevel?: LogLine["level"] | undefined;
+	/** @internal */
+	readonly logTarget?: LogTarget | undefined;
 	/** Options of functions from the configuration, by id. They apply to the calls that tasks make. */
 	readonly functions: Readonly<Record<string, DistributedOptions>>;
 	/** True for the main thread. It has loaded the functions already, and always uses their newest versions. */

@@ -6,13 +6,24 @@
  * F3  several processes can share a file. Each follows the rotations of the others.
  * F4  a file that cannot be rotated grows.
  * F5  a pipe never blocks a thread. Without a reader, F1 holds. Closing waits for a reader only while that makes progress.
+ * F6  while a local file can be written, nothing is buffered. Each thread appends its own lines.
  */
 import { closeSync, constants, openSync, statSync, writeFileSync } from "node:fs";
 import { type FileHandle, mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { type Clock, errorMessage, keepAliveUntil, onProcessEvent, realClock, type Timer, wait } from "@skein/kernel";
+import {
+	type Clock,
+	errorMessage,
+	keepAliveUntil,
+	LogAppender,
+	onProcessEvent,
+	realClock,
+	rotateLog,
+	type ThreadLogLine,
+	type Timer,
+	wait,
+} from "@skein/kernel";
 import type { LogSettings } from "@skein/runtime";
-import { rotateLog } from "./rotate-log.js";
 
 /** Further lines are dropped. A disk that works gets time to catch up with a burst. */
 const MAX_BUFFERED_BYTES = { failing: 16 * 2 ** 20, working: 256 * 2 ** 20 };
@@ -28,6 +39,9 @@ export class LogFile {
 	readonly #clock: Clock;
 	readonly #removeExitListener = onProcessEvent("exit", () => this.#flushAtExit());
 	readonly #lines: Buffer[] = [];
+	readonly #appender: LogAppender;
+	/** For the buffered lines of threads. A thread appends again once its count is zero, so its lines stay in order. */
+	readonly #backlogs = new Map<Buffer, Int32Array>();
 	#bufferedBytes = 0;
 	/** How many bytes of the first line are in the file, and how many bytes after those are being written. */
 	#offset = 0;
@@ -42,7 +56,7 @@ export class LogFile {
 	#stalledMs = 0;
 	#isFile = true;
 	#mustOpen = true;
-	#isFirstOpen = true;
+	#mustAlign = true;
 	#hasRotationFailed = false;
 	#isFailing = false;
 	#isClosed = false;
@@ -51,17 +65,35 @@ export class LogFile {
 		this.#path = resolve(path);
 		this.#rotate = rotate;
 		this.#clock = clock;
+		this.#appender = new LogAppender({ file: this.#path, rotate });
 		this.#wake();
 	}
 
 	/** @param line without a line feed */
 	write(line: string): void {
 		if (this.#isClosed) return;
+		const bytes = Buffer.from(`${line}\n`);
+		const written = this.#lines.length === 0 ? this.#appender.append(bytes) : 0;
+		if (written < bytes.length) this.#buffer(bytes, written);
+	}
+
+	/** Writes what the thread could not append itself. */
+	complete({ line, written, backlog }: ThreadLogLine): void {
+		if (backlog !== undefined && !this.#isClosed) this.#buffer(Buffer.from(`${line}\n`), written, backlog);
+	}
+
+	#buffer(bytes: Buffer, written: number, backlog?: Int32Array): void {
 		if (this.#bufferedBytes >= MAX_BUFFERED_BYTES[this.#isFailing ? "failing" : "working"]) {
 			this.#dropped += 1;
+			if (backlog !== undefined) Atomics.sub(backlog, 0, 1);
 			return;
 		}
-		const bytes = Buffer.from(`${line}\n`);
+		if (backlog !== undefined) this.#backlogs.set(bytes, backlog);
+		if (this.#lines.length === 0) {
+			this.#offset = written;
+			// Others have appended since the last write from here, perhaps to a new file.
+			if (this.#isFile && this.#appender.isLocal) this.#mustOpen = true;
+		}
 		this.#lines.push(bytes);
 		this.#bufferedBytes += bytes.length;
 		this.#wake();
@@ -92,6 +124,7 @@ export class LogFile {
 		try {
 			while (this.#mustOpen || this.#lines.length > 0) {
 				if (this.#mustOpen) await this.#open();
+				else if (this.#mustAlign) await this.#alignLines();
 				else await this.#writeOrRotate();
 			}
 			if (this.#dropped > 0) warn(`the log file ${this.#path} lacks ${this.#dropped} lines that could not be buffered`);
@@ -105,23 +138,22 @@ export class LogFile {
 
 	async #open(): Promise<void> {
 		this.#mustOpen = false;
+		this.#mustAlign = true;
 		await this.#handle?.close();
 		await mkdir(dirname(this.#path), { recursive: true });
 		this.#handle = await open(this.#path, OPEN_FLAGS);
 		const stats = await this.#handle.stat();
 		this.#isFile = stats.isFile();
 		this.#inode = this.#rotate !== undefined && stats.isFile() ? stats.ino : undefined;
-		// The start of a partly written line has gone with the earlier content.
-		if (stats.size === 0) this.#offset = 0;
-		else if ((this.#isFirstOpen || this.#isFailing) && stats.isFile()) await this.#alignLines(stats.size);
-		this.#isFirstOpen = false;
 	}
 
 	/** After a full disk, the file may end inside a line. Only the process that began that line continues it. */
-	async #alignLines(size: number): Promise<void> {
+	async #alignLines(): Promise<void> {
+		this.#mustAlign = false;
+		const size = this.#isFile ? (await this.#handle!.stat()).size : 0;
 		if (this.#offset > 0 && (await endsWith(this.#path, size, this.#lines[0]!.subarray(0, this.#offset)))) return;
 		this.#offset = 0;
-		if (!(await endsWith(this.#path, size, Buffer.from("\n")))) await this.#handle!.write("\n");
+		if (size > 0 && !(await endsWith(this.#path, size, Buffer.from("\n")))) await this.#handle!.write("\n");
 	}
 
 	async #writeOrRotate(): Promise<void> {
@@ -167,7 +199,11 @@ export class LogFile {
 		this.#stalledMs = 0;
 		let whole = 0;
 		for (; whole < count && this.#offset >= lines[whole]!.length; whole += 1) this.#offset -= lines[whole]!.length;
-		for (const { length } of lines.splice(0, whole)) this.#bufferedBytes -= length;
+		for (const line of lines.splice(0, whole)) {
+			this.#bufferedBytes -= line.length;
+			const backlog = this.#backlogs.get(line);
+			if (this.#backlogs.delete(line)) Atomics.sub(backlog!, 0, 1);
+		}
 	}
 
 	async #waitForReader(): Promise<void> {

@@ -1,9 +1,13 @@
-/**
- * Writes the lines of a node's log with pino: those of the node itself, and those of its tasks. The threads hand theirs over,
- * because loading pino in each of them would take longer than to start it.
- */
+/** The lines of a node's log. Pino writes those of the node itself. Threads format theirs, because loading pino would slow their start. */
 import { receiveMessageOnPort } from "node:worker_threads";
-import { isClusterNode, LOG_CHANNEL, type LogLevel, type LogLine, onProcessEvent, realClock } from "@skein/kernel";
+import {
+	isClusterNode,
+	LOG_CHANNEL,
+	type LogLevel,
+	onProcessEvent,
+	realClock,
+	type ThreadLogLine,
+} from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { subscribeToNodeLog } from "@skein/runtime/seam";
 
@@ -19,8 +23,6 @@ export async function openLines(node: string, level: LogLevel, write: (line: str
 			base: null,
 			messageKey: "message",
 			timestamp: false,
-			// Errors of tasks arrive as pino writes them.
-			serializers: { err: (error) => (error instanceof Error ? pino.stdSerializers.err(error) : error) },
 			// `skein node` takes lines that begin with a level for those of another logger, and would log them once more.
 			formatters: { level: (label) => ({ node, level: label }) },
 		},
@@ -37,28 +39,27 @@ const EXIT_TIMEOUT_MS = 5_000;
  * @param opened lines that come earlier wait for it
  * @returns a function that stops it, after all lines that were sent until then
  */
-export function forwardThreadLogs(node: string, opened: Promise<Say>): () => Promise<void> {
+export function forwardThreadLogs(node: string, opened: Promise<(line: ThreadLogLine) => void>): () => Promise<void> {
 	const channel = new BroadcastChannel(LOG_CHANNEL);
 	// It does not keep a program alive. The types of Node lack this.
 	(channel as unknown as { unref(): void }).unref();
-	let say: Say | undefined;
-	const early: string[] = [];
-	const forward = (text: string): void => {
-		const { level, message, node: whose, ...fields } = JSON.parse(text) as LogLine;
-		if (whose !== node) return;
-		if (say === undefined) early.push(text);
-		else say(level, message, fields);
+	let add: Awaited<typeof opened> | undefined;
+	const early: ThreadLogLine[] = [];
+	const forward = (line: ThreadLogLine): void => {
+		if (line.node !== node) return;
+		if (add === undefined) early.push(line);
+		else add(line);
 	};
 	const drain = (timeoutMs = Number.POSITIVE_INFINITY): void => {
-		const next = (): string | undefined => receiveMessageOnPort(channel as never)?.message;
+		const next = (): ThreadLogLine | undefined => receiveMessageOnPort(channel as never)?.message;
 		const deadline = realClock.now() + timeoutMs;
-		for (let text = next(); text !== undefined && realClock.now() < deadline; text = next()) forward(text);
+		for (let line = next(); line !== undefined && realClock.now() < deadline; line = next()) forward(line);
 	};
 	// The caller reports a failure to open.
 	const ready = Promise.allSettled([
 		opened.then((open) => {
-			say = open;
-			for (const text of early.splice(0)) forward(text);
+			add = open;
+			for (const line of early.splice(0)) forward(line);
 		}),
 	]);
 	channel.onmessage = ({ data }) => forward(data);

@@ -1,7 +1,8 @@
 /** Lets other nodes read what the tasks of this node log. */
-import { type LogLine, onProcessEvent, SkeinError } from "@skein/kernel";
+import { type LogLine, onProcessEvent, SkeinError, type ThreadLogLine } from "@skein/kernel";
 import type { LogSettings, Runtime } from "@skein/runtime";
 import { currentService, currentTask, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
+import type { LogFile } from "./log-file.js";
 import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "./log-lines.js";
 
 /** The maximum number of lines buffered for a slow reader. Further lines are dropped, because a task that logs must never wait. */
@@ -30,10 +31,15 @@ export class LogService implements NodeService {
 		const kept = new LogBuffer();
 		this.kept = kept;
 		const { level } = this.#settings;
-		const ofTasks = this.#openFile(kept).then(() => openLines(node, level, kept.add));
+		const opening = this.#openFile();
+		const ofTasks = opening.then((file) => (sent: ThreadLogLine) => {
+			file?.complete(sent);
+			kept.add(sent.line);
+		});
 		this.#ends.push(forwardThreadLogs(node, ofTasks));
-		await ofTasks;
+		const file = await opening;
 		const say = await openLines(node, level, (line) => {
+			file?.write(line);
 			kept.add(line);
 			if (this.#format === "json") process.stdout.write(`${line}\n`);
 		});
@@ -41,14 +47,14 @@ export class LogService implements NodeService {
 		void logEvents(runtime, say);
 	}
 
-	async #openFile(kept: LogBuffer): Promise<void> {
-		if (this.#settings.file === undefined) return;
+	async #openFile(): Promise<LogFile | undefined> {
+		if (this.#settings.file === undefined) return undefined;
 		const { LogFile } = await import("./log-file.js");
 		const file = new LogFile(this.#settings.file, this.#settings.rotate);
-		kept.follow((line) => file.write(line));
 		// Without another listener, the signal ends the process, and it still has to.
 		if (process.listenerCount("SIGHUP") > 0) this.#ends.unshift(onProcessEvent("SIGHUP", () => file.reopen()));
 		this.#ends.unshift(() => file.close());
+		return file;
 	}
 
 	async drain(): Promise<void> {}

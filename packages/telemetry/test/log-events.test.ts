@@ -35,15 +35,11 @@ it("the log of a node has what its threads log, also the last lines before it en
 	const lines: string[] = [];
 	const leave = forwardThreadLogs(
 		"a",
-		openLines("a", "info", (line) => lines.push(line)),
+		Promise.resolve(({ line }) => void lines.push(line)),
 	);
-	const time = "2026-01-01T00:00:00.000Z";
-	const line = { time, level: "warn", node: "a", message: "%s guests", function: "app/greet", taskId: "x-1" };
-	const err = { type: "RangeError", message: "too many", stack: "" };
 	const channel = new BroadcastChannel(LOG_CHANNEL);
-	for (const told of [line, { ...line, node: "b" }, { ...line, level: "debug" }, { ...line, err }])
-		channel.postMessage(JSON.stringify(told));
+	for (const [at, node] of [..."aba"].entries()) channel.postMessage({ node, line: `${at}`, written: 0 });
 	await leave();
 	channel.close();
-	expect(lines.map((text) => JSON.parse(text))).toEqual([line, { ...line, err }]);
+	expect(lines).toEqual(["0", "2"]);
 });

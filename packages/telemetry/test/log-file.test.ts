@@ -16,13 +16,12 @@ import {
 	utimesSync,
 	writeFileSync,
 } from "node:fs";
-import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { rotateLog } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { LogFile } from "../src/log-file.js";
-import { rotateLog } from "../src/rotate-log.js";
 
 function folder(): string {
 	const made = mkdtempSync(join(tmpdir(), "skein-log-"));
@@ -32,11 +31,11 @@ function folder(): string {
 
 const read = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
 
-it("keeps lines as they were written, and opens the file again", async () => {
+it("writes lines at once (F6), and opens the file again", async () => {
 	const file = join(folder(), "deep", "skein.log");
 	const log = new LogFile(file);
 	for (const line of ['{"message":"first"}', '{"message":"second"}']) log.write(line);
-	await expect.poll(() => read(file)).toBe('{"message":"first"}\n{"message":"second"}\n');
+	expect(read(file)).toBe('{"message":"first"}\n{"message":"second"}\n');
 	renameSync(file, `${file}.old`);
 	log.reopen();
 	await expect.poll(() => existsSync(file)).toBe(true);
@@ -124,17 +123,12 @@ it.each([
 	["wh", "whole\n"],
 	["wh\nother\ncu", "wh\nother\ncu\nwhole\n"],
 ])("after a full disk, a partly written line becomes whole in a file with %j (F3)", async (before, after) => {
-	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const file = join(folder(), "skein.log");
-	await using handle = await open(file, "w");
-	using write = vi.spyOn(Object.getPrototypeOf(handle) as { write(): Promise<unknown> }, "write");
-	write.mockResolvedValueOnce({ bytesWritten: 2 }).mockImplementationOnce(async () => {
-		writeFileSync(file, before);
-		throw new Error("ENOSPC");
-	});
-	const log = new LogFile(file, undefined, createVirtualClock());
-	log.write("whole");
+	writeFileSync(file, before);
+	const [log, backlog] = [new LogFile(file), Int32Array.of(1)];
+	log.complete({ node: "a", line: "whole", written: 2, backlog });
 	await log.close();
+	expect(backlog[0]).toBe(0);
 	expect(read(file)).toBe(after);
 });
 

@@ -1,4 +1,6 @@
 // Tests what a node writes about itself into its output and its log file.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -68,3 +70,25 @@ it.each(["json", "text"])(
 		expect(stderr).toContain(late);
 	},
 );
+
+it("a gateway reopens its log on SIGHUP, and a fatal signal loses no line", async () => {
+	const folder = mkdtempSync(join(tmpdir(), "skein-node-log-"));
+	onTestFinished(() => rmSync(folder, { recursive: true }));
+	const file = join(folder, "gateway.log");
+	const args = ["gateway", "--entry", fixture("last-words.ts"), "--expose", "skein-e2e/*", "--http", "127.0.0.1:0"];
+	const gateway = spawn(process.execPath, [CLI, ...args, "--threads", "1"], {
+		env: { ...process.env, SKEIN_LOGS: "text", SKEIN_LOGS_FILE: file },
+		stdio: ["ignore", "ignore", "pipe", "ipc"],
+	});
+	onTestFinished(() => void gateway.kill("SIGKILL"));
+	const exited = once(gateway, "exit");
+	const [{ ready: origin }] = await once(gateway, "message");
+	await expect.poll(() => existsSync(file), { timeout: 30_000 }).toBe(true);
+	rmSync(file);
+	gateway.kill("SIGHUP");
+	await expect.poll(() => existsSync(file), { timeout: 30_000 }).toBe(true);
+	const request = { method: "POST", headers: { "content-type": "application/json" }, body: '["last"]' };
+	await expect(fetch(`${origin}/call/skein-e2e/logAndDie`, request)).rejects.toThrow();
+	expect(await exited).toEqual([null, "SIGKILL"]);
+	expect(linesOf(readFileSync(file, "utf8")).at(-1)?.message).toBe("last");
+});

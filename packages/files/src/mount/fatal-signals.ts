@@ -2,20 +2,19 @@
  * Ends mounts before a signal kills their process. The kernel flushes the files of a dying process, so one that has a
  * file open in its own mount would wait forever for its own reply.
  */
-const cleanups = new Set<() => void>();
+import { isExitOnly, markExitOnly } from "@skein/kernel";
 
-/** Marks the listeners of Skein that let the signal end the process. */
-const EXITS_ONLY = Symbol.for("skein.exitsOnly");
+const cleanups = new Set<() => void>();
 
 const listeners = (["SIGINT", "SIGTERM", "SIGHUP"] as const).map((signal) => {
 	// Libraries count the listeners to decide whether they end the process, so this one is gone while the others run.
 	const listener = (): void => {
 		const others = process.listeners(signal);
-		if (others.every((other) => EXITS_ONLY in other)) for (const cleanup of cleanups) cleanup();
+		if (others.every(isExitOnly)) for (const cleanup of cleanups) cleanup();
 		else process.nextTick(() => process.prependOnceListener(signal, listener));
 		if (others.length === 0) process.kill(process.pid, signal);
 	};
-	return [signal, Object.assign(listener, { [EXITS_ONLY]: true })] as const;
+	return [signal, markExitOnly(listener)] as const;
 });
 
 /** Runs `cleanup` before a signal that the program does not handle kills it. Returns the function that cancels this. */

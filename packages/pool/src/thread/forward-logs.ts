@@ -1,5 +1,5 @@
 /**
- * Forwards this thread's output to the node's main thread, each line with its task. There, pino writes the node's log. Lines that a logger
+ * Forwards this thread's output to the node's main thread, each line with its task. It also appends them to the log file. Lines that a logger
  * such as pino writes here as JSON keep their fields.
  *
  * L1  A task's output is printed at once by its own thread. So it appears even if the node is killed, or its main thread is busy.
@@ -8,7 +8,15 @@
  */
 import { format, types } from "node:util";
 import { BroadcastChannel } from "node:worker_threads";
-import { isBelow, LOG_CHANNEL, type LogLevel, type LogLine } from "@skein/kernel";
+import {
+	isBelow,
+	LOG_CHANNEL,
+	LogAppender,
+	type LogLevel,
+	type LogLine,
+	type LogTarget,
+	type ThreadLogLine,
+} from "@skein/kernel";
 import { currentTaskStore } from "./running-task.js";
 
 const { isNativeError } = types;
@@ -17,27 +25,28 @@ const LEVELS = { debug: "debug", log: "info", info: "info", warn: "warn", error:
 /** How many causes are followed. An error may be its own cause. */
 const CAUSES = 5;
 
+type ThreadLogSettings = Partial<LogTarget> & { readonly level?: LogLevel | undefined };
+
 /**
  * @param form `json`: the output gets the same lines; `text`: it gets what is written otherwise
- * @param minLevel lines below this level are not forwarded, and with `json` not written either
+ * @param log lines below its level are not forwarded, and with `json` not written either
  */
-export function forwardLogs(node: string, form: "text" | "json", minLevel: LogLevel = "debug"): void {
-	const channel = new BroadcastChannel(LOG_CHANNEL);
-	// It does not keep a program alive. The types of Node lack this.
-	(channel as unknown as { unref(): void }).unref();
+export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogSettings = {}): void {
+	const { level: minLevel = "debug" } = log;
+	const send = openLogChannel(node, log);
 	/** True while output is written that was already forwarded. */
 	let isForwarded = false;
 	const forward = (said: LoggedLine, print: (line: string) => void): void => {
 		const isLeftOut = isBelow(said.level, minLevel);
 		if (isLeftOut && form === "json") return;
-		const text = JSON.stringify(describe(node, said));
+		const described = describe(node, said);
+		if (!isLeftOut) send(JSON.stringify(inLogOrder(described)));
 		isForwarded = true;
 		try {
-			print(text);
+			print(form === "json" ? JSON.stringify(described) : "");
 		} finally {
 			isForwarded = false;
 		}
-		if (!isLeftOut) channel.postMessage(text);
 	};
 	const printed = followWarnings();
 	for (const [method, level] of Object.entries(LEVELS) as [keyof typeof LEVELS, LogLevel][]) {
@@ -67,6 +76,27 @@ export function forwardLogs(node: string, form: "text" | "json", minLevel: LogLe
 		return hasCapacity;
 	}) as typeof stdout.write;
 }
+
+/** Returns a function that appends a line to the file if it can, and sends it to the main thread. */
+function openLogChannel(node: string, { file, rotate }: ThreadLogSettings): (line: string) => void {
+	const channel = new BroadcastChannel(LOG_CHANNEL);
+	// It does not keep a program alive. The types of Node lack this.
+	(channel as unknown as { unref(): void }).unref();
+	const post = (message: ThreadLogLine): void => channel.postMessage(message);
+	if (file === undefined) return (line) => post({ node, line, written: 0 });
+	const appender = new LogAppender({ file, rotate });
+	const backlog = new Int32Array(new SharedArrayBuffer(4));
+	return (line) => {
+		const bytes = Buffer.from(`${line}\n`);
+		const written = Atomics.load(backlog, 0) === 0 ? appender.append(bytes) : 0;
+		if (written === bytes.length) return post({ node, line, written });
+		Atomics.add(backlog, 0, 1);
+		post({ node, line, written, backlog });
+	};
+}
+
+/** The order of the fields in the lines that pino writes for the node itself. */
+const inLogOrder = ({ node, level, message, ...fields }: LogLine): LogLine => ({ node, level, ...fields, message });
 
 function errorIn(data: readonly unknown[]): { err?: object } {
 	const error = data.find(isNativeError);

@@ -1,5 +1,6 @@
 /** Collects the options with which the threads of a runtime start. */
 
+import { resolve } from "node:path";
 import { findGlobalFlag } from "@skein/kernel";
 import type { ThreadHostOptions } from "@skein/pool";
 import { hasFoundNames } from "@skein/registry";
@@ -26,6 +27,7 @@ export function threadOptions(
 			logs,
 			tasks: pool.tasks,
 			logLevel: log?.level,
+			logTarget: log?.file === undefined ? undefined : { file: resolve(log.file), rotate: log.rotate },
 			extensions: filesForThreads(),
 			built,
 			barFlag: getBarFlag(),

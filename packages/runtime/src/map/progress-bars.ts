@@ -6,7 +6,7 @@
  * B2  The program and its tasks erase the bars before they write. The next frame draws them again.
  * B3  Nothing here keeps the process alive, and no mode of the terminal stays changed between two writes.
  */
-import { realClock, type Timer } from "@skein/kernel";
+import { markExitOnly, realClock, type Timer } from "@skein/kernel";
 import { ERASE_BELOW, isNodeOfRun, setBarFlag } from "./progress-flag.js";
 import { ignoringWriteErrors } from "./progress-output.js";
 import type { ProgressRecord } from "./progress-record.js";
@@ -52,8 +52,6 @@ function onInterrupt(): void {
 		process.kill(process.pid, "SIGINT");
 	}
 }
-// A program that handles a signal itself is kept alive for its actors. This listener must not count as such.
-Object.assign(onInterrupt, { [Symbol.for("skein.exitsOnly")]: true });
 
 class BarScreen {
 	readonly maps = new Set<ProgressRecord>();
@@ -68,7 +66,7 @@ class BarScreen {
 		);
 		process.on("exit", closeScreen);
 		// It is removed before the program's own listeners run, because some of them act only if they are the last one.
-		process.prependOnceListener("SIGINT", onInterrupt);
+		process.prependOnceListener("SIGINT", markExitOnly(onInterrupt));
 	}
 
 	readonly draw = (): void => {

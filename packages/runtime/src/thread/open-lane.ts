@@ -23,7 +23,8 @@ export function openLane(opening: LaneOpening): number {
 	adoptProcessInfo(opening);
 	if (opening.disposal !== undefined) threadValues.serve(opening.disposal);
 	openTracing();
-	if (opening.logs !== undefined) forwardLogs(opening.node, opening.logs, opening.logLevel);
+	if (opening.logs !== undefined)
+		forwardLogs(opening.node, opening.logs, { level: opening.logLevel, ...opening.logTarget });
 	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
 	caller.connect(serveLane(opening, caller, callClock));

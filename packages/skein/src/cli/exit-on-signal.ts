@@ -4,6 +4,7 @@
  */
 import { constants } from "node:os";
 import { isMainThread } from "node:worker_threads";
+import { markExitOnly } from "@skein/kernel";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -16,7 +17,7 @@ if (isMainThread) {
 			if (process.listenerCount(signal) === 0) exitBy(signal);
 			process.nextTick(() => process.prependOnceListener(signal, listener));
 		};
-		process.prependOnceListener(signal, Object.assign(listener, { [Symbol.for("skein.exitsOnly")]: true }));
+		process.prependOnceListener(signal, markExitOnly(listener));
 	}
 	// Such libraries remove their listener, and send the signal again.
 	const kill = process.kill.bind(process);

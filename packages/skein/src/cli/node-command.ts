@@ -53,7 +53,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	};
 	const written = await loadConfig(asked);
 	const config = await withOwnGpus(written, flags["gpu-share"] as string | undefined);
-	if (config.logs === "json") forwardLogs(config.node.name, "json", config.log?.level);
+	if (config.logs === "json") forwardLogs(config.node.name, "json", config.log);
 	const { files, functions, built } = offerEntries(config.entry);
 	if (programArgs === undefined) warnOfProgramReads(config.node.name, { files, functions });
 	const offered = { ...config, program: files, built, programArgs };
