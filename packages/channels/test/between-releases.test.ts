@@ -34,13 +34,13 @@ function framed(words: unknown): Buffer {
 }
 
 it("a program of version 1 that has the ring gets only what it knows", async () => {
-	const heard: Buffer[] = [];
+	const received: Buffer[] = [];
 	const address = await listen((socket) => {
-		socket.on("error", () => undefined).on("data", (chunk) => heard.push(chunk));
+		socket.on("error", () => undefined).on("data", (chunk) => received.push(chunk));
 		socket.write(framed({ slots: 4 }));
 	});
 	await open(address, { compress: true }).send([1, 2, 3]);
-	const text = () => Buffer.concat(heard);
+	const text = () => Buffer.concat(received);
 	const message = Buffer.of(3, 0, 0, 0, 1, 2, 3);
 	await expect.poll(() => text().subarray(-message.length)).toEqual(message);
 	expect(text().readUInt32LE() + 4 + message.length).toBe(text().length);

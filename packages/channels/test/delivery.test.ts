@@ -49,13 +49,13 @@ async function readRaw({ address }: Prices, credit: number): Promise<{ socket: S
 	socket.write(Buffer.concat([four(text.length), text, four(credit)]));
 	const ids: number[] = [];
 	let bytes = Buffer.alloc(0);
-	let isGreeted = false;
+	let hasHandshake = false;
 	socket.on("data", (chunk) => {
 		bytes = Buffer.concat([bytes, chunk]);
 		while (bytes.length >= 4 && bytes.length >= 4 + bytes.readUInt32LE()) {
 			const message = bytes.subarray(4, 4 + bytes.readUInt32LE());
-			if (isGreeted) ids.push(Number(message.readBigUInt64LE()));
-			isGreeted = true;
+			if (hasHandshake) ids.push(Number(message.readBigUInt64LE()));
+			hasHandshake = true;
 			bytes = bytes.subarray(4 + message.length);
 		}
 	});

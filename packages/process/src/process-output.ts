@@ -104,7 +104,7 @@ export class KeptOutput implements ProcessOutput {
 	/** This is called when nothing more will come. With an error, the reader gets it after the bytes that are left. */
 	end(end: { readonly error?: unknown } = {}): void {
 		this.#end = end;
-		for (const reader of this.#readers.splice(0)) this.#tellEnd().then(reader.resolve, reader.reject);
+		for (const reader of this.#readers.splice(0)) this.#readEnd().then(reader.resolve, reader.reject);
 	}
 
 	[Symbol.asyncIterator](): AsyncIterator<Buffer, undefined> {
@@ -124,7 +124,7 @@ export class KeptOutput implements ProcessOutput {
 		this.#onRead();
 		const piece = this.#pieces.shift();
 		if (piece === undefined) {
-			if (this.#end !== undefined) return this.#tellEnd();
+			if (this.#end !== undefined) return this.#readEnd();
 			return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
 		}
 		this.#size -= piece.length;
@@ -155,7 +155,7 @@ export class KeptOutput implements ProcessOutput {
 		});
 	}
 
-	async #tellEnd(): Promise<Next> {
+	async #readEnd(): Promise<Next> {
 		if (this.#end !== undefined && "error" in this.#end) throw this.#end.error;
 		return { done: true, value: undefined };
 	}

@@ -102,7 +102,7 @@ export interface ProgramEnd extends ProcessEnd {
 export type ProgramOutput = readonly [stream: 1 | 2, bytes: Uint8Array];
 
 /** First the start is reported, and then output. */
-export type ProgramNews = ProgramStart | ProgramOutput;
+export type ProgramEvent = ProgramStart | ProgramOutput;
 
 /** Standard input in pieces. */
 export type ProgramInput = AsyncIterable<Uint8Array | string>;
@@ -111,4 +111,4 @@ export type ProgramInput = AsyncIterable<Uint8Array | string>;
  * `"detach"` lets the program go on after its caller has ended. The name of an output closes it. A signal is sent to all
  * its processes.
  */
-export type ProgramWord = "detach" | "stdout" | "stderr" | NodeJS.Signals;
+export type ProgramControl = "detach" | "stdout" | "stderr" | NodeJS.Signals;

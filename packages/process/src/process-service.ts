@@ -14,7 +14,7 @@ import {
 	type NodeService,
 	serviceFunctions,
 } from "@skein/runtime/seam";
-import type { ProgramEnd, ProgramInput, ProgramNews, ProgramOrder, ProgramWord } from "./process-run.js";
+import type { ProgramControl, ProgramEnd, ProgramEvent, ProgramInput, ProgramOrder } from "./process-run.js";
 import { type Cgroups, ownCgroups } from "./program-cgroup.js";
 import { ProgramLimits } from "./program-limits.js";
 import { Reaper } from "./reaper.js";
@@ -58,7 +58,7 @@ const origin = { module: import.meta.url, service: "process" };
 
 export const runProgram = distributed(
 	{ id: "skein/process/run", ...origin },
-	async function* (order: ProgramOrder, input?: ProgramInput): AsyncGenerator<ProgramNews, ProgramEnd> {
+	async function* (order: ProgramOrder, input?: ProgramInput): AsyncGenerator<ProgramEvent, ProgramEnd> {
 		const { node, gpus, signal } = currentTask();
 		const { allow, cgroups, pipes, programs, reaper } = currentService<ProcessService>();
 		// This is not the caller's id, because that may be any text.
@@ -93,12 +93,12 @@ export const runProgram = distributed(
 /** Returns false if the program has ended. */
 export const steerProgram = distributed(
 	{ id: "skein/process/steer", ...origin },
-	(id: string, word: ProgramWord): boolean => {
+	(id: string, control: ProgramControl): boolean => {
 		const program = currentService<ProcessService>().programs.get(id);
 		if (program === undefined) return false;
-		if (word === "detach") program.isDetached = true;
-		else if (word === "stdout" || word === "stderr") program.closeOutput(word);
-		else return program.signal(word);
+		if (control === "detach") program.isDetached = true;
+		else if (control === "stdout" || control === "stderr") program.closeOutput(control);
+		else return program.signal(control);
 		return true;
 	},
 );

@@ -9,11 +9,11 @@ import type {
 	ProcessLimits,
 	ProcessRun,
 	ProcessStatus,
+	ProgramControl,
 	ProgramEnd,
-	ProgramNews,
+	ProgramEvent,
 	ProgramOrder,
 	ProgramStart,
-	ProgramWord,
 } from "./process-run.js";
 import { steerProgram } from "./process-service.js";
 
@@ -26,7 +26,7 @@ export class RemoteRun implements ProcessRun {
 	readonly stdout: KeptOutput;
 	readonly stderr = new KeptOutput(() => this.#watch());
 	readonly #id: string;
-	readonly #call: StreamHandle<ProgramNews, ProgramEnd>;
+	readonly #call: StreamHandle<ProgramEvent, ProgramEnd>;
 	readonly #by: Placer;
 	readonly #settled: Promise<Settled>;
 	#started: ProgramStart | undefined;
@@ -40,7 +40,7 @@ export class RemoteRun implements ProcessRun {
 	/** It is true if somebody will get an error. */
 	#isWatched = false;
 
-	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramNews, ProgramEnd>, by: Placer) {
+	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramEvent, ProgramEnd>, by: Placer) {
 		this.stdout = new KeptOutput(() => this.#watch(), `the output of "${program}"`);
 		this.#id = id;
 		this.#call = call;
@@ -142,12 +142,12 @@ export class RemoteRun implements ProcessRun {
 		});
 	}
 
-	async #steer(word: ProgramWord): Promise<void> {
+	async #steer(control: ProgramControl): Promise<void> {
 		await this.#starting;
 		const { node } = this;
 		if (node === undefined || this.#call.isFinished()) return;
 		try {
-			await callAt({ node }, {}, this.#by).spawnFn(steerProgram, this.#id, word);
+			await callAt({ node }, {}, this.#by).spawnFn(steerProgram, this.#id, control);
 		} catch (error) {
 			// If the node is lost, the run itself reports it.
 			if (!isSkeinError(error, "SKEIN_TASK_LOST") && !isSkeinError(error, "SKEIN_UNSCHEDULABLE")) throw error;

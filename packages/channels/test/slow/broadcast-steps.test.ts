@@ -127,8 +127,8 @@ it("a message that somebody reads or has not read is not overwritten, also if th
 it("what a reader gets and what it misses are all messages (B2)", () => {
 	withoutGates();
 	const check = ([sent, readers]: Results): void => {
-		const [heard] = readers as [unknown];
-		const { got, missed } = heard as { got: number[]; missed: number };
+		const [received] = readers as [unknown];
+		const { got, missed } = received as { got: number[]; missed: number };
 		expect(got).toEqual(got.toSorted());
 		// It may come after the first message was overwritten, and end before the second one is there.
 		if (got.length > 0) expect([0, 1]).toContain(got[0]! - 1 - missed);
