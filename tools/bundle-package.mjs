@@ -77,7 +77,10 @@ async function bundle() {
 		logLevel: "warn",
 		checks: { pluginTimings: false },
 	});
-	const core = await loadedBy(build, [built("skein/dist/index.js"), built("runtime/dist/thread/open-lane.js")]);
+	const core = await loadedBy(build, [
+		built("skein/dist/index.js"),
+		built("runtime/dist/thread/open-worker-channel.js"),
+	]);
 	const { output } = await build.write({
 		dir: dist,
 		format: "esm",

@@ -12,10 +12,10 @@ export function open({ iterations }: ContestantOptions): Caller {
 	const module = new URL("./raw-cpu-worker.js", import.meta.url);
 	const expected = burn(Number(iterations));
 	const pending = new PendingAnswers();
-	const lanes = Array.from({ length: availableParallelism() }, () => ({ worker: new Worker(module), tasks: 0 }));
-	for (const lane of lanes) {
-		lane.worker.on("message", ([slot, result]: [number, number]) => {
-			lane.tasks -= 1;
+	const threads = Array.from({ length: availableParallelism() }, () => ({ worker: new Worker(module), tasks: 0 }));
+	for (const thread of threads) {
+		thread.worker.on("message", ([slot, result]: [number, number]) => {
+			thread.tasks -= 1;
 			pending.settle(slot, result);
 		});
 	}
@@ -23,12 +23,12 @@ export function open({ iterations }: ContestantOptions): Caller {
 		kind: "calls",
 		call: () => {
 			const answer = pending.add();
-			const lane = lanes.reduce((least, other) => (other.tasks < least.tasks ? other : least));
-			lane.tasks += 1;
-			lane.worker.postMessage([pending.slot, iterations]);
+			const thread = threads.reduce((least, other) => (other.tasks < least.tasks ? other : least));
+			thread.tasks += 1;
+			thread.worker.postMessage([pending.slot, iterations]);
 			return answer;
 		},
 		accepts: (answer) => answer === expected,
-		close: async () => void (await Promise.all(lanes.map(({ worker }) => worker.terminate()))),
+		close: async () => void (await Promise.all(threads.map(({ worker }) => worker.terminate()))),
 	};
 }

@@ -65,7 +65,7 @@ export interface TableSources {
 	/** The nodes that live according to others. */
 	readonly roster: { living(): readonly MemberNews[] };
 	/** What became of the attempts to reach these nodes. */
-	readonly contacts: { fateOf(news: MemberNews): Fate | undefined };
+	readonly contacts: { fateOf(update: MemberNews): Fate | undefined };
 	readonly addresses: () => readonly KnownAddress[];
 	readonly clock: Clock;
 }
@@ -106,7 +106,11 @@ export class TableOfCluster {
 		return {
 			nodes: [
 				...living.map((member) => ({ name: member.name, address: member.address, ...fateOfMember(member) })),
-				...unmet.map((news) => ({ name: news.name, address: news.address, ...(contacts.fateOf(news) ?? UNTRIED) })),
+				...unmet.map((update) => ({
+					name: update.name,
+					address: update.address,
+					...(contacts.fateOf(update) ?? UNTRIED),
+				})),
 				...[...this.#gone.values()].map(({ name, address, state, at }) => ({ name, address, state, ago: now - at })),
 			],
 			addresses: configured,

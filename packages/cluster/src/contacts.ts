@@ -93,11 +93,11 @@ export class Contacts {
 	}
 
 	/** Whether it makes sense to dial a node of which the peer has told. */
-	mayDial(news: MemberNews, peer: Member): boolean {
+	mayDial(update: MemberNews, peer: Member): boolean {
 		const { mayDial = () => true, address = () => "" } = this.#options;
-		if (mayDial(news.address, peer)) return true;
+		if (mayDial(update.address, peer)) return true;
 		// That node will not dial this one either.
-		if (address() === "") this.warn(news, new Error("that address is only reachable from its own machine or server"));
+		if (address() === "") this.warn(update, new Error("that address is only reachable from its own machine or server"));
 		return false;
 	}
 

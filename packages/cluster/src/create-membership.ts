@@ -13,7 +13,7 @@ import { Contacts } from "./contacts.js";
 import { Gossip } from "./gossip.js";
 import { LinksWanted } from "./links-wanted.js";
 import { Member } from "./member.js";
-import { FunctionLists, MemberTable, ToldMembers } from "./member-table.js";
+import { FunctionLists, GossipedMembers, MemberTable } from "./member-table.js";
 import type { ClusterEvent, Membership, MembershipOptions } from "./membership-contract.js";
 import { UnlinkedMembers } from "./unlinked-members.js";
 
@@ -28,7 +28,7 @@ class GossipMembership implements Membership {
 	readonly #contacts: Contacts;
 	readonly #gossip: Gossip;
 	readonly #links: LinksWanted;
-	readonly #told: ToldMembers;
+	readonly #gossiped: GossipedMembers;
 	readonly #unlinked: UnlinkedMembers;
 	readonly #known: TableOfCluster;
 	readonly #addresses: ConfiguredAddresses;
@@ -63,20 +63,20 @@ class GossipMembership implements Membership {
 				const { node, functions = [] } = describe?.() ?? {};
 				return node === undefined ? {} : { node, functions: this.#lists.add(functions) };
 			},
-			mayDial: (news, peer) => this.#contacts.mayDial(news, peer),
-			onNews: (news) => {
+			mayDial: (update, peer) => this.#contacts.mayDial(update, peer),
+			onUpdate: (update) => {
 				this.#links.forgetNeighbours();
-				if (news.status === "left") this.#contacts.drop(news);
-				this.#told.hear(news);
+				if (update.status === "left") this.#contacts.drop(update);
+				this.#gossiped.receive(update);
 			},
-			onTold: (news, isAtOnce) => {
+			onDiscovered: (update, isAtOnce) => {
 				// In a large cluster, every round looks for the nodes to which a link is wanted.
 				if (this.#links.areMany && !isAtOnce) return;
-				if (this.#links.wants(news) && !this.#contacts.isLinked(news)) this.#contacts.meet(news, isAtOnce);
+				if (this.#links.wants(update) && !this.#contacts.isLinked(update)) this.#contacts.meet(update, isAtOnce);
 			},
 			onRound: () => {
 				this.#links.adjust();
-				if (this.#links.areMany) this.#told.addAll();
+				if (this.#links.areMany) this.#gossiped.addAll();
 				this.#flush();
 			},
 		});
@@ -90,14 +90,14 @@ class GossipMembership implements Membership {
 			onUnused: (link, peer) => this.#retire(link, peer),
 			clock,
 		});
-		this.#told = new ToldMembers({
+		this.#gossiped = new GossipedMembers({
 			...options,
 			instance,
 			table: this.#table,
 			lists: this.#lists,
 			links: this.#links,
 			roster: this.#gossip.roster,
-			onNews: (kind, member) => {
+			onUpdate: (kind, member) => {
 				this.#tell(kind, member);
 				this.#view = undefined;
 			},
@@ -183,8 +183,8 @@ class GossipMembership implements Membership {
 
 	hear(peer: Member, message: NodeNews): void {
 		if (message.kind === "members") {
-			this.#gossip.hear(peer, message.members, message.digest);
-			this.#told.addOmitted();
+			this.#gossip.receive(peer, message.members, message.digest);
+			this.#gossiped.addOmitted();
 			this.#flush();
 			return;
 		}
@@ -231,7 +231,7 @@ class GossipMembership implements Membership {
 		}
 		this.#known.met(peer);
 		this.#options.onLink(link, peer);
-		this.#gossip.greet(link, peer);
+		this.#gossip.sendInitialState(link, peer);
 		if (known === undefined) this.#tell("joined", peer);
 		else if (wasSilent && !peer.busy) this.#tell("changed", peer);
 		this.#changed();

@@ -43,12 +43,12 @@ export class Exchange {
 	}
 
 	/** This is called with the number of a peer, after the updates that came with it. A request comes without updates. */
-	hear(link: Link, digest: number, isQuestion: boolean): void {
+	receive(link: Link, digest: number, isRequest: boolean): void {
 		const own = this.#digest();
 		const both = `${own} ${digest}`;
 		if (own === digest || this.#told.get(link) === both) return;
 		this.#told.set(link, both);
-		this.#options.tellAll(link, isQuestion ? own : undefined);
+		this.#options.tellAll(link, isRequest ? own : undefined);
 	}
 
 	close(): void {

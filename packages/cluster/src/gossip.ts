@@ -33,14 +33,14 @@ export interface GossipOptions {
 	/** Finds the member with this instance, if it has a link. */
 	readonly findPeer: (instance: string) => Member | undefined;
 	/** This is called when something about a node has changed. */
-	readonly onNews: (news: MemberNews) => void;
+	readonly onUpdate: (update: MemberNews) => void;
 	/**
 	 * This is called when others have told of a node that lives and has no link. `isAtOnce` is true if that node will not
 	 * dial.
 	 */
-	readonly onTold: (news: MemberNews, isAtOnce: boolean) => void;
+	readonly onDiscovered: (update: MemberNews, isAtOnce: boolean) => void;
 	/** Whether the address, which the peer has sent, can lead to the same node from here. */
-	readonly mayDial: (news: MemberNews, peer: Member) => boolean;
+	readonly mayDial: (update: MemberNews, peer: Member) => boolean;
 	/** This is called after each round of gossip. */
 	readonly onRound: () => void;
 	readonly clock: Clock;
@@ -55,17 +55,17 @@ export class Gossip {
 	/** The peers that this node has dialled, and that have not yet told which nodes they know. */
 	readonly #expected = new Map<Member, { readonly come: Promise<void>; readonly resolve: () => void }>();
 	/** The updates for the next round, by instance. */
-	#fresh = new Map<string, { readonly news: MemberNews; readonly by: Member | undefined }>();
+	#fresh = new Map<string, { readonly update: MemberNews; readonly by: Member | undefined }>();
 	/** The member whose message is being read. */
 	#speaker: Member | undefined;
-	#hasNewsOfSelf = true;
+	#hasOwnUpdate = true;
 	#round: Timer | undefined;
 	#burial: Timer | undefined;
 	#isClosed = false;
 
 	constructor(options: GossipOptions) {
 		this.#options = options;
-		this.roster = new Roster(options.instance ?? "", (news) => this.#noteNews(news));
+		this.roster = new Roster(options.instance ?? "", (update) => this.#noteUpdate(update));
 		const living = (): readonly MemberNews[] => this.roster.living();
 		const tellAll = (link: Link, digest?: number): void => this.#tell(link, living(), true, digest);
 		this.#exchange = new Exchange({ ...options, living, tellAll });
@@ -84,7 +84,7 @@ export class Gossip {
 	}
 
 	/** Tells a new peer about all other nodes. */
-	greet(link: Link, peer: Member): void {
+	sendInitialState(link: Link, peer: Member): void {
 		const { peer: hello } = link;
 		this.#vouchFor(peer);
 		if (hello.tellsMembers !== true || this.isProgram) return;
@@ -106,9 +106,9 @@ export class Gossip {
 	}
 
 	/** @param digest see `Exchange` */
-	hear(peer: Member, members: readonly MemberNews[], digest?: number): void {
+	receive(peer: Member, members: readonly MemberNews[], digest?: number): void {
 		if (this.#isClosed) return;
-		const { instance, address = () => "", mayDial, findPeer, onTold } = this.#options;
+		const { instance, address = () => "", mayDial, findPeer, onDiscovered } = this.#options;
 		// Nobody dials a node that does not listen. A node older than 0.2.0 does not know that this one exists.
 		const isAtOnce = this.#expected.has(peer) || address() === "";
 		const answers: MemberNews[] = [];
@@ -124,13 +124,13 @@ export class Gossip {
 		}
 		// This comes last, because whether a link to a node is wanted depends on the number of nodes.
 		for (const one of living) {
-			const news = this.roster.find(one);
-			if (news !== undefined) onTold(news, isAtOnce);
+			const update = this.roster.find(one);
+			if (update !== undefined) onDiscovered(update, isAtOnce);
 		}
 		const { link } = peer.connection;
 		if (peer.dialsLate && link !== undefined && !this.isProgram) {
 			if (answers.length > 0) this.#tell(link, answers);
-			if (digest !== undefined) this.#exchange.hear(link, digest, members.length === 0);
+			if (digest !== undefined) this.#exchange.receive(link, digest, members.length === 0);
 		}
 		// A full message is followed by a further one.
 		if (members.length < MAX_MEMBERS) this.#answered(peer);
@@ -156,7 +156,7 @@ export class Gossip {
 
 	/** This is called when the description of this node has changed. */
 	restate(): void {
-		this.#hasNewsOfSelf = true;
+		this.#hasOwnUpdate = true;
 		this.#soon();
 	}
 
@@ -221,11 +221,11 @@ export class Gossip {
 		this.#learn({ instance, name, address, incarnation: status === "alive" ? incarnation : incarnation + 1 });
 	}
 
-	#noteNews(news: MemberNews): void {
-		const isOwn = news.instance === this.#options.instance;
+	#noteUpdate(update: MemberNews): void {
+		const isOwn = update.instance === this.#options.instance;
 		// What this node says of itself is an answer, also for the peer that has told it of a suspicion.
-		this.#fresh.set(news.instance, { news, by: isOwn ? undefined : this.#speaker });
-		if (!isOwn) this.#options.onNews(news);
+		this.#fresh.set(update.instance, { update, by: isOwn ? undefined : this.#speaker });
+		if (!isOwn) this.#options.onUpdate(update);
 		this.#soon();
 	}
 
@@ -254,8 +254,8 @@ export class Gossip {
 
 	#introduce(): void {
 		const { address = () => "", self, describe } = this.#options;
-		if (!this.#hasNewsOfSelf || address() === "") return;
-		this.#hasNewsOfSelf = false;
+		if (!this.#hasOwnUpdate || address() === "") return;
+		this.#hasOwnUpdate = false;
 		this.roster.say({ name: self.name, address: address(), ...describe?.() });
 	}
 
@@ -269,26 +269,28 @@ export class Gossip {
 			const { link } = connection;
 			if (link?.peer.tellsMembers !== true) continue;
 			const wanted = fresh.filter(
-				({ news, by }) => by?.instance !== instance && (news.instance !== instance || news.status === "suspect"),
+				({ update, by }) => by?.instance !== instance && (update.instance !== instance || update.status === "suspect"),
 			);
 			if (wanted.length > 0)
 				this.#tell(
 					link,
-					wanted.map(({ news }) => news),
+					wanted.map(({ update }) => update),
 				);
 		}
 		this.#options.onRound();
 	}
 
 	/** A peer older than 0.2.0 is told only about nodes that live. It knows this node from its hello. */
-	#tell(link: Link, news: readonly MemberNews[], isGreeting = false, digest?: number): void {
-		if (link.peer.dialsLate === true) tell(link, news, isGreeting, digest);
+	#tell(link: Link, updates: readonly MemberNews[], isInitial = false, digest?: number): void {
+		if (link.peer.dialsLate === true) tell(link, updates, isInitial, digest);
 		else {
-			const living = news.filter(({ instance, status }) => instance !== this.#options.instance && status === "alive");
+			const living = updates.filter(
+				({ instance, status }) => instance !== this.#options.instance && status === "alive",
+			);
 			tell(
 				link,
 				living.map(({ instance, name, address }) => ({ instance, name, address })),
-				isGreeting,
+				isInitial,
 			);
 		}
 	}
@@ -310,11 +312,11 @@ export class Gossip {
  * Sends the updates in one message, or in several if the peer does not accept such a long frame. The first one of a link is also sent
  * if there are no updates.
  */
-function tell(link: Link, news: readonly MemberNews[], isGreeting: boolean, digest?: number): void {
+function tell(link: Link, updates: readonly MemberNews[], isInitial: boolean, digest?: number): void {
 	const room = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;
 	let members: MemberNews[] = [];
 	let length = 0;
-	for (const one of news) {
+	for (const one of updates) {
 		const more = lengthOf(one);
 		if (one.address.length > MAX_NAME || more > room) continue;
 		if (members.length === MAX_MEMBERS || length + more > room) {
@@ -325,7 +327,7 @@ function tell(link: Link, news: readonly MemberNews[], isGreeting: boolean, dige
 		members.push(one);
 		length += more;
 	}
-	if (isGreeting || members.length > 0)
+	if (isInitial || members.length > 0)
 		link.control({ kind: "members", members, ...(digest !== undefined && { digest }) });
 }
 

@@ -22,7 +22,7 @@ export class GroupLedger {
 		this.#forgetIfEmpty(entry);
 	}
 
-	hear(told: readonly CallGroup[]): void {
+	receive(told: readonly CallGroup[]): void {
 		for (const entry of this.#entries.values()) entry.others = 0;
 		for (const group of told) {
 			const entry = this.#entry(group);

@@ -61,9 +61,9 @@ export class LinksWanted {
 		this.#wasLarge = areMany;
 		const { roster, contacts, peers, instance } = this.#options;
 		const linked = new Set(peers().map((peer) => peer.instance));
-		for (const news of roster.living()) {
-			const isMissing = news.instance !== instance && !linked.has(news.instance);
-			if (isMissing && this.wants(news) && !contacts.has(news)) contacts.meet(news, true);
+		for (const update of roster.living()) {
+			const isMissing = update.instance !== instance && !linked.has(update.instance);
+			if (isMissing && this.wants(update) && !contacts.has(update)) contacts.meet(update, true);
 		}
 		if (areMany) this.#timer ??= this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#look());
 	}
@@ -81,7 +81,7 @@ export class LinksWanted {
 		const { roster, instance } = this.#options;
 		this.#neighbours ??= chooseNeighbours(
 			instance,
-			roster.living().flatMap((news) => (news.instance === instance ? [] : [news.instance])),
+			roster.living().flatMap((update) => (update.instance === instance ? [] : [update.instance])),
 		);
 		return this.#neighbours;
 	}

@@ -64,7 +64,7 @@ export class MemberTable {
 	}
 }
 
-interface ToldMembersOptions {
+interface GossipedMembersOptions {
 	/** This node, which is not one of them. */
 	readonly instance: string;
 	readonly fits: Fits;
@@ -73,24 +73,24 @@ interface ToldMembersOptions {
 	readonly links: Pick<LinksWanted, "areMany">;
 	readonly roster: Pick<Roster, "living">;
 	/** This is called when something about a member has changed that stays in the view. */
-	readonly onNews: (kind: ClusterEvent["kind"], member: Member) => void;
+	readonly onUpdate: (kind: ClusterEvent["kind"], member: Member) => void;
 	readonly onGone: (member: Member, kind: "left" | "lost") => void;
 }
 
 /** Keeps nodes in the view to which there is no link, by what others say about them. */
-export class ToldMembers {
-	readonly #options: ToldMembersOptions;
+export class GossipedMembers {
+	readonly #options: GossipedMembersOptions;
 	#areAll = false;
 
-	constructor(options: ToldMembersOptions) {
+	constructor(options: GossipedMembersOptions) {
 		this.#options = options;
 	}
 
 	/** A node with a link reports about itself, so it is left out here. */
-	hear(news: MemberNews): void {
-		const { table, lists, fits, onNews, onGone } = this.#options;
-		const { status, node } = news;
-		const known = table.findInstance(news.instance);
+	receive(update: MemberNews): void {
+		const { table, lists, fits, onUpdate, onGone } = this.#options;
+		const { status, node } = update;
+		const known = table.findInstance(update.instance);
 		if (known?.connection.link !== undefined) return;
 		if (status === "dead" || status === "left") {
 			if (known !== undefined) onGone(known, status === "left" ? "left" : "lost");
@@ -100,13 +100,13 @@ export class ToldMembers {
 		const isSuspected = status === "suspect";
 		if (node === undefined || (known === undefined && !areMany)) return;
 		if (isSuspected && known?.silent) return;
-		const member = known ?? new Member({ ...news, dialsLate: true }, fits, table.followers);
-		member.imagine(node, lists.find(news.functions));
+		const member = known ?? new Member({ ...update, dialsLate: true }, fits, table.followers);
+		member.imagine(node, lists.find(update.functions));
 		// In a small cluster, each node wants a link to every other one. Without it, calls from here do not arrive.
 		member.busy = isSuspected || !areMany;
 		member.silent = isSuspected;
 		if (known === undefined) table.add(member);
-		onNews(known === undefined ? "joined" : isSuspected ? "suspected" : "changed", member);
+		onUpdate(known === undefined ? "joined" : isSuspected ? "suspected" : "changed", member);
 	}
 
 	/**
@@ -120,9 +120,9 @@ export class ToldMembers {
 
 	addAll(): void {
 		this.#areAll = true;
-		for (const news of this.#options.roster.living()) {
-			const isOwn = news.instance === this.#options.instance;
-			if (!isOwn && this.#options.table.findInstance(news.instance) === undefined) this.hear(news);
+		for (const update of this.#options.roster.living()) {
+			const isOwn = update.instance === this.#options.instance;
+			if (!isOwn && this.#options.table.findInstance(update.instance) === undefined) this.receive(update);
 		}
 	}
 }

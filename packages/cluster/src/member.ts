@@ -132,7 +132,7 @@ export class Member implements NodeView {
 		this.busy = false;
 		this.silent = false;
 		this.#describe(node);
-		this.#hearState(state);
+		this.#applyState(state);
 		this.#replaceOffers(functions);
 	}
 
@@ -152,7 +152,7 @@ export class Member implements NodeView {
 	loseTouch(): void {
 		this.#touch();
 		this.#hasSaidGoodbye = false;
-		this.#hearState({ free: this.capacity, running: this.threads + this.#own, draining: false });
+		this.#applyState({ free: this.capacity, running: this.threads + this.#own, draining: false });
 	}
 
 	get free(): ResourceAmounts {
@@ -239,7 +239,7 @@ export class Member implements NodeView {
 	hear(message: Exclude<NodeNews, { kind: "members" }>): void {
 		this.#touch();
 		if (message.kind === "state") {
-			this.#hearState(message.state);
+			this.#applyState(message.state);
 		} else if (message.kind === "functions") {
 			// A function that was registered during the handshake is reported twice. It keeps its first index.
 			this.#offer(message.functions.filter(({ id }) => !this.#offers.has(id)));
@@ -265,9 +265,9 @@ export class Member implements NodeView {
 		this.gpus = gpus;
 	}
 
-	#hearState(state: NodeState): void {
+	#applyState(state: NodeState): void {
 		this.#state = state;
-		this.#ledger.hear(state.calls ?? []);
+		this.#ledger.receive(state.calls ?? []);
 		this.#others = Math.max(0, state.running - this.#own);
 	}
 

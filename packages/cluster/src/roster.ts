@@ -30,14 +30,14 @@ const MAX_INCARNATION = 2 ** 32 - 1;
 const RANK: Readonly<Record<MemberStatus, number>> = { alive: 0, suspect: 1, dead: 2, left: 3 };
 
 interface Known {
-	readonly news: MemberNews;
+	readonly update: MemberNews;
 	/** The time at which this node learnt that the other one is gone. */
 	readonly goneAt?: number;
 }
 
 export class Roster {
 	readonly #instance: string;
-	readonly #onNews: (news: MemberNews) => void;
+	readonly #onUpdate: (update: MemberNews) => void;
 	/** What this node tells about itself. It is undefined until `say` was called. */
 	self: MemberNews | undefined;
 	/** The other nodes, by instance. */
@@ -46,10 +46,10 @@ export class Roster {
 	readonly #health = new LocalHealth();
 	#living = 0;
 
-	/** @param onNews called with everything that is new, also about this node itself */
-	constructor(instance: string, onNews: (news: MemberNews) => void) {
+	/** @param onUpdate called with everything that is new, also about this node itself */
+	constructor(instance: string, onUpdate: (update: MemberNews) => void) {
 		this.#instance = instance;
-		this.#onNews = onNews;
+		this.#onUpdate = onUpdate;
 	}
 
 	/** The number of other nodes that live. */
@@ -67,19 +67,19 @@ export class Roster {
 	/** This node, if it has a description, and then all other nodes that live. */
 	living(): MemberNews[] {
 		const living = this.self === undefined ? [] : [this.self];
-		for (const { news, goneAt } of this.#known.values()) if (goneAt === undefined) living.push(news);
+		for (const { update, goneAt } of this.#known.values()) if (goneAt === undefined) living.push(update);
 		return living;
 	}
 
 	/** The latest update about a node that lives. */
 	find(instance: string): MemberNews | undefined {
 		const known = this.#known.get(instance);
-		return known?.goneAt === undefined ? known?.news : undefined;
+		return known?.goneAt === undefined ? known?.update : undefined;
 	}
 
 	/** The latest update about a node, whether it lives or not. */
 	last(instance: string): MemberNews | undefined {
-		return this.#known.get(instance)?.news;
+		return this.#known.get(instance)?.update;
 	}
 
 	/** This is called when the description of this node has changed. */
@@ -89,60 +89,60 @@ export class Roster {
 
 	/** This is called when the link to the node was lost. */
 	suspect(instance: string, now: number): void {
-		const news = this.find(instance);
-		if (news !== undefined) this.learn({ ...news, status: "suspect", from: this.#instance }, now);
+		const update = this.find(instance);
+		if (update !== undefined) this.learn({ ...update, status: "suspect", from: this.#instance }, now);
 	}
 
 	/** Applies an update from another node. If this node knows better, it returns what the sender must be told. */
-	learn(told: MemberNews, now: number): MemberNews | undefined {
-		if (told.instance === this.#instance) {
-			this.#contradict(told, now);
+	learn(received: MemberNews, now: number): MemberNews | undefined {
+		if (received.instance === this.#instance) {
+			this.#contradict(received, now);
 			return undefined;
 		}
-		const known = this.#known.get(told.instance);
-		if (known === undefined || isNewer(told, known.news)) {
-			this.#take(told, known, now);
+		const known = this.#known.get(received.instance);
+		if (known === undefined || isNewer(received, known.update)) {
+			this.#take(received, known, now);
 			return undefined;
 		}
 		if (
-			told.from !== undefined &&
-			told.incarnation === known.news.incarnation &&
-			this.#suspicions.get(told.instance)?.confirm(told.from)
+			received.from !== undefined &&
+			received.incarnation === known.update.incarnation &&
+			this.#suspicions.get(received.instance)?.confirm(received.from)
 		) {
-			this.#onNews(told);
+			this.#onUpdate(received);
 		}
-		const { status, incarnation = 0 } = known.news;
-		const isAlive = (told.status ?? "alive") === "alive";
+		const { status, incarnation = 0 } = known.update;
+		const isAlive = (received.status ?? "alive") === "alive";
 		// The sender has missed that the node contradicted.
-		if (status === "alive") return !isAlive && (told.incarnation ?? 0) < incarnation ? known.news : undefined;
+		if (status === "alive") return !isAlive && (received.incarnation ?? 0) < incarnation ? known.update : undefined;
 		if (!isAlive) return undefined;
 		// The node was found dead some time ago, perhaps because of a partition. As a suspected node, it can
 		// contradict.
-		return status === "dead" ? { ...known.news, status: "suspect", from: this.#instance } : known.news;
+		return status === "dead" ? { ...known.update, status: "suspect", from: this.#instance } : known.update;
 	}
 
 	/** Treats nodes as dead if they did not contradict in time, and forgets those that were lost long ago. */
 	advance(now: number): void {
 		const late = now - this.nextAt;
-		// While this node stood still, it could not hear anybody contradict. It may hear it now.
+		// While this node was stalled, it could not receive a refutation. One may arrive now.
 		if (late > PROBE_INTERVAL_MS) {
 			this.#health.doubt(now);
 			for (const suspicion of this.#suspicions.values()) suspicion.excuse(late + SUSPICION * PROBE_INTERVAL_MS);
 		}
 		for (const [instance, { endsAt }] of this.#suspicions) {
-			if (endsAt <= now) this.learn({ ...this.#known.get(instance)!.news, status: "dead" }, now);
+			if (endsAt <= now) this.learn({ ...this.#known.get(instance)!.update, status: "dead" }, now);
 		}
 		for (const [instance, { goneAt = now }] of this.#known)
 			if (goneAt + RETENTION_MS <= now) this.#known.delete(instance);
 	}
 
-	#take(told: MemberNews, before: Known | undefined, now: number): void {
+	#take(received: MemberNews, before: Known | undefined, now: number): void {
 		if (before === undefined && this.#known.size >= MAX_KNOWN_NODES) return;
-		const { instance, name, address, status = "alive", incarnation = 0, from } = told;
+		const { instance, name, address, status = "alive", incarnation = 0, from } = received;
 		const isGone = status === "dead" || status === "left";
-		const facts = told.node ?? before?.news.node;
-		const functions = told.functions ?? before?.news.functions;
-		const news: MemberNews = {
+		const facts = received.node ?? before?.update.node;
+		const functions = received.functions ?? before?.update.functions;
+		const update: MemberNews = {
 			instance,
 			name,
 			address,
@@ -153,10 +153,10 @@ export class Roster {
 			...(status === "suspect" && from !== undefined ? { from } : {}),
 		};
 		this.#living += (isGone ? 0 : 1) - (before === undefined || before.goneAt !== undefined ? 0 : 1);
-		this.#known.set(instance, { news, ...(isGone && { goneAt: now }) });
+		this.#known.set(instance, { update, ...(isGone && { goneAt: now }) });
 		if (status === "suspect") this.#suspicions.set(instance, this.#suspicion(from ?? "", now));
 		else this.#suspicions.delete(instance);
-		this.#onNews(news);
+		this.#onUpdate(update);
 	}
 
 	#suspicion(from: string, now: number): Suspicion {
@@ -179,19 +179,19 @@ export class Roster {
 
 	#raise(said: Omit<MemberNews, "status" | "incarnation">, above: number): void {
 		this.self = { ...said, status: "alive", incarnation: Math.min(MAX_INCARNATION, above + 1) };
-		this.#onNews(this.self);
+		this.#onUpdate(this.self);
 	}
 }
 
 /**
  * The higher incarnation number wins. With equal numbers, the worse status wins. A node that has left never comes back.
  */
-function isNewer(told: MemberNews, known: MemberNews): boolean {
+function isNewer(received: MemberNews, known: MemberNews): boolean {
 	if (known.status === "left") return false;
-	const ahead = (told.incarnation ?? 0) - (known.incarnation ?? 0);
+	const ahead = (received.incarnation ?? 0) - (known.incarnation ?? 0);
 	if (ahead !== 0) return ahead > 0;
-	const worse = RANK[told.status ?? "alive"] - RANK[known.status ?? "alive"];
-	return worse > 0 || (worse === 0 && known.node === undefined && told.node !== undefined);
+	const worse = RANK[received.status ?? "alive"] - RANK[known.status ?? "alive"];
+	return worse > 0 || (worse === 0 && known.node === undefined && received.node !== undefined);
 }
 
 /** The milliseconds for which such an event counts. */
@@ -200,7 +200,7 @@ const HEALTH_WINDOW_MS = 30_000;
 const MAX_HEALTH_MULTIPLIER = 3;
 
 /**
- * Estimates how well this node itself hears the others. If it was late, or if others had to ask whether it lives, then
+ * Estimates how reliably this node itself receives messages. If it was late, or if others had to ask whether it lives, then
  * what it misses says less about the other nodes. It gives them more time, as Lifeguard does.
  */
 class LocalHealth {

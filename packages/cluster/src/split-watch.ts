@@ -100,7 +100,7 @@ export class SplitWatch {
 		this.#consider();
 	}
 
-	hear(kind: ClusterEvent["kind"], node: SeenNode): void {
+	onEvent(kind: ClusterEvent["kind"], node: SeenNode): void {
 		const { instance = "", silent = false } = node;
 		const known = this.#known.get(instance);
 		const now = this.#options.clock.now();
@@ -118,9 +118,9 @@ export class SplitWatch {
 		}
 		if (this.#follows(instance, now)) this.#become("cut-off", FOLLOWS);
 		// Other events must not delay the decision.
-		const isNews = silent !== wasSilent || (kind !== "changed" && kind !== "suspected");
+		const hasChanged = silent !== wasSilent || (kind !== "changed" && kind !== "suspected");
 		const mayReturn = this.standing === "cut-off" && this.#mayReturn();
-		if (isNews || mayReturn !== (this.standing === "cut-off" && this.#timer !== undefined)) this.#consider();
+		if (hasChanged || mayReturn !== (this.standing === "cut-off" && this.#timer !== undefined)) this.#consider();
 	}
 
 	close(): void {

@@ -31,11 +31,11 @@ export class UnlinkedMembers {
 	}
 
 	async #dial(member: Member, mustAnswer: boolean): Promise<void> {
-		const news = this.#gossip.roster.find(member.instance);
-		if (news === undefined || member.connection.link !== undefined) return;
-		await this.#contacts.reach(news);
+		const update = this.#gossip.roster.find(member.instance);
+		if (update === undefined || member.connection.link !== undefined) return;
+		await this.#contacts.reach(update);
 		if (member.connection.link !== undefined) return;
-		const isReplaced = this.#contacts.isLinked(news);
+		const isReplaced = this.#contacts.isLinked(update);
 		if (!mustAnswer && !isReplaced) return;
 		this.#gossip.suspect(member.instance);
 		this.#onSuspected();

@@ -27,14 +27,14 @@ describe("the functions of a peer", () => {
 
 	it("are 100,000 at most, however many messages name them (W116)", () => {
 		const a = peer({ functions: offer("f") });
-		const hear = (first: number, count: number): void => {
+		const receive = (first: number, count: number): void => {
 			const ids = Array.from({ length: count }, (_, i) => `f${first + i}`);
 			a.hear({ kind: "functions", functions: offer(...ids) });
 		};
-		hear(0, 99_998);
-		hear(99_998, 1);
+		receive(0, 99_998);
+		receive(99_998, 1);
 		expect(a.offer("f99998")?.index).toBe(99_999);
-		expect(() => hear(99_999, 1)).toThrow(expect.objectContaining({ code: "SKEIN_LINK_FRAME" }));
+		expect(() => receive(99_999, 1)).toThrow(expect.objectContaining({ code: "SKEIN_LINK_FRAME" }));
 	});
 });
 
@@ -161,7 +161,7 @@ describe("the devices of a peer", () => {
 
 describe("the calls on a peer", () => {
 	const f = { function: "f", count: 1 };
-	const hear = (a: Member, count: number): void =>
+	const receive = (a: Member, count: number): void =>
 		a.hear({
 			kind: "state",
 			state: { free: {}, running: count, draining: false, calls: count === 0 ? [] : [{ ...f, count }] },
@@ -172,15 +172,15 @@ describe("the calls on a peer", () => {
 		expect(a.groups()).toBeUndefined();
 		for (let call = 0; call < 3; call += 1) a.book({ group: f });
 		expect(a.groups()).toEqual([{ ...f, count: 3 }]);
-		hear(a, 5);
+		receive(a, 5);
 		expect(a.groups()).toEqual([{ ...f, count: 5 }]);
 		a.unbook({ group: f });
 		expect(a.groups()).toEqual([{ ...f, count: 4 }]);
-		hear(a, 1);
+		receive(a, 1);
 		expect(a.groups()).toEqual([{ ...f, count: 2 }]);
 		a.unbook({ group: f });
 		a.unbook({ group: f });
-		hear(a, 0);
+		receive(a, 0);
 		expect(a.groups()).toBeUndefined();
 	});
 

@@ -2,7 +2,7 @@ import type { MemberNews } from "@skein/kernel";
 import { describe, expect, it } from "vitest";
 import { Roster } from "../src/roster.js";
 
-const news = (instance: string, over: Partial<MemberNews> = {}): MemberNews => ({
+const update = (instance: string, over: Partial<MemberNews> = {}): MemberNews => ({
 	...{ instance, name: instance, address: `memory://${instance}`, status: "alive", incarnation: 1 },
 	...over,
 });
@@ -19,32 +19,32 @@ function start(): { readonly roster: Roster; readonly heard: string[] } {
 describe("a node", () => {
 	it("that others suspect or take for dead contradicts with a higher incarnation (R1)", () => {
 		const { roster, heard } = start();
-		roster.learn(news("a", { status: "suspect", incarnation: 1, from: "b" }), 0);
-		roster.learn(news("a", { status: "dead", incarnation: 7 }), 0);
-		roster.learn(news("a", { status: "dead", incarnation: 3 }), 0);
+		roster.learn(update("a", { status: "suspect", incarnation: 1, from: "b" }), 0);
+		roster.learn(update("a", { status: "dead", incarnation: 7 }), 0);
+		roster.learn(update("a", { status: "dead", incarnation: 3 }), 0);
 		expect(heard).toEqual(["a alive 1", "a alive 2", "a alive 8"]);
-		roster.learn(news("a", { status: "dead", incarnation: 2 ** 32 - 1 }), 0);
+		roster.learn(update("a", { status: "dead", incarnation: 2 ** 32 - 1 }), 0);
 		expect(roster.self?.incarnation).toBe(2 ** 32 - 1);
 	});
 
 	it("that says that it lives, and is suspected here, is told so", () => {
 		const { roster } = start();
-		roster.learn(news("b"), 0);
+		roster.learn(update("b"), 0);
 		roster.suspect("b", 0);
-		expect(roster.learn(news("b"), 1)).toMatchObject({ instance: "b", status: "suspect", from: "a" });
+		expect(roster.learn(update("b"), 1)).toMatchObject({ instance: "b", status: "suspect", from: "a" });
 		roster.advance(roster.nextAt);
 		expect([roster.size, roster.find("b")]).toEqual([0, undefined]);
-		expect(roster.learn(news("b"), 60_001)).toMatchObject({ instance: "b", status: "suspect", from: "a" });
-		expect(roster.learn(news("b", { incarnation: 2 }), 60_002)).toBeUndefined();
+		expect(roster.learn(update("b"), 60_001)).toMatchObject({ instance: "b", status: "suspect", from: "a" });
+		expect(roster.learn(update("b", { incarnation: 2 }), 60_002)).toBeUndefined();
 		expect(roster.size).toBe(1);
 	});
 
 	it("is dead the sooner, the more suspect it (R2)", () => {
 		const end = (confirmations: number): number => {
 			const { roster } = start();
-			for (const one of ["b", "c", "d", "e", "f"]) roster.learn(news(one), 0);
+			for (const one of ["b", "c", "d", "e", "f"]) roster.learn(update(one), 0);
 			for (const from of ["c", "d", "e"].slice(0, confirmations)) {
-				roster.learn(news("b", { status: "suspect", from }), 0);
+				roster.learn(update("b", { status: "suspect", from }), 0);
 			}
 			return roster.nextAt;
 		};
@@ -55,7 +55,7 @@ describe("a node", () => {
 
 	it("that stood still hears first who contradicts, but only once for each suspicion (R4)", () => {
 		const { roster } = start();
-		roster.learn(news("b"), 0);
+		roster.learn(update("b"), 0);
 		roster.suspect("b", 0);
 		const woken = roster.nextAt + 30_000;
 		roster.advance(woken);
@@ -67,38 +67,38 @@ describe("a node", () => {
 	it("that others suspect gives the others more time, until this is a while ago (R4)", () => {
 		const { roster } = start();
 		const timeAt = (now: number, instance: string): number => {
-			roster.learn(news(instance), now);
+			roster.learn(update(instance), now);
 			roster.suspect(instance, now);
 			const time = roster.nextAt - now;
-			roster.learn(news(instance, { incarnation: 2 }), now);
+			roster.learn(update(instance, { incarnation: 2 }), now);
 			return time;
 		};
 		expect(timeAt(0, "b")).toBe(2_000);
-		roster.learn(news("a", { status: "suspect", from: "c" }), 0);
+		roster.learn(update("a", { status: "suspect", from: "c" }), 0);
 		expect(timeAt(1, "c")).toBe(4_000);
-		for (const incarnation of [2, 3, 4, 5]) roster.learn(news("a", { status: "suspect", incarnation }), 1);
+		for (const incarnation of [2, 3, 4, 5]) roster.learn(update("a", { status: "suspect", incarnation }), 1);
 		expect(timeAt(2, "d")).toBeGreaterThan(4_000);
 		expect(timeAt(30_001, "e")).toBe(timeAt(100_000, "f"));
 	});
 
 	it("that left does not come back, and is forgotten in the end", () => {
 		const { roster } = start();
-		roster.learn(news("b", { status: "left" }), 0);
-		expect(roster.learn(news("b", { incarnation: 5 }), 1)).toMatchObject({ status: "left" });
+		roster.learn(update("b", { status: "left" }), 0);
+		expect(roster.learn(update("b", { incarnation: 5 }), 1)).toMatchObject({ status: "left" });
 		expect(roster.size).toBe(0);
 		roster.advance(600_000);
-		roster.learn(news("b", { incarnation: 5 }), 600_001);
+		roster.learn(update("b", { incarnation: 5 }), 600_001);
 		expect(roster.size).toBe(1);
 	});
 });
 
 it("two nodes that hear the same in another order know the same (R3)", () => {
 	const said = [
-		news("b"),
-		news("b", { status: "suspect", from: "c" }),
-		news("b", { incarnation: 2 }),
-		news("b", { status: "dead", incarnation: 2 }),
-		news("b", { incarnation: 3 }),
+		update("b"),
+		update("b", { status: "suspect", from: "c" }),
+		update("b", { incarnation: 2 }),
+		update("b", { status: "dead", incarnation: 2 }),
+		update("b", { incarnation: 3 }),
 	];
 	const known = (order: readonly MemberNews[]): unknown => {
 		const { roster } = start();

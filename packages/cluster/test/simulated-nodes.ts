@@ -54,7 +54,7 @@ class End implements Link {
 	readonly #held: (() => void)[] = [];
 	/** The time at which the last message arrives that was sent. */
 	#arrival = 0;
-	#heardAt = 0;
+	#receivedAt = 0;
 	#isOver = false;
 	#handlers: LinkHandlers | undefined;
 	#end!: (end: LinkEnd) => void;
@@ -75,16 +75,16 @@ class End implements Link {
 		// Nodes older than 0.2.0 do not know these messages.
 		if (message.kind === "members" && this.other.peer.tellsMembers !== true) return;
 		this.#all.sent += 1;
-		this.#carry(() => this.other.#hear(message));
+		this.#carry(() => this.other.#receive(message));
 	}
 
 	/** From now on, each side sends pings, and ends the link if it gets none. */
 	ping(): void {
 		const { clock } = this.#all;
-		this.#heardAt = clock.now();
+		this.#receivedAt = clock.now();
 		const tick = (): void => {
 			if (this.#isOver) return;
-			if (clock.now() - this.#heardAt >= SILENCE) {
+			if (clock.now() - this.#receivedAt >= SILENCE) {
 				this.lose(silence());
 				const details = { code: "SKEIN_LINK_TIMEOUT" };
 				this.#carry(() => this.other.lose(new SkeinError("SKEIN_LINK_CLOSED", "the peer got no answer", { details })));
@@ -92,7 +92,7 @@ class End implements Link {
 			}
 			this.#all.pings += 1;
 			this.#carry(() => {
-				this.other.#heardAt = clock.now();
+				this.other.#receivedAt = clock.now();
 			});
 			clock.schedule(PING, tick);
 		};
@@ -134,7 +134,7 @@ class End implements Link {
 		this.#end(error === undefined ? {} : { error });
 	}
 
-	#hear(message: ControlMessage): void {
+	#receive(message: ControlMessage): void {
 		if (this.#handlers === undefined) this.#inbox.push(message);
 		else this.#handlers.onControl(message);
 	}
@@ -218,7 +218,7 @@ export class SimulatedNodes {
 			onChange: () => undefined,
 			onEvent(event, member) {
 				events.push(event);
-				if (member !== undefined) split.hear(event.kind, member);
+				if (member !== undefined) split.onEvent(event.kind, member);
 			},
 			clock: this.clock,
 			random: this.#random,

@@ -50,7 +50,7 @@ class Nodes {
 			const { [CUT_OFF]: _before, ...labels } = node.labels;
 			node.labels = label === undefined ? labels : { ...labels, [CUT_OFF]: label };
 			for (const [other, place] of this.#places) {
-				if (place.sees.has(name)) this.#soon(100, () => this.#places.get(other)?.watch.hear("changed", node));
+				if (place.sees.has(name)) this.#soon(100, () => this.#places.get(other)?.watch.onEvent("changed", node));
 			}
 		};
 		const { clock } = this;
@@ -69,7 +69,7 @@ class Nodes {
 		const others = [...this.#places.values()].filter(({ sees }) => sees.delete(name));
 		this.start(name);
 		this.clock.advance(3_000);
-		for (const other of others) other.watch.hear("lost", node);
+		for (const other of others) other.watch.onEvent("lost", node);
 	}
 
 	/** Ends the node without telling the others, who notice it later. */
@@ -77,7 +77,7 @@ class Nodes {
 		const { node, watch } = this.#places.get(name)!;
 		watch.close();
 		this.#places.delete(name);
-		for (const { watch: other, sees } of this.#places.values()) if (sees.delete(name)) other.hear("lost", node);
+		for (const { watch: other, sees } of this.#places.values()) if (sees.delete(name)) other.onEvent("lost", node);
 	}
 
 	/** Cuts the network into these parts, which reach no other node. All nodes that are in no part reach each other. */
@@ -89,7 +89,7 @@ class Nodes {
 				this.#soon(
 					2_000,
 					() => {
-						if (sees.delete(other)) watch.hear("lost", lost);
+						if (sees.delete(other)) watch.onEvent("lost", lost);
 					},
 					8_000,
 				);
@@ -148,7 +148,7 @@ class Nodes {
 				this.#soon(1_000, () => {
 					if (sees.has(other) || !this.#reach(name, other) || this.#places.get(other)?.node !== node) return;
 					sees.add(other);
-					watch.hear("joined", node);
+					watch.onEvent("joined", node);
 				});
 			}
 		}

@@ -1,7 +1,7 @@
 /** The runs that a node has claimed and not begun: prefetched ones, and those whose slot was filled while they were claimed. */
 import type { Clock, Timer } from "@skein/kernel";
 import type { RunAttempt } from "./run-attempt.js";
-import type { Lane } from "./run-store.js";
+import type { QueueKind } from "./run-store.js";
 
 /** Prefetched runs are given back if no slot becomes free for so long, because another node may be idle. */
 const STALL_MS = 250;
@@ -15,7 +15,7 @@ interface Entry {
 }
 
 export class Backlog {
-	readonly #lanes: Record<Lane, Entry[]> = { plain: [], ranked: [] };
+	readonly #queues: Record<QueueKind, Entry[]> = { plain: [], ranked: [] };
 	readonly #clock: Clock;
 	readonly #onOverdue: (attempts: readonly RunAttempt[]) => void;
 	#timer: Timer | undefined;
@@ -27,34 +27,34 @@ export class Backlog {
 		this.#onOverdue = onOverdue;
 	}
 
-	size(lane?: Lane): number {
-		return lane === undefined ? this.size("plain") + this.size("ranked") : this.#lanes[lane].length;
+	size(queueKind?: QueueKind): number {
+		return queueKind === undefined ? this.size("plain") + this.size("ranked") : this.#queues[queueKind].length;
 	}
 
 	add(attempt: RunAttempt, isPrefetched: boolean): void {
 		const prefetchedAt = isPrefetched ? this.#clock.now() : Number.POSITIVE_INFINITY;
-		this.#lanes[attempt.run.lane].push({ attempt, prefetchedAt });
+		this.#queues[attempt.run.queueKind].push({ attempt, prefetchedAt });
 		if (this.#timer === undefined) this.#expire();
 	}
 
-	/** Called when a slot was given up. Removes the oldest run whose lane has a free one. */
-	takeNext(slots: { free(lane: Lane): number }): RunAttempt | undefined {
+	/** Called when a slot was given up. Removes the oldest run whose queue has a free one. */
+	takeNext(slots: { free(queueKind: QueueKind): number }): RunAttempt | undefined {
 		// If the process was frozen, the timer has not fired yet, and the lease may have ended.
 		this.#expire();
 		this.#freedAt = this.#clock.now();
-		const plain = slots.free("plain") > 0 ? this.#lanes.plain[0] : undefined;
-		const ranked = slots.free("ranked") > 0 ? this.#lanes.ranked[0] : undefined;
+		const plain = slots.free("plain") > 0 ? this.#queues.plain[0] : undefined;
+		const ranked = slots.free("ranked") > 0 ? this.#queues.ranked[0] : undefined;
 		const next =
 			plain === undefined || (ranked !== undefined && ranked.attempt.key < plain.attempt.key) ? ranked : plain;
-		return next && this.#lanes[next.attempt.run.lane].shift()!.attempt;
+		return next && this.#queues[next.attempt.run.queueKind].shift()!.attempt;
 	}
 
-	takeAll(lane: Lane): RunAttempt[] {
-		return this.#lanes[lane].splice(0).map(({ attempt }) => attempt);
+	takeAll(queueKind: QueueKind): RunAttempt[] {
+		return this.#queues[queueKind].splice(0).map(({ attempt }) => attempt);
 	}
 
 	#expire(): void {
-		const [first] = this.#lanes.plain;
+		const [first] = this.#queues.plain;
 		if (first === undefined) return;
 		const stallsAt = Math.max(first.prefetchedAt, this.#freedAt) + STALL_MS;
 		const left = Math.min(stallsAt, first.prefetchedAt + MAX_WAIT_MS) - this.#clock.now();

@@ -32,7 +32,7 @@ export interface ListPage {
 	readonly next: string | undefined;
 }
 
-export interface RunNews {
+export interface RunEvents {
 	readonly signals: readonly Signal[];
 	readonly ends: readonly EndTime[];
 }
@@ -109,7 +109,7 @@ export const durableCalls = {
 	/** What has happened so far: the signals that are later than `after`, unless that is undefined, and the ends of other runs. */
 	peek: distributed(
 		{ id: "skein/durable/peek", ...origin },
-		(id: string, after: number | undefined, runs: readonly string[]): Promise<RunNews> =>
+		(id: string, after: number | undefined, runs: readonly string[]): Promise<RunEvents> =>
 			service().persist(async (store) => {
 				// A child may signal its parent and then end. Whoever sees the end must see the signal.
 				const ends = runs.length === 0 ? [] : await store.endTimes(runs.filter(isRunId));

@@ -136,18 +136,18 @@ export class DurableService implements NodeService {
 	}
 
 	/** For attempts and for waits, which outlast an outage of any length. */
-	persist<T>(question: (store: RunStore) => Promise<T>, signal?: AbortSignal): Promise<T> {
-		return this.#required().use(question, undefined, signal);
+	persist<T>(query: (store: RunStore) => Promise<T>, signal?: AbortSignal): Promise<T> {
+		return this.#required().use(query, undefined, signal);
 	}
 
 	/** For programs. */
-	use<T>(question: (store: RunStore) => Promise<T>): Promise<T> {
-		return this.#required().use(question, STORE_TIMEOUT);
+	use<T>(query: (store: RunStore) => Promise<T>): Promise<T> {
+		return this.#required().use(query, STORE_TIMEOUT);
 	}
 
 	/** For people who look at the runs, or change them. */
-	ask<T>(question: (store: RunStore) => Promise<T>): Promise<T> {
-		return this.#required().use(question, LOOK_TIMEOUT);
+	ask<T>(query: (store: RunStore) => Promise<T>): Promise<T> {
+		return this.#required().use(query, LOOK_TIMEOUT);
 	}
 
 	async drain(): Promise<void> {

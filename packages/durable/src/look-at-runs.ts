@@ -9,7 +9,7 @@ import type { FoundRun, QueueCounts, RunStore } from "./run-store.js";
 import { valueBytes } from "./stored-record.js";
 
 interface HasStore extends NodeService {
-	ask<T>(question: (store: RunStore) => Promise<T>): Promise<T>;
+	ask<T>(query: (store: RunStore) => Promise<T>): Promise<T>;
 }
 
 export interface RunView {
@@ -39,7 +39,7 @@ export interface RunList {
 const MAX_ENTRIES = 50;
 
 const service = { module: import.meta.url, service: "durable" };
-const ask = <T>(question: (store: RunStore) => Promise<T>): Promise<T> => currentService<HasStore>().ask(question);
+const ask = <T>(query: (store: RunStore) => Promise<T>): Promise<T> => currentService<HasStore>().ask(query);
 
 /** What waits, runs, sleeps or has failed. */
 export const listRuns = distributed(

@@ -105,7 +105,7 @@ export class RunAttempt {
 	async work(): Promise<void> {
 		const { functions, slots, shortRuns } = this.#host;
 		const { head } = this.run;
-		const slot = slots.take(this.run.lane);
+		const slot = slots.take(this.run.queueKind);
 		this.#slot = slot;
 		try {
 			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name);

@@ -3,7 +3,7 @@
  * A run can also lend its slot while its step is stored. Then it queues for the next free one, before runs that have not begun.
  */
 import type { Clock, Timer } from "@skein/kernel";
-import type { Lane } from "./run-store.js";
+import type { QueueKind } from "./run-store.js";
 import type { RunTimes } from "./short-runs.js";
 
 /** There are more slots than threads, because most tasks wait for something. */
@@ -14,7 +14,7 @@ const STALL_MS = 2_000;
 const AFTER_STALL_MS = 300_000;
 
 export interface Slot extends RunTimes {
-	readonly lane: Lane;
+	readonly queueKind: QueueKind;
 	/** Greater for runs that began later. */
 	readonly number: number;
 	/** False while the run waits, and after its end. */
@@ -29,18 +29,18 @@ export interface Slot extends RunTimes {
 export interface RunSlotsOptions {
 	readonly clock: Clock;
 	readonly threads: number;
-	/** Limits both lanes together. By default each has its own slots, so ranked runs do not wait for others. */
+	/** Limits both queues together. By default each has its own slots, so ranked runs do not wait for others. */
 	readonly concurrency: number | undefined;
 }
 
 export class RunSlots {
-	readonly perLane: number;
+	readonly perQueue: number;
 	/** How many runs have lent their slots. All of them are plain. */
 	lenders = 0;
 	readonly #total: number;
 	readonly #clock: Clock;
 	readonly #onFree: () => void;
-	readonly #working: Record<Lane, number> = { plain: 0, ranked: 0 };
+	readonly #working: Record<QueueKind, number> = { plain: 0, ranked: 0 };
 	/** The lenders whose steps are stored. */
 	readonly #queued: { readonly slot: Slot; readonly resume: () => void }[] = [];
 	#taken = 0;
@@ -50,8 +50,8 @@ export class RunSlots {
 	#timer: Timer | undefined;
 
 	constructor({ clock, threads, concurrency }: RunSlotsOptions, onFree: () => void) {
-		this.perLane = concurrency ?? threads * RUNS_PER_THREAD;
-		this.#total = concurrency ?? 2 * this.perLane;
+		this.perQueue = concurrency ?? threads * RUNS_PER_THREAD;
+		this.#total = concurrency ?? 2 * this.perQueue;
 		this.#clock = clock;
 		this.#onFree = onFree;
 	}
@@ -61,14 +61,14 @@ export class RunSlots {
 		return this.#queued.length;
 	}
 
-	free(lane?: Lane): number {
+	free(queueKind?: QueueKind): number {
 		const total = this.#total - this.#working.plain - this.#working.ranked;
-		return Math.max(0, lane === undefined ? total : Math.min(total, this.perLane - this.#working[lane]));
+		return Math.max(0, queueKind === undefined ? total : Math.min(total, this.perQueue - this.#working[queueKind]));
 	}
 
-	take(lane: Lane): Slot {
+	take(queueKind: QueueKind): Slot {
 		const slot: Slot = {
-			lane,
+			queueKind,
 			number: this.#taken++,
 			isNeeded: true,
 			isHeld: false,
@@ -128,9 +128,9 @@ export class RunSlots {
 		const isHeld = slot.isNeeded && slot.write !== "lends";
 		if (isHeld === slot.isHeld) return;
 		slot.isHeld = isHeld;
-		this.#working[slot.lane] += isHeld ? 1 : -1;
+		this.#working[slot.queueKind] += isHeld ? 1 : -1;
 		if (isHeld) return;
-		if (slot.lane === "plain") this.#freed += 1;
+		if (slot.queueKind === "plain") this.#freed += 1;
 		this.#resumeLenders();
 		this.#onFree();
 	}

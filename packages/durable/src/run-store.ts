@@ -261,13 +261,13 @@ export interface RunEnd {
 }
 
 /** Runs with a priority or a limit are `ranked`, and so are those that a node without their function has put back. */
-export type Lane = "plain" | "ranked";
+export type QueueKind = "plain" | "ranked";
 
 /** A node that runs workflows. */
 export interface RunConsumer {
 	readonly name: string;
-	/** How many more runs of a lane the node takes now. Without a lane: of both together, which may be less than their sum. */
-	free(lane?: Lane): number;
+	/** How many more runs of a queue the node takes now. Without an argument: of both together, which may be less than their sum. */
+	free(queueKind?: QueueKind): number;
 	/** How many of its plain runs wait for a slot. */
 	readonly backlog?: number;
 	/** Whether a connected node has the function. */
@@ -291,7 +291,7 @@ export interface Claims {
 /** A run that this node has. The store renews its lease until `release`. Each method waits for a store that cannot be reached. */
 export interface ClaimedRun {
 	readonly id: string;
-	readonly lane: Lane;
+	readonly queueKind: QueueKind;
 	/** `attempts` and `lost` include the attempts of lost nodes. */
 	readonly head: RunHead;
 	/** True if the run is sure to have no journal yet. */

@@ -6,7 +6,7 @@ import { InFlight } from "./in-flight.js";
 import { type AttemptHost, RunAttempt } from "./run-attempt.js";
 import { RunFunctions } from "./run-functions.js";
 import { RunSlots } from "./run-slots.js";
-import type { ClaimedRun, Claims, Lane, RunConsumer } from "./run-store.js";
+import type { ClaimedRun, Claims, QueueKind, RunConsumer } from "./run-store.js";
 import { ShortRuns } from "./short-runs.js";
 import type { StoreConnection } from "./store-connection.js";
 
@@ -117,11 +117,12 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		return written;
 	}
 
-	free(lane?: Lane): number {
+	free(queueKind?: QueueKind): number {
 		const { slots } = this;
-		if (lane === undefined && this.#options.concurrency === undefined) return this.free("plain") + this.free("ranked");
-		const beyond = lane === "plain" ? this.shortRuns.prefetch(slots.perLane, slots.lenders) : 0;
-		const free = slots.free(lane) + beyond - this.#backlog.size(lane);
+		if (queueKind === undefined && this.#options.concurrency === undefined)
+			return this.free("plain") + this.free("ranked");
+		const beyond = queueKind === "plain" ? this.shortRuns.prefetch(slots.perQueue, slots.lenders) : 0;
+		const free = slots.free(queueKind) + beyond - this.#backlog.size(queueKind);
 		return free <= 0 || this.#isKeptFree() ? 0 : free;
 	}
 
@@ -130,7 +131,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	}
 
 	mayPrefetch(run: ClaimedRun): boolean {
-		return this.#options.concurrency === undefined && run.lane === "plain" && run.giveBack !== undefined;
+		return this.#options.concurrency === undefined && run.queueKind === "plain" && run.giveBack !== undefined;
 	}
 
 	hasFunction(id: string): boolean {
@@ -148,7 +149,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		else if (isSuspect && this.#suspect !== attempt) {
 			void this.#finish(attempt, attempt.putBack({}, withJitter(LOOK_AGAIN, this.random)));
 			this.#claims?.poll();
-		} else if (this.slots.free(run.lane) > 0) this.#begin(attempt);
+		} else if (this.slots.free(run.queueKind) > 0) this.#begin(attempt);
 		else this.#backlog.add(attempt, this.mayPrefetch(run));
 	}
 

@@ -44,7 +44,7 @@ export class StoreConnection implements StoreAccess {
 	/** True when no answer is waited for any more. */
 	#isEnded = false;
 	/** True after the outage was reported. */
-	#isTold = false;
+	#hasWarned = false;
 	#outage: string | undefined;
 
 	constructor(options: StoreConnectionOptions) {
@@ -133,8 +133,8 @@ export class StoreConnection implements StoreAccess {
 	#tell(error: unknown): void {
 		const { message, code } = unreachable(error);
 		this.#outage = message;
-		if (this.#isTold) return;
-		this.#isTold = true;
+		if (this.#hasWarned) return;
+		this.#hasWarned = true;
 		process.emitWarning(`workflows are waiting for their server: ${message}`, { type: "SkeinWarning", code });
 	}
 
@@ -147,7 +147,7 @@ export class StoreConnection implements StoreAccess {
 	async #connect(): Promise<RunStore> {
 		try {
 			const store = await this.#options.connect();
-			this.#isTold = false;
+			this.#hasWarned = false;
 			for (const tell of this.#openers) tell(store);
 			const opening = this.#store;
 			nextTurn(() => {

@@ -87,7 +87,7 @@ export class MeshNode {
 	}
 
 	/** Whether a piece could begin on a thread of this node. */
-	get hasRoom(): boolean {
+	get hasCapacity(): boolean {
 		return this.#running < this.#room;
 	}
 
@@ -103,7 +103,7 @@ export class MeshNode {
 
 	/** Takes a slot for one piece. Returns false if there is none. */
 	enter(): boolean {
-		if (!this.hasRoom) return false;
+		if (!this.hasCapacity) return false;
 		this.#running += 1;
 		return true;
 	}
@@ -162,7 +162,7 @@ export class WorkFlow {
 
 	#look(node: MeshNode): void {
 		// They wait for something other than a slot: for help, or for nodes that can vote.
-		if (node.hasRoom || !node.hasThreads) for (const batch of [...node.waiting]) batch.wake();
+		if (node.hasCapacity || !node.hasThreads) for (const batch of [...node.waiting]) batch.wake();
 		if (!node.hasEnergy) return;
 		const neighbours = this.#around.neighbours();
 		for (const name of neighbours) {

@@ -30,19 +30,19 @@ export function readArgument(address: ObjectAddress): unknown {
 	});
 }
 
-/** @param news where the result of the task is, or the id of an object that is lost */
-export function notifyCaller(task: RunningTask, news: KeptOffer | string): void {
+/** @param notification where the result of the task is, or the id of an object that is lost */
+export function notifyCaller(task: RunningTask, notification: KeptOffer | string): void {
 	const writer = new ByteWriter(256);
-	encodeValue(writer, news, "the notification");
+	encodeValue(writer, notification, "the notification");
 	task.tellOfKept(copyBytes(writer.bytes, 0, writer.position));
 }
 
 /** The pending requests of each task, oldest first (A1). */
-const questions = new WeakMap<RunningTask, ((answer: Frame) => void)[]>();
+const requests = new WeakMap<RunningTask, ((answer: Frame) => void)[]>();
 
 function ask(task: RunningTask, id: string): Promise<LostAnswer> {
-	const open = questions.get(task) ?? [];
-	questions.set(task, open);
+	const open = requests.get(task) ?? [];
+	requests.set(task, open);
 	task.answered = (frame) => open.shift()?.(frame);
 	return new Promise((resolve, reject) => {
 		const fail = (): void => resolve(["fail"]);

@@ -51,7 +51,7 @@ export class PersistentMemory {
 		const known = await this.find(name);
 		if (known !== undefined) return known;
 		await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-		await this.#checkRoom(size);
+		await this.#checkCapacity(size);
 		const file = await open(this.#pathOf(name), "a", 0o600);
 		try {
 			if ((await file.stat()).size === 0) await file.truncate(size);
@@ -97,7 +97,7 @@ export class PersistentMemory {
 		}
 	}
 
-	async #checkRoom(size: number): Promise<void> {
+	async #checkCapacity(size: number): Promise<void> {
 		let taken = 0;
 		for (const name of await readdir(this.#folder))
 			taken += await stat(join(this.#folder, name)).then(

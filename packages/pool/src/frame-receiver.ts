@@ -1,4 +1,4 @@
-/** The receiving end of a lane, on either side. Frames come from the ring, or were posted as messages on the port. */
+/** The receiving end of a channel, on either side. Frames come from the ring, or were posted as messages on the port. */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { type Attachment, type Frame, frameIn, frameLength } from "@skein/kernel";
 import { IN_RING, type RingMemory, ringFlags } from "./ring/ring-memory.js";
@@ -14,7 +14,7 @@ export class FrameReceiver {
 	}
 
 	/** Called with each message that the event loop delivers. */
-	receive(message: LaneMessage): void {
+	receive(message: ChannelMessage): void {
 		this.#posted.receive(message);
 	}
 
@@ -40,7 +40,7 @@ export class FrameReceiver {
 	}
 }
 
-/** The receiving end of a lane's port. It keeps posted frames until the ring reaches their headers. */
+/** The receiving end of a channel's port. It keeps posted frames until the ring reaches their headers. */
 export class PostedFrames {
 	readonly #port: MessagePort;
 	#frames: PostedFrame[] = [];
@@ -50,7 +50,7 @@ export class PostedFrames {
 	}
 
 	/** Called with each message that the event loop delivers. */
-	receive(message: LaneMessage): void {
+	receive(message: ChannelMessage): void {
 		if (message !== null) this.#frames.push(message);
 	}
 
@@ -63,7 +63,7 @@ export class PostedFrames {
 		while (this.#frames.length === 0) {
 			const next = receiveMessageOnPort(this.#port);
 			if (next === undefined) return undefined;
-			this.receive(next.message as LaneMessage);
+			this.receive(next.message as ChannelMessage);
 		}
 		// Messages come in the order of their frames. If the next one is for a later frame, this frame's message was lost.
 		if (this.#frames[0]!.at !== start) return { bytes, view, start, end, attachments: undefined };
@@ -84,4 +84,4 @@ export interface PostedFrame {
 	readonly attachments: Attachment[] | undefined;
 }
 
-export type LaneMessage = PostedFrame | null;
+export type ChannelMessage = PostedFrame | null;

@@ -1,5 +1,5 @@
 /**
- * The sending end of a lane, on either side. Small frames go through the ring. Large ones are posted as a message, with
+ * The sending end of a channel, on either side. Small frames go through the ring. Large ones are posted as a message, with
  * their header in the ring to keep the order. Attachments have a message of their own: V8 starts a garbage collection
  * whenever a buffer arrives in a heap that has large buffers, so no others may arrive together with them.
  *

@@ -50,7 +50,7 @@ function attempt<T>(ask: () => T): T | undefined {
 export const OF_THREAD = NO_CALL - 1;
 
 /** The running child processes of the tasks of one thread. They are killed with the thread, unless their task has returned. */
-export class LanePrograms {
+export class ChannelPrograms {
 	/** The calls whose tasks have started them, or NO_CALL, or OF_THREAD. */
 	readonly #running = new Map<number, number>();
 

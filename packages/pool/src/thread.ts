@@ -2,9 +2,10 @@
  * What a worker thread needs of this package, and what tasks can read about themselves. The part that hosts threads is
  * left out, because each imported module costs every starting thread half a millisecond.
  */
+
+export type { BarFlag, LaneOpening } from "./channel-messages.js";
+export { decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./channel-messages.js";
 export { currentTask, findCurrentTask } from "./current-task.js";
-export type { BarFlag, LaneOpening } from "./lane-messages.js";
-export { decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./lane-messages.js";
 export { REPORT_WINDOW } from "./stream/lossy-sender.js";
 export { StreamInbox } from "./stream/stream-inbox.js";
 export { StreamSender, sharedInResults } from "./stream/stream-sender.js";
@@ -12,8 +13,8 @@ export type { LogEntry } from "./stream/task-logs.js";
 export { formOf, isAsyncIterable, TaskStreams } from "./stream/task-streams.js";
 export { adoptProcessInfo } from "./thread/adopt-process-info.js";
 export { type CallContext, contextSection, mayHaveContext, takeContext, useContext } from "./thread/call-context.js";
+export { type ChannelServer, type NestedCalls, serveChannel } from "./thread/channel-server.js";
 export { forwardLogs } from "./thread/forward-logs.js";
-export { type LaneServer, type NestedCalls, serveLane } from "./thread/lane-server.js";
 export { LocalValues, threadValues } from "./thread/local-values.js";
 export { outliveErrors } from "./thread/outlive-errors.js";
 export { outliveOutput, printAtOnce } from "./thread/print-at-once.js";

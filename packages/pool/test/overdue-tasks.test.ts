@@ -2,7 +2,7 @@
 import { FrameKind, type PoolCall } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, describe, expect, it } from "vitest";
-import { type OverdueLane, OverdueTasks } from "../src/host/overdue-tasks.js";
+import { type OverdueChannel, OverdueTasks } from "../src/host/overdue-tasks.js";
 import type { BlockingTask } from "../src/thread/blocking-task.js";
 import { startPool, type TestCall, type TestPool } from "./fixtures/start-pool.js";
 
@@ -74,7 +74,7 @@ describe("a task that only waits for something", () => {
 	});
 });
 
-class Lane implements OverdueLane {
+class WorkerChannel implements OverdueChannel {
 	readonly worker = { threadId: 7 };
 	closed = false;
 	readonly ring = { heartbeat: 0, left: 0 };
@@ -94,17 +94,17 @@ class Lane implements OverdueLane {
 
 /** Without a task, the thread answers no question. */
 function stage(task?: BlockingTask, replaceBlocked = false) {
-	const [lane, clock, ended] = [new Lane(), createVirtualClock(), [] as Lane[]];
+	const [channel, clock, ended] = [new WorkerChannel(), createVirtualClock(), [] as WorkerChannel[]];
 	const calls: PoolCall[] = [];
 	const owner = {
-		lanes: () => [lane],
+		channels: () => [channel],
 		calls: () => calls,
-		end: (one: Lane) => ended.push(one),
+		end: (one: WorkerChannel) => ended.push(one),
 		release: () => undefined,
 		replaceBlocked,
 	};
 	const questions: number[] = [];
-	const tasks = new OverdueTasks<Lane>(owner, clock, async (threads) => {
+	const tasks = new OverdueTasks<WorkerChannel>(owner, clock, async (threads) => {
 		questions.push(...threads);
 		return new Map(task && [[7, task]]);
 	});
@@ -114,41 +114,41 @@ function stage(task?: BlockingTask, replaceBlocked = false) {
 			await turn();
 		}
 	};
-	return { lane, calls, clock, ended, questions, tasks, pass };
+	return { channel, calls, clock, ended, questions, tasks, pass };
 }
 
 describe("a thread that native code holds for one of two tasks (O5)", () => {
 	function abortOne(replaceBlocked = true) {
 		const staged = stage(undefined, replaceBlocked);
-		const { lane, calls, tasks } = staged;
-		calls.push(...[1, 2].map((id) => ({ id, lane, phase: "started" }) as unknown as PoolCall));
+		const { channel, calls, tasks } = staged;
+		calls.push(...[1, 2].map((id) => ({ id, channel, phase: "started" }) as unknown as PoolCall));
 		tasks.asked(calls[0]!, 10_000);
 		return staged;
 	}
 
 	it("is ended with the grace period", async () => {
-		const { lane, ended, pass } = abortOne();
-		lane.isBlocked = true;
+		const { channel, ended, pass } = abortOne();
+		channel.isBlocked = true;
 		await pass(9);
 		expect(ended).toEqual([]);
 		await pass(2);
-		expect(ended).toContain(lane);
+		expect(ended).toContain(channel);
 	});
 
 	it("is ended later if it was blocked only for a part of that time", async () => {
-		const { lane, ended, pass } = abortOne();
+		const { channel, ended, pass } = abortOne();
 		await pass(9);
-		lane.nudge();
-		lane.isBlocked = true;
+		channel.nudge();
+		channel.isBlocked = true;
 		await pass(9);
 		expect(ended).toEqual([]);
 		await pass(5);
-		expect(ended).toContain(lane);
+		expect(ended).toContain(channel);
 	});
 
 	it("is spared without replaceBlocked", async () => {
-		const { lane, ended, pass } = abortOne(false);
-		lane.isBlocked = true;
+		const { channel, ended, pass } = abortOne(false);
+		channel.isBlocked = true;
 		await pass(30);
 		expect(ended).toEqual([]);
 	});
@@ -156,21 +156,21 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 
 describe("a function that goes on although its call was answered", () => {
 	it("costs a question now and then, and its thread if it blocks that for long", async () => {
-		const { lane, ended, questions, tasks, pass } = stage({ thread: 7, call: 1, left: 11_000 });
-		lane.ring.left = 1;
+		const { channel, ended, questions, tasks, pass } = stage({ thread: 7, call: 1, left: 11_000 });
+		channel.ring.left = 1;
 		tasks.watch();
 		await pass(60);
 		expect(questions).toEqual([]);
-		expect(lane.nudges).toBeLessThan(60);
-		lane.isBlocked = true;
+		expect(channel.nudges).toBeLessThan(60);
+		channel.isBlocked = true;
 		await pass(5);
-		expect(ended).toContain(lane);
+		expect(ended).toContain(channel);
 	});
 
 	it("may block it for a while", async () => {
-		const { lane, ended, questions, tasks, pass } = stage({ thread: 7, call: 1, left: 9_000 });
-		lane.ring.left = 1;
-		lane.isBlocked = true;
+		const { channel, ended, questions, tasks, pass } = stage({ thread: 7, call: 1, left: 9_000 });
+		channel.ring.left = 1;
+		channel.isBlocked = true;
 		tasks.watch();
 		await pass(5);
 		expect(questions.length).toBeGreaterThan(0);
@@ -178,11 +178,11 @@ describe("a function that goes on although its call was answered", () => {
 	});
 
 	it("is forgotten when it has ended", async () => {
-		const { lane, clock, tasks, pass } = stage({ thread: 7 });
-		lane.ring.left = 1;
+		const { channel, clock, tasks, pass } = stage({ thread: 7 });
+		channel.ring.left = 1;
 		tasks.watch();
 		await pass(1);
-		lane.ring.left = 0;
+		channel.ring.left = 0;
 		await pass(5);
 		expect(clock.pending).toBe(0);
 	});

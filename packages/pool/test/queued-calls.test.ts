@@ -12,9 +12,9 @@ import {
 } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
-import type { Lane } from "../src/host/lane.js";
-import { BACKLOG } from "../src/host/pick-lane.js";
+import { BACKLOG } from "../src/host/pick-channel.js";
 import { QueuedCalls } from "../src/host/queued-calls.js";
+import type { WorkerChannel } from "../src/host/worker-channel.js";
 import { WorkEstimate } from "../src/work-estimate.js";
 
 const plainFrame = (): Frame => bareFrame(FrameKind.call, 0);
@@ -30,7 +30,7 @@ function gangFrame(): Frame {
 /** A thread that has started two tasks, which is its limit. */
 function fullThread() {
 	const clock = createVirtualClock();
-	const failing = new FailingRunners<Lane>(clock);
+	const failing = new FailingRunners<WorkerChannel>(clock);
 	const queued = new QueuedCalls({
 		threads: 1,
 		adaptsLimits: true,
@@ -40,7 +40,7 @@ function fullThread() {
 		refuse: () => false,
 	});
 	const sent: PoolCall[] = [];
-	const lane = {
+	const channel = {
 		backlog: 0,
 		inFlight: 0,
 		active: 0,
@@ -49,16 +49,16 @@ function fullThread() {
 		activeOf: () => sent.length,
 		fits: () => true,
 		call: (call: PoolCall) => sent.push(call),
-	} as unknown as Lane;
-	queued.lanes = [lane];
+	} as unknown as WorkerChannel;
+	queued.channels = [channel];
 	const submit = (count: number, frame = plainFrame): void => {
 		for (let i = 0; i < count; i += 1) queued.submit({ target: 0 } as PoolCall, frame());
 	};
 	submit(2);
 	queued.memory.awaits(0);
-	queued.memory.onUpdate(lane, { target: 0, limit: 1_000, holdsMuch: false });
-	for (const call of sent) queued.adaptive!.onStarted(lane, call);
-	return { queued, lane, sent, submit, failing };
+	queued.memory.onUpdate(channel, { target: 0, limit: 1_000, holdsMuch: false });
+	for (const call of sent) queued.adaptive!.onStarted(channel, call);
+	return { queued, channel, sent, submit, failing };
 }
 
 it("sends the calls that were held back before a test skips time, and holds back later ones again", () => {
@@ -78,21 +78,21 @@ it("does not hold back the members of a gang", () => {
 });
 
 it("does not limit a function once one of its tasks has spawned another (A3)", () => {
-	const { queued, lane, sent, submit } = fullThread();
+	const { queued, channel, sent, submit } = fullThread();
 	submit(8);
 	sent[0]!.hasSpawned = true;
-	queued.adaptive!.onFinished(lane, sent[0]!);
+	queued.adaptive!.onFinished(channel, sent[0]!);
 	queued.pump();
-	queued.adaptive!.onStarted(lane, sent[2]!);
+	queued.adaptive!.onStarted(channel, sent[2]!);
 	submit(1);
 	expect(sent).toHaveLength(11);
 });
 
 it("a call that prefers a failing thread counts as one try of it", () => {
-	const { queued, lane, failing } = fullThread();
-	Object.assign(lane, { origin: 7 });
-	failing.failed(lane, 1);
+	const { queued, channel, failing } = fullThread();
+	Object.assign(channel, { origin: 7 });
+	failing.failed(channel, 1);
 	const tries = vi.spyOn(failing, "tries");
 	queued.submit({ target: 1, thread: 7 } as PoolCall, plainFrame());
-	expect(tries.mock.calls).toEqual([[lane]]);
+	expect(tries.mock.calls).toEqual([[channel]]);
 });

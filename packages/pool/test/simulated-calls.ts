@@ -54,8 +54,8 @@ export class SimulatedCall implements PoolCall {
 	phase: PoolCallPhase = "new";
 	position = -1;
 	estimate = 0;
-	/** The lanes that the call was given to. */
-	readonly lanes: unknown[] = [];
+	/** The channels that the call was given to. */
+	readonly channels: unknown[] = [];
 	readonly number: number;
 	readonly task: Task;
 	isAborted = false;
@@ -74,7 +74,7 @@ export class SimulatedCall implements PoolCall {
 		grant: (more) => this.lane?.send(creditFrame(TO_CALLEE.credit, this.id, RESULT_STREAM, more)),
 		dropped: () => undefined,
 	});
-	#lane: PoolCallLane | undefined;
+	#channel: PoolCallLane | undefined;
 
 	constructor(number: number, task: Task) {
 		this.number = number;
@@ -85,14 +85,14 @@ export class SimulatedCall implements PoolCall {
 		return tasks.indexOf(this.task);
 	}
 
-	/** The lane that has the call. */
+	/** The channel that has the call. */
 	get lane(): PoolCallLane | undefined {
-		return this.#lane;
+		return this.#channel;
 	}
 
-	set lane(lane: PoolCallLane | undefined) {
-		this.#lane = lane;
-		if (lane !== undefined) this.lanes.push(lane);
+	set lane(channel: PoolCallLane | undefined) {
+		this.#channel = channel;
+		if (channel !== undefined) this.channels.push(channel);
 	}
 
 	onStream(frame: Frame): void {

@@ -1,11 +1,11 @@
 /** A port between two threads that exist only in a test. A posted message waits until the test delivers it. */
-import type { LaneMessage } from "../src/frame-receiver.js";
+import type { ChannelMessage } from "../src/frame-receiver.js";
 
-type OnMessage = (message: LaneMessage) => void;
+type OnMessage = (message: ChannelMessage) => void;
 
 export class SimulatedPort {
 	/** Messages that the other side posted and that were not taken. */
-	readonly inbox: LaneMessage[] = [];
+	readonly inbox: ChannelMessage[] = [];
 	isClosed = false;
 	readonly #peer: SimulatedPort;
 	#onMessage: OnMessage | undefined;
@@ -28,7 +28,7 @@ export class SimulatedPort {
 	}
 
 	/** As between real threads, the sender can no longer use what it transferred. */
-	postMessage(message: LaneMessage, transfer: ArrayBuffer[] = []): void {
+	postMessage(message: ChannelMessage, transfer: ArrayBuffer[] = []): void {
 		const arrived = structuredClone(message, { transfer });
 		if (message !== null) this.#letPeerLook();
 		if (!this.isClosed && !this.#peer.isClosed) this.#peer.inbox.push(arrived);
@@ -53,7 +53,7 @@ export class SimulatedPort {
 	}
 
 	/** Does what `receiveMessageOnPort` does. */
-	take(): { message: LaneMessage } | undefined {
+	take(): { message: ChannelMessage } | undefined {
 		const message = this.inbox.shift();
 		return message === undefined ? undefined : { message };
 	}

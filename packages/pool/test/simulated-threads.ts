@@ -1,22 +1,22 @@
 /**
- * Threads that exist only in a test. They use the pool's real lanes and the threads' real lane servers with real rings.
+ * Threads that exist only in a test. They use the pool's real channels and the threads' real channel servers with real rings.
  * The test delivers the messages of the ports, only tasks move the clock, and threads die when the test says so.
  *
  * This module replaces the thread host, through the mocks at the top of the test.
  */
 import type { MessagePort } from "node:worker_threads";
 import { createVirtualClock, type VirtualClock } from "@skein/testkit";
-import type { HostedLane, ThreadHost, ThreadHostOptions, ThreadHostOwner } from "../src/host/thread-host.js";
-import { serveLane } from "../src/thread/lane-server.js";
+import type { HostedChannel, ThreadHost, ThreadHostOptions, ThreadHostOwner } from "../src/host/thread-host.js";
+import { serveChannel } from "../src/thread/channel-server.js";
 import type { SimulatedPort } from "./simulated-port.js";
 
 export interface SimulatedThread {
 	/** The value of `currentTask().node` in this thread. */
 	readonly name: string;
-	/** The node's end and the thread's end of the lane's port. */
+	/** The node's end and the thread's end of the channel's port. */
 	readonly here: SimulatedPort;
 	readonly there: SimulatedPort;
-	readonly lane: HostedLane;
+	readonly channel: HostedChannel;
 	/** True if nothing runs in the thread any more. The node may not have noticed yet. */
 	isDead: boolean;
 }
@@ -26,18 +26,18 @@ export class SimulatedThreads {
 	/** The threads that the node believes to be alive. */
 	readonly threads: SimulatedThread[] = [];
 	#started = 0;
-	#owner: ThreadHostOwner<HostedLane> | undefined;
+	#owner: ThreadHostOwner<HostedChannel> | undefined;
 	#isClosing = false;
 	/** The code of dead threads continues in this simulation, but it must not touch these rings. */
 	readonly #dead = { reads: new Set<SharedArrayBuffer>(), writes: new Set<SharedArrayBuffer>() };
 
-	open<L extends HostedLane>(options: ThreadHostOptions, owner: ThreadHostOwner<L>): ThreadHost {
-		this.#owner = owner as unknown as ThreadHostOwner<HostedLane>;
+	open<L extends HostedChannel>(options: ThreadHostOptions, owner: ThreadHostOwner<L>): ThreadHost {
+		this.#owner = owner as unknown as ThreadHostOwner<HostedChannel>;
 		for (let i = 0; i < options.threads; i += 1) this.#start();
 		return {
 			threads: options.threads,
 			replace: () => false,
-			retire: (_lane, kill) => kill(),
+			retire: (_channel, kill) => kill(),
 			close: async () => {
 				this.#isClosing = true;
 				for (const thread of this.threads) this.die(thread);
@@ -54,8 +54,8 @@ export class SimulatedThreads {
 	die(thread: SimulatedThread): void {
 		thread.isDead = true;
 		thread.there.close();
-		this.#dead.reads.add(thread.lane.ends.toThread);
-		this.#dead.writes.add(thread.lane.ends.toHost);
+		this.#dead.reads.add(thread.channel.ends.toThread);
+		this.#dead.writes.add(thread.channel.ends.toHost);
 	}
 
 	/** Whether the thread that writes to, or reads from, this ring is dead. */
@@ -67,20 +67,20 @@ export class SimulatedThreads {
 	mourn(): void {
 		for (const thread of this.threads.filter(({ isDead }) => isDead)) {
 			this.threads.splice(this.threads.indexOf(thread), 1);
-			thread.lane.poll();
-			this.#owner!.onClosed(thread.lane, new Error(`${thread.name} died`));
+			thread.channel.poll();
+			this.#owner!.onClosed(thread.channel, new Error(`${thread.name} died`));
 			if (!this.#isClosing) this.#start();
 		}
 	}
 
 	#start(): void {
 		this.#started += 1;
-		const lane = this.#owner!.createLane();
-		const there = lane.ends.port as unknown as SimulatedPort;
-		const thread = { name: `thread-${this.#started}`, here: there.peer, there, lane, isDead: false };
-		lane.worker = { terminate: async () => this.die(thread) } as unknown as NonNullable<HostedLane["worker"]>;
-		serveLane(
-			{ ...lane.ends, port: there as unknown as MessagePort, node: thread.name, ...NOTHING_TO_LOAD },
+		const channel = this.#owner!.createChannel();
+		const there = channel.ends.port as unknown as SimulatedPort;
+		const thread = { name: `thread-${this.#started}`, here: there.peer, there, channel, isDead: false };
+		channel.worker = { terminate: async () => this.die(thread) } as unknown as NonNullable<HostedChannel["worker"]>;
+		serveChannel(
+			{ ...channel.ends, port: there as unknown as MessagePort, node: thread.name, ...NOTHING_TO_LOAD },
 			{ onReply: () => undefined },
 			this.clock,
 		);

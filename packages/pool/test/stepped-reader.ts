@@ -10,7 +10,7 @@ const WORD = { stopped: 0, granted: 1, asleep: 2, again: 3, told: 4, nudged: 5, 
 const STEPS = ["load", "store", "compareExchange"] as const;
 const real = { load: Atomics.load, store: Atomics.store, compareExchange: Atomics.compareExchange };
 
-/** `read` reads as a lane does, and `start` claims the first frame. */
+/** `read` reads as a channel does, and `start` claims the first frame. */
 export type Scene = "read" | "start";
 
 /** Whether the reader takes a step now, when both sides could. */

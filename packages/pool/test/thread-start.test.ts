@@ -31,11 +31,11 @@ describe("a thread", () => {
 			/could not start a worker thread: .*\/nowhere\/entry\.mjs/,
 		],
 		[
-			"lane cannot be opened",
-			"data:text/javascript,export function openLane() { throw new Error('no lane'); }",
-			/could not start a worker thread: no lane/,
+			"channel cannot be opened",
+			"data:text/javascript,export function openWorkerChannel() { throw new Error('no channel'); }",
+			/could not start a worker thread: no channel/,
 		],
-	])("whose %s is tried again, and at last the calls hear why", async (_what, entry, why) => {
+	])("whose %s is tried again, and at last the calls learn why", async (_what, entry, why) => {
 		await using pool = startPool(1, { entry: new URL(entry) });
 		const { kind, value } = await pool.call("add", 1, 2).reply;
 		expect(kind).toBe(FrameKind.refused);

@@ -6,13 +6,13 @@ it("stops giving a module to new threads if they keep failing before any call ha
 		const loads: number[] = [];
 		return { loads, preload: (target: number) => void (target >= 0 && loads.push(target)) };
 	};
-	let lane = open();
-	const warmUp = new WarmUp(() => [lane]);
+	let channel = open();
+	const warmUp = new WarmUp(() => [channel]);
 	const replace = (completed: number): number[] => {
-		warmUp.onUncaughtError(lane, completed);
-		lane = open();
-		warmUp.onOpened(lane);
-		return lane.loads;
+		warmUp.onUncaughtError(channel, completed);
+		channel = open();
+		warmUp.onOpened(channel);
+		return channel.loads;
 	};
 	const warm = warmUp.add([7]);
 	expect([0, 0, 1, 1, 1].map(replace)).toEqual([[7], [7], [7], [7], []]);

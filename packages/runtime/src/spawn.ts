@@ -124,7 +124,7 @@ export function place<S extends ClusterSchema = ClusterSchema>(cluster?: Cluster
 
 let threadSpawner: Spawner | undefined;
 
-/** A worker thread calls this once, when it opens its lane. */
+/** A worker thread calls this once, when it opens its channel. */
 export function setThreadSpawner(spawner: Spawner): void {
 	threadSpawner = spawner;
 	setDefaultRuntime(() => new TaskRuntime(spawner));

@@ -12,8 +12,9 @@ afterEach(() => void vi.restoreAllMocks());
 
 it("tells of each refusal once", () => {
 	const told = new ClusterWarnings(() => ({ nodes: [], addresses: [] }), createVirtualClock());
-	for (const node of ["tcp://a:1", "a", "a"]) told.hear({ kind: "refused", node, reason: "it has another `secret`" });
-	told.hear({ kind: "lost", node: "a" });
+	for (const node of ["tcp://a:1", "a", "a"])
+		told.onEvent({ kind: "refused", node, reason: "it has another `secret`" });
+	told.onEvent({ kind: "lost", node: "a" });
 	expect(warnings).toEqual(["no link to a node: it has another `secret`"]);
 });
 
@@ -38,7 +39,7 @@ it("says nothing of an address whose node has answered and then ended", () => {
 	let addresses: KnownAddress[] = [{ uri: "tcp://a:1", state: "met" }];
 	const told = new ClusterWarnings(() => ({ nodes: [], addresses }), clock);
 	told.open();
-	told.hear({ kind: "met", node: "a" });
+	told.onEvent({ kind: "met", node: "a" });
 	addresses = [{ uri: "tcp://a:1", state: "silent", reason: "nobody listens there" }];
 	clock.advance(5_000);
 	expect(warnings).toEqual([]);

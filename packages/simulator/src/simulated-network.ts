@@ -113,15 +113,15 @@ export class SimulatedNetwork implements Road {
 			this.carry(name, from, () => {
 				// Nothing responds, so the dial times out.
 				if (!this.isOpen(from.name, name) || !this.isOpen(name, from.name)) return;
-				const door = this.#listeners.get(name);
-				if (door === undefined) {
+				const accept = this.#listeners.get(name);
+				if (accept === undefined) {
 					reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach ${uri}: nothing is listening there`));
 					return;
 				}
 				const peer = this.#machineOf(name);
 				const [here, there] = SimulatedStream.pair(from, peer, this);
 				this.#streams = [...this.#streams.filter(({ isClosed }) => !isClosed), here, there];
-				peer.enter(() => door(there));
+				peer.enter(() => accept(there));
 				resolve(here);
 			});
 		});
@@ -224,11 +224,11 @@ class SimulatedStream implements ByteStream {
 	#flow(): void {
 		while (this.#packets[0]?.isDue === true && this.#handlers !== undefined && !this.#isPaused && !this.isClosed) {
 			if (!this.#road.isOpen(this.#peer.machine.name, this.machine.name)) return;
-			this.#hear(this.#packets.shift()!.content, this.#handlers);
+			this.#receive(this.#packets.shift()!.content, this.#handlers);
 		}
 	}
 
-	#hear(content: Packet["content"], handlers: ByteStreamHandlers): void {
+	#receive(content: Packet["content"], handlers: ByteStreamHandlers): void {
 		if (content === "gone") this.#close();
 		else if (content !== "end") handlers.onData(content);
 		else {

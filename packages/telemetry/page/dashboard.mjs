@@ -44,15 +44,15 @@ const EVENTS_PER_PROBLEM_POLL = 5;
 const rates = [];
 let beats = -1;
 let last;
-let heard = new Date();
+let lastReceivedAt = new Date();
 
 const events = new EventSource("/events");
-events.onmessage = ({ data }) => hear(JSON.parse(data));
-setInterval(() => Date.now() - heard > LINK_TIMEOUT_MS && loseLink(), 1000);
+events.onmessage = ({ data }) => receive(JSON.parse(data));
+setInterval(() => Date.now() - lastReceivedAt > LINK_TIMEOUT_MS && loseLink(), 1000);
 events.onerror = () => loseLink();
 
-function hear(snapshot) {
-	heard = new Date();
+function receive(snapshot) {
+	lastReceivedAt = new Date();
 	byId("notice").hidden = true;
 	show(byId("link"), glyph("live"), "live");
 	const [self] = snapshot.nodes;
@@ -78,7 +78,7 @@ function hear(snapshot) {
 function loseLink() {
 	const isOver = events.readyState === EventSource.CLOSED;
 	const more = isOver ? " If it has restarted, open the new URL that it printed." : " Retrying.";
-	const text = `The node has not responded since ${clock(heard)}. This page shows its last known state.${more}`;
+	const text = `The node has not responded since ${clock(lastReceivedAt)}. This page shows its last known state.${more}`;
 	if (byId("notice").textContent !== text) byId("notice").textContent = text;
 	byId("notice").hidden = false;
 	show(byId("link"), html("span", { class: "lost" }, glyph("lost")), "lost");

@@ -93,16 +93,16 @@ async function followChosen() {
 	// What is known of a call that has ended does not change.
 	if (id === undefined || (chosen.state !== undefined && !isOpen(chosen))) return;
 	const response = await fetch(`/call?${new URLSearchParams({ id })}`).catch(() => undefined);
-	const sight = response?.ok ? await response.json() : undefined;
-	if (chosen?.id !== id || sight === undefined) return;
-	if (sight === null) {
+	const details = response?.ok ? await response.json() : undefined;
+	if (chosen?.id !== id || details === undefined) return;
+	if (details === null) {
 		const why =
 			"This call is no longer in any program's history. Each program retains its last 500 successful calls, and 200 others.";
 		show(byId("found"), html("h2", {}, `Task ${id}`), html("p", { class: "soft" }, why));
 		byId("found").hidden = false;
 		return;
 	}
-	const next = withState(sight.task);
+	const next = withState(details.task);
 	if (chosen.state === undefined) openTask(next, byId("found"), closeCall);
 	else followTask(next);
 	chosen = next;

@@ -12,7 +12,7 @@ let chosen;
 let place;
 let close;
 let explained;
-let sight;
+let details;
 let log;
 
 /** Opens the panel for a task in the element `where`, or closes it if `next` is undefined. */
@@ -21,7 +21,7 @@ export function openTask(next, where, onClose) {
 	place = where;
 	close = onClose;
 	explained = undefined;
-	sight = undefined;
+	details = undefined;
 	log = undefined;
 	place.hidden = next === undefined;
 	if (next === undefined) return;
@@ -33,13 +33,13 @@ export function openTask(next, where, onClose) {
 
 /** Updates the panel with the current state of the same task. */
 export function followTask(next) {
-	const isNews = next.state !== chosen.state;
+	const hasChanged = next.state !== chosen.state;
 	chosen = next;
 	draw();
 	// The reason why a task waits changes with the cluster. The reason why it runs on its node does not change.
-	if (next.state === "waiting" || isNews) void explain();
+	if (next.state === "waiting" || hasChanged) void explain();
 	// A running task may wait for something inside its node.
-	if (isOpen(next) || isNews) void look();
+	if (isOpen(next) || hasChanged) void look();
 	// The last lines may come after the end, and a busy node may not have answered.
 	if (next.age - next.waited - next.ran < RECENT_MS || log?.problem !== undefined) void readLog();
 }
@@ -70,7 +70,7 @@ async function explain() {
 async function look() {
 	const seen = await ask(`/call?${new URLSearchParams({ id: chosen.id })}`);
 	if (!seen || seen.problem !== undefined) return;
-	sight = seen;
+	details = seen;
 	draw();
 }
 
@@ -120,10 +120,10 @@ function draw() {
 		isOpen(chosen)
 			? [
 					explained && whyOf(explained, one, node),
-					sight?.inside && [html("h3", {}, "On the node"), html("p", {}, sight.inside)],
+					details?.inside && [html("h3", {}, "On the node"), html("p", {}, details.inside)],
 				]
 			: [html("h3", {}, "Outcome"), html("p", { class: error ? one : "" }, error ?? outcomeOf(chosen))],
-		sight?.stack && [html("h3", {}, "Stack"), html("pre", { class: "log stack", tabindex: "0" }, sight.stack)],
+		details?.stack && [html("h3", {}, "Stack"), html("pre", { class: "log stack", tabindex: "0" }, details.stack)],
 		html("h3", {}, "Timeline"),
 		html(
 			"div",
@@ -139,7 +139,7 @@ function draw() {
 		html("h3", {}, "Log"),
 		node ? log && linesOf(log) : html("p", { class: "soft" }, "No output: the task has not started."),
 		chosen.progress !== undefined && [html("h3", {}, "Progress"), html("p", {}, progressOf(chosen.progress))],
-		sight && [html("h3", {}, "Arguments"), argumentsOf(sight)],
+		details && [html("h3", {}, "Arguments"), argumentsOf(details)],
 		html("h3", {}, "Call"),
 		pairs([
 			["task", id],

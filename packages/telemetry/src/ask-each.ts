@@ -19,17 +19,17 @@ export interface Answers<T> {
 	readonly denials: readonly string[];
 }
 
-/** @param question a function of a service that every node has */
+/** @param query a function of a service that every node has */
 export async function askEach<A extends unknown[], T>(
 	runtime: Runtime,
 	nodes: readonly { readonly name: string }[],
-	question: Spawnable<A, T> & GivesValue<T>,
+	query: Spawnable<A, T> & GivesValue<T>,
 	...args: A
 ): Promise<Answers<Awaited<T>>> {
 	const outcomes = await Promise.all(
 		nodes.map(async ({ name: node }) => {
 			const calls = callAt({ node }, { timeout: RESPONSE_TIMEOUT }, runtime.place());
-			return { node, outcome: await calls.spawnFn(question, ...(args as never)).outcome() };
+			return { node, outcome: await calls.spawnFn(query, ...(args as never)).outcome() };
 		}),
 	);
 	return {

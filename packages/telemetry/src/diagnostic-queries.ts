@@ -86,13 +86,13 @@ export const lookAtCall = distributed(
 	{ id: "$skein/call", ...own },
 	async (task: string): Promise<CallDetails | undefined> => {
 		const runtime = Runtime.current();
-		const sight = runtime.insight?.call(task);
-		const { node } = sight?.task ?? {};
-		if (sight?.sentAs === undefined || node === undefined) return sight;
+		const details = runtime.insight?.call(task);
+		const { node } = details?.task ?? {};
+		if (details?.sentAs === undefined || node === undefined) return details;
 		// A node older than 0.3.0 does not say it, nor does one that this program may not ask.
-		const { answers } = await askEach(runtime, [{ name: node }], lookInside, ...sight.sentAs);
+		const { answers } = await askEach(runtime, [{ name: node }], lookInside, ...details.sentAs);
 		const inside = answers[0]?.answer;
-		return inside === undefined ? sight : { ...sight, inside };
+		return inside === undefined ? details : { ...details, inside };
 	},
 );
 

@@ -1,5 +1,5 @@
 export { recordDay } from "./day-metrics.js";
-export { nodeChanges, nodeQueries, type Question } from "./node-queries.js";
+export { nodeChanges, nodeQueries, type QueryHandler } from "./node-queries.js";
 export { serveHealth } from "./probe-responses.js";
 export type { FunctionHandler } from "./serve-control.js";
 export { type ControlPages, serveControl } from "./serve-control.js";

@@ -12,7 +12,7 @@ import "./diagnostic-queries.js";
 import { type Answer, type Answers, askEach } from "./ask-each.js";
 
 /** What one runtime reports. */
-export interface Sight extends TaskList {
+export interface TaskSnapshot extends TaskList {
 	/** A random key that identifies the runtime, because two nodes may have the same name. */
 	readonly key: string;
 	/** The name of the runtime's node. */
@@ -34,7 +34,7 @@ export class IntrospectionService implements NodeService {
 /** @param known the names of the nodes that the caller asks itself. If absent, this node asks no other node */
 const look = distributed(
 	{ id: "$skein/look", module: import.meta.url, service: "sight" },
-	async (filter: TaskFilter, known?: readonly string[]): Promise<readonly Sight[]> => {
+	async (filter: TaskFilter, known?: readonly string[]): Promise<readonly TaskSnapshot[]> => {
 		const runtime = Runtime.current();
 		const [self, ...others] = runtime.nodes();
 		const own = {
@@ -45,12 +45,12 @@ const look = distributed(
 		};
 		if (known === undefined) return [own];
 		const unasked = others.filter(({ name }) => !known.includes(name));
-		return [own, ...(await inspectEach(runtime, unasked, filter)).sights];
+		return [own, ...(await inspectEach(runtime, unasked, filter)).snapshots];
 	},
 );
 
-interface Sights extends Omit<Answers<unknown>, "answers"> {
-	readonly sights: readonly Sight[];
+interface TaskSnapshots extends Omit<Answers<unknown>, "answers"> {
+	readonly snapshots: readonly TaskSnapshot[];
 }
 
 async function inspectEach(
@@ -58,17 +58,17 @@ async function inspectEach(
 	nodes: readonly { readonly name: string }[],
 	filter: TaskFilter,
 	known?: readonly string[],
-): Promise<Sights> {
+): Promise<TaskSnapshots> {
 	const { answers, ...others } = await askEach(runtime, nodes, look, filter, known);
-	return { ...others, sights: answers.flatMap(({ answer }) => answer) };
+	return { ...others, snapshots: answers.flatMap(({ answer }) => answer) };
 }
 
 /** Returns what all programs of the cluster do that `runtime` can reach, without `runtime` itself. */
-export async function inspectCluster(runtime: Runtime, filter: TaskFilter = {}): Promise<Sights> {
+export async function inspectCluster(runtime: Runtime, filter: TaskFilter = {}): Promise<TaskSnapshots> {
 	const [self, ...others] = runtime.nodes();
 	const known = [self?.name ?? "", ...others.map(({ name }) => name)];
 	const answers = await inspectEach(runtime, others, filter, known);
-	return { ...answers, sights: [...new Map(answers.sights.map((one) => [one.key, one])).values()] };
+	return { ...answers, snapshots: [...new Map(answers.snapshots.map((one) => [one.key, one])).values()] };
 }
 
 /**
@@ -100,12 +100,12 @@ const RELAYED: ReadonlySet<string> = new Set(
  */
 export const relay = distributed(
 	{ id: "$skein/relay", module: import.meta.url, service: "sight" },
-	async (question: string, known: readonly string[], ...args: unknown[]): Promise<readonly Answer<unknown>[]> => {
-		if (!RELAYED.has(question))
-			throw new SkeinError("SKEIN_ACCESS_DENIED", `a node does not forward the query ${question} to other nodes`);
+	async (query: string, known: readonly string[], ...args: unknown[]): Promise<readonly Answer<unknown>[]> => {
+		if (!RELAYED.has(query))
+			throw new SkeinError("SKEIN_ACCESS_DENIED", `a node does not forward the query ${query} to other nodes`);
 		const runtime = Runtime.current();
 		const unasked = runtime.nodes().filter(({ name }, at) => at > 0 && !known.includes(name));
-		return (await askEach(runtime, unasked, functionWithId(question), ...args)).answers;
+		return (await askEach(runtime, unasked, functionWithId(query), ...args)).answers;
 	},
 );
 

@@ -13,7 +13,7 @@ export {
 	IntrospectionService,
 	inspectCluster,
 	listKnown,
-	type Sight,
+	type TaskSnapshot,
 } from "./introspection-service.js";
 export { LogService, readLogs } from "./log-service.js";
 export { type ClusterMap, mergeMaps } from "./merge-reports.js";

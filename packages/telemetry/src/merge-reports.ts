@@ -9,15 +9,17 @@ import type { Report } from "./diagnostic-queries.js";
 const MAX_ROWS = 100;
 
 export function mergeSights(answers: readonly Answer<FunctionDetails | undefined>[]): FunctionDetails {
-	const sights = answers.flatMap(({ answer }) => answer ?? []);
-	const history = sights.flatMap((one) => one.history ?? []).reduce(addHistory, undefined as HistoryView | undefined);
+	const snapshots = answers.flatMap(({ answer }) => answer ?? []);
+	const history = snapshots
+		.flatMap((one) => one.history ?? [])
+		.reduce(addHistory, undefined as HistoryView | undefined);
 	const nodes: Record<string, number> = {};
-	for (const [node, count] of sights.flatMap((one) => Object.entries(one.nodes)))
+	for (const [node, count] of snapshots.flatMap((one) => Object.entries(one.nodes)))
 		nodes[node] = (nodes[node] ?? 0) + count;
 	return {
 		...(history && { history }),
 		nodes,
-		...mergeTasks(sights),
+		...mergeTasks(snapshots),
 	};
 }
 

@@ -12,7 +12,7 @@ import { readLogs } from "./log-service.js";
 import { mergeFailures, mergeMaps, mergeSights, mergeTasks } from "./merge-reports.js";
 
 /** A query or a change from a page. The response is sent as JSON. */
-export type Question = (asked: URLSearchParams) => Promise<unknown>;
+export type QueryHandler = (asked: URLSearchParams) => Promise<unknown>;
 /** Loads a function that every node can answer. It is loaded only when somebody opens the page. */
 export type NodeList = () => Promise<Spawnable<[], unknown>>;
 
@@ -22,9 +22,9 @@ const LINES = 200;
 const MAX_ROWS = 100;
 
 /** @param lists the functions by the paths at which pages ask for them */
-export function nodeQueries(runtime: Runtime, lists: Readonly<Record<string, NodeList>>): Map<string, Question> {
-	return new Map<string, Question>([
-		...Object.entries(lists).map(([path, load]): [string, Question] => [
+export function nodeQueries(runtime: Runtime, lists: Readonly<Record<string, NodeList>>): Map<string, QueryHandler> {
+	return new Map<string, QueryHandler>([
+		...Object.entries(lists).map(([path, load]): [string, QueryHandler] => [
 			path,
 			async () => askEach(runtime, runtime.nodes(), await load()),
 		]),
@@ -54,7 +54,7 @@ async function describeProblems(runtime: Runtime): Promise<object> {
 }
 
 /** What pages can change by asking the nodes. */
-export const nodeChanges = (runtime: Runtime): Map<string, Question> =>
+export const nodeChanges = (runtime: Runtime): Map<string, QueryHandler> =>
 	new Map([
 		[
 			"/stop",
@@ -79,15 +79,15 @@ async function describeDay(runtime: Runtime, id: string): Promise<object> {
 /** The calls of all programs that the node has, or had last. */
 async function tasksOn(runtime: Runtime, node: string): Promise<object> {
 	const filter = { node, most: MAX_ROWS };
-	return mergeTasks([runtime.tasks(filter), ...(await inspectCluster(runtime, filter)).sights]);
+	return mergeTasks([runtime.tasks(filter), ...(await inspectCluster(runtime, filter)).snapshots]);
 }
 
 /** Undefined if no program remembers the call. */
 async function describeCall(runtime: Runtime, id: string): Promise<object | undefined> {
 	const { answers } = await askAll<CallDetails | undefined>(runtime, "$skein/call", id);
-	const sight = answers.flatMap(({ answer }) => answer ?? [])[0];
-	const { inside, task: { node } = {} } = sight ?? {};
-	return sight && { ...sight, ...(inside && node !== undefined && { inside: describeInside(node, inside) }) };
+	const details = answers.flatMap(({ answer }) => answer ?? [])[0];
+	const { inside, task: { node } = {} } = details ?? {};
+	return details && { ...details, ...(inside && node !== undefined && { inside: describeInside(node, inside) }) };
 }
 
 /** Returns the last lines that the task has written on that node. Rejects if the node does not keep logs. */

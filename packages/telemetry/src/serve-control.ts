@@ -13,7 +13,7 @@ import { listenHttp, pageHeaders, parseHttpAddress, refuseForeign } from "@skein
 import type { ControlCertificate, ControlServer, ObservedRuntime, TaskFilter } from "@skein/runtime";
 import { AccessToken, createControlServer, noteAction } from "./control-access.js";
 import { LiveView } from "./live-view.js";
-import type { Question } from "./node-queries.js";
+import type { QueryHandler } from "./node-queries.js";
 import { pageFiles } from "./page-files.js";
 import { type Answer, ProbeResponses } from "./probe-responses.js";
 
@@ -25,9 +25,9 @@ const UNKNOWN = "Open the URL that the program printed at startup: it includes a
 export interface ControlPages {
 	readonly openFunctions?: () => Promise<FunctionHandler>;
 	/** The queries that pages send to the nodes, by path. */
-	readonly questions?: ReadonlyMap<string, Question>;
+	readonly queries?: ReadonlyMap<string, QueryHandler>;
 	/** What pages can change, by path. */
-	readonly changes?: ReadonlyMap<string, Question>;
+	readonly changes?: ReadonlyMap<string, QueryHandler>;
 	/** Needed for an address that other machines can reach. */
 	readonly certificate?: ControlCertificate | undefined;
 }
@@ -36,7 +36,7 @@ export interface ControlPages {
 export async function serveControl(
 	runtime: ObservedRuntime,
 	address: string,
-	{ openFunctions = async () => noFunctions, questions, changes, certificate }: ControlPages = {},
+	{ openFunctions = async () => noFunctions, queries, changes, certificate }: ControlPages = {},
 ): Promise<ControlServer> {
 	const place = parseHttpAddress("control", address);
 	const scheme = place.isOwn ? "http" : "https";
@@ -90,8 +90,8 @@ export async function serveControl(
 		if (path === "/task") return answered(runtime.explainTask(asked.get("id") ?? ""));
 		if (path === "/tasks") return json(runtime.tasks(filterIn(asked)));
 		if (path === "/openapi.json") return describeFunctions();
-		const question = questions?.get(path);
-		if (question !== undefined) return answered(question(asked));
+		const handler = queries?.get(path);
+		if (handler !== undefined) return answered(handler(asked));
 		const file = pageFiles.get(path);
 		return file === undefined ? [404, "Not found."] : [200, file.text, { "content-type": file.type }];
 	}

@@ -16,13 +16,13 @@ it("a node records metrics of its functions, and reports them to the dashboard o
 	const clock = createVirtualClock();
 	const forget = recordDay(runtime, "127.0.0.1:0", clock);
 	await runtime.spawnFn(add).outcome();
-	const questions = nodeQueries(runtime, {});
-	const ask = questions.get("/day")!;
+	const queries = nodeQueries(runtime, {});
+	const ask = queries.get("/day")!;
 	const asked = new URLSearchParams({ id: "day/add" });
 	expect(await ask(asked)).toEqual([]);
 	clock.advance(300_000);
 	expect(await ask(asked)).toEqual([{ at: expect.any(Number), counts: [1, 1, expect.any(Number), 0, 0] }]);
-	const ofNode = await questions.get("/node-day")!(new URLSearchParams({ node: "counted" }));
+	const ofNode = await queries.get("/node-day")!(new URLSearchParams({ node: "counted" }));
 	expect(ofNode).toEqual([{ at: expect.any(Number), node: [0, 0, expect.any(Number)] }]);
 	forget();
 	clock.advance(300_000);

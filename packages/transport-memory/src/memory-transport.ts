@@ -12,25 +12,25 @@ import {
 } from "@skein/transport";
 import { createPipe } from "./pipe.js";
 
-type Doors = Map<string, (stream: ByteStream) => void>;
+type Listeners = Map<string, (stream: ByteStream) => void>;
 
 /** Addresses are `memory://name`. A listener on `memory://` gets a free name. */
 export function createMemoryTransport(options: TransportOptions = {}): Transport {
-	const doors: Doors = new Map();
+	const listeners: Listeners = new Map();
 	return createStreamTransport({
 		...options,
 		scheme: "memory",
-		connect: async (uri) => knock(doors, uri),
-		listen: async (uri, onStream) => open(doors, uri, onStream),
+		connect: async (uri) => dial(listeners, uri),
+		listen: async (uri, onStream) => open(listeners, uri, onStream),
 	});
 }
 
-function knock(doors: Doors, uri: string): ByteStream {
+function dial(listeners: Listeners, uri: string): ByteStream {
 	const { name } = parseAddress(uri, "memory");
 	if (name === "") throw createAddressError(uri, "the name to connect to is missing", "memory://a");
-	const door = doors.get(name);
-	if (door === undefined) {
-		const known = [...doors.keys()].map((key) => `memory://${key}`).join(", ") || "none";
+	const accept = listeners.get(name);
+	if (accept === undefined) {
+		const known = [...listeners.keys()].map((key) => `memory://${key}`).join(", ") || "none";
 		throw new SkeinError(
 			"SKEIN_TRANSPORT_UNREACHABLE",
 			`cannot reach ${uri}: nothing is listening there; listeners: ${known}`,
@@ -40,29 +40,29 @@ function knock(doors: Doors, uri: string): ByteStream {
 		);
 	}
 	const [here, there] = createPipe();
-	queueMicrotask(() => door(there));
+	queueMicrotask(() => accept(there));
 	return here;
 }
 
-function open(doors: Doors, uri: string, onStream: (stream: ByteStream) => void): Listener {
+function open(listeners: Listeners, uri: string, onStream: (stream: ByteStream) => void): Listener {
 	const { name: wanted } = parseAddress(uri, "memory");
-	const name = wanted === "" ? freeName(doors) : wanted;
-	if (doors.has(name)) {
+	const name = wanted === "" ? freeName(listeners) : wanted;
+	if (listeners.has(name)) {
 		throw new SkeinError("SKEIN_TRANSPORT_IN_USE", `${uri} is already in use by another listener of this process`, {
 			details: { uri },
 		});
 	}
-	doors.set(name, onStream);
+	listeners.set(name, onStream);
 	return {
 		address: `memory://${name}`,
 		async close() {
-			if (doors.get(name) === onStream) doors.delete(name);
+			if (listeners.get(name) === onStream) listeners.delete(name);
 		},
 	};
 }
 
-function freeName(doors: Doors): string {
+function freeName(listeners: Listeners): string {
 	let number = 1;
-	while (doors.has(`${number}`)) number += 1;
+	while (listeners.has(`${number}`)) number += 1;
 	return `${number}`;
 }

@@ -27,7 +27,7 @@ class PipeEnd implements ByteStream {
 	private isPaused = false;
 	/** True after `end` was called on this side. */
 	private hasEnded = false;
-	private hasHeardEnd = false;
+	private hasReceivedEnd = false;
 	private isClosed = false;
 	private tellsAllSent = false;
 	private deliveryIsDue = false;
@@ -116,8 +116,8 @@ class PipeEnd implements ByteStream {
 
 	private deliverEnd(): void {
 		if (!this.peer.hasEnded || this.isPaused) return;
-		if (!this.hasHeardEnd) {
-			this.hasHeardEnd = true;
+		if (!this.hasReceivedEnd) {
+			this.hasReceivedEnd = true;
 			this.handlers?.onEnd();
 		}
 		if (this.hasEnded || this.peer.isClosed) this.destroy();

@@ -201,9 +201,9 @@ export class Endpoint {
 		return stream;
 	}
 
-	async #ask<T>(question: Probe<T> | undefined): Promise<T | undefined> {
+	async #ask<T>(probe: Probe<T> | undefined): Promise<T | undefined> {
 		const subject = this.#subject("link", this.#id, createToken());
-		return question && ask({ session: this.#session, clock: this.#options.clock, subject }, question);
+		return probe && ask({ session: this.#session, clock: this.#options.clock, subject }, probe);
 	}
 
 	/**

@@ -69,7 +69,7 @@ export class NatsStream implements ByteStream {
 	#tellsAllSent = false;
 	#isHeld = true;
 	/** The number after which a gap was reported last, so that each gap is reported only once. */
-	#gapToldAt = -1;
+	#gapReportedAt = -1;
 	#grace: Timer | undefined;
 	#askPeer: (() => Promise<PeerAnswer>) | undefined;
 
@@ -237,7 +237,7 @@ export class NatsStream implements ByteStream {
 	#take(message: NatsMessage): void {
 		const arrival = this.#incoming.take(message);
 		if (arrival === "over the window") this.fail("the peer sent more than the flow control window allows");
-		else if (arrival === "behind a gap" && this.#gapToldAt !== this.#incoming.arrived) this.#askAgain(false);
+		else if (arrival === "behind a gap" && this.#gapReportedAt !== this.#incoming.arrived) this.#askAgain(false);
 	}
 
 	/** Delivers the kept messages if the owner reads. */
@@ -252,7 +252,7 @@ export class NatsStream implements ByteStream {
 	 * same.
 	 */
 	#askAgain(wantsAnswer: boolean): void {
-		this.#gapToldAt = this.#incoming.arrived;
+		this.#gapReportedAt = this.#incoming.arrived;
 		this.#send({ type: MessageType.resume, flag: wantsAnswer }, this.#options.wire.connectionId);
 	}
 

@@ -43,8 +43,8 @@ export class Search {
 		this.#options = options;
 		const { session, all, own } = options;
 		this.#unsubscribe = [
-			session.subscribe(all, (message) => this.#hear(message, false)),
-			session.subscribe(own, (message) => this.#hear(message, true)),
+			session.subscribe(all, (message) => this.#receive(message, false)),
+			session.subscribe(own, (message) => this.#receive(message, true)),
 		];
 		this.announce();
 	}
@@ -79,7 +79,7 @@ export class Search {
 		session.publish(subject, createTextMessage({ type: MessageType.here, flag: asks }, name), own);
 	}
 
-	#hear({ data, reply }: Msg, isAnswer: boolean): void {
+	#receive({ data, reply }: Msg, isAnswer: boolean): void {
 		const { own, name, onFound } = this.#options;
 		const message = readMessage(data);
 		if (message?.type !== MessageType.here || reply === undefined || reply === own) return;

@@ -5,7 +5,7 @@
  * S1 Handlers run in turns of the stream's own, never inside one of its methods.
  * S2 `onClose` is called exactly once, as the last handler.
  * S3 `onAllSent` is called when `pending` has fallen to 0 after a `write` that left it above 0.
- * S4 A stream may, but need not, read into the memory that `findRoom` returned last. It never writes there after the
+ * S4 A stream may, but need not, read into the memory that `findReadBuffer` returned last. It never writes there after the
  *    following `onData` has returned.
  */
 
@@ -15,7 +15,7 @@ export interface ByteStreamHandlers {
 	/** The bytes are valid only until this returns. */
 	onData(bytes: Uint8Array): void;
 	/** The memory into which the next bytes should be read. The result is undefined if it does not matter. */
-	findRoom?(): Uint8Array | undefined;
+	findReadBuffer?(): Uint8Array | undefined;
 	onAllSent(): void;
 	/** The peer has finished writing. This side may still write. */
 	onEnd(): void;

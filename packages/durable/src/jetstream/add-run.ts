@@ -56,7 +56,7 @@ async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise
 		locateRun(queue, child.id, 1),
 		isOwn && runLinks.add(queue, parentId, { child: child.id }),
 	]);
-	// The parent has made this call before it heard that it was cancelled.
+	// The parent made this call before it learned that it was cancelled.
 	if (there === undefined && isOwn && parent?.status === "cancelled") {
 		await runControl.end(queue, child.id, child.head);
 		return child.id;

@@ -1,13 +1,13 @@
 /**
- * Waits for the ends of runs. Whoever waits for thousands of them hears all ends at once, instead of asking for each, so that the
+ * Waits for the ends of runs. With many waits, it subscribes to all ends instead of querying each run, so that the
  * queue goes on meanwhile.
  *
- * E1  hearing begins before the store is asked, so no end is missed in between.
- * E2  the store is not asked for a new run that was stored while all ends were heard, unless its end has come already.
+ * E1  the subscription starts before the store is queried, so no end is missed in between.
+ * E2  the store is not asked for a new run that was stored during the subscription to all ends, unless its end has come already.
  */
 import type { Clock } from "@skein/kernel";
 
-/** From so many waits on, all ends are heard. */
+/** With more waits than this, one subscription receives all ends. */
 const MANY = 100;
 /** How many runs are looked up at the same time. Most of the others end before their turn. */
 const LOOKUPS = 16;
@@ -20,8 +20,8 @@ interface Wait {
 export interface EndSource {
 	readonly closed: Promise<unknown>;
 	find(id: string): Promise<{ readonly bytes: Uint8Array } | undefined>;
-	hear(id: string, timeout: number): { first: Promise<Uint8Array | undefined>; stop(): void };
-	hearEnds(tell: (id: string, end: Uint8Array) => void): () => void;
+	watchNext(id: string, timeout: number): { first: Promise<Uint8Array | undefined>; stop(): void };
+	subscribeToEnds(tell: (id: string, end: Uint8Array) => void): () => void;
 }
 
 export class EndedRuns {
@@ -29,10 +29,10 @@ export class EndedRuns {
 	readonly #waits = new Map<string, Set<Wait>>();
 	/** Ids that are to be looked up. */
 	readonly #unseen = new Set<string>();
-	/** Ids of runs that have not ended, as far as the hearing of all ends has told. */
+	/** Ids of runs that have not ended, according to the subscription to all ends. */
 	readonly #unended = new Set<string>();
 	#lookups = 0;
-	/** Ends the hearing of all ends. */
+	/** Cancels the subscription to all ends. */
 	#stop: (() => void) | undefined;
 
 	constructor(source: EndSource) {
@@ -61,9 +61,9 @@ export class EndedRuns {
 				resolve(undefined);
 			};
 		});
-		if (this.#waits.size > MANY) this.#stop ??= this.#source.hearEnds((ended, end) => this.#tell(ended, end));
-		const heard = this.#stop === undefined ? this.#source.hear(id, timeout) : undefined;
-		heard?.first.then((end) => end && this.#tell(id, end)).catch((error: unknown) => this.#fail(id, error));
+		if (this.#waits.size > MANY) this.#stop ??= this.#source.subscribeToEnds((ended, end) => this.#tell(ended, end));
+		const watch = this.#stop === undefined ? this.#source.watchNext(id, timeout) : undefined;
+		watch?.first.then((end) => end && this.#tell(id, end)).catch((error: unknown) => this.#fail(id, error));
 		const timer = clock.schedule(timeout, give);
 		signal?.addEventListener("abort", give, { once: true });
 		if (!this.#unended.delete(id)) {
@@ -75,7 +75,7 @@ export class EndedRuns {
 		} finally {
 			give();
 			timer.cancel();
-			heard?.stop();
+			watch?.stop();
 			signal?.removeEventListener("abort", give);
 			if (this.#waits.size === 0) {
 				this.#stop?.();

@@ -22,7 +22,7 @@ export class LeaseWatch {
 	readonly #queue: RunQueue;
 	/** When each lease was last renewed, by the number of its record. */
 	readonly #renewed = new Map<number, number>();
-	/** Since when no new record was taken, and all renewals were heard. Undefined until it listens. */
+	/** Since when no new record was taken, and all renewals were received. Undefined until it listens. */
 	#quiet: { readonly last: number; readonly since: number } | undefined;
 	/** True if the server has refused a subscription, so that silence means nothing. */
 	#isRefused = false;

@@ -18,7 +18,7 @@ export const queueDrain = {
 	async follow(queue: RunQueue): Promise<void> {
 		const read = (): Promise<boolean> => queueDrain.read(queue);
 		// If the connection ends, the next one reads it.
-		queue.onTold("drained", () => void read().catch(() => undefined));
+		queue.onEvent("drained", () => void read().catch(() => undefined));
 		await read();
 	},
 

@@ -60,7 +60,7 @@ export class WorkRequests {
 		this.#silence ??= this.#watch();
 	}
 
-	/** The server gives no run to requests whose answers nobody hears. Runs that it has already sent are still delivered. */
+	/** The server gives no run to requests whose reply subject has no subscriber. Runs that it has already sent are still delivered. */
 	withdraw(): Promise<void> {
 		this.#silence?.cancel();
 		if (this.#server.connection.isClosed()) return Promise.resolve();
@@ -82,8 +82,8 @@ export class WorkRequests {
 }
 
 /** In milliseconds. A server that has nothing to send says so this often. */
-const BEAT = 2_000;
-const SILENCE = 5 * BEAT;
+const HEARTBEAT_MS = 2_000;
+const SILENCE = 5 * HEARTBEAT_MS;
 
 interface Server {
 	readonly connection: NatsConnection;
@@ -92,9 +92,9 @@ interface Server {
 }
 
 /**
- * Hears of all runs that sleep, now and later. One server of a cluster sends them. If that one is lost, nothing tells
- * this node but the silence, and it asks again.
- * Resolves with a function that ends it. A run may be told several times.
+ * Subscribes to all sleeping runs, present and future. One server of a cluster sends them. If that one is lost, this node
+ * notices only the missing heartbeats, and subscribes again.
+ * Resolves with a function that unsubscribes. A run may be reported several times.
  */
 export async function watchSleeping(
 	{ connection, manager, clock }: Server,
@@ -102,7 +102,7 @@ export async function watchSleeping(
 ): Promise<() => void> {
 	let subscription: Subscription | undefined;
 	let timer: Timer | undefined;
-	let hasHeard = false;
+	let hasReceived = false;
 	const stop = (): void => {
 		timer?.cancel();
 		if (!connection.isClosed()) subscription?.unsubscribe();
@@ -112,7 +112,7 @@ export async function watchSleeping(
 		const inbox = createInbox();
 		subscription = connection.subscribe(inbox, {
 			callback: (error, message) => {
-				hasHeard = true;
+				hasReceived = true;
 				const due = Number(message.headers?.get(DUE));
 				if (error !== null || message.reply === undefined || message.reply === "" || !Number.isFinite(due)) return;
 				const { id, sequence } = deliveryOf(message);
@@ -126,13 +126,13 @@ export async function watchSleeping(
 			ack_policy: AckPolicy.None,
 			headers_only: true,
 			mem_storage: true,
-			idle_heartbeat: BEAT * NANOSECONDS,
+			idle_heartbeat: HEARTBEAT_MS * NANOSECONDS,
 		});
 	};
 	const look = (): void => {
 		// If the cluster does not answer yet, it stays silent, and is asked at the next look.
-		if (!hasHeard) ask().catch(() => undefined);
-		hasHeard = false;
+		if (!hasReceived) ask().catch(() => undefined);
+		hasReceived = false;
 		timer = clock.schedule(SILENCE, look);
 	};
 	try {

@@ -7,7 +7,7 @@ import { findEnd, type Located } from "./locate-run.js";
 import { wakeRun } from "./run-ends.js";
 import { runLinks, type StoredLink } from "./run-links.js";
 import { runNotes } from "./run-notes.js";
-import type { Heard, RunQueue } from "./run-queue.js";
+import type { RecordWatch, RunQueue } from "./run-queue.js";
 import { inBatches, MAX_POLL_MS, NOTHING } from "./streams.js";
 
 /** A signal, or a mark that an earlier one was taken. To 0.3.0, a mark is a signal that nobody waits for. */
@@ -49,15 +49,15 @@ export const runSignals = {
 
 	/** The signals that are later than `after`. Empty if there are none for a while. */
 	async next(queue: RunQueue, run: string, after: number, signal: AbortSignal): Promise<readonly Signal[]> {
-		// Hearing begins first, because something may happen while the stream is read.
-		const heard = queue.hear("signals", run, MAX_POLL_MS);
+		// Subscribe first, because something may happen while the stream is read.
+		const watch = queue.watchNext("signals", run, MAX_POLL_MS);
 		try {
 			const known = await runSignals.list(queue, run, after);
 			if (known.length > 0) return known;
-			await firstOf([heard], signal);
+			await firstOf([watch], signal);
 			return await runSignals.list(queue, run, after);
 		} finally {
-			heard.stop();
+			watch.stop();
 		}
 	},
 
@@ -107,8 +107,8 @@ export async function nextReport(
 	after: number,
 	signal: AbortSignal,
 ): Promise<Report | "ended" | undefined> {
-	// Hearing begins first, because something may happen while the streams are read.
-	const heard = (["progress", "ends"] as const).map((stream) => queue.hear(stream, id, MAX_POLL_MS));
+	// Subscribe first, because something may happen while the streams are read.
+	const watches = (["progress", "ends"] as const).map((stream) => queue.watchNext(stream, id, MAX_POLL_MS));
 	try {
 		// The last report is stored before the end.
 		const end = await findEnd(queue, id);
@@ -116,20 +116,20 @@ export async function nextReport(
 		if (report !== undefined && report.sequence > after)
 			return { number: report.sequence, bytes: readRecord(report.bytes).body };
 		if (end !== undefined) return "ended";
-		await firstOf(heard, signal);
+		await firstOf(watches, signal);
 		return undefined;
 	} finally {
-		for (const { stop } of heard) stop();
+		for (const { stop } of watches) stop();
 	}
 }
 
 /** Resolves when one of them has ended, or `signal` has fired. */
-export async function firstOf(heard: readonly Heard[], signal: AbortSignal): Promise<void> {
+export async function firstOf(watches: readonly RecordWatch[], signal: AbortSignal): Promise<void> {
 	if (signal.aborted) return;
-	const { stop } = heard[0]!;
+	const { stop } = watches[0]!;
 	signal.addEventListener("abort", stop);
 	try {
-		await Promise.race(heard.map(({ first }) => first));
+		await Promise.race(watches.map(({ first }) => first));
 	} finally {
 		signal.removeEventListener("abort", stop);
 	}

@@ -57,22 +57,22 @@ export const runOutput = {
 		cursor: number,
 		signal: AbortSignal,
 	): Promise<OutputPage | undefined> {
-		// Hearing begins first, because something may happen while the streams are read.
-		const heard = (["output", "ends"] as const).map((stream) => queue.hear(stream, id, MAX_POLL_MS));
+		// Subscribe first, because something may happen while the streams are read.
+		const watches = (["output", "ends"] as const).map((stream) => queue.watchNext(stream, id, MAX_POLL_MS));
 		try {
 			// The last item is stored before the end.
 			const run = await locateRun(queue, id, 3);
 			if (run === undefined) throw unknownRun(id);
 			const records = await queue.list("output", PAGE_RECORDS, { id, after: cursor });
 			if (records.length === 0 && !isOpen(run)) return undefined;
-			if (records.length === 0) await firstOf(heard, signal);
+			if (records.length === 0) await firstOf(watches, signal);
 			signal.throwIfAborted();
 			return {
 				items: records.map(itemOf).filter(({ offset }) => offset >= from),
 				cursor: records.at(-1)?.sequence ?? cursor,
 			};
 		} finally {
-			for (const { stop } of heard) stop();
+			for (const { stop } of watches) stop();
 		}
 	},
 

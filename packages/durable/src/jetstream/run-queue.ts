@@ -23,8 +23,8 @@ import {
 	DUE,
 	definedOf,
 	type Listed,
-	type News,
 	type PutOptions,
+	type QueueEvent,
 	RANK,
 	STREAMS,
 	type Stored,
@@ -48,7 +48,7 @@ export interface QueueOptions {
 	readonly keep: number;
 }
 
-export interface Heard {
+export interface RecordWatch {
 	/** Undefined if there was none for a while. Rejects if the connection ends. */
 	readonly first: Promise<Uint8Array | undefined>;
 	readonly stop: () => void;
@@ -170,12 +170,12 @@ export class RunQueue {
 	}
 
 	/** Tells all nodes. */
-	tell(news: News, id: string): void {
-		this.connection.publish(`skein.${news}`, id);
+	tell(event: QueueEvent, id: string): void {
+		this.connection.publish(`skein.${event}`, id);
 	}
 
-	onTold(news: News, tell: (id: string) => void): void {
-		this.connection.subscribe(`skein.${news}`, {
+	onEvent(event: QueueEvent, tell: (id: string) => void): void {
+		this.connection.subscribe(`skein.${event}`, {
 			callback: (error, message) => {
 				if (error === null) tell(message.string());
 			},
@@ -183,7 +183,7 @@ export class RunQueue {
 	}
 
 	/** The next record with this id that is stored within `timeout` milliseconds. */
-	hear(stream: keyof typeof REPEATED, id: string, timeout: number): Heard {
+	watchNext(stream: keyof typeof REPEATED, id: string, timeout: number): RecordWatch {
 		let settle: (record?: Uint8Array) => void = () => undefined;
 		const first = new Promise<Uint8Array | undefined>((resolve, reject) => {
 			const subscription = this.connection.subscribe(`skein.${REPEATED[stream]}.${id}`, {
@@ -210,7 +210,7 @@ export class RunQueue {
 	}
 
 	/** Calls `tell` with the end of each run, until the returned function is called. */
-	hearEnds(tell: (id: string, end: Uint8Array) => void): () => void {
+	subscribeToEnds(tell: (id: string, end: Uint8Array) => void): () => void {
 		const subscription = this.connection.subscribe(`skein.${REPEATED.ends}.*`, {
 			callback: (error, message) => {
 				if (error === null) tell(message.subject.split(".").at(-1)!, message.data);

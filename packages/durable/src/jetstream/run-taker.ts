@@ -6,13 +6,13 @@
  * R1  the node asks for no more runs than it can start. One that comes although it cannot is put back, which counts as nothing.
  * R2  a run with a negative priority starts only when no run without a rank waits.
  * R3  the runs of a limit are admitted one at a time, so that they start in their order.
- * R4  if the lanes share their slots, runs with a limit do not take the last one twice in a row while a plain run waits.
+ * R4  if the queues share their slots, runs with a limit do not take the last one twice in a row while a plain run waits.
  */
 import { setMaxListeners } from "node:events";
 import type { Msg } from "@nats-io/transport-node";
 import { type Clock, isSkeinError, type Random, realDate, type Timer, wait } from "@skein/kernel";
 import type { RunHead } from "../run-records.js";
-import type { Claims, Lane, RunConsumer } from "../run-store.js";
+import type { Claims, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord } from "../stored-record.js";
 import { QueueSweep } from "./queue-sweep.js";
 import { RankedRun } from "./ranked-run.js";
@@ -25,7 +25,7 @@ import { StreamRun } from "./stream-run.js";
 import type { Stored } from "./streams.js";
 import { Lease, type TakenRun, type UseQueue } from "./taken-run.js";
 
-/** How many runs of a lane are asked for at a time. The server holds 512 requests of all nodes. */
+/** How many runs of a queue are asked for at a time. The server holds 512 requests of all nodes. */
 const MAX_REQUESTS = 16;
 /** In milliseconds. While runs may wait, the node checks this often whether it can take one. A failed claim takes as long. */
 const CHECK_AGAIN = 1_000;
@@ -48,7 +48,7 @@ export class RunTaker implements Claims {
 	#queue: RunQueue;
 	#requests: WorkRequests | undefined;
 	/** How many runs are on their way to the node. */
-	readonly #coming: Record<Lane, number> = { plain: 0, ranked: 0 };
+	readonly #coming: Record<QueueKind, number> = { plain: 0, ranked: 0 };
 	/** What `stop` waits for. */
 	readonly #pending = new Set<Promise<void>>();
 	/** How many runs the node has not released. */
@@ -116,8 +116,8 @@ export class RunTaker implements Claims {
 	}
 
 	#listen(queue: RunQueue): void {
-		queue.onTold("cancelled", (id) => this.#options.node.cancelled(id));
-		queue.onTold("freed", (group) => {
+		queue.onEvent("cancelled", (id) => this.#options.node.cancelled(id));
+		queue.onEvent("freed", (group) => {
 			this.#freed += 1;
 			this.#ready.free(group);
 			this.poll();
@@ -126,15 +126,15 @@ export class RunTaker implements Claims {
 		if (!this.#stopping.signal.aborted) this.#sweep.connect(queue);
 	}
 
-	#free(lane: Lane): number {
+	#free(queueKind: QueueKind): number {
 		const { node } = this.#options;
-		return this.#stopping.signal.aborted || this.#queue.isDrained ? 0 : Math.min(node.free(lane), node.free());
+		return this.#stopping.signal.aborted || this.#queue.isDrained ? 0 : Math.min(node.free(queueKind), node.free());
 	}
 
-	/** How many more runs of a lane may be on their way. */
-	#room(lane: Lane): number {
+	/** How many more runs of a queue may be on their way. */
+	#room(queueKind: QueueKind): number {
 		const { plain, ranked } = this.#coming;
-		return Math.min(this.#free(lane) - this.#coming[lane], this.#options.node.free() - plain - ranked);
+		return Math.min(this.#free(queueKind) - this.#coming[queueKind], this.#options.node.free() - plain - ranked);
 	}
 
 	/** Runs below it leave the next slot to a plain run (R2, R4). */
@@ -163,10 +163,10 @@ export class RunTaker implements Claims {
 	}
 
 	/** Counts a run as coming until `work` has passed it to the node. After an error, its slot stays empty for a while. */
-	#expect(lane: Lane, work: () => Promise<void>): void {
-		this.#coming[lane] += 1;
+	#expect(queueKind: QueueKind, work: () => Promise<void>): void {
+		this.#coming[queueKind] += 1;
 		const over = (): void => {
-			this.#coming[lane] -= 1;
+			this.#coming[queueKind] -= 1;
 			this.poll();
 		};
 		const failed = (error: unknown): void => {
@@ -184,7 +184,7 @@ export class RunTaker implements Claims {
 	}
 
 	/** @param leave is called when the node no longer has the run */
-	async #handOver(taken: TakenRun, lane: Lane, leave?: () => Promise<void>): Promise<void> {
+	async #handOver(taken: TakenRun, queueKind: QueueKind, leave?: () => Promise<void>): Promise<void> {
 		const { use, node } = this.#options;
 		const lease = new Lease(taken, this.#queue.lease, this.#clock);
 		const released = async (): Promise<void> => {
@@ -195,8 +195,8 @@ export class RunTaker implements Claims {
 			await leave?.();
 		};
 		this.#held += 1;
-		this.#isPlainNext = lane === "ranked";
-		if (lane === "plain") this.#reservedUntil = 0;
+		this.#isPlainNext = queueKind === "ranked";
+		if (queueKind === "plain") this.#reservedUntil = 0;
 		let run: StreamRun | undefined;
 		try {
 			run = await StreamRun.open(taken, { use, node, lease, released, linger: (one) => this.#linger(one) });
@@ -204,7 +204,7 @@ export class RunTaker implements Claims {
 			if (run === undefined) await released();
 		}
 		if (run === undefined) return;
-		if (this.#free(lane) > 0) return node.take(run);
+		if (this.#free(queueKind) > 0) return node.take(run);
 		await run.putBack();
 	}
 

@@ -11,7 +11,7 @@
 import { errorMessage, realDate } from "@skein/kernel";
 import type { Parked } from "../journal/run-facts.js";
 import { type RunHead, rankOf } from "../run-records.js";
-import type { ClaimedRun, Lane, RunConsumer } from "../run-store.js";
+import type { ClaimedRun, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
 import { type Attempt, countLosses, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
@@ -40,7 +40,7 @@ export interface StreamRunOptions {
 
 export class StreamRun implements ClaimedRun {
 	readonly id: string;
-	readonly lane: Lane;
+	readonly queueKind: QueueKind;
 	readonly head: RunHead;
 	readonly isNew: boolean;
 	readonly #taken: TakenRun;
@@ -56,7 +56,7 @@ export class StreamRun implements ClaimedRun {
 		const { woke, claim, due, isParked, value, isReused, hasLargeEntries, staleUntil, ...head } = record.head;
 		const lostToo = { attempts: (head.attempts ?? head.failures ?? 0) + losses, lost: (head.lost ?? 0) + losses };
 		this.id = taken.id;
-		this.lane = claim === undefined ? "plain" : "ranked";
+		this.queueKind = claim === undefined ? "plain" : "ranked";
 		this.head = losses === 0 ? head : { ...head, ...lostToo };
 		this.isNew = this.head.attempts === undefined && (head.hasOwnKey === true || head.generation !== undefined);
 		this.#taken = taken;
@@ -120,7 +120,7 @@ export class StreamRun implements ClaimedRun {
 		await use((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
 		await use((queue) => runEnds.announce(queue, id, head));
 		// Others wait for the slot of a run with a limit.
-		if (this.lane === "plain") linger(this.#taken);
+		if (this.queueKind === "plain") linger(this.#taken);
 		else this.#taken.done();
 		if (remains !== undefined) await use((queue) => runRemains.remove(queue, remains));
 		if (this.#record.head.value !== undefined) await use((queue) => largeValues.remove(queue, this.#record.head));
@@ -261,7 +261,7 @@ export class StreamRun implements ClaimedRun {
 		const { id } = this;
 		const { head } = this.#record;
 		const isOver = await this.#options.use(async (queue) => {
-			const sleeps = this.lane === "plain" ? queue.find("waits", id) : undefined;
+			const sleeps = this.queueKind === "plain" ? queue.find("waits", id) : undefined;
 			const [end, sleeping, isCurrent] = await Promise.all([findEnd(queue, id), sleeps, this.#isCurrent(queue)]);
 			if (end === undefined) return !isCurrent || (sleeping !== undefined && sleeping.sequence !== head.woke);
 			// The node that has stored the end may have been lost before it did this.

@@ -46,8 +46,8 @@ export class StreamStore implements Contract.RunStore {
 		this.#ends = new EndedRuns({
 			closed: queue.closed,
 			find: (id) => requireEnd(queue, id),
-			hear: (id, timeout) => queue.hear("ends", id, timeout),
-			hearEnds: (tell) => queue.hearEnds(tell),
+			watchNext: (id, timeout) => queue.watchNext("ends", id, timeout),
+			subscribeToEnds: (tell) => queue.subscribeToEnds(tell),
 		});
 	}
 

@@ -79,7 +79,7 @@ export class Execution implements Resident {
 			// An evicted function would never free its slot there. But a node ends a call that outlasts its time limit.
 			mustStay: () => this.task.workTime === undefined && this.own?.isInLimiter === true,
 			park: () => this.#park(),
-			isOutcomeInFlight: () => this.waits.hasNews(),
+			isOutcomeInFlight: () => this.waits.hasPendingEvent(),
 			lose: () => this.lose(),
 			fail: (error) => this.fail(error),
 			wake: () => this.#wake(),
@@ -126,7 +126,7 @@ export class Execution implements Resident {
 
 	/** Ends the call because of an error of a request to the store. */
 	fail(error: unknown): void {
-		// The node aborts the requests of a task before the task hears of its own abort.
+		// The node aborts the requests of a task before the task is notified of its own abort.
 		if (this.task.aborted || isSkeinError(error, "SKEIN_TASK_CANCELLED")) this.lose();
 		else this.task.fail(error);
 	}

@@ -11,8 +11,8 @@ import { durableCalls } from "../durable-calls.js";
 import { CANCEL_SIGNAL } from "../run-records.js";
 import type { Signal } from "../run-store.js";
 import { AwaitedRuns } from "./awaited-runs.js";
-import { HeardSignals } from "./heard-signals.js";
 import { turn } from "./journal-writer.js";
+import { ReceivedSignals } from "./received-signals.js";
 import { cancelledRun, type Parked } from "./run-facts.js";
 import { failure, idOf, type JournalEntry, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
@@ -37,9 +37,9 @@ export interface OpenTimer extends Named {
 export class OpenWaits {
 	/** True from a request to cancel a run with `onCancel: "throw"`, until the function gets the error. */
 	isCancelling = false;
-	/** Called when the request is heard. */
+	/** Called when the request is received. */
 	onCancel = (): void => undefined;
-	readonly signals: HeardSignals;
+	readonly signals: ReceivedSignals;
 	readonly #execution: WaitHost;
 	readonly #runs: AwaitedRuns;
 	/** The earliest first. */
@@ -57,9 +57,9 @@ export class OpenWaits {
 	constructor(execution: WaitHost) {
 		this.#execution = execution;
 		this.#runs = new AwaitedRuns(execution, () => this.look());
-		this.signals = new HeardSignals(execution, {
+		this.signals = new ReceivedSignals(execution, {
 			listens: () => this.#expectsCancel,
-			heard: (signal) => this.#heard(signal),
+			onSignal: (signal) => this.#onSignal(signal),
 		});
 	}
 
@@ -119,7 +119,7 @@ export class OpenWaits {
 	}
 
 	/** Asks the store whether an event has happened that the function has not got yet. */
-	async hasNews(): Promise<boolean> {
+	async hasPendingEvent(): Promise<boolean> {
 		try {
 			await this.#peek(this.#runs.unknown(true), this.signals.isListening);
 		} catch (error) {
@@ -133,7 +133,7 @@ export class OpenWaits {
 
 	parked(): Omit<Parked, "why"> {
 		const signal = this.signals.isListening ? this.signals.last : undefined;
-		// A signal may have come since `hasNews`, and the store would not wake the run for one that it knows.
+		// A signal may have come since `hasPendingEvent`, and the store would not wake the run for one that it knows.
 		const until = this.isCancelling || this.signals.next() !== undefined ? 0 : this.#timers[0]?.due;
 		return { until, signal, runs: this.#runs.ids() };
 	}
@@ -193,7 +193,7 @@ export class OpenWaits {
 		return false;
 	}
 
-	#heard({ name, at }: Signal): void {
+	#onSignal({ name, at }: Signal): void {
 		if (name === CANCEL_SIGNAL && this.#expectsCancel) {
 			this.isCancelling = true;
 			this.#cancelledAt = at;
@@ -296,9 +296,9 @@ export class OpenWaits {
 		if (runs.length === 0 && !withSignals) return;
 		const execution = this.#execution;
 		const after = withSignals ? this.signals.last : undefined;
-		const news = await execution.ask(() => spawnBlocking(durableCalls.peek, execution.run, after, runs));
-		this.#runs.learn(runs, news.ends);
-		this.signals.hear(news.signals);
+		const events = await execution.ask(() => spawnBlocking(durableCalls.peek, execution.run, after, runs));
+		this.#runs.learn(runs, events.ends);
+		this.signals.receive(events.signals);
 	}
 
 	#setAlarm(): void {

@@ -31,16 +31,16 @@ export function releaseSlot(task: RunningTask): () => void {
 	};
 }
 
-/** Awaits news of another run. If the caller is a run and that takes long, it gives back its slot, which the other may need. */
-export async function awaitOtherRun<T>(news: PromiseLike<T>): Promise<T> {
+/** Awaits an event of another run. If the caller is a run and that takes long, it gives back its slot, which the other may need. */
+export async function awaitOtherRun<T>(event: PromiseLike<T>): Promise<T> {
 	const task = findCurrentTask();
-	if (task?.fence === undefined) return news;
+	if (task?.fence === undefined) return event;
 	let goOn: (() => void) | undefined;
 	const timer = task.clock.schedule(QUIET, () => {
 		if (!task.isOver) goOn = OwnWork.outside(() => releaseSlot(task));
 	});
 	try {
-		return await news;
+		return await event;
 	} finally {
 		timer.cancel();
 		if (goOn !== undefined) OwnWork.outside(goOn);

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { Clock, Timer } from "@skein/kernel";
 import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
-import type { News } from "../sql/exchange.js";
+import type { ChangeHints } from "../sql/exchange.js";
 import { type Statement, sendAll } from "./pipeline.js";
 import { parameterOf } from "./wire-values.js";
 
@@ -28,7 +28,7 @@ export class Listener {
 	readonly #channel: string;
 	readonly #clock: Clock;
 	readonly #sender = randomUUID();
-	readonly #hearers: ((news: News) => void)[] = [];
+	readonly #listeners: ((hints: ChangeHints) => void)[] = [];
 	#client: PostgresClient | undefined;
 	/** Whether a probe, sent through another connection, has arrived on this one. */
 	#delivers = false;
@@ -43,14 +43,14 @@ export class Listener {
 		this.#clock = clock;
 	}
 
-	onNews(hear: (news: News) => void): void {
-		if (this.#hearers.push(hear) > 1) return;
+	onHints(listener: (hints: ChangeHints) => void): void {
+		if (this.#listeners.push(listener) > 1) return;
 		this.#schedulePoll();
 		void this.#listen();
 	}
 
 	/** The statements that notify the other processes when their transaction commits. */
-	notices({ hasWork, changed }: News): Statement[] {
+	notices({ hasWork, changed }: ChangeHints): Statement[] {
 		const start = `${this.#sender} ${hasWork ? "work" : "none"}`;
 		if (changed === "all" || changed.length > MAX_IDS) return [this.#notice(`${start} all`)];
 		if (changed.length === 0) return hasWork ? [this.#notice(start)] : [];
@@ -60,8 +60,8 @@ export class Listener {
 	}
 
 	/** Passes on what this process has stored outside of its own exchanges. */
-	emit(news: News): void {
-		if (!this.#isClosed) for (const hear of this.#hearers) hear(news);
+	emit(hints: ChangeHints): void {
+		if (!this.#isClosed) for (const listener of this.#listeners) listener(hints);
 	}
 
 	close(): void {

@@ -4,7 +4,7 @@ import { type Clock, realClock, realRandom, reconnectBackoff, SkeinError, wait }
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
-import type { Answer, Exchange, News, Outcome, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
+import type { Answer, ChangeHints, Exchange, Outcome, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { inboxStatements, NOW, takeInbox } from "./inbox.js";
@@ -103,8 +103,8 @@ class PostgresLink implements SqlLink {
 		}
 	}
 
-	onNews(hear: (news: News) => void): void {
-		this.#listener.onNews(hear);
+	onHints(listener: (hints: ChangeHints) => void): void {
+		this.#listener.onHints(listener);
 	}
 
 	close(): Promise<void> {
@@ -140,7 +140,7 @@ class PostgresLink implements SqlLink {
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
 				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
 				const outcome = await runExchange(transaction, exchange, this.#times);
-				session.defer(...this.#listener.notices(outcome.news));
+				session.defer(...this.#listener.notices(outcome.hints));
 				try {
 					await session.commit();
 				} catch (error) {
@@ -161,10 +161,10 @@ class PostgresLink implements SqlLink {
 	): Promise<undefined> {
 		const renewal = demand && { ...demand, total: 0, recovers: false };
 		const exchange = { owner, number: number - 1, requests: [], demand: renewal };
-		const { news } = await runExchange(transaction, exchange, this.#times);
-		session.defer(...this.#listener.notices(news));
+		const { hints } = await runExchange(transaction, exchange, this.#times);
+		session.defer(...this.#listener.notices(hints));
 		await session.commit();
-		this.#listener.emit(news);
+		this.#listener.emit(hints);
 	}
 
 	async #begin(session: Session): Promise<Start> {

@@ -79,7 +79,7 @@ function addOwn(rows: RunRows, { id, head, args, delay }: NewRun): string {
 	if (rows.get(id) !== undefined) return id;
 	const row = rows.create(id, args);
 	rows.sleep(row, head, rows.now + delay);
-	// The parent has made this call before it heard that it was cancelled.
+	// The parent made this call before it learned that it was cancelled.
 	if (delay === 0 && head.parent !== undefined && rows.get(head.parent)?.state === STATE.cancelled)
 		rows.end(row, STATE.cancelled, null);
 	return id;

@@ -11,7 +11,7 @@ import { ITEM, STATE } from "./tables.js";
 /** In milliseconds: ten years. */
 const FOREVER = 3_650 * 24 * 3_600_000;
 
-/** The most bytes of a result that is sent with the news. */
+/** The size limit, in bytes, of a result that is sent with the change hints. */
 const SHORT = 128;
 
 export interface Attempt {
@@ -73,11 +73,11 @@ export const ATTEMPT_WRITES = {
 		const row = ending(rows, attempt);
 		if (row === undefined) return;
 		const awaited = (attempt.others ?? []).map((id) => rows.get(id));
-		const hasNews =
+		const hasPendingEvent =
 			awaited.some((other) => other === undefined || !isOpen(other)) ||
 			(signal !== undefined && (await rows.items.first(row.seq, ITEM.signal, signal + 1)) !== undefined);
 		for (const other of awaited) if (other !== undefined) rows.addWaiter(other, row.id);
-		rows.sleep(row, { ...head, isParked: true }, rows.now + (hasNews ? 0 : Math.min(delay, FOREVER)));
+		rows.sleep(row, { ...head, isParked: true }, rows.now + (hasPendingEvent ? 0 : Math.min(delay, FOREVER)));
 	},
 
 	async restart(rows: RunRows, attempt: Attempt, head: RunHead, args: Uint8Array): Promise<void> {

@@ -53,11 +53,11 @@ export async function claimRuns(
 	const total = outlook.drained === "1" ? 0 : demand.total;
 	const most = Math.min(total, demand.ranked);
 	const lowest = outlook.waiting === null && !demand.hasBacklog ? Number.MIN_SAFE_INTEGER : 0;
-	// If the lanes share their slots, neither may overtake the other.
+	// If the queues share their slots, neither may overtake the other.
 	const before = total < demand.plain + demand.ranked ? outlook.waiting : null;
 	const ranked = { most, lowest, before, functions: demand.functions, claims };
 	const hasChangedQueues = most > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
-	const hasRankedRoom = claims.all.length < most;
+	const hasRankedCapacity = claims.all.length < most;
 	const plain = outlook.waiting === null ? 0 : Math.min(demand.plain, total - claims.all.length);
 	const waiting = plain > 0 ? await claims.read(PLAIN, owner, Math.floor(now - RESERVED), plain) : [];
 	await claims.start(waiting);
@@ -69,7 +69,7 @@ export async function claimRuns(
 	const next = Math.min(
 		after(outlook.wake, woken > 0 ? 0 : LOCKED),
 		after(outlook.lease, freed > 0 ? 0 : BLOCKED),
-		hasRankedRoom
+		hasRankedCapacity
 			? after(outlook.queue, hasChangedQueues || hasLeftRanked ? 0 : await untilNextQueue(rows, outlook))
 			: Number.POSITIVE_INFINITY,
 		claims.isFull ? 0 : isLocked ? LOCKED : waiting.length < plain ? RESERVED : Number.POSITIVE_INFINITY,

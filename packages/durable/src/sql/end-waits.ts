@@ -1,9 +1,9 @@
-/** Waits for the ends of runs. News has short results, and says which other runs to look up. Those are looked up together. */
+/** Waits for the ends of runs. Change hints carry short results, and say which other runs to look up. Those are looked up together. */
 import { nextTurn } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import { unknownRun } from "../run-records.js";
 import type { RunEnd } from "../run-store.js";
-import type { News, ShortResult } from "./exchange.js";
+import type { ChangeHints, ShortResult } from "./exchange.js";
 import type { RunState } from "./reads.js";
 
 const MAX_LOOKUPS = 500;
@@ -19,7 +19,7 @@ export class EndWaits {
 	readonly #waits = new InFlight<readonly Wait[], string>();
 	/** The runs that may have ended since they were last looked up. */
 	readonly #stale = new Set<string>();
-	/** The latest new runs of this process of which no news has come. They are open, and need no lookup. */
+	/** The latest new runs of this process that no hint has named. They are open, and need no lookup. */
 	readonly #fresh = new Set<string>();
 	#isLooking = false;
 
@@ -44,7 +44,7 @@ export class EndWaits {
 				this.#remove(id, [wait]);
 				reject(signal.reason);
 			});
-			if (!isKnown || !this.#fresh.has(id)) this.hear([id]);
+			if (!isKnown || !this.#fresh.has(id)) this.onChange([id]);
 		});
 	}
 
@@ -57,7 +57,7 @@ export class EndWaits {
 		}
 	}
 
-	hear(changed: News["changed"]): void {
+	onChange(changed: ChangeHints["changed"]): void {
 		if (changed === "all") this.#fresh.clear();
 		for (const id of changed === "all" ? this.#waits.keys() : changed) {
 			this.#fresh.delete(id);

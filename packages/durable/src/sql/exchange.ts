@@ -22,7 +22,7 @@ export interface Answer {
 export interface Demand {
 	readonly plain: number;
 	readonly ranked: number;
-	/** Of both lanes together. */
+	/** Of both queues together. */
 	readonly total: number;
 	/** The functions of `Outcome.needed` that the node has. */
 	readonly functions: readonly string[];
@@ -58,7 +58,7 @@ export interface Claim {
 }
 
 /** Hints for all processes of the store. They may be lost or repeated. */
-export interface News {
+export interface ChangeHints {
 	/** Whether a run can be claimed, now or later. */
 	readonly hasWork: boolean;
 	/** The runs that have ended, or have got a signal or a report. "all" if hints may have been lost. */
@@ -73,7 +73,7 @@ export interface Outcome {
 	readonly answers: readonly Answer[];
 	readonly claims: readonly Claim[];
 	/** The link passes it to the other processes. */
-	readonly news: News & { readonly changed: readonly string[] };
+	readonly hints: ChangeHints & { readonly changed: readonly string[] };
 	/** False if the transaction has stored nothing. */
 	readonly hasWritten: boolean;
 	/** After how many milliseconds a node has something to do, such as waking a run. Absent without a demand, or if nothing is planned. */
@@ -97,8 +97,8 @@ export interface SqlLink {
 	exchange(exchange: Exchange): Promise<Outcome>;
 	/** Runs `runReads`. Two calls may be in flight, and neither should wait for an exchange. */
 	read(requests: readonly Request[]): Promise<readonly Answer[]>;
-	/** Calls `hear` with the news of other processes. */
-	onNews(hear: (news: News) => void): void;
+	/** Calls `listener` with the hints of other processes. */
+	onHints(listener: (hints: ChangeHints) => void): void;
 	/** Set if runs can reach the store through an inbox, which each exchange empties first. */
 	readonly addStatement?: (run: NewRun) => AddStatement;
 	close(): Promise<void>;

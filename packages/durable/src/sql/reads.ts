@@ -1,4 +1,4 @@
-/** The questions that change nothing. They take no locks. */
+/** The read-only queries. They take no locks. */
 import { NOTHING } from "../journal/stored-journal.js";
 import { isReceipt, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";

@@ -62,7 +62,7 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 		...claimed,
 		hasExpired,
 		hasWritten,
-		news: { hasWork: rows.hasWork, changed: [...rows.changed], results: rows.results },
+		hints: { hasWork: rows.hasWork, changed: [...rows.changed], results: rows.results },
 	};
 }
 

@@ -49,7 +49,7 @@ export class RunRows {
 	readonly tx: Transaction;
 	readonly now: number;
 	readonly items: RunItems;
-	/** Runs that somebody may be waiting for news of. */
+	/** The changed runs, for which somebody may be waiting. */
 	readonly changed = new Set<string>();
 	readonly results: ShortResult[] = [];
 	/** The queues that have got runs, with the highest priority among those. */

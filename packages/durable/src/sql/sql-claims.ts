@@ -3,8 +3,8 @@
  */
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
-import type { Claims, Lane, RunConsumer, StoreAccess } from "../run-store.js";
-import type { Exchange, News, Outcome } from "./exchange.js";
+import type { Claims, QueueKind, RunConsumer, StoreAccess } from "../run-store.js";
+import type { ChangeHints, Exchange, Outcome } from "./exchange.js";
 import { SqlRun } from "./sql-run.js";
 import type { Claimer, SqlSession } from "./sql-session.js";
 
@@ -12,7 +12,7 @@ import type { Claimer, SqlSession } from "./sql-session.js";
 const PRUNE_PERIOD = 60_000;
 const RETRY = 500;
 const MAX_GRACE = 1_000;
-/** How many runs of a lane one exchange claims. */
+/** How many runs of a queue one exchange claims. */
 const MAX_CLAIMS = 500;
 
 export interface SqlClaimsOptions {
@@ -29,11 +29,11 @@ export interface SqlClaimsOptions {
 export class SqlClaims implements Claims, Claimer {
 	readonly #options: SqlClaimsOptions;
 	readonly #runs = new InFlight<SqlRun>();
-	/** False for a lane in which the last exchange found fewer runs than it wanted. */
-	readonly #mayHaveWork: Record<Lane, boolean> = { plain: true, ranked: true };
+	/** False for a queue in which the last exchange found fewer runs than it wanted. */
+	readonly #mayHaveWork: Record<QueueKind, boolean> = { plain: true, ranked: true };
 	#needed: readonly string[] = [];
-	/** The news that came while an exchange was in flight, which may be about the runs that it claims. */
-	#newsInFlight: News[] | undefined;
+	/** The hints that arrived while an exchange was in flight, which may be about the runs that it claims. */
+	#hintsInFlight: ChangeHints[] | undefined;
 	#timer: Timer | undefined;
 	#timerDue = Number.POSITIVE_INFINITY;
 	#pruneDue = Number.NEGATIVE_INFINITY;
@@ -48,7 +48,7 @@ export class SqlClaims implements Claims, Claimer {
 	constructor(options: SqlClaimsOptions) {
 		this.#options = options;
 		options.session.claimer = this;
-		options.session.onNews((news) => this.#hear(news));
+		options.session.onHints((hints) => this.#onChange(hints));
 		options.session.exchangeSoon();
 	}
 
@@ -69,7 +69,7 @@ export class SqlClaims implements Claims, Claimer {
 
 	async stop(): Promise<void> {
 		this.#isStopped = true;
-		if (this.#newsInFlight === undefined) return;
+		if (this.#hintsInFlight === undefined) return;
 		const earlier = this.#onIdle;
 		await new Promise<void>((resolve) => {
 			this.#onIdle = () => {
@@ -81,10 +81,10 @@ export class SqlClaims implements Claims, Claimer {
 
 	plan(): Pick<Exchange, "demand" | "prunes"> {
 		const { node, clock, lease } = this.#options;
-		const free = (lane?: Lane): number => (this.#isStopped ? 0 : node.free(lane));
+		const free = (queueKind?: QueueKind): number => (this.#isStopped ? 0 : node.free(queueKind));
 		const now = clock.now();
 		this.#plannedAt = now;
-		this.#newsInFlight = [];
+		this.#hintsInFlight = [];
 		const demand = {
 			plain: Math.min(MAX_CLAIMS, free("plain")),
 			ranked: Math.min(MAX_CLAIMS, free("ranked")),
@@ -99,17 +99,17 @@ export class SqlClaims implements Claims, Claimer {
 
 	accept({ claims, needed, next, hasExpired, hasLapsedLease }: Outcome, { demand, prunes }: Exchange): void {
 		const { node, clock, lease, keep = PRUNE_PERIOD } = this.#options;
-		const news = this.#endFlight();
+		const hints = this.#endFlight();
 		const ranked = claims.filter(({ isRanked }) => isRanked).length;
 		const isFull = claims.length >= demand!.total;
-		const hasNews = news.some(({ hasWork }) => hasWork) || needed.some((id) => !this.#needed.includes(id));
-		this.#mayHaveWork.plain = hasNews || isFull || claims.length - ranked >= demand!.plain;
-		this.#mayHaveWork.ranked = hasNews || isFull || ranked >= demand!.ranked;
+		const hasNewWork = hints.some(({ hasWork }) => hasWork) || needed.some((id) => !this.#needed.includes(id));
+		this.#mayHaveWork.plain = hasNewWork || isFull || claims.length - ranked >= demand!.plain;
+		this.#mayHaveWork.ranked = hasNewWork || isFull || ranked >= demand!.ranked;
 		this.#needed = needed;
 		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_PERIOD, keep / 2));
 		const runs = claims.map((claim) => new SqlRun(claim, this.#options, this.#runs));
 		for (const run of runs) node.take(run);
-		for (const { changed } of news) this.#check(runs, changed);
+		for (const { changed } of hints) this.#check(runs, changed);
 		const now = clock.now();
 		// A lock or a paused pooler may have held up the other node, which now gets time to renew its lease.
 		const grace = Math.min(MAX_GRACE, lease / 10);
@@ -130,11 +130,11 @@ export class SqlClaims implements Claims, Claimer {
 		if (!this.#isStopped || this.#runs.size > 0) this.#exchangeAfter(RETRY);
 	}
 
-	#endFlight(): readonly News[] {
-		const news = this.#newsInFlight ?? [];
-		this.#newsInFlight = undefined;
+	#endFlight(): readonly ChangeHints[] {
+		const hints = this.#hintsInFlight ?? [];
+		this.#hintsInFlight = undefined;
 		this.#onIdle();
-		return news;
+		return hints;
 	}
 
 	/** A timer that is due earlier stays, so that a busy node rarely sets one. */
@@ -150,16 +150,16 @@ export class SqlClaims implements Claims, Claimer {
 		});
 	}
 
-	#hear(news: News): void {
-		this.#newsInFlight?.push(news);
-		if (news.changed.length > 0) this.#check(this.#runs.values(), news.changed);
-		if (!news.hasWork) return;
+	#onChange(hints: ChangeHints): void {
+		this.#hintsInFlight?.push(hints);
+		if (hints.changed.length > 0) this.#check(this.#runs.values(), hints.changed);
+		if (!hints.hasWork) return;
 		Object.assign(this.#mayHaveWork, { plain: true, ranked: true });
 		this.poll();
 	}
 
 	/** Aborts those of the changed runs that were cancelled, or that another node has by now. */
-	#check(runs: readonly SqlRun[], changed: News["changed"]): void {
+	#check(runs: readonly SqlRun[], changed: ChangeHints["changed"]): void {
 		const { session, node } = this.#options;
 		if (changed.length === 0) return;
 		const ids = new Set(changed === "all" ? [] : changed);

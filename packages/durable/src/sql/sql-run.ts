@@ -3,7 +3,7 @@ import { realDate } from "@skein/kernel";
 import type { InFlight } from "../in-flight.js";
 import type { Parked } from "../journal/run-facts.js";
 import type { RunHead } from "../run-records.js";
-import type { ClaimedRun, Lane, StoreAccess } from "../run-store.js";
+import type { ClaimedRun, QueueKind, StoreAccess } from "../run-store.js";
 import type { Attempt } from "./attempt-writes.js";
 import { type Claim, exact } from "./exchange.js";
 import type { SqlSession } from "./sql-session.js";
@@ -16,7 +16,7 @@ interface SqlRunOptions {
 export class SqlRun implements ClaimedRun {
 	readonly id: string;
 	readonly token: number;
-	readonly lane: Lane;
+	readonly queueKind: QueueKind;
 	readonly head: RunHead;
 	readonly isNew: boolean;
 	/** True from the moment at which an outcome is sent. */
@@ -29,7 +29,7 @@ export class SqlRun implements ClaimedRun {
 	constructor({ id, token, isRanked, isNew, head, args }: Claim, options: SqlRunOptions, held: InFlight<SqlRun>) {
 		this.id = id;
 		this.token = token;
-		this.lane = isRanked ? "ranked" : "plain";
+		this.queueKind = isRanked ? "ranked" : "plain";
 		this.head = JSON.parse(head) as RunHead;
 		this.isNew = isNew;
 		this.#args = args;

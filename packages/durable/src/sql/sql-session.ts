@@ -1,7 +1,7 @@
-/** The connection of one process to an SQL store: its writes, its reads, and the news that it hears. */
+/** The connection of one process to an SQL store: its writes, its reads, and the change hints that it receives. */
 import { randomUUID } from "node:crypto";
 import { type Clock, errorMessage, isSkeinError, SkeinError, wait } from "@skein/kernel";
-import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "./exchange.js";
+import type { Answer, ChangeHints, Exchange, Outcome, Request, SqlLink } from "./exchange.js";
 import type { READS } from "./reads.js";
 import { RequestBatches } from "./request-batches.js";
 import type { WRITES } from "./run-exchange.js";
@@ -35,7 +35,7 @@ export class SqlSession {
 	readonly #reads: RequestBatches;
 	/** Lists and counts can take long, and must not hold up results. */
 	readonly #scans: RequestBatches;
-	readonly #listeners: ((news: News) => void)[] = [];
+	readonly #listeners: ((hints: ChangeHints) => void)[] = [];
 	#owner = randomUUID();
 	#exchanges = 0;
 	#endLinger: (() => void) | undefined;
@@ -50,7 +50,7 @@ export class SqlSession {
 		this.#writes = new RequestBatches((requests) => this.#exchange(requests), options);
 		this.#reads = new RequestBatches((requests) => link.read(requests));
 		this.#scans = new RequestBatches((requests) => link.read(requests));
-		link.onNews((news) => this.#tell(news));
+		link.onHints((hints) => this.#tell(hints));
 	}
 
 	/** @param bytes the size of the values, roughly */
@@ -100,9 +100,9 @@ export class SqlSession {
 		if (!this.#isClosed) this.#writes.sendSoon();
 	}
 
-	/** `hear` gets the news of all processes. `hasWork` is set only for those of others. */
-	onNews(hear: (news: News) => void): void {
-		this.#listeners.push(hear);
+	/** `listener` gets the hints of all processes. `hasWork` is set only for those of others. */
+	onHints(listener: (hints: ChangeHints) => void): void {
+		this.#listeners.push(listener);
 	}
 
 	async close(): Promise<void> {
@@ -143,12 +143,12 @@ export class SqlSession {
 			throw error;
 		}
 		this.claimer?.accept(outcome, exchange);
-		if (outcome.news.changed.length > 0) this.#tell({ ...outcome.news, hasWork: false });
+		if (outcome.hints.changed.length > 0) this.#tell({ ...outcome.hints, hasWork: false });
 		return outcome.answers;
 	}
 
-	#tell(news: News): void {
-		for (const hear of this.#listeners) hear(news);
+	#tell(hints: ChangeHints): void {
+		for (const listener of this.#listeners) listener(hints);
 	}
 }
 

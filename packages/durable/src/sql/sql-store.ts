@@ -5,7 +5,7 @@ import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
 import { EndWaits } from "./end-waits.js";
-import { exact, type News, type SqlLink } from "./exchange.js";
+import { type ChangeHints, exact, type SqlLink } from "./exchange.js";
 import { SqlClaims } from "./sql-claims.js";
 import { closed, isInDoubt, SqlSession } from "./sql-session.js";
 
@@ -52,9 +52,9 @@ export class SqlStore implements Contract.RunStore {
 				({ length }) => length < ids.length,
 			),
 		);
-		this.#session.onNews(({ changed, results = [] }) => {
+		this.#session.onHints(({ changed, results = [] }) => {
 			this.#ends.resolve(results);
-			this.#hear(changed);
+			this.#onChange(changed);
 		});
 	}
 
@@ -64,7 +64,7 @@ export class SqlStore implements Contract.RunStore {
 		if (head.hasOwnKey === true && head.parent === undefined && !this.#hasFailed.has(head)) this.#ends.expect(id);
 		return this.#session.write("add", [{ ...run, args: exact(args) }], args.length).catch((error: unknown) => {
 			this.#hasFailed.add(head);
-			this.#ends.hear([id]);
+			this.#ends.onChange([id]);
 			throw error;
 		});
 	}
@@ -202,7 +202,7 @@ export class SqlStore implements Contract.RunStore {
 	async close(): Promise<void> {
 		const closing = this.#session.close();
 		this.#ends.rejectAll(closed());
-		this.#hear("all");
+		this.#onChange("all");
 		await closing;
 		this.#markClosed();
 	}
@@ -219,14 +219,14 @@ export class SqlStore implements Contract.RunStore {
 		return read();
 	}
 
-	#hear(changed: News["changed"]): void {
-		this.#ends.hear(changed);
+	#onChange(changed: ChangeHints["changed"]): void {
+		this.#ends.onChange(changed);
 		if (this.#watchers.size === 0) return;
 		for (const id of changed === "all" ? this.#watchers.keys() : changed)
 			for (const tell of this.#watchers.get(id) ?? []) tell();
 	}
 
-	/** Reads after each news of the run, until `isDone` says so. */
+	/** Reads after each change of the run, until `isDone` says so. */
 	async #watch<T>(id: string, signal: AbortSignal, read: () => Promise<T>, isDone: (found: T) => boolean): Promise<T> {
 		let wake = (): void => undefined;
 		const tell = (): void => wake();
@@ -236,12 +236,12 @@ export class SqlStore implements Contract.RunStore {
 		try {
 			for (;;) {
 				signal.throwIfAborted();
-				const news = new Promise<void>((resolve) => {
+				const nextChange = new Promise<void>((resolve) => {
 					wake = resolve;
 				});
 				const found = await read();
 				if (isDone(found)) return found;
-				await news;
+				await nextChange;
 			}
 		} finally {
 			signal.removeEventListener("abort", tell);

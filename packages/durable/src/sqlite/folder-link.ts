@@ -2,8 +2,8 @@
 import type { Worker } from "node:worker_threads";
 import { SkeinError, startSqliteThread, warnOfLostLog } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
-import type { Answer, Exchange, News, Outcome, Request, SqlLink } from "../sql/exchange.js";
-import type { Asked, ThreadData, Told } from "./store-thread.js";
+import type { Answer, ChangeHints, Exchange, Outcome, Request, SqlLink } from "../sql/exchange.js";
+import type { ThreadData, ThreadMessage, ThreadRequest } from "./store-thread.js";
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
 export async function openFolderLink(options: ThreadData): Promise<SqlLink> {
@@ -25,7 +25,7 @@ class FolderLink implements SqlLink {
 	#worker: Worker | undefined;
 	#opening: Promise<Worker> | undefined;
 	#count = 0;
-	#hear = (_news: News): void => undefined;
+	#listener = (_hints: ChangeHints): void => undefined;
 
 	constructor(options: ThreadData) {
 		this.#options = options;
@@ -40,8 +40,8 @@ class FolderLink implements SqlLink {
 		return this.#ask({ number: ++this.#count, reads });
 	}
 
-	onNews(hear: (news: News) => void): void {
-		this.#hear = hear;
+	onHints(listener: (hints: ChangeHints) => void): void {
+		this.#listener = listener;
 	}
 
 	async close(): Promise<void> {
@@ -57,7 +57,7 @@ class FolderLink implements SqlLink {
 		return this.#opening;
 	}
 
-	#ask<T>(asked: Asked): Promise<T> {
+	#ask<T>(asked: ThreadRequest): Promise<T> {
 		const worker = this.#worker;
 		if (worker === undefined) return this.open().then(() => this.#ask(asked));
 		return new Promise((resolve, reject) => {
@@ -73,9 +73,9 @@ class FolderLink implements SqlLink {
 		worker.on("error", (error) => {
 			fault = error;
 		});
-		worker.on("message", (told: Told) => {
-			if ("news" in told) for (const news of told.news) this.#hear(JSON.parse(news) as News);
-			else this.#settle(told);
+		worker.on("message", (message: ThreadMessage) => {
+			if ("hints" in message) for (const hints of message.hints) this.#listener(JSON.parse(hints) as ChangeHints);
+			else this.#settle(message);
 		});
 		worker.once("exit", (code) => {
 			const hasFailed = code !== 0 && this.#worker !== undefined;
@@ -84,14 +84,14 @@ class FolderLink implements SqlLink {
 			const message = `the thread of the workflow store has stopped: ${String(fault)}`;
 			const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { details: { isInDoubt: true } });
 			for (const { reject } of this.#pending.takeAll()) reject(error);
-			// Those who wait for news ask again, which starts the next thread.
-			if (hasFailed) this.#hear({ hasWork: true, changed: "all" });
+			// Waiting readers repeat their queries, which starts the next thread.
+			if (hasFailed) this.#listener({ hasWork: true, changed: "all" });
 		});
 		await new Promise((resolve, reject) => this.#pending.set(0, { resolve, reject }));
 		// From now on it does not keep the process alive.
 		worker.unref();
 		this.#worker = worker;
-		this.#hear({ hasWork: true, changed: "all" });
+		this.#listener({ hasWork: true, changed: "all" });
 		return worker;
 	}
 

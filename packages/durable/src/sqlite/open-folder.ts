@@ -1,4 +1,4 @@
-/** The files of a folder with runs: the database with its log, and the bell by which its processes wake each other. */
+/** The files of a folder with runs: the database with its log, and the doorbell by which its processes wake each other. */
 import { closeSync, constants, type FSWatcher, mkdirSync, openSync, watch, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
@@ -98,9 +98,9 @@ export function flushAhead(folder: string): (writes: number) => void {
 	};
 }
 
-const BELL = "runs.bell";
+const DOORBELL_FILE = "runs.bell";
 
-export interface Bell {
+export interface Doorbell {
 	readonly ring: () => void;
 	close(): void;
 }
@@ -108,26 +108,26 @@ export interface Bell {
 /**
  * How the processes of a folder tell each other that they have stored something: each writes to a small file, which all of them
  * watch. Watching the database itself would wake them for each page, and before the commit can be read.
- * @param heard is called after somebody has rung, which may be this process
+ * @param onRing is called after any process has rung, including this one
  */
-export function openBell(folder: string, heard: () => void): Bell {
-	const path = join(folder, BELL);
+export function openDoorbell(folder: string, onRing: () => void): Doorbell {
+	const path = join(folder, DOORBELL_FILE);
 	const file = openSync(path, constants.O_WRONLY | constants.O_CREAT);
 	let isDue = false;
 	let isClosed = false;
-	const hear = (): void => {
+	const onChange = (): void => {
 		if (isDue) return;
 		isDue = true;
 		nextTurn(() => {
 			isDue = false;
-			if (!isClosed) heard();
+			if (!isClosed) onRing();
 		});
 	};
 	let watcher: FSWatcher | undefined;
 	try {
-		watcher = watch(path, { persistent: false }, hear).on("error", () => undefined);
+		watcher = watch(path, { persistent: false }, onChange).on("error", () => undefined);
 	} catch {
-		// The machine watches as many files as it may. Then others are heard once a second.
+		// The machine has reached its limit of watched files. Changes are still polled once a second.
 	}
 	return {
 		ring() {

@@ -1,7 +1,7 @@
 /** The store `memory:`, which the simulator uses too. It is an SQLite database in this thread, which the nodes of the process share. */
 import { type Clock, type Database, openSqliteInMemory, SkeinError } from "@skein/kernel";
 import type { RunStore } from "../run-store.js";
-import type { News, SqlLink, StoreTimes } from "../sql/exchange.js";
+import type { ChangeHints, SqlLink, StoreTimes } from "../sql/exchange.js";
 import { SqlStore } from "../sql/sql-store.js";
 import { CREATE_TABLES, SqliteHost } from "./sqlite-host.js";
 
@@ -21,7 +21,7 @@ export interface RunMemoryOptions extends StoreTimes {
 
 interface Guest {
 	readonly road: StoreRoad;
-	hear: (news: News) => void;
+	listener: (hints: ChangeHints) => void;
 }
 
 export class RunMemory {
@@ -44,12 +44,12 @@ export class RunMemory {
 	}
 
 	#connect(road: StoreRoad): SqlLink {
-		const guest: Guest = { road, hear: () => undefined };
+		const guest: Guest = { road, listener: () => undefined };
 		this.#guests.add(guest);
-		const ask = <T>(question: () => Promise<T>): Promise<T> =>
+		const ask = <T>(query: () => Promise<T>): Promise<T> =>
 			new Promise((resolve, reject) =>
 				road.toStore(() => {
-					question().then(
+					query().then(
 						(answer) => road.toNode(() => resolve(answer)),
 						(error: unknown) => road.toNode(() => reject(error)),
 					);
@@ -59,22 +59,22 @@ export class RunMemory {
 			exchange: (exchange) =>
 				ask(async () => {
 					const outcome = await this.#host.exchange(exchange);
-					this.#tellOthers(guest, outcome.news);
+					this.#notifyOthers(guest, outcome.hints);
 					return outcome;
 				}),
 			read: (requests) => ask(() => this.#host.read(requests)),
-			onNews(hear) {
-				guest.hear = hear;
+			onHints(listener) {
+				guest.listener = listener;
 			},
 			close: async () => void this.#guests.delete(guest),
 		};
 	}
 
-	#tellOthers(from: Guest, news: News): void {
-		if (!news.hasWork && news.changed.length === 0) return;
+	#notifyOthers(from: Guest, hints: ChangeHints): void {
+		if (!hints.hasWork && hints.changed.length === 0) return;
 		for (const guest of this.#guests) {
 			if (!guest.road.isOpen) this.#guests.delete(guest);
-			else if (guest !== from) guest.road.toNode(() => guest.hear(news));
+			else if (guest !== from) guest.road.toNode(() => guest.listener(hints));
 		}
 	}
 }

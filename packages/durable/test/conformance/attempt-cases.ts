@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import { type Attempt, bytesOf, textOf, until } from "./fake-node.js";
 import { type Declare, FUNCTION, forever, HOUR, NO_RUN, UNKNOWN } from "./store-under-test.js";
 
-const LANES = { plain: {}, ranked: { priority: 1 } } as const;
+const QUEUE_KINDS = { plain: {}, ranked: { priority: 1 } } as const;
 const SHORT_LEASE = { lease: 1_000 };
 
 const countsOf = ({ head: { attempts = 0, lost = 0 } }: Attempt) => ({ attempts, lost });
@@ -16,7 +16,7 @@ export function attemptCases(it: Declare): void {
 		const ended = (await world.connect()).ended(id, forever());
 		expect(await world.store.find(id)).toMatchObject({ ...head, id, key: "k", function: FUNCTION, status: "waiting" });
 		const attempt = await world.expectNext(await world.node(), id);
-		expect(attempt.run).toMatchObject({ lane: "plain", isNew: true, head });
+		expect(attempt.run).toMatchObject({ queueKind: "plain", isNew: true, head });
 		expect([countsOf(attempt), textOf(attempt.args)]).toEqual([{ attempts: 0, lost: 0 }, "order"]);
 		expect([await world.status(id), await world.store.endTimes([id])]).toEqual(["running", []]);
 		await attempt.complete("sold");
@@ -37,8 +37,8 @@ export function attemptCases(it: Declare): void {
 		expect(await other).toBe("cancelled");
 	});
 
-	for (const [lane, head] of Object.entries(LANES)) {
-		it(`a ${lane} run that is put back counts no loss, and one without an outcome counts one`, async (world) => {
+	for (const [queueKind, head] of Object.entries(QUEUE_KINDS)) {
+		it(`a ${queueKind} run that is put back counts no loss, and one without an outcome counts one`, async (world) => {
 			const node = await world.node();
 			const attempts = [await world.start(node, "k", { head })];
 			for (const end of ["sleep", "lose", "lose", "sleep"] as const) {
@@ -46,12 +46,12 @@ export function attemptCases(it: Declare): void {
 				attempts.push(await world.expectNext(node, attempts[0]!.id));
 			}
 			expect(attempts.map(countsOf)).toEqual([0, 0, 1, 2, 2].map((count) => ({ attempts: count, lost: count })));
-			expect(attempts.map(({ run }) => run.lane)).toEqual(attempts.map(() => lane));
+			expect(attempts.map(({ run }) => run.queueKind)).toEqual(attempts.map(() => queueKind));
 			for (const [index, { token }] of attempts.slice(1).entries())
 				expect(token).toBeGreaterThan(attempts[index]!.token);
 		});
 
-		it(`a cancelled ${lane} run stays so, whatever its attempt stores, and its node is told`, async (world) => {
+		it(`a cancelled ${queueKind} run stays so, whatever its attempt stores, and its node is told`, async (world) => {
 			const node = await world.node();
 			for (const end of ["complete", "fail", "park", "lose"] as const) {
 				const attempt = await world.start(node, end, { head });
@@ -90,9 +90,9 @@ export function attemptCases(it: Declare): void {
 }
 
 export function leaseCases(it: Declare): void {
-	for (const [lane, head] of Object.entries(LANES)) {
+	for (const [queueKind, head] of Object.entries(QUEUE_KINDS)) {
 		it(
-			`another node gets the ${lane} runs of a frozen one, whose attempts then store nothing`,
+			`another node gets the ${queueKind} runs of a frozen one, whose attempts then store nothing`,
 			async (world) => {
 				const ends = ["complete", "fail", "park", "sleep", "lose"] as const;
 				const frozen = await world.node({ slots: ends.length });
@@ -128,7 +128,7 @@ export function leaseCases(it: Declare): void {
 		"a node keeps its runs for longer than the lease, also after it has stopped claiming",
 		async (world) => {
 			const stopping = await world.node({ slots: 1 });
-			const held = [await world.start(stopping), await world.start(stopping, undefined, { head: LANES.ranked })];
+			const held = [await world.start(stopping), await world.start(stopping, undefined, { head: QUEUE_KINDS.ranked })];
 			await stopping.claims.stop();
 			// The lease of this later run ends first, although the others have begun before it.
 			const lost = await world.node({ slots: 1 });
@@ -137,7 +137,7 @@ export function leaseCases(it: Declare): void {
 			const node = await world.node();
 			await world.expectNext(node, id);
 			await world.expectIdle(node);
-			await world.expectIdle(node, LANES.ranked);
+			await world.expectIdle(node, QUEUE_KINDS.ranked);
 			for (const attempt of held) await attempt.complete("held");
 			for (const attempt of held) expect(await world.end(attempt.id)).toBe("completed held");
 		},

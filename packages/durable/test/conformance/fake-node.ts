@@ -3,7 +3,7 @@ import { type Clock, realClock, wait } from "@skein/kernel";
 import type { Parked } from "../../src/journal/run-facts.js";
 import type { JournalEntry, NewEntry } from "../../src/journal/stored-journal.js";
 import type { RunHead } from "../../src/run-records.js";
-import type { ClaimedRun, Claims, Lane, RunConsumer, RunStore } from "../../src/run-store.js";
+import type { ClaimedRun, Claims, QueueKind, RunConsumer, RunStore } from "../../src/run-store.js";
 import type { StoreConnection } from "../../src/store-connection.js";
 import { valueBytes } from "../../src/stored-record.js";
 
@@ -24,9 +24,9 @@ export async function until<T>(read: () => T | undefined | false | Promise<T | u
 }
 
 export interface NodeOptions {
-	/** The slots of each lane. Default 8. */
+	/** The slots of each queue. Default 8. */
 	readonly slots?: number;
-	/** The slots of both lanes together. Default: their sum. */
+	/** The slots of both queues together. Default: their sum. */
 	readonly total?: number;
 	/** The functions that the node lacks. */
 	readonly lacks?: readonly string[];
@@ -56,10 +56,10 @@ export class FakeNode implements RunConsumer {
 		this.claims = store.claim(connection, this);
 	}
 
-	free(lane?: Lane): number {
+	free(queueKind?: QueueKind): number {
 		if (this.#clock.isFrozen) return 0;
-		const inLane = [...this.#held].filter((run) => run.lane === lane).length;
-		const free = Math.min(this.#total - this.#held.size, lane === undefined ? this.#total : this.#slots - inLane);
+		const inQueue = [...this.#held].filter((run) => run.queueKind === queueKind).length;
+		const free = Math.min(this.#total - this.#held.size, queueKind === undefined ? this.#total : this.#slots - inQueue);
 		return Math.max(0, free);
 	}
 

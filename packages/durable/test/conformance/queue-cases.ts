@@ -94,7 +94,7 @@ export function queueCases(it: Declare): void {
 		expect(await world.store.find(first)).toMatchObject({ status: "waiting", problem: "no node has shop/new" });
 		const able = await world.node();
 		const attempt = await world.expectNext(able, first);
-		expect([attempt.number, attempt.run.lane]).toEqual([0, "ranked"]);
+		expect([attempt.number, attempt.run.queueKind]).toEqual([0, "ranked"]);
 		await able.claims.stop();
 		const second = await putBack("second");
 		lacking.lacks.clear();

@@ -89,7 +89,7 @@ export class StoreUnderTest {
 		return attempt;
 	}
 
-	/** Shows that no run of that lane waits for the node, because a new one would have to wait for it. */
+	/** Shows that no run of that queue waits for the node, because a new one would have to wait for it. */
 	async expectIdle(node: FakeNode, head: Partial<RunHead> = {}): Promise<void> {
 		await (await this.start(node, undefined, { head })).complete();
 		expect(node.claimed.map((run) => run.head.key)).toEqual([]);

@@ -79,7 +79,7 @@ export function signalCases(it: Declare): void {
 		await expect(send(world, NO_RUN, "paid")).rejects.toMatchObject(UNKNOWN);
 	});
 
-	it("a running attempt hears a signal of another process", async (world) => {
+	it("a running attempt receives a signal from another process", async (world) => {
 		const node = await world.node();
 		const { id } = await world.start(node);
 		const heard = node.store.signals(id, 0, forever());

@@ -28,13 +28,13 @@ it("the greatest priority starts first, and a limit holds for all nodes", async 
 	const nodes = [];
 	for (const name of ["a", "b"]) {
 		const clock = createVirtualClock();
-		let hasHeardAll = false;
+		let hasReceivedAll = false;
 		const hasFunction = (): boolean => {
-			hasHeardAll = true;
+			hasReceivedAll = true;
 			return false;
 		};
 		nodes.push(await startNode({ name, clock, hasFunction, take: (run) => void works.push(work(run)) }));
-		while (!hasHeardAll) {
+		while (!hasReceivedAll) {
 			await store.count();
 			clock.advance(10);
 		}

@@ -35,7 +35,7 @@ it("a key stays taken after the server's window for duplicates, and is free when
 	expect(performance.now() - ended).toBeGreaterThan(0.9 * KEPT);
 });
 
-it("a node hears of sleeping runs again after the server that told it of them has forgotten it", async (context) => {
+it("a node learns of sleeping runs again after the server that told it of them has forgotten it", async (context) => {
 	const clock = createVirtualClock();
 	const { queue } = await openNats(context, { clock });
 	const heard = new Set<string>();

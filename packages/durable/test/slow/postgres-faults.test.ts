@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import type { News } from "../../src/sql/exchange.js";
+import type { ChangeHints } from "../../src/sql/exchange.js";
 import { adding, newSchema, openClient, openLink, proxyOf, runOf, waitsForLock } from "./postgres-fixture.js";
 
 const server = await startPostgres();
@@ -69,19 +69,19 @@ it("an exchange whose COMMIT cannot be checked for a minute is reported as in do
 it("a crash of the server is an outage, after which runs and notifications are back", async () => {
 	const clock = createVirtualClock();
 	const [link, other] = [await openLink(address), await openLink(address, 30_000, clock)];
-	const news: News[] = [];
-	other.onNews((one) => news.push(one));
+	const hints: ChangeHints[] = [];
+	other.onHints((one) => hints.push(one));
 	await link.exchange(adding([runOf("a")]));
-	await expect.poll(() => news).toContainEqual({ hasWork: true, changed: "all" });
+	await expect.poll(() => hints).toContainEqual({ hasWork: true, changed: "all" });
 	await server.kill();
 	const failure = await link.exchange(adding([runOf("b")])).catch((error) => error);
 	await server.restart();
 	expect(failure).toMatchObject(UNREACHABLE);
 	expect(failure.details?.isInDoubt).toBeUndefined();
 	expect((await link.exchange(adding([], 5))).claims.map(({ id }) => id)).toEqual([runOf("a").id]);
-	news.length = 0;
+	hints.length = 0;
 	clock.advance(1_000);
-	const afterAdding = async (): Promise<News[]> => link.exchange(adding([runOf(newSchema())])).then(() => news);
+	const afterAdding = async (): Promise<ChangeHints[]> => link.exchange(adding([runOf(newSchema())])).then(() => hints);
 	await expect.poll(afterAdding).toContainEqual({ hasWork: true, changed: [] });
 });
 

@@ -6,13 +6,13 @@ import { inspect } from "node:util";
 import { createVirtualClock, startPgBouncer, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { schemaSql } from "../../src/postgres/schema.js";
-import type { News, SqlLink } from "../../src/sql/exchange.js";
+import type { ChangeHints, SqlLink } from "../../src/sql/exchange.js";
 import { adding, newSchema, openClient, openLink, proxyOf, runOf, type Sql } from "./postgres-fixture.js";
 
 const server = await startPostgres();
 afterAll(() => server.stop());
 
-const POLL: News = { hasWork: true, changed: "all" };
+const POLL: ChangeHints = { hasWork: true, changed: "all" };
 let schema: string;
 let address: string;
 let sql: Sql;
@@ -124,17 +124,17 @@ it("the defaults of the server and the global settings of pg change nothing", as
 	await expectToWork(link);
 });
 
-it("with LISTEN, other processes hear of work without polling", async () => {
+it("with LISTEN, other processes learn of work without polling", async () => {
 	const clock = createVirtualClock();
 	const [link, other] = [await openLink(address), await openLink(address, 30_000, clock)];
-	const news: News[] = [];
-	other.onNews((one) => news.push(one));
-	await expect.poll(() => news).toEqual([POLL]);
+	const hints: ChangeHints[] = [];
+	other.onHints((one) => hints.push(one));
+	await expect.poll(() => hints).toEqual([POLL]);
 	clock.advance(4_900);
 	await link.exchange(adding([runOf("a")]));
-	await expect.poll(() => news).toEqual([POLL, { hasWork: true, changed: [] }]);
+	await expect.poll(() => hints).toEqual([POLL, { hasWork: true, changed: [] }]);
 	clock.advance(100);
-	expect(news.slice(2)).toEqual([POLL]);
+	expect(hints.slice(2)).toEqual([POLL]);
 });
 
 it("behind PgBouncer in transaction mode it polls, and leaves nothing in the server's connections", async (context) => {
@@ -143,8 +143,8 @@ it("behind PgBouncer in transaction mode it polls, and leaves nothing in the ser
 	onTestFinished(() => bouncer.stop());
 	const clock = createVirtualClock();
 	const links = await Promise.all([1, 2, 3, 4].map(() => openLink(`${bouncer.uri}?schema=${schema}`, 30_000, clock)));
-	const news: News[] = [];
-	links[0]!.onNews((one) => news.push(one));
+	const hints: ChangeHints[] = [];
+	links[0]!.onHints((one) => hints.push(one));
 	for (const link of links) await expectToWork(link);
 	const large = Buffer.alloc(1_000_000, 7);
 	const outcomes = await Promise.all(
@@ -152,7 +152,7 @@ it("behind PgBouncer in transaction mode it polls, and leaves nothing in the ser
 	);
 	expect(outcomes.map(({ claims }) => large.equals(claims[0]!.args))).toEqual([true, true, true, true]);
 	clock.advance(1_000);
-	expect(news).toEqual([POLL, POLL, POLL, POLL, POLL]);
+	expect(hints).toEqual([POLL, POLL, POLL, POLL, POLL]);
 	const pooled = await openClient(bouncer.uri);
 	const left = `SELECT pg_listening_channels() UNION SELECT name FROM pg_prepared_statements
 		UNION SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN ('client_encoding', 'application_name')

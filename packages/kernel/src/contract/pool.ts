@@ -37,7 +37,7 @@ export interface PoolCall {
 	key?: number | undefined;
 	/** How many tasks of this function may be in flight in one thread. Absent if nobody has set a number. */
 	tasks?: number | undefined;
-	/** The lane of the thread that has the call. Undefined if no thread has it. */
+	/** The channel of the thread that has the call. Undefined if no thread has it. */
 	lane: PoolCallLane | undefined;
 	phase: PoolCallPhase;
 	/** When the call entered the pool's queue, by the pool's clock. Says nothing about a call that is not there. */

@@ -54,7 +54,7 @@ export const LOG_STREAM = 0xffff_fffe;
 /** The number of the stream with one value: the address of a result that stays where it was made, if the caller asked for that. */
 export const KEPT_STREAM = 0xffff_fffd;
 /** Whether a stream carries a task's reports or logs. */
-export const isTelling = (stream: number): boolean => stream >= LOG_STREAM;
+export const isReportOrLog = (stream: number): boolean => stream >= LOG_STREAM;
 /** The maximum size in bytes of one encoded report, and of one log entry. */
 export const REPORT_BYTES = 4 * 1024;
 

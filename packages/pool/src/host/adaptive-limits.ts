@@ -21,7 +21,7 @@ import { ConcurrencyLimit } from "./concurrency-limit.js";
 /** The milliseconds between two samples while the limit may grow quickly, and otherwise (A2). */
 const [FAST_SAMPLE_MS, SLOW_SAMPLE_MS] = [1, 5];
 
-export interface SampledLane {
+export interface SampledChannel {
 	readonly inFlight: number;
 	readonly keyed: number;
 	/** For how many milliseconds the thread's event loop has idled so far. */
@@ -42,26 +42,26 @@ interface Entry {
 	isActive: boolean;
 	isHeld: boolean;
 	wasIdle: boolean;
-	/** The clock, and the lane's `idleMs` and heartbeat, at the last sample. */
+	/** The clock, and the channel's `idleMs` and heartbeat, at the last sample. */
 	at: number;
 	idleMs: number;
 	heartbeat: number;
 }
 
-interface LaneEntries {
+interface ChannelEntries {
 	readonly byTarget: (Entry | undefined)[];
 	readonly active: Set<Entry>;
 }
 
 export class AdaptiveLimits {
 	readonly #clock: Clock;
-	readonly #lanes = new WeakMap<SampledLane, LaneEntries>();
+	readonly #channels = new WeakMap<SampledChannel, ChannelEntries>();
 	/** By the index of each limited function: its latest cost in any thread, with which other threads start. */
 	readonly #functions: ({ cost: number | undefined } | undefined)[] = [];
 	/** The indexes of the functions for A3. */
 	readonly #spawning = new Set<number>();
-	/** The lanes that the timer samples. */
-	#due = new Set<SampledLane>();
+	/** The channels that the timer samples. */
+	#due = new Set<SampledChannel>();
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock) {
@@ -72,39 +72,39 @@ export class AdaptiveLimits {
 	 * Whether the thread may get another call of the function. If not, the call counts as held back.
 	 * @param coming how many of its calls the thread is about to get
 	 */
-	admits(lane: SampledLane, target: number, coming = 0): boolean {
+	admits(channel: SampledChannel, target: number, coming = 0): boolean {
 		if (this.#functions[target] === undefined) return true;
-		const entry = this.#activate(lane, target);
-		if (lane.activeOf(target) + coming < entry.limit.value) return true;
+		const entry = this.#activate(channel, target);
+		if (channel.activeOf(target) + coming < entry.limit.value) return true;
 		entry.isHeld = true;
-		this.#due.add(lane);
+		this.#due.add(channel);
 		const delay = entry.wasIdle && entry.limit.growsQuickly ? FAST_SAMPLE_MS : SLOW_SAMPLE_MS;
 		this.#timer ??= this.#clock.schedule(delay, this.#onTimer);
 		return false;
 	}
 
 	/** Called when the task of a call first awaits something. */
-	onStarted(lane: SampledLane, call: PoolCall): void {
+	onStarted(channel: SampledChannel, call: PoolCall): void {
 		if (call.hasSpawned === true) this.#exempt(call.target);
 		if (call.key !== undefined || Number.isFinite(call.tasks) || this.#spawning.has(call.target)) return;
 		this.#functions[call.target] ??= { cost: undefined };
-		call.epoch = this.#activate(lane, call.target).limit.start();
+		call.epoch = this.#activate(channel, call.target).limit.start();
 	}
 
 	/** Called when a thread has answered a call that has an `epoch`. */
-	onFinished(lane: SampledLane, { target, epoch, hasSpawned }: PoolCall): void {
+	onFinished(channel: SampledChannel, { target, epoch, hasSpawned }: PoolCall): void {
 		if (hasSpawned === true) this.#exempt(target);
-		this.#lanes.get(lane)!.byTarget[target]!.limit.finish(epoch!);
+		this.#channels.get(channel)!.byTarget[target]!.limit.finish(epoch!);
 	}
 
 	/** Must be called right after the replies of the thread were read, or finished tasks would seem to wait. */
-	sample(lane: SampledLane): void {
-		const active = this.#lanes.get(lane)?.active;
+	sample(channel: SampledChannel): void {
+		const active = this.#channels.get(channel)?.active;
 		if (active === undefined || active.size === 0) return;
 		const now = this.#clock.now();
 		for (const entry of active) {
-			const isDrained = !entry.isHeld && lane.activeOf(entry.target) === 0;
-			if (isDrained || now - entry.at >= FAST_SAMPLE_MS / 2) this.#update(lane, entry, now);
+			const isDrained = !entry.isHeld && channel.activeOf(entry.target) === 0;
+			if (isDrained || now - entry.at >= FAST_SAMPLE_MS / 2) this.#update(channel, entry, now);
 			if (!isDrained) continue;
 			entry.limit.reset();
 			entry.isActive = false;
@@ -117,15 +117,15 @@ export class AdaptiveLimits {
 		this.#functions[target] = undefined;
 	}
 
-	#update(lane: SampledLane, entry: Entry, now: number): void {
+	#update(channel: SampledChannel, entry: Entry, now: number): void {
 		const { limit, target, isHeld } = entry;
-		const { idleMs: totalIdleMs, ring } = lane;
+		const { idleMs: totalIdleMs, ring } = channel;
 		const { heartbeat } = ring;
 		const idleMs = Math.min(Math.max(0, totalIdleMs - entry.idleMs), now - entry.at);
 		const busyMs = now - entry.at - idleMs;
 		const hasTurned = heartbeat !== entry.heartbeat;
 		const neededTurns = limit.needsTurns;
-		const isShared = lane.inFlight + lane.keyed > lane.activeOf(target);
+		const isShared = channel.inFlight + channel.keyed > channel.activeOf(target);
 		limit.update({ busyMs, idleMs, hasTurned, isHeld, isShared });
 		const shared = this.#functions[target];
 		if (shared !== undefined && limit.cost !== undefined) shared.cost = limit.cost;
@@ -136,19 +136,19 @@ export class AdaptiveLimits {
 		// One nudge is outstanding at a time, so a blocked thread does not collect messages.
 		if (!limit.needsTurns || (neededTurns && !hasTurned)) return;
 		entry.heartbeat = heartbeat;
-		lane.nudge();
+		channel.nudge();
 	}
 
-	#activate(lane: SampledLane, target: number): Entry {
-		let entries = this.#lanes.get(lane);
+	#activate(channel: SampledChannel, target: number): Entry {
+		let entries = this.#channels.get(channel);
 		if (entries === undefined) {
 			entries = { byTarget: [], active: new Set() };
-			this.#lanes.set(lane, entries);
+			this.#channels.set(channel, entries);
 		}
 		let entry = entries.byTarget[target];
 		if (entry?.isActive === true) return entry;
-		const limit = entry?.limit ?? new ConcurrencyLimit(this.#functions[target]!.cost, lane.activeOf(target));
-		const { idleMs, ring } = lane;
+		const limit = entry?.limit ?? new ConcurrencyLimit(this.#functions[target]!.cost, channel.activeOf(target));
+		const { idleMs, ring } = channel;
 		const at = this.#clock.now();
 		entry = { target, limit, isActive: true, isHeld: false, wasIdle: true, at, idleMs, heartbeat: ring.heartbeat };
 		entries.byTarget[target] = entry;
@@ -157,10 +157,10 @@ export class AdaptiveLimits {
 	}
 
 	readonly #onTimer = (): void => {
-		const lanes = this.#due;
+		const channels = this.#due;
 		this.#due = new Set();
 		this.#timer = undefined;
-		for (const lane of lanes) lane.poll();
+		for (const channel of channels) channel.poll();
 	};
 }
 

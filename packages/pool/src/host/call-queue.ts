@@ -1,5 +1,5 @@
 /**
- * Calls that no lane could take yet, in the order of their arrival. Aborted ones are skipped.
+ * Calls that no channel could take yet, in the order of their arrival. Aborted ones are skipped.
  *
  * Q1  a waiting call costs only its bytes and one entry in a list. Small frames are stored one after the other in large
  *     buffers, and a buffer is released when the last call in it has left.

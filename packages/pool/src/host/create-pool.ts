@@ -1,14 +1,14 @@
 /**
- * The pool gives each call to the lane with the least work, and keeps the other calls in a queue.
+ * The pool gives each call to the channel with the least work, and keeps the other calls in a queue.
  *
- * A lane gets about ten milliseconds of estimated work in advance (P1). So short calls are sent in large batches, and
- * threads have work while this thread is busy. Calls that wait in one lane while another is idle move there (P3). The
+ * A channel gets about ten milliseconds of estimated work in advance (P1). So short calls are sent in large batches, and
+ * threads have work while this thread is busy. Calls that wait in one channel while another is idle move there (P3). The
  * threads start with the first call.
  *
- * This file connects the parts: `OpenCalls`, `QueuedCalls`, `LaneBalancer`, `LaneSupervisor` and `OverdueTasks`.
+ * This file connects the parts: `OpenCalls`, `QueuedCalls`, `ChannelBalancer`, `ChannelSupervisor` and `OverdueTasks`.
  *
- * P1  a lane is given a call only while its backlog is under BACKLOG microseconds and fewer than LANE_LIMIT calls run
- *     in it. An asynchronous function also has an adaptive limit in each lane (`AdaptiveLimits`).
+ * P1  a channel is given a call only while its backlog is under BACKLOG microseconds and fewer than MAX_CALLS_PER_CHANNEL calls run
+ *     in it. An asynchronous function also has an adaptive limit in each channel (`AdaptiveLimits`).
  * P2  every submitted call is answered exactly once.
  * P3  a call that no thread has started is never delayed by a busy thread while another one is idle: the idle thread
  *     gets half of the calls that the busy one has not started, as far as it has concurrency slots for their tasks.
@@ -42,14 +42,14 @@ import {
 } from "@skein/kernel";
 import { WorkEstimate } from "../work-estimate.js";
 import { askThreads } from "./ask-threads.js";
-import { Lane } from "./lane.js";
-import { LaneBalancer } from "./lane-balancer.js";
-import { LaneFailures } from "./lane-failures.js";
-import { LaneSupervisor, type SupervisorOptions } from "./lane-supervisor.js";
+import { ChannelBalancer } from "./channel-balancer.js";
+import { ChannelFailures } from "./channel-failures.js";
+import { ChannelSupervisor, type SupervisorOptions } from "./channel-supervisor.js";
 import { OpenCalls } from "./open-calls.js";
 import { OverdueTasks } from "./overdue-tasks.js";
-import { BACKLOG } from "./pick-lane.js";
+import { BACKLOG } from "./pick-channel.js";
 import { QueuedCalls } from "./queued-calls.js";
+import { WorkerChannel } from "./worker-channel.js";
 
 export interface PoolOptions extends SupervisorOptions {
 	/** The clock of `runTimeout`. Default: `clock`. */
@@ -68,7 +68,7 @@ export interface PoolOfThreads extends Pool {
 	of(key: number): Pool;
 	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
-	/** Closes the lanes and answers nobody, as if the process was killed. Only simulated nodes need this. */
+	/** Closes the channels and answers nobody, as if the process was killed. Only simulated nodes need this. */
 	abandon(): void;
 }
 
@@ -85,10 +85,10 @@ class ThreadPool implements PoolOfThreads {
 	readonly #calls: OpenCalls;
 	readonly #queued: QueuedCalls;
 	readonly #estimate = new WorkEstimate(BACKLOG);
-	readonly #failures: LaneFailures<Lane>;
-	readonly #balancer: LaneBalancer;
-	readonly #lanes: LaneSupervisor;
-	readonly #overdue: OverdueTasks<Lane>;
+	readonly #failures: ChannelFailures<WorkerChannel>;
+	readonly #balancer: ChannelBalancer;
+	readonly #channels: ChannelSupervisor;
+	readonly #overdue: OverdueTasks<WorkerChannel>;
 	readonly #keyed: Pool[] = [];
 	#completed = 0;
 	#closed: SkeinError | undefined;
@@ -97,9 +97,9 @@ class ThreadPool implements PoolOfThreads {
 		const { clock } = options;
 		this.#options = options;
 		this.#owner = owner;
-		const failures = new LaneFailures<Lane>(clock);
+		const failures = new ChannelFailures<WorkerChannel>(clock);
 		const refuse = (call: PoolCall): boolean => failures.imports.size > 0 && this.#refuse(call);
-		const queued = new QueuedCalls({ ...options, failing: failures.lanes, estimate: this.#estimate, refuse });
+		const queued = new QueuedCalls({ ...options, failing: failures.channels, estimate: this.#estimate, refuse });
 		const calls = new OpenCalls(
 			{ dequeue: (call) => queued.forget(call), onStopped: (call) => this.#overdue.answered(call) },
 			options.callClock ?? clock,
@@ -107,28 +107,28 @@ class ThreadPool implements PoolOfThreads {
 		this.#failures = failures;
 		this.#queued = queued;
 		this.#calls = calls;
-		this.#balancer = new LaneBalancer({
+		this.#balancer = new ChannelBalancer({
 			queued,
-			failing: failures.lanes,
+			failing: failures.channels,
 			clock,
 			isBusy: () => calls.table.size > 0,
-			recycle: () => this.#lanes.recycler?.check(),
+			recycle: () => this.#channels.recycler?.check(),
 		});
-		this.#lanes = new LaneSupervisor(options, {
+		this.#channels = new ChannelSupervisor(options, {
 			owner,
 			calls,
 			queued,
 			failures,
-			createLane: () => this.#createLane(),
+			createChannel: () => this.#createChannel(),
 			completed: () => this.#completed,
 			pumpSoon: () => this.#balancer.pumpSoon(),
 		});
 		const overdue = {
-			lanes: () => this.#lanes.all(),
+			channels: () => this.#channels.all(),
 			release: (call: PoolCall) => calls.release(call),
 			calls: () => calls.table.values(),
-			end: (lane: Lane, call: PoolCall | undefined) =>
-				this.#lanes.terminate(lane, call, "blocked it past the grace period"),
+			end: (channel: WorkerChannel, call: PoolCall | undefined) =>
+				this.#channels.terminate(channel, call, "blocked it past the grace period"),
 			replaceBlocked: options.replaceBlocked,
 		};
 		this.#overdue = new OverdueTasks(overdue, clock, askThreads);
@@ -142,7 +142,7 @@ class ThreadPool implements PoolOfThreads {
 			return;
 		}
 		if (this.#failures.imports.size > 0 && this.#refuse(call)) return;
-		if (this.#lanes.host === undefined) this.#lanes.start();
+		if (this.#channels.host === undefined) this.#channels.start();
 		// On the main thread, nothing can be read while a call runs.
 		if (this.#options.openHere === undefined) this.#balancer.watch.start();
 		this.#queued.submit(call, frame);
@@ -158,14 +158,14 @@ class ThreadPool implements PoolOfThreads {
 
 	frameOf(call: PoolCall): Frame | undefined {
 		if (call.phase === "queued") return this.#queued.frameOf(call);
-		return (call.lane as Lane | undefined)?.unstarted.frameOf(call);
+		return (call.lane as WorkerChannel | undefined)?.unstarted.frameOf(call);
 	}
 
 	abort(call: PoolCall, grace: number = Number.POSITIVE_INFINITY): void {
 		call.aborted = true;
 		if (this.takeBack(call)) return;
 		if (call.phase !== "sent" && call.phase !== "started") return;
-		(call.lane as Lane).send(bareFrame(FrameKind.abort, call.id));
+		(call.lane as WorkerChannel).send(bareFrame(FrameKind.abort, call.id));
 		this.#overdue.asked(call, grace);
 	}
 
@@ -175,14 +175,15 @@ class ThreadPool implements PoolOfThreads {
 
 	kill(call: PoolCall): void {
 		call.aborted = true;
-		if (!this.takeBack(call) && call.lane !== undefined) this.#lanes.terminate(call.lane as Lane, call, "was killed");
+		if (!this.takeBack(call) && call.lane !== undefined)
+			this.#channels.terminate(call.lane as WorkerChannel, call, "was killed");
 	}
 
 	async warmUp(targets: readonly number[]): Promise<void> {
 		if (this.#closed !== undefined) throw this.#closed;
 		if (this.#options.threads === 0) return;
-		if (this.#lanes.host === undefined) this.#lanes.start();
-		await this.#lanes.warmUp.add(targets);
+		if (this.#channels.host === undefined) this.#channels.start();
+		await this.#channels.warmUp.add(targets);
 	}
 
 	calls(): readonly PoolCall[] {
@@ -219,8 +220,8 @@ class ThreadPool implements PoolOfThreads {
 			queued,
 			running: this.#calls.table.size - queued,
 			completed: this.#completed,
-			threadsLost: this.#lanes.threadsLost,
-			messages: this.#lanes.messages,
+			threadsLost: this.#channels.threadsLost,
+			messages: this.#channels.messages,
 		};
 	}
 
@@ -229,7 +230,7 @@ class ThreadPool implements PoolOfThreads {
 		this.#closed = new SkeinError("SKEIN_RUNTIME_CLOSED", "the thread pool was closed before the call finished");
 		this.#balancer.watch.stop();
 		this.#overdue.stop();
-		await this.#lanes.close(this.#closed);
+		await this.#channels.close(this.#closed);
 	}
 
 	open(): readonly PoolCall[] {
@@ -239,12 +240,12 @@ class ThreadPool implements PoolOfThreads {
 	abandon(): void {
 		this.#balancer.watch.stop();
 		this.#overdue.stop();
-		this.#lanes.abandon();
+		this.#channels.abandon();
 	}
 
-	#createLane(): Lane {
+	#createChannel(): WorkerChannel {
 		const { table, runTimeouts } = this.#calls;
-		return new Lane(drawOrigin(this.#options.random), {
+		return new WorkerChannel(drawOrigin(this.#options.random), {
 			memory: this.#queued.memory,
 			adaptive: this.#queued.adaptive,
 			runTimeouts,
@@ -252,24 +253,24 @@ class ThreadPool implements PoolOfThreads {
 			classModules: this.#owner.classModules ?? new Set(),
 			find: (id) => table.get(id),
 			take: (id) => table.delete(id),
-			answered: (lane, call, reply) => this.#answered(lane, call, reply),
+			answered: (channel, call, reply) => this.#answered(channel, call, reply),
 			onUpcall: (origin, frame) => this.#owner.onUpcall(origin, frame),
-			onPreloaded: (lane, reply) => this.#lanes.onPreloaded(lane, reply),
-			onFull: (lane) => this.#lanes.onFull(lane),
-			onTurn: (lane) => this.#onTurn(lane),
+			onPreloaded: (channel, reply) => this.#channels.onPreloaded(channel, reply),
+			onFull: (channel) => this.#channels.onFull(channel),
+			onTurn: (channel) => this.#onTurn(channel),
 			beforeSkip: () => this.#queued.flush(),
 		});
 	}
 
-	#onTurn(lane: Lane): void {
+	#onTurn(channel: WorkerChannel): void {
 		this.#options.afterReplies?.();
-		const { leaving } = this.#lanes;
-		if (leaving.lanes.size > 0) leaving.check(lane);
-		if (lane.ring.left > 0) this.#overdue.watch();
-		this.#balancer.onTurn(lane);
+		const { leaving } = this.#channels;
+		if (leaving.channels.size > 0) leaving.check(channel);
+		if (channel.ring.left > 0) this.#overdue.watch();
+		this.#balancer.onTurn(channel);
 	}
 
-	#answered(lane: Lane, call: PoolCall, reply: Frame): void {
+	#answered(channel: WorkerChannel, call: PoolCall, reply: Frame): void {
 		call.phase = "done";
 		this.#completed += 1;
 		if (call.aborted === true) this.#overdue.answered(call);
@@ -280,10 +281,10 @@ class ThreadPool implements PoolOfThreads {
 			memory.pace(call.target, false);
 		const microseconds = frameRemaining(reply.view, reply.start);
 		if (microseconds > 0) this.#estimate.learn(call.target, microseconds);
-		if (!this.#failures.note(lane, call.target, reply)) return;
-		if (call.key !== undefined) this.#queued.keyed.leave(lane);
-		this.#lanes.replace(lane);
-		lane.redefine(call.target);
+		if (!this.#failures.note(channel, call.target, reply)) return;
+		if (call.key !== undefined) this.#queued.keyed.leave(channel);
+		this.#channels.replace(channel);
+		channel.redefine(call.target);
 	}
 
 	/** Returns false if a thread may try to import the module of the call's function. */

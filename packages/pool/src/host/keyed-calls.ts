@@ -10,12 +10,12 @@
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
-import type { Lane } from "./lane.js";
-import { BACKLOG } from "./pick-lane.js";
+import { BACKLOG } from "./pick-channel.js";
+import type { WorkerChannel } from "./worker-channel.js";
 
 interface Shard {
-	lane: Lane | undefined;
-	/** Calls for which the lane has no capacity yet. */
+	channel: WorkerChannel | undefined;
+	/** Calls for which the channel has no capacity yet. */
 	readonly queue: CallQueue;
 }
 
@@ -23,13 +23,13 @@ export class KeyedCalls {
 	readonly #shards: Shard[] = [];
 	readonly #count: number;
 	readonly #clock: Clock;
-	readonly #lanes: () => readonly Lane[];
+	readonly #channels: () => readonly WorkerChannel[];
 
-	/** @param lanes those that take new calls */
-	constructor(threads: number, clock: Clock, lanes: () => readonly Lane[]) {
+	/** @param channels those that take new calls */
+	constructor(threads: number, clock: Clock, channels: () => readonly WorkerChannel[]) {
 		this.#count = Math.max(1, threads);
 		this.#clock = clock;
-		this.#lanes = lanes;
+		this.#channels = channels;
 	}
 
 	/** How many calls wait for capacity. */
@@ -44,8 +44,8 @@ export class KeyedCalls {
 
 	submit(call: PoolCall, frame: Frame): void {
 		const shard = this.#seat(call.key!);
-		shard.lane ??= this.#chooseLane(call.key!);
-		if (shard.queue.size === 0 && hasCapacity(shard, frame)) shard.lane!.call(call, frame);
+		shard.channel ??= this.#chooseChannel(call.key!);
+		if (shard.queue.size === 0 && hasCapacity(shard, frame)) shard.channel!.call(call, frame);
 		else {
 			enterQueue(call, frame, this.#clock.now());
 			shard.queue.push(call, frame);
@@ -56,48 +56,48 @@ export class KeyedCalls {
 	pump(): void {
 		for (const shard of this.#shards) {
 			for (let call = shard?.queue.peek(); call !== undefined; call = shard.queue.peek()) {
-				shard.lane ??= this.#chooseLane(call.key!);
+				shard.channel ??= this.#chooseChannel(call.key!);
 				const frame = shard.queue.frame();
 				if (!hasCapacity(shard, frame)) break;
 				shard.queue.shift();
 				leaveQueue(call, frame, this.#clock);
-				shard.lane!.call(call, frame);
+				shard.channel!.call(call, frame);
 			}
 		}
 	}
 
 	/** Whether the thread holds the state of any key. */
-	has(lane: Lane): boolean {
-		return this.#shards.some((shard) => shard?.lane === lane);
+	has(channel: WorkerChannel): boolean {
+		return this.#shards.some((shard) => shard?.channel === channel);
 	}
 
 	/** Whether calls wait for capacity in the thread. */
-	hasQueued(lane: Lane): boolean {
-		return this.#shards.some((shard) => shard?.lane === lane && shard.queue.size > 0);
+	hasQueued(channel: WorkerChannel): boolean {
+		return this.#shards.some((shard) => shard?.channel === channel && shard.queue.size > 0);
 	}
 
 	/** Whether the call belongs to the thread. */
-	isIn(lane: Lane, { key }: PoolCall): boolean {
-		return key !== undefined && this.#seat(key).lane === lane;
+	isIn(channel: WorkerChannel, { key }: PoolCall): boolean {
+		return key !== undefined && this.#seat(key).channel === channel;
 	}
 
 	/** From now on, other threads get the calls of this thread's keys. */
-	leave(lane: Lane): void {
-		for (const shard of this.#shards) if (shard?.lane === lane) shard.lane = undefined;
+	leave(channel: WorkerChannel): void {
+		for (const shard of this.#shards) if (shard?.channel === channel) shard.channel = undefined;
 	}
 
 	#seat(key: number): Shard {
 		const at = key % this.#count;
-		this.#shards[at] ??= { lane: undefined, queue: new CallQueue() };
+		this.#shards[at] ??= { channel: undefined, queue: new CallQueue() };
 		return this.#shards[at];
 	}
 
 	/** The last threads are chosen first, because a pool that is not busy gives other calls to the first ones. */
-	#chooseLane(key: number): Lane | undefined {
-		const lanes = this.#lanes();
-		return lanes[lanes.length - 1 - ((key % this.#count) % Math.max(1, lanes.length))];
+	#chooseChannel(key: number): WorkerChannel | undefined {
+		const channels = this.#channels();
+		return channels[channels.length - 1 - ((key % this.#count) % Math.max(1, channels.length))];
 	}
 }
 
-const hasCapacity = ({ lane }: Shard, frame: Frame): boolean =>
-	lane !== undefined && lane.backlog < BACKLOG && lane.fits(frame);
+const hasCapacity = ({ channel }: Shard, frame: Frame): boolean =>
+	channel !== undefined && channel.backlog < BACKLOG && channel.fits(frame);

@@ -8,18 +8,18 @@
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
-import type { Lane } from "./lane.js";
+import type { WorkerChannel } from "./worker-channel.js";
 
-/** Chooses among the lanes that have a free slot for a task of this call's function. */
-type PickLane = (call: PoolCall, frame: Frame) => Lane | undefined;
+/** Chooses among the channels that have a free slot for a task of this call's function. */
+type PickChannel = (call: PoolCall, frame: Frame) => WorkerChannel | undefined;
 
 export class LimitedCalls {
 	/** The calls that wait, by the index of their function. */
 	readonly #queues = new Map<number, CallQueue>();
 	readonly #clock: Clock;
-	readonly #pick: PickLane;
+	readonly #pick: PickChannel;
 
-	constructor(clock: Clock, pick: PickLane) {
+	constructor(clock: Clock, pick: PickChannel) {
 		this.#clock = clock;
 		this.#pick = pick;
 	}
@@ -58,11 +58,11 @@ export class LimitedCalls {
 	#send(queue: CallQueue): void {
 		for (let call = queue.peek(); call !== undefined; call = queue.peek()) {
 			const frame = queue.frame();
-			const lane = this.#pick(call, frame);
-			if (lane?.fits(frame) !== true) return;
+			const channel = this.#pick(call, frame);
+			if (channel?.fits(frame) !== true) return;
 			queue.shift();
 			leaveQueue(call, frame, this.#clock);
-			lane.call(call, frame);
+			channel.call(call, frame);
 		}
 	}
 }

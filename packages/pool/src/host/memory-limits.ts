@@ -9,12 +9,12 @@
  *     most one of its calls that holds such values, or may be about to.
  */
 import { type Frame, FrameKind } from "@skein/kernel";
-import type { MemoryRequest, MemoryResponse } from "../lane-messages.js";
-import { encodeJsonFrame } from "../lane-messages.js";
+import type { MemoryRequest, MemoryResponse } from "../channel-messages.js";
+import { encodeJsonFrame } from "../channel-messages.js";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
-export interface MeasuredLane {
+export interface MeasuredChannel {
 	activeOf(target: number): number;
 	send(frame: Frame): void;
 }
@@ -24,9 +24,9 @@ interface Limits {
 	proven: number;
 	isPaced: boolean;
 	/** The threads in which tasks use much memory, each with its own limit. Undefined if this never happened. */
-	lowered?: WeakMap<MeasuredLane, number>;
+	lowered?: WeakMap<MeasuredChannel, number>;
 	/** The threads that have not responded yet. */
-	readonly asked: WeakSet<MeasuredLane>;
+	readonly asked: WeakSet<MeasuredChannel>;
 }
 
 /** Whether calls of a function may wait for a long time, so that other calls should overtake them. */
@@ -52,36 +52,36 @@ export class MemoryLimits {
 	}
 
 	/** @param coming how many tasks the thread is about to get */
-	hasCapacity(lane: MeasuredLane, target: number, coming = 0): boolean {
-		return lane.activeOf(target) + coming < this.#limit(lane, target);
+	hasCapacity(channel: MeasuredChannel, target: number, coming = 0): boolean {
+		return channel.activeOf(target) + coming < this.#limit(channel, target);
 	}
 
 	/** Called when a call of the function waits. */
-	ask(lanes: readonly MeasuredLane[], target: number): void {
+	ask(channels: readonly MeasuredChannel[], target: number): void {
 		const { asked } = this.of[target]!;
-		for (const lane of lanes) {
-			if (asked.has(lane) || this.hasCapacity(lane, target)) continue;
-			asked.add(lane);
-			const question: MemoryRequest = { target, limit: this.#limit(lane, target) };
-			lane.send(encodeJsonFrame(FrameKind.control, question));
+		for (const channel of channels) {
+			if (asked.has(channel) || this.hasCapacity(channel, target)) continue;
+			asked.add(channel);
+			const request: MemoryRequest = { target, limit: this.#limit(channel, target) };
+			channel.send(encodeJsonFrame(FrameKind.control, request));
 		}
 	}
 
-	onUpdate(lane: MeasuredLane, { target, limit, holdsMuch }: MemoryResponse): void {
+	onUpdate(channel: MeasuredChannel, { target, limit, holdsMuch }: MemoryResponse): void {
 		const limits = this.of[target]!;
-		limits.asked.delete(lane);
+		limits.asked.delete(channel);
 		if (holdsMuch) {
 			limits.lowered ??= new WeakMap();
-			limits.lowered.set(lane, limit);
+			limits.lowered.set(channel, limit);
 		} else {
-			limits.lowered?.delete(lane);
+			limits.lowered?.delete(channel);
 			limits.proven = Math.max(limits.proven, limit);
 		}
 	}
 
-	#limit(lane: MeasuredLane, target: number): number {
+	#limit(channel: MeasuredChannel, target: number): number {
 		const limits = this.of[target];
-		return limits?.lowered?.get(lane) ?? limits?.proven ?? NO_LIMIT;
+		return limits?.lowered?.get(channel) ?? limits?.proven ?? NO_LIMIT;
 	}
 
 	#limitsOf(target: number): Limits {

@@ -10,8 +10,8 @@ import {
 	type SkeinError,
 	SlotTable,
 } from "@skein/kernel";
-import type { Lane } from "./lane.js";
 import { RunTimeouts } from "./run-timeouts.js";
+import type { WorkerChannel } from "./worker-channel.js";
 
 export interface OpenCallsOwner {
 	/** Removes a call from the pool's queue. */
@@ -21,7 +21,7 @@ export interface OpenCallsOwner {
 }
 
 export class OpenCalls {
-	/** By `PoolCall.id`. A lane removes the calls that its thread answers. */
+	/** By `PoolCall.id`. A channel removes the calls that its thread answers. */
 	readonly table: SlotTable<PoolCall> = new SlotTable();
 	readonly runTimeouts: RunTimeouts;
 	readonly #owner: OpenCallsOwner;
@@ -44,12 +44,12 @@ export class OpenCalls {
 	/** Answers a call that has not started as cancelled. Returns false if a thread has started it, or if it is answered. */
 	cancel(call: PoolCall): boolean {
 		if (call.phase === "queued") this.#owner.dequeue(call);
-		else if ((call.lane as Lane | undefined)?.withdraw(call) !== true) return false;
+		else if ((call.lane as WorkerChannel | undefined)?.withdraw(call) !== true) return false;
 		this.answer(call, bareFrame(FrameKind.cancelled, call.id));
 		return true;
 	}
 
-	/** Answers a call that its lane keeps, so that `OverdueTasks` still finds its task if that blocks the thread later. */
+	/** Answers a call that its channel keeps, so that `OverdueTasks` still finds its task if that blocks the thread later. */
 	release(call: PoolCall): void {
 		if (call.isReleased === true) return;
 		call.isReleased = true;
@@ -61,17 +61,17 @@ export class OpenCalls {
 			if (!fails(call)) continue;
 			const kind = call.phase === "queued" ? FrameKind.refused : FrameKind.lost;
 			if (call.phase === "queued") this.#owner.dequeue(call);
-			const isUnread = (call.lane as Lane | undefined)?.withdraw(call) === true;
+			const isUnread = (call.lane as WorkerChannel | undefined)?.withdraw(call) === true;
 			this.answer(call, failureFrame(kind, error, call.id, isUnread ? LostCause.neverBegan : LostCause.mayHaveRun));
 		}
 	}
 
-	/** Answers the calls that are still in a lane whose thread has ended. */
-	loseAll(lane: Lane, error: SkeinError): void {
+	/** Answers the calls that are still in a channel whose thread has ended. */
+	loseAll(channel: WorkerChannel, error: SkeinError): void {
 		for (const call of this.table.values()) {
-			if (call.lane !== lane) continue;
+			if (call.lane !== channel) continue;
 			// The thread may not have exited yet. Only a call that was withdrawn will certainly never start.
-			const cause = call.key === undefined && lane.withdraw(call) ? LostCause.neverBegan : LostCause.mayHaveRun;
+			const cause = call.key === undefined && channel.withdraw(call) ? LostCause.neverBegan : LostCause.mayHaveRun;
 			this.answer(call, failureFrame(FrameKind.lost, error, call.id, cause));
 		}
 	}

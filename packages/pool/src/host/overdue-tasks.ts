@@ -49,7 +49,7 @@ interface Stall {
 	isReported?: boolean;
 }
 
-export interface OverdueLane extends PoolCallLane {
+export interface OverdueChannel extends PoolCallLane {
 	/** Undefined if the tasks run in this thread. */
 	readonly worker: { readonly threadId: number } | undefined;
 	readonly closed: boolean;
@@ -65,18 +65,18 @@ export interface OverdueLane extends PoolCallLane {
 	hasStarted(call: PoolCall): boolean;
 }
 
-export interface OverdueOwner<L extends OverdueLane> {
-	lanes(): readonly L[];
+export interface OverdueOwner<L extends OverdueChannel> {
+	channels(): readonly L[];
 	calls(): readonly PoolCall[];
 	/** Ends the thread. `call` is the one whose task blocks it, if that is known. */
-	end(lane: L, call: PoolCall | undefined): void;
+	end(channel: L, call: PoolCall | undefined): void;
 	/** Answers a call that its thread still has (O4). */
 	release(call: PoolCall): void;
 	/** Whether O5 applies. */
 	readonly replaceBlocked?: boolean | undefined;
 }
 
-export class OverdueTasks<L extends OverdueLane> {
+export class OverdueTasks<L extends OverdueChannel> {
 	readonly #owner: OverdueOwner<L>;
 	readonly #clock: Clock;
 	readonly #ask: AskThreads;
@@ -84,7 +84,7 @@ export class OverdueTasks<L extends OverdueLane> {
 	readonly #stalls = new WeakMap<L, Stall>();
 	/** Calls whose threads were told to abandon them. */
 	readonly #givenUp = new WeakSet<PoolCall>();
-	/** The heartbeat of each lane when it was nudged last. */
+	/** The heartbeat of each channel when it was nudged last. */
 	#heartbeats = new Map<L, number>();
 	#delayMs = CHECK_INTERVAL_MS;
 	#timer: Timer | undefined;
@@ -132,16 +132,16 @@ export class OverdueTasks<L extends OverdueLane> {
 		const now = this.#clock.now();
 		const overdue = [...this.#stopping].filter(([, { due }]) => due <= now).map(([call]) => call);
 		const suspects = this.#owner
-			.lanes()
-			.filter((lane) => !lane.closed && (lane.ring.left > 0 || overdue.some((call) => call.lane === lane)));
+			.channels()
+			.filter((channel) => !channel.closed && (channel.ring.left > 0 || overdue.some((call) => call.lane === channel)));
 		const blocked = suspects.filter(
-			(lane) => lane.worker !== undefined && this.#heartbeats.get(lane) === lane.ring.heartbeat,
+			(channel) => channel.worker !== undefined && this.#heartbeats.get(channel) === channel.ring.heartbeat,
 		);
 		for (const call of overdue) this.#giveUp(call);
 		const seen = this.#heartbeats;
-		this.#heartbeats = new Map(suspects.map((lane) => [lane, lane.ring.heartbeat]));
-		for (const lane of suspects) lane.nudge();
-		const isNew = suspects.some((lane) => !seen.has(lane));
+		this.#heartbeats = new Map(suspects.map((channel) => [channel, channel.ring.heartbeat]));
+		for (const channel of suspects) channel.nudge();
+		const isNew = suspects.some((channel) => !seen.has(channel));
 		this.#delayMs = isNew ? CHECK_INTERVAL_MS : Math.min(2 * this.#delayMs, MAX_DELAY_MS);
 		if (blocked.length > 0) await this.#judge(blocked);
 		this.#timer = undefined;
@@ -158,14 +158,14 @@ export class OverdueTasks<L extends OverdueLane> {
 		call.lane?.send(bareFrame(FrameKind.abort, call.id, AbortMode.kill));
 	}
 
-	async #judge(lanes: readonly L[]): Promise<void> {
-		const tasks = await this.#ask(lanes.map(({ worker }) => worker!.threadId));
+	async #judge(channels: readonly L[]): Promise<void> {
+		const tasks = await this.#ask(channels.map(({ worker }) => worker!.threadId));
 		const now = this.#clock.now();
-		for (const lane of lanes) {
-			if (lane.closed || lane.ring.heartbeat !== this.#heartbeats.get(lane)) continue;
-			lane.poll();
-			const task = tasks.get(lane.worker!.threadId);
-			const begun = this.#owner.calls().filter((call) => call.lane === lane && lane.hasStarted(call));
+		for (const channel of channels) {
+			if (channel.closed || channel.ring.heartbeat !== this.#heartbeats.get(channel)) continue;
+			channel.poll();
+			const task = tasks.get(channel.worker!.threadId);
+			const begun = this.#owner.calls().filter((call) => call.lane === channel && channel.hasStarted(call));
 			const isOver = (call: PoolCall): boolean => (this.#stopping.get(call)?.due ?? Number.POSITIVE_INFINITY) <= now;
 			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.
 			const blocks = begun.find(({ id, phase }) => (task === undefined ? phase === "sent" : id === task.call));
@@ -174,11 +174,11 @@ export class OverdueTasks<L extends OverdueLane> {
 				blocks === undefined
 					? (task?.left ?? 0) >= ABANDONED_GRACE_MS || (begun.length > 0 && begun.every(isOver))
 					: isOver(blocks);
-			const stall = this.#stallOf(lane);
+			const stall = this.#stallOf(channel);
 			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
 			const overdue = begun.filter(isOver);
-			const isHeld = this.#isHeldByNativeCode(lane, overdue);
-			if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(lane, blocks);
+			const isHeld = this.#isHeldByNativeCode(channel, overdue);
+			if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(channel, blocks);
 			else {
 				if (isHeld) warnOfStall(stall, begun.length - overdue.length);
 				for (const call of overdue) this.#owner.release(call);
@@ -187,19 +187,19 @@ export class OverdueTasks<L extends OverdueLane> {
 	}
 
 	/** O5. */
-	#isHeldByNativeCode(lane: L, overdue: readonly PoolCall[]): boolean {
-		const { since, unanswered } = this.#stallOf(lane);
+	#isHeldByNativeCode(channel: L, overdue: readonly PoolCall[]): boolean {
+		const { since, unanswered } = this.#stallOf(channel);
 		if (unanswered < MIN_UNANSWERED) return false;
 		const blockedMs = this.#clock.now() - since;
 		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace);
 	}
 
-	#stallOf(lane: L): Stall {
-		const { heartbeat } = lane.ring;
-		const known = this.#stalls.get(lane);
+	#stallOf(channel: L): Stall {
+		const { heartbeat } = channel.ring;
+		const known = this.#stalls.get(channel);
 		if (known?.heartbeat === heartbeat) return known;
 		const stall = { heartbeat, since: this.#clock.now(), unanswered: 0 };
-		this.#stalls.set(lane, stall);
+		this.#stalls.set(channel, stall);
 		return stall;
 	}
 }

@@ -10,11 +10,11 @@ import type { WorkEstimate } from "../work-estimate.js";
 import { AdaptiveLimits, isExempt } from "./adaptive-limits.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
 import { KeyedCalls } from "./keyed-calls.js";
-import type { Lane } from "./lane.js";
 import { LimitedCalls } from "./limited-calls.js";
 import { MemoryLimits, waitLong } from "./memory-limits.js";
-import { LANE_LIMIT, pickLane } from "./pick-lane.js";
+import { MAX_CALLS_PER_CHANNEL, pickChannel } from "./pick-channel.js";
 import { NO_QUOTA } from "./recycler.js";
+import type { WorkerChannel } from "./worker-channel.js";
 
 /** The `tasks` value of a call whose function uses much memory, or has large kept results. `MemoryLimits` decides its limit. */
 const BY_MEMORY = Number.POSITIVE_INFINITY;
@@ -24,11 +24,11 @@ const STAY_MS = 1_000;
 
 export interface QueuedCallsOptions {
 	readonly threads: number;
-	/** How many tasks may be in flight in a lane. */
+	/** How many tasks may be in flight in a channel. */
 	readonly tasks?: number | undefined;
 	readonly adaptsLimits?: boolean;
 	readonly clock: Clock;
-	readonly failing: FailingRunners<Lane>;
+	readonly failing: FailingRunners<WorkerChannel>;
 	/** The expected microseconds of each function. */
 	readonly estimate: WorkEstimate;
 	/** Answers a call whose module cannot be imported now. Returns false if a thread may try it. */
@@ -37,8 +37,8 @@ export interface QueuedCallsOptions {
 
 export class QueuedCalls {
 	readonly keyed: KeyedCalls;
-	/** The lanes that accept new calls. The pool mutates the list. */
-	lanes: readonly Lane[] = [];
+	/** The channels that accept new calls. The pool mutates the list. */
+	channels: readonly WorkerChannel[] = [];
 	readonly limit: number;
 	readonly memory: MemoryLimits;
 	readonly adaptive: AdaptiveLimits | undefined;
@@ -48,11 +48,11 @@ export class QueuedCalls {
 	#isFlushing = false;
 
 	constructor(options: QueuedCallsOptions) {
-		const { threads, tasks = LANE_LIMIT, clock } = options;
+		const { threads, tasks = MAX_CALLS_PER_CHANNEL, clock } = options;
 		this.memory = new MemoryLimits(options.adaptsLimits === true);
 		this.adaptive = options.adaptsLimits === true ? new AdaptiveLimits(clock) : undefined;
 		this.limit = tasks;
-		this.keyed = new KeyedCalls(threads, clock, () => this.lanes);
+		this.keyed = new KeyedCalls(threads, clock, () => this.channels);
 		this.#few = new LimitedCalls(clock, (call, frame) => this.#pickAmongFew(call, frame));
 		this.#options = options;
 	}
@@ -76,12 +76,13 @@ export class QueuedCalls {
 		const isFirst = this.#plain.size === 0;
 		const limits = this.memory.of[call.target];
 		const waitsLong = limits !== undefined && waitLong(limits);
-		let lane: Lane | undefined;
+		let channel: WorkerChannel | undefined;
 		// Most calls have neither limits nor a preferred thread.
-		if (isFirst && limits === undefined && call.thread === undefined) lane = pickLane(this.lanes, failing, this.limit);
+		if (isFirst && limits === undefined && call.thread === undefined)
+			channel = pickChannel(this.channels, failing, this.limit);
 		else if (isFirst && !waitsLong)
-			lane = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
-		if (lane?.fits(frame) === true) lane.call(call, frame);
+			channel = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
+		if (channel?.fits(frame) === true) channel.call(call, frame);
 		else {
 			enterQueue(call, frame, clock.now());
 			this.#plain.push(call, frame);
@@ -117,11 +118,11 @@ export class QueuedCalls {
 				this.#few.take(call, frame);
 				continue;
 			}
-			const lane = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
-			if (lane?.fits(frame) !== true) return;
+			const channel = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
+			if (channel?.fits(frame) !== true) return;
 			this.#plain.shift();
 			leaveQueue(call, frame, clock);
-			lane.call(call, frame);
+			channel.call(call, frame);
 		}
 	}
 
@@ -147,7 +148,7 @@ export class QueuedCalls {
 	}
 
 	/** Gives half of the calls that one thread has not started to another one, as far as the limits allow. */
-	move(from: Lane, to: Lane): void {
+	move(from: WorkerChannel, to: WorkerChannel): void {
 		const room = Math.min(this.limit - to.active, to.quota === NO_QUOTA ? this.limit : to.quota);
 		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY, staysUntil }, moved) => {
 			if (staysUntil !== undefined && staysUntil > this.#options.clock.now()) return false;
@@ -160,37 +161,37 @@ export class QueuedCalls {
 		});
 	}
 
-	#pickAmongFew(call: PoolCall, frame: Frame): Lane | undefined {
+	#pickAmongFew(call: PoolCall, frame: Frame): WorkerChannel | undefined {
 		const { target, tasks } = call;
-		const free = this.lanes.filter((lane) => lane.activeOf(target) < tasks! && !lane.holds(target));
+		const free = this.channels.filter((channel) => channel.activeOf(target) < tasks! && !channel.holds(target));
 		if (tasks === BY_MEMORY) return this.#pickWithinLimits(call, frame, free);
 		return this.#pick(call, free);
 	}
 
-	#pickWithinLimits(call: PoolCall, frame: Frame, lanes = this.lanes): Lane | undefined {
+	#pickWithinLimits(call: PoolCall, frame: Frame, channels = this.channels): WorkerChannel | undefined {
 		const { target } = call;
 		const { memory } = this;
 		const { failing } = this.#options;
-		const best = this.#pick(call, lanes);
+		const best = this.#pick(call, channels);
 		if (best === undefined || this.#admits(best, target, frame)) return best;
-		memory.ask(this.lanes, target);
-		const free = lanes.filter((lane) => lane !== best && this.#admits(lane, target, frame));
-		return pickLane(free, failing, this.limit);
+		memory.ask(this.channels, target);
+		const free = channels.filter((channel) => channel !== best && this.#admits(channel, target, frame));
+		return pickChannel(free, failing, this.limit);
 	}
 
-	/** The lane that the call prefers, if that has capacity. Otherwise the one with the least work. */
-	#pick(call: PoolCall, lanes = this.lanes): Lane | undefined {
+	/** The channel that the call prefers, if that has capacity. Otherwise the one with the least work. */
+	#pick(call: PoolCall, channels = this.channels): WorkerChannel | undefined {
 		const { failing, clock } = this.#options;
 		const preferred =
-			call.thread === undefined ? undefined : pickLane(lanesOf(call.thread, lanes), failing, this.limit);
-		if (preferred === undefined) return pickLane(lanes, failing, this.limit);
+			call.thread === undefined ? undefined : pickChannel(channelsOf(call.thread, channels), failing, this.limit);
+		if (preferred === undefined) return pickChannel(channels, failing, this.limit);
 		call.staysUntil = clock.now() + STAY_MS;
 		return preferred;
 	}
 
-	#admits(lane: Lane, target: number, frame: Frame): boolean {
-		const isWithinLoad = this.adaptive?.admits(lane, target) !== false || this.#isFlushing || isExempt(frame);
-		return isWithinLoad && this.memory.hasCapacity(lane, target);
+	#admits(channel: WorkerChannel, target: number, frame: Frame): boolean {
+		const isWithinLoad = this.adaptive?.admits(channel, target) !== false || this.#isFlushing || isExempt(frame);
+		return isWithinLoad && this.memory.hasCapacity(channel, target);
 	}
 
 	#queueOf({ key, tasks, target }: PoolCall): CallQueue {
@@ -199,4 +200,5 @@ export class QueuedCalls {
 	}
 }
 
-const lanesOf = (thread: number, lanes: readonly Lane[]): Lane[] => lanes.filter(({ origin }) => origin === thread);
+const channelsOf = (thread: number, channels: readonly WorkerChannel[]): WorkerChannel[] =>
+	channels.filter(({ origin }) => origin === thread);

@@ -21,7 +21,7 @@ export interface RecycleLimits {
 	readonly memory?: number | undefined;
 }
 
-export interface RecycledLane {
+export interface RecycledChannel {
 	/** How many more calls the thread takes. */
 	quota: number;
 	/** How many of its calls the thread has not started. */
@@ -31,18 +31,18 @@ export interface RecycledLane {
 }
 
 export interface RecyclerOwner<L> {
-	/** The lanes that have not been replaced. */
-	lanes(): readonly L[];
+	/** The channels that have not been replaced. */
+	channels(): readonly L[];
 	/** The maximum number of tasks in flight in one thread. */
 	readonly tasks: number;
 	/** Returns false if too many replaced threads still run. */
-	replace(lane: L): boolean;
+	replace(channel: L): boolean;
 }
 
-export class Recycler<L extends RecycledLane> {
+export class Recycler<L extends RecycledChannel> {
 	readonly #owner: RecyclerOwner<L>;
 	readonly #clock: Clock;
-	/** Since when each of these lanes waits for a replacement. */
+	/** Since when each of these channels waits for a replacement. */
 	readonly #since = new WeakMap<L, number>();
 
 	constructor(owner: RecyclerOwner<L>, clock: Clock) {
@@ -52,13 +52,14 @@ export class Recycler<L extends RecycledLane> {
 
 	/** Called whenever a thread has reported something, and regularly while calls are in flight. */
 	check(): void {
-		for (const lane of this.#owner.lanes()) {
-			const since = this.#since.get(lane);
-			if (since === undefined && (lane.quota !== 0 || lane.movable > 0 || lane.active >= this.#owner.tasks)) continue;
-			if (this.#owner.replace(lane)) continue;
+		for (const channel of this.#owner.channels()) {
+			const since = this.#since.get(channel);
+			if (since === undefined && (channel.quota !== 0 || channel.movable > 0 || channel.active >= this.#owner.tasks))
+				continue;
+			if (this.#owner.replace(channel)) continue;
 			const now = this.#clock.now();
-			if (since === undefined) this.#since.set(lane, now);
-			else if (now - since >= MAX_DELAY_MS) lane.quota = NO_QUOTA;
+			if (since === undefined) this.#since.set(channel, now);
+			else if (now - since >= MAX_DELAY_MS) channel.quota = NO_QUOTA;
 		}
 	}
 }

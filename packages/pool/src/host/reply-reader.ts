@@ -1,7 +1,7 @@
 /** Reads the frames that a thread sends to its node, in order, from the ring and from the port. */
 import type { MessagePort } from "node:worker_threads";
 import { type Frame, nextTurn } from "@skein/kernel";
-import { FrameReceiver, type LaneMessage } from "../frame-receiver.js";
+import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
 import type { FrameSender } from "../frame-sender.js";
 import { openRing } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
@@ -12,7 +12,7 @@ const MAX_FRAMES_PER_TURN = 4_096;
 export interface ReplyReaderOptions {
 	readonly ring: SharedArrayBuffer;
 	readonly port: MessagePort;
-	/** The other direction of the lane. Each side notifies the other one when it has freed capacity. */
+	/** The other direction of the channel. Each side notifies the other one when it has freed capacity. */
 	readonly sender: FrameSender;
 	readonly onFrame: (frame: Frame) => void;
 	/** Called when everything that the thread has sent so far was processed. */
@@ -31,7 +31,7 @@ export class ReplyReader {
 		this.#frames = new FrameReceiver(this.#ring.memory, port);
 		// The thread sends messages until it has seen that this side is awake.
 		this.#ring.sleep();
-		port.on("message", (message: LaneMessage) => {
+		port.on("message", (message: ChannelMessage) => {
 			this.#frames.receive(message);
 			this.read();
 		});

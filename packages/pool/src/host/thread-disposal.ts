@@ -2,6 +2,7 @@
 import { appendFileSync } from "node:fs";
 import { MessageChannel } from "node:worker_threads";
 import { realClock } from "@skein/kernel";
+import type { ProgramEnd } from "../channel-messages.js";
 import {
 	addHolder,
 	DISPOSE_TIMEOUT_MS,
@@ -15,7 +16,6 @@ import {
 	warnOfDisposal,
 	within,
 } from "../disposal.js";
-import type { ProgramEnd } from "../lane-messages.js";
 
 /** The thread has its own timeout and reports what is late. This one is for a thread whose event loop is blocked. */
 const TIMEOUT_MS = DISPOSE_TIMEOUT_MS + 1_000;
@@ -35,11 +35,11 @@ const { waitAsync } = Atomics as unknown as {
 export class ThreadDisposal implements ValueHolder {
 	/** What the thread gets. The port is moved to it. */
 	readonly end: DisposalEnd;
-	readonly #channel = new MessageChannel();
+	readonly #ports = new MessageChannel();
 	readonly #holds = new Int32Array(new SharedArrayBuffer(4));
 	readonly #writes = new Int32Array(new SharedArrayBuffer(WRITES_BYTES));
 	readonly #listeners = new Int32Array(new SharedArrayBuffer(4));
-	readonly #lane: { readonly inFlight: number };
+	readonly #channel: { readonly inFlight: number };
 	readonly #exitCode: ProgramEnd["exitCode"] | undefined;
 	/** False if the program exits by `process.exit()` or an error, which cuts off the writes of the main thread, too. */
 	#isEndingByItself = false;
@@ -48,11 +48,11 @@ export class ThreadDisposal implements ValueHolder {
 	#wasAskedAtExit = false;
 
 	/** @param exitCode undefined if the thread may run the calls of other programs */
-	constructor(lane: { readonly inFlight: number }, exitCode?: ProgramEnd["exitCode"]) {
-		this.#lane = lane;
+	constructor(channel: { readonly inFlight: number }, exitCode?: ProgramEnd["exitCode"]) {
+		this.#channel = channel;
 		this.#exitCode = exitCode;
 		const words = { holds: this.#holds.buffer, writes: this.#writes.buffer, listeners: this.#listeners.buffer };
-		this.end = { port: this.#channel.port2, ...words };
+		this.end = { port: this.#ports.port2, ...words };
 		addHolder(this);
 	}
 
@@ -66,13 +66,13 @@ export class ThreadDisposal implements ValueHolder {
 
 	/** A thread that runs tasks may be blocked, and is not waited for only because of its listeners. */
 	get #hasLastWork(): boolean {
-		return this.hasValues || (Atomics.load(this.#listeners, 0) === 1 && this.#lane.inFlight === 0);
+		return this.hasValues || (Atomics.load(this.#listeners, 0) === 1 && this.#channel.inFlight === 0);
 	}
 
 	async dispose(): Promise<void> {
 		if (!this.hasValues) return;
 		const disposed = Promise.resolve(waitAsync(this.#holds, 0, 1).value);
-		this.#channel.port1.postMessage(false);
+		this.#ports.port1.postMessage(false);
 		if (!(await within(TIMEOUT_MS, disposed))) warnOfDisposal(BLOCKED);
 	}
 
@@ -92,7 +92,7 @@ export class ThreadDisposal implements ValueHolder {
 	atExit(): void {
 		this.#exitDeadline = realClock.now() + TIMEOUT_MS;
 		this.#wasAskedAtExit = this.#hasLastWork;
-		if (this.#wasAskedAtExit) this.#channel.port1.postMessage(true);
+		if (this.#wasAskedAtExit) this.#ports.port1.postMessage(true);
 	}
 
 	awaitExit(): void {
@@ -113,7 +113,7 @@ export class ThreadDisposal implements ValueHolder {
 	close(): void {
 		removeHolder(this);
 		this.#reportLostWrite();
-		this.#channel.port1.close();
+		this.#ports.port1.close();
 		for (const word of [this.#holds, this.#listeners, this.#writes]) {
 			Atomics.store(word, 0, 0);
 			Atomics.notify(word, 0);
@@ -123,7 +123,7 @@ export class ThreadDisposal implements ValueHolder {
 	/** The writes come last, because disposal may start some. */
 	async #finish(): Promise<void> {
 		if (this.#hasLastWork) {
-			this.#channel.port1.postMessage(true);
+			this.#ports.port1.postMessage(true);
 			await untilZero(this.#holds);
 			await untilZero(this.#listeners);
 		}

@@ -2,12 +2,12 @@
  * Runs the worker threads with piscina, which manages their number, their limits and their replacement. It knows
  * nothing about calls.
  *
- * Piscina starts a thread and gives it one short task, "open your lane", together with a port. After that the lane
+ * Piscina starts a thread and gives it one short task, "open your channel", together with a port. After that the channel
  * talks to the thread directly, and piscina sees an idle thread, so the thread never keeps the process alive. Piscina
- * replaces a thread that ends, and the new thread gets a new lane.
+ * replaces a thread that ends, and the new thread gets a new channel.
  *
- * H1  every thread has exactly one lane. `onClosed` is called once for each lane, after its last message.
- * H2  if several threads in a row die before they have opened a lane, no more are started, and the last cause is
+ * H1  every thread has exactly one channel. `onClosed` is called once for each channel, after its last message.
+ * H2  if several threads in a row die before they have opened a channel, no more are started, and the last cause is
  *     reported.
  * H3  besides the `threads` that take calls, there are at most twice as many that only finish the calls that they run, or
  *     hold state. As many again may be about to end, or may be held by native code.
@@ -17,7 +17,7 @@ import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import { allowThreadOutput, findCompileCache, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
-import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere, type ProgramEnd } from "../lane-messages.js";
+import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere, type ProgramEnd } from "../channel-messages.js";
 import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
 import { serveInput } from "./serve-input.js";
@@ -33,7 +33,7 @@ export interface ThreadHostOptions {
 	readonly threads: number;
 	/** How many tasks may be in flight in one thread. Default: see the pool. */
 	readonly tasks?: number | undefined;
-	/** The module whose `openLane` export returns the thread's id. */
+	/** The module whose `openWorkerChannel` export returns the thread's id. */
 	readonly entry: URL;
 	readonly opening: Omit<LaneOpening, keyof LaneEnds>;
 	/** If given, tasks run in this thread and no other one is started. */
@@ -53,7 +53,7 @@ export interface ProgramArgs {
 	readonly commands?: LaneOpening["commands"];
 }
 
-export interface HostedLane {
+export interface HostedChannel {
 	worker: Worker | undefined;
 	readonly guard: RequireGuard;
 	/** True if the thread is to be terminated. This may be so before `worker` is known. */
@@ -67,12 +67,12 @@ export interface HostedLane {
 	poll(): void;
 }
 
-export interface ThreadHostOwner<L extends HostedLane> {
-	createLane(): L;
+export interface ThreadHostOwner<L extends HostedChannel> {
+	createChannel(): L;
 	/** The thread has ended because of `cause`, and nothing more will come from it. */
-	onClosed(lane: L, cause: Error): void;
+	onClosed(channel: L, cause: Error): void;
 	/** Another thread should replace this one. */
-	onLeaves(lane: L): void;
+	onLeaves(channel: L): void;
 	/** No thread can be started. */
 	onFailed(cause: Error): void;
 }
@@ -80,24 +80,24 @@ export interface ThreadHostOwner<L extends HostedLane> {
 export interface ThreadHost {
 	readonly threads: number;
 	/**
-	 * Starts a thread that replaces the lane's thread, which continues until it is ended. Returns false if too many
+	 * Starts a thread that replaces the channel's thread, which continues until it is ended. Returns false if too many
 	 * replaced threads still run.
 	 * @param isEnding true if the old thread is about to end
 	 */
-	replace(lane: HostedLane, isEnding: boolean): boolean;
-	/** Calls `kill` when the lane's thread has disposed of its `threadLocal` values and finished its writes, or at once if it has none. */
-	retire(lane: HostedLane, kill: () => void): void;
+	replace(channel: HostedChannel, isEnding: boolean): boolean;
+	/** Calls `kill` when the channel's thread has disposed of its `threadLocal` values and finished its writes, or at once if it has none. */
+	retire(channel: HostedChannel, kill: () => void): void;
 	/** Ends all threads, after they have disposed of their values. */
 	close(): Promise<void>;
 }
 
-export function createThreadHost<L extends HostedLane>(
+export function createThreadHost<L extends HostedChannel>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
 ): ThreadHost {
 	const args = options.programArgs?.() ?? { args: [] };
 	if (!(args instanceof Promise)) return startThreads(options, owner, args);
-	// Until then the pool has no lanes, and queues its calls.
+	// Until then the pool has no channels, and queues its calls.
 	let host: ThreadHost | undefined;
 	let isClosed = false;
 	args
@@ -109,8 +109,8 @@ export function createThreadHost<L extends HostedLane>(
 		get threads() {
 			return host?.threads ?? 0;
 		},
-		replace: (lane, isEnding) => host!.replace(lane, isEnding),
-		retire: (lane, kill) => host!.retire(lane, kill),
+		replace: (channel, isEnding) => host!.replace(channel, isEnding),
+		retire: (channel, kill) => host!.retire(channel, kill),
 		async close() {
 			isClosed = true;
 			await host?.close();
@@ -118,7 +118,7 @@ export function createThreadHost<L extends HostedLane>(
 	};
 }
 
-function startThreads<L extends HostedLane>(
+function startThreads<L extends HostedChannel>(
 	options: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
 	{ args, needsLoader, commands }: ProgramArgs,
@@ -129,18 +129,18 @@ function startThreads<L extends HostedLane>(
 	let failures = 0;
 	let lastError: Error | undefined;
 	let closing = false;
-	/** Lanes whose threads were already replaced. */
-	const replaced = new Set<HostedLane>();
-	const disposals = new Map<HostedLane, ThreadDisposal>();
+	/** Channels whose threads were already replaced. */
+	const replaced = new Set<HostedChannel>();
+	const disposals = new Map<HostedChannel, ThreadDisposal>();
 	const piscina = startPiscina(args, {
 		filename: fileURLToPath(new URL("../thread/start-thread.cjs", import.meta.url)),
-		// A thread may load the loader before its lane opens, and the loader needs these values, too.
+		// A thread may load the loader before its channel opens, and the loader needs these values, too.
 		workerData: {
 			entry: options.entry.href,
 			slicedEntry: options.opening.slicedEntry,
 			compileCache: findCompileCache(),
 		},
-		name: "openLane",
+		name: "openWorkerChannel",
 		minThreads: options.threads,
 		maxThreads: options.threads,
 		idleTimeout: Number.POSITIVE_INFINITY,
@@ -153,28 +153,28 @@ function startThreads<L extends HostedLane>(
 			return fresh ?? null;
 		},
 	});
-	// Piscina reports here when a thread dies without a piscina task. The lane's own exit listener handles it.
+	// Piscina reports here when a thread dies without a piscina task. The channel's own exit listener handles it.
 	piscina.on("error", (error: Error) => {
 		lastError = error;
 	});
 
-	const openLane = (): void => {
-		const lane = owner.createLane();
-		const disposal = new ThreadDisposal(lane, options.exitCode);
-		disposals.set(lane, disposal);
+	const openWorkerChannel = (): void => {
+		const channel = owner.createChannel();
+		const disposal = new ThreadDisposal(channel, options.exitCode);
+		disposals.set(channel, disposal);
 		// This comes second, so that at the exit of the process a thread disposes of its values before it is stopped.
-		lane.guard.open();
+		channel.guard.open();
 		const releaseOutput = allowThreadOutput();
 		const ended = (cause: Error): void => {
 			releaseOutput();
 			disposal.close();
-			disposals.delete(lane);
-			lane.guard.close();
-			lane.poll();
-			owner.onClosed(lane, cause);
+			disposals.delete(channel);
+			channel.guard.close();
+			channel.poll();
+			owner.onClosed(channel, cause);
 			if (closing) return;
-			if (replaced.delete(lane)) piscina.options.maxThreads -= 1;
-			else if (failures < options.threads * 3) openLane();
+			if (replaced.delete(channel)) piscina.options.maxThreads -= 1;
+			else if (failures < options.threads * 3) openWorkerChannel();
 			else owner.onFailed(cause);
 		};
 		const surroundings = describeProcess();
@@ -185,7 +185,7 @@ function startThreads<L extends HostedLane>(
 			...options.opening,
 			...loader,
 			commands,
-			...lane.ends,
+			...channel.ends,
 			surroundings,
 			outputLocks,
 			disposal: disposal.end,
@@ -194,7 +194,7 @@ function startThreads<L extends HostedLane>(
 		piscina.run(opening, { transferList }).then(
 			(threadId: number) => {
 				failures = 0;
-				watch(threadId, lane, ended);
+				watch(threadId, channel, ended);
 			},
 			(error: Error) => {
 				failures += 1;
@@ -203,17 +203,17 @@ function startThreads<L extends HostedLane>(
 		);
 	};
 
-	const watch = (threadId: number, lane: L, ended: (cause: Error) => void): void => {
+	const watch = (threadId: number, channel: L, ended: (cause: Error) => void): void => {
 		const worker = piscina.threads.find((thread) => thread.threadId === threadId);
 		if (worker === undefined || opened.has(worker)) {
 			ended(lastError ?? new Error(`thread ${threadId} exited immediately after starting`));
 			return;
 		}
 		opened.add(worker);
-		lane.worker = worker;
-		if (lane.isKilled) lane.kill();
+		channel.worker = worker;
+		if (channel.isKilled) channel.kill();
 		worker.on("message", (message: unknown) => {
-			if (message === LEAVES) owner.onLeaves(lane);
+			if (message === LEAVES) owner.onLeaves(channel);
 		});
 		let cause: Error | undefined;
 		worker.once("error", (error: Error) => {
@@ -225,21 +225,21 @@ function startThreads<L extends HostedLane>(
 		});
 	};
 
-	for (let i = 0; i < options.threads; i += 1) openLane();
+	for (let i = 0; i < options.threads; i += 1) openWorkerChannel();
 
 	return {
 		get threads() {
 			return piscina.threads.length;
 		},
-		replace(lane, isEnding) {
+		replace(channel, isEnding) {
 			if (closing || replaced.size >= (isEnding ? 4 : 2) * options.threads) return false;
-			replaced.add(lane);
+			replaced.add(channel);
 			piscina.options.maxThreads += 1;
-			openLane();
+			openWorkerChannel();
 			return true;
 		},
-		retire(lane, kill) {
-			const disposal = disposals.get(lane);
+		retire(channel, kill) {
+			const disposal = disposals.get(channel);
 			if (disposal?.needsTime === true) void disposal.finish().then(kill);
 			else kill();
 		},
@@ -247,7 +247,7 @@ function startThreads<L extends HostedLane>(
 			closing = true;
 			// Tasks that still run are cut off together with their writes. They may also block the thread.
 			const holding = [...disposals].filter(
-				([lane, { needsTime, hasValues }]) => (lane.inFlight === 0 ? needsTime : hasValues) && !lane.isKilled,
+				([channel, { needsTime, hasValues }]) => (channel.inFlight === 0 ? needsTime : hasValues) && !channel.isKilled,
 			);
 			if (holding.length > 0) await Promise.all(holding.map(([, disposal]) => disposal.finish()));
 			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
@@ -268,28 +268,28 @@ function startPiscina(args: readonly string[], options: PiscinaOptions): Piscina
 type PiscinaOptions = NonNullable<ConstructorParameters<typeof Piscina>[0]>;
 
 /**
- * Hosts the only lane of a pool whose tasks run in the main thread, as in tests. Mocks, spies and coverage
+ * Hosts the only channel of a pool whose tasks run in the main thread, as in tests. Mocks, spies and coverage
  * therefore also work inside tasks.
  */
-export function createOwnThread<L extends HostedLane>(
+export function createOwnThread<L extends HostedChannel>(
 	{ opening, openHere }: ThreadHostOptions,
 	owner: ThreadHostOwner<L>,
 ): ThreadHost {
-	const lane = owner.createLane();
-	const { port } = lane.ends;
+	const channel = owner.createChannel();
+	const { port } = channel.ends;
 	const localValues = new LocalValues();
-	openHere!({ ...opening, ...lane.ends, isOwnThread: true, localValues }).then(
+	openHere!({ ...opening, ...channel.ends, isOwnThread: true, localValues }).then(
 		// A call without an outcome keeps the process alive. This port must not.
 		() => port.unref(),
 		(cause: Error) => {
-			owner.onClosed(lane, cause);
+			owner.onClosed(channel, cause);
 			owner.onFailed(cause);
 		},
 	);
 	return {
 		threads: 1,
 		replace: () => false,
-		retire: (_lane, kill) => kill(),
+		retire: (_channel, kill) => kill(),
 		async close() {
 			port.close();
 			if (!localValues.isEmpty) await localValues.end();

@@ -1,16 +1,16 @@
-/** Takes calls back out of a lane before its thread has started them, together with their frames, so that another thread can run them. */
+/** Takes calls back out of a channel before its thread has started them, together with their frames, so that another thread can run them. */
 import { type Frame, FrameKind, frameCall, frameKind, frameLength, keepFrame, type PoolCall } from "@skein/kernel";
 import type { FrameSender } from "../frame-sender.js";
 import { IN_RING, ringFlags } from "../ring/ring-memory.js";
 import type { RingWriter } from "../ring/ring-writer.js";
 
-/** Unless the frame waited for capacity, it is valid only until the next frame is written to the lane. */
+/** Unless the frame waited for capacity, it is valid only until the next frame is written to the channel. */
 export type TakeCall = (call: PoolCall, frame: Frame) => void;
 
 export interface UnstartedOwner {
-	/** Undefined if the lane does not have the call, or if the call has a key and so must stay in this thread. */
+	/** Undefined if the channel does not have the call, or if the call has a key and so must stay in this thread. */
 	findMovable(id: number): PoolCall | undefined;
-	/** Called when the call has left the lane. */
+	/** Called when the call has left the channel. */
 	gone(call: PoolCall): void;
 }
 

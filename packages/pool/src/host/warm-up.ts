@@ -10,7 +10,7 @@ import { SkeinError } from "@skein/kernel";
 /** Stands for no function. A thread confirms it as soon as it runs. */
 const STARTED = -1;
 
-export interface WarmLane {
+export interface WarmChannel {
 	/** Asks the thread to load the module of the function at this index, if there is one, and to confirm. */
 	preload(target: number): void;
 }
@@ -21,17 +21,17 @@ interface Waiter {
 	reject(error: SkeinError): void;
 }
 
-export class WarmUp<L extends WarmLane> {
-	readonly #lanes: () => readonly L[];
+export class WarmUp<L extends WarmChannel> {
+	readonly #channels: () => readonly L[];
 	readonly #targets = new Set<number>();
 	readonly #loaded = new WeakMap<L, Set<number>>();
 	readonly #waiters = new Set<Waiter>();
 	/** The threads that have failed since the pool had finished `completed` calls (U3). */
-	#failed = { completed: -1, lanes: new Set<L>() };
+	#failed = { completed: -1, channels: new Set<L>() };
 
-	/** @param lanes those that take new calls */
-	constructor(lanes: () => readonly L[]) {
-		this.#lanes = lanes;
+	/** @param channels those that take new calls */
+	constructor(channels: () => readonly L[]) {
+		this.#channels = channels;
 	}
 
 	/** Resolves when every thread has loaded these functions. */
@@ -40,7 +40,7 @@ export class WarmUp<L extends WarmLane> {
 		for (const target of targets) {
 			if (this.#targets.has(target)) continue;
 			this.#targets.add(target);
-			for (const lane of this.#lanes()) lane.preload(target);
+			for (const channel of this.#channels()) channel.preload(target);
 		}
 		return new Promise((resolve, reject) => {
 			this.#waiters.add({ targets, resolve, reject });
@@ -48,21 +48,21 @@ export class WarmUp<L extends WarmLane> {
 		});
 	}
 
-	onOpened(lane: L): void {
-		for (const target of this.#targets) lane.preload(target);
+	onOpened(channel: L): void {
+		for (const target of this.#targets) channel.preload(target);
 	}
 
-	onLoaded(lane: L, target: number): void {
-		this.#loaded.set(lane, (this.#loaded.get(lane) ?? new Set<number>()).add(target));
+	onLoaded(channel: L, target: number): void {
+		this.#loaded.set(channel, (this.#loaded.get(channel) ?? new Set<number>()).add(target));
 		this.check();
 	}
 
 	/** @param completed how many calls the pool has finished */
-	onUncaughtError(lane: L, completed: number): void {
+	onUncaughtError(channel: L, completed: number): void {
 		if (this.#targets.size === 0) return;
-		if (this.#failed.completed !== completed) this.#failed = { completed, lanes: new Set() };
-		if (this.#failed.lanes.add(lane).size <= 2 * this.#lanes().length) return;
-		this.#failed.lanes.clear();
+		if (this.#failed.completed !== completed) this.#failed = { completed, channels: new Set() };
+		if (this.#failed.channels.add(channel).size <= 2 * this.#channels().length) return;
+		this.#failed.channels.clear();
 		const error = new SkeinError(
 			"SKEIN_FUNCTION_LOAD",
 			"threads that load the functions keep failing with unhandled errors",
@@ -78,13 +78,13 @@ export class WarmUp<L extends WarmLane> {
 		}
 	}
 
-	/** Also called when a lane has gone, because the others may be ready. */
+	/** Also called when a channel has gone, because the others may be ready. */
 	check(): void {
-		const lanes = this.#lanes();
-		if (lanes.length === 0) return;
+		const channels = this.#channels();
+		if (channels.length === 0) return;
 		for (const waiter of this.#waiters) {
-			const isWarm = (lane: L): boolean => waiter.targets.every((target) => this.#loaded.get(lane)?.has(target));
-			if (lanes.every(isWarm) && this.#waiters.delete(waiter)) waiter.resolve();
+			const isWarm = (channel: L): boolean => waiter.targets.every((target) => this.#loaded.get(channel)?.has(target));
+			if (channels.every(isWarm) && this.#waiters.delete(waiter)) waiter.resolve();
 		}
 	}
 }

@@ -4,8 +4,8 @@
  */
 import { fileURLToPath } from "node:url";
 import type { ResourceLimits } from "node:worker_threads";
+import type { ProcessInfo } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
-import type { ProcessInfo } from "../lane-messages.js";
 
 export interface WorkerOptions {
 	/** Modules that are preloaded with `--import` or `--require` see these, too. */

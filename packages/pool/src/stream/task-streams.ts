@@ -1,7 +1,7 @@
 /**
  * The streams of one task in its thread: the values that it yields, and the streams among its arguments.
  *
- * The lane server runs the task and answers its call.
+ * The channel server runs the task and answers its call.
  */
 import { decodeError } from "@skein/codec";
 import {

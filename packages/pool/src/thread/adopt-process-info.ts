@@ -1,7 +1,7 @@
 /** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
 import { fileURLToPath } from "node:url";
+import type { LaneOpening, TerminalSize } from "../channel-messages.js";
 import { COMMANDER } from "../command-copy.js";
-import type { LaneOpening, TerminalSize } from "../lane-messages.js";
 import { adoptCommands } from "./adopt-commands.js";
 import { protectWrittenFiles } from "./emptied-files.js";
 import { flushedAtExit, watchExitListeners } from "./exit-listeners.js";

@@ -130,7 +130,7 @@ class CapturedCache {
 	};
 }
 
-/** By the `send` of their lanes, because the nodes of a test share one thread. */
+/** By the `send` of their channels, because the nodes of a test share one thread. */
 const caches = new WeakMap<Asker["send"], CapturedCache>();
 
 /**

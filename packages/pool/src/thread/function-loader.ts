@@ -1,7 +1,7 @@
 /** Finds the function for the index in a CALL frame. It imports the function's module at the first use. */
 import { errorMessage, type FunctionSource, SkeinError, setGlobalFlag } from "@skein/kernel";
 import { findFunctionById, nameFunctions, prepareNames, type RegisteredFunction } from "@skein/registry";
-import type { Definition, LaneOpening } from "../lane-messages.js";
+import type { Definition, LaneOpening } from "../channel-messages.js";
 import { useContext } from "./call-context.js";
 import { watchImport } from "./outlive-errors.js";
 

@@ -12,7 +12,7 @@
 import { inspect } from "node:util";
 import { parentPort } from "node:worker_threads";
 import { errorMessage, nextTurn, realClock, type Timer } from "@skein/kernel";
-import { LEAVES } from "../lane-messages.js";
+import { LEAVES } from "../channel-messages.js";
 import { failCreation } from "./local-values.js";
 import { noteLostWrite } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";

@@ -26,8 +26,8 @@ export function prepareWorker({ ring, sender, tasks, clock }: WorkerParts): void
 	Atomics.store(ring.memory.words, WORD.own, systemThread());
 	watchPrograms(
 		() => currentTaskStore.getStore(),
-		(news, call, program) => {
-			const frame = bareFrame(FrameKind.started, call, news);
+		(event, call, program) => {
+			const frame = bareFrame(FrameKind.started, call, event);
 			setFrameRemaining(frame.view, frame.start, program);
 			sender.send(frame);
 			// The task may block the thread from now on.

@@ -5,8 +5,8 @@
 import { appendFileSync, fstatSync, readSync } from "node:fs";
 import { Readable } from "node:stream";
 import { isMainThread, type MessagePort } from "node:worker_threads";
+import type { ProgramEnd } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
-import type { ProgramEnd } from "../lane-messages.js";
 
 const CODE = "SKEIN_NODE_SURROUNDINGS";
 

@@ -15,7 +15,7 @@ import {
 	frameRemaining,
 	frameTarget,
 	globalSlot,
-	isTelling,
+	isReportOrLog,
 	KEPT_STREAM,
 	type ResourceAmounts,
 	SkeinError,
@@ -309,7 +309,7 @@ export class RunningTask implements CurrentTask {
 	receive(frame: Frame): void {
 		const stream = frameTarget(frame.view, frame.start);
 		if (stream === KEPT_STREAM || stream === CHUNK_STREAM) this.answered?.(frame);
-		else if (isTelling(stream)) this.#reporter?.grant(stream, frameRemaining(frame.view, frame.start));
+		else if (isReportOrLog(stream)) this.#reporter?.grant(stream, frameRemaining(frame.view, frame.start));
 		else this.streams?.receive(frame);
 	}
 

@@ -15,20 +15,20 @@ const { enableCompileCache, flushCompileCache } = require("node:module") as {
 
 if (workerData.compileCache !== undefined) enableCompileCache!(workerData.compileCache);
 
-/** The import begins at once, because piscina asks for the lane only after the host's event loop has turned. */
-const entry: Promise<{ openLane(opening: unknown): number }> = import(workerData.entry);
+/** The import begins at once, because piscina asks for the channel only after the host's event loop has turned. */
+const entry: Promise<{ openWorkerChannel(opening: unknown): number }> = import(workerData.entry);
 entry.then(
 	// Otherwise Node stores the code only when the thread ends, and threads that start until then could not use it.
 	() => flushCompileCache?.(),
-	// The error is reported when the lane is opened. If a thread ends before it says that it is ready, piscina does not
+	// The error is reported when the channel is opened. If a thread ends before it says that it is ready, piscina does not
 	// replace it.
 	() => undefined,
 );
 
-/** A thread that cannot open its lane ends, whatever the reason, because piscina replaces only threads that end. */
-exports.openLane = async (opening: unknown): Promise<number> => {
+/** A thread that cannot open its channel ends, whatever the reason, because piscina replaces only threads that end. */
+exports.openWorkerChannel = async (opening: unknown): Promise<number> => {
 	try {
-		return (await entry).openLane(opening);
+		return (await entry).openWorkerChannel(opening);
 	} catch (error) {
 		queueMicrotask(() => {
 			throw error;

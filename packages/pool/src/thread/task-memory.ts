@@ -13,7 +13,7 @@
  *     the young generation does not count, because all code creates some.
  */
 import { realClock, wait } from "@skein/kernel";
-import type { MemoryRequest, MemoryResponse } from "../lane-messages.js";
+import type { MemoryRequest, MemoryResponse } from "../channel-messages.js";
 import type { RunningTask } from "./running-task.js";
 
 /** The bytes that the tasks of one function may hold together, and at most a quarter of the heap's limit. */

@@ -1,4 +1,4 @@
-// Tests the pool's real lanes and the threads' real lane servers, with rings that are soon full and ports whose
+// Tests the pool's real channels and the threads' real channel servers, with rings that are soon full and ports whose
 // messages are delivered one by one in an order that fast-check chooses. Threads die between any two messages, and in
 // the middle of a batch.
 import { FrameKind } from "@skein/kernel";
@@ -163,7 +163,7 @@ describe("with messages delivered in any order between threads that die at any p
 			for (const { startedIn } of run.calls) expect(startedIn.length).toBeLessThanOrEqual(1);
 			const names = new Set(run.started.map(({ thread }) => thread));
 			for (const name of names) {
-				const own = run.started.filter(({ call, thread }) => thread === name && call.lanes.length === 1);
+				const own = run.started.filter(({ call, thread }) => thread === name && call.channels.length === 1);
 				const numbers = own.map(({ call }) => call.number);
 				expect(numbers).toEqual(numbers.toSorted((a, b) => a - b));
 			}

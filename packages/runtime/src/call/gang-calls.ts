@@ -12,13 +12,13 @@ import { type Frame, type Link, type Placement, SkeinError } from "@skein/kernel
 import type { ReplySink } from "@skein/node";
 import { claimToReserve, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import type { Gang as GangOf, Reservation as RoomOf } from "./gang.js";
+import type { Gang as GangOf, Reservation as ReservationOf } from "./gang.js";
 import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { hopeless, overloaded, tookTooLong, type Unplaced } from "./placement-errors.js";
 
 type Gang = GangOf<OutgoingCall>;
-type Reservation = RoomOf<OutgoingCall>;
+type Reservation = ReservationOf<OutgoingCall>;
 
 export interface GangOwner {
 	/** The caller for whom this node reserves resources. */

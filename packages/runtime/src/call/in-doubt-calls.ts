@@ -76,9 +76,9 @@ export class InDoubtCalls {
 		if (!isSilence(cause) || !isLast || call.abortAsked || call.extras.hasSpoken) return false;
 		if (call.entry.service !== undefined && to?.key === undefined) return false;
 		const { clock, idleTimeout } = this.#options;
-		const heardAt = clock.now() - idleTimeout;
+		const lastReceivedAt = clock.now() - idleTimeout;
 		const { peer, first } = window;
-		const wasRead = call.entered !== undefined && call.entered.at + ROUND_TRIP_MS < heardAt;
+		const wasRead = call.entered !== undefined && call.entered.at + ROUND_TRIP_MS < lastReceivedAt;
 		if (wasRead && (to !== undefined || calls <= peer.threads)) return false;
 		if (peer.offer(CALLS_READ_ID) === undefined) return false;
 		let lost = this.#lostLinks.get(link);

@@ -52,7 +52,7 @@ class LinkWindow<C extends WindowedCall> {
 	}
 
 	wait(call: C): void {
-		this.#laneOf(call.priority).calls.push(call);
+		this.#queueOf(call.priority).calls.push(call);
 		this.waiting += 1;
 	}
 
@@ -85,25 +85,25 @@ class LinkWindow<C extends WindowedCall> {
 
 	/** Removes and returns the first entry, which may be cancelled. */
 	#first(): C {
-		const lane = this.#queues[0]!;
-		const call = lane.calls[lane.head]!;
-		lane.head += 1;
-		if (lane.head === lane.calls.length) this.#queues.shift();
-		else if (lane.head >= COMPACT_AT && lane.head >= lane.calls.length / 2) {
-			lane.calls = lane.calls.slice(lane.head);
-			lane.head = 0;
+		const queue = this.#queues[0]!;
+		const call = queue.calls[queue.head]!;
+		queue.head += 1;
+		if (queue.head === queue.calls.length) this.#queues.shift();
+		else if (queue.head >= COMPACT_AT && queue.head >= queue.calls.length / 2) {
+			queue.calls = queue.calls.slice(queue.head);
+			queue.head = 0;
 		}
 		return call;
 	}
 
-	#laneOf(priority: number): PriorityQueue<C> {
+	#queueOf(priority: number): PriorityQueue<C> {
 		const last = this.#queues.at(-1);
 		if (last?.priority === priority) return last;
-		const at = this.#queues.findIndex((lane) => lane.priority <= priority);
+		const at = this.#queues.findIndex((queue) => queue.priority <= priority);
 		if (at >= 0 && this.#queues[at]!.priority === priority) return this.#queues[at]!;
-		const lane: PriorityQueue<C> = { priority, calls: [], head: 0 };
-		this.#queues.splice(at < 0 ? this.#queues.length : at, 0, lane);
-		return lane;
+		const queue: PriorityQueue<C> = { priority, calls: [], head: 0 };
+		this.#queues.splice(at < 0 ? this.#queues.length : at, 0, queue);
+		return queue;
 	}
 }
 

@@ -1,5 +1,5 @@
 /** Receives the reports of one task, and its logs if the caller asked for them. */
-import { type Frame, frameTarget, isTelling, type StreamWindow } from "@skein/kernel";
+import { type Frame, frameTarget, isReportOrLog, type StreamWindow } from "@skein/kernel";
 import { REPORT_WINDOW, StreamInbox } from "@skein/pool/thread";
 
 export class ReportInboxes {
@@ -33,7 +33,7 @@ export class ReportInboxes {
 
 	receive(frame: Frame): void {
 		const stream = frameTarget(frame.view, frame.start);
-		if (!isTelling(stream)) return;
+		if (!isReportOrLog(stream)) return;
 		const inbox = this.inbox(stream);
 		try {
 			inbox.receive(frame);

@@ -36,7 +36,7 @@ interface Waiting {
 export class WaitingCalls {
 	readonly #options: WaitingOptions;
 	readonly #calls = new Map<OutgoingCall, Waiting>();
-	readonly #lanes = new PriorityQueue<Waiting>();
+	readonly #byPriority = new PriorityQueue<Waiting>();
 	/** The call that is being placed. It keeps its position in its queue until it is known whether it must wait again. */
 	#woken: Waiting | undefined;
 	/** The nodes that have changed since calls were last placed. Undefined if anything may have changed. */
@@ -53,7 +53,7 @@ export class WaitingCalls {
 
 	/** Whether a waiting call goes before one of this priority that arrives now. */
 	goBefore(priority: number): boolean {
-		return this.#calls.size > 0 && this.#lanes.highestPriority! >= priority;
+		return this.#calls.size > 0 && this.#byPriority.highestPriority! >= priority;
 	}
 
 	/** @throws SKEIN_OVERLOADED */
@@ -68,7 +68,7 @@ export class WaitingCalls {
 		}
 		const waiting = { call, request: textOf(call.plan.request), priority: call.priority };
 		this.#calls.set(call, waiting);
-		this.#lanes.add(waiting, waiting.priority);
+		this.#byPriority.add(waiting, waiting.priority);
 	}
 
 	/** Returns false if the call was not waiting. */
@@ -77,7 +77,7 @@ export class WaitingCalls {
 		const waiting = this.#calls.get(call);
 		if (waiting === undefined) return false;
 		this.#calls.delete(call);
-		this.#lanes.delete(waiting, waiting.priority);
+		this.#byPriority.delete(waiting, waiting.priority);
 		return true;
 	}
 
@@ -114,7 +114,7 @@ export class WaitingCalls {
 			this.#calls.delete(waiting.call);
 			this.#woken = waiting;
 			this.#options.place(waiting.call);
-			if (this.#woken === waiting) this.#lanes.delete(waiting, waiting.priority);
+			if (this.#woken === waiting) this.#byPriority.delete(waiting, waiting.priority);
 			else hopeless.add(waiting.request);
 			this.#woken = undefined;
 		}
@@ -134,7 +134,7 @@ export class WaitingCalls {
 		const isHelped = ({ call }: Waiting): boolean =>
 			changed === undefined || call.plan.looks || changed.some((node) => this.#options.mayFit(call.plan.request, node));
 		return (hopeless) => {
-			for (const waiting of this.#lanes.firsts()) {
+			for (const waiting of this.#byPriority.firsts()) {
 				if (hopeless.has(waiting.request)) continue;
 				if (isHelped(waiting)) return waiting;
 				hopeless.add(waiting.request);

@@ -18,7 +18,7 @@ import type { CallerPart } from "./caller-part.js";
 import { ClusterWarnings, type Joining, join } from "./cluster-warnings.js";
 import { discoverByName } from "./discover-by-name.js";
 import type { Environment } from "./environment.js";
-import { Beats } from "./heartbeats.js";
+import { Heartbeats } from "./heartbeats.js";
 import { fitsIn, Introduction } from "./introduction.js";
 import { hasEnded, mayDial } from "./may-dial.js";
 import { NodeLinks, type NodeLinksOptions } from "./node-links.js";
@@ -70,7 +70,7 @@ export function createClusterPart(
 		address,
 		broadcast,
 	});
-	const beats = new Beats({
+	const heartbeats = new Heartbeats({
 		config,
 		instance,
 		clock,
@@ -80,7 +80,7 @@ export function createClusterPart(
 	const setup: LinkSetup = {
 		hello: () => introduction.hello(),
 		limits,
-		askPeer: (peer) => beats.ask(peer),
+		askPeer: (peer) => heartbeats.ask(peer),
 		inBackground: true,
 	};
 	const links = new NodeLinks({
@@ -103,7 +103,7 @@ export function createClusterPart(
 	const noteEnd = async (lost: Member): Promise<void> => {
 		if (split === undefined) return;
 		const { error } = (await lastLinks.get(lost)) ?? {};
-		if (await hasEnded(lost.address, clock, error !== undefined && !isSilence(error))) split.hear("left", lost);
+		if (await hasEnded(lost.address, clock, error !== undefined && !isSilence(error))) split.onEvent("left", lost);
 	};
 	const membership = createMembership({
 		self,
@@ -131,15 +131,15 @@ export function createClusterPart(
 		onLink(link, peer) {
 			lastLinks.set(peer, link.closed);
 			links.open(link, peer);
-			beats.onLink(link);
+			heartbeats.onLink(link);
 			for (const message of introduction.sinceHello()) link.control(message);
 		},
 		onLinkClosed: (link, peer) => links.close(link, peer),
 		onChange: caller.onNodeChange,
 		onEvent(event, member) {
-			if (member !== undefined) split?.hear(event.kind, member);
+			if (member !== undefined) split?.onEvent(event.kind, member);
 			if (member !== undefined && event.kind === "lost") void noteEnd(member);
-			warnings.hear(event);
+			warnings.onEvent(event);
 			onEvent(event);
 		},
 		clock,
@@ -164,7 +164,7 @@ export function createClusterPart(
 			return joining;
 		},
 		async close() {
-			beats.close();
+			heartbeats.close();
 			warnings.close();
 			split?.close();
 			// The links close in this turn. A call that they read later would be lost without a reply.

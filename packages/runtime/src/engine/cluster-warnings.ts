@@ -33,7 +33,7 @@ export class ClusterWarnings {
 		});
 	}
 
-	hear({ kind, reason = "" }: ClusterEvent): void {
+	onEvent({ kind, reason = "" }: ClusterEvent): void {
 		if (kind === "refused") this.#warn("SKEIN_LINK_HANDSHAKE", `no link to a node: ${reason}`);
 		if (kind !== "met" || this.#timer === undefined) return;
 		for (const { uri, state } of this.#table().addresses) if (state === "met") this.#met.add(uri);

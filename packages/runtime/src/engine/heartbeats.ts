@@ -14,7 +14,7 @@ import { isNatsHere } from "./may-dial.js";
 
 const LOOPBACK = "127.0.0.1";
 
-export interface BeatsOptions {
+export interface HeartbeatsOptions {
 	readonly config: Pick<ResolvedConfig, "listen" | "discovery">;
 	readonly instance: string;
 	readonly clock: Clock;
@@ -24,13 +24,13 @@ export interface BeatsOptions {
 	readonly portOf: (peer: Hello) => number | undefined;
 }
 
-export class Beats {
-	readonly #options: BeatsOptions;
+export class Heartbeats {
+	readonly #options: HeartbeatsOptions;
 	readonly #host: string | undefined;
-	#beat: Heartbeat | undefined;
+	#heartbeat: Heartbeat | undefined;
 	#port = 0;
 
-	constructor(options: BeatsOptions) {
+	constructor(options: HeartbeatsOptions) {
 		this.#options = options;
 		this.#host = hostOf(options.config);
 	}
@@ -38,7 +38,7 @@ export class Beats {
 	onLink(link: Link): void {
 		if (this.#host === undefined) return;
 		if (this.#port > 0) link.control({ kind: "beat", port: this.#port });
-		this.#beat ??= startHeartbeat({ host: this.#host, instance: this.#options.instance }, (port) => {
+		this.#heartbeat ??= startHeartbeat({ host: this.#host, instance: this.#options.instance }, (port) => {
 			this.#port = port;
 			this.#options.announce(port);
 		});
@@ -53,7 +53,7 @@ export class Beats {
 	}
 
 	close(): void {
-		this.#beat?.close();
+		this.#heartbeat?.close();
 	}
 
 	/**
@@ -68,7 +68,7 @@ export class Beats {
 }
 
 /** The host on which the peers of such a node can reach its thread. */
-function hostOf({ listen, discovery }: BeatsOptions["config"]): string | undefined {
+function hostOf({ listen, discovery }: HeartbeatsOptions["config"]): string | undefined {
 	if (listen !== undefined) return hostAt(listen);
 	const near = discovery.static.map(hostAt).some((host) => host !== undefined && isLoopback(host));
 	return near ? LOOPBACK : undefined;

@@ -4,7 +4,7 @@ import { createPool, type PoolOfThreads } from "@skein/pool";
 import { realmFunctions } from "@skein/registry";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import { nameOffered } from "../find-names.js";
-import { openOwnLane } from "../thread/open-own-lane.js";
+import { openMainChannel } from "../thread/open-main-channel.js";
 // The runtime imports this module when it starts. If it is already loaded, each start takes the same number of turns.
 import "./create-engine.js";
 import { CallHosts } from "./call-hosts.js";
@@ -42,7 +42,7 @@ export function ownThreadEnvironment(
 	let isAbandoned = false;
 	const options = {
 		...threadOptions(config, new Set()),
-		openHere: async (opening: Parameters<typeof openOwnLane>[0]) => openOwnLane(opening, clock),
+		openHere: async (opening: Parameters<typeof openMainChannel>[0]) => openMainChannel(opening, clock),
 		clock,
 		random,
 	};

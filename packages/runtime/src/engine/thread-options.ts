@@ -49,8 +49,8 @@ const isOwnThread = (): boolean => findGlobalFlag("skein.ownThread") === true;
 
 /** This is imported only when it is needed, because most programs use threads. */
 const openHere: NonNullable<ThreadHostOptions["openHere"]> = async (opening) => {
-	const module = await import(new URL("../thread/open-own-lane.js", import.meta.url).href);
-	module.openOwnLane(opening);
+	const module = await import(new URL("../thread/open-main-channel.js", import.meta.url).href);
+	module.openMainChannel(opening);
 };
 
 function loader(isWanted: boolean): { loader: string; loaderActive: boolean } {

@@ -19,7 +19,7 @@ import {
 	frameSequence,
 	frameTarget,
 	frameTyped,
-	isTelling,
+	isReportOrLog,
 	KEPT_STREAM,
 	MAX_ARGUMENT_STREAMS,
 	RESULT_STREAM,
@@ -84,7 +84,7 @@ export class StreamedCall extends SpawnedCall {
 		const { view, start } = frame;
 		const kind = frameKind(view, start);
 		const stream = frameTarget(view, start);
-		if (isTelling(stream) || stream === KEPT_STREAM) super.onStream(frame);
+		if (isReportOrLog(stream) || stream === KEPT_STREAM) super.onStream(frame);
 		else if (kind === FrameKind.items) this.#receive(stream, frame);
 		else if (kind === FrameKind.credit) {
 			this.#sender(stream, frameTyped(view, start))?.grant({

@@ -27,10 +27,10 @@ import {
 	waitWatch,
 } from "@skein/kernel";
 import {
+	type ChannelServer,
 	contextSection,
 	encodeDefinition,
 	findCurrentTask,
-	type LaneServer,
 	type NestedCalls,
 	type RunningTask,
 	sharedInResults,
@@ -64,7 +64,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 	/** What to call when a call has ended for which its task waits. */
 	readonly #waits = new Map<OutgoingCall, () => void>();
 	readonly #ofRuns = new Map<OutgoingCall, RunCall>();
-	#server: LaneServer | undefined;
+	#server: ChannelServer | undefined;
 	#sequence = 0;
 
 	constructor(origin: number, streams: StreamWindow, clock: Clock = callClock, node?: string) {
@@ -77,7 +77,7 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#encoder = new CallEncoder(origin);
 	}
 
-	connect(server: LaneServer): void {
+	connect(server: ChannelServer): void {
 		this.#server = server;
 		sharedInResults.fetch = fetchToSend;
 		sharedInResults.hold = holdInside;

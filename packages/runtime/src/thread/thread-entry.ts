@@ -1,2 +1,2 @@
 /** The entry module of a worker thread. */
-export { openLane } from "./open-lane.js";
+export { openWorkerChannel } from "./open-worker-channel.js";

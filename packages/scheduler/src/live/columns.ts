@@ -109,7 +109,7 @@ export class ScoreColumn implements ChangeReader {
 
 	#look(position: number): void {
 		const node = this.#state.nodes[position];
-		const room = node !== undefined && this.#plan.hasRoom(node);
+		const room = node !== undefined && this.#plan.hasCapacity(node);
 		const had = this.room[position] === 1;
 		const before = this.scores[position]!;
 		this.room[position] = room ? 1 : 0;

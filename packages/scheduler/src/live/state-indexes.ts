@@ -64,7 +64,7 @@ class StateIndexes {
 
 	constructor(state: LiveState) {
 		this.#state = state;
-		this.#room = roomFor(state);
+		this.#room = capacityFor(state);
 	}
 
 	/**
@@ -74,7 +74,7 @@ class StateIndexes {
 	 */
 	find(plan: Plan): PlanIndex | undefined {
 		if (this.#state.nodes.length > this.#room) {
-			this.#room = roomFor(this.#state);
+			this.#room = capacityFor(this.#state);
 			this.#indexes.clear();
 			this.#scores.clear();
 			this.#selections.clear();
@@ -148,4 +148,4 @@ class StateIndexes {
 }
 
 /** Leaves room for more nodes, so that not every new node makes all indexes invalid. */
-const roomFor = ({ nodes }: LiveState): number => Math.ceil(nodes.length * 1.25) + 16;
+const capacityFor = ({ nodes }: LiveState): number => Math.ceil(nodes.length * 1.25) + 16;

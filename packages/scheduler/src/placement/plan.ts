@@ -22,7 +22,7 @@ export interface Plan {
 	/** The part of `suits` that decides over which nodes calls are spread. */
 	readonly selects: (node: NodeView) => boolean;
 	/** The part of `accepts` that looks at what changes with each call. */
-	readonly hasRoom: (node: NodeView) => boolean;
+	readonly hasCapacity: (node: NodeView) => boolean;
 	/** The same filters one by one. Explaining uses them. */
 	readonly rules: readonly Rule[];
 	/** Ratings of each node by itself. */
@@ -115,7 +115,7 @@ export function planRequest(request: PlacementRequest, settings: PlanSettings): 
 		accepts: acceptAll(others, askAlways(prepared)),
 		suits: acceptAll(all.filter(({ name, check }) => check.steady === true && name !== functionOffered.name)),
 		selects: compileSelection(request),
-		hasRoom: acceptAll(all.filter(({ check }) => check.steady !== true)),
+		hasCapacity: acceptAll(all.filter(({ check }) => check.steady !== true)),
 		rules: all,
 		ratings: rated.filter((rating) => rating.scale === undefined),
 		scaled: rated.filter((rating): rating is ScaledRating => rating.scale !== undefined),

@@ -11,7 +11,7 @@ import {
 } from "@skein/durable/service";
 import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
-import { signalValue, unheardSignal } from "../internal/dashboard-jobs.js";
+import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
 import { chosenRuns, type Filters, idOf } from "./chosen-runs.js";
 import { type MoveFlags, moveCommand } from "./move-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
@@ -91,7 +91,7 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 		}
 	},
 	async signal({ store, id, signal }) {
-		if (!(await store.signal(id, signal))) throw new UsageError(unheardSignal(id, signal.name));
+		if (!(await store.signal(id, signal))) throw new UsageError(undeliveredSignal(id, signal.name));
 		print(`${id}: signal sent`);
 	},
 	async retry({ store, id, step }) {

@@ -94,7 +94,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const callGrace = needsTime && !hasActors && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
 	const isLocal = programArgs !== undefined || flags.faults !== undefined;
 	if (isLocal && process.connected) process.send?.({ needsTime, grace: callGrace }, () => undefined);
-	const heard = manager.stopping();
+	const notified = manager.stopping();
 	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
 	writeNodeLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
@@ -102,7 +102,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const { deadLetters } = runtime;
 	// If the process that started this one has ended, nobody waits for the running calls.
 	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
-	await heard;
+	await notified;
 	if (chaosGrace !== undefined) return EXIT_RESTART;
 	const dropped = runtime.deadLetters - deadLetters;
 	if (dropped > 0) say("error", describeDropped(name, dropped));

@@ -80,6 +80,6 @@ export async function replayFaults(
 }
 
 async function nodesAtWork(runtime: Runtime): Promise<ReadonlySet<string | undefined>> {
-	const { sights } = await inspectCluster(runtime, { status: "running" });
-	return new Set(sights.flatMap(({ tasks }) => tasks.map(({ node }) => node)));
+	const { snapshots } = await inspectCluster(runtime, { status: "running" });
+	return new Set(snapshots.flatMap(({ tasks }) => tasks.map(({ node }) => node)));
 }

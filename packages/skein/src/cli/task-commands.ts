@@ -2,7 +2,7 @@
 import type { LogLine } from "@skein/kernel";
 import type { EndedTask, TaskFilter, TaskView } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
-import { inspectCluster, readLogs, type Sight } from "@skein/telemetry/introspection";
+import { inspectCluster, readLogs, type TaskSnapshot } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS, type ClusterAnswer } from "./ask-cluster.js";
 import { type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes, writeTime } from "./printing.js";
@@ -39,9 +39,9 @@ export async function tasksCommand(args: string[]): Promise<number> {
 	const filter = readFilter(flags);
 	return askCluster(flags, (answer) =>
 		eachSecond(flags.watch === true, async () => {
-			const { sights, ...others } = await inspectCluster(answer.runtime, filter);
-			if (flags.json === true) printTasksAsJson(sights, filter, flags.watch === true);
-			else printTasks(sights, filter);
+			const { snapshots, ...others } = await inspectCluster(answer.runtime, filter);
+			if (flags.json === true) printTasksAsJson(snapshots, filter, flags.watch === true);
+			else printTasks(snapshots, filter);
 			return complain(answer, others);
 		}),
 	);
@@ -61,9 +61,9 @@ function readFilter(flags: FlagValues): TaskFilter & { readonly most: number } {
 }
 
 /** Unfinished tasks, oldest first, and then finished tasks, newest first. */
-function rowsOf(sights: readonly Sight[], most: number): Row[] {
-	const open = sights.flatMap(({ by, tasks }) => tasks.map((task) => ({ by, ...task })));
-	const ended = sights.flatMap(({ by, ended }) => ended.map((task) => ({ by, ...task })));
+function rowsOf(snapshots: readonly TaskSnapshot[], most: number): Row[] {
+	const open = snapshots.flatMap(({ by, tasks }) => tasks.map((task) => ({ by, ...task })));
+	const ended = snapshots.flatMap(({ by, ended }) => ended.map((task) => ({ by, ...task })));
 	const shown = [
 		...open.sort((one, other) => other.age - one.age).slice(0, most),
 		...ended.sort((one, other) => one.age - other.age).slice(0, most),
@@ -71,18 +71,22 @@ function rowsOf(sights: readonly Sight[], most: number): Row[] {
 	return shown.map(({ status, ...task }) => ({ state: status === "pending" ? "waiting" : status, ...task }));
 }
 
-const sum = (sights: readonly Sight[], key: "running" | "pending"): number =>
-	sights.reduce((all, one) => all + one[key], 0);
+const sum = (snapshots: readonly TaskSnapshot[], key: "running" | "pending"): number =>
+	snapshots.reduce((all, one) => all + one[key], 0);
 
-function printTasksAsJson(sights: readonly Sight[], { most }: { most: number }, isLine: boolean): void {
-	const all = { running: sum(sights, "running"), waiting: sum(sights, "pending"), tasks: rowsOf(sights, most) };
+function printTasksAsJson(snapshots: readonly TaskSnapshot[], { most }: { most: number }, isLine: boolean): void {
+	const all = {
+		running: sum(snapshots, "running"),
+		waiting: sum(snapshots, "pending"),
+		tasks: rowsOf(snapshots, most),
+	};
 	printJson(all, isLine ? undefined : 2);
 }
 
-function printTasks(sights: readonly Sight[], { most }: { most: number }): void {
-	print(`${sum(sights, "running")} running, ${sum(sights, "pending")} waiting`);
+function printTasks(snapshots: readonly TaskSnapshot[], { most }: { most: number }): void {
+	print(`${sum(snapshots, "running")} running, ${sum(snapshots, "pending")} waiting`);
 	printTable(
-		rowsOf(sights, most).map(({ state, node = "-", waited, ran, age, received, ...task }) => ({
+		rowsOf(snapshots, most).map(({ state, node = "-", waited, ran, age, received, ...task }) => ({
 			state,
 			function: task.function,
 			node,

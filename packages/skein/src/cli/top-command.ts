@@ -10,7 +10,7 @@ import {
 	inspectCluster,
 	mergeMaps,
 	type Report,
-	type Sight,
+	type TaskSnapshot,
 } from "@skein/telemetry/introspection";
 import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
@@ -26,7 +26,7 @@ const SAMPLE_INTERVAL_MS = 1_000;
 
 interface Sample {
 	readonly at: number;
-	readonly sights: readonly Sight[];
+	readonly snapshots: readonly TaskSnapshot[];
 }
 
 export async function topCommand(args: string[]): Promise<number> {
@@ -86,21 +86,21 @@ function measureActivity(views: readonly NodeView[], before: Sample, now: Sample
 	const seconds = (now.at - before.at) / 1000;
 	const rate = (later: number, earlier = later): number => Math.max(0, later - earlier) / seconds;
 	const completed = (look: Sample, name: string): number | undefined =>
-		look.sights.find(({ by }) => by === name)?.metrics.completed;
+		look.snapshots.find(({ by }) => by === name)?.metrics.completed;
 	const nodes = views.map(({ name, threads, running, capacity, free, draining, busy }): NodeActivity => {
 		const callsPerSecond = rate(completed(now, name) ?? 0, completed(before, name));
 		const state = draining ? "draining" : busy === true ? "busy" : "ready";
 		return { name, state, threads, running, callsPerSecond, capacity, free };
 	});
-	const then = countFunctions(before.sights);
-	const functions = [...countFunctions(now.sights)].map(([name, count]): FunctionActivity => {
+	const then = countFunctions(before.snapshots);
+	const functions = [...countFunctions(now.snapshots)].map(([name, count]): FunctionActivity => {
 		const { ok = 0, failed = 0 } = then.get(name) ?? {};
 		return { function: name, ...count, okPerSecond: rate(count.ok, ok), failedPerSecond: rate(count.failed, failed) };
 	});
 	const recent = (one: FunctionActivity): number => one.okPerSecond + one.failedPerSecond;
 	return {
 		running: nodes.reduce((sum, { running }) => sum + running, 0),
-		waiting: now.sights.reduce((sum, { pending }) => sum + pending, 0),
+		waiting: now.snapshots.reduce((sum, { pending }) => sum + pending, 0),
 		nodes: nodes.sort((one, other) => other.running - one.running),
 		functions: functions.sort(
 			(one, other) => recent(other) - recent(one) || other.open - one.open || other.ok - one.ok,
@@ -163,9 +163,9 @@ interface Count {
 }
 
 /** The calls of all programs together, by function. */
-function countFunctions(sights: readonly Sight[]): Map<string, Count> {
+function countFunctions(snapshots: readonly TaskSnapshot[]): Map<string, Count> {
 	const all = new Map<string, Count>();
-	for (const { function: name, open, ok, threw, cancelled, lost } of sights.flatMap(
+	for (const { function: name, open, ok, threw, cancelled, lost } of snapshots.flatMap(
 		({ metrics }) => metrics.functions,
 	)) {
 		// Nodes of 0.3.0 report these, too.

@@ -1,6 +1,6 @@
 /** The code behind a control address is loaded only if a configuration names one. What a page needs waits until it is opened. */
 import { provideControl, type Runtime } from "@skein/runtime";
-import type { Question } from "@skein/telemetry";
+import type { QueryHandler } from "@skein/telemetry";
 
 provideControl(
 	async () => {
@@ -17,13 +17,13 @@ provideControl(
 			const server = await serveControl(runtime, address, {
 				certificate,
 				openFunctions: async () => (await import("@skein/gateway")).openFunctionHandler(runtime),
-				questions: new Map<string, Question>([
+				queries: new Map<string, QueryHandler>([
 					...lists,
 					["/placement", async (asked) => (await placement()).findFitting(runtime.nodes(), asked)],
 					["/runs", async () => (await jobs()).listDurable(runtime)],
 					["/journal", async (asked) => (await jobs()).describeJournal(runtime, asked.get("id") ?? "", showArguments)],
 				]),
-				changes: new Map<string, Question>([
+				changes: new Map<string, QueryHandler>([
 					...nodeChanges(runtime),
 					["/node", async (asked) => (await placement()).changeDescription(runtime, asked)],
 					["/run", async (asked) => (await jobs()).changeDurable(runtime, asked)],

@@ -46,14 +46,14 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 	async signal(run, signal, value) {
 		const { durableRun } = await import("@skein/durable");
 		if (!(await runtime.run(() => durableRun(run).signal(signal, value))))
-			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", unheardSignal(run, signal));
+			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", undeliveredSignal(run, signal));
 	},
 });
 
 /** A signal without text has no value. */
 export const signalValue = (text: string): unknown => (text === "" ? undefined : parseValue(text));
 
-export const unheardSignal = (run: string, signal: string): string =>
+export const undeliveredSignal = (run: string, signal: string): string =>
 	`the run ${run} has finished or is a schedule, so it cannot receive the signal ${JSON.stringify(signal)}`;
 
 /** @throws SKEIN_DURABLE_UNKNOWN */

@@ -74,7 +74,7 @@ export class TaskScope implements AsyncDisposable {
 	/** Waits until all tasks of the scope have stopped, including those that are started in the meantime. It aborts none. */
 	async join(): Promise<void> {
 		while (this.#tasks.size > 0) await Promise.all([...this.#tasks].map((task) => task.settled()));
-		this.#throwUnheard();
+		this.#throwUnobserved();
 	}
 
 	/** Ends the scope: aborts its tasks, ends what it owns, and waits for both. */
@@ -84,11 +84,11 @@ export class TaskScope implements AsyncDisposable {
 		const running = [...this.#tasks].map((task) => task.settled());
 		const ends = await Promise.allSettled([...this.#ends].map(async (end) => end()));
 		await Promise.all(running);
-		this.#throwUnheard();
+		this.#throwUnobserved();
 		for (const end of ends) if (end.status === "rejected") throw end.reason;
 	}
 
-	#throwUnheard(): void {
+	#throwUnobserved(): void {
 		for (const [task, error] of this.#failed) {
 			if (task.isAwaited) continue;
 			this.#failed.clear();

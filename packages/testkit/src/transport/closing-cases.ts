@@ -106,7 +106,7 @@ export const closingCases: readonly TransportCase[] = [
 		await bothEnds(pair, stage);
 		assert.deepEqual(atNear.events, []);
 	}),
-	createCase("a peer that stands still is given up, and hears of it when it goes on (W57)", async (stage) => {
+	createCase("a peer that stands still is given up, and learns of it when it resumes (W57)", async (stage) => {
 		const pair = await stage.pair({ limits: { pingInterval: 50, idleTimeout: 250 } });
 		const atNear = stage.recorder();
 		pair.near.attach(atNear);

@@ -31,7 +31,7 @@ export interface FrameAssembly {
 	readonly size: number;
 	readonly isComplete: boolean;
 	/** Memory for the next bytes, if a separate read for them is worth it. */
-	findRoom(): Uint8Array | undefined;
+	findReadBuffer(): Uint8Array | undefined;
 	/**
 	 * Takes the bytes in `chunk[from, …)` that belong to the frame, and returns the position after them. @throws
 	 * SKEIN_LINK_FRAME
@@ -67,7 +67,7 @@ class Assembly implements FrameAssembly {
 		return this.length !== 0 && this.size === this.length;
 	}
 
-	findRoom(): Uint8Array | undefined {
+	findReadBuffer(): Uint8Array | undefined {
 		return this.bytes.length - this.size < MIN_FREE_BYTES ? undefined : this.bytes.subarray(this.size);
 	}
 

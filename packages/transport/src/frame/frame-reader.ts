@@ -44,7 +44,7 @@ export interface FrameReader {
 	/** @throws SKEIN_LINK_FRAME, and whatever the sink throws */
 	push(chunk: Uint8Array): void;
 	/** Memory in which the next chunk may arrive, so that it need not be copied there. */
-	findRoom(): Uint8Array | undefined;
+	findReadBuffer(): Uint8Array | undefined;
 	stop(): void;
 }
 
@@ -78,9 +78,9 @@ class Reader implements FrameReader {
 		this.stopped = true;
 	}
 
-	findRoom(): Uint8Array | undefined {
+	findReadBuffer(): Uint8Array | undefined {
 		if (this.stopped) return undefined;
-		if (this.part === undefined) return this.tail.findRoom();
+		if (this.part === undefined) return this.tail.findReadBuffer();
 		return this.part.length - this.filled < MIN_FREE_BYTES ? undefined : this.part.subarray(this.filled);
 	}
 

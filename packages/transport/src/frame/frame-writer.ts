@@ -82,8 +82,8 @@ class Writer implements FrameWriter {
 	private readonly options: FrameWriterOptions;
 	private readonly stream: ByteStream;
 	private readonly highWaterMark: number;
-	private room: Uint8Array = Buffer.allocUnsafeSlow(FIRST_CAPACITY_BYTES);
-	private roomView: DataView = viewOf(this.room);
+	private buffer: Uint8Array = Buffer.allocUnsafeSlow(FIRST_CAPACITY_BYTES);
+	private bufferView: DataView = viewOf(this.buffer);
 	/** The memory of the last frames. It is kept because it is usually one buffer that is used again. */
 	private source: Frame = frameIn(new Uint8Array());
 	/** The part `room[cut, used)` is not in `chunks` yet. */
@@ -142,13 +142,13 @@ class Writer implements FrameWriter {
 
 	/** Adds a frame that takes several steps (W7). */
 	private gatherWhole(head: Frame, size: number, others: readonly Uint8Array[]): void {
-		const { room, roomView, cut, used, gathered, number } = this;
+		const { buffer, bufferView, cut, used, gathered, number } = this;
 		const chunks = this.chunks.length;
 		try {
 			this.gatherFrame(head, size);
 			for (const piece of others) this.gather(piece, 0, piece.length);
 		} catch (error) {
-			Object.assign(this, { room, roomView, cut, used, gathered, number });
+			Object.assign(this, { buffer, bufferView, cut, used, gathered, number });
 			this.chunks.length = chunks;
 			throw error;
 		}
@@ -158,10 +158,10 @@ class Writer implements FrameWriter {
 	private gatherFrame(source: Frame, size: number): void {
 		const { bytes, start } = source;
 		const copied = size > COPY_LIMIT ? HEADER_BYTES : size;
-		if (this.used + copied + SPARE > this.room.length) this.renewRoom();
-		if (copied <= LOOP_LIMIT) copySmall(source, copied, this.roomView, this.used);
-		else this.room.set(bytes.subarray(start, start + copied), this.used);
-		setFrameNumber(this.roomView, this.used, this.number);
+		if (this.used + copied + SPARE > this.buffer.length) this.renewBuffer();
+		if (copied <= LOOP_LIMIT) copySmall(source, copied, this.bufferView, this.used);
+		else this.buffer.set(bytes.subarray(start, start + copied), this.used);
+		setFrameNumber(this.bufferView, this.used, this.number);
 		this.number = nextFrameNumber(this.number);
 		this.used += copied;
 		this.gathered += copied;
@@ -174,8 +174,8 @@ class Writer implements FrameWriter {
 			this.seal();
 			this.chunks.push(bytes.subarray(start, end));
 		} else {
-			if (this.used + size > this.room.length) this.renewRoom();
-			this.room.set(bytes.subarray(start, end), this.used);
+			if (this.used + size > this.buffer.length) this.renewBuffer();
+			this.buffer.set(bytes.subarray(start, end), this.used);
 			this.used += size;
 		}
 		this.gathered += size;
@@ -220,17 +220,17 @@ class Writer implements FrameWriter {
 	}
 
 	/** A link that fills its buffer gets a larger one. Most links never do. */
-	private renewRoom(): void {
+	private renewBuffer(): void {
 		this.seal();
-		this.room = Buffer.allocUnsafeSlow(
-			Math.min(Math.max(2 * this.room.length, NEXT_CAPACITY_BYTES), MAX_CAPACITY_BYTES),
+		this.buffer = Buffer.allocUnsafeSlow(
+			Math.min(Math.max(2 * this.buffer.length, NEXT_CAPACITY_BYTES), MAX_CAPACITY_BYTES),
 		);
-		this.roomView = viewOf(this.room);
+		this.bufferView = viewOf(this.buffer);
 		this.cut = this.used = 0;
 	}
 
 	private seal(): void {
-		if (this.used > this.cut) this.chunks.push(this.room.subarray(this.cut, this.used));
+		if (this.used > this.cut) this.chunks.push(this.buffer.subarray(this.cut, this.used));
 		this.cut = this.used;
 	}
 }

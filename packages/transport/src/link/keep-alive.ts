@@ -33,7 +33,7 @@ export interface KeepAlive {
 	/** The number of pings since the last bytes from the peer. */
 	readonly unanswered: number;
 	/** This is called when bytes have arrived. */
-	heard(): void;
+	noteReceived(): void;
 	suspend(): void;
 	resume(): void;
 	stop(): void;
@@ -49,7 +49,7 @@ export function createKeepAlive(options: KeepAliveOptions): KeepAlive {
 class Watch implements KeepAlive {
 	unanswered = 0;
 	private readonly options: KeepAliveOptions;
-	private lastHeard: number;
+	private lastReceivedAt: number;
 	private lastVouched = Number.NEGATIVE_INFINITY;
 	private isBusy = false;
 	private asking = false;
@@ -60,12 +60,12 @@ class Watch implements KeepAlive {
 
 	constructor(options: KeepAliveOptions) {
 		this.options = options;
-		this.lastHeard = options.clock.now();
+		this.lastReceivedAt = options.clock.now();
 		this.arm(options.limits.pingInterval);
 	}
 
-	heard(): void {
-		this.lastHeard = this.options.clock.now();
+	noteReceived(): void {
+		this.lastReceivedAt = this.options.clock.now();
 		this.unanswered = 0;
 		if (this.isBusy) this.setBusy(false);
 	}
@@ -75,7 +75,7 @@ class Watch implements KeepAlive {
 	}
 
 	resume(): void {
-		this.heard();
+		this.noteReceived();
 		this.timer?.cancel();
 		this.arm(this.options.limits.pingInterval);
 	}
@@ -91,12 +91,12 @@ class Watch implements KeepAlive {
 		const now = clock.now();
 		const stoodStill = now - this.due > pingInterval;
 		if (stoodStill) {
-			this.lastHeard = now;
+			this.lastReceivedAt = now;
 			this.unanswered = 0;
 		}
 		this.options.onLook?.(now, stoodStill);
 		if (this.stopped) return;
-		const silence = now - this.lastHeard;
+		const silence = now - this.lastReceivedAt;
 		const unknown = Math.min(silence, now - this.lastVouched);
 		if (unknown >= idleTimeout || silence >= Math.max(busyTimeout, idleTimeout)) {
 			onSilent(unknown < idleTimeout);
@@ -124,7 +124,7 @@ class Watch implements KeepAlive {
 		const asked = clock.now();
 		void askPeer().then((answer) => {
 			this.asking = false;
-			if (this.stopped || this.lastHeard >= asked) return;
+			if (this.stopped || this.lastReceivedAt >= asked) return;
 			if (answer === "gone") onGone();
 			if (answer !== "busy") return;
 			this.lastVouched = clock.now();

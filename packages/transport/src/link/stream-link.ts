@@ -127,7 +127,7 @@ class StreamLink implements Link {
 		this.stream.hold(false);
 		this.stream.attach({
 			onData: (bytes) => this.onData(bytes, onRead),
-			findRoom: () => this.reader.findRoom(),
+			findReadBuffer: () => this.reader.findReadBuffer(),
 			onAllSent: () => this.output.streamAllSent(),
 			onEnd: () => this.fail(createLostError(this.peer.node.name)),
 			onClose: (error) => this.onClose(error),
@@ -165,7 +165,7 @@ class StreamLink implements Link {
 
 	private onData(bytes: Uint8Array, onRead: StreamLinkOptions["onRead"]): void {
 		onRead?.(bytes.length);
-		this.keepAlive.heard();
+		this.keepAlive.noteReceived();
 		this.guard(() => this.reader.push(bytes));
 	}
 

@@ -13,7 +13,7 @@ export type OnRead = Exclude<NetConnectOpts["onread"], undefined>;
 export function createSocketStream(make: (onread: OnRead) => Socket, accepted?: Socket): SocketStream {
 	let stream: SocketStream | undefined;
 	const callback = (size: number, bytes: Uint8Array): boolean => stream!.read(bytes.subarray(0, size));
-	const open = () => make({ buffer: () => stream?.findRoom() ?? CHUNK, callback });
+	const open = () => make({ buffer: () => stream?.findReadBuffer() ?? CHUNK, callback });
 	stream = accepted === undefined ? new SocketStream(open()) : new SocketStream(accepted, open);
 	return stream;
 }
@@ -93,8 +93,8 @@ export class SocketStream implements ByteStream {
 	}
 
 	/** This must be called after each read. */
-	findRoom(): Uint8Array | undefined {
-		return this.early.length > 0 || this.paused ? undefined : this.handlers?.findRoom?.();
+	findReadBuffer(): Uint8Array | undefined {
+		return this.early.length > 0 || this.paused ? undefined : this.handlers?.findReadBuffer?.();
 	}
 
 	private readonly deliverEarly = (): void => {

@@ -52,7 +52,7 @@ const decoders: readonly { readonly name: string; readonly samples: readonly Buf
 					},
 				});
 				for (let at = 0; at < bytes.length; ) {
-					const room = random.integer(2) === 0 ? undefined : reader.findRoom();
+					const room = random.integer(2) === 0 ? undefined : reader.findReadBuffer();
 					const most = Math.min(room?.length ?? bytes.length, 1 + random.integer(random.integer(2) === 0 ? 40 : 400));
 					const chunk = bytes.subarray(at, at + most);
 					room?.set(chunk);

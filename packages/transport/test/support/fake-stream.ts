@@ -116,7 +116,7 @@ class Fake implements FakeStream {
 	}
 
 	room(): Uint8Array | undefined {
-		return this.handlers?.findRoom?.();
+		return this.handlers?.findReadBuffer?.();
 	}
 
 	block(): void {

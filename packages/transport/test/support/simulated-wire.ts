@@ -34,7 +34,7 @@ class End implements WireEnd {
 	private handlers: ByteStreamHandlers | undefined;
 	private isPaused = false;
 	private hasEnded = false;
-	private hasHeardEnd = false;
+	private hasReceivedEnd = false;
 	private isClosed = false;
 	private tellsAllSent = false;
 
@@ -60,7 +60,7 @@ class End implements WireEnd {
 	arrive(most: number): boolean {
 		if (this.isClosed || this.isPaused || this.handlers === undefined) return false;
 		const chunk = this.inbox.shift();
-		if (chunk === undefined) return this.hearEnd();
+		if (chunk === undefined) return this.receiveEnd();
 		const arrived = Uint8Array.from(chunk.subarray(0, most));
 		if (most < chunk.length) this.inbox.unshift(chunk.subarray(most));
 		this.handlers.onData(arrived);
@@ -103,9 +103,9 @@ class End implements WireEnd {
 		this.handlers?.onAllSent();
 	}
 
-	private hearEnd(): boolean {
-		if (!this.peer.hasEnded || this.hasHeardEnd) return false;
-		this.hasHeardEnd = true;
+	private receiveEnd(): boolean {
+		if (!this.peer.hasEnded || this.hasReceivedEnd) return false;
+		this.hasReceivedEnd = true;
 		this.handlers?.onEnd();
 		if (this.hasEnded) queueMicrotask(() => this.close());
 		return true;

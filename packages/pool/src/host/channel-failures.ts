@@ -17,32 +17,32 @@ import {
 	payloadStart,
 	SkeinError,
 } from "@skein/kernel";
-import type { Lane } from "./lane.js";
+import type { WorkerChannel } from "./worker-channel.js";
 
-/** Tracks modules that could not be loaded, and lanes that fail calls which succeed in other lanes. */
-export class LaneFailures<L extends { readonly since: number }> {
+/** Tracks modules that could not be loaded, and channels that fail calls which succeed in other channels. */
+export class ChannelFailures<L extends { readonly since: number }> {
 	readonly imports: FailedImports;
-	readonly lanes: FailingRunners<L>;
+	readonly channels: FailingRunners<L>;
 
 	constructor(clock: Clock) {
 		this.imports = new FailedImports(clock);
-		this.lanes = new FailingRunners(clock);
+		this.channels = new FailingRunners(clock);
 	}
 
 	/**
-	 * Called with the reply of each call in the lane. Returns true if the function's module could not be loaded there.
+	 * Called with the reply of each call in the channel. Returns true if the function's module could not be loaded there.
 	 * The same thread can never load it again.
 	 */
-	note(lane: L, target: number, reply: Frame): boolean {
+	note(channel: L, target: number, reply: Frame): boolean {
 		const kind = frameKind(reply.view, reply.start);
 		if (kind === FrameKind.cancelled) return false;
 		if (kind === FrameKind.ok) {
-			this.lanes.worked(lane, target);
+			this.channels.worked(channel, target);
 			if (this.imports.size > 0) this.imports.worked(target);
 			return false;
 		}
-		this.lanes.failed(lane, target);
-		return this.imports.failed(target, reply, lane.since);
+		this.channels.failed(channel, target);
+		return this.imports.failed(target, reply, channel.since);
 	}
 }
 
@@ -130,14 +130,14 @@ export interface UnstartedCalls {
 
 /** @param lost the error for a call that too many threads have lost; undefined if the thread is only replaced */
 export function takeUnstarted(
-	lane: Lane,
+	channel: WorkerChannel,
 	lost: SkeinError | undefined,
 	imports: FailedImports,
 	answer: (call: PoolCall, frame: Frame) => void,
 ): UnstartedCalls {
 	const [calls, frames]: [PoolCall[], Frame[]] = [[], []];
-	let loading = lost === undefined ? -1 : lane.endedLoading;
-	lane.reclaim((call, frame) => {
+	let loading = lost === undefined ? -1 : channel.endedLoading;
+	channel.reclaim((call, frame) => {
 		call.returns = (call.returns ?? 0) + (lost === undefined ? 0 : 1);
 		const isLoading = call.target === loading;
 		// Calls after this one may be for the same function, and they go to another thread.
@@ -147,7 +147,7 @@ export function takeUnstarted(
 			const { message, cause } = lost!;
 			const error = new SkeinError("SKEIN_FUNCTION_LOAD", message, { cause });
 			const reply = failureFrame(FrameKind.refused, error, call.id);
-			imports.failed(call.target, reply, lane.since);
+			imports.failed(call.target, reply, channel.since);
 			answer(call, reply);
 		} else if (lost !== undefined && call.returns > RETURNS) {
 			answer(call, failureFrame(FrameKind.lost, lost, call.id, LostCause.neverBegan));
@@ -160,7 +160,7 @@ export function takeUnstarted(
 }
 
 /** The error of the calls that a thread lost. It names the module that the thread was importing when it ended, if there was one. */
-export function whyEnded({ endedLoading, verdict }: Lane, cause: Error, owner: PoolOwner): SkeinError {
+export function whyEnded({ endedLoading, verdict }: WorkerChannel, cause: Error, owner: PoolOwner): SkeinError {
 	if (verdict !== undefined) return verdict;
 	let message = `the worker thread that ran the call exited: ${cause.message}`;
 	if ((cause as NodeJS.ErrnoException).code === "ERR_WORKER_OUT_OF_MEMORY") {

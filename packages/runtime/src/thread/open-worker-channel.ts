@@ -1,4 +1,4 @@
-/** Opens the lane of a worker thread, and makes `spawnFn` inside its tasks use the node. */
+/** Opens the channel of a worker thread, and makes `spawnFn` inside its tasks use the node. */
 import { threadId } from "node:worker_threads";
 import { callClock, setGlobalFlag } from "@skein/kernel";
 import {
@@ -7,7 +7,7 @@ import {
 	type LaneOpening,
 	outliveErrors,
 	printAtOnce,
-	serveLane,
+	serveChannel,
 	threadValues,
 } from "@skein/pool/thread";
 import { adoptBarFlag } from "../map/progress-flag.js";
@@ -17,7 +17,7 @@ import { openTracing } from "../trace/open-tracing.js";
 import { ThreadCaller } from "./thread-caller.js";
 
 /** The pool calls this once. It returns the thread's id. */
-export function openLane(opening: LaneOpening): number {
+export function openWorkerChannel(opening: LaneOpening): number {
 	const eraseBars = adoptBarFlag(opening.barFlag);
 	printAtOnce((output) => (opening.surroundings?.[output] === undefined ? "" : eraseBars()), opening.outputLocks);
 	adoptProcessInfo(opening);
@@ -27,7 +27,7 @@ export function openLane(opening: LaneOpening): number {
 		forwardLogs(opening.node, opening.logs, { level: opening.logLevel, ...opening.logTarget });
 	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
-	caller.connect(serveLane(opening, caller, callClock));
+	caller.connect(serveChannel(opening, caller, callClock));
 	const spawner = new Spawner(caller);
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);

@@ -1,5 +1,5 @@
 /**
- * The lanes whose threads were replaced. They get no new calls, and each is ended when it has nothing left to do.
+ * The channels whose threads were replaced. They get no new calls, and each is ended when it has nothing left to do.
  *
  * V1  a thread stays as long as it has a call, or holds the state of keys. With `pool.recycle`, state counts only while a
  *     call with a key is in flight. Actors have one such call as long as they live.
@@ -10,7 +10,7 @@ import type { Clock } from "@skein/kernel";
 /** The milliseconds between two checks for V2. */
 const POLL_MS = 100;
 
-export interface LeavingLane {
+export interface DrainingChannel {
 	readonly inFlight: number;
 	readonly keyed: number;
 	/** Whether its tasks have ever made a call. */
@@ -18,16 +18,16 @@ export interface LeavingLane {
 }
 
 export interface LeavingOwner<L> {
-	keepsState(lane: L): boolean;
-	awaitsCalls(lane: L): boolean;
+	keepsState(channel: L): boolean;
+	awaitsCalls(channel: L): boolean;
 	/** Called when the thread must get no more calls with a key. */
-	onDrained(lane: L): void;
+	onDrained(channel: L): void;
 	/** Ends the idle thread. */
-	retire(lane: L): void;
+	retire(channel: L): void;
 }
 
-export class LeavingLanes<L extends LeavingLane> {
-	readonly lanes = new Set<L>();
+export class DrainingChannels<L extends DrainingChannel> {
+	readonly channels = new Set<L>();
 	readonly #owner: LeavingOwner<L>;
 	readonly #clock: Clock;
 	/** Those that have finished their own calls. */
@@ -39,26 +39,26 @@ export class LeavingLanes<L extends LeavingLane> {
 	}
 
 	/** Whether the thread could end as far as its own calls are concerned (V1). */
-	isDrained(lane: L): boolean {
-		return lane.inFlight === 0 && lane.keyed === 0 && !this.#owner.keepsState(lane);
+	isDrained(channel: L): boolean {
+		return channel.inFlight === 0 && channel.keyed === 0 && !this.#owner.keepsState(channel);
 	}
 
-	/** Called when a lane may have finished its last call. */
-	check(lane: L): void {
-		if (!this.lanes.has(lane) || this.#drained.has(lane) || !this.isDrained(lane)) return;
-		this.#drained.add(lane);
-		this.#owner.onDrained(lane);
-		if (lane.hasMadeCalls) this.#poll(lane);
-		else this.#owner.retire(lane);
+	/** Called when a channel may have finished its last call. */
+	check(channel: L): void {
+		if (!this.channels.has(channel) || this.#drained.has(channel) || !this.isDrained(channel)) return;
+		this.#drained.add(channel);
+		this.#owner.onDrained(channel);
+		if (channel.hasMadeCalls) this.#poll(channel);
+		else this.#owner.retire(channel);
 	}
 
 	/** Two checks in a row must find no call, because the reply to one call often leads to the next. */
-	#poll(lane: L): void {
-		const wasIdle = !this.#owner.awaitsCalls(lane);
+	#poll(channel: L): void {
+		const wasIdle = !this.#owner.awaitsCalls(channel);
 		this.#clock.schedule(POLL_MS, () => {
-			if (!this.lanes.has(lane)) return;
-			if (wasIdle && !this.#owner.awaitsCalls(lane)) this.#owner.retire(lane);
-			else this.#poll(lane);
+			if (!this.channels.has(channel)) return;
+			if (wasIdle && !this.#owner.awaitsCalls(channel)) this.#owner.retire(channel);
+			else this.#poll(channel);
 		});
 	}
 }

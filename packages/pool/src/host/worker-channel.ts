@@ -1,8 +1,8 @@
 /**
- * A lane is the channel between a node and one worker thread: two rings in shared memory, and a message port. This is the node's end. It
- * sends calls, and passes each reply to its call.
+ * A worker channel connects a node with one worker thread, through two rings in shared memory and a message port. This is
+ * the node's end. It sends calls, and passes each reply to its call.
  *
- * The pool chooses among lanes, and the thread host runs the thread.
+ * The pool chooses among channels, and the thread host runs the thread.
  *
  * L1  the frames of one turn wake the thread once. A lone call is sent at the end of its turn.
  * L2  `backlog` is the estimated work of the calls that were sent and have neither been answered nor started asynchronously.
@@ -24,15 +24,15 @@ import {
 	TaskEvent,
 	type UpcallOrigin,
 } from "@skein/kernel";
+import type { LaneEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../channel-messages.js";
+import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../channel-messages.js";
 import { FrameSender } from "../frame-sender.js";
-import type { LaneEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../lane-messages.js";
-import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../lane-messages.js";
-import { LanePrograms } from "../program-tree.js";
+import { ChannelPrograms } from "../program-tree.js";
 import { RequireGuard } from "../require-guard.js";
 import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import type { AdaptiveLimits } from "./adaptive-limits.js";
-import { encodeKeepRequest, LaneLoad } from "./lane-load.js";
+import { ChannelLoad, encodeKeepRequest } from "./channel-load.js";
 import type { MemoryLimits } from "./memory-limits.js";
 import { ReplyReader } from "./reply-reader.js";
 import type { RunTimeouts } from "./run-timeouts.js";
@@ -41,7 +41,7 @@ import { type TakeCall, UnstartedFrames } from "./unstarted-frames.js";
 /** After this many bytes of calls, a thread that is awake can start before the turn is over. */
 const SHOW_AT = 4 * 1024;
 
-export interface LaneOwner {
+export interface ChannelOwner {
 	readonly memory: MemoryLimits;
 	readonly adaptive: AdaptiveLimits | undefined;
 	readonly runTimeouts: RunTimeouts;
@@ -50,27 +50,27 @@ export interface LaneOwner {
 	find(id: number): PoolCall | undefined;
 	/** Removes and returns the call, because it is being answered now. */
 	take(id: number): PoolCall | undefined;
-	answered(lane: Lane, call: PoolCall, reply: Frame): void;
-	onUpcall(lane: Lane, frame: Frame): void;
-	onPreloaded(lane: Lane, reply: PreloadReply): void;
+	answered(channel: WorkerChannel, call: PoolCall, reply: Frame): void;
+	onUpcall(channel: WorkerChannel, frame: Frame): void;
+	onPreloaded(channel: WorkerChannel, reply: PreloadReply): void;
 	/** Called when the thread has passed its limit of memory. */
-	onFull(lane: Lane): void;
+	onFull(channel: WorkerChannel): void;
 	/** Called when everything that the thread has sent so far was processed. */
-	onTurn(lane: Lane): void;
+	onTurn(channel: WorkerChannel): void;
 	/** Called before the thread is told that a test skips time. */
 	beforeSkip(): void;
 }
 
-export class Lane extends LaneLoad implements UpcallOrigin {
+export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	/** The number of replies and starts seen so far. */
 	progress = 0;
-	/** When the lane was created, by the pool's clock. */
+	/** When the channel was created, by the pool's clock. */
 	since = 0;
 	worker: Worker | undefined;
 	readonly guard: RequireGuard;
 	/** What the thread needs to open its end. */
 	readonly ends: LaneEnds;
-	readonly #owner: LaneOwner;
+	readonly #owner: ChannelOwner;
 	readonly #port: MessagePort;
 	readonly #sender: FrameSender;
 	readonly ring: RingWriter;
@@ -86,13 +86,13 @@ export class Lane extends LaneLoad implements UpcallOrigin {
 		this.#owner.beforeSkip();
 		this.#sender.send(encodeJsonFrame(FrameKind.control, skipped));
 	});
-	readonly #programs = new LanePrograms();
+	readonly #programs = new ChannelPrograms();
 	isKilled = false;
 	/** Why the node terminated the thread. Undefined if it did not, or did so on request. */
 	verdict: SkeinError | undefined = undefined;
 
 	/** @param origin half of the ids of the tasks that the thread spawns */
-	constructor(origin: number, owner: LaneOwner) {
+	constructor(origin: number, owner: ChannelOwner) {
 		super(owner.memory);
 		const { port1, port2 } = new MessageChannel();
 		this.ends = { port: port2, toThread: allocateRing(), toHost: allocateRing(), origin };
@@ -186,7 +186,7 @@ export class Lane extends LaneLoad implements UpcallOrigin {
 	 * @param room how many tasks `other` may take
 	 * @param mayMove whether a call may go there, after this many others
 	 */
-	yieldHalf(other: Lane, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
+	yieldHalf(other: WorkerChannel, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
 		if (this.movable === 0) return;
 		const count = Math.min(room, Math.ceil(this.movable / 2));
 		this.unstarted.takeNewest(count, mayMove, (call, frame) => other.call(this.movedAway(call), frame, false));

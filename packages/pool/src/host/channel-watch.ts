@@ -1,18 +1,18 @@
 /**
- * Checks all lanes every few milliseconds while calls are in flight. It takes results from threads that are busy with a
+ * Checks all channels every few milliseconds while calls are in flight. It takes results from threads that are busy with a
  * long call, and moves the calls that wait after it. If replies arrive often enough, it checks at those moments, and
  * no timer has to wake this thread.
  *
  * W1  at most CHECK_INTERVAL_MS milliseconds pass between two checks, unless the event loop is blocked. A thread counts as stuck if
  *     it has started and finished nothing in between.
- * W2  a check takes a few steps for each lane, however many there are. Only lanes that have sent something are read.
+ * W2  a check takes a few steps for each channel, however many there are. Only channels that have sent something are read.
  */
 import type { Clock, Timer } from "@skein/kernel";
 
 /** Milliseconds between two checks. */
 const CHECK_INTERVAL_MS = 5;
 
-export interface WatchedLane {
+export interface WatchedChannel {
 	/** How many of its calls the thread has not started. */
 	readonly waiting: number;
 	/** How many calls the thread was seen to start or finish. */
@@ -25,8 +25,8 @@ export interface WatchedLane {
 	poll(): void;
 }
 
-export interface WatchedLanes<L extends WatchedLane> {
-	lanes(): readonly L[];
+export interface WatchedChannels<L extends WatchedChannel> {
+	channels(): readonly L[];
 	/** Whether calls are in flight. */
 	isBusy(): boolean;
 	/** Sends queued calls for which there is capacity by now. */
@@ -35,16 +35,16 @@ export interface WatchedLanes<L extends WatchedLane> {
 	move(from: L, to: L): void;
 }
 
-export class LaneWatch<L extends WatchedLane> {
-	readonly #watched: WatchedLanes<L>;
+export class ChannelWatch<L extends WatchedChannel> {
+	readonly #watched: WatchedChannels<L>;
 	readonly #clock: Clock;
 	#timer: Timer | undefined;
 	#polledAt = 0;
-	/** The lanes at the last check, and their `progress` at that time. */
-	#lanes: readonly L[] = [];
+	/** The channels at the last check, and their `progress` at that time. */
+	#channels: readonly L[] = [];
 	#progress: readonly number[] = [];
 
-	constructor(watched: WatchedLanes<L>, clock: Clock) {
+	constructor(watched: WatchedChannels<L>, clock: Clock) {
 		this.#watched = watched;
 		this.#clock = clock;
 	}
@@ -70,8 +70,8 @@ export class LaneWatch<L extends WatchedLane> {
 
 	#wait(now: number): void {
 		this.#polledAt = now;
-		this.#lanes = this.#watched.lanes();
-		this.#progress = this.#lanes.map((lane) => lane.progress);
+		this.#channels = this.#watched.channels();
+		this.#progress = this.#channels.map((channel) => channel.progress);
 		this.#timer = this.#clock.schedule(CHECK_INTERVAL_MS, this.#onTime);
 	}
 
@@ -81,16 +81,16 @@ export class LaneWatch<L extends WatchedLane> {
 		// The time is set first, because the results of a check may lead to new calls at once. Those must not start
 		// another watch or another check.
 		this.#polledAt = now;
-		const { lanes, isBusy, pump, move } = this.#watched;
-		for (const lane of lanes()) if (lane.hasUnread) lane.poll();
+		const { channels, isBusy, pump, move } = this.#watched;
+		for (const channel of channels()) if (channel.hasUnread) channel.poll();
 		pump();
 		let idle: L[] | undefined;
-		// A call that blocks its thread counts as waiting, too, and cannot move. So the first stuck lane may have nothing to give.
-		for (const [i, stuck] of this.#lanes.entries()) {
+		// A call that blocks its thread counts as waiting, too, and cannot move. So the first stuck channel may have nothing to give.
+		for (const [i, stuck] of this.#channels.entries()) {
 			if (stuck.closed || stuck.waiting === 0 || stuck.progress !== this.#progress[i]) continue;
 			// A thread for which no call waits may be blocked by a task that has awaited something before.
-			idle ??= lanes()
-				.filter((lane) => lane.waiting === 0)
+			idle ??= channels()
+				.filter((channel) => channel.waiting === 0)
 				.sort((one, other) => one.active - other.active);
 			const [best] = idle;
 			if (best === undefined) break;

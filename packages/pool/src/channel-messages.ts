@@ -1,4 +1,4 @@
-/** The messages between a node and its thread other than calls: how a lane is opened, and the frames that define functions or carry JSON. */
+/** The messages between a node and its thread other than calls: how a channel is opened, and the frames that define functions or carry JSON. */
 import type { MessagePort } from "node:worker_threads";
 import {
 	type Attachment,
@@ -18,7 +18,7 @@ import type { CommandCopy } from "./command-copy.js";
 import type { DisposalEnd } from "./disposal.js";
 import type { LocalValues } from "./thread/local-values.js";
 
-/** What a thread gets when its lane is opened. */
+/** What a thread gets when its channel is opened. */
 export interface LaneOpening {
 	readonly port: MessagePort;
 	/** The ring that the thread reads frames from. */
@@ -65,7 +65,7 @@ export interface LaneOpening {
 	readonly program?: ProgramEnd | undefined;
 	/** For a worker thread. */
 	readonly disposal?: DisposalEnd;
-	/** For the main thread: the values of `threadLocal` that the tasks of this lane get. */
+	/** For the main thread: the values of `threadLocal` that the tasks of this channel get. */
 	readonly localValues?: LocalValues;
 }
 
@@ -112,10 +112,10 @@ export interface TerminalSize {
 /** The message with which the thread asks its host for a replacement. */
 export const LEAVES = "skein: leaves";
 
-/** The part that belongs to the thread's own lane. */
+/** The part that belongs to the thread's own channel. */
 export type LaneEnds = Pick<LaneOpening, "port" | "toThread" | "toHost" | "origin">;
 
-/** Opens the thread's end of a lane in the thread of the program itself. */
+/** Opens the thread's end of a channel in the main thread. */
 export type OpenHere = (opening: LaneOpening) => Promise<void>;
 
 /** The node asks whether a thread can take more than `limit` tasks of the function with the index `target`. */
@@ -139,7 +139,7 @@ export interface PreloadReply extends PreloadRequest {
 	readonly failure?: { readonly code: SkeinError["code"]; readonly message: string };
 }
 
-/** The frame that gives a function an index. Later CALL frames in the same direction of a lane use that index. */
+/** The frame that gives a function an index. Later CALL frames in the same direction of a channel use that index. */
 export interface Definition extends FunctionSource {
 	readonly index: number;
 }
@@ -148,7 +148,7 @@ export const encodeDefinition = (definition: Definition): Frame => encodeJsonFra
 
 export const decodeDefinition = (frame: Frame): Definition => decodeJsonFrame(frame) as Definition;
 
-/** Frames of a lane whose payload is JSON, for infrequent messages. */
+/** Frames of a channel whose payload is JSON, for infrequent messages. */
 export function encodeJsonFrame(kind: FrameKind, content: unknown, attachments?: Attachment[]): Frame {
 	const payload = Buffer.from(JSON.stringify(content));
 	const frame = frameIn(new Uint8Array(HEADER_BYTES + payload.length), attachments);

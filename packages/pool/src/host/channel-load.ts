@@ -3,7 +3,7 @@ import { AbortMode, bareFrame, type Frame, FrameKind, type PoolCall, TaskEvent }
 import type { MemoryLimits } from "./memory-limits.js";
 import { NO_QUOTA } from "./recycler.js";
 
-export class LaneLoad {
+export class ChannelLoad {
 	/** Estimated work that waits in the thread, in microseconds (L2). */
 	backlog = 0;
 	/** The number of calls without a key in the thread. */

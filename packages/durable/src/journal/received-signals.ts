@@ -8,7 +8,7 @@ import type { WaitHost } from "./wait-host.js";
 interface Listener {
 	/** Whether signals are needed although no wait is open. */
 	listens(): boolean;
-	heard(signal: Signal): void;
+	onSignal(signal: Signal): void;
 }
 
 export interface SignalWait {
@@ -20,7 +20,7 @@ export interface SignalWait {
 	readonly takes: (bytes: Uint8Array) => void;
 }
 
-export class HeardSignals {
+export class ReceivedSignals {
 	/** The number of the last signal that was read. */
 	last = 0;
 	readonly #execution: WaitHost;
@@ -107,13 +107,13 @@ export class HeardSignals {
 	}
 
 	/** Two requests may bring the same signals. */
-	hear(signals: readonly Signal[]): void {
+	receive(signals: readonly Signal[]): void {
 		for (const signal of signals) {
 			if (signal.number <= this.last) continue;
 			this.last = signal.number;
 			if (this.#taken.delete(signal.number)) continue;
 			push(this.#queued, signal.name, signal);
-			this.#listener.heard(signal);
+			this.#listener.onSignal(signal);
 		}
 	}
 
@@ -126,7 +126,7 @@ export class HeardSignals {
 			(signals) => {
 				if (this.#read !== read) return;
 				this.#read = undefined;
-				this.hear(signals);
+				this.receive(signals);
 				this.listen();
 			},
 			(error: unknown) => this.#read === read && execution.fail(error),

@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { openBell } from "../src/sqlite/open-folder.js";
+import { openDoorbell } from "../src/sqlite/open-folder.js";
 
-it("whoever has the folder open hears when another one rings", async () => {
+it("whoever has the folder open is notified when another one rings", async () => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-bell-"));
 	let heard = 0;
-	const bells = [openBell(folder, () => (heard += 1)), openBell(folder, () => undefined)] as const;
+	const bells = [openDoorbell(folder, () => (heard += 1)), openDoorbell(folder, () => undefined)] as const;
 	onTestFinished(() => {
-		for (const bell of bells) bell.close();
+		for (const doorbell of bells) doorbell.close();
 		rmSync(folder, { recursive: true });
 	});
 	bells[1].ring();

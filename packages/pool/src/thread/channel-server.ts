@@ -1,5 +1,5 @@
 /**
- * The thread's end of a lane. It reads frames, starts calls in order, and decides when the node is woken.
+ * The thread's end of a channel. It reads frames, starts calls in order, and decides when the node is woken.
  *
  * T1  calls start in the order in which they arrived. A call whose module is still being imported delays those after
  *     it, and so does one with a value whose module is imported. If the first function then blocks the thread, the node
@@ -24,11 +24,11 @@ import {
 	SkeinError,
 	skipCallTime,
 } from "@skein/kernel";
-import type { LaneMessage } from "../frame-receiver.js";
+import type { LaneOpening, MemoryRequest, PreloadReply, PreloadRequest } from "../channel-messages.js";
+import { type Definition, decodeDefinition, decodeJsonFrame, encodeJsonFrame } from "../channel-messages.js";
+import type { ChannelMessage } from "../frame-receiver.js";
 import { FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
-import type { LaneOpening, MemoryRequest, PreloadReply, PreloadRequest } from "../lane-messages.js";
-import { type Definition, decodeDefinition, decodeJsonFrame, encodeJsonFrame } from "../lane-messages.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
@@ -45,7 +45,7 @@ import { watchMemory } from "./watch-memory.js";
 /** In milliseconds (T4). */
 const SLICE = 5;
 
-export interface LaneServer {
+export interface ChannelServer {
 	/** Sends a frame of a nested call to the node. */
 	send(frame: Frame): void;
 }
@@ -55,11 +55,11 @@ export interface NestedCalls {
 	onReply(frame: Frame): void;
 }
 
-export function serveLane(opening: LaneOpening, nested: NestedCalls, clock: Clock): LaneServer {
+export function serveChannel(opening: LaneOpening, nested: NestedCalls, clock: Clock): ChannelServer {
 	return new Server(opening, nested, clock);
 }
 
-class Server implements LaneServer {
+class Server implements ChannelServer {
 	readonly #nested: NestedCalls;
 	readonly #clock: Clock;
 	readonly #loader: FunctionLoader;
@@ -92,7 +92,7 @@ class Server implements LaneServer {
 		this.#isOwnThread = opening.isOwnThread === true;
 		watchWaits(() => currentTaskStore.getStore());
 		if (!this.#isOwnThread) prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, clock });
-		opening.port.on("message", (message: LaneMessage) => {
+		opening.port.on("message", (message: ChannelMessage) => {
 			this.#frames.receive(message);
 			this.#turn();
 		});
@@ -268,10 +268,10 @@ class Server implements LaneServer {
 		else reply();
 	}
 
-	async #reportMemory(question: MemoryRequest): Promise<void> {
-		const fn = this.#loader.get(question.target);
+	async #reportMemory(request: MemoryRequest): Promise<void> {
+		const fn = this.#loader.get(request.target);
 		const tasks = this.#tasks.of(fn === undefined || fn instanceof SkeinError ? "" : fn.id);
-		this.#sender.send(encodeJsonFrame(FrameKind.control, await this.#tasks.memory.answer(question, tasks)));
+		this.#sender.send(encodeJsonFrame(FrameKind.control, await this.#tasks.memory.answer(request, tasks)));
 		this.#sender.flush();
 	}
 

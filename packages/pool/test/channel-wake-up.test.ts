@@ -4,11 +4,11 @@ import { ByteWriter, encodeArguments } from "@skein/codec";
 import { type Frame, FrameKind, frameIn, HEADER_BYTES, realClock, writeHeader } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
 import { expect, it, onTestFinished } from "vitest";
+import { encodeDefinition } from "../dist/channel-messages.js";
 import { FrameSender } from "../dist/frame-sender.js";
-import { encodeDefinition } from "../dist/lane-messages.js";
 import { allocateRing, openRing } from "../dist/ring/ring-memory.js";
 import { RingWriter } from "../dist/ring/ring-writer.js";
-import { serveLane } from "../dist/thread/lane-server.js";
+import { serveChannel } from "../dist/thread/channel-server.js";
 
 const STEP = { index: 0, id: "wake-up/step", module: import.meta.url };
 /** By the number of the call. */
@@ -29,7 +29,7 @@ it("a thread reads on after a task has taken the message that was to wake it", a
 	onTestFinished(() => port1.close());
 	const ends = { port: port2, toThread: allocateRing(), toHost: allocateRing(), origin: 1, node: "here" };
 	const nothingToLoad = { loader: "", loaderActive: false, slicedEntry: "", functions: {}, isOwnThread: true };
-	serveLane({ ...ends, ...nothingToLoad, streams: { items: 4, bytes: 1_000 } }, { onReply() {} }, realClock);
+	serveChannel({ ...ends, ...nothingToLoad, streams: { items: 4, bytes: 1_000 } }, { onReply() {} }, realClock);
 	let held: unknown;
 	const postMessage = (message: unknown): void => {
 		if (message === null) port1.postMessage(null);

@@ -1,9 +1,9 @@
-// Tests when lanes are checked while calls are in flight, and what happens to a thread that is stuck.
+// Tests when channels are checked while calls are in flight, and what happens to a thread that is stuck.
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { LaneWatch, type WatchedLane } from "../src/host/lane-watch.js";
+import { ChannelWatch, type WatchedChannel } from "../src/host/channel-watch.js";
 
-class Lane implements WatchedLane {
+class WorkerChannel implements WatchedChannel {
 	waiting = 0;
 	progress = 0;
 	active = 0;
@@ -16,49 +16,49 @@ class Lane implements WatchedLane {
 	}
 }
 
-function stage(lanes: Lane[]) {
+function stage(channels: WorkerChannel[]) {
 	const clock = createVirtualClock();
-	const moves: [Lane, Lane][] = [];
+	const moves: [WorkerChannel, WorkerChannel][] = [];
 	const state = { busy: true };
 	const watched = {
-		lanes: () => lanes,
+		channels: () => channels,
 		isBusy: () => state.busy,
 		pump: () => undefined,
-		move: (from: Lane, to: Lane) => moves.push([from, to]),
+		move: (from: WorkerChannel, to: WorkerChannel) => moves.push([from, to]),
 	};
-	return { clock, moves, state, watch: new LaneWatch(watched, clock) };
+	return { clock, moves, state, watch: new ChannelWatch(watched, clock) };
 }
 
 it("are every five milliseconds at least while calls are in flight, and end with them", () => {
-	const lane = new Lane();
-	const { clock, state, watch } = stage([lane]);
+	const channel = new WorkerChannel();
+	const { clock, state, watch } = stage([channel]);
 	watch.start();
 	watch.start();
 	clock.advance(50);
-	expect(lane.looks).toBe(10);
+	expect(channel.looks).toBe(10);
 	state.busy = false;
 	clock.advance(50);
-	expect(lane.looks).toBe(11);
+	expect(channel.looks).toBe(11);
 	expect(clock.pending).toBe(0);
 });
 
 it("ride on turns, so that no timer wakes a thread that is awake often", () => {
-	const lane = new Lane();
-	const { clock, watch } = stage([lane]);
+	const channel = new WorkerChannel();
+	const { clock, watch } = stage([channel]);
 	watch.start();
 	for (let turn = 0; turn < 100; turn += 1) {
 		clock.advance(0.9);
-		const before = lane.looks;
+		const before = channel.looks;
 		clock.advance(0);
-		expect(lane.looks, "by a timer").toBe(before);
+		expect(channel.looks, "by a timer").toBe(before);
 		watch.turn();
 	}
-	expect(lane.looks).toBe(50);
+	expect(channel.looks).toBe(50);
 	expect(clock.pending).toBe(1);
 });
 
 it("move the calls of a stuck thread to one that has none, and of no other", () => {
-	const [stuck, slow, idle] = [new Lane(), new Lane(), new Lane()];
+	const [stuck, slow, idle] = [new WorkerChannel(), new WorkerChannel(), new WorkerChannel()];
 	const { clock, moves, watch } = stage([slow, stuck, idle]);
 	stuck.waiting = 10;
 	slow.waiting = 10;
@@ -81,35 +81,35 @@ it("move the calls of a stuck thread to one that has none, and of no other", () 
 });
 
 it("are over when the pool closes, also for turns that come later", () => {
-	const lane = new Lane();
-	const { clock, watch } = stage([lane]);
+	const channel = new WorkerChannel();
+	const { clock, watch } = stage([channel]);
 	watch.start();
 	watch.stop();
 	clock.advance(50);
 	watch.turn();
-	expect(lane.looks).toBe(0);
+	expect(channel.looks).toBe(0);
 	expect(clock.pending).toBe(0);
 });
 
 it("go on as one when what they bring makes calls at once, or wakes this thread again", () => {
-	const [lane, idle] = [new Lane(), new Lane()];
-	const { clock, moves, watch } = stage([lane, idle]);
-	lane.waiting = 10;
-	lane.poll = () => {
-		lane.looks += 1;
-		lane.progress += 1;
+	const [channel, idle] = [new WorkerChannel(), new WorkerChannel()];
+	const { clock, moves, watch } = stage([channel, idle]);
+	channel.waiting = 10;
+	channel.poll = () => {
+		channel.looks += 1;
+		channel.progress += 1;
 		watch.start();
 		watch.turn();
 	};
 	watch.start();
 	clock.advance(50);
-	expect(lane.looks).toBe(10);
+	expect(channel.looks).toBe(10);
 	expect(clock.pending).toBe(1);
 	expect(moves, "of a thread that goes on").toEqual([]);
 });
 
 it("move the calls of a stuck thread, also if an earlier one is stuck with a call that cannot move", () => {
-	const [blocked, stuck, idle] = [new Lane(), new Lane(), new Lane()];
+	const [blocked, stuck, idle] = [new WorkerChannel(), new WorkerChannel(), new WorkerChannel()];
 	const { clock, moves, watch } = stage([blocked, stuck, idle]);
 	blocked.waiting = 1;
 	stuck.waiting = 2;
@@ -119,7 +119,7 @@ it("move the calls of a stuck thread, also if an earlier one is stuck with a cal
 });
 
 it("move a call to an idle thread, and not to one whose task may block it", () => {
-	const [stuck, blocked, idle] = [new Lane(), new Lane(), new Lane()];
+	const [stuck, blocked, idle] = [new WorkerChannel(), new WorkerChannel(), new WorkerChannel()];
 	const { clock, moves, watch } = stage([stuck, blocked, idle]);
 	stuck.waiting = 1;
 	blocked.active = 1;
@@ -128,24 +128,24 @@ it("move a call to an idle thread, and not to one whose task may block it", () =
 	expect(moves[0]?.[1]).toBe(idle);
 });
 
-it("take a few steps for each lane, with 4, 40 and 400 lanes of which half are stuck", () => {
-	const stepsOfLane = [4, 40, 400].map((count) => {
+it("take a few steps for each channel, with 4, 40 and 400 channels of which half are stuck", () => {
+	const stepsOfChannel = [4, 40, 400].map((count) => {
 		let steps = 0;
-		const counting: ProxyHandler<Lane> = {
-			get(lane, key) {
+		const counting: ProxyHandler<WorkerChannel> = {
+			get(channel, key) {
 				steps += 1;
-				return Reflect.get(lane, key);
+				return Reflect.get(channel, key);
 			},
 		};
-		const lanes = Array.from({ length: count }, (_, i) =>
-			Object.assign(new Lane(), { waiting: i % 2, hasUnread: false }),
+		const channels = Array.from({ length: count }, (_, i) =>
+			Object.assign(new WorkerChannel(), { waiting: i % 2, hasUnread: false }),
 		);
-		const { clock, moves, watch } = stage(lanes.map((lane) => new Proxy(lane, counting)));
+		const { clock, moves, watch } = stage(channels.map((channel) => new Proxy(channel, counting)));
 		watch.start();
 		clock.advance(5);
 		expect(moves).toHaveLength(count / 2);
-		expect(lanes.filter(({ looks }) => looks > 0)).toEqual([]);
+		expect(channels.filter(({ looks }) => looks > 0)).toEqual([]);
 		return steps / count;
 	});
-	expect(Math.max(...stepsOfLane)).toBeLessThan(12);
+	expect(Math.max(...stepsOfChannel)).toBeLessThan(12);
 });
