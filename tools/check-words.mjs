@@ -4,7 +4,8 @@
  * tree of the current directory, including untracked files: `node tools/check-words.mjs [baseline]`.
  *
  * A term is not new if the baseline commit has it between the same words, in any file. So text can be moved, indented
- * and quoted. A name is not new if the baseline has the same name. Retired constants are reported in any line.
+ * and quoted. A name is not new if the baseline has the same name. Retired constants are reported in any line,
+ * and so are the words of `RETIRED_IN_SOURCE` in the source of packages.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -39,6 +40,36 @@ const RETIRED = [
 ];
 const RETIRED_CONSTANT = /^(?:MOST|LONGEST)(?:_|$)/;
 
+/**
+ * Words that tests, examples and docs may use in their ordinary meaning, but the source of packages may not.
+ * @type {[pattern: string, standard: string][]}
+ */
+const RETIRED_IN_SOURCE = [
+	["lanes?", "worker channel or queue"],
+	["(?:un)?hear(?:s|d|ing|ers?)?", "receive, subscribe or listener"],
+	["news", "event, update or hint"],
+	["doors?", "listener"],
+	["greet(?:s|ed|ings?)?", "handshake or preamble"],
+];
+/** Packages whose source still uses those words. */
+const EXEMPT_PACKAGES = ["channels", "data", "files", "gateway", "process"];
+/**
+ * Names that contain those words and stay, each with the paths in which it may occur.
+ * @type {[path: RegExp, name: RegExp][]}
+ */
+const FIXED_NAMES = [
+	// Types and members in the API reports.
+	[/./, /\b(?:MemberNews|NodeNews|LaneOpening|LaneEnds|(?:lane: )?PoolCallLane)\b|\.lane\b|\bheard(?:\(\)|: \(\))/g],
+	[/\/(?:member|membership-contract|create-membership|control-handler|create-engine)\.ts$/, /\bhear\(/g],
+	// A function id, a NATS subject, a field of PART frames, and a table.
+	[/./, /\bhear-topic\b/g],
+	[/\/transport-nats\//, /"door"|`door\./g],
+	[/\/link-(?:in|out)put\.ts$/, /\blanes?\b/gi],
+	[/\/durable\/src\/sqlite\//, /(?:TABLE |FROM |INTO |`)news\b/g],
+	// What a server of another protocol sends first.
+	[/\/preamble\.ts$/, /NATS greeting/g],
+];
+
 /** Files that may contain retired terms, each with the reason. */
 const EXCEPTIONS = {
 	"CONTRIBUTING.md": "has the word list",
@@ -66,6 +97,7 @@ const problems = grep("--untracked", "--line-number", "--null").flatMap((found) 
 	const terms = oldLineSet.has(line.trim()) ? [] : newTerms(line, proseOf(path, Number(number)));
 	return [...new Set([...retiredConstants(line), ...terms])].map((problem) => `${path}:${number}: ${problem}`);
 });
+problems.push(...retiredInSource());
 
 for (const problem of problems) console.error(problem);
 if (problems.length > 0)
@@ -88,6 +120,22 @@ function newTerms(line, prose) {
 function retiredConstants(line) {
 	const names = (line.match(/[\w$]+/g) ?? []).filter((name) => RETIRED_CONSTANT.test(name));
 	return names.map((name) => advice(name, "MAX_…, with a unit"));
+}
+
+function retiredInSource() {
+	const candidate = RETIRED_IN_SOURCE.map(([pattern]) => pattern).join("|");
+	const paths = [":(glob)packages/*/src/**", ...EXEMPT_PACKAGES.map((name) => `:!packages/${name}/`)];
+	const options = ["-I", "--no-color", "--perl-regexp", "--ignore-case", "--untracked", "--line-number", "--null"];
+	const lines = git("grep", ...options, "-e", candidate, "--", ...paths).split("\n");
+	return lines.flatMap((found) => {
+		const [path = "", number = "", line = ""] = found.split("\0");
+		const fixed = FIXED_NAMES.filter(([where]) => where.test(path));
+		const text = words(fixed.reduce((rest, [, name]) => rest.replace(name, " "), line));
+		return RETIRED_IN_SOURCE.flatMap(([pattern, standard]) => {
+			const term = new RegExp(`\\b(?:${pattern})\\b`).exec(text)?.[0];
+			return term === undefined ? [] : [`${path}:${number}: ${advice(term, standard)}`];
+		});
+	});
 }
 
 /** @param {string} term @param {string} standard */

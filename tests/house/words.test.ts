@@ -86,6 +86,21 @@ describe("the check for retired terms", () => {
 		expect(code).toBe(1);
 	});
 
+	it("fails for a private word in the source of a package even if the baseline has it, except in a fixed name", () => {
+		const root = oldRepository();
+		const refused = ["pickLane(call.lane);", "// It heard.", "let news: MemberNews;", "let MAX_DOORS;", "greet();"];
+		commit(root, {
+			"packages/pool/src/host/a.ts": refused.join("\n"),
+			"packages/pool/src/b.ts": "let update: MemberNews = heartbeat(call.lane, plane, doorbell, renews);",
+			"packages/pool/test/c.ts": "greet();",
+		});
+		const { code, output } = runScript(root, "tools/check-words.mjs");
+		expect(output.match(/\w+\.ts:\d+: "\w+"/g)).toEqual(
+			["lane", "heard", "news", "doors", "greet"].map((word, index) => `a.ts:${index + 1}: "${word}"`),
+		);
+		expect(code).toBe(1);
+	});
+
 	it("fails for each term that is bold in the word list", () => {
 		const list = /## Words\n[\s\S]*?\n## /.exec(readFileSync(join(repository, "CONTRIBUTING.md"), "utf8"))![0];
 		const terms = [...list.matchAll(/\*\*(.+?)\*\*/g)].map(([, term]) => term!.replace("BYTES", "ROWS"));
