@@ -138,7 +138,7 @@ export class BroadcastRing extends Ring {
 
 	/** How many messages all readers have released. */
 	override get taken(): number {
-		const position = this.#slowest() ?? Atomics.load(this.words, WORD.resume);
+		const position = this.#slowest() ?? Atomics.load(this.words, WORD.heard);
 		return (position >>> this.indexBits) * this.memory.slots + (position & this.indexMask);
 	}
 
@@ -165,7 +165,7 @@ export class BroadcastRing extends Ring {
 		if (overwrites) this.#passOver(position);
 		let released = this.#slowest();
 		if (released === undefined) {
-			released = Atomics.load(words, WORD.resume);
+			released = Atomics.load(words, WORD.heard);
 			if (overwrites && this.#distance(position, released) <= 0) {
 				// A reader that rejoins counts its own missed messages.
 				if (joins === 0) this.countDropped();
@@ -244,11 +244,11 @@ export class BroadcastRing extends Ring {
 		const { words } = this;
 		if (Atomics.load(words, place + OWNER) > 0) {
 			const released = this.#unreleased(place);
-			const resume = Atomics.load(words, WORD.resume);
+			const heard = Atomics.load(words, WORD.heard);
 			// The last one may have left many laps ago.
-			const ahead = this.#distance(Atomics.load(words, WORD.head), resume);
-			const isKnown = ahead >= 0 && ahead <= this.memory.slots && this.#distance(resume, released) <= 0;
-			if (!isKnown) Atomics.compareExchange(words, WORD.resume, resume, released);
+			const ahead = this.#distance(Atomics.load(words, WORD.head), heard);
+			const isKnown = ahead >= 0 && ahead <= this.memory.slots && this.#distance(heard, released) <= 0;
+			if (!isKnown) Atomics.compareExchange(words, WORD.heard, heard, released);
 		}
 		words[place + READER_RECORD.process] = words[place + READER_RECORD.away] = 0;
 		Atomics.store(words, place + OWNER, 0);

@@ -17,7 +17,7 @@
  * READER  the same for consumers; or ALL if each one gets each message  the same
  * READING the turn from which messages are taken                        consumers
  * FEWEST  how many slots are used while few messages wait; 0 for all    nobody
- * RESUME  if each consumer gets each message: how far those came that    see broadcast-ring.ts
+ * HEARD   if each consumer gets each message: how far those came that    see broadcast-ring.ts
  *         have left
  * JOINS   how often a consumer came                                     the same
  * PLACES  how many places of consumers were used                        the same
@@ -43,7 +43,7 @@ export const WORD = {
 	reader: 37,
 	reading: 38,
 	fewest: 39,
-	resume: 40,
+	heard: 40,
 	joins: 41,
 	places: 42,
 	items: 48,
