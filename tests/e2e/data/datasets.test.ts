@@ -243,11 +243,11 @@ describe("writers", () => {
 		for (const name of ["broken", "log", "out/part-000002.txt"]) rmSync(at(name));
 		mkdirSync(at("out/part-000002.txt"));
 		await expect(write("out/", true)).rejects.toThrow("EISDIR");
-		await readLines(at("out/")).count();
+		await expect(readLines(at("out/")).count()).rejects.toThrow("is incomplete");
 		rmSync(at("out/part-000002.txt"), { recursive: true });
 		await write("out/", true);
 		expect([read("log"), await readLines(at("out/")).toArray()]).toEqual(["last\n", ["first!", "last!"]]);
-		expect(warn.mock.calls).toEqual([[expect.stringContaining("is incomplete"), "SkeinWarning"]]);
+		expect(warn).not.toHaveBeenCalled();
 	});
 
 	it("refuse parts whose columns differ without a header to show it", async () => {

@@ -21,11 +21,11 @@ const MAX_COMPARED_FILES = 100_000;
 
 /**
  * @throws SKEIN_FILES_MISSING if an address matches no file, which is usually a mistake; SKEIN_DATA_INVALID if a link
- * would double the rows of a file
+ * would double the rows of a file, or a marker shows that the files are not the rows of their directory
  */
 export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<Match> {
 	// Tools put markers such as `_SUCCESS` and checksums next to their output. `_year=2026` is data.
-	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))/;
+	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))|_\$folder\$$/;
 	const includes = (path: string): boolean => format !== "files" && !ignored.test(`/${path}`);
 	for (const address of addresses) {
 		const directory = address.replace(/\/*$/, "/");
@@ -33,11 +33,7 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 		const onMissing = (path: string): never => {
 			throw noMatch(`${path} in ${address}`);
 		};
-		// A marker is listed before the parts of its directory.
-		let incomplete: string | undefined;
-		const onUnmatched = (other: string): void => {
-			if (other.endsWith(`/${INCOMPLETE_MARKER}`)) incomplete = other.slice(0, -INCOMPLETE_MARKER.length);
-		};
+		const { onUnmatched, onMatched } = watchMarkers(format);
 		const earlier = new BoundedMap<string, string>(MAX_COMPARED_FILES);
 		for await (const file of listMatches(address, { signal }, { includes, onUnmatched, onMissing })) {
 			const { version } = file;
@@ -45,10 +41,7 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 				onUnmatched(file.address);
 				continue;
 			}
-			if (incomplete !== undefined && file.address.startsWith(incomplete)) {
-				process.emitWarning(`${incomplete} is incomplete: the dataset that writes it has not finished`, "SkeinWarning");
-				incomplete = undefined;
-			}
+			onMatched(file.address);
 			if (version && file.size > 0 && format !== "files" && isOnDisk(address)) {
 				if (earlier.has(version)) throw linked(earlier.get(version)!, file.address);
 				earlier.set(version, file.address);
@@ -58,6 +51,40 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 		}
 		if (isMissing) throw noMatch(address);
 	}
+}
+
+/** The logs of Delta Lake, Hudi and Iceberg. */
+const TABLE_LOG = /^(.*?\/)(?:(?:_delta_log|\.hoodie)(?:\/|$)|metadata\/[^/]*\.metadata\.json$)/s;
+
+/** Refuses the files of an unfinished job or of a table format. Addresses must arrive in the order of the listing. */
+function watchMarkers(format: Source["format"]) {
+	const incomplete = new Set<string>();
+	const tables = new Set<string>();
+	let latest = "";
+	function onMatched(address: string): void {
+		latest = address;
+		const directory = address.replace(/part-\d[^/]*$/, "");
+		if (incomplete.has(directory))
+			throw new SkeinError(
+				"SKEIN_DATA_INVALID",
+				`${directory} is incomplete: the dataset that writes it has not finished; run that again, or remove ${INCOMPLETE_MARKER} to read the parts as they are`,
+			);
+		for (const table of tables)
+			if (address.startsWith(table))
+				throw new SkeinError(
+					"SKEIN_DATA_INVALID",
+					`${table} is a Delta, Hudi or Iceberg table, whose files may have deleted rows; export it, or pass its current files as an array`,
+				);
+	}
+	function onUnmatched(address: string): void {
+		if (address.endsWith(`/${INCOMPLETE_MARKER}`)) incomplete.add(address.slice(0, -INCOMPLETE_MARKER.length));
+		const table = format === "parquet" ? TABLE_LOG.exec(address)?.[1] : undefined;
+		if (table === undefined) return;
+		tables.add(table);
+		// The log may be listed after the table's files.
+		onMatched(latest);
+	}
+	return { onMatched, onUnmatched };
 }
 
 const noMatch = (what: string): SkeinError =>

@@ -2,18 +2,18 @@ import { once } from "node:events";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { toAddress } from "../../src/formats/addresses.js";
 import { createSink, createSource } from "../../src/formats/options.js";
 import { read, useScratchFiles } from "./scratch-files.js";
 
-const { newPath, save } = useScratchFiles();
+const { newPath, save, write } = useScratchFiles();
 
 it("bundles small files and splits large ones, in the order of their names", async () => {
 	const directory = newPath(" [100%25]");
 	mkdirSync(directory);
 	const names = Array.from({ length: 60 }, (_, index) => String(100 + index));
-	for (const name of [...names, "_SUCCESS", ".hidden"]) save(name, `${directory}/${name}`);
+	for (const name of [...names, "_SUCCESS", ".hidden", "a_$folder$"]) save(name, `${directory}/${name}`);
 	save("line\n".repeat(30), `${directory}/large`);
 	const { rows, partitions } = await read("lines", directory, { partitionBytes: 50 });
 	expect(rows).toEqual([...names, ...Array(30).fill("line")]);
@@ -45,16 +45,17 @@ it("reads a directory that a glob matches as if it were named", async () => {
 	expect((await read("files", `${directory}/*`)).rows).toHaveLength(1);
 });
 
-it("warns of an incomplete directory however its parts are found", async () => {
+it.each([
+	[".skein-incomplete", "part-0", "is incomplete"],
+	["_delta_log/0.json", "part-0", "Delta"],
+	["_delta_log/0.json", "0", "Delta"],
+])("refuses a directory with %s however %s is found", async (marker, name, message) => {
 	const directory = newPath();
-	mkdirSync(`${directory}/day`, { recursive: true });
-	for (const name of ["day/.skein-incomplete", "day/a.txt", "day/b.txt", "other.log"])
-		save(name, `${directory}/${name}`);
-	for (const glob of ["day", "d*", "day/*.txt", "**/*.txt", "**/*.log"]) {
-		using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-		await read("lines", `${directory}/${glob}`);
-		expect(warn).toHaveBeenCalledTimes(glob.endsWith("log") ? 0 : 1);
-	}
+	for (const path of [`day/${marker}`, `day/${name}.parquet`, "other.pq"])
+		await write("parquet", [{ a: 1 }], { path: `${directory}/${path}` });
+	for (const glob of ["day", "d*", "day/*.parquet", "**/*.parquet"])
+		await expect(read("parquet", `${directory}/${glob}`)).rejects.toThrow(message);
+	expect((await read("parquet", `${directory}/**/*.pq`)).rows).toHaveLength(1);
 });
 
 it("refuses a missing name in braces, and a link that would double rows", async () => {
@@ -69,13 +70,15 @@ it("refuses a missing name in braces, and a link that would double rows", async 
 	await expect(read("lines", directory)).rejects.toThrow("latest/1.txt are one file");
 });
 
-it("refuses a later CSV file that seems to have no header", async () => {
+it("refuses a later CSV file that seems to have no header, or spells it differently", async () => {
 	const directory = newPath();
 	mkdirSync(directory);
-	for (const [name, text] of ["", "a,b\n1,2\n", "B,c\n1,2\n", "3,4\n5,6\n"].entries())
+	for (const [name, text] of ["", "a,b\n1,2\n", "b,c\n1,2\n", "3,4\n5,6\n"].entries())
 		save(text, `${directory}/${name}`);
 	await expect(read("csv", directory)).rejects.toThrow('"3,4" has no name in common');
 	expect((await read("csv", directory, { skipRows: 0 })).rows).toHaveLength(3);
+	save("a,B\n1,2\n", `${directory}/3`);
+	await expect(read("csv", directory)).rejects.toThrow('spells the column "B" differently');
 });
 
 it("asks for the encoding if a web server names one that is not detected", async () => {

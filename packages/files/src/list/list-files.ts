@@ -46,7 +46,7 @@ export interface Match extends ListedFile {
 interface Omissions {
 	/** Whether to include a path in a directory that the glob matches. It begins with the name of that directory. */
 	includes(path: string): boolean;
-	/** Gets the address of each file that is left out of a directory that is searched. */
+	/** Gets the address of each file or directory that the search passes over. */
 	onUnmatched(address: string): void;
 	/** Gets each path that its braces spell out, but that has no match. */
 	onMissing(path: string): void;
@@ -69,15 +69,16 @@ export async function* listMatches(
 		[...path.matchAll(/[^/]+(?=\/)/g)].some(
 			({ 0: name, index }) => glob.matches(path.slice(0, index) + name) && omissions.includes(path.slice(index)),
 		);
-	const enters = (path: string): boolean => glob.enters(path) || isInMatch(`${path}/`);
+	const passOver = (path: string): false => {
+		omissions?.onUnmatched(addressBelow(glob.folder, path));
+		return false;
+	};
+	const enters = (path: string): boolean => glob.enters(path) || isInMatch(`${path}/`) || passOver(path);
 	const namedPaths = (): Iterable<string> => (omissions && glob.namedPaths?.()) ?? [];
 	const [firstNamed] = namedPaths();
 	const matched = new Set<string>();
 	const matches = (path: string): boolean => {
-		if (!glob.matches(path) && !isInMatch(path)) {
-			omissions?.onUnmatched(addressBelow(glob.folder, path));
-			return false;
-		}
+		if (!glob.matches(path) && !isInMatch(path)) return passOver(path);
 		if (firstNamed === undefined) return true;
 		let prefix = "";
 		for (const [name] of path.matchAll(firstNamed.endsWith("/") ? /[^/]+\//g : /[^/]+\/?/g)) {

@@ -80,7 +80,10 @@ const MAX_WIDE_TITLE_ROWS = 5;
 
 /** A title such as `Report of March 3, 2026` can have as many fields as the table. */
 function belowWideTitle(rows: readonly SampleRow[]): Header | undefined {
-	const index = rows.slice(0, MAX_WIDE_TITLE_ROWS + 1).findIndex(({ followsBlank }) => followsBlank);
+	const hasComment = rows[0]?.fields[0]?.startsWith("#");
+	const index = rows
+		.slice(0, MAX_WIDE_TITLE_ROWS + 1)
+		.findIndex(({ followsBlank, fields }) => (hasComment ? !fields[0]!.startsWith("#") : followsBlank));
 	if (index <= 0 || rows[index]!.fields.some(isNumber)) return undefined;
 	const isOneColumn = rows.every(({ width, followsBlank }, at) => width === 1 && followsBlank === (at === 1));
 	if (isOneColumn && /\S\s+\S/.test(rows[0]!.fields[0]!)) return { index, isAmbiguous: true };

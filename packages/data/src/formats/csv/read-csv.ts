@@ -56,6 +56,11 @@ export async function readHeader(
 /** If a file was cut into pieces, only the first has a header, and the others would lose a row. */
 function checkHeader(names: readonly string[], { file, firstHeader = [] }: Reading<object>): void {
 	const known = new Set(firstHeader.map(foldName));
+	const respelled = names.find((name) => known.has(foldName(name)) && !firstHeader.includes(name));
+	if (respelled !== undefined)
+		throw invalid(
+			`${file.name}: the first file spells the column "${excerpt(respelled)}" differently; list it in \`columns\` to give it one name`,
+		);
 	if (known.size === 0 || names.some((name) => known.has(foldName(name)))) return;
 	throw invalid(
 		`${file.name}: the header "${excerpt(names.join())}" has no name in common with that of the first file, "${excerpt(firstHeader.join())}"; set \`header\` if it is data, or \`skipRows\` to accept it`,

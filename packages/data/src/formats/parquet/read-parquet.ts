@@ -117,6 +117,6 @@ const unreadable =
 	(file: OpenedFile) =>
 	(cause: unknown): never => {
 		if (isSkeinError(cause)) throw cause;
-		const message = `${file.name} cannot be read as Parquet: ${(cause as Error).message}`;
+		const message = `${file.name} cannot be read as Parquet: ${file.size === 0 ? "it is empty" : (cause as Error).message}`;
 		throw new SkeinError("SKEIN_DATA_INVALID", message, { cause });
 	};
