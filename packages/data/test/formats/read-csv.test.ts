@@ -57,6 +57,8 @@ describe("CSV as people save it", () => {
 		"name,city\nAnn,Oslo\n\nCy,Bern,CH\nDi,Rome,IT\n",
 		"name,n\nAnn,1\n\nname,n,city\nCy,2,Bern\nDi,3,Rome\n",
 		"# made by x, 2026\nname,n\nAnn,1\n",
+		"a,b,\r\r\nAnn,Oslo,x\r\r\nBob,Rome,y\r\r\n",
+		"Report of March 3, 2026\n\nname,n\n\nAnn,1\n",
 		"Sales report\n\nname\nAnn\n",
 		"name,,\nAnn,2020,2021\nBo,2019,2022\n",
 		"Report of March 3, 2026\n\nname,n\nAnn,1\n",
@@ -103,10 +105,6 @@ describe("CSV as people save it", () => {
 			expect.stringContaining('"Scores" is left out'),
 			"SkeinWarning",
 		);
-	});
-
-	it("takes no empty row for the end of a title if every line has one", async () => {
-		await expect(rowsOf("a,b,\r\r\nAnn,Oslo,x\r\r\nBob,Rome,y\r\r\n")).rejects.toThrow("expected 2 fields");
 	});
 
 	it("reads rows of bare separators on request", async () => {

@@ -72,7 +72,11 @@ function belowNarrowTitle(rows: readonly SampleRow[], separator: string): Header
 	if (isText ? isLast && !isSetOff : isLast || hasValues || !isSetOff) return undefined;
 	const isHeading = ({ fields }: SampleRow): boolean =>
 		fields.length > 2 || (fields.length === 1 && ",\t".includes(separator) && /\S\s+\S/.test(fields[0]!));
-	const isTitle = isSetOff ? isText || index === 1 : index === 1 && isHeading(title[0]!) && !isProse(header);
+	// If lines end in CR CR LF, an empty row is weak evidence.
+	const isDoubleSpaced = rows.slice(1).every(({ followsBlank }) => followsBlank);
+	const isTitle = isSetOff
+		? isText || (index === 1 && !isDoubleSpaced)
+		: index === 1 && isHeading(title[0]!) && !isProse(header);
 	return { index, isAmbiguous: hasValues || !(isTitle || hasYears || namesNumbers(rows, index)) };
 }
 

@@ -195,9 +195,7 @@ function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
 	// Without a header, rows of empty fields may be all that shows the number of columns.
 	if (rows.length === 0 && !scanner.isOpen)
 		return [{ fields: scanner.fields, width: 0, end: scanner.position, followsBlank: false, isMalformed: false }];
-	// If lines end in CR CR LF, an empty row sets nothing off.
-	const isDoubleSpaced = rows.length > 2 && rows.slice(1).every(({ followsBlank }) => followsBlank);
-	return isDoubleSpaced ? rows.map((row) => ({ ...row, followsBlank: false })) : rows;
+	return rows;
 }
 
 function layoutOf({ separator, rows }: Table, options: ReadCsvOptions, fileName: string): Layout {
