@@ -1,6 +1,5 @@
 export { type WarmProgress, warmCache } from "./cache/warm-cache.js";
 export { parseFileAddress } from "./file-address.js";
-export { asWriteError } from "./file-error.js";
 export { FileUseService } from "./files-in-use.js";
 export { forEachConcurrently } from "./for-each-concurrently.js";
 export { type ListedFile, type ListFilesOptions, listFiles, listMatches, type Match } from "./list/list-files.js";

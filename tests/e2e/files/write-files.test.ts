@@ -251,15 +251,15 @@ it("`skein cp` copies files, folders and its input between this machine, a node 
 });
 
 it.each([
-	["cat file:whole > cut", "EFBIG"],
-	["cp - cut < .", "standard input is a directory"],
-	["cp whole ''", "a path is empty"],
-])("`skein %s` fails instead of losing data", async (words, message) => {
+	["cat file:whole > cut", "EFBIG", 1],
+	["cp - cut < .", "standard input is a directory", 2],
+	["cp whole ''", "a path is empty", 2],
+])("`skein %s` fails instead of losing data", async (words, message, code) => {
 	fs.writeFileSync(join(place, "whole"), large.subarray(0, 100_000));
 	// The limit for file sizes stands for a full disk. It must not truncate the shared compile cache.
 	const line = `cd '${place}'; ulimit -f 8; NODE_DISABLE_COMPILE_CACHE=1 '${process.execPath}' '${CLI}' ${words}; echo $?`;
 	expect(await runCommand("sh", ["-c", line])).toMatchObject({
-		stdout: "2\n",
+		stdout: `${code}\n`,
 		stderr: expect.stringContaining(message),
 	});
 });

@@ -164,7 +164,7 @@ export class OpenedFile implements AsyncDisposable {
 		const ahead = new ReadAhead(block);
 		const pending: Promise<Uint8Array>[] = [];
 		// The kernel reads ahead in local files, so more buffers would only take memory.
-		const isLocal = this.#options.address.startsWith("file:");
+		const isLocal = this.#options.source.isHere;
 		const alignment = isChecked ? block : 1;
 		let [offset, next] = [start, start - (start % alignment)];
 		while (offset < end) {

@@ -39,17 +39,17 @@ export async function copyCommand(args: string[]): Promise<number> {
 	if (from.length > 1 && from.includes("-"))
 		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
 	// After the first signal, the parts of unfinished files are removed. A second Ctrl-C ends the command at once.
-	const told = new AbortController();
-	process.once("SIGINT", () => told.abort("SIGINT"));
+	const stop = new AbortController();
+	process.once("SIGINT", () => stop.abort("SIGINT"));
 	// `timeout` and a closing terminal send these twice.
-	for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => told.abort(signal));
-	const options = { timeout: (flags.timeout ?? "30s") as Duration, signal: told.signal };
+	for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => stop.abort(signal));
+	const options = { timeout: (flags.timeout ?? "30s") as Duration, signal: stop.signal };
 	const line =
 		process.stderr.isTTY && process.env.TERM !== "dumb" ? createProgressLine(process.stderr, realClock) : undefined;
 	const onProgress = (progress: CopyProgress): void => line?.update(progress);
 	const copy = (): Promise<void> =>
 		from[0] === "-"
-			? writeFile(addressOf(to), readInput(told.signal, onProgress), options)
+			? writeFile(addressOf(to), readInput(stop.signal, onProgress), options)
 			: copyFiles(from.map(addressOf), addressOf(to), {
 					...options,
 					...storeOptions(flags),
@@ -60,7 +60,7 @@ export async function copyCommand(args: string[]): Promise<number> {
 		await withFiles(flags, positionals.map(addressOf), copy).finally(() => line?.erase());
 		return 0;
 	} catch (error) {
-		if (error === told.signal.reason) return 128 + constants.signals[error as NodeJS.Signals];
+		if (error === stop.signal.reason) return 128 + constants.signals[error as NodeJS.Signals];
 		// The message of the error names only the first ones.
 		const missing = isSkeinError(error) && Array.isArray(error.details.missing) ? error.details.missing : [];
 		for (const { reason } of missing.slice(MAX_NAMED_FAILURES)) printError(`skein: not copied: ${plainText(reason)}`);
@@ -69,7 +69,7 @@ export async function copyCommand(args: string[]): Promise<number> {
 }
 
 /** A signal for a whole pipeline ends the input too, and may reach this process a little later. */
-const SIGNAL_DELAY_MS = 100;
+export const SIGNAL_DELAY_MS = 100;
 
 async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgress) => void): AsyncGenerator<Buffer> {
 	// For a block device, `process.stdin` is an empty stream.

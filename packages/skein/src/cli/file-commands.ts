@@ -1,8 +1,7 @@
 /** `skein ls`, `cat`, `manifest` and `split` work with files of nodes, stores and web servers. */
-import { fstatSync, writeFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { MessageChannel } from "node:worker_threads";
-import { asWriteError, listFolder, makeManifest, openFile, splitFile } from "@skein/files";
+import { listFolder, makeManifest, openFile, splitFile } from "@skein/files";
 import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { onlyOne, parseFlags, UsageError } from "./parse-flags.js";
@@ -65,43 +64,25 @@ export async function catCommand(args: string[]): Promise<number> {
 	await withFiles(flags, positionals, async () => {
 		for (const address of positionals) {
 			await using file = await openFile(address, storeOptions(flags));
-			if (!(await writeToStdout(file.stream({ once: true }), /^(?:https?|s3|file|skein):/i.test(address)))) return;
+			await writeToStdout(file.stream({ once: true }), /^(?:https?|s3|file|skein):/i.test(address));
 		}
 	});
 	return 0;
 }
 
 /**
- * Returns false if the reader wants no more, like `head`.
+ * `main.ts` ends the process if a write fails, or if the reader wants no more.
  * @param isOwn whether nobody else has the memory of large pieces. A custom source may retain it
  */
-async function writeToStdout(pieces: AsyncIterable<Uint8Array> | Uint8Array[], isOwn: boolean): Promise<boolean> {
+async function writeToStdout(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise<void> {
 	const write = promisify<Uint8Array, void>((piece, done) => process.stdout.write(piece, (error) => done(error)));
-	// `process.stdout` ignores a partial write to a full disk, and discards what is written to a block device.
-	const output = fstatSync(1);
-	const isDisk = output.isFile() || output.isBlockDevice();
 	// What is sent to a closed port is freed at once. Collecting the pieces would take a third of the processor time.
 	const { port1: nowhere } = new MessageChannel();
 	nowhere.close();
-	try {
-		for await (const piece of pieces) {
-			if (isDisk) writeToDisk(piece);
-			else await write(piece);
-			const { buffer } = piece;
-			if (isOwn && piece.length >= 2 ** 20 && buffer instanceof ArrayBuffer) nowhere.postMessage(null, [buffer]);
-		}
-		return true;
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "EPIPE") return false;
-		throw error;
-	}
-}
-
-function writeToDisk(piece: Uint8Array): void {
-	try {
-		writeFileSync(1, piece);
-	} catch (error) {
-		throw asWriteError(error, "standard output");
+	for await (const piece of pieces) {
+		await write(piece);
+		const { buffer } = piece;
+		if (isOwn && piece.length >= 2 ** 20 && buffer instanceof ArrayBuffer) nowhere.postMessage(null, [buffer]);
 	}
 }
 
@@ -122,7 +103,7 @@ export async function manifestCommand(args: string[]): Promise<number> {
 	const address = onlyOne(positionals, "file", MANIFEST_USAGE);
 	const options = typeof flags.key === "string" ? { key: flags.key } : {};
 	const text = await withFiles(flags, [address], () => makeManifest(address, options));
-	await writeToStdout([Buffer.from(text)], false);
+	process.stdout.write(text);
 	return 0;
 }
 

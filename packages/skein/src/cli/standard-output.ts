@@ -6,9 +6,14 @@ import { type Clock, realClock } from "@skein/kernel";
 const UNREAD_TIMEOUT_MS = 1_000;
 const MAX_UNREAD_BYTES = 16 * 2 ** 20;
 
-/** Node.js ignores a partial write to a file. After this call the stream writes the rest, or reports the error. */
+/**
+ * Node.js ignores a partial write to a file, and discards what is written to a block device. After this call the stream
+ * writes everything, or reports the error.
+ */
 export function completeWrites(stream: Writable & { readonly fd: number }): void {
-	if (process.platform === "win32" || !fstatSync(stream.fd).isFile()) return;
+	if (process.platform === "win32") return;
+	const output = fstatSync(stream.fd);
+	if (!output.isFile() && !output.isBlockDevice()) return;
 	stream._write = (chunk: Buffer, _encoding, done) => {
 		try {
 			writeFileSync(stream.fd, chunk);
