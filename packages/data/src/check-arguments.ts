@@ -14,6 +14,7 @@ export const show = (value: unknown): string =>
 
 const BOOLEAN = [(value: unknown) => typeof value === "boolean", "true or false"] as const;
 const RULES = {
+	checkCode: BOOLEAN,
 	descending: BOOLEAN,
 	progress: BOOLEAN,
 	resume: BOOLEAN,

@@ -2,12 +2,14 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { createVirtualClock, noTimeout } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
+import { fileError } from "../src/file-error.js";
 import { MountMonitor } from "../src/mount/mount-monitor.js";
 import { openTree } from "../src/mount/mounted-tree.js";
 import { openFile } from "../src/open-file.js";
 import { partLength } from "../src/store/store-draft.js";
 import { StoreSource } from "../src/store/store-source.js";
 import { removeFile } from "../src/write/remove-file.js";
+import { renameFile } from "../src/write/rename-file.js";
 import { writeFile } from "../src/write/write-file.js";
 import { startMemoryBucket } from "./memory-bucket.js";
 
@@ -174,6 +176,18 @@ it("removeFile leaves no marker, and fails for a directory or a missing key", as
 	expect(bucket.keys()).toEqual([]);
 	await expect(removeFile("s3://b/a/x")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
 	await removeFile("s3://b/a/x", { force: true });
+});
+
+it("renameFile succeeds if an attempt that seemed to fail has renamed the file", async () => {
+	const bucket = await startMemoryBucket({ "d/a": "x" });
+	const spy = vi.spyOn(Object.getPrototypeOf(asMount().source.writing), "rename").mockImplementation(async () => {
+		spy.mockRestore();
+		await asMount().rename("d/a", "d/b");
+		throw fileError("EIO", "the response was lost", undefined, { retryIn: 0 });
+	});
+	await renameFile("s3://b/d/", ["a", "b"], {});
+	expect(bucket.keys()).toEqual(["d/b"]);
+	await expect(renameFile("s3://b/d/", ["a", "b"], {})).rejects.toThrow("ENOENT");
 });
 
 it("mkdir, rmdir and rename succeed although the response to a change is lost", async () => {

@@ -8,7 +8,7 @@ export { findFileVersion, LOAD_LOG, type LoadRecord } from "./load-log.js";
 export { parseJsonc } from "./project/compiler-options.js";
 export { nearestPackageName, type PackageCache } from "./project/nearest-package.js";
 export { COMPILER, withCompiler } from "./project/with-compiler.js";
-export { describeUsedCode } from "./reach/describe-used-code.js";
+export { describeUsedCode, rememberModules } from "./reach/describe-used-code.js";
 export { type KnownFunction, type KnownFunctions, knownFunctions } from "./reach/known-functions.js";
 export { SLICE_QUERY } from "./slice-query.js";
 export { parseModule } from "./source/parse-module.js";

@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { describeUsedCode } from "../src/reach/describe-used-code.js";
+import { describeUsedCode, rememberModules } from "../src/reach/describe-used-code.js";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-used-code-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -35,10 +35,23 @@ it("ignores comments, types and the rest of the program", () => {
 	expect(notices('import { f } from "./a.js"; import { b } from "./b.js"; console.log(b, @);', others)).toBe(false);
 });
 
+it("trusts no module whose directory was swapped", () => {
+	const [app, staged] = ["app", "staged"].map((name) => {
+		mkdirSync(join(directory, name));
+		writeFileSync(join(directory, name, "a.js"), "");
+		return join(directory, name);
+	}) as [string, string];
+	rememberModules([`${app}/a.js`]);
+	const before = describeUsedCode(`${app}/a.js`, "", 1e15);
+	renameSync(app, `${app}.old`);
+	renameSync(staged, app);
+	expect(describeUsedCode(`${app}/a.js`, "", 1e15)).not.toBe(before);
+});
+
 it("describes a bundle by its text, and trusts no file that changed after the process started", () => {
 	const bundle = join(directory, "bundle.js");
 	writeFileSync(bundle, "rate = 2;".padEnd(600_000));
 	utimesSync(bundle, 5, 5);
-	const [earlier, later] = [4_000, 6_000].map((startedAt) => describeUsedCode(bundle, "", startedAt)?.trim());
+	const [earlier, later] = [6_000, 1e15].map((startedAt) => describeUsedCode(bundle, "", startedAt)?.trim());
 	expect([later, earlier === later]).toEqual(["rate = 2;", false]);
 });

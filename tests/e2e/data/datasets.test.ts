@@ -1,6 +1,7 @@
 // Runs datasets in the default runtime of a test. cluster.test.ts has real nodes, and programs.test.ts whole programs.
 import { randomUUID } from "node:crypto";
 import {
+	chmodSync,
 	existsSync,
 	mkdirSync,
 	mkdtempSync,
@@ -25,6 +26,7 @@ import {
 	lookedUp,
 	paged,
 	promised,
+	scribbling,
 	shared,
 	sortedByKey,
 	spelled,
@@ -65,6 +67,10 @@ describe("steps", () => {
 		const table = new Map(range(20_000).map((n) => [n, `#${n}`]));
 		expect(await lookedUp(fromItems(range(70), { partitionSize: 1 }), table)).toEqual(range(70).map((n) => `#${n}`));
 		expect(await lookedUp(fromItems([]), new Map())).toEqual([]);
+	});
+
+	it("get their own copy of a large captured typed array", async () => {
+		expect(await scribbling(fromItems(range(4)), new Float32Array(400_000)).toArray()).toEqual([1, 1, 1, 1]);
 	});
 
 	it("get a copy of each item, whether it is plain, large or cyclic", async () => {
@@ -189,6 +195,11 @@ describe("shuffles", () => {
 		await fc.assert(property, { numRuns: 15, seed: 1 });
 	});
 
+	it("sort dates by their time", async () => {
+		const rows = [3, Number.NaN, 20, 3, -1].map((time, index) => ({ key: new Date(time), index }));
+		expect((await sortedByKey(fromItems(rows), true).toArray()).map(({ index }) => index)).toEqual([2, 0, 3, 4, 1]);
+	});
+
 	it("compare keys of all types by value, and put missing ones last", async () => {
 		const present: DatasetKey[] = [true, 1, 2n, new Date(1), "\0true", "1", ["a"], ["a", 1], ["a,1"]];
 		const missing = [Number.NaN, null, undefined];
@@ -242,7 +253,7 @@ describe("writers", () => {
 		expect(await readLines(at("out/")).toArray()).toEqual([..."abcd"]);
 		for (const name of ["broken", "log", "out/part-000002.txt"]) rmSync(at(name));
 		mkdirSync(at("out/part-000002.txt"));
-		await expect(write("out/", true)).rejects.toThrow("EISDIR");
+		await expect(write("out/", true)).rejects.toThrow(/EISDIR.* both old and new parts/);
 		await expect(readLines(at("out/")).count()).rejects.toThrow("is incomplete");
 		rmSync(at("out/part-000002.txt"), { recursive: true });
 		await write("out/", true);
@@ -259,14 +270,54 @@ describe("writers", () => {
 		await expect(rows.writeCsv(at("out/"), { header: false, resume: true })).rejects.toThrow("to resume");
 	});
 
-	it("warn once of parts with different columns or types", async () => {
-		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-		await fromItems([{ a: "9" }, { a: 10 }, { a: 11 }, { a: "8" }]).writeParquet(at("out/"));
-		await fromItems([{ a: 1 }, { b: 2 }]).writeCsv(at("out/"));
-		expect(warn.mock.calls.map(([text]) => text)).toEqual([
-			expect.stringContaining('["a: string"]'),
-			expect.stringContaining('["b"]'),
+	it("refuse parts with conflicting columns or types, also when they resume", async () => {
+		for (const resume of [false, true, true]) {
+			await expect(fromItems([{ a: "9" }, { a: 1 }]).writeParquet(at("p/"), { resume })).rejects.toThrow("in one part");
+			await expect(fromItems([{ a: 1 }, { b: 2 }]).writeCsv(at("c/"), { resume })).rejects.toThrow("different col");
+		}
+	});
+
+	it("give all Parquet parts the columns and types that some of them lack", async () => {
+		const rest = { date: new Date(1), json: { a: ["ü"] }, bytes: Uint8Array.of(255), text: "", is: false };
+		const rows = fromItems([
+			{ a: null, id: 1, ...rest },
+			{ a: 0.5, id: 2n ** 60n },
 		]);
+		const nulls = Object.fromEntries(Object.keys(rest).map((name) => [name, null]));
+		for (const resume of [false, true, true]) {
+			await rows.writeParquet(at("out/"), { resume });
+			const [first, second] = await readParquet(at("out/")).toArray();
+			expect([first, second]).toEqual([
+				{ a: null, id: 1n, ...rest },
+				{ a: 0.5, id: 2n ** 60n, ...nulls },
+			]);
+		}
+	});
+
+	it("refuse to delete a file whose number looks like a date", async () => {
+		writeFileSync(at("in/part-202601.txt"), "");
+		await expect(fromItems(["new"]).writeLines(at("in/"))).rejects.toThrow("would delete part-202601");
+	});
+
+	it("keep private parts private", async () => {
+		await write("out/");
+		chmodSync(at("out/part-000000.txt"), 0o600);
+		await write("out/");
+		expect(statSync(at("out/part-000002.txt")).mode & 0o777).toBe(0o600);
+	});
+
+	it("are not disturbed by a later job that is refused or fails (W5)", async () => {
+		const live = new PassThrough({ objectMode: true });
+		live.write("old");
+		const earlier = fromItems(live).writeLines(at("out/"));
+		await vi.waitUntil(() => existsSync(at("out/part-000000.txt")), 60_000);
+		writeFileSync(at("broken"), "");
+		await expect(write("out/")).rejects.toThrow("broken");
+		await expect(readLines(at("none")).writeLines(at("out/"), { resume: true })).rejects.toThrow("ENOENT");
+		await expect(fromItems([1]).writeJsonl(at("out/"))).rejects.toThrow("in another format");
+		live.end("old");
+		await earlier;
+		expect(readdirSync(at("out")).map((name) => read(`out/${name}`))).toEqual(["old\n", "old\n"]);
 	});
 
 	it("give way to a later job in their directory (W4)", async () => {

@@ -63,13 +63,28 @@ it("uses a node in another directory, and notices if it has an older helper or a
 			import * as same from "./same.js"; import * as edited from "./edited.js"; import * as other from "./other.js";
 			const far = { place: place().onNode("far") };
 			await same.rows().writeLines("same/", { ...far, resume: true });
-			console.log(await edited.rows().count(far));
-			await edited.rows().writeLines("edited/", { ...far, resume: true }).catch(({ code }) => console.log(code));
+			console.log(await edited.rows().count({ ...far, checkCode: false }));
+			await edited.rows().count(far).catch(({ code }) => console.log(code));
 			await other.rows().count(far).catch(({ code }) => console.log(code));`,
 	});
 	const run = await project.node("--import", "skein/register", "app.ts");
 	expect(run, run.stderr).toMatchObject({ code: 0, stdout: "2\nSKEIN_FUNCTION_UNKNOWN\nSKEIN_FUNCTION_UNKNOWN\n" });
-	expect(run.stderr.match(/node far runs my-app\/\w+/g)).toEqual(["node far runs my-app/edited"]);
+	expect(run.stderr.match(/far, which has other code for my-app\/\w+/g)).toEqual([expect.stringContaining("edited")]);
+});
+
+it("runs in threads that are replaced after each task, but not once the code was edited", async () => {
+	using project = userProject({
+		"skein.config.json": JSON.stringify({ pool: { threads: 1, recycle: { tasks: 1 } } }),
+		"rate.ts": "export const rate = 2;",
+		"app.ts": `import { writeFileSync } from "node:fs"; import { fromItems } from "skein/data";
+			import { rate } from "./rate.js";
+			const run = () => fromItems([1]).map((n) => n * rate).toArray();
+			console.log(await run());
+			writeFileSync("rate.ts", "export const rate = 3;");
+			await run();`,
+	});
+	const run = await project.node("--import", "skein/register", "app.ts");
+	expect(run).toMatchObject({ stdout: "[ 2 ]\n", stderr: expect.stringContaining("was edited, so it could mix") });
 });
 
 it("resumes a killed job after a new comment, but not after a change in a module that it uses", async () => {

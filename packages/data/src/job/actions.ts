@@ -25,7 +25,7 @@ export interface DatasetWriteOptions extends DatasetRunOptions {
 	readonly resume?: boolean;
 }
 
-const RUN_OPTIONS = ["progress", "signal", "place"] as const;
+const RUN_OPTIONS = ["progress", "signal", "place", "checkCode"] as const;
 const WRITERS = { lines: "writeLines", jsonl: "writeJsonl", csv: "writeCsv", parquet: "writeParquet" } as const;
 /** `reduce` merges the results of this many partitions in one task. */
 const MAX_UNMERGED = 32;

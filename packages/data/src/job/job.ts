@@ -4,8 +4,8 @@
  */
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
-import { hasReference } from "@skein/codec";
-import { type Clock, findGlobalFlag, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
+import { hasReference, objectsIn } from "@skein/codec";
+import { type Clock, findGlobalFlag, SkeinError, type Timer } from "@skein/kernel";
 import {
 	callerOf,
 	findCurrentTask,
@@ -16,18 +16,15 @@ import {
 	SharedValue,
 	SMALL,
 	trackMap,
-	withOptions,
-	wordsOf,
 } from "@skein/runtime/seam";
 import { invalid } from "../check-arguments.js";
 import { locateBadRow } from "../formats/bad-rows.js";
 import type { BadRow } from "../formats/format.js";
 import type { Plan, Stage, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
-import { hashUsedCode, isOtherCode, PROCESS_ID } from "../task/load-functions.js";
+import { markLaterThreads, PROCESS_ID } from "../task/code-hashes.js";
 import {
 	type Fold,
-	type LoadedCode,
 	MAX_REPORTED_ROWS,
 	type SentFunction,
 	type Summary,
@@ -36,6 +33,7 @@ import {
 } from "../task/task.js";
 import { type BlockReference, KeptBlocks, withLineage } from "./kept-blocks.js";
 import type { Limits } from "./map-in-order.js";
+import { Placement } from "./placement.js";
 
 /** The options of the methods that run a dataset. */
 export interface DatasetRunOptions {
@@ -45,6 +43,8 @@ export interface DatasetRunOptions {
 	readonly signal?: AbortSignal;
 	/** Where the tasks run, except those of a `mapBatches` that has its own `place`. Default: on all nodes. */
 	readonly place?: Placer;
+	/** Leaves out nodes that have other code for a function, or for what it calls, than the program. Default true. */
+	readonly checkCode?: boolean;
 }
 
 export interface StageProgress extends Pick<MapTracker, "setTotal"> {
@@ -72,12 +72,11 @@ export class Job {
 	readonly #placer: Placer;
 	readonly #caller = callerOf(place());
 	readonly #stop = new AbortController();
-	readonly #placers = new Map<Stage | undefined, Placer>();
+	readonly #placement: Placement;
 	readonly #running = new Set<Promise<unknown>>();
 	readonly #kept = new KeptBlocks();
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
-	readonly #outdatedNodes = new Set<string>();
 	#skipped = 0;
 	#failure: { readonly error: unknown } | undefined;
 	#grace: Timer | undefined;
@@ -103,6 +102,7 @@ export class Job {
 		this.rangeBytes = plan.partitionBytes ?? RANGE_BYTES;
 		this.#options = options;
 		this.#placer = options.place ?? place();
+		this.#placement = new Placement(this.#placer, this.signal);
 		setMaxListeners(0, this.signal);
 		if (options.signal?.aborted === true) this.#abort();
 		options.signal?.addEventListener("abort", this.#abort);
@@ -111,17 +111,18 @@ export class Job {
 	/** Large captured values are shared, so that each node gets them once. */
 	async send({ entry, captured }: UserFunction): Promise<SentFunction> {
 		const sent: unknown[] = [];
+		const encoded: number[] = [];
 		for (const value of captured) {
-			if (hasReference(value) || encode(value, `a variable that ${entry.id} captures`).length <= SMALL)
-				sent.push(value);
+			const bytes = hasReference(value) ? undefined : encode(value, `a variable that ${entry.id} captures`);
+			if (bytes === undefined || bytes.length <= SMALL) sent.push(value);
 			else {
-				const object = await (await openObjectStore()).store(value, this.#placer, entry.id);
+				const isCopied = [...objectsIn(value)].some(isBinary);
+				if (isCopied) encoded.push(sent.length);
+				const object = await (await openObjectStore()).store(isCopied ? bytes : value, this.#placer, entry.id);
 				sent.push(new SharedValue({ object: this.#kept.own(object) }));
 			}
 		}
-		const id = entry.fullId ?? entry.id;
-		if (this.#options.resume !== true) return { id, captured: sent };
-		return { id, captured: sent, code: { node: this.#caller.node, hash: await hashUsedCode(id) } };
+		return { id: entry.fullId ?? entry.id, captured: sent, encoded };
 	}
 
 	async sendFold({ initial, add, merge }: Fold<UserFunction>): Promise<Fold> {
@@ -130,15 +131,16 @@ export class Job {
 
 	/** Frees the blocks of the input afterwards. */
 	async run(
-		work: Omit<Task<BlockReference>, "blockBytes" | "program">,
+		work: Omit<Task<BlockReference>, "blockBytes" | "check">,
 		stage?: Stage,
 	): Promise<TaskResult<BlockReference>> {
 		// Smaller blocks would travel through the program.
 		const blockBytes = Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes));
-		const task = { ...work, blockBytes, program: PROCESS_ID };
+		const check = this.#options.checkCode === false ? undefined : { program: PROCESS_ID, code: this.#placement.code };
+		const task = { ...work, blockBytes, check };
 		return withLineage(async () => {
-			const result = await this.#start(stage, (placer) => this.#kept.run(task, placer));
-			for (const code of result.code ?? []) await this.#warnIfOutdated(code);
+			const result = await this.own(this.#placement.run(stage, (placer) => this.#kept.run(task, placer)));
+			markLaterThreads();
 			if (task.input.kind === "blocks") await this.free(task.input.blocks);
 			return result;
 		}).catch((error: unknown) => {
@@ -147,6 +149,12 @@ export class Job {
 				this.#grace ??= this.clock.schedule(grace, () => this.#stop.abort(this.fail(error)));
 			throw error;
 		});
+	}
+
+	/** Makes `stop` wait for the work. */
+	own<T>(work: Promise<T>): Promise<T> {
+		this.#running.add(work);
+		return work.finally(() => this.#running.delete(work));
 	}
 
 	free(blocks: readonly BlockReference[]): Promise<void> {
@@ -201,16 +209,6 @@ export class Job {
 		if (this.#skipped > 0) await this.#reportSkipped();
 	}
 
-	/** It is no error, because two bundles of the same source differ, too. */
-	async #warnIfOutdated({ node, id, hash }: LoadedCode): Promise<void> {
-		if (!isOtherCode(hash, await hashUsedCode(id)) || this.#outdatedNodes.has(node)) return;
-		this.#outdatedNodes.add(node);
-		process.emitWarning(
-			`node ${node} runs ${id} from other code than the program has, so the dataset may mix the results of two versions; start both with the same code`,
-			"SkeinWarning",
-		);
-	}
-
 	async #reportSkipped(): Promise<void> {
 		// If a file cannot be read again, the message still has the row's position in its partition.
 		const locate = (row: BadRow): Promise<string> => locateBadRow(row, this.#options.signal).catch(() => row.message);
@@ -224,38 +222,9 @@ export class Job {
 		this.#stop.abort(
 			new SkeinError("SKEIN_TASK_CANCELLED", "the dataset was aborted", { cause: this.#options.signal?.reason }),
 		);
-
-	/** The scheduler does not know which functions a task uses, so a node that lacks one is excluded when it says so. */
-	async #start<T>(stage: Stage | undefined, spawn: (placer: Placer) => Promise<T>): Promise<T> {
-		const refusals = new Map<string, unknown>();
-		for (;;) {
-			this.signal.throwIfAborted();
-			const running = spawn(this.#placerOf(stage));
-			this.#running.add(running);
-			try {
-				return await running;
-			} catch (error) {
-				const node = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") ? error.details?.missingOn : undefined;
-				if (isSkeinError(error, "SKEIN_UNSCHEDULABLE") && refusals.size > 0) throw [...refusals.values()][0];
-				if (typeof node !== "string" || refusals.has(node)) throw error;
-				refusals.set(node, error);
-				const placer = this.#placerOf(stage);
-				this.#placers.set(stage, withOptions(placer, { exclude: [...(wordsOf(placer).exclude ?? []), node] }));
-			} finally {
-				this.#running.delete(running);
-			}
-		}
-	}
-
-	#placerOf(stage: Stage | undefined): Placer {
-		const known = this.#placers.get(stage);
-		if (known !== undefined) return known;
-		const given = stage?.place ?? this.#placer;
-		// As in other calls, `place()` overrides the options of the function.
-		const placer = withOptions(withOptions(given, stage?.placement ?? {}), wordsOf(given)).withSignal(this.signal);
-		this.#placers.set(stage, placer);
-		return placer;
-	}
 }
+
+/** Its memory cannot be frozen, so tasks that shared it would see each other's changes. */
+const isBinary = (value: object): boolean => ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
 
 const whole = (value: number): string => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",");

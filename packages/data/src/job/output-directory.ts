@@ -1,6 +1,6 @@
 /** The files that a writer of one format makes in a directory. No other file is touched. */
 import { randomUUID } from "node:crypto";
-import { mkdir, realpath } from "node:fs/promises";
+import { chmod, mkdir, realpath, stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
 	forEachConcurrently,
@@ -12,35 +12,43 @@ import {
 	renameFile,
 	writeFile,
 } from "@skein/files";
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { isSkeinError, SkeinError, type Timer } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
+import { INCOMPLETE_MARKER } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
 import type { Job } from "./job.js";
 import { collect } from "./map-in-order.js";
 import type { Piece } from "./pieces.js";
 
-const CONCURRENCY = 16;
+export const HIDDEN_PREFIX = ".skein-new-";
 const CLAIM_PREFIX = ".skein-writer-";
+/** Eight digits are more likely a date in the name of a user's file. */
+const PART = /^part-\d{6,7}(?:-\d+-\d{6,})*\.(?:txt|jsonl|csv|parquet)$/;
+const BOOKKEEPING = /^\.skein-(?:dataset|empty|new)[^/]+$/;
+const CONCURRENCY = 16;
+/** Once the job has stopped, a request to a store that takes this long ends the clean-up. */
+const CLEANUP_TIMEOUT_MS = 5_000;
 
 export class OutputDirectory {
 	readonly address: string;
 	readonly extension: string;
+	/** The names of the job's claim and of its hidden parts end with this. */
+	readonly id = randomUUID();
+	/** While it is true, requests ignore the job's signal, because stopping would leave a mix of old and new parts. */
+	isCommitting = false;
 	readonly #job: Job;
-	readonly #ownNames: RegExp;
-	readonly #claim = CLAIM_PREFIX + randomUUID();
-	#hadWriter = false;
+	readonly #claim = CLAIM_PREFIX + this.id;
+	readonly #givenUp = new AbortController();
+	/** The claims of other jobs in the first listing. */
+	#earlierClaims: readonly string[] | undefined;
 
 	private constructor(job: Job, address: string, { format }: Sink) {
 		this.#job = job;
 		this.address = address;
 		this.extension = format === "lines" ? ".txt" : `.${format}`;
-		// Eight digits are more likely a date in the name of a user's file.
-		this.#ownNames = new RegExp(
-			`^(?:part-\\d{6,7}(?:-\\d+-\\d{6,})*\\${this.extension}|\\.skein-(?:dataset|empty|new|writer)[^/]+)$`,
-		);
 	}
 
-	/** Claims the directory, until `close`. */
+	/** Claims the directory, until `close`. Earlier claims stay valid until `takeOver`. */
 	static async open(job: Job, address: string, sink: Sink): Promise<OutputDirectory> {
 		const parsed = parseFileAddress(address);
 		if (parsed.scheme === "file") await mkdir(parsed.path, { recursive: true });
@@ -50,15 +58,15 @@ export class OutputDirectory {
 		return directory;
 	}
 
-	/** A claim does not show whether its job is alive, so the later job wins. Returns the other files. */
+	get hadWriter(): boolean {
+		return Boolean(this.#earlierClaims?.length);
+	}
+
+	/** A claim does not show whether its job is alive, so the later job wins. Returns the files. */
 	async takeOver(): Promise<Set<string>> {
-		const names = await this.list();
-		names.delete(this.#claim);
-		const claims = [...names].filter((name) => name.startsWith(CLAIM_PREFIX));
-		if (claims.length === 0) return names;
-		this.#hadWriter = true;
-		await this.remove(claims);
-		return new Set([...(await this.list())].filter((name) => !name.startsWith(CLAIM_PREFIX)));
+		await this.requireClaim();
+		await this.remove(this.#earlierClaims ?? []);
+		return this.list();
 	}
 
 	async isClaimed(): Promise<boolean> {
@@ -74,7 +82,7 @@ export class OutputDirectory {
 	/** Removes what a killed job was writing: the drafts that nobody has changed since this job began. */
 	async removeDrafts(): Promise<void> {
 		const parsed = parseFileAddress(this.address);
-		if (!this.#hadWriter || parsed.scheme !== "file") return;
+		if (!this.hadWriter || parsed.scheme !== "file") return;
 		for (const { modified } of await this.#find(this.#claim)) await removeDrafts(parsed.path, modified);
 	}
 
@@ -83,26 +91,49 @@ export class OutputDirectory {
 	}
 
 	owns(address: string): boolean {
-		return address.startsWith(this.address) && this.#ownNames.test(address.slice(this.address.length));
+		const name = address.startsWith(this.address) ? address.slice(this.address.length) : "";
+		return BOOKKEEPING.test(name) || (PART.test(name) && name.endsWith(this.extension));
 	}
 
+	/** Leaves out the claims, and the hidden parts of other jobs that have one. */
 	async list(): Promise<Set<string>> {
-		const own = (await this.#find("")).filter(({ address }) => this.owns(address));
-		return new Set(own.map(({ address }) => address.slice(this.address.length)));
+		const names = (await this.#find("")).map(({ address }) => address.slice(this.address.length));
+		const claims = names.filter((name) => name.startsWith(CLAIM_PREFIX) && name !== this.#claim);
+		if (this.#earlierClaims === undefined && names.includes(INCOMPLETE_MARKER)) this.#refuseOtherFormat(names);
+		this.#earlierClaims ??= claims;
+		const isTaken = (name: string): boolean => claims.includes(CLAIM_PREFIX + name.split(".").at(-1));
+		return new Set(names.filter((name) => this.owns(this.address + name) && !isTaken(name)));
 	}
 
 	write(name: string, text = ""): Promise<void> {
-		return writeFile(this.address + name, text, this.#retries);
+		return this.#request((options) => writeFile(this.address + name, text, options));
 	}
 
 	remove(names: readonly string[]): Promise<void> {
 		return forEachConcurrently(names, CONCURRENCY, (name) =>
-			removeFile(this.address + name, { force: true, ...this.#retries }),
+			this.#request((options) => removeFile(this.address + name, { ...options, force: true })),
 		);
 	}
 
-	rename(moves: readonly (readonly [from: string, to: string])[]): Promise<void> {
-		return forEachConcurrently(moves, CONCURRENCY, ([from, to]) => renameFile(this.address, from, to));
+	/** Gives new files on a disk the permissions of an earlier one, which may have been private. */
+	async copyMode(from: string | undefined, names: readonly string[]): Promise<void> {
+		if (from === undefined || !this.address.startsWith("file:")) return;
+		const modeOf = async (name: string): Promise<number> => (await stat(new URL(this.address + name))).mode & 0o777;
+		const mode = await modeOf(from);
+		await forEachConcurrently(names, CONCURRENCY, async (name) => {
+			if ((await modeOf(name)) !== mode) await chmod(new URL(this.address + name), mode);
+		});
+	}
+
+	async rename(moves: readonly (readonly [from: string, to: string])[]): Promise<void> {
+		try {
+			await forEachConcurrently(moves, CONCURRENCY, (move) =>
+				this.#request((options) => renameFile(this.address, move, options)),
+			);
+		} catch (error) {
+			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
+			throw error;
+		}
 	}
 
 	/** A node on another machine writes a path to its own disk, where the user would not look for it. */
@@ -117,13 +148,35 @@ export class OutputDirectory {
 		);
 	}
 
-	/** The clean-up after a failure does not wait for an unreachable store. */
-	get #retries(): { readonly isKnown: boolean } {
-		return { isKnown: !this.#job.signal.aborted };
+	/** This job would remove the marker of parts that it does not replace. */
+	#refuseOtherFormat(names: readonly string[]): void {
+		const parts = names.filter((name) => PART.test(name));
+		if (parts.length === 0 || parts.some((name) => name.endsWith(this.extension))) return;
+		const problem = `${this.address} has unfinished output in another format, such as ${parts[0]}`;
+		throw invalid(this.#job.method, `${problem}; remove it, or write to another directory`);
+	}
+
+	/** The clean-up after a failure waits neither for an unreachable store nor for a silent one. */
+	async #request<T>(send: (options: { signal: AbortSignal; isKnown: boolean }) => Promise<T>): Promise<T> {
+		const { signal, clock } = this.#job;
+		let timer: Timer | undefined;
+		const startTimer = (): void => {
+			if (this.isCommitting || this.address.startsWith("file:")) return;
+			const error = new SkeinError("SKEIN_FILES_TIMEOUT", `${this.address} does not respond`);
+			timer = clock.schedule(CLEANUP_TIMEOUT_MS, () => this.#givenUp.abort(error));
+		};
+		if (signal.aborted) startTimer();
+		signal.addEventListener("abort", startTimer);
+		try {
+			return await send({ signal: this.#givenUp.signal, isKnown: this.isCommitting || !signal.aborted });
+		} finally {
+			signal.removeEventListener("abort", startTimer);
+			timer?.cancel();
+		}
 	}
 
 	#find(name: string): Promise<ListedFile[]> {
-		return collect(listFiles(this.address + name, this.#retries)).catch((error: unknown) => {
+		return this.#request((options) => collect(listFiles(this.address + name, options))).catch((error: unknown) => {
 			if (name !== "" && isSkeinError(error, "SKEIN_FILES_MISSING")) return [];
 			throw error;
 		});

@@ -8,7 +8,8 @@ import { invalid } from "../check-arguments.js";
 import type { Sink } from "../formats/format.js";
 import type { Plan, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
-import { functionsOfShuffle, hashUsedCode } from "../task/load-functions.js";
+import { hashUsedCode } from "../task/code-hashes.js";
+import { functionsOfShuffle } from "../task/load-functions.js";
 
 export const RECORD_NAME = ".skein-dataset.json";
 export const RECORD_VERSION = 1;
@@ -51,7 +52,7 @@ async function describeFunction({ entry: { id, fullId = id, fn }, captured }: Us
 	if (hasReference(values))
 		throw invalid(
 			"resume",
-			`${id} captures a reference, such as an actor or a channel, which cannot be compared with that of an earlier run; look it up inside the function`,
+			`${id} captures a reference, such as an actor, a channel or a Blob, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
 	return [fullId, values, classesIn(values), Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
 }

@@ -84,7 +84,7 @@ export function copierOf(value: unknown): () => unknown {
 }
 
 /** Nothing keeps what a reference stands for alive while it is in a block. */
-function decode(bytes: Uint8Array): unknown {
+export function decode(bytes: Uint8Array): unknown {
 	const value = decodeValue(bytes, 0, bytes.length);
 	if (takeLate() === undefined) return value;
 	throw new SkeinError(

@@ -5,7 +5,7 @@
 import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, copierOf } from "./blocks.js";
-import { comparerOf, identityOf } from "./keys.js";
+import { identityOf, orderOf } from "./keys.js";
 import { bind } from "./load-functions.js";
 import { checkpointAt, mapRows, throwIfAborted } from "./steps.js";
 import type { Batches, Shuffle } from "./task.js";
@@ -104,7 +104,6 @@ export async function* mergeEntries(batches: Batches, { fold }: Shuffle): AsyncG
 }
 
 export async function* toSortedRows(batches: Batches, shuffle: Shuffle): AsyncGenerator<unknown[]> {
-	const compare = comparerOf(shuffle);
 	const [keys, rows]: [unknown[], unknown[]] = [[], []];
 	for await (const entries of mergeEntries(batches, shuffle)) {
 		for (let at = 0; at < entries.length; at += 2) {
@@ -112,6 +111,6 @@ export async function* toSortedRows(batches: Batches, shuffle: Shuffle): AsyncGe
 			rows.push(shuffle.fold === undefined ? entries[at + 1] : { key: entries[at], value: entries[at + 1] });
 		}
 	}
-	const order = keys.map((_, at) => at).sort((a, b) => compare(keys[a], keys[b]));
+	const order = orderOf(keys, shuffle);
 	for (let at = 0; at < order.length; at += BATCH_VALUES) yield order.slice(at, at + BATCH_VALUES).map((n) => rows[n]);
 }

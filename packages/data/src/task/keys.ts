@@ -13,11 +13,14 @@ const RANK = { boolean: 0, number: 1, date: 2, string: 3, array: 4, invalid: 5, 
 export function comparerOf({ descending }: { readonly descending: boolean }): Compare {
 	const sign = descending ? -1 : 1;
 	const compare: Compare = (a, b) => {
+		if (typeof a === "number" && typeof b === "number" && (a < b || a > b)) return a < b ? -sign : sign;
+		if (typeof a === "string" && typeof b === "string") return a === b ? 0 : a < b ? -sign : sign;
 		const rank = rankOf(a);
 		const other = rankOf(b);
 		if (rank >= RANK.invalid || other >= RANK.invalid) return rank - other;
 		if (rank !== other) return sign * (rank - other);
 		if (rank === RANK.array) return compareArrays(a as unknown[], b as unknown[]);
+		if (rank === RANK.date) return sign * ((a as Date).getTime() - (b as Date).getTime());
 		return (a as number) < (b as number) ? -sign : (a as number) > (b as number) ? sign : 0;
 	};
 	const compareArrays = (a: unknown[], b: unknown[]): number => {
@@ -28,6 +31,13 @@ export function comparerOf({ descending }: { readonly descending: boolean }): Co
 		return sign * (a.length - b.length);
 	};
 	return compare;
+}
+
+/** Returns the indexes of the keys in their sorted order. Equal keys keep theirs. */
+export function orderOf(keys: readonly unknown[], order: { readonly descending: boolean }): number[] {
+	const compare = comparerOf(order);
+	const values = keys.every((key) => key instanceof Date) ? keys.map((key) => key.getTime()) : keys;
+	return keys.map((_, at) => at).sort((a, b) => compare(values[a], values[b]));
 }
 
 /** Returns a value by which a `Map` finds all keys that compare as equal. @throws SKEIN_DATA_INVALID */
@@ -53,7 +63,7 @@ function rankOf(key: unknown): number {
 	if (key === null) return RANK.null;
 	if (key === undefined) return RANK.undefined;
 	if (Array.isArray(key)) return RANK.array;
-	if (types.isDate(key)) return Number.isNaN(key.getTime()) ? RANK.invalid : RANK.date;
+	if (key instanceof Date || types.isDate(key)) return Number.isNaN(key.getTime()) ? RANK.invalid : RANK.date;
 	throw new SkeinError(
 		"SKEIN_DATA_INVALID",
 		`${inspect(key, { depth: 0, breakLength: Infinity })} cannot be a key of groupBy or sortBy; return a string, number, bigint, boolean or date, or an array of these for several fields`,

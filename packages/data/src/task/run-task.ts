@@ -21,13 +21,14 @@ import {
 } from "./task.js";
 
 export async function runTask(task: Task): Promise<TaskResult> {
-	const code = await loadFunctions(task);
+	const refusal = await loadFunctions(task);
 	const { input, steps, output } = task;
 	const summary: Summary = { rowsRead: 0, rows: 0, skipped: 0, problems: [] };
+	if (refusal !== undefined) return { blocks: [], summary, refusal };
 	let batches = read(input, summary);
 	if (output.kind === "rows" && output.limit !== undefined) batches = startSmall(batches, output.limit);
 	batches = steps.reduce<Batches>(applyStep, counted(batches, summary, "rowsRead"));
-	return { blocks: [], ...(await makeOutput(counted(batches, summary, "rows"), task)), summary, code };
+	return { blocks: [], ...(await makeOutput(counted(batches, summary, "rows"), task)), summary };
 }
 
 function read(input: Input, summary: Summary): Batches {

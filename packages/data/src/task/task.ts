@@ -5,19 +5,23 @@ import type { BadRow, Columns, Partition, Sink, Source } from "../formats/format
 /** Source code and its build cannot be compared, so the hash is stored under the language of the module. */
 export type CodeHash = Readonly<Partial<Record<"ts" | "js", string>>>;
 
-/** The version of a function that a node has. */
-export interface LoadedCode {
+/** Why a task has not started. Without a reason, its thread is being replaced, and loads no more functions. */
+export interface Refusal {
 	readonly node: string;
-	readonly id: string;
-	readonly hash: CodeHash;
+	/** The id of a function that the node lacks. */
+	readonly missing?: string;
+	/** The id of a function whose files have changed, so that the threads of the node may have different code. */
+	readonly edited?: string;
+	/** The node's versions of the functions, if the job has not allowed them all. */
+	readonly code?: Readonly<Record<string, CodeHash>>;
 }
 
 /** A user's function. It takes the captured values before its own arguments. */
 export interface SentFunction {
 	readonly id: string;
 	readonly captured: readonly unknown[];
-	/** With `resume`: the code that the program's node has, and that the others must have, too. */
-	readonly code?: { readonly node: string | undefined; readonly hash: CodeHash };
+	/** The indexes of the values that each task decodes for itself. */
+	readonly encoded: readonly number[];
 }
 
 export type Step<F = SentFunction> =
@@ -82,8 +86,8 @@ export interface Task<Data = Block> {
 	readonly steps: readonly Step[];
 	readonly output: Output;
 	readonly blockBytes: number;
-	/** Identifies the process that runs the job. */
-	readonly program: string;
+	/** Identifies the process that runs the job, and the versions of the functions that other processes may run. */
+	readonly check: { readonly program: string; readonly code: Readonly<Record<string, CodeHash>> } | undefined;
 }
 
 export interface Summary {
@@ -100,8 +104,7 @@ export interface TaskResult<Data = Block | string> {
 	readonly blocks: readonly OutputBlock<Data>[];
 	readonly value?: unknown;
 	readonly columns?: Columns | undefined;
-	/** Empty if the task ran in the process of the job. */
-	readonly code?: readonly LoadedCode[];
+	readonly refusal?: Refusal;
 }
 
 export type Batches = AsyncIterable<unknown[]> | Iterable<unknown[]>;

@@ -9,6 +9,14 @@ import { field, forEachChild, isNode, type SyntaxNode, syntaxText } from "../sou
 import { createImportResolver } from "./resolve-import.js";
 import { CodeReader, pathOf, type ReadModule } from "./used-code.js";
 
+const inodes = new Map<string, number | undefined>();
+const inodeOf = (file: string): number | undefined => statSync(file, { throwIfNoEntry: false })?.ino;
+
+/** Lets `describeUsedCode` notice that the directory of a module was swapped for another, which changes no file's times. */
+export function rememberModules(modules: readonly string[]): void {
+	for (const file of new Set(modules.map(pathOf))) inodes.set(file, inodeOf(file));
+}
+
 /**
  * Returns a string that changes with the function, with what it uses of its module, and with the program's modules and
  * JSON files that these parts import, directly or not. Formatting, comments and types do not count. Undefined if the
@@ -40,8 +48,10 @@ export function describeUsedCode(module: string, id: string, startedAt = Infinit
 	const own = reader.read(path);
 	const texts = own === undefined ? [describeFile(path)] : usedNodes(own, id).map((node) => describe(node, path));
 	for (const file of imported) texts.push(describeFile(file));
-	const times = [path, ...imported].map((file) => Math.floor(statSync(file).mtimeMs));
-	if (times.some((time) => time > startedAt && time <= realDate())) texts.push(String(startedAt));
+	// Tools such as rsync and tar preserve the modification time.
+	const times = [path, ...imported].map((file) => Math.floor(statSync(file).ctimeMs));
+	const isSwapped = startedAt !== Infinity && inodes.has(path) && inodes.get(path) !== inodeOf(path);
+	if (isSwapped || times.some((time) => time > startedAt && time <= realDate())) texts.push(String(startedAt));
 	return texts.filter((text) => text !== "").join("\n");
 }
 

@@ -13,7 +13,7 @@ type Columns = Map<string, StoredType>;
 const MAX_GROUP_ROWS = 65_536;
 const MAX_GROUP_BYTES = 32 * 1024 * 1024;
 
-const STORED: Record<StoredType, Omit<SchemaElement, "name">> = {
+export const STORED: Record<StoredType, Omit<SchemaElement, "name">> = {
 	null: { type: "INT32", logical_type: { type: "NULL" } },
 	string: { type: "BYTE_ARRAY", converted_type: "UTF8" },
 	number: { type: "DOUBLE" },
@@ -49,8 +49,7 @@ export async function* encodeParquet(
 		for (const [at, chunk] of group.columns.entries()) chunk.meta_data!.type = writer.schema[at + 1]!.type!;
 	await writer.finish();
 	yield output.getBytes();
-	// Readers find columns by name, so their order does not matter.
-	return Array.from(columns, ([name, type]) => `${name}: ${type}`).sort();
+	return Array.from(columns, ([name, type]) => `${name}: ${type}`);
 }
 
 async function* rowGroups(batches: Batches): AsyncGenerator<Row[]> {

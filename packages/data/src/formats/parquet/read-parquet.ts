@@ -85,7 +85,7 @@ async function* readRowGroups({ file, range, options }: Reading<ReadParquetOptio
 	}
 }
 
-const metadataOf = (file: OpenedFile): Promise<FileMetaData> =>
+export const metadataOf = (file: OpenedFile): Promise<FileMetaData> =>
 	parquetMetadataAsync(bufferOf(file), { initialFetchSize: FOOTER_BYTES }).catch(unreadable(file));
 
 /** hyparquet asks for all columns at once. */

@@ -1,0 +1,193 @@
+/**
+ * Writes the parts of one job, and makes them the output of their directory.
+ *
+ * W1  a task writes a part under a hidden name that only its job and partition have, and the program renames it. So a
+ *     retried task adds no second copy, and a node that was given up cannot change the output later.
+ * W2  earlier parts, also hidden ones, are not touched before all new ones are written.
+ * W3  while the visible parts are not the whole output of one job, the directory has a marker.
+ * W4  a job that has lost its claim to a later one fails, and leaves the visible parts alone.
+ * W5  a job takes over from earlier ones as late as it can: with all its parts, or with `resume` with the first.
+ */
+import { Readable } from "node:stream";
+import { forEachConcurrently } from "@skein/files";
+import { isSkeinError, SkeinError } from "@skein/kernel";
+import { INCOMPLETE_MARKER } from "../formats/addresses.js";
+import type { Sink } from "../formats/format.js";
+import { writeRows } from "../formats/write-rows.js";
+import type { Job } from "./job.js";
+import { collect, mapInOrder } from "./map-in-order.js";
+import { HIDDEN_PREFIX, type OutputDirectory } from "./output-directory.js";
+import { PartColumns } from "./part-columns.js";
+import type { Piece } from "./pieces.js";
+import { numbered, type Pipeline } from "./pipeline.js";
+import { RECORD_NAME, type ResumeRecord } from "./resume-record.js";
+
+interface PartOptions {
+	readonly sink: Sink;
+	readonly resume: boolean;
+	readonly record: ResumeRecord;
+	/** The files of the directory, if the job continues an earlier run. */
+	readonly resumed?: ReadonlySet<string> | undefined;
+}
+
+/** Marks a finished partition that had no rows. */
+const EMPTY_PREFIX = ".skein-empty-";
+
+export class PartWriter {
+	readonly #job: Job;
+	readonly #directory: OutputDirectory;
+	readonly #options: PartOptions;
+	readonly #columns: PartColumns;
+	/** The current names of the job's parts, by their numbers. */
+	readonly #parts = new Map<string, string>();
+	/** The numbers of the partitions that an earlier run has finished. */
+	readonly #done = new Set<string>();
+	#begun: Promise<void> | undefined;
+
+	constructor(job: Job, directory: OutputDirectory, options: PartOptions) {
+		this.#job = job;
+		this.#directory = directory;
+		this.#options = options;
+		this.#columns = new PartColumns(job, options.sink);
+	}
+
+	async write(pipeline: Pipeline, listed: readonly Piece[] | undefined): Promise<void> {
+		const { sink, record, resumed } = this.#options;
+		const job = this.#job;
+		if (resumed !== undefined) await this.#resume(resumed);
+		if (listed !== undefined) pipeline.setTotal(Math.max(0, listed.length - this.#done.size));
+		if (!record.replaces) {
+			await this.#begin();
+			await this.#directory.write(INCOMPLETE_MARKER);
+		}
+		let count = 0;
+		const start = (piece: Piece) => job.own(this.#writePartition(pipeline, piece, numbered(count++)));
+		await collect(mapInOrder(listed ?? pipeline.pieces, start, job.summaryLimits));
+		await this.#forEachPart(async (number, address) => {
+			if (await this.#columns.widen(number, address, this.#hiddenAddress(number))) await this.#add(number);
+		});
+		if (this.#parts.size > 0) return;
+		// Readers take a directory without files for a mistake.
+		await writeRows(sink, this.#hiddenAddress(numbered(0)), Readable.from([]), { signal: job.signal });
+		await this.#add(numbered(0));
+	}
+
+	async commit(): Promise<void> {
+		const { resume, record } = this.#options;
+		const directory = this.#directory;
+		await this.#begin();
+		const found = await directory.list();
+		await directory.requireClaim();
+		const moves = [...this.#parts].map(([number, name]) => [name, this.#finalName(number)] as const);
+		for (const [name] of moves) if (!found.delete(name)) throw directory.missing(name);
+		const earlier = [...found].find((name) => name.startsWith("part-"));
+		await directory.copyMode(earlier, [...this.#parts.values()]);
+		for (const [, name] of moves) found.delete(name);
+		// This stops the renames of an earlier job.
+		await directory.remove([...found].filter((name) => name.startsWith(HIDDEN_PREFIX)));
+		await directory.removeDrafts();
+		this.#job.signal.throwIfAborted();
+		if (record.replaces) {
+			if (resume) await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts: [...this.#parts.keys()] }));
+			await directory.write(INCOMPLETE_MARKER);
+		}
+		directory.isCommitting = true;
+		try {
+			await directory.rename(moves.filter(([from, to]) => from !== to));
+			await directory.remove([...found].filter((name) => name.startsWith("part-")));
+			await directory.requireClaim();
+			await directory.remove([INCOMPLETE_MARKER]);
+		} catch (cause) {
+			if (!record.replaces || !isSkeinError(cause)) throw cause;
+			const message = `${cause.message}. ${directory.address} may now have both old and new parts, and is marked as incomplete; run the job again`;
+			throw new SkeinError(cause.code, message, { cause, details: cause.details });
+		} finally {
+			directory.isCommitting = false;
+		}
+	}
+
+	/** Call it when the job has stopped. */
+	async abort(): Promise<void> {
+		const { resume, record } = this.#options;
+		if (resume && this.#begun !== undefined) return;
+		const hidden = [...(await this.#directory.list())].filter((name) => name.endsWith(record.id));
+		await this.#directory.remove(hidden);
+		if (record.replaces || !(await this.#directory.isClaimed())) return;
+		await this.#directory.remove([...this.#parts.values()]);
+		await this.#directory.remove([INCOMPLETE_MARKER]);
+	}
+
+	/** Takes over, and forgets the progress of earlier jobs, beginning with the record that describes it. */
+	#begin(): Promise<void> {
+		const directory = this.#directory;
+		this.#begun ??= directory.takeOver().then(async (existing) => {
+			if (existing.has(RECORD_NAME)) await directory.remove([RECORD_NAME]);
+			await directory.remove([...existing].filter((name) => name.startsWith(EMPTY_PREFIX)));
+			if (this.#options.resume) await directory.write(RECORD_NAME, JSON.stringify(this.#options.record));
+		});
+		return this.#begun;
+	}
+
+	/** If a partition has several parts, the one with its plain number is written last. */
+	async #resume(existing: ReadonlySet<string>): Promise<void> {
+		const { replaces, parts } = this.#options.record;
+		const renamed = new Set(parts);
+		this.#begun = Promise.resolve();
+		for (const name of existing) {
+			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
+			const isOwn = !replaces || (renamed.has(number) && !existing.has(this.#hiddenName(number)));
+			if (name === this.#hiddenName(number) || (isOwn && name === this.#finalName(number)))
+				this.#parts.set(number, name);
+			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
+		}
+		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
+		await this.#forEachPart((number, address) => this.#columns.add(number, address));
+	}
+
+	async #writePartition(pipeline: Pipeline, piece: Piece, partition: string): Promise<void> {
+		const { sink, resume, resumed } = this.#options;
+		if (this.#done.has(partition)) return;
+		const outputOf = (suffix: string) =>
+			({ kind: "file", sink, address: this.#hiddenAddress(partition + suffix) }) as const;
+		for (const { summary, suffix, columns } of await pipeline.process(piece, outputOf)) {
+			const number = partition + suffix;
+			if (resume) await this.#begin();
+			if (summary.rows > 0) {
+				await this.#columns.add(number, this.#hiddenAddress(number), resumed === undefined ? columns : undefined);
+				await this.#add(number);
+			} else if (resume && suffix === "") {
+				await this.#directory.requireClaim();
+				await this.#directory.write(EMPTY_PREFIX + partition);
+			}
+		}
+	}
+
+	async #add(number: string): Promise<void> {
+		const hidden = this.#hiddenName(number);
+		const name = this.#options.record.replaces ? hidden : this.#finalName(number);
+		await this.#directory.requireClaim();
+		await this.#directory.requireVisible(hidden);
+		this.#parts.set(number, name);
+		if (name !== hidden) await this.#directory.rename([[hidden, name]]);
+	}
+
+	#forEachPart(work: (number: string, address: string) => Promise<void>): Promise<void> {
+		return forEachConcurrently([...this.#parts], this.#job.limits.running(), ([number, name]) => {
+			this.#job.signal.throwIfAborted();
+			return work(number, this.#directory.address + name);
+		});
+	}
+
+	/** Globs of other tools match hidden files, so this has no extension. */
+	#hiddenName(number: string): string {
+		return `${HIDDEN_PREFIX}${number}.${this.#options.record.id}`;
+	}
+
+	#hiddenAddress(number: string): string {
+		return this.#directory.address + this.#hiddenName(number);
+	}
+
+	#finalName(number: string): string {
+		return `part-${number}${this.#directory.extension}`;
+	}
+}
