@@ -3,7 +3,7 @@
  * for each call.
  *
  * B1  a block that was lost or freed is recomputed when a task needs it. One run restores all blocks of its task.
- * B2  blocks of two runs are used together only if both divided the rows alike.
+ * B2  blocks of two runs are used together only if both gave the same bytes.
  */
 import { isDeepStrictEqual } from "node:util";
 import { isSkeinError } from "@skein/kernel";
@@ -98,4 +98,4 @@ export async function withLineage(run: () => Promise<Taken>): Promise<TaskResult
 
 /** A single block has all rows of its task, whatever they are. */
 const divisionOf = (blocks: Taken["blocks"]): unknown[] =>
-	blocks.map(({ range, count, keys }) => (blocks.length === 1 ? range : [range, count, keys]));
+	blocks.map(({ range, count, checksum }) => (blocks.length === 1 ? range : [range, count, checksum]));

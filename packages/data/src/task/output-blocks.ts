@@ -2,6 +2,7 @@
  * Turns what a task passes on into blocks of bounded size. Each large one goes to the node's object store as soon as it
  * is full, so the memory of a task does not grow with its partition.
  */
+import { crc32 } from "node:zlib";
 import { findCurrentTask, openObjectStore, SMALL } from "@skein/runtime/seam";
 import { BlockWriter } from "./blocks.js";
 import { type Compare, comparerOf } from "./keys.js";
@@ -64,7 +65,8 @@ export async function toEntryBlocks(
 async function finish(writer: BlockWriter, isKept = true): Promise<OutputBlock> {
 	const block = writer.finish();
 	const bytes = block.bytes.length;
-	return { count: writer.count, bytes, range: 0, keys: [], data: isKept && bytes > SMALL ? await keep(block) : block };
+	const known = { count: writer.count, bytes, checksum: crc32(block.bytes), range: 0, keys: [] };
+	return { ...known, data: isKept && bytes > SMALL ? await keep(block) : block };
 }
 
 /** Only older reports can be dropped, and the task waits until the job has acted on this one. */

@@ -60,6 +60,7 @@ export interface OutputBlock<Data = Block | string> {
 	readonly data: Data;
 	readonly count: number;
 	readonly bytes: number;
+	readonly checksum: number;
 	/** For entries: the index of their range, and sorted samples that include the first and the last key. */
 	readonly range: number;
 	readonly keys: readonly unknown[];
