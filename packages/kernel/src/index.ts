@@ -244,7 +244,7 @@ export { splitLines } from "./split-lines.js";
 export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
 export { guardLog, warnOfLostLog } from "./sqlite-log.js";
 export { syncDirectory } from "./sync-directory.js";
-export { findSystemCalls } from "./system-calls.js";
+export { findSystemCalls, lazySystemCalls } from "./system-calls.js";
 export { TimerHeap } from "./timer-heap.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
 export { isRecord, isThenable } from "./type-guards.js";

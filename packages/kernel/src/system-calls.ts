@@ -21,14 +21,22 @@ export interface SystemCalls {
 
 const READ_AND_WRITE = 3;
 
-let calls: SystemCalls | undefined;
-let wasTried = false;
-
-export function findSystemCalls(): SystemCalls | undefined {
-	if (!wasTried) calls = load();
-	wasTried = true;
-	return calls;
+function once<T>(create: () => T): () => T {
+	let created: { readonly value: T } | undefined;
+	return () => {
+		created ??= { value: create() };
+		return created.value;
+	};
 }
+
+export const findSystemCalls: () => SystemCalls | undefined = once(load);
+
+/** Returns a function that calls `bind` at its first use. Its result is undefined where system calls are not available. */
+export const lazySystemCalls = <T>(bind: (system: SystemCalls) => T): (() => T | undefined) =>
+	once(() => {
+		const system = findSystemCalls();
+		return system && bind(system);
+	});
 
 function load(): SystemCalls | undefined {
 	if (process.platform !== "linux") return undefined;

@@ -6,7 +6,7 @@
  * H2  a huge page of a file is mapped as one only if its address and its position in the file are multiples of its size.
  */
 import { writeSync } from "node:fs";
-import { findSystemCalls } from "@skein/kernel";
+import { findSystemCalls, lazySystemCalls } from "@skein/kernel";
 
 /** Bytes in memory that the threads of a process share. */
 export interface SharedView {
@@ -119,18 +119,13 @@ interface Calls {
 	madvise(at: number, byteLength: number, command: number): number;
 }
 
-let calls: Calls | undefined;
-
-function findCalls(): Calls | undefined {
-	const system = findSystemCalls();
-	if (calls !== undefined || system === undefined) return calls;
+const findCalls = lazySystemCalls((system): Calls => {
 	// It copies nothing here, and returns its first argument.
 	const memmove = system.declare("intptr_t memmove(void *, intptr_t, size_t)");
-	calls = {
+	return {
 		addressOf: (memory) => Number(memmove(new Uint8Array(memory, 0, 1), 0, 0)),
 		mmap: system.declare("intptr_t mmap(intptr_t, size_t, int, int, int, int64_t)"),
 		munmap: system.declare("int munmap(intptr_t, size_t)"),
 		madvise: system.declare("int madvise(intptr_t, size_t, int)"),
 	};
-	return calls;
-}
+});

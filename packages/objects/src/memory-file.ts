@@ -9,7 +9,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, readlinkSync, readSync, writeSync } from "node:fs";
-import { findSystemCalls, realClock, type Timer } from "@skein/kernel";
+import { lazySystemCalls, realClock, type Timer } from "@skein/kernel";
 import { mapAsShared, mapPrivately, type SharedView, useHugePages } from "./map-memory.js";
 
 /** How others of this machine find the memory. */
@@ -42,18 +42,7 @@ const [FOR_WRITING, NONE] = [1, 2];
 /** Somebody who opens the file during a lease waits, and the owner gets this signal, which programs ignore. */
 const IGNORED_SIGNAL = 23;
 
-let library: Library | undefined;
-let wasTried = false;
-
-function findLibrary(): Library | undefined {
-	if (!wasTried) library = load();
-	wasTried = true;
-	return library;
-}
-
-function load(): Library | undefined {
-	const system = findSystemCalls();
-	if (system === undefined) return undefined;
+const findLibrary = lazySystemCalls((system): Library => {
 	const create = system.declare("int memfd_create(const char *, unsigned int)");
 	const fcntl = system.declare("int fcntl(int, int, int64_t)");
 	const close = system.declare("int close(int)");
@@ -81,7 +70,7 @@ function load(): Library | undefined {
 			return true;
 		},
 	};
-}
+});
 
 /** Closes the files of objects that are garbage. */
 const unclosed = new FinalizationRegistry<number>(closeSync);

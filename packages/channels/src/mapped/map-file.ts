@@ -5,7 +5,7 @@
  * creator's descriptors, together with a pipe that wakes the creator's event loop.
  */
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, unlinkSync, writeSync } from "node:fs";
-import { findSystemCalls } from "@skein/kernel";
+import { lazySystemCalls } from "@skein/kernel";
 
 /** How another process finds the file. */
 export interface MappedFile {
@@ -136,20 +136,9 @@ const [HUGE, COLLAPSE] = [14, 25];
 /** 50 ms, as a `timespec`. A thread cannot be terminated during a futex wait, so it wakes up periodically. */
 const FUTEX_TIMEOUT = new BigInt64Array([0n, 50_000_000n]);
 
-let library: Library | undefined;
-let wasTried = false;
-
-/** Returns undefined if `koffi` is not installed, or if the platform is not supported. */
-function findLibrary(): Library | undefined {
-	if (!wasTried) library = load();
-	wasTried = true;
-	return library;
-}
-
-function load(): Library | undefined {
+const findLibrary = lazySystemCalls((system): Library | undefined => {
 	const futex = FUTEX[process.arch];
-	const system = futex === undefined ? undefined : findSystemCalls();
-	if (system === undefined) return undefined;
+	if (futex === undefined) return undefined;
 	const advise = system.declare("int madvise(void *, size_t, int)");
 	const allocate = system.declare("int posix_fallocate(int, int64_t, int64_t)");
 	const pipe2 = system.declare("int pipe2(void *, int)");
@@ -178,7 +167,7 @@ function load(): Library | undefined {
 			return [ends[0]!, ends[1]!];
 		},
 	};
-}
+});
 
 /** Asks the kernel for huge pages. Nothing happens if it has none, or if `koffi` is not installed. */
 export const useHugePages = (memory: ArrayBufferLike): void => findLibrary()?.useHugePages(new Uint8Array(memory));
