@@ -26,7 +26,9 @@ const MAX_COMPARED_FILES = 100_000;
 export async function* filesOf({ addresses, format }: Source, signal: AbortSignal): AsyncGenerator<Match> {
 	// Tools put markers such as `_SUCCESS` and checksums next to their output. `_year=2026` is data.
 	const ignored = format === "files" ? /\/\./ : /\/(?:\.|_(?![^/]*=))|_\$folder\$$/;
-	const includes = (path: string): boolean => format !== "files" && !ignored.test(`/${path}`);
+	// The marker is not ignored, so that a job that has written no part yet is noticed too.
+	const isIgnored = (path: string): boolean => ignored.test(`/${path}`.replace(INCOMPLETE_MARKER, ""));
+	const includes = (path: string): boolean => format !== "files" && !isIgnored(path);
 	for (const address of addresses) {
 		const directory = address.replace(/\/*$/, "/");
 		let isMissing = true;
@@ -37,7 +39,7 @@ export async function* filesOf({ addresses, format }: Source, signal: AbortSigna
 		const earlier = new BoundedMap<string, string>(MAX_COMPARED_FILES);
 		for await (const file of listMatches(address, { signal }, { includes, onUnmatched, onMissing })) {
 			const { version } = file;
-			if (file.address.startsWith(directory) && ignored.test(file.address.slice(directory.length - 1))) {
+			if (file.address.startsWith(directory) && isIgnored(file.address.slice(directory.length))) {
 				onUnmatched(file.address);
 				continue;
 			}
@@ -63,8 +65,9 @@ function watchMarkers(format: Source["format"]) {
 	let latest = "";
 	function onMatched(address: string): void {
 		latest = address;
-		const directory = address.replace(/part-\d[^/]*$/, "");
-		if (incomplete.has(directory))
+		const directory = address.slice(0, address.lastIndexOf("/") + 1);
+		const name = address.slice(directory.length);
+		if (name === INCOMPLETE_MARKER || (name.startsWith("part-") && incomplete.has(directory)))
 			throw new SkeinError(
 				"SKEIN_DATA_INVALID",
 				`${directory} is incomplete: the dataset that writes it has not finished; run that again, or remove ${INCOMPLETE_MARKER} to read the parts as they are`,

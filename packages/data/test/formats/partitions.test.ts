@@ -58,6 +58,12 @@ it.each([
 	expect((await read("parquet", `${directory}/**/*.pq`)).rows).toHaveLength(1);
 });
 
+it("refuses a subdirectory whose job has written no part yet", async () => {
+	const directory = newPath();
+	for (const path of ["1/part-0", "2/.skein-incomplete"]) await write("lines", [], { path: `${directory}/${path}` });
+	for (const glob of ["", "*"]) await expect(read("lines", `${directory}/${glob}`)).rejects.toThrow("2/ is incomplete");
+});
+
 it("refuses a missing name in braces, and a link that would double rows", async () => {
 	const directory = newPath();
 	mkdirSync(`${directory}/2026`, { recursive: true });
