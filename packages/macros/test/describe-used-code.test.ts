@@ -22,6 +22,8 @@ it.each<[string, Record<string, string>?]>([
 	['import c from "./c.json" with { type: "json" }; const f = () => c;', { "c.json": "@" }],
 	['const f = () => import("./a.js");', { "a.ts": 'export * from "./b.js";', "b.ts": "export const b = @;" }],
 	['import f from "./a.cjs";', { "a.cjs": 'module.exports = require("./b.cjs");', "b.cjs": "exports.b = @;" }],
+	['const f = () => createRequire(import.meta.url)("./c.json");', { "c.json": "@" }],
+	['const load = createRequire(import.meta.url); const f = () => load("./c.json");', { "c.json": "@" }],
 	['import "./a.js";', { "a.ts": "globalThis.f = () => @;" }],
 	['import { f } from "./a.js";', { "a.ts": "class T {} T.rate = @; export const f = () => T.rate;" }],
 	['import Decimal from "decimal.js"; Decimal.set({ precision: @ }); const f = () => new Decimal(1);'],

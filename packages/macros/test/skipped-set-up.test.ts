@@ -17,6 +17,7 @@ const FILES = {
 	"node_modules/twice/package.json": "{}",
 	"node_modules/axios/node_modules/twice/package.json": "{}",
 	"index.js": 'export * from "./state.js";',
+	"config.js": 'import dayjs from "dayjs";\ndayjs.extend(utc);\nexport const input = [];',
 	"zone.js": 'import { Settings } from "luxon"; Settings.defaultZone = "UTC";',
 	"state.js": `import _ from "lodash"; import axios from "axios"; import dayjs from "dayjs"; import dotenv from "dotenv"; import fs from "node:fs";
 import { DateTime, Settings } from "luxon";
@@ -47,6 +48,12 @@ function reported(statements: string, functions = 'import { f } from "./jobs.js"
 		rmSync(folder, { recursive: true });
 	}
 }
+
+it("reports set-up in a module from which only the program takes something", () => {
+	const head = 'import { input } from "./config.js";';
+	expect(reported("await spawnFn(() => dayjs(cache));", head)).toEqual(["dayjs.extend(utc)"]);
+	expect(reported("await spawnFn(() => dayjs(cache, input));", head)).toEqual([]);
+});
 
 describe("set-up that the functions of another module", () => {
 	it.each([

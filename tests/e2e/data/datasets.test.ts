@@ -26,7 +26,6 @@ import {
 	lookedUp,
 	paged,
 	promised,
-	scribbling,
 	shared,
 	sortedByKey,
 	spelled,
@@ -67,10 +66,6 @@ describe("steps", () => {
 		const table = new Map(range(20_000).map((n) => [n, `#${n}`]));
 		expect(await lookedUp(fromItems(range(70), { partitionSize: 1 }), table)).toEqual(range(70).map((n) => `#${n}`));
 		expect(await lookedUp(fromItems([]), new Map())).toEqual([]);
-	});
-
-	it("get their own copy of a large captured typed array", async () => {
-		expect(await scribbling(fromItems(range(4)), new Float32Array(400_000)).toArray()).toEqual([1, 1, 1, 1]);
 	});
 
 	it("get a copy of each item, whether it is plain, large or cyclic", async () => {

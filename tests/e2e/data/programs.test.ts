@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, vi } from "vitest";
-import { startNode } from "../../support/start-node.js";
+import { fixture, startNode } from "../../support/start-node.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 240_000 });
@@ -45,6 +45,16 @@ it("tells equal closures of two modules apart", async () => {
 			console.log(...(await eu.load()), ...(await us.load()));`,
 	});
 	expect(await project.skein("run", "app.ts")).toMatchObject({ code: 0, stderr: "", stdout: "eu1 us1\n" });
+});
+
+it("gives each task its own copy of a large captured typed array", async () => {
+	using project = userProject({
+		"app.ts": `import { fromItems } from "skein/data";
+			const count = (scratch: Float32Array) => fromItems([1, 2, 3]).map(() => ++scratch[0]).toArray();
+			console.log(await count(new Float32Array(400_000)));`,
+	});
+	const run = await project.node("--require", fixture("without-koffi.cjs"), "--import", "skein/register", "app.ts");
+	expect(run).toMatchObject({ stdout: "[ 1, 1, 1 ]\n" });
 });
 
 it("uses a node in another directory, and notices if it has an older helper or another program", async () => {

@@ -2,9 +2,11 @@
  * Finds set-up that only the program runs, and that reaches its functions through another module, a package, a module of
  * Node.js or a global variable. `find-left-out.ts` finds what an entry's functions use directly.
  *
- * Most entries have no set-up, and then no other file is examined.
+ * Most entries have no set-up, and then no other file is parsed.
  */
-import { dirname, relative } from "node:path";
+import { readFileSync, statSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { isUserFile } from "../project/nearest-package.js";
 import { findInstalled, withDependencies } from "../reach/installed-packages.js";
 import { importsOf } from "../reach/known-functions.js";
 import { packageOf, SetUpTargets, type Target } from "../reach/set-up-targets.js";
@@ -25,6 +27,8 @@ import { runCheck } from "./run-check.js";
 const NETWORK = /^node:(?:dns|net|tls|https?)$/;
 const AGENT_CLIENTS = ["node:http", "node:https", "axios", "got", "node-fetch", "superagent", "needle", "request"];
 const FETCH_CLIENTS = ["global:fetch", "undici", "ky", "ofetch"];
+/** A line such as `Decimal.set(` or `axios.defaults.timeout = `. */
+const SET_UP_LINE = /(?:^|; ?)(\w+)(?:\.\w+)*\.(?:(?:config|extend|register|set|use)\w*\(|\w+ = )/gm;
 
 /** @param entry an absolute path */
 export const findSkippedSetUp = (entry: string): Diagnostic[] =>
@@ -147,11 +151,23 @@ class SetUpCheck {
 		return [...files];
 	}
 
-	#importsOf(file: string, isOnlyForEffect: boolean): string[] {
+	#importsOf(file: string, isOnlySetUp: boolean): string[] {
 		return importsOf(file, this.#codeOf(file))
-			.filter((one) => !isOnlyForEffect || one.isForEffect === true)
+			.filter((one) => !isOnlySetUp || one.isForEffect === true || seemsToSetUp(one.specifier, file))
 			.flatMap(({ specifier, kind }) => this.#targets.fileOf(specifier, file, kind) ?? []);
 	}
+}
+
+/** Whether the text of a module changes one of its imports. The parser and the resolver would delay each start. */
+function seemsToSetUp(specifier: string, from: string): boolean {
+	if (!specifier.startsWith(".")) return false;
+	const path = join(dirname(from), specifier);
+	const file = [path.replace(/js$/, "ts"), path, `${path}.ts`, `${path}.js`].find(
+		(one) => isUserFile(one) && statSync(one, { throwIfNoEntry: false })?.isFile(),
+	);
+	const code = file === undefined ? "" : readFileSync(file, "utf8");
+	const imported = new Set(code.match(/\bimport [^"']+/g)?.flatMap((line) => line.split(/\W+/)));
+	return [...code.matchAll(SET_UP_LINE)].some((match) => imported.has(match[1]!));
 }
 
 function usedTargets(code: readonly UsedCode[]): ReadonlySet<Target> {

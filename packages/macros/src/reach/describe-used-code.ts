@@ -29,8 +29,10 @@ export function describeUsedCode(module: string, id: string, startedAt = Infinit
 	const resolve = createImportResolver();
 	const imported = new Set<string>();
 	const describe = (root: SyntaxNode, file: string): string => {
+		const made = reader.read(file)!.scanned.module.code.matchAll(/(?<![\w$])([\w$]+)\s*=\s*[\w.]*createRequire\(/g);
+		const requires = ["require", ...Array.from(made, (match) => match[1]!)];
 		const visit = (node: SyntaxNode): void => {
-			const specifier = specifierOf(node);
+			const specifier = specifierOf(node, requires);
 			const kind = node.type === "CallExpression" ? "require" : "import";
 			const found = typeof specifier === "string" ? resolve(specifier, file, kind) : undefined;
 			if (found !== undefined && isOwn(found)) imported.add(found);
@@ -82,10 +84,17 @@ function usedNodes({ scanned, units }: ReadModule, id: string): SyntaxNode[] {
 	return [...closures, ...units.filter((unit) => unit.kind === "always" || used.has(unit))].map(({ node }) => node);
 }
 
-/** For static and dynamic imports, re-exports and `require`. */
-function specifierOf(node: SyntaxNode): unknown {
+/** For static and dynamic imports, re-exports and `require`, which has these names. */
+function specifierOf(node: SyntaxNode, requires: readonly unknown[]): unknown {
 	if (field(node, "importKind") === "type" || field(node, "exportKind") === "type") return undefined;
-	const isRequire = node.type === "CallExpression" && field(field(node, "callee") as SyntaxNode, "name") === "require";
+	const callee = calleeOf(node);
+	const maker = callee && calleeOf(callee);
+	const isRequire = maker
+		? field(maker, "name") === "createRequire"
+		: callee && requires.includes(field(callee, "name"));
 	const source = isRequire ? (field(node, "arguments") as unknown[])[0] : field(node, "source");
 	return isNode(source) ? field(source, "value") : undefined;
 }
+
+const calleeOf = (node: SyntaxNode): SyntaxNode | undefined =>
+	node.type === "CallExpression" ? (field(node, "callee") as SyntaxNode) : undefined;
