@@ -109,3 +109,14 @@ it("threads take the code that earlier threads have compiled, where Node can kee
 	writeFileSync(cache, "");
 	expect(await takesCode({})).toBe(false);
 });
+
+it("the main thread uses the compile cache if it has the loader", async () => {
+	using project = userProject({
+		"app.js": `import module from "node:module"; console.log(String(module.getCompileCacheDir?.()));`,
+	});
+	const { stdout } = await runCommand(process.execPath, ["--import", "skein/register", "app.js"], {
+		cwd: project.folder,
+		env: { NODE_COMPILE_CACHE: undefined },
+	});
+	expect(stdout).toContain("flushCompileCache" in module ? "node_modules/.cache/skein" : "undefined");
+});
