@@ -56,7 +56,8 @@ function interleave(keys: readonly unknown[], rows: readonly unknown[]): unknown
 }
 
 function drain(groups: Groups): unknown[] {
-	const entries = [...groups.values()].flat();
+	const entries: unknown[] = [];
+	for (const group of groups.values()) entries.push(group[0], group[1]);
 	groups.clear();
 	return entries;
 }
@@ -90,7 +91,8 @@ export async function* mergeEntries(batches: Batches, { fold }: Shuffle): AsyncG
 	const groups: Groups = new Map();
 	for await (const entries of batches) {
 		for (let at = 0; at < entries.length; at += 2) {
-			const [key, value] = [entries[at], entries[at + 1]];
+			const key = entries[at];
+			const value = entries[at + 1];
 			const identity = identityOf(key);
 			const group = groups.get(identity);
 			if (group === undefined) groups.set(identity, [key, value]);

@@ -6,6 +6,7 @@ import { fileError, nameBelow } from "../file-error.js";
 import { recordUse, withoutSecrets } from "../files-in-use.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { withRetries } from "../with-retries.js";
+import { areAdjacent } from "./adjacent-bytes.js";
 import { type Bandwidth, ReadAhead } from "./read-ahead.js";
 import { type LinesOptions, readLineBatches } from "./read-lines.js";
 
@@ -304,10 +305,3 @@ export class OpenedFile implements AsyncDisposable {
 		});
 	}
 }
-
-/** Blocks that arrived in one range follow each other in its memory. */
-const areAdjacent = (blocks: readonly Uint8Array[]): boolean =>
-	blocks.slice(1).every(({ buffer, byteOffset }, i) => {
-		const previous = blocks[i]!;
-		return buffer === previous.buffer && byteOffset === previous.byteOffset + previous.length;
-	});

@@ -1,6 +1,7 @@
 /** Cuts encoded text at line endings, so that each piece can be decoded by itself. */
 import { isAscii } from "node:buffer";
 import { SkeinError } from "@skein/kernel";
+import { joinBytes } from "./adjacent-bytes.js";
 import type { TextEncoding } from "./text-encoding.js";
 
 export interface LineRange {
@@ -40,7 +41,7 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>, range: Line
 		const stop = afterNextEnding(slice, Math.max(from, remaining - unitBytes), encoding);
 		const to = stop ?? afterLastEnding(slice, encoding);
 		if (to > from) {
-			yield Buffer.concat([...held, slice.subarray(from, to)]);
+			yield joinBytes([...held, slice.subarray(from, to)]);
 			[held, heldLength] = [[], 0];
 		}
 		if (stop !== undefined) return;
