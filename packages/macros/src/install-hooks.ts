@@ -1,9 +1,9 @@
 /** Adds the macro to this thread's module loader, in the way that this version of Node offers. */
 
-import { readFileSync } from "node:fs";
 import nodeModule, { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { logFile, logLink } from "./load-log.js";
+import { readSource, recordSources } from "./loaded-sources.js";
 import type { LoadedSource, SourceLoader } from "./loader/load-source.js";
 import type { HookOptions, LoaderHooks } from "./loader/loader-hooks.js";
 import type * as Names from "./names.js";
@@ -24,6 +24,7 @@ export async function installHooks({ slicedEntries = [] }: InstallOptions = {}):
 		slicedEntries,
 		runtimeParents: [pathToFileURL(`${process.cwd()}/`).href, import.meta.url],
 	};
+	recordSources();
 	if (slicedEntries.length > 0 && process.argv.length > 2) guardScripts();
 	const { registerHooks } = nodeModule as { registerHooks?: RegisterHooks };
 	if (registerHooks === undefined) {
@@ -84,7 +85,7 @@ function hookRequire(options: { readonly inThread: boolean }): void {
 	}
 	const loadScript = Script._extensions[".js"]!;
 	Script._extensions[".js"] = (module, file) => {
-		const isOurs = isUserFile(file) && /skein|@distributed|@actor/.test(readFileSync(file, "latin1"));
+		const isOurs = isUserFile(file) && /skein|@distributed|@actor/.test(readSource(file).toString("latin1"));
 		const loaded = isOurs ? load(file, "commonjs") : undefined;
 		if (loaded?.format === "commonjs") module._compile(loaded.source, file, "commonjs");
 		else loadScript(module, file);

@@ -2,10 +2,13 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { describeUsedCode, rememberModules } from "../src/reach/describe-used-code.js";
+import { readSource, recordSources } from "../src/loaded-sources.js";
+import { describeUsedCode, rememberFiles } from "../src/reach/describe-used-code.js";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-used-code-"));
 afterAll(() => rmSync(directory, { recursive: true }));
+
+const since = (time: number) => ({ time, isSwapped: false });
 
 /** Whether the description of a closure that calls `f` depends on the number in place of `@`. */
 function notices(head: string, others: Record<string, string> = {}): boolean {
@@ -43,17 +46,31 @@ it("trusts no module whose directory was swapped", () => {
 		writeFileSync(join(directory, name, "a.js"), "");
 		return join(directory, name);
 	}) as [string, string];
-	rememberModules([`${app}/a.js`]);
-	const before = describeUsedCode(`${app}/a.js`, "", 1e15);
+	rememberFiles([`${app}/a.js`]);
+	const before = describeUsedCode(`${app}/a.js`, "", since(1e15));
 	renameSync(app, `${app}.old`);
 	renameSync(staged, app);
-	expect(describeUsedCode(`${app}/a.js`, "", 1e15)).not.toBe(before);
+	expect(describeUsedCode(`${app}/a.js`, "", since(1e15))).not.toBe(before);
+});
+
+it("judges a loaded file by its text, whatever its times are", () => {
+	const file = join(directory, "loaded.js");
+	const isTrusted = (text: string, time: number): boolean => {
+		writeFileSync(file, text);
+		return describeUsedCode(file, "", since(time)) === describeUsedCode(file, "");
+	};
+	recordSources();
+	writeFileSync(file, "1");
+	readSource(file);
+	expect([isTrusted("1", 0), isTrusted("2", 1e15)]).toEqual([true, false]);
+	readSource(file);
+	expect([isTrusted("1", 1e15), isTrusted("2", 1e15)]).toEqual([false, false]);
 });
 
 it("describes a bundle by its text, and trusts no file that changed after the process started", () => {
 	const bundle = join(directory, "bundle.js");
 	writeFileSync(bundle, "rate = 2;".padEnd(600_000));
 	utimesSync(bundle, 5, 5);
-	const [earlier, later] = [6_000, 1e15].map((startedAt) => describeUsedCode(bundle, "", startedAt)?.trim());
+	const [earlier, later] = [6_000, 1e15].map((startedAt) => describeUsedCode(bundle, "", since(startedAt))?.trim());
 	expect([later, earlier === later]).toEqual(["rate = 2;", false]);
 });

@@ -21,6 +21,7 @@ import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "s
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
 import {
 	blocking,
+	countedByReusedKey,
 	failingAt,
 	indexesByKey,
 	lookedUp,
@@ -203,6 +204,11 @@ describe("shuffles", () => {
 		expect(groups).toEqual([...present, ...missing].map((key) => ({ key, value: [0, 0] })));
 		const descending = await sortedByKey(fromItems(rows), true).toArray();
 		expect(descending.map(({ key }) => key)).toEqual([...present.toReversed(), ...missing]);
+	});
+
+	it("keep keys apart if the function reuses one array and date", async () => {
+		const groups = await countedByReusedKey(fromItems([1, 2, 3], { partitionSize: "1Ki" }), [new Date(0)]).toArray();
+		expect(groups).toEqual([1, 2, 3].map((time) => ({ key: [new Date(time)], value: 1 })));
 	});
 });
 

@@ -57,13 +57,14 @@ it("gives each task its own copy of a large captured typed array", async () => {
 	expect(run).toMatchObject({ stdout: "[ 1, 1, 1 ]\n" });
 });
 
-it("uses a node in another directory, and notices if it has an older helper or another program", async () => {
+it("uses a node in another directory whose file was rewritten, and notices if it has an older helper or another program", async () => {
 	const step = (result: string) => `import { fromItems } from "skein/data";
 		const enrich = () => "${result}";
 		export const rows = () => fromItems([1, 2]).map(() => enrich());`;
 	const entry = 'import "./same.js"; import "./edited.js";';
 	using old = userProject({ "same.ts": step("same"), "edited.ts": step("old"), "entry.ts": entry });
 	await using node = await startNode("far", `unix://${old.folder}/far`, "--entry", join(old.folder, "entry.ts"));
+	writeFileSync(join(old.folder, "same.ts"), step("same"));
 	using project = userProject({
 		"same.ts": step("same"),
 		"edited.ts": step("new"),

@@ -1,8 +1,10 @@
 /** Finds out which version of a function a process runs. */
 import { createHash } from "node:crypto";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
+import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import { getEnvironmentData, isMainThread, setEnvironmentData } from "node:worker_threads";
 import { lazyImport } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
 import { callHere, distributed } from "@skein/runtime/seam";
@@ -13,6 +15,7 @@ export const PROCESS_ID = `${hostname()} ${process.pid}`;
 
 const LATE = "skein.data.late";
 const isLateThread = getEnvironmentData(LATE) === true;
+const isSwapped = trackDirectoryOf(isMainThread ? process.argv[1] : undefined);
 const macros = lazyImport(() => import("@skein/macros"));
 /** The files may change while a process runs, but the code that it has loaded does not. */
 const hashes = new Map<string, CodeHash>();
@@ -31,7 +34,8 @@ export const hashUsedCode = distributed(
 		// A development server loads an edited module again in all threads.
 		const isLoaded = version === "loaded" && !module.includes("?skein-by=");
 		if (isLoaded && hashes.has(id)) return hashes.get(id)!;
-		const text = describeUsedCode(module, id, isLoaded ? performance.timeOrigin : undefined);
+		const start = isLoaded ? { time: performance.timeOrigin, isSwapped: isSwapped() } : undefined;
+		const text = describeUsedCode(module, id, start);
 		const language = /\.[cm]?tsx?(?:$|\?)/.test(module) ? "ts" : "js";
 		const hash = text === undefined ? {} : { [language]: createHash("sha256").update(text).digest("hex") };
 		if (isLoaded) hashes.set(id, hash);
@@ -53,4 +57,12 @@ export async function checkCode(
 	for (const id of ids) if (!hashes.has(id)) hashes.set(id, await hashOnNode(id, "loaded"));
 	if (ids.every((id) => isDeepStrictEqual(allowed[id], { ...allowed[id], ...hashes.get(id) }))) return undefined;
 	return { code: Object.fromEntries(ids.map((id) => [id, hashes.get(id)!])) };
+}
+
+/** Returns a test of whether another directory has taken the place of the file's. */
+function trackDirectoryOf(file: string | undefined): () => boolean {
+	if (file === undefined || !existsSync(file)) return () => false;
+	const directory = dirname(realpathSync.native(file));
+	const { ino } = statSync(directory);
+	return () => statSync(directory, { throwIfNoEntry: false })?.ino !== ino;
 }

@@ -5,9 +5,9 @@
 import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, copierOf } from "./blocks.js";
-import { identityOf, orderOf } from "./keys.js";
+import { copyKey, identityOf, orderOf } from "./keys.js";
 import { bind } from "./load-functions.js";
-import { checkpointAt, mapRows, throwIfAborted } from "./steps.js";
+import { checkpointAt, mapRemaining, throwIfAborted } from "./steps.js";
 import type { Batches, Shuffle } from "./task.js";
 
 /** Groups are passed on after exactly this many rows, which bounds their memory and is the same in each run. */
@@ -27,7 +27,7 @@ interface KeyedBatch {
 export async function* toEntries(batches: Batches, { key, fold }: Shuffle): AsyncGenerator<unknown[]> {
 	const keyOf = bind(key);
 	if (fold === undefined) {
-		for await (const rows of batches) yield interleave(await mapRows(rows, keyOf), rows);
+		for await (const rows of batches) yield interleave(await keysOf(rows, keyOf), rows);
 		return;
 	}
 	const initial = copierOf(fold === "count" ? 0 : fold.initial);
@@ -35,7 +35,7 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 	const groups: Groups = new Map();
 	let combined = 0;
 	for await (const rows of batches) {
-		const batch = { rows, keys: await mapRows(rows, keyOf), next: 0, end: 0 };
+		const batch = { rows, keys: await keysOf(rows, keyOf), next: 0, end: 0 };
 		while (batch.next < rows.length) {
 			const start = batch.next;
 			batch.end = Math.min(rows.length, start + MAX_COMBINED_ROWS - (combined % MAX_COMBINED_ROWS));
@@ -47,6 +47,18 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 		}
 	}
 	yield drain(groups);
+}
+
+/** Dates and arrays are copied at once, because the function may reuse them for the next row. */
+function keysOf(rows: readonly unknown[], keyOf: AnyFunction): unknown[] | Promise<unknown[]> {
+	const keys: unknown[] = [];
+	for (const row of rows) {
+		const key = keyOf(row);
+		keys.push(typeof key === "object" ? copyKey(key) : key);
+		if (isThenable(key)) return mapRemaining(rows, (next: unknown) => copyKey(keyOf(next)), keys);
+		checkpointAt(keys.length);
+	}
+	return keys;
 }
 
 function interleave(keys: readonly unknown[], rows: readonly unknown[]): unknown[] {

@@ -47,6 +47,11 @@ export function identityOf(key: unknown): unknown {
 	return rankOf(key) === RANK.invalid ? Number.NaN : `\0${textOf(key)}`;
 }
 
+export function copyKey(key: unknown): unknown {
+	if (Array.isArray(key)) return key.map(copyKey);
+	return key instanceof Date ? new Date(key.getTime()) : key;
+}
+
 function textOf(key: unknown): string {
 	const rank = rankOf(key);
 	if (rank === RANK.array) return `[${Array.from(key as unknown[], textOf).join()}]`;

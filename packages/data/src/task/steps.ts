@@ -41,7 +41,7 @@ export function checkpointAt(row: number): void {
 	if (row < 16 || row % 16 === 0) checkpoint();
 }
 
-export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | Promise<unknown[]> {
+function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | Promise<unknown[]> {
 	const results: unknown[] = [];
 	for (const row of rows) {
 		const result = fn(row);
@@ -53,7 +53,7 @@ export function mapRows(rows: readonly unknown[], fn: AnyFunction): unknown[] | 
 }
 
 /** Continues after the first promise, which is the last of `results`. It settles when no call is in flight. */
-async function mapRemaining(rows: readonly unknown[], fn: AnyFunction, results: unknown[]): Promise<unknown[]> {
+export async function mapRemaining(rows: readonly unknown[], fn: AnyFunction, results: unknown[]): Promise<unknown[]> {
 	const first = results.length - 1;
 	await forEachConcurrently([...rows.keys()].slice(first), MAX_CONCURRENT_ROWS, async (at) => {
 		results[at] = await (at === first ? results[at] : fn(rows[at]));

@@ -14,6 +14,7 @@ import { leftOutWarning } from "../diagnose/find-left-out.js";
 import { warnOfSkippedSetUp } from "../diagnose/find-skipped-set-up.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
 import { isLoggingLoads, logSourceMap } from "../load-log.js";
+import { readSource } from "../loaded-sources.js";
 import { type CompilerOptionsCache, compilerOptionsFor } from "../project/compiler-options.js";
 import {
 	isRuntimeBuild,
@@ -69,7 +70,7 @@ function createUnloggedLoader(inThread: boolean): SourceLoader {
 		if (!isUserFile(file)) return undefined;
 		const { name, folder, type } = nearestPackage(file, packages);
 		if (isTypeScript(file)) {
-			const original = readText(file);
+			const original = decodeText(readSource(file));
 			const made = moduleFormat(file, original, type);
 			const result = applyMacro({
 				url,
@@ -101,7 +102,7 @@ function createUnloggedLoader(inThread: boolean): SourceLoader {
 		const isSlice = sliceAsked(url);
 		const isCode = format === "module" || format === "commonjs" || format === null || format === undefined;
 		if ((!isCode && !isSlice) || isRuntimeBuild(file, name)) return undefined;
-		const bytes = readFileSync(file);
+		const bytes = readSource(file);
 		const code = decodeText(bytes);
 		const result = applyMacro({
 			url,
@@ -158,8 +159,6 @@ function withInlineMap({ code, map }: TransformResult, original: string, file: s
 	// If there are two such comments, the last one counts.
 	return `${code}\n//# sourceMappingURL=data:application/json;charset=utf-8;base64,${text}`;
 }
-
-const readText = (file: string): string => decodeText(readFileSync(file));
 
 export type ModuleFormat = "module" | "commonjs";
 

@@ -3,10 +3,10 @@
  * the same code.
  */
 
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
 import { isLoggingLoads, logFile, logLink } from "../load-log.js";
+import { readSource } from "../loaded-sources.js";
 import { createSpecifierRules, sliceOfEntry } from "../reach/resolve-import.js";
 import { DEFAULT_REGISTER_IMPORT } from "../scan-source.js";
 import { EFFECT_QUERY } from "../slice-query.js";
@@ -125,7 +125,7 @@ const then = <T, U>(value: Maybe<T>, use: (value: T) => U): Maybe<U> =>
  * @throws SKEIN_MACRO_SYNTAX
  */
 function jsonModule(file: string): string {
-	const text = decodeText(readFileSync(file));
+	const text = decodeText(readSource(file));
 	const value = parse(text, file);
 	const names = typeof value === "object" && value !== null && !Array.isArray(value) ? Object.keys(value) : [];
 	const members = names

@@ -1,6 +1,7 @@
 /** Describes the code on which the results of a function may depend. In doubt, code counts. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { realDate } from "@skein/kernel";
+import { isAsLoaded } from "../loaded-sources.js";
 import { isRuntimeBuild, isUserFile, nearestPackage } from "../project/nearest-package.js";
 import { chooseUnits, neededUnits } from "../slice/choose-units.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
@@ -12,19 +13,25 @@ import { CodeReader, pathOf, type ReadModule } from "./used-code.js";
 const inodes = new Map<string, number | undefined>();
 const inodeOf = (file: string): number | undefined => statSync(file, { throwIfNoEntry: false })?.ino;
 
-/** Lets `describeUsedCode` notice that the directory of a module was swapped for another, which changes no file's times. */
-export function rememberModules(modules: readonly string[]): void {
-	for (const file of new Set(modules.map(pathOf))) inodes.set(file, inodeOf(file));
+/** For code that runs without the loader: a directory that is swapped for another changes no file's times. */
+export function rememberFiles(files: readonly string[]): void {
+	for (const file of files) if (!inodes.has(file)) inodes.set(file, inodeOf(file));
+}
+
+export interface ProcessStart {
+	readonly time: number;
+	/** Whether the directory of the program was swapped for another since. */
+	readonly isSwapped: boolean;
 }
 
 /**
  * Returns a string that changes with the function, with what it uses of its module, and with the program's modules and
  * JSON files that these parts import, directly or not. Formatting, comments and types do not count. Undefined if the
  * module is not one of the program's own.
- * @param startedAt when the process started. If a file has changed since, nobody knows which version it has loaded, so
- * the string matches that of no other process
+ * @param start asks for the code that this process runs. If a file may differ from what the process has loaded, the
+ * string matches that of no other process
  */
-export function describeUsedCode(module: string, id: string, startedAt = Infinity): string | undefined {
+export function describeUsedCode(module: string, id: string, start?: ProcessStart): string | undefined {
 	const reader = new CodeReader(new Set());
 	const resolve = createImportResolver();
 	const imported = new Set<string>();
@@ -50,11 +57,16 @@ export function describeUsedCode(module: string, id: string, startedAt = Infinit
 	const own = reader.read(path);
 	const texts = own === undefined ? [describeFile(path)] : usedNodes(own, id).map((node) => describe(node, path));
 	for (const file of imported) texts.push(describeFile(file));
-	// Tools such as rsync and tar preserve the modification time.
-	const times = [path, ...imported].map((file) => Math.floor(statSync(file).ctimeMs));
-	const isSwapped = startedAt !== Infinity && inodes.has(path) && inodes.get(path) !== inodeOf(path);
-	if (isSwapped || times.some((time) => time > startedAt && time <= realDate())) texts.push(String(startedAt));
+	if (start !== undefined && ![path, ...imported].every((file) => isAsLoaded(file) ?? isUntouched(file, start)))
+		texts.push(String(start.time));
 	return texts.filter((text) => text !== "").join("\n");
+}
+
+function isUntouched(file: string, { time, isSwapped }: ProcessStart): boolean {
+	// Tools such as rsync and tar preserve the modification time.
+	const { ino, ctimeMs } = statSync(file);
+	const changedAt = Math.floor(ctimeMs);
+	return !isSwapped && (inodes.get(file) ?? ino) === ino && (changedAt <= time || changedAt > realDate());
 }
 
 function isOwn(file: string): boolean {

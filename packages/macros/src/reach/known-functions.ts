@@ -44,6 +44,8 @@ export interface KnownFunctions {
 	readonly problems: readonly Error[];
 	/** The modules of these functions that a thread can import without the loader. Empty unless the whole program is built. */
 	readonly built: readonly string[];
+	/** The paths of the entries, and of the modules that were searched. */
+	readonly reached: readonly string[];
 	/** The path of `skein/data`, if the program imports it. */
 	readonly dataEntry: string | undefined;
 }
@@ -106,7 +108,14 @@ export function knownFunctions(entries: readonly string[]): KnownFunctions {
 	// Modules that are loaded at once come first. So if two ids conflict, the problem is reported for the module that
 	// may never be loaded.
 	while (onDemand.length > 0) visit(onDemand.splice(0));
-	return { functions, classModules: [...classModules], problems, built: needsLoader ? [] : built, dataEntry };
+	return {
+		functions,
+		classModules: [...classModules],
+		problems,
+		built: needsLoader ? [] : built,
+		reached: [...seen],
+		dataEntry,
+	};
 }
 
 /** Whether a built entry has nothing but its functions and what they need. */

@@ -3,7 +3,7 @@ import "../internal/services.js";
 import "../internal/control.js";
 import { spawn } from "node:child_process";
 import { type Clock, KeepAlive, parseDuration, realClock } from "@skein/kernel";
-import { rememberModules, takeOrders } from "@skein/macros";
+import { recordSources, takeOrders } from "@skein/macros";
 import { threadsNeedTime } from "@skein/pool";
 import { forwardLogs, outliveOutput } from "@skein/pool/thread";
 import { GpuService, readGpus } from "@skein/process/gpus";
@@ -55,7 +55,8 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const config = await withOwnGpus(written, flags["gpu-share"] as string | undefined);
 	if (config.logs === "json") forwardLogs(config.node.name, "json", config.log);
 	const { files, functions, built } = offerEntries(config.entry);
-	rememberModules(functions.map(({ module }) => module));
+	// Threads import built modules without the loader, so the record would be incomplete.
+	if (built.length === 0) recordSources();
 	if (programArgs === undefined) warnOfProgramReads(config.node.name, { files, functions });
 	const offered = { ...config, program: files, built, programArgs };
 	const runtime =

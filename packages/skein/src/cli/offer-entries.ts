@@ -8,6 +8,7 @@ import {
 	createProgramReadsCheck,
 	type KnownFunction,
 	knownFunctions,
+	rememberFiles,
 	runCheck,
 	warnOfSkippedStatements,
 } from "@skein/macros";
@@ -28,7 +29,8 @@ export interface OfferedEntries {
 /** @throws UsageError, and the errors of the macro */
 export function offerEntries(entries: readonly string[]): OfferedEntries {
 	const files = entries.map(entryFile);
-	const { functions, classModules, problems, built, dataEntry } = knownFunctions(files);
+	const { functions, classModules, problems, built, reached, dataEntry } = knownFunctions(files);
+	if (dataEntry !== undefined) rememberFiles(reached);
 	for (const module of classModules) addClassModule(module);
 	for (const one of functions) registerElsewhere(one, { bySyntax: true });
 	if (dataEntry !== undefined && findFunctionById(DATASET_TASK.id) === undefined)
