@@ -59,7 +59,7 @@ const DECLARING = /\b(?:actor|spawnActor|actorOf|sendable)\b/;
 const TAG = /@(?:distributed|actor)\b/;
 
 /** Most files have nothing to do with Skein, and are not even parsed. */
-const mayConcernUs = (code: string): boolean =>
+export const mayConcernUs = (code: string): boolean =>
 	code.includes("distributed") ||
 	DECLARING.test(code) ||
 	mayHaveSpawnCalls(code) ||

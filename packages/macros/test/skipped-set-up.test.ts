@@ -34,10 +34,10 @@ export const work = () => [_, axios, dayjs, dotenv, fs, DateTime, settings, cach
 		'import { distributed } from "skein"; import { work } from "./state.js"; export const f = distributed(() => work());',
 };
 
-function reported(statements: string, functions = 'import { f } from "./jobs.js";'): string[] {
+function reported(statements: string, functions = 'import { f } from "./jobs.js";', more = {}): string[] {
 	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-set-up-")));
 	try {
-		const files = { ...FILES, "app.js": `${IMPORTS}${functions}\n${statements}` };
+		const files = { ...FILES, ...more, "app.js": `${IMPORTS}${functions}\n${statements}` };
 		for (const [name, text] of Object.entries(files)) {
 			mkdirSync(dirname(join(folder, name)), { recursive: true });
 			writeFileSync(join(folder, name), text);
@@ -101,4 +101,61 @@ it("set-up of a package is reported if a package of the functions depends on tha
 	expect(reported('import Big from "big"; import Twice from "twice"; Big.DP = 2; Twice.DP = 2;')).toEqual([
 		"Big.DP = 2",
 	]);
+});
+
+describe.each([
+	["the entry", "await spawnFn(() => work());"],
+	["another module", 'import { f } from "./jobs.js";'],
+])("for a function of %s, set-up in a module", (_where, functions) => {
+	const SET_UP = 'Settings.defaultZone = "UTC"';
+	const BY_NAME = 'import { input } from "./config.js";';
+	const check = (imports: string, body = `${SET_UP};`, more = {}): string[] =>
+		reported(imports, functions, {
+			"config.js": `import { Settings } from "luxon"; import { settings, unused } from "./state.js"; ${body}\nexport const input = 1;`,
+			"cli.js": 'export { input } from "./config.js";',
+			...more,
+		});
+
+	it.each([
+		BY_NAME,
+		'import { input } from "./cli.js";',
+		'const { input } = await import("./config.js");',
+		'const { input } = require("./config.js");',
+	])("that only the program loads is reported: %s", (imports) => {
+		expect(check(imports)).toEqual([SET_UP]);
+	});
+
+	it.each([
+		"\nif (flag) {\n\tsettings.rate = 5\n}",
+		"\nfunction apply() {\n\tsettings.rate = 5\n}\napply()",
+		"\n\texport const indented = 1;\n\tsettings.rate = 5;",
+	])("is found in %j", (body) => {
+		expect(check(BY_NAME, body)).toEqual(["settings.rate = 5"]);
+	});
+
+	it("is not reported if the program may never run it, or the function does not need it", () => {
+		expect(check('const later = () => import("./config.js");\n// require("./config.js")')).toEqual([]);
+		expect(check(BY_NAME, `if (import.meta.main) ${SET_UP};`)).toEqual([]);
+		expect(check(BY_NAME, "unused.rate = 5;")).toEqual([]);
+	});
+
+	it("is not loaded by an import of which TypeScript uses only types", () => {
+		const types = { "types.ts": 'import { input } from "./config.js"; export let copy: typeof input;' };
+		expect(check('import { copy } from "./types.js";', undefined, types)).toEqual([]);
+		const state = `import "./types.js"; ${FILES["state.js"]}`;
+		expect(check(BY_NAME, undefined, { ...types, "state.js": state })).toEqual([SET_UP]);
+	});
+
+	it("is not reported if threads load the module", () => {
+		expect(check(BY_NAME, undefined, { "state.js": `import "./cli.js"; ${FILES["state.js"]}` })).toEqual([]);
+		expect(check(BY_NAME, `${SET_UP}; import { sendable } from "skein"; class Money {} sendable(Money);`)).toEqual([]);
+	});
+});
+
+it.each([
+	'export * from "./zone.js"; await spawnFn(() => work());',
+	'import "./zone.js"; await spawnFn(() => work());',
+	'await spawnFn(async () => work(await import("./zone.js")));',
+])("set-up in a module that the entry's slice loads is not reported: %s", (functions) => {
+	expect(reported('import * as zone from "./zone.js";', functions)).toEqual([]);
 });

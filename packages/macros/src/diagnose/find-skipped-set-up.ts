@@ -2,23 +2,22 @@
  * Finds set-up that only the program runs, and that reaches its functions through another module, a package, a module of
  * Node.js or a global variable. `find-left-out.ts` finds what an entry's functions use directly.
  *
- * Most entries have no set-up, and then no other file is parsed.
+ * The set-up may be in the entry, or in a module that the program loads and threads do not. Most programs have none, and
+ * then the code that functions use is not examined.
  */
-import { readFileSync, statSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
-import { isUserFile } from "../project/nearest-package.js";
+import { dirname, relative } from "node:path";
 import { findInstalled, withDependencies } from "../reach/installed-packages.js";
-import { importsOf } from "../reach/known-functions.js";
+import { ModuleGraph } from "../reach/module-graph.js";
 import { packageOf, SetUpTargets, type Target } from "../reach/set-up-targets.js";
 import { CodeReader, type UsedCode } from "../reach/used-code.js";
-import { rootOffsets } from "../scan-source.js";
+import { mayConcernUs, rootOffsets } from "../scan-source.js";
 import { chooseUnits } from "../slice/choose-units.js";
 import { usedGlobals } from "../slice/globals.js";
 import { findSetUps, type SetUp } from "../slice/set-up.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { freeNames, importSource, type SliceUnit } from "../slice/slice-unit.js";
 import type { Span } from "../source/position.js";
-import type { SyntaxNode } from "../source/syntax-node.js";
+import { field, type SyntaxNode } from "../source/syntax-node.js";
 import { type Diagnostic, formatDiagnostic } from "./diagnostic.js";
 import { findLeftOut } from "./find-left-out.js";
 import { runCheck } from "./run-check.js";
@@ -27,8 +26,8 @@ import { runCheck } from "./run-check.js";
 const NETWORK = /^node:(?:dns|net|tls|https?)$/;
 const AGENT_CLIENTS = ["node:http", "node:https", "axios", "got", "node-fetch", "superagent", "needle", "request"];
 const FETCH_CLIENTS = ["global:fetch", "undici", "ky", "ofetch"];
-/** A line such as `Decimal.set(` or `axios.defaults.timeout = `. */
-const SET_UP_LINE = /(?:^|; ?)(\w+)(?:\.\w+)*\.(?:(?:config|extend|register|set|use)\w*\(|\w+ = )/gm;
+/** A statement that runs only if its module is the entry. */
+const IF_ENTRY = /^if\s*\(\s*.*(?:require\.main|module\.parent|import\.meta\.main|process\.argv\[1\])/;
 
 /** @param entry an absolute path */
 export const findSkippedSetUp = (entry: string): Diagnostic[] =>
@@ -51,15 +50,27 @@ interface Candidate {
 	readonly targets: ReturnType<SetUpTargets["of"]>;
 }
 
+/** What a thread loads. */
+interface ThreadCode {
+	/** The parts of the entry. */
+	readonly slice: readonly Span[];
+	/** The files with which it begins, and those that the slice imports. */
+	readonly starts: readonly string[];
+	/** All files that these reach, except for the entry. */
+	readonly modules: readonly string[];
+}
+
 class SetUpCheck {
 	readonly #entry: string;
 	readonly #reader: CodeReader;
 	readonly #targets: SetUpTargets;
+	readonly #graph: ModuleGraph;
 
 	constructor(entry: string) {
 		this.#entry = entry;
 		this.#reader = new CodeReader(new Set([entry]));
 		this.#targets = new SetUpTargets(this.#reader);
+		this.#graph = new ModuleGraph(this.#reader);
 	}
 
 	print(found: readonly Diagnostic[]): void {
@@ -74,25 +85,39 @@ class SetUpCheck {
 	find(): Diagnostic[] {
 		const entry = this.#entry;
 		if (this.#reader.read(entry) === undefined) return [];
-		const candidates = [entry, ...this.#importsOf(entry, true)].flatMap((file) => this.#candidatesIn(file));
+		const program = this.#graph.loadedAtStart(entry);
+		const candidates = program
+			.filter((file) => file === entry || this.#graph.mayHaveStatements(file))
+			.flatMap((file) => this.#candidatesIn(file))
+			.filter(({ file }) => this.#graph.isLoaded(file, [entry], program));
 		if (candidates.length === 0) return [];
 		const reported = this.findDirect();
 		const open = new Set(candidates.filter(({ file, setUp }) => file !== entry || !isInside(setUp, reported)));
-		const roots = this.#reach([entry]).filter((file) => this.#reader.read(file)!.scanned.found.length > 0);
+		const files = this.#graph.reachedFrom([entry]).filter((file) => mayConcernUs(this.#codeOf(file)));
+		const roots = files.filter((file) => this.#reader.read(file)?.scanned.found.length);
+		// Every thread loads the modules that define a class that can be sent.
+		const classModules = files.filter((file) => this.#reader.read(file)?.scanned.sendables.length);
 		return roots.flatMap((root) => {
-			const missed = [...open].filter(this.#createTest(root));
+			const { slice, starts, modules } = this.#loadedWith([root, ...classModules]);
+			const skipped = [...open].filter(({ file, setUp }) =>
+				file === entry ? !slice.some((unit) => contains(unit, setUp)) : !this.#graph.isLoaded(file, starts, modules),
+			);
+			if (skipped.length === 0) return [];
+			const loaded = modules.filter((file) => !skipped.some((one) => one.file === file));
+			const missed = skipped.filter(this.#createTest(root, loaded));
 			for (const one of missed) open.delete(one);
 			return missed.map((one) => warning(one, root, root === entry));
 		});
 	}
 
 	#codeOf(file: string): string {
-		return this.#reader.read(file)!.scanned.module.code;
+		return this.#reader.codeOf(file)!;
 	}
 
 	#candidatesIn(file: string): Candidate[] {
-		const { units } = this.#reader.read(file)!;
-		const statements = units.flatMap(({ kind, node }) => (kind === "statement" ? [node] : []));
+		const units = this.#reader.read(file)?.units ?? [];
+		const runs = (node: SyntaxNode): boolean => file === this.#entry || !IF_ENTRY.test(this.#textOf(file, node));
+		const statements = units.flatMap(({ kind, node }) => (kind === "statement" && runs(node) ? [node] : []));
 		const found = findSetUps(statements, units).map((setUp) => ({
 			file,
 			setUp,
@@ -103,22 +128,16 @@ class SetUpCheck {
 		return found.filter(({ targets }) => targets.some(([target]) => !isOwn(target)));
 	}
 
-	/** Returns a test that says whether the functions of the module miss a set-up. */
-	#createTest(root: string): (candidate: Candidate) => boolean {
+	/** Returns a test that says whether the functions of the module miss a set-up that their threads skip. */
+	#createTest(root: string, loaded: readonly string[]): (candidate: Candidate) => boolean {
 		const entry = this.#entry;
 		const code = this.#reader.usedBy(root, undefined, false);
 		const used = usedTargets(code);
-		const { scanned } = this.#reader.read(entry)!;
-		// Every thread loads the entry's slice if that defines a class that can be sent.
-		const slice = root === entry || scanned.sendables.length > 0 ? this.#sliceOfEntry() : undefined;
-		const imported = slice?.flatMap((unit) => this.#targets.fileOf(importSource(unit) ?? "", entry) ?? []) ?? [];
-		const loaded = this.#reach([root, ...imported], entry).filter((file) => file !== entry);
 		const inEntry = code.flatMap(({ module, nodes }) => (module.file === entry ? nodes : []));
 		const texts = [...loaded.map((file) => this.#codeOf(file)), ...inEntry.map((one) => this.#textOf(entry, one))];
 		const run = compact(texts.join(""));
 		const isDependency = createDependencyTest(used, root);
 		return ({ file, setUp, targets }) => {
-			if (loaded.includes(file) || (file === entry && slice?.some((unit) => contains(unit, setUp)))) return false;
 			// Threads may do the same by themselves.
 			if ((setUp.kind !== "call" || setUp.path.length > 1) && run.includes(compact(this.#textOf(file, setUp))))
 				return false;
@@ -132,42 +151,25 @@ class SetUpCheck {
 		};
 	}
 
-	#sliceOfEntry(): SliceUnit[] {
+	#loadedWith(files: readonly string[]): ThreadCode {
+		const entry = this.#entry;
+		const slice = this.#graph.reachedFrom(files, entry).includes(entry) ? this.#sliceOfEntry() : [];
+		const imported = this.#graph.importedIn(entry, slice.map((one) => this.#textOf(entry, one)).join("\n"));
+		const starts = [...files, ...imported];
+		return { slice, starts, modules: this.#graph.reachedFrom(starts, entry).filter((file) => file !== entry) };
+	}
+
+	#sliceOfEntry(): Span[] {
 		const { scanned, units } = this.#reader.read(this.#entry)!;
 		const closures = scanned.found.flatMap(({ registration: one }) => (one.how === "lift" ? [one] : []));
 		const isRoot = rootTest({ offsets: rootOffsets(scanned), registering: scanned.registering });
 		const kept = chooseUnits(units, { isRoot, needs: closureNeeds(closures) });
-		return units.filter((unit) => kept.has(unit) || isForEffect(unit));
+		return [...units.filter((unit) => kept.has(unit) || isAlwaysRun(unit)), ...closures.map(({ node }) => node)];
 	}
 
 	#textOf(file: string, { start, end }: Span): string {
 		return this.#codeOf(file).slice(start, end).replace(/;$/, "");
 	}
-
-	/** @param leaf a file whose imports are not followed */
-	#reach(from: readonly string[], leaf?: string): string[] {
-		const files = new Set(from);
-		for (const file of files) if (file !== leaf) for (const one of this.#importsOf(file, false)) files.add(one);
-		return [...files];
-	}
-
-	#importsOf(file: string, isOnlySetUp: boolean): string[] {
-		return importsOf(file, this.#codeOf(file))
-			.filter((one) => !isOnlySetUp || one.isForEffect === true || seemsToSetUp(one.specifier, file))
-			.flatMap(({ specifier, kind }) => this.#targets.fileOf(specifier, file, kind) ?? []);
-	}
-}
-
-/** Whether the text of a module changes one of its imports. The parser and the resolver would delay each start. */
-function seemsToSetUp(specifier: string, from: string): boolean {
-	if (!specifier.startsWith(".")) return false;
-	const path = join(dirname(from), specifier);
-	const file = [path.replace(/js$/, "ts"), path, `${path}.ts`, `${path}.js`].find(
-		(one) => isUserFile(one) && statSync(one, { throwIfNoEntry: false })?.isFile(),
-	);
-	const code = file === undefined ? "" : readFileSync(file, "utf8");
-	const imported = new Set(code.match(/\bimport [^"']+/g)?.flatMap((line) => line.split(/\W+/)));
-	return [...code.matchAll(SET_UP_LINE)].some((match) => imported.has(match[1]!));
 }
 
 function usedTargets(code: readonly UsedCode[]): ReadonlySet<Target> {
@@ -224,6 +226,6 @@ function warning({ file, setUp: { start, end } }: Candidate, root: string, isEnt
 
 const contains = (outer: Span, inner: Span): boolean => outer.start <= inner.start && inner.end <= outer.end;
 const isInside = (span: Span, found: readonly Diagnostic[]): boolean => found.some((one) => contains(one.span, span));
-const isForEffect = ({ statement }: SliceUnit): boolean =>
-	statement.type === "ImportDeclaration" && statement.specifiers.length === 0;
+const isAlwaysRun = ({ kind, statement }: SliceUnit): boolean =>
+	kind === "always" && (field(statement, "importKind") ?? field(statement, "exportKind")) !== "type";
 const compact = (text: string): string => text.replace(/\s+/g, "").replaceAll("'", '"');

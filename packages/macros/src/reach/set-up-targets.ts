@@ -65,7 +65,7 @@ export class SetUpTargets {
 	}
 
 	/** The program's file for an import, if it is one. */
-	fileOf(source: string, from: string, kind: "import" | "require" = "import"): string | undefined {
+	#fileOf(source: string, from: string, kind: "import" | "require" = "import"): string | undefined {
 		const file = this.#resolve(source, from, kind);
 		return file !== undefined && this.#reader.read(file) !== undefined ? file : undefined;
 	}
@@ -88,14 +88,14 @@ export class SetUpTargets {
 		}
 		const source = importSource(unit);
 		if (source === undefined) return { file, unit, members };
-		const imported = this.fileOf(source, file, unit.node.type === "ImportDeclaration" ? "import" : "require");
+		const imported = this.#fileOf(source, file, unit.node.type === "ImportDeclaration" ? "import" : "require");
 		if (imported === undefined) return /^[./#]/.test(source) ? undefined : packageOf(source);
 		return this.#find(imported, [...exportedName(unit, name), ...members], seen);
 	}
 
 	#reexported(unit: SliceUnit, file: string): string | undefined {
 		const source = reexportSource(unit);
-		return source === undefined ? undefined : this.fileOf(source, file);
+		return source === undefined ? undefined : this.#fileOf(source, file);
 	}
 }
 

@@ -34,6 +34,7 @@ export interface ReadModule {
 export class CodeReader {
 	readonly #entries: ReadonlySet<string>;
 	readonly #modules = new Map<string, ReadModule | undefined>();
+	readonly #sources = new Map<string, string | undefined>();
 	readonly #packages: PackageCache = new Map();
 	readonly #resolve = createImportResolver();
 
@@ -71,12 +72,23 @@ export class CodeReader {
 		return this.#modules.get(file);
 	}
 
+	/** The source of a file, which this does not parse. Undefined for a file that is not the program's. */
+	codeOf(file: string): string | undefined {
+		if (!this.#sources.has(file))
+			this.#sources.set(file, this.#isOwn(file) ? decodeText(readFileSync(file)) : undefined);
+		return this.#sources.get(file);
+	}
+
+	#isOwn(file: string): boolean {
+		if (!isUserFile(file) || isRuntimeBuild(file, nearestPackage(file, this.#packages).name)) return false;
+		return (statSync(file, { throwIfNoEntry: false })?.size ?? Infinity) <= MAX_FILE_BYTES;
+	}
+
 	#parse(file: string): ReadModule | undefined {
-		if (!isUserFile(file) || (statSync(file, { throwIfNoEntry: false })?.size ?? Infinity) > MAX_FILE_BYTES) return;
+		const code = this.codeOf(file);
+		if (code === undefined) return undefined;
 		const { name: packageName, folder: packageFolder } = nearestPackage(file, this.#packages);
-		if (isRuntimeBuild(file, packageName)) return undefined;
 		try {
-			const code = decodeText(readFileSync(file));
 			const scanned = scanSource({ code, file, packageName, packageFolder, always: true, leavesStrays: true })!;
 			return { scanned, units: sliceUnits(scanned.module.program) };
 		} catch (error) {
