@@ -23,6 +23,7 @@ import {
 	blocking,
 	countedByReusedKey,
 	failingAt,
+	indexedFrom,
 	indexesByKey,
 	lookedUp,
 	paged,
@@ -295,6 +296,14 @@ describe("writers", () => {
 		}
 	});
 
+	it("give all Parquet parts the column order of the first", async () => {
+		await fromItems([
+			{ b: 1, a: 2 },
+			{ a: 3, b: 4 },
+		]).writeParquet(at("out/"));
+		expect(JSON.stringify(await readParquet(at("out/part-000001.parquet")).toArray())).toBe('[{"b":4,"a":3}]');
+	});
+
 	it("refuse to delete a file whose number looks like a date", async () => {
 		writeFileSync(at("in/part-202601.txt"), "");
 		await expect(fromItems(["new"]).writeLines(at("in/"))).rejects.toThrow("would delete part-202601");
@@ -357,6 +366,16 @@ describe("writers", () => {
 		await write("out/", true);
 		expect(read("log")).toBe("last\n");
 		expect(await readLines(at("out/")).toArray()).toEqual(["first!", "last!"]);
+	});
+
+	it("refuse to resume if the same keys have other rows", async () => {
+		const run = (index: string) => {
+			writeFileSync(at("index"), index);
+			return indexesByKey(indexedFrom(fromItems([1, 2]), at("index"))).writeJsonl(at("out/"), { resume: true });
+		};
+		await run("1");
+		await run("1");
+		await expect(run("2")).rejects.toThrow("gave other rows");
 	});
 
 	it("refuse to resume with other variables, inputs or a later format", async () => {

@@ -1,4 +1,5 @@
 /** Gives all parts of a directory the same columns. Other tools take them from one file, and would misread the rest. */
+import { isDeepStrictEqual } from "node:util";
 import { openFile } from "@skein/files";
 import { invalid } from "../check-arguments.js";
 import type { Columns, Sink } from "../formats/format.js";
@@ -17,6 +18,8 @@ export class PartColumns {
 	readonly #parts = new Map<string, Columns>();
 	/** For Parquet: the type that holds the values of all parts, by the name of the column. */
 	readonly #types = new Map<string, string>();
+	/** These types, in the order in which the parts first have the columns. */
+	#schema: Record<string, string> | undefined;
 
 	constructor(job: Job, sink: Sink) {
 		this.#job = job;
@@ -38,16 +41,22 @@ export class PartColumns {
 		this.#parts.set(number, found === expected ? first : columns);
 	}
 
-	/** Rewrites a Parquet part that lacks a column, or has a narrower type for it. Call it when all parts are added. */
+	/** Rewrites a Parquet part whose columns are fewer, narrower or in another order. Call it when all parts are added. */
 	async widen(number: string, from: string, to: string): Promise<boolean> {
-		const own = new Map(this.#parts.get(number)?.map(nameAndType));
-		if ([...this.#types].every(([name, type]) => own.get(name) === type)) return false;
+		if (this.#types.size === 0) return false;
+		this.#schema ??= this.#orderTypes();
+		if (isDeepStrictEqual(this.#parts.get(number)?.map(nameAndType), Object.entries(this.#schema))) return false;
 		const source = createSource("parquet", from, {});
-		const sink = { ...this.#sink, options: { ...this.#sink.options, columns: Object.fromEntries(this.#types) } };
+		const sink = { ...this.#sink, options: { ...this.#sink.options, columns: this.#schema } };
 		const output = { kind: "file", sink, address: to } as const;
 		for await (const partition of partitionsOf(source, { partitionBytes: Infinity, signal: this.#job.signal }))
 			await this.#job.run({ input: { kind: "files", source, partition }, steps: [], output });
 		return true;
+	}
+
+	#orderTypes(): Record<string, string> {
+		const columns = new Set([...this.#parts.keys()].sort().flatMap((number) => this.#parts.get(number)!));
+		return Object.fromEntries([...columns].map(nameAndType).map(([name]) => [name, this.#types.get(name)!]));
 	}
 
 	/** The same rules apply within one file. */

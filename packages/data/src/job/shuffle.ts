@@ -47,8 +47,7 @@ export class Shuffler {
 		const bundles = this.#bundle(blocks);
 		if (cuts.length === 0) {
 			// All keys are equal. Rows are then sorted already, but a group must be merged in one task.
-			for (const bundle of this.#shuffle.fold === undefined ? bundles : [blocks])
-				yield this.#pieceOf(bundle, { hasOneKey: true });
+			for (const bundle of this.#shuffle.fold === undefined ? bundles : [blocks]) yield this.#pieceOf(bundle);
 			return;
 		}
 		this.#splits += bundles.length;
@@ -88,12 +87,12 @@ export class Shuffler {
 		return bytes / (bytes > SMALL ? this.#job.rangeBytes : Math.min(this.#job.rangeBytes, MAX_INLINE_BYTES));
 	}
 
-	#pieceOf(blocks: readonly KeptBlock[], { hasOneKey = false } = {}): Piece {
+	#pieceOf(blocks: readonly KeptBlock[]): Piece {
 		return {
 			input: { kind: "blocks", blocks: blocks.map(({ data }) => data), shuffle: this.#shuffle },
 			bytes: bytesOf(blocks),
-			// The rows of one key may be divided among several partitions, so their order matters, too.
-			identity: blocks.map(({ count, keys, checksum }) => [count, keys[0], hasOneKey ? checksum : keys.at(-1)]),
+			// Equal keys do not show that the same rows have them.
+			identity: blocks.map(({ count, checksum }) => [count, checksum]),
 		};
 	}
 }

@@ -69,7 +69,8 @@ async function prepare(
 	if (stored === undefined)
 		return { pipeline, listed, record: { version: RECORD_VERSION, code, inputs, id: directory.id, replaces } };
 
-	const orRows = "of" in origin ? `, or the steps before ${origin.name} gave other rows this time` : "";
+	const orRows =
+		"of" in origin ? `, or the steps before ${origin.name} gave other rows this time, such as new timestamps` : "";
 	if (stored.inputs !== inputs) throw cannotResume(directory.address, `the inputs have changed${orRows}`);
 	const resumed = await directory.takeOver();
 	const record = resumed.has(RECORD_NAME) ? await readRecord(directory.address, code) : undefined;
