@@ -51,8 +51,6 @@ const RETIRED_IN_SOURCE = [
 	["doors?", "listener"],
 	["greet(?:s|ed|ings?)?", "handshake or preamble"],
 ];
-/** Packages whose source still uses those words. */
-const EXEMPT_PACKAGES = ["channels", "data", "files", "gateway", "process"];
 /**
  * Names that contain those words and stay, each with the paths in which it may occur.
  * @type {[path: RegExp, name: RegExp][]}
@@ -61,6 +59,9 @@ const FIXED_NAMES = [
 	// Types and members in the API reports.
 	[/./, /\b(?:MemberNews|NodeNews|LaneOpening|LaneEnds|(?:lane: )?PoolCallLane)\b|\.lane\b|\bheard(?:\(\)|: \(\))/g],
 	[/\/(?:member|membership-contract|create-membership|control-handler|create-engine)\.ts$/, /\bhear\(/g],
+	// `IdleTimer.heard`, a word in the specification of rings, and the lanes of SIMD.
+	[/\/files\/src\/|\/channels\/src\/ring\//, /\bheard\b/gi],
+	[/\/arithmetic\//, /lanes?\b/gi],
 	// A function id, a NATS subject, a field of PART frames, and a table.
 	[/./, /\bhear-topic\b/g],
 	[/\/transport-nats\//, /"door"|`door\./g],
@@ -124,7 +125,7 @@ function retiredConstants(line) {
 
 function retiredInSource() {
 	const candidate = RETIRED_IN_SOURCE.map(([pattern]) => pattern).join("|");
-	const paths = [":(glob)packages/*/src/**", ...EXEMPT_PACKAGES.map((name) => `:!packages/${name}/`)];
+	const paths = [":(glob)packages/*/src/**"];
 	const options = ["-I", "--no-color", "--perl-regexp", "--ignore-case", "--untracked", "--line-number", "--null"];
 	const lines = git("grep", ...options, "-e", candidate, "--", ...paths).split("\n");
 	return lines.flatMap((found) => {
