@@ -99,6 +99,17 @@ describe("CSV as people save it", () => {
 		await expect(rowsOf("1,GET,(X11; Linux)\n", { header: false })).rejects.toThrow("set `separator`");
 	});
 
+	it.each([
+		["freq,unit,geo\t2020\nA,PC,AT\t1.2\n", true, { "freq,unit,geo": "A,PC,AT", 2020: "1.2" }],
+		["id;City, State, Zip\n1;Austin, TX, 7\n", true, { id: "1", "City, State, Zip": "Austin, TX, 7" }],
+		['id,"a|b|c"\n1,"1|2|3"\n', true, { id: "1", "a|b|c": "1|2|3" }],
+		['1,"a;b;c"\n', false, { column1: "1", column2: "a;b;c" }],
+		['1,"a\tb"\n', false, { column1: "1", column2: "a\tb" }],
+		['1\t{"a":1,"b":2}\n', false, { column1: "1", column2: '{"a":1,"b":2}' }],
+	])("does not split %j at the separators inside its values", async (content, header, row) => {
+		expect(await rowsOf(content, { header })).toEqual([row]);
+	});
+
 	it("shows what it leaves out as a title, once for files of one shape", async () => {
 		for (const title of ["# note", "Scores", "More scores"]) await rowsOf(`${title}\nplayer,score\nBob,1\n`);
 		expect(process.emitWarning).toHaveBeenCalledExactlyOnceWith(

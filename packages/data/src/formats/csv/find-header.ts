@@ -106,4 +106,4 @@ function namesNumbers(rows: readonly SampleRow[], index: number): boolean {
 
 const isNumber = (field: string): boolean => /^\s*[+-]?\d[\d.,:/\s-]*$/.test(field);
 const isYear = (field: string): boolean => /^\s*(?:19|20)\d\d\s*$/.test(field);
-const isProse = ({ fields }: SampleRow): boolean => fields.slice(1).some((field) => field.startsWith(" "));
+export const isProse = ({ fields }: SampleRow): boolean => fields.slice(1).some((field) => field.startsWith(" "));

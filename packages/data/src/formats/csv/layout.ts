@@ -4,7 +4,7 @@ import { BoundedMap } from "@skein/kernel";
 import { excerpt } from "../bad-rows.js";
 import { findColumns, foldName } from "../columns.js";
 import { invalid, type ReadCsvOptions } from "../options.js";
-import { FIRST_ROW, findHeader, hasNames, isComment, type SampleRow } from "./find-header.js";
+import { FIRST_ROW, findHeader, hasNames, isComment, isProse, type SampleRow } from "./find-header.js";
 import { type DecimalEvidence, decimalEvidenceOf } from "./parse-values.js";
 import { countLineEndings, type Dialect, RowScanner } from "./row-scanner.js";
 
@@ -170,11 +170,18 @@ function tableOf(sample: string, separator: string, options: ReadCsvOptions): Ta
 		isDivided,
 		!isAmbiguous,
 		isDivided ? fitting : separator === ",",
+		// A separator that is inside quoted values cuts their pairs of quotes apart.
+		!(quotes && rows.some(hasCutQuotes)),
 		";\t".includes(separator) && width > 1 && hasOnlyDecimalCommas(rows.slice(header === true ? 1 : 0)),
+		header === true && separator === "\t",
+		header === true && !isProse(rows[0]),
 		header === true && width,
 	];
 	return { separator, rows, title: all.slice(0, index), isAmbiguous, rank: rank.map(Number) };
 }
+
+const hasCutQuotes = ({ fields }: SampleRow): boolean =>
+	fields.slice(0, -1).some((field) => /[\t;,|] ?"(?:[^"]|"")*$/.test(field));
 
 function hasOnlyDecimalCommas(rows: readonly SampleRow[]): boolean {
 	const withComma = rows.flatMap(({ fields }) => fields.filter((field) => field.includes(",")));
