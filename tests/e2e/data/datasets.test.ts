@@ -368,6 +368,12 @@ describe("writers", () => {
 		expect(await readLines(at("out/")).toArray()).toEqual(["first!", "last!"]);
 	});
 
+	it("start over with other code if the failed run has written nothing", async () => {
+		await expect(failingAt(fromItems([1]), 1).writeLines(at("out/"), { resume: true })).rejects.toThrow("row 1");
+		await fromItems(["fixed"]).writeLines(at("out/"), { resume: true });
+		expect(await readLines(at("out/")).toArray()).toEqual(["fixed"]);
+	});
+
 	it("refuse to resume if the same keys have other rows", async () => {
 		const run = (index: string) => {
 			writeFileSync(at("index"), index);

@@ -47,14 +47,14 @@ it("tells equal closures of two modules apart", async () => {
 	expect(await project.skein("run", "app.ts")).toMatchObject({ code: 0, stderr: "", stdout: "eu1 us1\n" });
 });
 
-it("gives each task its own copy of a large captured typed array", async () => {
+it("gives each task its own copy of a large captured typed array or table", async () => {
 	using project = userProject({
 		"app.ts": `import { fromItems } from "skein/data";
-			const count = (scratch: Float32Array) => fromItems([1, 2, 3]).map(() => ++scratch[0]).toArray();
-			console.log(await count(new Float32Array(400_000)));`,
+			const count = (scratch: Float32Array | number[]) => fromItems([1, 2, 3]).map(() => ++scratch[0]).toArray();
+			console.log(await count(new Float32Array(400_000)), await count(Array(400_000).fill(0)));`,
 	});
 	const run = await project.node("--require", fixture("without-koffi.cjs"), "--import", "skein/register", "app.ts");
-	expect(run).toMatchObject({ stdout: "[ 1, 1, 1 ]\n" });
+	expect(run).toMatchObject({ stdout: "[ 1, 1, 1 ] [ 1, 1, 1 ]\n" });
 });
 
 it("uses a node in another directory whose file was rewritten, and notices if it has an older helper or another program", async () => {

@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
-import { hasReference, objectsIn } from "@skein/codec";
+import { hasReference } from "@skein/codec";
 import { type Clock, findGlobalFlag, SkeinError, type Timer } from "@skein/kernel";
 import {
 	callerOf,
@@ -116,7 +116,8 @@ export class Job {
 			const bytes = hasReference(value) ? undefined : encode(value, `a variable that ${entry.id} captures`);
 			if (bytes === undefined || bytes.length <= SMALL) sent.push(value);
 			else {
-				const isCopied = [...objectsIn(value)].some(isBinary);
+				// A shared object is frozen, and code in sloppy mode would lose its changes to it without an error.
+				const isCopied = typeof value === "object";
 				if (isCopied) encoded.push(sent.length);
 				const object = await (await openObjectStore()).store(isCopied ? bytes : value, this.#placer, entry.id);
 				sent.push(new SharedValue({ object: this.#kept.own(object) }));
@@ -223,8 +224,5 @@ export class Job {
 			new SkeinError("SKEIN_TASK_CANCELLED", "the dataset was aborted", { cause: this.#options.signal?.reason }),
 		);
 }
-
-/** Its memory cannot be frozen, so tasks that shared it would see each other's changes. */
-const isBinary = (value: object): boolean => ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
 
 const whole = (value: number): string => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",");

@@ -54,7 +54,9 @@ async function prepare(
 	if (!existing.has(RECORD_NAME)) refuseDatedParts(job.method, existing);
 	const replaces = directory.hadWriter || [...existing].some((name) => name.startsWith("part-"));
 	const code = resume ? await hashCode(plan, sink) : "";
-	const stored = resume && existing.has(RECORD_NAME) ? await readRecord(directory.address, code) : undefined;
+	// A run that failed before its first part has left nothing to continue, or to mix with.
+	const hasProgress = existing.has(RECORD_NAME) && (existing.size > 1 || directory.hadWriter);
+	const stored = resume && hasProgress ? await readRecord(directory.address, code) : undefined;
 
 	const hash = createHash("sha256");
 	const onInput = async (piece: Piece): Promise<void> => {
