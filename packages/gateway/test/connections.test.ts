@@ -139,3 +139,10 @@ it("a server that closes finishes a large response", async () => {
 	server.close();
 	expect((await text(response)).length).toBeGreaterThan(2 ** 24);
 });
+
+it("skips a byte order mark, and refuses a call that is not UTF-8", async () => {
+	const [input, output] = [new PassThrough(), new PassThrough()];
+	input.end(`\xef\xbb\xbf${callOf(1).replace("}}", ',"arguments":{"x":"M\xfcller"}}}')}`, "latin1");
+	await serveAgent(fakeClient().client, { input, output });
+	expect(JSON.parse(output.read())).toMatchObject({ id: 1, error: { message: expect.stringContaining("UTF-8") } });
+});

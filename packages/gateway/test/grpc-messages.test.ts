@@ -65,3 +65,14 @@ it("bytes inside a value of unknown type arrive as bytes", () => {
 	const [fn, image] = [fakeFunction(["x"], "[unknown]"), Uint8Array.of(1, 2)];
 	expect(fn.read([{ image: { "@buffer": 0 } }], 100, [image])).toEqual([{ image }]);
 });
+
+it.each([
+	["number", "9007199254740993", "42", 42],
+	["Array<number>", ["abc"], ["1.50"], [1.5]],
+	["boolean", "false", 1, true],
+	["string", {}, 7, "7"],
+	["Array<string>", "ab", ["ab"], ["ab"]],
+])("a result of the type %s cannot be %j, but can be %j", (type, wrong, convertible, converted) => {
+	expect(() => received(type, { x: wrong })).toThrow("field x");
+	expect(received(type, { x: convertible })).toEqual(converted);
+});

@@ -5,6 +5,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Value } from "../generated/google/protobuf/struct.js";
 import { bufferTypes, writeJson } from "../json/write-json.js";
+import { checkResult } from "./check-result.js";
 import { type MessageField, type MessageType, VALUE } from "./message-type.js";
 import { readValue } from "./read-value.js";
 
@@ -104,6 +105,7 @@ export function writeFields({ fields }: MessageType, values: Members, writer = n
 	for (const field of fields) {
 		const value = values[field.member];
 		if (value === undefined || value === null) continue;
+		checkResult(field, value);
 		if (field.view !== undefined) writer.tag(field.number, 2).bytes(bytesOf(value, field.view));
 		else if (!field.isList) writeOne(field, value, writer);
 		else for (const item of value as Iterable<unknown>) writeOne(field, item, writer);

@@ -33,6 +33,8 @@ export interface Agent {
 	readonly signal: AbortSignal;
 	/** Undefined over standard input. */
 	readonly headers: RequestHeaders | undefined;
+	/** Whether this message had bytes that are not UTF-8. */
+	readonly isGarbled?: boolean;
 	/** Sends a notification before the response. */
 	notify(text: string): void;
 }
@@ -117,6 +119,7 @@ export class McpServer {
 		const tools = await this.#tools;
 		if (method === "tools/list")
 			return { tools: [...tools.values()].map(({ description }) => description), ...(isStateless && CACHE_HINTS) };
+		if (agent.isGarbled) throw new InvalidRequest(CODES.parse, "the request is not valid UTF-8; send UTF-8");
 		const tool = tools.get(String(params.name));
 		if (tool === undefined) throw new InvalidRequest(CODES.params, `unknown tool ${params.name}`);
 		return this.#call(tool, request, agent);

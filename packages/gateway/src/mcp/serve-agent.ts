@@ -5,6 +5,7 @@
  *     all of them first.
  * A2  after the input has closed, calls in flight have 8 s to respond. The rest are aborted.
  */
+import { isUtf8 } from "node:buffer";
 import { createWriteStream, fstatSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
@@ -37,9 +38,13 @@ export async function serveAgent(
 	output.on("error", () => ended.abort());
 	const responses = new Set<Promise<void>>();
 	const serve = async (): Promise<void> => {
-		for await (const line of splitLines(input)) {
-			if (line.trim() === "") continue;
-			const responded = server.handle(line, agent).then(async (response) => {
+		// Latin-1 preserves the bytes.
+		for await (const raw of splitLines(input, "latin1")) {
+			const bytes = Buffer.from(raw, "latin1");
+			// This also removes a byte order mark.
+			const line = bytes.toString().trim();
+			if (line === "") continue;
+			const responded = server.handle(line, { ...agent, isGarbled: !isUtf8(bytes) }).then(async (response) => {
 				if (response !== undefined) await write(output, `${response.text}\n`);
 				responses.delete(responded);
 			});
