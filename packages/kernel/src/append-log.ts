@@ -8,8 +8,10 @@ import {
 	closeSync,
 	existsSync,
 	fstatSync,
+	lstatSync,
 	mkdirSync,
 	openSync,
+	readlinkSync,
 	readSync,
 	realpathSync,
 	renameSync,
@@ -108,7 +110,8 @@ const STALE_LOCK_MS = 10_000;
  * Returns false if another process is rotating the file.
  * @param inode of the full file. If the path leads to another one, it has been rotated already.
  */
-export function rotateLog(path: string, inode: number, keep: number): boolean {
+export function rotateLog(file: string, inode: number, keep: number): boolean {
+	const path = followLinks(file);
 	const lock = `${path}.rotating`;
 	if (!tryLock(lock)) return false;
 	try {
@@ -119,6 +122,13 @@ export function rotateLog(path: string, inode: number, keep: number): boolean {
 	} finally {
 		rmSync(lock, { force: true });
 	}
+}
+
+/** Unlike `realpath`, this works while another process has moved the target away. */
+function followLinks(path: string): string {
+	if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return path;
+	const target = resolve(realpathSync(dirname(path)), readlinkSync(path));
+	return followLinks(target);
 }
 
 function tryLock(lock: string): boolean {

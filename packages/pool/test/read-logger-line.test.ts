@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { readLoggerLine } from "../dist/thread/forward-logs.js";
+import { describeLine, readLoggerLine, writeLine } from "../dist/thread/forward-logs.js";
 
 it.each([
 	['{"level":30,"time":1766500000000,"msg":"ready","port":80}\n', { level: "info", message: "ready", port: 80 }],
@@ -13,4 +13,13 @@ it.each([
 	[new Uint8Array(2), undefined],
 ])("a logger's line is told from other text: %j", (text, said) => {
 	expect(readLoggerLine(text)).toEqual(said);
+});
+
+it("keeps the digits of long integers, and fields whose names the log uses", () => {
+	const numbers = '"id":-1234567890123456789,"text":"\\":1234567890123456789","share":0.30000000000000004';
+	const line = writeLine(
+		describeLine("a", readLoggerLine(`{"level":30,${numbers},"node":"db","message":"why","msg":"what"}\n`)!),
+	);
+	expect(line).toContain(numbers);
+	expect(JSON.parse(line)).toMatchObject({ node: "a", message: "what", "fields.node": "db", "fields.message": "why" });
 });

@@ -179,3 +179,12 @@ it("goes on in a file that cannot be rotated (F4)", async () => {
 	expect(read(file)).toBe("1\n2\n3\n");
 	expect(warn).toHaveBeenCalledOnce();
 });
+
+it("rotates the target of a symbolic link", async () => {
+	const [link, file] = [join(folder(), "link"), join(folder(), "skein.log")];
+	symlinkSync(file, link);
+	const log = new LogFile(link, { size: 1, keep: 1 });
+	for (const line of "12") log.write(line);
+	await log.close();
+	expect([read(`${file}.1`), read(file)]).toEqual(["1\n", "2\n"]);
+});

@@ -39,11 +39,11 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 	const forward = (said: LoggedLine, print: (line: string) => void): void => {
 		const isLeftOut = isBelow(said.level, minLevel);
 		if (isLeftOut && form === "json") return;
-		const described = describe(node, said);
-		if (!isLeftOut) send(JSON.stringify(inLogOrder(described)));
+		const described = describeLine(node, said);
+		if (!isLeftOut) send(writeLine(inLogOrder(described)));
 		isForwarded = true;
 		try {
-			print(form === "json" ? JSON.stringify(described) : "");
+			print(form === "json" ? writeLine(described) : "");
 		} finally {
 			isForwarded = false;
 		}
@@ -125,7 +125,7 @@ function followWarnings(): () => LoggedLine | undefined {
 	return () => warning;
 }
 
-function describe(node: string, { level, message, ...fields }: LoggedLine): LogLine {
+export function describeLine(node: string, { level, message, ...fields }: LoggedLine): LogLine {
 	const task = currentTaskStore.getStore();
 	const traceId = task?.trace && Buffer.from(task.trace).toString("latin1", 3, 35);
 	const line: LogLine = {
@@ -137,7 +137,15 @@ function describe(node: string, { level, message, ...fields }: LoggedLine): LogL
 		...(traceId === undefined ? {} : { traceId }),
 	};
 	// The logger's fields come after these, and never replace them.
-	return { ...line, ...fields, ...line };
+	const shadowed = Object.entries(fields).filter(
+		([name, value]) => Object.hasOwn(line, name) && line[name as keyof LogLine] !== value,
+	);
+	return {
+		...line,
+		...fields,
+		...Object.fromEntries(shadowed.map(([name, value]) => [`fields.${name}`, value])),
+		...line,
+	};
 }
 
 /** Returns the fields that pino writes for an error. Further ones are left out: those of a failed request may hold a password. */
@@ -164,12 +172,26 @@ export function readLoggerLine(text: unknown): LoggedLine | undefined {
 	if (typeof text !== "string" || !text.startsWith('{"level":') || text.indexOf("\n") !== text.length - 1)
 		return undefined;
 	try {
-		const { level, time: _, msg = "", ...fields } = JSON.parse(text);
-		return { level: levelOf(level), message: String(msg), ...fields };
+		const { level, time: _, msg, message, ...fields } = JSON.parse(markLongIntegers(text));
+		if (msg === undefined) return { level: levelOf(level), message: message ?? "", ...fields };
+		const shadowed = message === undefined || message === msg ? {} : { "fields.message": message };
+		return { level: levelOf(level), message: String(msg).replace(INTEGER_MARK, ""), ...fields, ...shadowed };
 	} catch {
 		return undefined; // It only looks like JSON.
 	}
 }
+
+/** Integers that a double would round pass as strings with this prefix, because Node 20 lacks `JSON.rawJSON`. */
+const INTEGER_MARK = "\uFDD0integer";
+const MARKED_INTEGER = new RegExp(`"${INTEGER_MARK}(-?\\d+)"`, "g");
+
+function markLongIntegers(json: string): string {
+	if (!/\d{16}/.test(json)) return json;
+	const mark = (token: string): string => (/^-?\d{16,}$/.test(token) ? `"${INTEGER_MARK}${token}"` : token);
+	return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, mark);
+}
+
+export const writeLine = (line: LogLine): string => JSON.stringify(line).replace(MARKED_INTEGER, "$1");
 
 /** Pino's numbers, or their names. */
 function levelOf(level: unknown): LogLine["level"] {
