@@ -228,7 +228,7 @@ export type {
 } from "./option/placement.js";
 export { formatRequirement } from "./option/placement.js";
 export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
-export { RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
+export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { SchemeTable } from "./scheme-table.js";
 export { createLoopProbe, startServiceThread } from "./service-thread.js";
 export { networkOf } from "./shared-file-systems.js";

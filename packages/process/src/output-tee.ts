@@ -6,7 +6,7 @@
  * T3  an iterator may be abandoned without `return`, so nothing waits forever for one that is idle. It fails if it reads on.
  *     A reserved reader has no timeout, because its consumer always ends it.
  */
-import { type Clock, keepAliveUntil, SkeinError, type Timer } from "@skein/kernel";
+import { type Clock, consumersStarted, keepAliveUntil, SkeinError, type Timer } from "@skein/kernel";
 
 const MAX_LAG_BYTES = 64 * 2 ** 20;
 const IDLE_TIMEOUT_MS = 10_000;
@@ -42,6 +42,8 @@ export class OutputTee {
 	#pulling: Promise<boolean> | undefined;
 	#idle: Timer | undefined;
 	#wake = (): void => undefined;
+	#hasBegun = false;
+	#isUsedUp = false;
 	#hasWarned = false;
 
 	constructor(source: Source, clock: Clock) {
@@ -72,6 +74,7 @@ export class OutputTee {
 	}
 
 	#join(reader: Reader): void {
+		if (this.#isUsedUp && reader.isReserved) this.#warnOfLateReader();
 		for (const other of this.#readers) other.hasLateFollower = other.hasReceived;
 		const lagging = [...this.#readers].filter(({ isReserved, lagBytes }) => !isReserved && lagBytes > 0);
 		if (lagging.length > MAX_LAGGING_READERS) this.#evict(lagging[0]!);
@@ -103,7 +106,12 @@ export class OutputTee {
 			for (const reader of this.#readers) while (reader.lagBytes > MAX_LAG_BYTES) await this.#waitFor(reader);
 			if (!this.isRead) return true;
 			const { done, value } = await this.#source.next();
-			if (done) return false;
+			if (done) {
+				this.#isUsedUp = this.#hasBegun;
+				return false;
+			}
+			if (!this.#hasBegun) await consumersStarted(this.#clock);
+			this.#hasBegun = true;
 			for (const reader of this.#readers) {
 				reader.chunks.push(value);
 				reader.lagBytes += value.length;

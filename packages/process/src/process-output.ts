@@ -7,7 +7,7 @@
  * O4  when that consumer has ended and no other follows at once, `sigpipe` closes the output. Without it, O2 holds.
  * O5  a reader that has stopped without leaving its loop does not hide the end of a program that was killed.
  */
-import { type Clock, nextTurn, RESERVE, type ReservedInput, realClock } from "@skein/kernel";
+import { type Clock, consumersStarted, nextTurn, RESERVE, type ReservedInput, realClock } from "@skein/kernel";
 import { OutputTee } from "./output-tee.js";
 
 /** How many bytes are kept for a later reader. */
@@ -91,6 +91,8 @@ export class KeptOutput implements ProcessOutput {
 		this.#pieces.push(piece);
 		this.#size += piece.length;
 		if (this.#size <= MAX_BUFFERED_BYTES) return;
+		const starting = this.#isRead || this.dropped > 0 ? undefined : consumersStarted(this.#clock);
+		if (starting !== undefined) await starting;
 		if (!this.#isRead && !this.#isLeaving && this.#reservations === 0) return this.#drop();
 		if (this.#size <= this.#capacity) return;
 		const late = "waits for a reader that has not started; all programs of a pipeline need capacity at the same time";

@@ -94,7 +94,7 @@ export interface ProgramStart {
 }
 
 export interface ProgramEnd extends ProcessEnd {
-	/** Set if the node gave up waiting for children that had its output open. */
+	/** Set if the node gave up waiting for its children. */
 	readonly isOutputCut?: true;
 }
 

@@ -20,7 +20,7 @@ import { steerProgram } from "./process-service.js";
 type Settled = { readonly end: ProcessEnd } | { readonly error: unknown };
 
 const OUTPUT_CUT =
-	"may lack its end, because its children did not finish in time after its exit; let it wait for them, or redirect their stdout and stderr";
+	"may lack its end, because its children did not finish in time after its exit; let it wait for them, or kill them";
 
 export class RemoteRun implements ProcessRun {
 	readonly stdout: KeptOutput;

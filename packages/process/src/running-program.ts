@@ -6,12 +6,12 @@
  * R2  a program that is told to end has one second to do so.
  * R3  if its input breaks off, the program is ended, because it would otherwise take the incomplete input for all of
  *     it.
- * R4  if it exits by itself, children that have its output open, such as `tee`, first get five seconds to finish.
+ * R4  if it exits by itself, its children, such as `tee`, first get five seconds to finish.
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { callClock, type Timer } from "@skein/kernel";
+import { callClock, keepAliveUntil, realClock, type Timer, wait } from "@skein/kernel";
+import { watchGroup, watchRealTimeSignal } from "./inspect-process.js";
 import { OutputReader } from "./output-reader.js";
 import type { ProcessEnd, ProgramEnd, ProgramInput } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
@@ -21,6 +21,7 @@ import type { Reaper } from "./reaper.js";
 const GRACE_PERIOD_MS = 1_000;
 /** The time of R4 is counted in polls, so that a blocked event loop does not use it up. */
 const [POLL_INTERVAL_MS, MAX_POLLS] = [250, 20];
+const GROUP_POLL_MS = 10;
 
 interface ProgramNote {
 	/** The name by which the reaper finds its processes. */
@@ -133,10 +134,14 @@ export class RunningProgram {
 
 	/** Resolves with false if they did not finish in time (R4). A daemon outside the group counts only while it writes. */
 	async #waitForChildren(): Promise<boolean> {
+		const isGroupRunning = watchGroup(this.pid);
 		for (let polls = 0; polls < MAX_POLLS; polls += 1) {
 			const state = await this.output.drain(POLL_INTERVAL_MS);
 			if (this.#isEnding) break;
-			if (state === "closed" || (state === "idle" && !groupExists(this.pid))) return true;
+			// Children that write elsewhere give no sign of their end.
+			for (let ms = 0; state === "closed" && ms < POLL_INTERVAL_MS && isGroupRunning(); ms += GROUP_POLL_MS)
+				await keepAliveUntil(wait(realClock, GROUP_POLL_MS));
+			if (state !== "active" && !isGroupRunning()) return true;
 		}
 		return false;
 	}
@@ -155,44 +160,6 @@ export class RunningProgram {
 			if (code !== "EPERM") throw error;
 			process.emitWarning(`this node is not permitted to send ${signal} to the program ${this.pid}`, "SkeinWarning");
 		}
-	}
-}
-
-const [SIGRTMIN, PF_EXITING] = [32, 4];
-
-/**
- * Node.js reports death by a real-time signal as exit code 0. It sees the outputs close before it reaps the process, and
- * until then Linux shows the true status. Returns a function that gives 128 plus such a signal, as a shell does, or 0.
- */
-function watchRealTimeSignal(child: ChildProcess): () => number {
-	let code = 0;
-	const inspect = (): void => {
-		if (process.platform !== "linux" || child.exitCode !== null || child.signalCode !== null) return;
-		const fields = readStat(child.pid!);
-		const [flags, signal] = [Number(fields[6]), Number(fields[49]) & 0x7f];
-		if ((flags & PF_EXITING) !== 0 && signal >= SIGRTMIN) code = 128 + signal;
-	};
-	child.stdout!.on("end", inspect);
-	// Unlike `end`, this does not wait until the caller has read everything.
-	child.stderr!.on("readable", inspect);
-	return () => code;
-}
-
-/** The fields after the program's name. There are none if the process was reaped, or if `/proc` hides it. */
-function readStat(pid: number): string[] {
-	try {
-		const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
-		return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-	} catch {
-		return [];
-	}
-}
-
-function groupExists(group: number): boolean {
-	try {
-		return process.kill(-group, 0);
-	} catch (error) {
-		return (error as NodeJS.ErrnoException).code !== "ESRCH";
 	}
 }
 

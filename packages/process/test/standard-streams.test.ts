@@ -1,7 +1,7 @@
 // Tests the standard streams of programs, on a node in this process.
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { findSystemCalls, reserveInput } from "@skein/kernel";
+import { announceConsumer, findSystemCalls, reserveInput } from "@skein/kernel";
 import { createRuntime } from "@skein/runtime";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -47,6 +47,15 @@ it("a child finishes the output of a program that has exited (R4)", async () => 
 	expect((await text(runtime.place().spawnProcess("sh", ["-c", script]).stdout)).length).toBe(3_000_000);
 });
 
+it("a child that writes elsewhere is awaited, too (R4)", async () => {
+	await using runtime = await start();
+	using drain = vi.spyOn(OutputReader.prototype, "drain");
+	const run = runtime.place().spawnProcess("sh", ["-c", "exec >&- 2>&-; sleep 600 &"]);
+	await expect.poll(() => drain.mock.calls.length, { timeout: 30_000 }).toBeGreaterThan(1);
+	run.kill();
+	expect((await run).code).toBe(0);
+});
+
 it("a child that stays and a daemon that keeps writing do not keep a run open (R4)", async () => {
 	await using runtime = await start();
 	using _ = pollEvery(0);
@@ -67,6 +76,17 @@ it("two programs and a loop each get the whole output (T1)", async () => {
 		text(runtime.place().spawnProcess("sh", ["-c", script], { stdin: stdout }).stdout);
 	const outputs = await Promise.all([through("cat"), through("head -c 1"), text(stdout)]);
 	expect(outputs.map(({ length }) => length)).toEqual([3_000_000, 1, 3_000_000]);
+});
+
+it.each([0, 1])("an announced consumer loses nothing, with %i other readers", async (others) => {
+	const output = new KeptOutput(() => undefined, undefined, createVirtualClock());
+	const onStarted = announceConsumer();
+	const texts = Array.from({ length: others }, () => text(output));
+	void output.add(new Uint8Array(2 ** 21)).then(() => output.end());
+	await new Promise((turned) => setImmediate(turned));
+	texts.push(text(output));
+	onStarted();
+	for (const { length } of await Promise.all(texts)) expect(length).toBe(2 ** 21);
 });
 
 it("a reader that starts late causes a warning, and takes nothing from the first (T1)", async () => {

@@ -1,6 +1,14 @@
 /** `writeFile` and `openFile(address, "w")` store a file atomically on any machine. */
 import { Stream } from "node:stream";
-import { type Duration, listenForAbort, parseDuration, realClock, reserveInput } from "@skein/kernel";
+import {
+	announceConsumer,
+	type Duration,
+	listenForAbort,
+	nextTurn,
+	parseDuration,
+	realClock,
+	reserveInput,
+} from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
 import { unknownNames } from "../unknown-options.js";
@@ -61,8 +69,10 @@ export async function writeFile(
 		data.on("error", (error: Error) => {
 			failure ??= error;
 		});
+	const onStarted = input === data && Symbol.asyncIterator in Object(data) ? announceConsumer() : undefined;
 	try {
-		const file = await openForWriting(address, flag, rest, { size, signal, isKnown });
+		const opening = openForWriting(address, flag, rest, { size, signal, isKnown });
+		const file = await opening.finally(() => onStarted && nextTurn(onStarted));
 		if (failure === undefined) return await writeAll(file, input, all);
 		await file.discard();
 		throw failure;
