@@ -72,9 +72,9 @@ export const LINGER_MS = 5_000;
 /** How often it checks whether they have arrived. */
 const POLL_MS = 5;
 
-/** Resolves when nothing is in flight, or after LINGER_MS at the latest. */
-export async function linger(isInFlight: () => boolean): Promise<void> {
-	const end = realClock.now() + LINGER_MS;
+/** Resolves when nothing is in flight, or after the timeout at the latest. */
+export async function linger(isInFlight: () => boolean, timeoutMs: number = LINGER_MS): Promise<void> {
+	const end = realClock.now() + timeoutMs;
 	while (isInFlight() && realClock.now() < end) await wait(realClock, POLL_MS);
 }
 
@@ -116,15 +116,17 @@ export function lingerAtEnd(isInFlight: () => boolean): () => void {
 	return () => forget(isInFlight);
 }
 
-/** Warns if `process.exit()` keeps the program from lingering. Returns a function that cancels this. */
-export function warnAtEarlyExit(isInFlight: () => boolean): () => void {
-	const end = realClock.now() + LINGER_MS;
-	return onProcessEvent("exit", () => {
-		if (!isInFlight() || realClock.now() >= end) return;
-		const message = "the program exits before anybody has read a closed channel; let it end without process.exit()";
-		// `emitWarning` would wait for a tick that never comes.
+/** Warns at the exit, or when the result is called, if nobody has read a closed channel by then. */
+export function warnIfUnread(countUnread: () => number): () => void {
+	const check = (): void => {
+		removeListener();
+		if (countUnread() === 0) return;
+		const message = `nobody has read the ${countUnread()} messages of a closed channel, and they may be lost when this program ends; start to read earlier, or close it later`;
+		// At the exit, `emitWarning` would wait for a tick that never comes.
 		process.emit("warning", Object.assign(new Error(message), { name: "SkeinWarning" }));
-	});
+	};
+	const removeListener = onProcessEvent("exit", check);
+	return check;
 }
 
 function forget(isInFlight: () => boolean): void {

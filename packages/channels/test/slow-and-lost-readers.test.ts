@@ -194,6 +194,32 @@ it("`close()` of a writer in the host's program waits for a slow reader in anoth
 	await closed;
 });
 
+it("`close()` waits a minute for a connected program to begin reading, and then warns (H8)", async () => {
+	const settings = { address: "tcp://127.0.0.1:0", of, slots: 2, whenFull: "wait" } as const;
+	const { channel: host } = await openSocket({ ...settings, target: socketTarget(settings), mayHost: true });
+	const { meet } = Hub.prototype;
+	const met = vi.spyOn(Hub.prototype, "meet").mockImplementation(function (this: Hub, hello, ...rest) {
+		return meet.call(this, { ...hello, instance: "other" }, ...rest);
+	});
+	await connect(host.address);
+	await host.send([1]);
+	const clock = createVirtualClock();
+	vi.spyOn(realClock, "schedule").mockImplementation((delay, work) => clock.schedule(delay, work));
+	vi.spyOn(realClock, "now").mockImplementation(() => clock.now());
+	const [onClosed, warned] = [vi.fn(), once(process, "warning")];
+	void host.close().then(onClosed);
+	await met.mock.results[0]!.value;
+	for (const [ms, calls] of [
+		[59_000, 0],
+		[1_000, 0],
+		[5_000, 1],
+	] as const) {
+		await setImmediate(clock.advance(ms));
+		expect(onClosed).toHaveBeenCalledTimes(calls);
+	}
+	expect(String(await warned)).toContain("nobody has read the 1");
+});
+
 it("an unread end in the same program does not keep a closed channel in shared memory alive", async ({ skip }) => {
 	const sharers =
 		Sharers.create({ slots: 2, messageBytes: 8 }, false) ??

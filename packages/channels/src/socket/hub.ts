@@ -15,19 +15,13 @@
  * H6  A writer in this process may close while the ring is full. It then waits for busy readers in other processes, and
  *     so does the exit, also for those that connect later.
  * H7  `close` does not wait for a first reader if the program has a second end, and no other program has connected. H4 still
- *     holds, and an explicit exit that leaves the messages unread warns.
+ *     holds.
+ * H8  Another program that is connected and has sent nothing may be preparing to read. `close` and the exit wait for it as long
+ *     as H3 allows. Messages of a channel that nobody reads in the end cause a warning.
  */
 import type { Socket } from "node:net";
 import { realClock } from "@skein/kernel";
-import {
-	holdLoop,
-	isLingering,
-	LINGER_MS,
-	linger,
-	lingerAtEnd,
-	unlessStalled,
-	warnAtEarlyExit,
-} from "../event-loop.js";
+import { holdLoop, isLingering, LINGER_MS, linger, lingerAtEnd, unlessStalled, warnIfUnread } from "../event-loop.js";
 import type { Sharers } from "../mapped/sharers.js";
 import type { MessageDescription, MessageType } from "../message/message-type.js";
 import { enterWriter, REFUSED } from "../occupied.js";
@@ -74,7 +68,10 @@ export class Hub {
 	#isReadHere = false;
 	#hasSecondEnd = false;
 	#hasMetOthers = false;
-	#cancelExitWarning: (() => void) | undefined;
+	/** The connections for writing on which other programs have sent nothing (H8). */
+	readonly #silent = new Set<Socket>();
+	#firstRead: Promise<void> | undefined;
+	#checkUnread: (() => void) | undefined;
 	#stopLingering = (): void => undefined;
 
 	constructor({ ring, of, features = {}, sharers, onRelease, isLocal }: HubOptions) {
@@ -111,9 +108,9 @@ export class Hub {
 
 	/** Resolves after `close` when the readers have everything. */
 	async arrived(): Promise<void> {
-		const lacksReader = (): boolean => this.#isInFlight && this.#sendings.size === 0;
-		if (!this.#hasSecondEnd || this.#hasMetOthers) await linger(lacksReader);
-		else if (lacksReader()) this.#cancelExitWarning ??= warnAtEarlyExit(lacksReader);
+		if (this.#unread > 0) this.#checkUnread ??= warnIfUnread(() => this.#unread);
+		await this.#firstRead;
+		if (!this.#hasSecondEnd || this.#hasMetOthers) await linger(() => this.#isInFlight && this.#sendings.size === 0);
 		const isSent = await this.#sent();
 		// A reader disconnects when it has received the end of the stream.
 		if (isSent) await linger(() => this.#sendings.size > 0);
@@ -154,9 +151,14 @@ export class Hub {
 		return this.#ring.hasMessages && (others.length > 0 || (!isReadHere && this.#sendings.size === 0));
 	}
 
+	/** How many messages wait for a first reader. */
+	get #unread(): number {
+		return this.#isInFlight && this.#ring.taken === 0 && this.#sendings.size === 0 ? this.#ring.claimed : 0;
+	}
+
 	/** Whether this closed channel still waits for the program that has sent the handshake (H4). */
 	#waitsFor({ process: other = process.pid }: Partial<Handshake>): boolean {
-		const isUnread = this.#isInFlight && this.#ring.taken === 0 && this.#sendings.size === 0;
+		const isUnread = this.#unread > 0;
 		return isUnread && other !== process.pid && (isLingering() || realClock.now() - this.#closedAt < LINGER_MS);
 	}
 
@@ -164,6 +166,11 @@ export class Hub {
 		if (this.#isClosing) return;
 		this.#isClosing = true;
 		this.#closedAt = realClock.now();
+		if (this.#silent.size > 0 && this.#unread > 0) {
+			this.#checkUnread = warnIfUnread(() => this.#unread);
+			this.#firstRead = linger(() => this.#unread > 0, LATE_CONNECT_MS);
+			void holdLoop(this.#firstRead.then(() => this.#sent()));
+		}
 		for (const writer of this.#writers) writer.write(Buffer.of(1));
 		// The process must not end before its readers have everything that is in the ring.
 		void holdLoop(this.#sent());
@@ -181,7 +188,8 @@ export class Hub {
 	#release(): void {
 		this.#onRelease();
 		this.#stopLingering();
-		this.#cancelExitWarning?.();
+		this.#checkUnread?.();
+		this.#checkUnread = () => undefined;
 		this.#sharers?.release();
 	}
 
@@ -211,6 +219,7 @@ export class Hub {
 			return;
 		}
 		if (hello.instance !== INSTANCE) this.#hasMetOthers = true;
+		if (hello.instance !== INSTANCE && hello.does === "write") this.#silent.add(socket);
 		const hasControlFrames = (hello.knows ?? 1) >= 2;
 		const isPacked = hasControlFrames && (compress || this.#features.compress === true);
 		const asked = hello.of === undefined ? { of: JSON.parse(this.#of) as MessageDescription } : {};
@@ -279,6 +288,7 @@ export class Hub {
 			while (mark === undefined) {
 				const chunk = await source.next();
 				if (chunk === undefined) break;
+				this.#silent.delete(socket);
 				mark = await incoming.take(chunk);
 			}
 			if (mark === CLOSE) this.close();
@@ -290,6 +300,7 @@ export class Hub {
 			incoming.drop();
 			leave();
 			this.#writers.delete(socket);
+			this.#silent.delete(socket);
 			this.#closeRing();
 			socket.end();
 		}
