@@ -102,6 +102,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	} finally {
 		// An agent that is still connected would keep the process alive.
 		input?.destroy();
+		process.channel?.unref();
 		alive.close();
 		await runtime.shutdown();
 		if (output !== undefined) isWhole = await closeAgentOutput(output);

@@ -23,7 +23,8 @@ export async function respondOnOwnPipe(args: readonly string[]): Promise<number>
 	const start: Start = (output) =>
 		spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args, ...flags], {
 			// The output of that process goes to our standard error, and its responses go to our standard output.
-			stdio: isPipe(0) ? ["ignore", output, output, 1, 0] : ["inherit", output, output, 1],
+			// The IPC channel tells it if this process is killed.
+			stdio: isPipe(0) ? ["ignore", output, output, 1, 0, "ipc"] : ["inherit", output, output, 1, "ipc"],
 		});
 	if (!isPipe(2)) return exitCodeOf(start(2));
 	// An agent need not read standard error, so a task must not write to that pipe itself.
