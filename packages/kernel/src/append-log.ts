@@ -115,9 +115,12 @@ export function rotateLog(file: string, inode: number, keep: number): boolean {
 	const lock = `${path}.rotating`;
 	if (!tryLock(lock)) return false;
 	try {
-		if (statSync(path, { throwIfNoEntry: false })?.ino !== inode) return true;
+		const stats = statSync(path, { throwIfNoEntry: false });
+		if (stats?.ino !== inode) return true;
 		if (keep === 0) rmSync(path);
 		else shiftFiles(path, keep);
+		// A private log stays private.
+		closeSync(openSync(path, "a", stats.mode));
 		return true;
 	} finally {
 		rmSync(lock, { force: true });

@@ -180,11 +180,13 @@ it("goes on in a file that cannot be rotated (F4)", async () => {
 	expect(warn).toHaveBeenCalledOnce();
 });
 
-it("rotates the target of a symbolic link", async () => {
+it("rotates the target of a symbolic link, and keeps its mode", async () => {
 	const [link, file] = [join(folder(), "link"), join(folder(), "skein.log")];
+	writeFileSync(file, "", { mode: 0o600 });
 	symlinkSync(file, link);
 	const log = new LogFile(link, { size: 1, keep: 1 });
 	for (const line of "12") log.write(line);
 	await log.close();
 	expect([read(`${file}.1`), read(file)]).toEqual(["1\n", "2\n"]);
+	expect(statSync(file).mode & 0o777).toBe(0o600);
 });

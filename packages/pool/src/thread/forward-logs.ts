@@ -173,9 +173,9 @@ export function readLoggerLine(text: unknown): LoggedLine | undefined {
 		return undefined;
 	try {
 		const { level, time: _, msg, message, ...fields } = JSON.parse(markLongIntegers(text));
-		if (msg === undefined) return { level: levelOf(level), message: message ?? "", ...fields };
+		if (msg === undefined && typeof message === "string") return { level: levelOf(level), message, ...fields };
 		const shadowed = message === undefined || message === msg ? {} : { "fields.message": message };
-		return { level: levelOf(level), message: String(msg).replace(INTEGER_MARK, ""), ...fields, ...shadowed };
+		return { level: levelOf(level), message: String(msg ?? "").replace(INTEGER_MARK, ""), ...fields, ...shadowed };
 	} catch {
 		return undefined; // It only looks like JSON.
 	}
