@@ -60,6 +60,11 @@ export async function filesBelow(source: FileSource, limit: WaitLimit): Promise<
 				);
 			else if (state.kind === "folder") folders.push({ folder: path, parents: [...parents, state.version] });
 			if (state.kind === "file") files.push({ path, state });
+			if (state.kind === "other")
+				process.emitWarning(
+					`${nameBelow(limit.address, path)} is skipped, because it cannot be read as a file`,
+					"SkeinWarning",
+				);
 		}
 	}
 	return files;

@@ -267,3 +267,13 @@ describe("a compressed file", () => {
 		for (const text of ["BZh9", "PK,name", "PAR1", "x^2"]) expect(await read(utf8(text))).toEqual([text]);
 	});
 });
+
+it.each([
+	[utf8("second\r\n".repeat(20)), 1],
+	[utf8("a second\n".repeat(20)), 1],
+	[utf16("上海の上です\r\nਪੰਜਾਬੀ, ഊ മലയാളം\r\n"), 0],
+])("warns once of 8-bit lines in UTF-16 (%#)", async (rest, warnings) => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await linesOf(join(utf16("\uFEFFfirst\r\n"), rest));
+	expect(warn).toHaveBeenCalledTimes(warnings);
+});

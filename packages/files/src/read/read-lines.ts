@@ -49,6 +49,9 @@ const HEAD_BYTES = 64 * 1024;
 /** This many bytes after a range are fetched with it, because its last line usually ends there. */
 const TAIL_BYTES = 64 * 1024;
 
+/** ASCII and a line ending, read as UTF-16: an unassigned character, or CJK directly before Gurmukhi or Malayalam. */
+const EIGHT_BIT_LINE = /\u0a0d|[\u0a20-\u0a7e\u0d20-\u0d7e](?<=[\u2020-\u7e7e]{3}.)/;
+
 /** Like `readText`, but yields non-empty arrays of lines without their endings. */
 export async function* readLineBatches(file: TextFile, options?: TextOptions): AsyncGenerator<string[], void> {
 	for await (const text of readText(file, options)) yield splitLines(text);
@@ -66,6 +69,7 @@ export async function* readText(file: TextFile, options: TextOptions = {}): Asyn
 	if (found === undefined) return;
 	const { chunks, encoding, start, end } = found;
 	let markBytes = start === 0 ? encoding.markBytes : 0;
+	let isMixed = false;
 	for await (const bytes of wholeLines(chunks, { name, encoding, start, end, maxLineLength })) {
 		const text = encoding.decode(bytes.subarray(markBytes));
 		markBytes = 0;
@@ -76,6 +80,13 @@ export async function* readText(file: TextFile, options: TextOptions = {}): Asyn
 				`${name} is UTF-16 but has an odd number of bytes; the text after a lost or added byte is misread`,
 				"SkeinWarning",
 			);
+		else if (!isMixed && encoding.unitBytes === 2 && EIGHT_BIT_LINE.test(text)) {
+			isMixed = true;
+			process.emitWarning(
+				`${name} is UTF-16, but seems to have lines of 8-bit text too, which are misread`,
+				"SkeinWarning",
+			);
+		}
 		if (text !== "") yield text;
 	}
 }
