@@ -70,7 +70,7 @@ export async function mount(
 	options: MountOptions = {},
 ): Promise<Mount> {
 	const at = resolve(folder);
-	const log = (message: string): void => console.error(`${at}: ${message}`);
+	const log = (message: string): void => logSafely(`${at}: ${message}`);
 	// Until the mount is established, errors of the source go to the caller instead.
 	const monitor: MountMonitor = new MountMonitor({
 		folder: at,
@@ -92,6 +92,14 @@ export async function mount(
 		await tree.close();
 		throw error;
 	}
+}
+
+const dropMessage = (): void => undefined;
+
+/** Once a worker thread's output is piped to it, a full or closed standard error would end the process. */
+function logSafely(line: string): void {
+	process.stderr.off("error", dropMessage).on("error", dropMessage);
+	console.error(line);
 }
 
 interface MountParts {

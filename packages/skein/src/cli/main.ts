@@ -4,7 +4,7 @@ import { isSkeinError, nearestName, SKEIN_VERSION } from "@skein/kernel";
 import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
 import { UsageError } from "./parse-flags.js";
-import { completeWrites } from "./standard-output.js";
+import { completeWrites, confirmWrites } from "./standard-output.js";
 import { formatValue, print, printError } from "./terminal.js";
 
 interface Command {
@@ -228,6 +228,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 
 try {
 	process.exitCode = await main(process.argv.slice(2));
+	if (process.exitCode === 0) confirmWrites(process.stdout);
 } catch (error) {
 	const plain = error instanceof UsageError || isSkeinError(error);
 	printError(plain ? describeError(error as Error) : formatValue(error));

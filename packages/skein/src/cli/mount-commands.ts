@@ -78,7 +78,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 			}
 		}),
 	);
-	return stop.exitCode;
+	return stop.finish();
 }
 
 const WARM_FLAGS = {

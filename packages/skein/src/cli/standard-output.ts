@@ -1,5 +1,5 @@
 /** Corrects how Node.js treats a standard output that is on a full disk, or that nobody reads. */
-import { fstatSync, writeFileSync } from "node:fs";
+import { existsSync, fstatSync, fsyncSync, statfsSync, writeFileSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import { type Clock, realClock } from "@skein/kernel";
 
@@ -22,6 +22,25 @@ export function completeWrites(stream: Writable & { readonly fd: number }): void
 		}
 		done();
 	};
+}
+
+/** FUSE, NFS and two versions of SMB report a failed write only at `fsync` or `close`. */
+const DEFERRING_FILE_SYSTEMS = [0x65735546, 0x6969, 0xff534d42, 0xfe534d42];
+
+/** Emits `error` if the stream's file could not be stored. Node.js never checks the `close` of a standard stream. */
+export function confirmWrites(stream: Writable & { readonly fd: number }): void {
+	const path = `/proc/self/fd/${stream.fd}`;
+	try {
+		if (
+			existsSync(path) &&
+			fstatSync(stream.fd).isFile() &&
+			DEFERRING_FILE_SYSTEMS.includes(statfsSync(path).type >>> 0)
+		)
+			fsyncSync(stream.fd);
+	} catch (error) {
+		// Not every file system has these calls.
+		if (!/^(?:ENOSYS|ENOTSUP|EINVAL)$/.test((error as NodeJS.ErrnoException).code ?? "")) stream.emit("error", error);
+	}
 }
 
 /** Call it when the command's work is done. A pending write to a full pipe would keep the process alive. */

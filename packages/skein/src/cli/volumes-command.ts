@@ -54,5 +54,5 @@ export async function volumesCommand(args: string[]): Promise<number> {
 			await health?.close();
 		}),
 	);
-	return stop.exitCode;
+	return stop.finish();
 }
