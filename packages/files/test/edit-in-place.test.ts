@@ -6,6 +6,10 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { appliedPath } from "../src/source/local-drafts.js";
 import { LocalSource } from "../src/source/local-source.js";
+import { keepLateAppends } from "../src/source/local-writers.js";
+import { writeFile } from "../src/write/write-file.js";
+
+const detectsWriters = process.platform === "linux" && fs.existsSync("/usr/bin/perl");
 
 /** Begins to change a file from "old" to the text. */
 async function beginEdit(text: string, mode = 0o644) {
@@ -37,7 +41,7 @@ it.each(["older", "old", "new", "longer", "n", ""])("a writer continues after th
 
 it.each([
 	["older", "older"],
-	["new", process.platform === "linux" && fs.existsSync("/usr/bin/perl") ? "old" : "new"],
+	["new", detectsWriters ? "old" : "new"],
 ])("after the edit to %j, an earlier reader gets %j", async (text, seen) => {
 	const { path, store, contents } = await beginEdit(text);
 	await using reader = await open(path);
@@ -72,4 +76,37 @@ it("after a restart, an append is finished, and an unfinished overwrite is repor
 	expect(append.contents()).toEqual(["older"]);
 	overwrite.interrupt("older");
 	await expect(overwrite.store()).rejects.toThrow("may be partly written");
+});
+
+it("an edit of other bytes than the file has is a conflict, even if its version is the same", async () => {
+	const { path, source, ticket } = await beginEdit("new");
+	await using _ = await open(path, "a");
+	const last = { index: 0, offset: 0, bytes: Buffer.from("new"), base: { length: 3, checksum: 1 } };
+	await expect(source.writing.storeDraft("file", ticket, last)).rejects.toThrow("ESTALE");
+});
+
+it.runIf(detectsWriters)("what is appended at the instant of a replacement moves to the new file", async () => {
+	const { path } = await beginEdit("");
+	await keepLateAppends(path, "file", async () => {
+		fs.appendFileSync(path, "!");
+		fs.rmSync(path);
+		fs.writeFileSync(path, "new");
+		return fs.statSync(path, { bigint: true });
+	});
+	expect(fs.readFileSync(path, "utf8")).toBe("new!");
+});
+
+it.runIf(detectsWriters)("a SQLite database that is open in WAL mode is not edited", async () => {
+	const { path, store } = await beginEdit("new");
+	await using _ = await open(`${path}-shm`, "w");
+	await expect(store()).rejects.toThrow("EBUSY");
+});
+
+it.runIf(process.platform === "linux")("a path such as /dev/stdout is written through its descriptor", async () => {
+	const { path } = await beginEdit("");
+	await using log = await open(path, "a");
+	fs.symlinkSync(`/dev/fd/${log.fd}`, `${path}.link`);
+	await writeFile(`file:${path}.link`, "er");
+	await log.write("!");
+	expect(fs.readFileSync(path, "utf8")).toBe("older!");
 });

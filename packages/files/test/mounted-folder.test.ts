@@ -181,3 +181,14 @@ it("a directory is not moved into what its failed rename has left", async () => 
 	await ask(Op.rename, withText("old\0old", numberAt(await ask(Op.lookup, withText("new")), 0)));
 	expect([rename.mock.calls.length, lines[0]]).toEqual([1, expect.stringContaining("failed: denied")]);
 });
+
+it("a mount that is closing waits for the rename of a directory, and counts its failure", async () => {
+	const rename = (): Promise<void> => wait(clock, 60_000).then(() => Promise.reject(new Error("denied")));
+	const { ask, mounted, clock } = mountWith(undefined, { makeFolder: async () => undefined, rename });
+	await ask(Op.mkdir, withText("old", 0));
+	void ask(Op.rename, withText("old\0new", 1));
+	const closing = mounted.close();
+	await new Promise<void>(nextTurn);
+	clock.advance(60_000);
+	expect(await closing).toBe(1);
+});

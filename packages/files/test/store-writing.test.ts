@@ -16,13 +16,16 @@ import { startMemoryBucket } from "./memory-bucket.js";
 const PLAIN = { "content-type": "text/x-own", "x-amz-meta-by": "Ann" };
 const ENCODED = { ...PLAIN, "content-encoding": "gzip" };
 
+const openBucket = () =>
+	openTree("s3://b", { write: true }, new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() }));
+
 /** Makes the calls that a mount makes. */
 function asMount() {
 	const source = new StoreSource({ bucket: "b", key: "" }, { maxBytes: 0 });
 	return {
 		source,
 		async rename(from: string, to: string) {
-			await source.writing!.rename(from, to, noTimeout).finally(() => source.writing!.undoRename!(from, noTimeout));
+			await source.writing!.rename(from, to, noTimeout).finally(() => source.writing!.recoverRename!(from, noTimeout));
 		},
 		async save(path: string, bytes: Buffer) {
 			const current = (await source.list("", noTimeout)).find(({ name }) => name === path);
@@ -124,13 +127,42 @@ it.each([
 ])("a mount rolls back the rename of a directory if %s is denied (R3)", async (denied, left, warning) => {
 	const bucket = await startMemoryBucket({ "a/": "", "a/1": "1", "a/2": "2", "a/3": "3", "c/": "" });
 	const before = bucket.keys();
-	const monitor = new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() });
-	const tree = await openTree("s3://b", { write: true }, monitor);
+	const tree = await openBucket();
 	bucket.refuse = ({ method, url }) => (denied.test(`${method} ${url}`) ? 403 : undefined);
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	await expect(tree.writing!.rename("a", "c").finally(tree.close)).rejects.toThrow("s3://b/a was not renamed");
 	expect(bucket.keys()).toEqual([...before, ...left]);
 	expect(warn.mock.calls[0]?.[0]).toEqual(warning && expect.stringContaining(warning));
+});
+
+it("a rename is finished if one of its deletions got no response (R4)", async () => {
+	const [bucket, tree] = [await startMemoryBucket({ "a/1": "1", "a/2": "2" }), await openBucket()];
+	const statuses = [504, 403];
+	bucket.refuse = ({ method, url }) => (method === "DELETE" && url!.endsWith("a/2") ? statuses.shift() : undefined);
+	await tree.writing!.rename("a", "c").finally(tree.close);
+	expect(bucket.keys()).toEqual(["c/1", "c/2"]);
+});
+
+it.each([
+	[/PUT .*c\/2/, "c/2", ["a/1", "a/2", "c/2"]],
+	[/DELETE .*a\/2/, "c/1", ["a/2", "c/1", "c/2"]],
+])("after %s is denied, what another client has written to %s stays there", async (denied, key, keys) => {
+	const [bucket, { rename }] = [await startMemoryBucket({ "a/1": "1", "a/2": "2" }), asMount()];
+	bucket.refuse = ({ method, url }) => (denied.test(`${method} ${url}`) && bucket.put(key, "new") ? 403 : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await expect(rename("a", "c")).rejects.toThrow("EACCES");
+	expect([bucket.keys(), warn.mock.calls.length]).toEqual([keys, 1]);
+});
+
+it("a directory of a mount has a recent time, which changes with its entries", async () => {
+	await startMemoryBucket({ "a/1": "1" });
+	const tree = await openBucket();
+	using now = vi.spyOn(Date, "now").mockReturnValue(1_000);
+	expect(await tree.list("")).toMatchObject([{ modified: 1_000 }]);
+	now.mockReturnValue(2_000);
+	expect(await tree.stat("a")).toMatchObject({ modified: 1_000 });
+	await tree.writing!.remove("a/1", "file");
+	expect(await tree.stat("a").finally(tree.close)).toMatchObject({ modified: 2_000 });
 });
 
 it("a directory with keys that a mount cannot show causes a warning, and is not removed", async () => {

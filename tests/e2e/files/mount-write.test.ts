@@ -127,6 +127,12 @@ describe("a file of a mount", () => {
 		expect(await shell(`${line}; : > node/live; echo 4 >&3; cat data/live`), logged).toBe("1\n2\n3\n4\n");
 	});
 
+	it("is not removed by a program in the directory that its own has replaced", async () => {
+		const swap = `(cd '${place}/data'; mv swap swapped; mkdir swap; echo new > swap/f)`;
+		const line = `mkdir data/swap; (cd node/swap; ${swap}; stat --cached=never .; rm f) > /dev/null 2>&1; cat data/swap/f`;
+		expect(await shell(`${line} node/swap/f`)).toBe("new\nnew\n");
+	});
+
 	it("can be open while its program starts a child", async () => {
 		const writes = perl('open(F, ">", "node/parent"); syswrite(F, "a"); system("true"); syswrite(F, "b"); close(F)');
 		expect(await shell(`${writes}; cat data/parent`)).toBe("ab");
@@ -358,4 +364,20 @@ it("a program is refused what would block it on its own mount, with the cause", 
 	expect(await shell(`mkdir blocks; cd blocks; mkdir own own/folder at; ${tool}; ${program}; ls at`)).toMatch(
 		/^(?:EACCES\n){4}ran\n\S+ this program serves the mount.*\n$/,
 	);
+});
+
+it.each(["closed", "unread"])("a mount whose standard error is %s serves on, and ends at SIGTERM", async (name) => {
+	await startMount(`file:${place}/data`, name);
+	const child = mounts.at(-1)!;
+	if (name === "closed") child.stderr!.destroy();
+	else child.stderr!.removeAllListeners("data").pause();
+	const warns = perl(`symlink("/x" x 2000, "${name}/link") for 1..150`);
+	expect(await shell(`${warns}; echo stored > ${name}/${name}; cat data/${name}`)).toBe("stored\n");
+	child.kill();
+	expect(await once(child, "exit")).toEqual([0, null]);
+});
+
+it("a command fails if a mount cannot store its output", async () => {
+	const line = `exec 3> node/output; echo elsewhere > data/output; ${skein} cat file:far.json >&3; echo $?`;
+	expect(await shell(line)).toMatch(/^1\nstandard output could not be written/);
 });

@@ -2,7 +2,7 @@
  * Sets the sizes, permissions and times of a mount's files. An attribute that the source cannot store causes a warning
  * and no error, because programs such as `cp -p` and `tar` must work.
  */
-import { errnoOf, fileError } from "../file-error.js";
+import { errnoOf } from "../file-error.js";
 import { modeOf, numberAt, type Owner } from "./fuse-protocol.js";
 import { type Inode, withLock } from "./inodes.js";
 import { followVersion, keepHandles } from "./keep-handles.js";
@@ -31,7 +31,6 @@ export class AttributeChanges {
 
 	/** @param body of a setattr request */
 	async set(inode: Inode, body: Buffer): Promise<void> {
-		if (inode.isStale) throw fileError("ESTALE", `${inode.path} changed while it was open`);
 		const has = (bit: number): boolean => (body.readUInt32LE(0) & bit) !== 0;
 		if (has(FATTR.size)) {
 			const truncate = (copy: WorkingCopy) => copy.truncate(numberAt(body, 16));

@@ -1,9 +1,10 @@
 /** Handles the FUSE requests that change a mounted directory. */
 import { isUtf8 } from "node:buffer";
 import { posix } from "node:path";
-import type { FolderEntry } from "@skein/kernel";
-import { errnoOf, fileError } from "../file-error.js";
+import type { FileState, FolderEntry } from "@skein/kernel";
+import { fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
+import { isReplaced } from "../source/local-paths.js";
 import { AttributeChanges, type AttributeChangesOptions } from "./attribute-changes.js";
 import {
 	EMPTY_REPLY,
@@ -18,6 +19,7 @@ import {
 } from "./fuse-protocol.js";
 import { below, type Inode, isWithin, withLock } from "./inodes.js";
 import { findState, keepHandles, reopenReaders } from "./keep-handles.js";
+import { Renames } from "./renames.js";
 import type { WorkingCopy } from "./working-copy.js";
 import { isForWriting, WrittenFiles } from "./written-files.js";
 
@@ -33,14 +35,13 @@ export class FolderChanges {
 	readonly files: WrittenFiles;
 	/** The sequence number of the last removal or rename. Earlier listings may have stale names. */
 	changedAt = 0;
-	/** The renames in progress, which never reject, with their old paths. */
-	readonly #renames = new Map<Promise<unknown>, string>();
+	readonly renames: Renames;
 	readonly #options: FolderChangesOptions;
 	readonly #attributes: AttributeChanges;
-	#failedRename: { readonly thread: number; readonly nested: string; readonly error: Error } | undefined;
 
 	constructor(options: FolderChangesOptions) {
 		this.#options = options;
+		this.renames = new Renames(options);
 		this.files = new WrittenFiles(options, (inode, copy) => this.#attributes.afterStore(inode, copy));
 		this.#attributes = new AttributeChanges(options, this.files);
 	}
@@ -52,6 +53,9 @@ export class FolderChanges {
 		const isOwner = user === owner.user || user === 0;
 		if (!isOwner && (MUTATING_OPS.includes(op) || (op === Op.open && isForWriting(body.readUInt32LE(0)))))
 			throw fileError("EACCES", "other users have read-only access");
+		// The kernel may still have the attributes of a stale directory, and so not notice.
+		if ((op === Op.lookup || MUTATING_OPS.includes(op)) && inodes.get(inode).isStale)
+			throw fileError("ESTALE", `${inodes.get(inode).path} changed at its source`);
 		const modeAt = (at: number): number | undefined => writing.setMode && body.readUInt32LE(at) & 0o777;
 		const pathAt = (at: number, folder = inode): string => below(inodes.get(folder).path, newName(body, at));
 		const done = (work: Promise<void>): Promise<Uint8Array> => work.then(() => EMPTY_REPLY);
@@ -76,10 +80,8 @@ export class FolderChanges {
 				return done(this.#remove(below(inodes.get(inode).path, nameIn(body)), op === Op.rmdir ? "folder" : "file"));
 			case Op.rename: {
 				const path = below(inodes.get(inode).path, nameIn(body, 8));
-				const renaming = this.#renameOnce(path, pathAt(body.indexOf(0, 8) + 1, numberAt(body, 0)), thread);
-				const settled: Promise<unknown> = Promise.allSettled([renaming]).then(() => this.#renames.delete(settled));
-				this.#renames.set(settled, path);
-				return done(renaming);
+				const to = pathAt(body.indexOf(0, 8) + 1, numberAt(body, 0));
+				return done(this.renames.run({ path, to, thread }, () => this.#rename(path, to)));
 			}
 			case Op.statfs:
 				return Promise.resolve(statfsReply(this.#options.recovery.freeBytes()));
@@ -93,11 +95,11 @@ export class FolderChanges {
 		}
 	}
 
-	/** Resolves after a rename that is changing the inode's path. Undefined if there is none. */
-	findRename(inode: number): Promise<unknown> | undefined {
-		const path = this.#options.inodes.find(inode)?.path;
-		for (const [settled, top] of this.#renames) if (path !== undefined && isWithin(path, top)) return settled;
-		return undefined;
+	/** Marks a directory stale if another has taken its name at the source. Programs in it would change the wrong files. */
+	checkIdentity(path: string, { version }: FileState, sequence: number): void {
+		const inode = this.#options.inodes.findAt(path);
+		if (path === "" || inode?.seen?.kind !== "folder" || sequence < Math.max(inode.sequence, this.changedAt)) return;
+		if (isReplaced(inode.seen.version, version)) this.#options.inodes.markStale(path);
 	}
 
 	/** The files that the source does not have yet, or has in an earlier state. */
@@ -152,19 +154,6 @@ export class FolderChanges {
 			if (copy === undefined || copy.base !== undefined) await writing.remove(path, kind);
 			inodes.remove(path);
 			this.files.incomplete.delete(path);
-		});
-	}
-
-	/** If its rollback fails, a rename on S3 leaves its destination. `mv` would then move the directory into it, and exit with 0. */
-	async #renameOnce(path: string, to: string, thread: number): Promise<void> {
-		if (this.#failedRename?.thread === thread && this.#failedRename.nested === to) throw this.#failedRename.error;
-		const isFolder = this.#options.inodes.findAt(path)?.seen?.kind === "folder";
-		await this.#rename(path, to).catch((error: Error) => {
-			if (isFolder && !/^(?:ENOTEMPTY|EEXIST|EPERM)$/.test(errnoOf(error) ?? "")) {
-				this.#failedRename = { thread, nested: below(to, posix.basename(path)), error };
-				this.#options.warn(`the rename of ${path} to ${to} failed: ${error.message}`);
-			}
-			throw error;
 		});
 	}
 

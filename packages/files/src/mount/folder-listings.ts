@@ -57,6 +57,7 @@ export class FolderListings {
 		const { inodes, changes } = this.#options;
 		const isUnknown = state.kind === "other" && state.link === undefined;
 		if (isUnknown || state.isDirty === true || sequence < (changes?.changedAt ?? 0)) return undefined;
+		changes?.checkIdentity(path, state, sequence);
 		const inode = inodes.lookup(path);
 		if (!inodes.conflictsWith(inode, state)) inodes.observe(inode, state, sequence);
 		if (inode.seen?.version === state.version) return { inode: inode.number, state };

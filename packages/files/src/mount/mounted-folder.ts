@@ -83,14 +83,16 @@ export class MountedFolder {
 		this.#listings = new FolderListings({ tree, owner, inodes: this.#inodes, changes: this.#changes });
 	}
 
-	/** Waits for the stores in flight, and returns how many files were left unstored. */
+	/** Waits for the stores and renames in flight, and returns how many changes were left unstored. */
 	async close(): Promise<number> {
-		return (await this.#changes?.files.close()) ?? 0;
+		const [files = 0, renames = 0] = await Promise.all([this.#changes?.files.close(), this.#changes?.renames.finish()]);
+		return files + renames;
 	}
 
 	/** Saves the changes of open files while the process exits. */
 	closeSync(): void {
 		this.#changes?.files.closeSync();
+		this.#changes?.renames.reportUnfinished();
 	}
 
 	async receive(bytes: Uint8Array): Promise<void> {
@@ -113,7 +115,8 @@ export class MountedFolder {
 	#findRename({ op, inode, body }: Request): Promise<unknown> | undefined {
 		if (op === Op.read) return undefined;
 		return (
-			this.#changes?.findRename(inode) ?? (op === Op.rename ? this.#changes?.findRename(numberAt(body, 0)) : undefined)
+			this.#changes?.renames.find(inode) ??
+			(op === Op.rename ? this.#changes?.renames.find(numberAt(body, 0)) : undefined)
 		);
 	}
 
@@ -171,6 +174,7 @@ export class MountedFolder {
 		const path = below(folder.path, name);
 		const find = () => this.#changes?.files.stateOf(this.#inodes.findAt(path)) ?? this.#options.tree.stat(path);
 		let [sequence, state] = [this.#inodes.nextSequence(), await find()];
+		this.#changes?.checkIdentity(path, state, sequence);
 		const known = this.#inodes.findAt(path);
 		if (known !== undefined && this.#inodes.conflictsWith(known, state))
 			[sequence, state] = await this.#recheck(known, find, path);
@@ -181,6 +185,7 @@ export class MountedFolder {
 
 	async #attributes(inode: Inode): Promise<Uint8Array> {
 		let [sequence, state] = [this.#inodes.nextSequence(), this.#localState(inode) ?? (await this.#stat(inode))];
+		if (this.#inodes.isAtPath(inode)) this.#changes?.checkIdentity(inode.path, state, sequence);
 		if (this.#inodes.conflictsWith(inode, state))
 			[sequence, state] = await this.#recheck(
 				inode,
@@ -221,7 +226,7 @@ export class MountedFolder {
 		try {
 			return await this.#options.tree.stat(path);
 		} catch (error) {
-			await this.#changes?.findRename(inode.number);
+			await this.#changes?.renames.find(inode.number);
 			if (inode.path === path) throw error;
 			return this.#stat(inode);
 		}

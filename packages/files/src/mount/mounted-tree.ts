@@ -1,12 +1,15 @@
 /** The files of a mounted source, with caching, retries and timeouts. The errors are those of `fileError`. */
 import { setMaxListeners } from "node:events";
 import {
+	type DraftPart,
+	type FileDraft,
 	type FileState,
 	type FileWriting,
 	type FolderEntry,
 	type IdleTimer,
 	type ReadOrder,
 	realClock,
+	realDate,
 } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { type FolderOptions, openFolder, READ_OPTIONS } from "../open-file.js";
@@ -16,6 +19,7 @@ import type { TimeChange } from "../source/local-attributes.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "../write/written-file.js";
+import { FolderTimes } from "./folder-times.js";
 import type { MountMonitor } from "./mount-monitor.js";
 import { SourceHealth } from "./mount-monitor.js";
 
@@ -27,8 +31,7 @@ export interface MountedTree {
 	stat(path: string): Promise<FileState>;
 	list(path: string): Promise<FolderEntry[]>;
 	open(path: string, state: FileState): MountedFile;
-	/** Reads without the cache, from that version or from a longer state of the same file. */
-	readGrown(path: string, order: ReadOrder): Promise<Uint8Array>;
+	readUncached(path: string, order: ReadOrder): Promise<Uint8Array>;
 	/** The directory, if the source is `file:`. */
 	readonly localFolder: string | undefined;
 	/** Undefined for a read-only mount. */
@@ -41,7 +44,7 @@ export interface TreeWriting {
 	begin(
 		path: string,
 		replaces: string | undefined,
-		file: { mode: number | undefined; size: number },
+		file: { mode: number | undefined; size: number; base: DraftPart["base"] },
 	): Promise<WrittenFile>;
 	makeFolder(path: string, mode: number | undefined): Promise<void>;
 	/** Undefined if the source does not store permissions. */
@@ -85,15 +88,18 @@ export async function openTree(
 	const background = { inBackground: true, signal: closing.signal };
 	const isChecked = options.manifest !== undefined;
 	const known = { ...limit, ...background, isKnown: true };
+	const times = new FolderTimes(realDate);
+	const request = <T>(work: (idleTimer: IdleTimer) => Promise<T>) => health.use(() => withRetries(known, work));
 	return {
-		stat: (path) => health.use(() => withRetries(known, (idleTimer) => source.stat(path, idleTimer))),
-		list: (path) => health.use(() => withRetries(known, (idleTimer) => source.list(path, idleTimer))),
+		stat: async (path) => times.withTime(path, await request((idleTimer) => source.stat(path, idleTimer))),
+		async list(path) {
+			const entries = await request((idleTimer) => source.list(path, idleTimer));
+			return entries.map((entry) => times.withTime(path === "" ? entry.name : `${path}/${entry.name}`, entry));
+		},
 		localFolder: /^file:(.*)/s.exec(source.nameOf(""))?.[1],
-		async readGrown(path, order) {
+		async readUncached(path, order) {
 			await settings.bandwidth?.take(order.length);
-			return health.use(() =>
-				withRetries(known, (idleTimer) => source.read(path, { ...order, mayGrow: true }, idleTimer)),
-			);
+			return request((idleTimer) => source.read(path, order, idleTimer));
 		},
 		open(path, state) {
 			const file = new OpenedFile({
@@ -118,7 +124,7 @@ export async function openTree(
 				},
 			};
 		},
-		writing: writing && treeWritingOf(writing, { ...limit, isKnown: true, signal: closing.signal }, counts),
+		writing: writing && treeWritingOf(writing, { ...limit, isKnown: true, signal: closing.signal }, { counts, times }),
 		async close() {
 			health.close();
 			closing.abort();
@@ -128,31 +134,45 @@ export async function openTree(
 }
 
 /** Writes bypass the circuit breaker: they get the whole timeout, even if a read has just failed. */
-function treeWritingOf(writing: FileWriting, limit: WaitLimit, counts: MountMonitor["counts"]): TreeWriting {
+function treeWritingOf(
+	writing: FileWriting,
+	limit: WaitLimit,
+	{ counts, times }: { readonly counts: MountMonitor["counts"]; readonly times: FolderTimes },
+): TreeWriting {
 	const retrying = <T>(work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> => withRetries(limit, work);
 	return {
-		async begin(path, replaces, { mode, size }) {
-			const draft = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode, { size }));
+		async begin(path, replaces, { mode, size, base }) {
+			const begun = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode, { size }));
+			const draft: FileDraft = {
+				partLength: (index) => begun.partLength(index),
+				write: (part, idleTimer) => begun.write(part, idleTimer),
+				store: (last, idleTimer) => begun.store(base === undefined ? last : { ...last, base }, idleTimer),
+				discard: (idleTimer) => begun.discard(idleTimer),
+			};
 			const onEnd = async (stored?: FileState): Promise<void> => {
+				if (replaces === undefined) times.recordChange(path);
 				counts.stored += stored === undefined ? 0 : 1;
 				counts.storedBytes += stored?.size ?? 0;
 			};
 			return new WrittenFile({ draft, onEnd, limit: { ...limit, address: `${limit.address}/${path}` } });
 		},
-		makeFolder: (path, mode) => retrying((idleTimer) => writing.makeFolder(path, idleTimer, mode)),
+		makeFolder: (path, mode) =>
+			retrying((idleTimer) => writing.makeFolder(path, idleTimer, mode)).finally(() => times.recordChange(path)),
 		setMode: writing.setMode && ((path, mode) => retrying((idleTimer) => writing.setMode!(path, mode, idleTimer))),
 		setModified:
 			writing.setModified && ((path, time) => retrying((idleTimer) => writing.setModified!(path, time, idleTimer))),
 		makeLink:
 			writing.makeLink && ((path, target) => retrying((idleTimer) => writing.makeLink!(path, target, idleTimer))),
-		remove: (path, kind) => retrying((idleTimer) => writing.remove(path, kind, idleTimer)),
+		remove: (path, kind) =>
+			retrying((idleTimer) => writing.remove(path, kind, idleTimer)).finally(() => times.recordChange(path)),
 		async rename(path, to) {
 			try {
 				await retrying((idleTimer) => writing.rename(path, to, idleTimer));
 			} catch (error) {
 				// The rollback has its own timeout, because that of the rename may have expired.
-				await retrying(async (idleTimer) => writing.undoRename?.(path, idleTimer));
-				throw error;
+				if ((await retrying(async (idleTimer) => writing.recoverRename?.(path, idleTimer))) !== true) throw error;
+			} finally {
+				times.recordChange(path, to);
 			}
 		},
 		hasLink: (path) => retrying(async (idleTimer) => (await writing.hasLink?.(path, idleTimer)) === true),

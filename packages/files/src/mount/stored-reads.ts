@@ -107,7 +107,12 @@ export class StoredReads {
 			if (errnoOf(error) !== "ESTALE") throw error;
 		}
 		const wanted = Math.min(Math.max(length, BUFFER_BYTES), state.size - offset);
-		const bytes = await tree.readGrown(inode.path, { version: state.version, offset, length: wanted });
+		const bytes = await tree.readUncached(inode.path, {
+			version: state.version,
+			offset,
+			length: wanted,
+			mayGrow: true,
+		});
 		if (bytes.length !== wanted || !(await this.#hasOnlyGrown(inode, state))) throw changed();
 		inode.pages = undefined;
 		open.buffer = { offset, bytes };
@@ -117,7 +122,7 @@ export class StoredReads {
 	async #hasOnlyGrown({ path, samples }: Inode, { version }: FileState): Promise<boolean> {
 		const checks = (samples.length > 0 ? samples : [{ offset: 0, length: 0, checksum: 0 }]).map(
 			async ({ checksum, ...range }) =>
-				checksum === crc32(await this.#options.tree.readGrown(path, { version, ...range })),
+				checksum === crc32(await this.#options.tree.readUncached(path, { version, ...range, mayGrow: true })),
 		);
 		try {
 			return (await Promise.all(checks)).every(Boolean);

@@ -1,6 +1,8 @@
 /** The local copy of a file in which programs make their changes. */
+import { crc32 } from "node:zlib";
 import type { FileState } from "@skein/kernel";
 import { fileError } from "../file-error.js";
+import { isOfDisk } from "../source/local-paths.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import type { MountedFile, MountedTree } from "./mounted-tree.js";
 import type { Recovery } from "./recovery.js";
@@ -36,6 +38,8 @@ export class WorkingCopy {
 	#file: WorkingFile | undefined;
 	#reader: { readonly file: MountedFile; readonly of: string } | undefined;
 	#isDropped = false;
+	/** The start of the stored file that this copy is based on. */
+	#basedOn = { length: 0, checksum: 0 };
 
 	/** @param inode its path changes when the file is renamed */
 	constructor({ tree, recovery }: { tree: MountedTree; recovery: Recovery }, inode: Place, from: WorkingCopyOptions) {
@@ -71,6 +75,7 @@ export class WorkingCopy {
 		const file = await this.fetch(size);
 		this.#markDirty();
 		file.truncate(size);
+		if (size === 0) this.#basedOn = { length: 0, checksum: 0 };
 	}
 
 	/** Creates the copy if there is none yet. @param maxBytes how much of the stored file is needed */
@@ -79,8 +84,14 @@ export class WorkingCopy {
 		if (this.#file !== undefined) return this.#file;
 		const file = this.#recovery.createFile();
 		try {
-			for (let at = 0; at < Math.min(maxBytes, this.base?.size ?? 0); )
-				at += file.write(at, await this.#stored().read(at, CHUNK_BYTES));
+			const end = Math.min(maxBytes, this.base?.size ?? 0);
+			let [length, checksum] = [0, 0];
+			while (length < end) {
+				const bytes = await this.#fetchRange(length, end - length);
+				const written = file.write(length, bytes);
+				[length, checksum] = [length + written, crc32(bytes.subarray(0, written), checksum)];
+			}
+			this.#basedOn = { length, checksum };
 			if (this.#isDropped) this.#checkedBase();
 		} catch (error) {
 			file.close();
@@ -104,13 +115,17 @@ export class WorkingCopy {
 	async store(): Promise<void> {
 		const { size, mode } = this.state;
 		const chunks = this.#file!.chunks();
-		const file = await this.#tree.writing!.begin(this.#inode.path, this.base?.version, { mode: this.mode, size });
+		const base = isOfDisk(this.base?.version) ? this.#basedOn : undefined;
+		const file = await this.#tree.writing!.begin(this.#inode.path, this.base?.version, { mode: this.mode, size, base });
 		try {
+			let checksum = 0;
 			for (const chunk of chunks) {
 				await file.write(chunk);
+				checksum = crc32(chunk, checksum);
 				this.progress += 1;
 			}
 			this.base = { ...(await file.close()), ...(mode !== undefined && { mode }) };
+			this.#basedOn = { length: size, checksum };
 			this.isDirty = false;
 			this.recordOrigin();
 		} finally {
@@ -124,6 +139,13 @@ export class WorkingCopy {
 		this.#file = undefined;
 		this.isDirty = false;
 		this.#isDropped = true;
+	}
+
+	/** A write to mapped memory need not change the version of a file on a disk, so the cache may be out of date. */
+	#fetchRange(offset: number, remaining: number): Promise<Uint8Array> {
+		const { version } = this.#checkedBase();
+		if (!isOfDisk(version)) return this.#stored().read(offset, CHUNK_BYTES);
+		return this.#tree.readUncached(this.#inode.path, { version, offset, length: Math.min(remaining, 2 * CHUNK_BYTES) });
 	}
 
 	#markDirty(): void {

@@ -6,13 +6,15 @@
  * E2  what that program appends meanwhile is not overwritten by an append, or by a later edit of the same working copy.
  * E3  a draft has another name while it is applied. So a retry knows whether it is untouched, begun or done.
  */
-import { execFile } from "node:child_process";
+
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
+import { crc32 } from "node:zlib";
 import { type DraftPart, keepAliveUntil, realClock, wait } from "@skein/kernel";
 import { fileError, writeConflict } from "../file-error.js";
 import { appliedPath, type DraftTicket, writeAll } from "./local-drafts.js";
 import { ignoring, isSameFile, readExactly, type Stats, versionOf } from "./local-paths.js";
+import { hasWriter } from "./local-writers.js";
 
 export interface Edit extends DraftTicket {
 	readonly draft: string;
@@ -40,7 +42,7 @@ const MAX_FOLLOWED_BYTES = 64 * 1024 * 1024;
 export async function editInPlace(edit: Edit): Promise<Stats | undefined> {
 	const { draft, target, replaces, last, where } = edit;
 	const size = last.offset + last.bytes.length;
-	await using file = await open(target, constants.O_RDONLY).catch(ignoring("ENOENT", "EACCES"));
+	await using file = await open(target, constants.O_RDONLY | constants.O_NONBLOCK).catch(ignoring("ENOENT", "EACCES"));
 	const before = await file?.stat({ bigint: true });
 	if (file === undefined || before === undefined || !isSameFile(replaces ?? "", versionOf(before))) return undefined;
 	// New content must not inherit setuid or setgid.
@@ -62,19 +64,17 @@ export async function editInPlace(edit: Edit): Promise<Stats | undefined> {
 	if (mayBeFollowed && !(isAppend && (await hasSpace(opened))) && !(await mustKeep())) return undefined;
 	if (!isUnchanged && !isAppend)
 		throw fileError("EIO", `${where} may be partly written, because its node stopped while it was being stored`);
+	if (!isAppend && !(await hasBase(opened))) throw writeConflict(where);
 	return await apply(opened);
 }
 
-/** Linux refuses a read lease (F_SETLEASE) on a file that is open for writing. Node has no `fcntl`. */
-const LEASE_SCRIPT = "sysopen(F, $ARGV[0], 2048) or exit 1; fcntl(F, 1024, 0) or exit($! == 11 ? 11 : 1)";
-
-/** Undefined if that cannot be known: without Linux or Perl, or for another user's file. */
-async function hasWriter(path: string): Promise<boolean | undefined> {
-	if (process.platform !== "linux") return undefined;
-	const failure = await new Promise<{ readonly code?: unknown } | null>((resolve) =>
-		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: 5_000 }, resolve),
-	);
-	return failure === null ? false : failure.code === 11 || undefined;
+/** A write to mapped memory need not change the version. */
+async function hasBase({ file, last: { base }, before }: OpenEdit): Promise<boolean> {
+	if (base === undefined) return true;
+	let checksum = 0;
+	for (const [at, length] of chunks(0, Math.min(base.length, Number(before.size))))
+		checksum = crc32(await read(file, at, length), checksum);
+	return checksum === base.checksum;
 }
 
 async function haveSameStart(one: fs.FileHandle, other: fs.FileHandle, bytes: number): Promise<boolean> {
@@ -119,7 +119,7 @@ async function apply(edit: OpenEdit): Promise<Stats | undefined> {
 }
 
 /** E2. If another program has appended too, this is a version that the file does not have, so the next edit conflicts. */
-const withSize = (found: Stats, size: number): Stats => Object.assign(found, { size: BigInt(size) });
+export const withSize = (found: Stats, size: number): Stats => Object.assign(found, { size: BigInt(size) });
 
 const open = (path: string, flags: number): Promise<fs.FileHandle> => fs.open(path, flags | constants.O_NOFOLLOW);
 

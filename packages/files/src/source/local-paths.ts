@@ -47,6 +47,12 @@ export const versionOf = ({ dev, ino, size, mtimeNs, ctimeNs }: Stats): string =
 /** Undefined for the versions of other sources. */
 const partsOf = (version: string) => /^(?<file>\w+-\w+)-(?<size>\w+)--?\w+-(?<changed>\w+)$/.exec(version)?.groups;
 
+export const isOfDisk = (version = ""): boolean => partsOf(version) !== undefined;
+
+/** Whether two versions of disks have different inode numbers. Device numbers can change when a node restarts. */
+export const isReplaced = (one: string, other: string): boolean =>
+	isOfDisk(one) && isOfDisk(other) && one.split("-")[1] !== other.split("-")[1];
+
 /** Whether two versions have one inode number. */
 export const isSameFile = (one: string, other: string): boolean =>
 	partsOf(one) !== undefined && partsOf(one)?.file === partsOf(other)?.file;

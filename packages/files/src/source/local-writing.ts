@@ -21,15 +21,14 @@ import {
 } from "@skein/kernel";
 import { diskSlots } from "../descriptor-slots.js";
 import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
-import { editInPlace } from "./edit-in-place.js";
+import { findDescriptorDraft } from "./descriptor-draft.js";
+import { draftLost, finishDraft, withLock } from "./finish-draft.js";
 import { changeMode, changeModified, type TimeChange } from "./local-attributes.js";
 import {
 	appliedPath,
-	commitDraft,
 	createDraft,
 	type DraftTicket,
 	draftPath,
-	identityOf,
 	previousOwnership,
 	recordRename,
 	renameWithOwner,
@@ -71,6 +70,8 @@ export class LocalWriting implements FileWriting {
 	}
 
 	async begin(path: string, replaces: string | null | undefined, timer?: IdleTimer, mode?: number): Promise<FileDraft> {
+		const direct = path === "" && replaces === undefined && (await findDescriptorDraft(this.#folder, this.#address));
+		if (direct) return direct;
 		const ticket = await diskSlots.use(() => this.beginDraft(path, replaces, mode), timer);
 		return {
 			partLength: () => PART_BYTES,
@@ -98,33 +99,15 @@ export class LocalWriting implements FileWriting {
 	writeDraft(path: string, ticket: DraftTicket, part: DraftPart): Promise<void> {
 		return this.#withFileErrors(path, async () => {
 			const draft = draftPath(await this.#target(path), ticket);
-			if ((await writeInto(draft, part)) === undefined) throw this.#lost(path);
+			if ((await writeInto(draft, part)) === undefined) throw draftLost(nameBelow(this.#address, path));
 		});
 	}
 
 	storeDraft(path: string, ticket: DraftTicket, last: DraftPart): Promise<FileState> {
 		return this.#withFileErrors(path, async () => {
 			const target = await this.#target(path);
-			const draft = draftPath(target, ticket);
-			const size = await writeInto(draft, last);
-			if (size !== undefined && size !== last.offset + last.bytes.length) throw this.#lost(path);
-			const stored = await withLock(target, async () => {
-				const where = nameBelow(this.#address, path);
-				const edited = ticket.isEdit && (await editInPlace({ ...ticket, draft, target, last, where }));
-				if (edited) return edited;
-				const current = await findState(target);
-				// If the draft is already in place, this is a retry of a call whose response was lost.
-				if (current === undefined || identityOf(current) !== ticket.identity) {
-					if (size === undefined) throw this.#lost(path);
-					const isSame = (current === undefined ? null : versionOf(current)) === ticket.replaces;
-					if (!isSame || !(await commitDraft(draft, target, current === undefined))) throw writeConflict(where);
-				}
-				await fs.rm(draft, { force: true });
-				if (ticket.mode !== undefined) await fs.chmod(target, ticket.mode & 0o777).catch(ignoring("EPERM", "ENOTSUP"));
-				return statOf(target);
-			});
-			await syncDirectory(dirname(target));
-			return stateOf(stored);
+			const where = nameBelow(this.#address, path);
+			return stateOf(await finishDraft({ ...ticket, draft: draftPath(target, ticket), target, last, where }));
 		});
 	}
 
@@ -272,13 +255,6 @@ export class LocalWriting implements FileWriting {
 		return [root, relative(root, this.#folder)];
 	}
 
-	#lost(path: string): Error {
-		return fileError(
-			"ESTALE",
-			`${nameBelow(this.#address, path)} was not stored, because its temporary file was removed`,
-		);
-	}
-
 	async #withFileErrors<T>(path: string, work: () => Promise<T>): Promise<T> {
 		try {
 			return await work();
@@ -286,13 +262,4 @@ export class LocalWriting implements FileWriting {
 			throw asWriteError(error, nameBelow(this.#address, path));
 		}
 	}
-}
-
-const locks = new Map<string, Promise<unknown>>();
-
-/** Keeps other writers in this thread from replacing the file between the version check and the rename. */
-function withLock<T>(target: string, work: () => Promise<T>): Promise<T> {
-	const result = (locks.get(target) ?? Promise.resolve()).then(work, work);
-	locks.set(target, result);
-	return result.finally(() => locks.get(target) === result && locks.delete(target));
 }

@@ -4,10 +4,11 @@
  * R1  no key of a directory is deleted before all of its keys are copied.
  * R2  a key is checked just before it is deleted, and stays if another client has rewritten it.
  * R3  a rollback restores all originals before it deletes a copy, and deletes none whose original is missing.
+ * R4  a rename is finished instead if a DELETE may still take effect, or if the only copy of a key was rewritten.
  */
 import { errorMessage, type IdleTimer } from "@skein/kernel";
 import { hasDotSegment } from "../file-address.js";
-import { errnoOf, fileError } from "../file-error.js";
+import { errnoOf, fileError, httpFailureOf } from "../file-error.js";
 import { forEachConcurrently } from "../for-each-concurrently.js";
 import { escaped, type StoreAddress } from "./file-in-store.js";
 import { keysBelow, textIn } from "./list-bucket.js";
@@ -21,6 +22,7 @@ import {
 	headObject,
 	nameOf,
 	retryStep,
+	type StoredObject,
 	send,
 } from "./object-requests.js";
 
@@ -52,11 +54,15 @@ export async function copyObject(copy: ObjectCopy, idleTimer: IdleTimer): Promis
 /** R2. Many stores ignore or reject a condition on DELETE. @param tag the ETag that it must still have */
 export async function removeUnchanged(address: StoreAddress, tag: string, idleTimer: IdleTimer): Promise<void> {
 	const current = await findObject(address, idleTimer);
-	const [before, after] = [tag, current?.tag].map((one) => one?.replace(/^W\/|"/g, ""));
-	// Stores make up the ETags of directory markers.
-	if (before && after && before !== after && !address.key.endsWith("/"))
+	if (isRewritten(address, tag, current))
 		process.emitWarning(`${nameOf(address)} was rewritten during its rename, so it is not removed`, "SkeinWarning");
 	else await send(address, { method: "DELETE" }, idleTimer);
+}
+
+function isRewritten({ key }: StoreAddress, tag: string | undefined, current: StoredObject | undefined): boolean {
+	const [before, after] = [tag, current?.tag].map((one) => one?.replace(/^W\/|"/g, ""));
+	// Stores make up the ETags of directory markers.
+	return Boolean(before && after) && before !== after && !key.endsWith("/");
 }
 
 interface KeyMove extends ObjectCopy {
@@ -64,6 +70,8 @@ interface KeyMove extends ObjectCopy {
 	/** Set before the request, which may take effect although it fails. */
 	step?: "copy" | "delete";
 	copyTag?: string;
+	/** How many attempts to delete the original the store has neither confirmed nor refused. */
+	pendingDeletes: number;
 }
 
 /** The keys of a directory's rename, with the progress of each. */
@@ -89,6 +97,7 @@ export async function planRename(from: StoreAddress, to: StoreAddress, idleTimer
 		to: { ...to, key: to.key + key.slice(from.key.length) },
 		size,
 		tag,
+		pendingDeletes: 0,
 	}));
 	return { from, to, moves };
 }
@@ -99,37 +108,66 @@ export async function renameFolder({ from, moves }: FolderRename, idleTimer: Idl
 			move.step = "copy";
 			move.copyTag = await copyObject(move, idleTimer);
 		});
-		await forEachKey(moves, idleTimer, (move) => {
-			move.step = "delete";
-			return removeUnchanged(move.from, move.tag, idleTimer);
-		});
+		await forEachKey(moves, idleTimer, (move) => removeOriginal(move, idleTimer));
 	} catch (error) {
 		// Not transient, because a retry would find its own copies at the destination.
 		throw fileError(errnoOf(error) ?? "EIO", `${nameOf(from)} was not renamed: ${errorMessage(error)}`, error);
 	}
 }
 
-/** R3. If this fails too, a warning says which of the two directories is complete. */
-export async function rollBack({ from, to, moves }: FolderRename, idleTimer: IdleTimer): Promise<void> {
-	const exists = async (key: StoreAddress) => (await findObject(key, idleTimer)) !== undefined;
+async function removeOriginal(move: KeyMove, idleTimer: IdleTimer): Promise<void> {
+	move.step = "delete";
+	move.pendingDeletes += 1;
+	await removeUnchanged(move.from, move.tag, idleTimer).catch((error) => {
+		const { status = 500 } = httpFailureOf(error);
+		if (status < 500) move.pendingDeletes -= 1;
+		throw error;
+	});
+	move.pendingDeletes -= 1;
+}
+
+/** Rolls back (R3), or finishes and returns true (R4). If that fails too, a warning names the complete directory. */
+export async function recover({ from, to, moves }: FolderRename, idleTimer: IdleTimer): Promise<boolean> {
 	let [complete, partial] = [to, from];
 	try {
-		await forEachKey(moves, idleTimer, async (move) => {
-			if (move.step === "delete" && !(await exists(move.from)))
-				await copyObject({ from: move.to, to: move.from, size: move.size }, idleTimer);
-		});
+		if (!(await restoreOriginals(moves, idleTimer))) {
+			await forEachKey(moves, idleTimer, (move) => removeOriginal(move, idleTimer));
+			return true;
+		}
 		[complete, partial] = [from, to];
 		const confirmed = moves.filter(({ copyTag }) => copyTag !== undefined);
 		// The keys that have failed come last, because they may fail again.
 		for (const some of [confirmed, moves.filter(({ step, copyTag }) => step !== undefined && copyTag === undefined)])
-			await forEachKey(some, idleTimer, async (move) => {
-				if ((await exists(move.to)) && (await exists(move.from)))
-					await removeUnchanged(move.to, move.copyTag ?? "", idleTimer);
-			});
+			await forEachKey(some, idleTimer, (move) => removeCopy(move, idleTimer));
 	} catch (error) {
 		const state = `${nameOf(complete)} has all files, and ${nameOf(partial)} may have duplicates of some`;
 		process.emitWarning(`a failed rename could not be rolled back; ${state}: ${errorMessage(error)}`, "SkeinWarning");
 	}
+	return false;
+}
+
+/** Returns false, and changes nothing, if R4 applies. */
+async function restoreOriginals(moves: readonly KeyMove[], idleTimer: IdleTimer): Promise<boolean> {
+	if (moves.some(({ pendingDeletes }) => pendingDeletes > 0)) return false;
+	const isDeleted = async ({ step, from }: KeyMove) =>
+		step === "delete" && (await findObject(from, idleTimer)) === undefined;
+	let areIntact = true;
+	await forEachKey(moves, idleTimer, async (move) => {
+		if ((await isDeleted(move)) && isRewritten(move.to, move.copyTag, await findObject(move.to, idleTimer)))
+			areIntact = false;
+	});
+	if (!areIntact) return false;
+	await forEachKey(moves, idleTimer, async (move) => {
+		if (await isDeleted(move)) await copyObject({ from: move.to, to: move.from, size: move.size }, idleTimer);
+	});
+	return true;
+}
+
+/** Without a response to the copy, only the original's ETag shows that the object is not another client's. */
+async function removeCopy({ from, to, tag, copyTag }: KeyMove, idleTimer: IdleTimer): Promise<void> {
+	if ((await findObject(to, idleTimer)) === undefined) return;
+	if ((await findObject(from, idleTimer)) !== undefined) return removeUnchanged(to, copyTag || tag, idleTimer);
+	process.emitWarning(`${nameOf(to)} stays, because another client has removed ${nameOf(from)}`, "SkeinWarning");
 }
 
 const forEachKey = (moves: readonly KeyMove[], idleTimer: IdleTimer, work: (move: KeyMove) => Promise<void>) =>

@@ -15,14 +15,7 @@ import {
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
 import { EMPTY_FILE, findObject, headObject, nameOf, retryStep, type StoredObject, send } from "./object-requests.js";
-import {
-	copyObject,
-	type FolderRename,
-	planRename,
-	removeUnchanged,
-	renameFolder,
-	rollBack,
-} from "./rename-objects.js";
+import { copyObject, type FolderRename, planRename, recover, removeUnchanged, renameFolder } from "./rename-objects.js";
 import { StoreDraft } from "./store-draft.js";
 import { falseIfDenied } from "./store-errors.js";
 
@@ -105,12 +98,14 @@ export class StoreWriting implements FileWriting {
 		this.#recordRename(path, object.headers);
 	}
 
-	async undoRename(path: string, idleTimer: IdleTimer): Promise<void> {
+	async recoverRename(path: string, idleTimer: IdleTimer): Promise<boolean> {
 		const plan = this.#unfinished.get(path);
-		if (plan === undefined) return;
+		if (plan === undefined) return false;
 		this.#unfinished.delete(path);
-		await rollBack(plan, idleTimer);
-		if (plan.replacesFolder) await keepParent(folderKey(plan.to), idleTimer);
+		const isFinished = await recover(plan, idleTimer);
+		if (isFinished) await keepParent(plan.from, idleTimer);
+		else if (plan.replacesFolder) await keepParent(folderKey(plan.to), idleTimer);
+		return isFinished;
 	}
 
 	/**

@@ -116,8 +116,8 @@ export interface FileWriting {
 	remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void>;
 	/** Replaces what is at `to`. Fails with EXDEV if the source cannot do it, so that the caller has to copy. */
 	rename(path: string, to: string, idleTimer: IdleTimer): Promise<void>;
-	/** @internal Rolls back what a failed `rename` of this path has changed. Implement it if renames are not atomic. */
-	undoRename?(path: string, idleTimer: IdleTimer): Promise<void>;
+	/** @internal Rolls back a failed `rename` of this path that was not atomic, or finishes it and returns true. */
+	recoverRename?(path: string, idleTimer: IdleTimer): Promise<boolean>;
 	/** Whether the path is a link, or leads through one. A source implements this if `begin` follows links. */
 	hasLink?(path: string, idleTimer: IdleTimer): Promise<boolean>;
 }
@@ -130,6 +130,8 @@ export interface DraftPart {
 	readonly offset: number;
 	/** The content of the part. */
 	readonly bytes: Uint8Array;
+	/** @internal In the last part of an edit: the CRC-32 of the start of the old file that the edit is based on. */
+	readonly base?: { readonly length: number; readonly checksum: number } | undefined;
 }
 
 /** A file that is being written. Each function may be called again after an error with `retryIn`. */
