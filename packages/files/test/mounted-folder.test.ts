@@ -192,3 +192,15 @@ it("a mount that is closing waits for the rename of a directory, and counts its 
 	clock.advance(60_000);
 	expect(await closing).toBe(1);
 });
+
+it("a directory is not renamed while it has the empty remainder of an unstored file (S4)", async () => {
+	const [begin, rename] = [vi.fn(async () => DRAFT), vi.fn()];
+	const { ask, write, lines } = mountWith(undefined, { makeFolder: async () => undefined, begin, rename });
+	const handle = await write("db", numberAt(await ask(Op.mkdir, withText("new", 0)), 0));
+	await ask(Op.flush, handle);
+	await ask(Op.write, withText("more", numberAt(handle, 0), 2, 4, 0, 0));
+	begin.mockRejectedValueOnce(new Error("full"));
+	await ask(Op.release, handle);
+	await ask(Op.rename, withText("new\0current", 1));
+	expect([rename.mock.calls, lines.at(-1)]).toEqual([[], expect.stringContaining("changes to new/db")]);
+});

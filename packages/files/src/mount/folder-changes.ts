@@ -182,10 +182,15 @@ export class FolderChanges {
 
 	/** S4. An empty remainder is not published either, but a log that has lost a line can still be rotated. @throws EIO */
 	async #checkComplete(path: string, to: string): Promise<void> {
-		if (!this.files.incomplete.has(path)) return;
 		const { tree } = this.#options;
-		if ((await tree.stat(path)).size > 0 && (this.#copyAt(to) ?? (await findState(tree, to))) === undefined) return;
-		throw fileError("EIO", `${path} was not renamed, because changes to it were not stored; write it again first`);
+		for (const file of [...this.files.incomplete].filter((one) => isWithin(one, path))) {
+			const replaces = file === path && (this.#copyAt(to) ?? (await findState(tree, to))) !== undefined;
+			if (replaces || (await findState(tree, file))?.size === 0)
+				throw fileError(
+					"EIO",
+					`${path} was not renamed, because changes to ${file} were not stored; write it again first`,
+				);
+		}
 	}
 
 	#move(path: string, to: string): void {
