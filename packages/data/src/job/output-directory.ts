@@ -74,9 +74,24 @@ export class OutputDirectory {
 	}
 
 	async requireClaim(): Promise<void> {
-		if (await this.isClaimed()) return;
-		const problem = `another job has begun to write to ${this.address}, or the directory was removed`;
-		throw new SkeinError("SKEIN_FILES_CONFLICT", `EBUSY: ${problem}`, { details: { errno: "EBUSY" } });
+		if (!(await this.isClaimed())) throw this.#conflict();
+	}
+
+	/** If the claim is lost meanwhile, they may have been the parts of the later job. */
+	async removeParts(names: readonly string[]): Promise<void> {
+		await this.requireClaim();
+		await this.remove(names);
+		if (names.length > 0 && !(await this.isClaimed())) await this.#failIncomplete();
+	}
+
+	/** Fails if an earlier job has removed one of the parts. */
+	async markComplete(parts: readonly string[]): Promise<void> {
+		await this.remove([INCOMPLETE_MARKER]);
+		if (!this.hadWriter) return;
+		const found = await this.list();
+		if (parts.every((name) => found.has(name))) return;
+		await this.requireClaim();
+		await this.#failIncomplete();
 	}
 
 	/** Removes what a killed job was writing: the drafts that nobody has changed since this job began. */
@@ -146,6 +161,16 @@ export class OutputDirectory {
 			this.#job.method,
 			`a task has written ${this.address}${name}, but the program does not find that file. On a cluster, write to a shared file system, a skein:// address or a bucket`,
 		);
+	}
+
+	#conflict(): SkeinError {
+		const problem = `another job has begun to write to ${this.address}, or the directory was removed`;
+		return new SkeinError("SKEIN_FILES_CONFLICT", `EBUSY: ${problem}`, { details: { errno: "EBUSY" } });
+	}
+
+	async #failIncomplete(): Promise<never> {
+		await this.write(INCOMPLETE_MARKER);
+		throw this.#conflict();
 	}
 
 	/** This job would remove the marker of parts that it does not replace. */

@@ -7,6 +7,8 @@
  * W3  while the visible parts are not the whole output of one job, the directory has a marker.
  * W4  a job that has lost its claim to a later one fails, and leaves the visible parts alone.
  * W5  a job takes over from earlier ones as late as it can: with all its parts, or with `resume` with the first.
+ * W6  a job can stall between the check of its claim and the removal of parts. So it checks again afterwards, and the
+ *     later job checks its parts after it has removed the marker. One of them then restores the marker.
  */
 import { Readable } from "node:stream";
 import { forEachConcurrently } from "@skein/files";
@@ -82,9 +84,10 @@ export class PartWriter {
 		for (const [name] of moves) if (!found.delete(name)) throw directory.missing(name);
 		const earlier = [...found].find((name) => name.startsWith("part-"));
 		await directory.copyMode(earlier, [...this.#parts.values()]);
-		for (const [, name] of moves) found.delete(name);
-		// This stops the renames of an earlier job.
+		// This stops the renames of an earlier job, so only a later listing has all of its parts.
 		await directory.remove([...found].filter((name) => name.startsWith(HIDDEN_PREFIX)));
+		const stale = directory.hadWriter ? await directory.list() : found;
+		for (const [, name] of moves) stale.delete(name);
 		await directory.removeDrafts();
 		this.#job.signal.throwIfAborted();
 		if (record.replaces) {
@@ -94,9 +97,8 @@ export class PartWriter {
 		directory.isCommitting = true;
 		try {
 			await directory.rename(moves.filter(([from, to]) => from !== to));
-			await directory.remove([...found].filter((name) => name.startsWith("part-")));
-			await directory.requireClaim();
-			await directory.remove([INCOMPLETE_MARKER]);
+			await directory.removeParts([...stale].filter((name) => name.startsWith("part-")));
+			await directory.markComplete(moves.map(([, name]) => name));
 		} catch (cause) {
 			if (!record.replaces || !isSkeinError(cause)) throw cause;
 			const message = `${cause.message}. ${directory.address} may now have both old and new parts, and is marked as incomplete; run the job again`;
@@ -113,7 +115,7 @@ export class PartWriter {
 		const hidden = [...(await this.#directory.list())].filter((name) => name.endsWith(record.id));
 		await this.#directory.remove(hidden);
 		if (record.replaces || !(await this.#directory.isClaimed())) return;
-		await this.#directory.remove([...this.#parts.values()]);
+		await this.#directory.removeParts([...this.#parts.values()]);
 		await this.#directory.remove([INCOMPLETE_MARKER]);
 	}
 
