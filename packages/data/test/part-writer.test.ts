@@ -2,13 +2,17 @@
 import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Job } from "../src/job/job.js";
 import { OutputDirectory } from "../src/job/output-directory.js";
 import { PartWriter } from "../src/job/part-writer.js";
 import type { Pipeline } from "../src/job/pipeline.js";
 
 const MARKER = ".skein-incomplete";
+const { signal } = new AbortController();
+const limits = { running: () => 1, signal };
+const job = { signal, limits, summaryLimits: limits, own: (work: unknown) => work } as unknown as Job;
+const sink = { format: "lines", options: {} } as const;
 let path: string;
 const at = (name: string): string => join(path, name);
 
@@ -20,10 +24,6 @@ afterEach(() => rmSync(path, { recursive: true }));
 
 /** Writes one part, and calls `interfere` just before the job removes the named file. */
 async function commit(name: string, interfere: (directory: OutputDirectory) => unknown): Promise<void> {
-	const { signal } = new AbortController();
-	const limits = { running: () => 1, signal };
-	const job = { signal, limits, summaryLimits: limits } as unknown as Job;
-	const sink = { format: "lines", options: {} } as const;
 	const directory = await OutputDirectory.open(job, `file:${path}/`, sink);
 	await directory.list();
 	const remove = directory.remove.bind(directory);
@@ -41,6 +41,18 @@ async function commit(name: string, interfere: (directory: OutputDirectory) => u
 it("removes a part that the earlier job renames during the takeover", async () => {
 	await commit(".skein-new-000002.other", () => renameSync(at(".skein-new-000002.other"), at("part-000002.txt")));
 	expect(readdirSync(path)).toEqual(["part-000000.txt"]);
+});
+
+it("does not rely on a hidden part that the run which it continues may still rename (W1)", async () => {
+	const directory = await OutputDirectory.open(job, `file:${path}/`, sink);
+	await directory.list();
+	const record = { version: 1, code: "", inputs: "", id: "other", replaces: false };
+	const writer = new PartWriter(job, directory, { sink, resume: true, record, resumed: await directory.takeOver() });
+	const process = vi.fn<Pipeline["process"]>(async () => []);
+	await writer.write({ setTotal() {}, process } as unknown as Pipeline, Array(3).fill({}));
+	expect(process.mock.calls.map(([, outputOf]) => outputOf(""))).toMatchObject(
+		[0, 2].map((n) => ({ address: `${directory.address}.skein-new-00000${n}.${directory.id}` })),
+	);
 });
 
 it("marks the directory if it may have removed parts of a later job that has finished (W6)", async () => {

@@ -1,7 +1,7 @@
 /**
  * Writes the parts of one job, and makes them the output of their directory.
  *
- * W1  a task writes a part under a hidden name that only its job and partition have, and the program renames it. So a
+ * W1  a task writes a part under a hidden name that only its run and partition have, and the program renames it. So a
  *     retried task adds no second copy, and a node that was given up cannot change the output later.
  * W2  earlier parts, also hidden ones, are not touched before all new ones are written.
  * W3  while the visible parts are not the whole output of one job, the directory has a marker.
@@ -132,13 +132,12 @@ export class PartWriter {
 
 	/** If a partition has several parts, the one with its plain number is written last. */
 	async #resume(existing: ReadonlySet<string>): Promise<void> {
-		const { replaces, parts } = this.#options.record;
-		const renamed = new Set(parts);
+		const renamed = new Set(this.#options.record.parts);
 		this.#begun = Promise.resolve();
 		for (const name of existing) {
 			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
-			const isOwn = !replaces || (renamed.has(number) && !existing.has(this.#hiddenName(number)));
-			if (name === this.#hiddenName(number) || (isOwn && name === this.#finalName(number)))
+			const isRenamed = renamed.has(number) && !existing.has(this.#stagedName(number));
+			if (name === this.#stagedName(number) || (isRenamed && name === this.#finalName(number)))
 				this.#parts.set(number, name);
 			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
 		}
@@ -166,7 +165,7 @@ export class PartWriter {
 
 	async #add(number: string): Promise<void> {
 		const hidden = this.#hiddenName(number);
-		const name = this.#options.record.replaces ? hidden : this.#finalName(number);
+		const name = this.#stagedName(number);
 		await this.#directory.requireClaim();
 		await this.#directory.requireVisible(hidden);
 		this.#parts.set(number, name);
@@ -182,7 +181,13 @@ export class PartWriter {
 
 	/** Globs of other tools match hidden files, so this has no extension. */
 	#hiddenName(number: string): string {
-		return `${HIDDEN_PREFIX}${number}.${this.#options.record.id}`;
+		return `${HIDDEN_PREFIX}${number}.${this.#directory.id}`;
+	}
+
+	/** The name of a finished part until the commit. It is the same in all runs of the job. */
+	#stagedName(number: string): string {
+		const { replaces, id } = this.#options.record;
+		return replaces ? `${HIDDEN_PREFIX}${number}.${id}` : this.#finalName(number);
 	}
 
 	#hiddenAddress(number: string): string {

@@ -20,7 +20,7 @@ export interface ResumeRecord {
 	readonly code: string;
 	/** A hash of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
 	readonly inputs: string;
-	/** The hidden names of its parts end with this. */
+	/** If it replaces parts, the hidden names of its finished ones end with this. */
 	readonly id: string;
 	/** False if the directory had no earlier parts, so that all are this job's. */
 	readonly replaces: boolean;
