@@ -30,18 +30,21 @@ async function beginEdit(text: string, mode = 0o644) {
 	return { path, source, ticket, store, contents, interrupt };
 }
 
-it.each(["older", "old", "new", "longer", "n", ""])("a writer continues after the edit to %j (E1)", async (text) => {
-	const { path, source, ticket, store, contents } = await beginEdit(text);
-	await using writer = await open(path, "a");
-	const stored = await store();
-	expect([stored, stored.version === ticket.replaces]).toEqual([await source.stat("file"), false]);
-	await writer.write("!");
-	expect(contents()).toEqual([`${text}!`]);
-});
+it.runIf(detectsWriters).each(["older", "old", "new", "longer", "n", ""])(
+	"a writer continues after the edit to %j (E1)",
+	async (text) => {
+		const { path, source, ticket, store, contents } = await beginEdit(text);
+		await using writer = await open(path, "a");
+		const stored = await store();
+		expect([stored, stored.version === ticket.replaces]).toEqual([await source.stat("file"), false]);
+		await writer.write("!");
+		expect(contents()).toEqual([`${text}!`]);
+	},
+);
 
 it.each([
 	["older", "older"],
-	["new", detectsWriters ? "old" : "new"],
+	["new", "old"],
 ])("after the edit to %j, an earlier reader gets %j", async (text, seen) => {
 	const { path, store, contents } = await beginEdit(text);
 	await using reader = await open(path);
@@ -78,12 +81,15 @@ it("after a restart, an append is finished, and an unfinished overwrite is repor
 	await expect(overwrite.store()).rejects.toThrow("may be partly written");
 });
 
-it("an edit of other bytes than the file has is a conflict, even if its version is the same", async () => {
-	const { path, source, ticket } = await beginEdit("new");
-	await using _ = await open(path, "a");
-	const last = { index: 0, offset: 0, bytes: Buffer.from("new"), base: { length: 3, checksum: 1 } };
-	await expect(source.writing.storeDraft("file", ticket, last)).rejects.toThrow("ESTALE");
-});
+it.runIf(detectsWriters)(
+	"an edit of other bytes than the file has is a conflict, even if its version is the same",
+	async () => {
+		const { path, source, ticket } = await beginEdit("new");
+		await using _ = await open(path, "a");
+		const last = { index: 0, offset: 0, bytes: Buffer.from("new"), base: { length: 3, checksum: 1 } };
+		await expect(source.writing.storeDraft("file", ticket, last)).rejects.toThrow("ESTALE");
+	},
+);
 
 it.runIf(detectsWriters)("what is appended at the instant of a replacement moves to the new file", async () => {
 	const { path } = await beginEdit("");

@@ -2,7 +2,7 @@
  * Stores an edit in the existing file, if a rename would cut off programs on this machine that have it open. All other
  * drafts replace their file, which is atomic.
  *
- * E1  a file that a program may have open for writing keeps its inode.
+ * E1  a file that a program is known to have open for writing keeps its inode.
  * E2  what that program appends meanwhile is not overwritten by an append, or by a later edit of the same working copy.
  * E3  a draft has another name while it is applied. So a retry knows whether it is untouched, begun or done.
  */
@@ -56,7 +56,7 @@ export async function editInPlace(edit: Edit): Promise<Stats | undefined> {
 		return isDone ? withSize(before, size) : undefined;
 	}
 	if (from === untouched && !isUnchanged) return undefined;
-	const mustKeep = async () => from === begun || ((await hasWriter(target)) ?? before.nlink === 1n);
+	const mustKeep = async () => from === begun || (await hasWriter(target)) === true;
 	const mayBeFollowed = size <= MAX_FOLLOWED_BYTES && before.nlink === 1n;
 	if (!mayBeFollowed && !(await mustKeep())) return undefined;
 	const isAppend = before.size <= size && (await haveSameStart(from, file, Number(before.size)));
