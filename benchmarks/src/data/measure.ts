@@ -33,9 +33,11 @@ if (help) {
 
 type Run = Readonly<Record<"s" | "M/s" | "MB", number>>;
 
-const [ROWS, ROUNDS] = quick ? [20_000, 1] : [2_000_000, 5];
+const [ROWS, ROUNDS] = quick ? [20_000, 1] : [2_000_000, 9];
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-const SKEIN = [process.execPath, "--import", "skein/register", pathOf("../../src/data/with-skein.ts")];
+// In the root of the repository, the name would lead to a second copy instead of the installed package.
+const REGISTER = import.meta.resolve("skein/register");
+const SKEIN = [process.execPath, "--import", REGISTER, pathOf("../../src/data/with-skein.ts")];
 const ONE_THREAD = [process.execPath, pathOf("one-thread.js")];
 const DASK = [python, pathOf("../../src/data/with-dask.py")];
 const CHILD = {
