@@ -121,7 +121,7 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 	function abortOne(replaceBlocked = true) {
 		const staged = stage(undefined, replaceBlocked);
 		const { channel, calls, tasks } = staged;
-		calls.push(...[1, 2].map((id) => ({ id, channel, phase: "started" }) as unknown as PoolCall));
+		calls.push(...[1, 2].map((id) => ({ id, lane: channel, phase: "started" }) as unknown as PoolCall));
 		tasks.asked(calls[0]!, 10_000);
 		return staged;
 	}
