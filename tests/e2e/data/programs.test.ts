@@ -92,7 +92,8 @@ it("runs in threads that are replaced after each task, but not once the code was
 			const run = () => fromItems([1]).map((n) => n * rate).toArray();
 			console.log(await run());
 			writeFileSync("rate.ts", "export const rate = 3;");
-			await run();`,
+			// The next thread may have loaded the old code before the edit.
+			while ((await run())[0] === 2);`,
 	});
 	const run = await project.node("--import", "skein/register", "app.ts");
 	expect(run).toMatchObject({ stdout: "[ 2 ]\n", stderr: expect.stringContaining("was edited, so it could mix") });
