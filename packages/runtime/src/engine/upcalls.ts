@@ -40,7 +40,6 @@ import { sectionsOf, withSections } from "../call/call-encoder.js";
 import { type CallPlan, withStreams } from "../call/call-plan.js";
 import type { Dispatcher } from "../call/dispatcher.js";
 import { createGang, type Gang, type GangMember } from "../call/gang.js";
-import type { PlanOverrides } from "../call/merge-options.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { planWith } from "../call/prefer-copies.js";
 import { ChildCalls, RelayCall, type RelayOptions } from "../call/relay-call.js";
@@ -50,6 +49,7 @@ import type { MapReport } from "../map/progress-reports.js";
 import { failedEnd } from "../stream/streamed-call.js";
 import { traceCall } from "../trace/open-tracing.js";
 import { findTrace } from "../trace/trace-runs.js";
+import { type PlanFor, RelayedPlans } from "./relayed-plans.js";
 import { findHolder, type StarvedCalls } from "./starved-calls.js";
 
 /** Whether the call has more than its arguments. */
@@ -63,18 +63,18 @@ export interface UpcallOptions {
 	readonly node: Pick<Node, "description">;
 	/** The number of threads in the cluster. */
 	readonly threads: () => number;
-	readonly planFor: (entry: RegisteredFunction, overrides: PlanOverrides | undefined) => CallPlan;
+	readonly planFor: PlanFor;
 }
 
 export class Upcalls {
 	readonly #options: UpcallOptions;
 	readonly #calls = new RelayedCalls();
 	readonly #gangs = new RelayedGangs();
-	/** The last plan with overrides of each function, and those as JSON. A task usually repeats them. */
-	readonly #lastPlans = new WeakMap<RegisteredFunction, { readonly key: string; readonly plan: CallPlan }>();
+	readonly #plans: RelayedPlans;
 
 	constructor(options: UpcallOptions) {
 		this.#options = options;
+		this.#plans = new RelayedPlans(options.planFor);
 	}
 
 	onFrame(origin: UpcallOrigin, frame: Frame): void {
@@ -131,12 +131,17 @@ export class Upcalls {
 		setFrameOrigin(view, start, origin.origin);
 		const hasSections = placed(frame);
 		const placement = hasSections ? findSection(bytes, view, start, SectionTag.placement) : undefined;
-		const said = placement && (JSON.parse(Buffer.from(placement).toString("utf8")) as RelayOptions);
-		const { member, copies, ...requested } = said ?? {};
-		const gang = member && this.#gangs.of(origin, member);
+		const entry = this.#entry(origin, frameTarget(view, start));
+		let gang: Gang<OutgoingCall> | undefined;
 		try {
-			const call = this.#create(origin, frame, Object.keys(requested).length === 0 ? undefined : requested);
-			if (copies !== undefined) call.planAgain(planWith(call.plan, copies));
+			let plan = this.#plans.find(entry, placement);
+			if (plan === undefined) {
+				const { member, copies, ...requested } = JSON.parse(Buffer.from(placement!).toString()) as RelayOptions;
+				gang = member && this.#gangs.of(origin, member);
+				plan = this.#plans.get(entry, requested);
+				if (copies !== undefined) plan = planWith(plan, copies);
+			}
+			const call = this.#create(origin, frame, entry, plan);
 			if (gang !== undefined) call.ownExtras().gang = gang;
 			const within = findTrace(frame);
 			// The memory of the frame will be reused, so the bytes are copied.
@@ -168,22 +173,12 @@ export class Upcalls {
 		}
 	}
 
-	#create(origin: UpcallOrigin, frame: Frame, requested: PlanOverrides | undefined): RelayCall {
+	#create(origin: UpcallOrigin, frame: Frame, entry: RegisteredFunction, compiled: CallPlan): RelayCall {
 		const { bytes, view, start } = frame;
 		const relay = { origin, originCall: frameCall(view, start), onOver: this.#onOver };
-		const entry = this.#entry(origin, frameTarget(view, start));
-		const plan = this.#withChunk(this.#planFor(entry, requested), origin, frame);
+		const plan = this.#withChunk(compiled, origin, frame);
 		const streams = placed(frame) ? findStreams(bytes, view, start) : undefined;
 		return new RelayCall(entry, streams === undefined ? plan : withStreams(plan, encodeStreams(streams)), relay);
-	}
-
-	#planFor(entry: RegisteredFunction, overrides: PlanOverrides | undefined): CallPlan {
-		if (overrides === undefined) return this.#options.planFor(entry, undefined);
-		const [key, last] = [JSON.stringify(overrides), this.#lastPlans.get(entry)];
-		if (last?.key === key) return last.plan;
-		const plan = this.#options.planFor(entry, overrides);
-		this.#lastPlans.set(entry, { key, plan });
-		return plan;
 	}
 
 	/** A call of a map keeps its section. The map may also ask how many threads it has to keep busy. */

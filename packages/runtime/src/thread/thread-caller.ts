@@ -37,7 +37,7 @@ import {
 } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
 import { CallEncoder, FOR_RUN } from "../call/call-encoder.js";
-import { joinSections } from "../call/call-plan.js";
+import { type CallPlan, joinSections } from "../call/call-plan.js";
 import type { Gang, GangMember } from "../call/gang.js";
 import type { HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
@@ -242,15 +242,22 @@ function relaySectionOf(
 ): Uint8Array | undefined {
 	const { overrides, local } = plan;
 	if (overrides === undefined && !local && copies === undefined) return to?.section;
-	const requested: RelayOptions = {
-		...overrides,
-		...(local ? { local } : {}),
-		...(gang === undefined ? {} : { member: memberOf(gang, call) }),
-		...(copies === undefined ? {} : { copies }),
-	};
-	const section = encodeSection(SectionTag.placement, Buffer.from(JSON.stringify(requested)));
+	const isShared = gang === undefined && copies === undefined;
+	let section = isShared ? planSections.get(plan) : undefined;
+	if (section === undefined) {
+		const requested: RelayOptions = {
+			...overrides,
+			...(local ? { local } : {}),
+			...(gang === undefined ? {} : { member: memberOf(gang, call) }),
+			...(copies === undefined ? {} : { copies }),
+		};
+		section = encodeSection(SectionTag.placement, Buffer.from(JSON.stringify(requested)));
+		if (isShared) planSections.set(plan, section);
+	}
 	return to === undefined ? section : Buffer.concat([section, to.section]);
 }
+
+const planSections = new WeakMap<CallPlan, Uint8Array>();
 
 /** The id of the first member that is sent identifies the gang. */
 function memberOf(gang: Gang<OutgoingCall>, call: number): GangMember {
