@@ -315,14 +315,16 @@ export class ActorCell {
 		this.end(await dispose(this, task, { concurrent: this.#concurrent, beforeDispose }));
 	}
 
-	#run(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
+	#run(turn: ActorTurn, method: ActorMethod, args: unknown[], wasQueued = false): unknown {
 		const result = turn.run(method, args);
-		if (!isThenable(result) && !this.#mayChange(turn, result)) return result;
+		// A direct message may arrive before the result of a queued one has reached its encoder.
+		const isExposed = wasQueued && !isThenable(result) && typeof result === "object" && turn.hasCaller;
+		if (!isThenable(result) && !isExposed && !this.#mayChange(turn, result)) return result;
 		this.#running = turn;
 		if (turn.task.aborted) this.stopping(turn);
 		// A result reaches its encoder through several promises (A7).
 		const over = (value: unknown) =>
-			this.#mayChange(turn, value) ? afterMicrotasks(() => this.#next()) : this.#next();
+			isExposed || this.#mayChange(turn, value) ? afterMicrotasks(() => this.#next()) : this.#next();
 		if (isThenable(result)) result.then(over, over);
 		else over(result);
 		return result;
@@ -346,7 +348,9 @@ export class ActorCell {
 			else {
 				try {
 					resolve(
-						turn.task.enter(() => (isConcurrent ? this.beside(turn, method, args) : this.#run(turn, method, args))),
+						turn.task.enter(() =>
+							isConcurrent ? this.beside(turn, method, args) : this.#run(turn, method, args, true),
+						),
 					);
 				} catch (error) {
 					reject(error);

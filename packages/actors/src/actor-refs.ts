@@ -17,7 +17,9 @@ import {
 	findCurrentTask,
 	LateAddress,
 	place,
+	type Receiver,
 	type Streamed,
+	type ThreadOfNode,
 	type ValueOfKind,
 } from "@skein/runtime/seam";
 import {
@@ -29,6 +31,7 @@ import {
 	type MessageHead,
 } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
+import { cellsOn } from "./describe-cells.js";
 import type { ActorAddress } from "./home-actor.js";
 import { endedAgo, findActor } from "./home-calls.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
@@ -51,7 +54,7 @@ export interface RemoteOptions {
 	readonly by?: Placer | undefined;
 }
 
-export class RemoteActor implements AddressFinder {
+export class RemoteActor implements AddressFinder, Receiver {
 	readonly id: string;
 	readonly entry: ActorEntry;
 	readonly streams: readonly string[];
@@ -86,6 +89,14 @@ export class RemoteActor implements AddressFinder {
 	entryOf(method: string): ActorEntry {
 		const name = findFunction(this.entry)?.id;
 		return findFunctionById(`${name}#${method}`)?.fn ?? this.entry;
+	}
+
+	get receiver(): Receiver {
+		return this;
+	}
+
+	isIn(thread: ThreadOfNode): boolean {
+		return cellsOn(thread).get(this.id)?.isOpen === true;
 	}
 
 	isStream(method: string): boolean {

@@ -23,7 +23,7 @@ export {
 } from "./late-values.js";
 export { type CodecLimits, defaultCodecLimits } from "./limits.js";
 export { copyWith, hasCycle, objectsIn } from "./members.js";
-export { encodeTexts } from "./sent-texts.js";
+export { encodeTexts, textsOf } from "./sent-texts.js";
 export { decodeError, encodeError, encodeStoredError, failureFrame } from "./thrown.js";
 export {
 	boundReading,

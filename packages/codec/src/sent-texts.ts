@@ -18,9 +18,11 @@ type Three = readonly [string, string, string];
 
 class Texts {
 	readonly bytes: Uint8Array;
+	readonly texts: Three;
 
-	constructor(bytes: Uint8Array) {
+	constructor(bytes: Uint8Array, texts: Three) {
 		this.bytes = bytes;
+		this.texts = texts;
 	}
 }
 
@@ -31,8 +33,11 @@ export function encodeTexts<T extends Three>(texts: T): T {
 	const writer = new ByteWriter(64);
 	writer.bytes[writer.position++] = SHORT_ARRAY + texts.length;
 	for (const text of texts) writeText(writer, text);
-	return new SentTexts(writer.bytes.slice(0, writer.position)) as unknown as T;
+	return new SentTexts(writer.bytes.slice(0, writer.position), texts) as unknown as T;
 }
+
+/** The inverse of `encodeTexts`. Other values stay as they are. Undefined if the class is that of an earlier release. */
+export const textsOf = (value: unknown): unknown => (value instanceof SentTexts ? value.texts : value);
 
 export function writeTexts({ writer }: Encoding, { bytes }: Texts): void {
 	const { length } = bytes;

@@ -43,6 +43,8 @@ export interface LaneOpening {
 	readonly node: string;
 	/** How many tasks may be in flight in the thread. Absent if any number may. */
 	readonly tasks?: number | undefined;
+	/** Absent if all calls of tasks go through the node. `stopGrace` is that of the node, in milliseconds. */
+	readonly direct?: { readonly stopGrace: number } | undefined;
 	/** The bytes of memory above which the thread asks to be replaced. Absent if it never does. */
 	readonly maxMemory?: number | undefined;
 	/** Absent if the node does not capture the output of tasks. */

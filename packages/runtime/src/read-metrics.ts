@@ -9,12 +9,13 @@ export function readMetrics(engine: Engine | undefined, deadLetters: number): Ru
 	const figures = engine?.log.figures ?? new CallStatistics();
 	const open = engine?.dispatcher.pending.values() ?? [];
 	const certificateEnds = engine?.certificateEnds();
+	const direct = engine?.direct ?? { open: 0, completed: 0 };
 	return {
 		waiting: open.filter(({ state, isQueued }) => state === "pending" || isQueued).length,
 		...(certificateEnds !== undefined && { certificateEnds }),
-		pending: engine?.dispatcher.pending.size ?? 0,
-		running: engine?.node.running ?? 0,
-		completed: stats?.completed ?? 0,
+		pending: (engine?.dispatcher.pending.size ?? 0) + direct.open,
+		running: (engine?.node.running ?? 0) + direct.open,
+		completed: (stats?.completed ?? 0) + direct.completed,
 		threads: stats?.threads ?? 0,
 		threadsLost: stats?.threadsLost ?? 0,
 		messages: stats?.messages ?? 0,

@@ -21,7 +21,7 @@ export {
 } from "@skein/pool/thread";
 export { distributed } from "@skein/registry";
 export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores, warnOfNewStore } from "@skein/settings";
-export { type AddressFinder, LateAddress } from "./call/address.js";
+export { type AddressFinder, LateAddress, type Receiver, type ThreadOfNode } from "./call/address.js";
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
 export { noteDefinition } from "./config/extensions.js";
 export { fetchInside } from "./kept/fetch-inside.js";

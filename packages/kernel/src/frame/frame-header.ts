@@ -60,6 +60,8 @@ export const FrameKind = {
 	endDown: 26,
 	/** In worker channels only: how far a map of a task has come; the payload is JSON. */
 	mapProgress: 27,
+	/** In worker channels only: what the node has to know of the thread's direct calls; the payload is JSON. */
+	directCalls: 28,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

@@ -266,7 +266,7 @@ class ThreadPool implements PoolOfThreads {
 		this.#options.afterReplies?.();
 		const { leaving } = this.#channels;
 		if (leaving.channels.size > 0) leaving.check(channel);
-		if (channel.ring.left > 0) this.#overdue.watch();
+		if (channel.ring.left > 0 || channel.ring.watchAfter > 0) this.#overdue.watch();
 		this.#balancer.onTurn(channel);
 	}
 

@@ -11,6 +11,7 @@
  * O5  with `replaceBlocked`, the thread is ended in the second case, too, once native code has held it for a whole grace
  *     period, so that its other calls settle. That is not the default, because the native call may belong to a healthy task.
  *     Without it, a warning says why those calls wait.
+ * O6  only the thread knows the deadlines of its direct calls. It is asked once it has been blocked for the shortest of their timeouts.
  */
 
 import {
@@ -58,6 +59,8 @@ export interface OverdueChannel extends PoolCallLane {
 		readonly heartbeat: number;
 		/** The number of abandoned tasks in the thread: their calls have settled, but their functions still run. */
 		readonly left: number;
+		/** In milliseconds (O6). 0 or absent if the thread has no direct calls. */
+		readonly watchAfter?: number;
 	};
 	nudge(): void;
 	/** Reads what the thread has sent. */
@@ -111,7 +114,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		this.#stopping.delete(call);
 	}
 
-	/** Called when a thread has tasks that were abandoned. */
+	/** Called when a thread has tasks that were abandoned, or direct calls. */
 	watch(): void {
 		if (this.#timer === undefined) this.#arm(this.#clock.now() + this.#delayMs);
 	}
@@ -131,11 +134,15 @@ export class OverdueTasks<L extends OverdueChannel> {
 	async #poll(): Promise<void> {
 		const now = this.#clock.now();
 		const overdue = [...this.#stopping].filter(([, { due }]) => due <= now).map(([call]) => call);
+		const hasOverdue = (channel: L): boolean => channel.ring.left > 0 || overdue.some((call) => call.lane === channel);
 		const suspects = this.#owner
 			.channels()
-			.filter((channel) => !channel.closed && (channel.ring.left > 0 || overdue.some((call) => call.lane === channel)));
+			.filter((channel) => !channel.closed && (hasOverdue(channel) || Boolean(channel.ring.watchAfter)));
 		const blocked = suspects.filter(
-			(channel) => channel.worker !== undefined && this.#heartbeats.get(channel) === channel.ring.heartbeat,
+			(channel) =>
+				channel.worker !== undefined &&
+				(hasOverdue(channel) || now - this.#stallOf(channel).since >= channel.ring.watchAfter!) &&
+				this.#heartbeats.get(channel) === channel.ring.heartbeat,
 		);
 		for (const call of overdue) this.#giveUp(call);
 		const seen = this.#heartbeats;
@@ -178,7 +185,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
 			const overdue = begun.filter(isOver);
 			const isHeld = this.#isHeldByNativeCode(channel, overdue);
-			if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(channel, blocks);
+			if (task?.isOverdue === true) this.#owner.end(channel, undefined);
+			else if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(channel, blocks);
 			else {
 				if (isHeld) warnOfStall(stall, begun.length - overdue.length);
 				for (const call of overdue) this.#owner.release(call);

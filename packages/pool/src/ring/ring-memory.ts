@@ -17,12 +17,23 @@
  * OWN   reader      the number that the operating system has given the reading thread, or 0
  * LOADS reader      0, or 1 + the index of the function whose module it imports: a thread that ends during an import cannot report it
  * REQUIRE both      whether the reading thread is inside `require()`, and whether it is about to be terminated (`require-guard.ts`)
+ * WATCHAFTER reader 0, or after how many milliseconds of being blocked one of its direct tasks may be overdue
  * ```
  */
 /** In bytes, a power of two. There is capacity for several milliseconds of the shortest calls. */
 export const CAPACITY: number = 256 * 1024;
 
-export const WORD = { head: 0, tail: 1, sleep: 2, wants: 3, loads: 4, left: 5, own: 6, require: 7 } as const;
+export const WORD = {
+	head: 0,
+	tail: 1,
+	sleep: 2,
+	wants: 3,
+	loads: 4,
+	left: 5,
+	own: 6,
+	require: 7,
+	watchAfter: 12,
+} as const;
 const WORD_BYTES = 64;
 
 /** Flags in the header of a frame in the ring. */

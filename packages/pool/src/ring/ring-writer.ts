@@ -114,6 +114,11 @@ export class RingWriter {
 		return this.memory.words[WORD.left]!;
 	}
 
+	/** After how many milliseconds of being blocked the reader may run an overdue direct task. 0 if it has no direct tasks. */
+	get watchAfter(): number {
+		return this.memory.words[WORD.watchAfter]!;
+	}
+
 	/** The positions of the frames that were published and not freed, the oldest first. */
 	*pending(): Generator<number> {
 		const { memory } = this;

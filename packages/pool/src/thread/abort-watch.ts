@@ -5,6 +5,7 @@
 import { AbortMode, FrameKind, frameCall, frameKind, frameTarget } from "@skein/kernel";
 import { around, WORD } from "../ring/ring-memory.js";
 import type { RingReader } from "../ring/ring-reader.js";
+import type { DirectTasks } from "./direct-tasks.js";
 import { currentTaskStore } from "./running-task.js";
 import type { Tasks } from "./tasks.js";
 
@@ -17,7 +18,7 @@ const ATOMIC = 64;
 const isAbort = (view: DataView, at: number): boolean =>
 	frameKind(view, at) === FrameKind.abort && frameTarget(view, at) !== AbortMode.keep;
 
-export function createAbortWatch(ring: RingReader, tasks: Tasks): () => void {
+export function createAbortWatch(ring: RingReader, tasks: Tasks, direct: DirectTasks | undefined): () => void {
 	/** The position up to which the ring was read ahead. */
 	let checked = 0;
 	/** The aborted calls between the loop's position and `checked`. */
@@ -41,11 +42,13 @@ export function createAbortWatch(ring: RingReader, tasks: Tasks): () => void {
 	return () => {
 		looks = (looks + 1) & (ATOMIC - 1);
 		const tail = looks === 0 ? ring.tail() : words[WORD.tail];
-		if (tail === checked && aborted.size === 0 && tasks.aborting.size === 0) return;
+		if (tail === checked && aborted.size === 0 && tasks.aborting.size === 0 && !direct?.size) return;
 		readAhead(ring.tail());
 		const task = currentTaskStore.getStore();
 		if (task === undefined) return;
-		if (aborted.has(task.call)) task.abort();
+		if (aborted.size > 0 && aborted.has(task.root)) task.abort();
+		// The timer for the deadline of a direct call is in this thread.
+		if (task.direct !== undefined && task.deadline !== undefined && task.left(task.clock.now()) <= 0) task.abort();
 		if (task.aborted) throw task.signal.reason;
 	};
 }

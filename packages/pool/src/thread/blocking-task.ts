@@ -12,6 +12,8 @@ export interface BlockingTask {
 	readonly call?: number | undefined;
 	/** For how many milliseconds the task has been abandoned. Absent if it is not. */
 	readonly left?: number | undefined;
+	/** True if it is the task of a direct call, and its grace period is over. */
+	readonly isOverdue?: boolean;
 }
 
 const KEY = "skein.blocking-task";
@@ -23,6 +25,7 @@ export function exposeBlockingTask(clock: Clock): void {
 	setGlobalFlag(KEY, (): BlockingTask => {
 		const task = currentTaskStore.getStore();
 		const left = task?.leftAt === undefined ? undefined : clock.now() - task.leftAt;
-		return { thread: threadId, call: task?.call, left };
+		const isOverdue = task?.direct !== undefined && task.direct.overdueAt <= clock.now();
+		return { thread: threadId, call: task?.root, left, isOverdue };
 	});
 }

@@ -32,6 +32,8 @@ import { FrameSender } from "../frame-sender.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
+import { DirectInbox, SLICE } from "./direct-inbox.js";
+import { DirectTasks } from "./direct-tasks.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { FunctionLoader } from "./function-loader.js";
 import { endThread } from "./outlive-errors.js";
@@ -42,17 +44,18 @@ import { watchWaits } from "./task-waits.js";
 import { Tasks } from "./tasks.js";
 import { watchMemory } from "./watch-memory.js";
 
-/** In milliseconds (T4). */
-const SLICE = 5;
-
 export interface ChannelServer {
 	/** Sends a frame of a nested call to the node. */
 	send(frame: Frame): void;
+	/** Absent if all calls of tasks go through the node. */
+	readonly direct?: { readonly tasks: DirectTasks; readonly inbox: DirectInbox } | undefined;
 }
 
 export interface NestedCalls {
 	/** Called with each reply to a nested call. */
 	onReply(frame: Frame): void;
+	/** Called before a task sends a frame to the node. */
+	beforeReply?(): void;
 }
 
 export function serveChannel(opening: LaneOpening, nested: NestedCalls, clock: Clock): ChannelServer {
@@ -60,6 +63,7 @@ export function serveChannel(opening: LaneOpening, nested: NestedCalls, clock: C
 }
 
 class Server implements ChannelServer {
+	readonly direct: ChannelServer["direct"];
 	readonly #nested: NestedCalls;
 	readonly #clock: Clock;
 	readonly #loader: FunctionLoader;
@@ -77,6 +81,9 @@ class Server implements ChannelServer {
 	#failed = -1;
 	/** True if no further turn comes until a message arrives. */
 	#sleeps = false;
+	/** The numbers of the unstarted calls that were seen before and after the last `mark` of the inbox. */
+	#marked = 0;
+	#unmarked = 0;
 
 	constructor(opening: LaneOpening, nested: NestedCalls, clock: Clock) {
 		this.#nested = nested;
@@ -85,13 +92,26 @@ class Server implements ChannelServer {
 		this.#ring = new RingReader(openRing(opening.toThread));
 		this.#frames = new FrameReceiver(this.#ring.memory, opening.port);
 		this.#sender = new FrameSender(new RingWriter(openRing(opening.toHost)), opening.port, 0);
-		const onLeft = (left: number): void => void Atomics.store(this.#ring.memory.words, WORD.left, left);
-		const sender = opening.maxMemory === undefined ? this.#sender : watchMemory(this.#sender, opening.maxMemory, clock);
-		this.#tasks = new Tasks({ ...opening, clock, sender, hold: this.#hold, onLeft });
+		const { words } = this.#ring.memory;
+		const onLeft = (change: number): void => void Atomics.add(words, WORD.left, change);
+		const replies =
+			opening.maxMemory === undefined ? this.#sender : watchMemory(this.#sender, opening.maxMemory, clock);
+		const send = (frame: Frame): void => {
+			nested.beforeReply?.();
+			replies.send(frame);
+		};
+		const flush = (): void => replies.flush();
+		this.#tasks = new Tasks({ ...opening, clock, sender: { send, flush }, hold: this.#hold, onLeft });
+		const direct =
+			opening.direct &&
+			new DirectTasks({ ...opening, clock, onLeft }, opening.direct.stopGrace, opening.isOwnThread ? undefined : words);
+		// A message may block the thread.
+		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, () => this.#sender.flush()) };
 		this.#tasks.kept.poll = () => this.#pollBetweenTurns();
 		this.#isOwnThread = opening.isOwnThread === true;
 		watchWaits(() => currentTaskStore.getStore());
-		if (!this.#isOwnThread) prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, clock });
+		if (!this.#isOwnThread)
+			prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, direct, clock });
 		opening.port.on("message", (message: ChannelMessage) => {
 			this.#frames.receive(message);
 			this.#turn();
@@ -171,6 +191,7 @@ class Server implements ChannelServer {
 	#inspect(frame: Frame, at: number): void {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind === FrameKind.call) {
+			this.#unmarked += 1;
 			if (!this.#frames.isLent(frame)) this.#postedCalls.set(at, frame);
 		} else if (kind === FrameKind.abort) this.#stop(frame);
 		else if (kind >= FrameKind.itemsDown) this.#tasks.receive(frame);
@@ -189,8 +210,10 @@ class Server implements ChannelServer {
 		const call = frameCall(view, start);
 		const mode = frameTarget(view, start);
 		if (mode === AbortMode.kill) this.#tasks.giveUp(call);
-		else if (mode === AbortMode.hurry) this.#tasks.hurry(call);
-		else if (mode === AbortMode.keep) this.#tasks.kept.add(call);
+		else if (mode === AbortMode.hurry) {
+			this.#tasks.hurry(call);
+			this.direct?.tasks.hurry();
+		} else if (mode === AbortMode.keep) this.#tasks.kept.add(call);
 		else this.#abort(call);
 	}
 
@@ -204,20 +227,21 @@ class Server implements ChannelServer {
 		}
 	}
 
-	/** Returns false if the time slice is over. */
+	/** Returns false if the time slice is over, or direct messages come first. */
 	#work(until: number): boolean {
 		const ring = this.#ring;
 		const { memory } = ring;
 		while (ring.head !== ring.seen) {
 			const at = ring.at(ring.head);
 			if (at >= 0 && frameKind(memory.view, at) === FrameKind.call) {
-				if (this.#tasks.now > until) return false;
+				if (this.#tasks.now > until || this.#isBehindInbox()) return false;
 				const target = frameTarget(memory.view, at);
 				const fn = this.#loader.get(target);
 				if (fn === undefined) {
 					this.#load(target);
 					return true;
 				}
+				this.#marked -= 1;
 				const posted = (ringFlags(memory.view, at) & IN_RING.posted) !== 0;
 				const mine = claim(memory, at, IN_RING.started);
 				const frame = posted ? this.#postedCalls.get(at)! : this.#frames.lend(at);
@@ -235,6 +259,15 @@ class Server implements ChannelServer {
 			if (this.#loading) return true;
 		}
 		return true;
+	}
+
+	#isBehindInbox(): boolean {
+		if (this.#marked === 0) {
+			this.#marked = this.#unmarked;
+			this.#unmarked = 0;
+			this.direct?.inbox.mark();
+		}
+		return this.direct?.inbox.isAhead === true;
 	}
 
 	#waitFor(loading: Promise<void>): void {

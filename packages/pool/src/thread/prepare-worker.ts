@@ -6,6 +6,7 @@ import { WORD } from "../ring/ring-memory.js";
 import type { RingReader } from "../ring/ring-reader.js";
 import { createAbortWatch } from "./abort-watch.js";
 import { exposeBlockingTask } from "./blocking-task.js";
+import type { DirectTasks } from "./direct-tasks.js";
 import { watchEnteredStores } from "./entered-stores.js";
 import { currentTaskStore } from "./running-task.js";
 import { systemThread, watchPrograms } from "./task-programs.js";
@@ -15,11 +16,12 @@ interface WorkerParts {
 	readonly ring: RingReader;
 	readonly sender: FrameSender;
 	readonly tasks: Tasks;
+	readonly direct: DirectTasks | undefined;
 	readonly clock: Clock;
 }
 
-export function prepareWorker({ ring, sender, tasks, clock }: WorkerParts): void {
-	checkpointWatch.look = createAbortWatch(ring, tasks);
+export function prepareWorker({ ring, sender, tasks, direct, clock }: WorkerParts): void {
+	checkpointWatch.look = createAbortWatch(ring, tasks, direct);
 	exposeBlockingTask(clock);
 	watchEnteredStores();
 	guardRequire(ring.memory.words);

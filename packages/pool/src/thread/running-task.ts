@@ -17,6 +17,7 @@ import {
 	globalSlot,
 	isReportOrLog,
 	KEPT_STREAM,
+	NO_CALL,
 	type ResourceAmounts,
 	SkeinError,
 	TaskEvent,
@@ -42,6 +43,8 @@ export interface TaskHost {
 	readonly owner?: unknown;
 	/** Whether the functions ask for their task only before their first await. */
 	readonly asksAtOnce: boolean;
+	/** True if the calls have not passed through the node, which does not know their ids. */
+	readonly isDirect?: boolean | undefined;
 	/** Undefined if the tasks get the `threadLocal` values of the thread itself. */
 	readonly localValues?: LocalValues | undefined;
 	/** Sends a frame of a stream to the caller. It is sent at once, because the task may take long afterwards. */
@@ -64,6 +67,14 @@ export interface TaskIdentity {
 	readonly remaining: number;
 	/** When the task arrived, by the thread's clock. */
 	readonly since: number;
+}
+
+/** The caller's side of a direct call. */
+export interface DirectOrigin {
+	/** The task of this thread with which the call is aborted. */
+	readonly parent: RunningTask | undefined;
+	/** When the grace period of the task is over, by the thread's clock. Infinity if nothing has asked it to stop, or will. */
+	overdueAt: number;
 }
 
 const NONE: readonly number[] = Object.freeze([]);
@@ -109,6 +120,10 @@ export class RunningTask implements CurrentTask {
 	declare ended: (() => void) | undefined;
 	/** Set for clean-up on a stopping node that has no other: why calls that need the scheduler fail. Successors have it, too. */
 	declare unschedulable: string | undefined;
+	/** Set while the task of a direct call runs. */
+	declare direct: DirectOrigin | undefined;
+	/** Those of its calls in flight that the node would not abort with it. */
+	declare children: Set<{ abort(): void }> | undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
 	amounts: ResourceAmounts = NOTHING;
 	/** Gets errors that the task causes after it has ended. Undefined if nobody wants them. */
@@ -173,6 +188,13 @@ export class RunningTask implements CurrentTask {
 
 	get call(): number {
 		return this.#identity.call;
+	}
+
+	/** The id under which the node knows this task, or the nearest one with which it is aborted. NO_CALL if there is none. */
+	get root(): number {
+		let task: RunningTask | undefined = this;
+		while (task !== undefined && task.#host.isDirect) task = task.direct?.parent;
+		return task === undefined || (task !== this && task.isOver) ? NO_CALL : task.call;
 	}
 
 	get function(): string {
@@ -317,6 +339,7 @@ export class RunningTask implements CurrentTask {
 	end(): void {
 		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;
+		if (this.direct !== undefined) this.direct = undefined;
 		this.ended?.();
 		this.#reporter?.end();
 		this.streams?.close();
@@ -350,6 +373,7 @@ export class RunningTask implements CurrentTask {
 		this.#controller?.abort(reason());
 		this.interrupted?.();
 		this.streams?.abort();
+		if (!this.isOver) for (const child of this.children ?? []) child.abort();
 		this.heir?.stopping?.();
 		this.programs?.stop();
 		if (this.isOver) this.programs?.kill();

@@ -80,7 +80,7 @@ export class TaskPrograms {
 const leave = (): void => parentPort?.postMessage(LEAVES);
 
 interface StartingTask {
-	readonly call: number;
+	readonly root: number;
 	readonly isOver: boolean;
 	readonly aborted: boolean;
 	programs: TaskPrograms | undefined;
@@ -134,7 +134,7 @@ function started(child: ChildProcess, pid: number, { current, notify }: Watch): 
 		// A library calls `unref` right after it has started its helper.
 		if (owner.isOver) queueMicrotask(() => programs.kill());
 	}
-	notify(TaskEvent.starts, owner?.call ?? (values === undefined ? NO_CALL : OF_THREAD), pid);
+	notify(TaskEvent.starts, owner?.root ?? (values === undefined ? NO_CALL : OF_THREAD), pid);
 	child.once("exit", () => {
 		owner?.programs?.delete(pid);
 		values?.programs.delete(pid);

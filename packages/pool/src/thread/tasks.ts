@@ -36,7 +36,7 @@ import { WorkEstimate } from "../work-estimate.js";
 import { invoke, invokeWithExtras, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
-import { currentTaskStore, RunningTask, type TaskHost } from "./running-task.js";
+import { currentTaskStore, type DirectOrigin, RunningTask, type TaskHost } from "./running-task.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, TaskWaits } from "./task-waits.js";
 
@@ -63,8 +63,17 @@ export interface TasksOptions {
 	readonly tasks?: number | undefined;
 	/** The options of functions from the configuration. */
 	readonly functions?: Readonly<Record<string, DistributedOptions>>;
-	/** Called when the number of abandoned tasks changes. */
-	readonly onLeft?: (left: number) => void;
+	readonly isDirect?: boolean;
+	/** Called when the number of abandoned tasks changes: their calls have settled, but their functions still run. */
+	readonly onLeft?: (change: 1 | -1) => void;
+}
+
+/** A direct call whose arguments need no copy, and so no frame. */
+export interface PlainCall {
+	readonly args: unknown[];
+	readonly origin: number;
+	readonly sequence: number;
+	readonly remaining: number;
 }
 
 export class Tasks {
@@ -72,13 +81,10 @@ export class Tasks {
 	now = 0;
 	/** Asynchronous tasks that were aborted and have not stopped. */
 	readonly aborting = new Set<RunningTask>();
-	/** The number of abandoned tasks: their calls have settled, but their functions still run. */
-	#left = 0;
 	/** The id of the function whose task has started last. */
 	#lastStarted = "";
 	readonly #tasks: number | undefined;
 	readonly #functions: NonNullable<TasksOptions["functions"]>;
-	readonly #onLeft: ((left: number) => void) | undefined;
 	readonly kept = new KeptResults();
 	readonly memory = new TaskMemory();
 	readonly #host: TaskHost;
@@ -92,7 +98,6 @@ export class Tasks {
 	readonly #estimate = new WorkEstimate(UNKNOWN_WORK);
 
 	constructor({ node, streams, clock, sender, hold, owner, asksAtOnce = false, ...rest }: TasksOptions) {
-		this.#onLeft = rest.onLeft;
 		this.#tasks = rest.tasks;
 		this.#functions = rest.functions ?? {};
 		// Each frame of a stream wakes its reader, because the task may take long afterwards.
@@ -101,10 +106,9 @@ export class Tasks {
 			sender.flush();
 		};
 		const fail = (task: RunningTask, error: unknown): void => this.#fail(task, error);
-		const countLeft = (change: 1 | -1): void => this.#countLeft(change);
 		const suspend = (task: RunningTask, reason: unknown): void => this.#suspend(task, reason);
-		const { localValues, origin } = rest;
-		this.#host = { node, origin, clock, owner, asksAtOnce, localValues, send, fail, suspend, countLeft };
+		const { localValues, origin, isDirect, onLeft: countLeft = () => undefined } = rest;
+		this.#host = { node, origin, clock, owner, asksAtOnce, isDirect, localValues, send, fail, suspend, countLeft };
 		this.#readsInside = owner !== undefined || rest.isOwnThread === true;
 		this.#streamEnd = { window: streams, clock, send };
 		this.#sender = sender;
@@ -113,7 +117,7 @@ export class Tasks {
 	}
 
 	/** Runs one call up to its first await. */
-	start(fn: RegisteredFunction | SkeinError, target: number, frame: Frame): void {
+	start(fn: RegisteredFunction | SkeinError, target: number, frame: Frame, direct?: DirectOrigin): void {
 		const { view, start } = frame;
 		const call = frameCall(view, start);
 		if (fn instanceof SkeinError) {
@@ -132,6 +136,7 @@ export class Tasks {
 			remaining: frameRemaining(view, start),
 			since: before,
 		});
+		if (direct !== undefined) task.direct = direct;
 		if (frameSections(view, start) !== 0) {
 			task.gpus = readDevices(frame);
 			task.fence = findFence(frame);
@@ -150,12 +155,45 @@ export class Tasks {
 			// The `then` of a query builder starts the work, so it belongs to the task. It may also throw.
 			if (isThenable(result) && !(result instanceof Promise)) result = promiseWithin(task, result);
 		} catch (error) {
-			task.end();
-			this.#replies.threw(call, error, this.#elapsed(before));
-			this.#ended();
-			return;
+			return void this.#threw(task, error, before);
 		}
 		const microseconds = this.#elapsed(before);
+		if (this.#returned(task, fn, result, codec, microseconds)) this.#estimate.learn(target, microseconds);
+		this.#ended();
+	}
+
+	/** Like `start`. */
+	startPlain(fn: RegisteredFunction, call: number, plain: PlainCall, direct: DirectOrigin): void {
+		const { args, origin, sequence, remaining } = plain;
+		const since = this.now;
+		const task = new RunningTask(this.#host, { call, function: fn.id, origin, sequence, attempt: 0, remaining, since });
+		task.direct = direct;
+		let result: unknown;
+		try {
+			result = currentTaskStore.run(task, invoke, task, fn, args);
+			if (isThenable(result) && !(result instanceof Promise)) result = promiseWithin(task, result);
+		} catch (error) {
+			return void this.#threw(task, error, since);
+		}
+		this.#returned(task, fn, result, fn.codec, this.#elapsed(since));
+	}
+
+	#threw(task: RunningTask, error: unknown, since: number): void {
+		task.end();
+		this.#replies.threw(task.call, error, this.#elapsed(since));
+		this.#ended();
+	}
+
+	/** Returns true if the call is answered already. */
+	// biome-ignore lint/complexity/useMaxParams: an object for these would be allocated for each call
+	#returned(
+		task: RunningTask,
+		fn: RegisteredFunction,
+		result: unknown,
+		codec: ReplyCodec,
+		microseconds: number,
+	): boolean {
+		const { call } = task;
 		if (result instanceof Promise) {
 			this.#await(task, task.fence ? endOf(task, fn, result) : result, codec, microseconds);
 			if (this.#isLimited(fn)) this.#reportWaits(task);
@@ -163,11 +201,11 @@ export class Tasks {
 			this.#await(task, this.kept.keep(task, result), codec, microseconds);
 			if (this.#isLimited(fn)) this.#reportWaits(task);
 		} else {
-			this.#estimate.learn(target, microseconds);
 			task.end();
 			this.#replies.ok(call, result, codec, microseconds);
+			return true;
 		}
-		this.#ended();
+		return false;
 	}
 
 	/** Called with each frame from a caller that belongs to a stream of a call. */
@@ -244,10 +282,11 @@ export class Tasks {
 	}
 
 	#await(task: RunningTask, result: PromiseLike<unknown>, codec: ReplyCodec, microseconds: number): void {
-		if (this.#running.size === 0 && !this.#readsInside) this.memory.begins();
+		const { isDirect } = this.#host;
+		if (this.#running.size === 0 && !this.#readsInside && !isDirect) this.memory.begins();
 		this.#running.set(task.call, task);
 		if (task.reading !== undefined) this.kept.reads(task);
-		this.#replies.bare(FrameKind.started, task.call, microseconds);
+		if (!isDirect) this.#replies.bare(FrameKind.started, task.call, microseconds);
 		this.#settle(task, result, codec, microseconds);
 	}
 
@@ -289,13 +328,8 @@ export class Tasks {
 	#leave(task: RunningTask): boolean {
 		const needsAnswer = this.#finish(task, 0);
 		task.leftAt = this.#host.clock.now();
-		this.#countLeft(1);
+		this.#host.countLeft(1);
 		return needsAnswer;
-	}
-
-	#countLeft(change: 1 | -1): void {
-		this.#left += change;
-		this.#onLeft?.(this.#left);
 	}
 
 	/**
@@ -304,7 +338,7 @@ export class Tasks {
 	 */
 	#finish(task: RunningTask, microseconds: number): boolean {
 		if (task.isOver) {
-			if (task.isSuspended !== true) this.#countLeft(-1);
+			if (task.isSuspended !== true) this.#host.countLeft(-1);
 			return false;
 		}
 		this.#running.delete(task.call);

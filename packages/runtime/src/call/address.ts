@@ -1,5 +1,5 @@
 /** The address of calls: one node, and perhaps one key on it. It is either known, or found when a call is made. */
-import { type CallAddress, encodeAddress, isSkeinError, SkeinError } from "@skein/kernel";
+import { type CallAddress, type Clock, encodeAddress, isSkeinError, SkeinError } from "@skein/kernel";
 
 /**
  * The address of calls: one node, and perhaps one key on it. It also has the section for their frames, which is encoded
@@ -8,6 +8,8 @@ import { type CallAddress, encodeAddress, isSkeinError, SkeinError } from "@skei
 export class Address implements CallAddress {
 	readonly node: string;
 	readonly key: number | undefined;
+	/** Set if the calls are messages to an actor. */
+	readonly receiver: Receiver | undefined;
 	/** The sequence number of the last call that was made for this address. */
 	last = 0;
 	/** True if the receiver was sought elsewhere because its node could not be reached. */
@@ -15,7 +17,7 @@ export class Address implements CallAddress {
 	#section: Uint8Array | undefined;
 
 	/** @throws SKEIN_CONFIG_INVALID for an invalid key */
-	constructor({ node, key }: CallAddress) {
+	constructor({ node, key }: CallAddress, receiver?: Receiver) {
 		if (key !== undefined && !(Number.isInteger(key) && key >= 0 && key < 0xffff_ffff)) {
 			throw new SkeinError(
 				"SKEIN_CONFIG_INVALID",
@@ -24,6 +26,7 @@ export class Address implements CallAddress {
 		}
 		this.node = node;
 		this.key = key;
+		this.receiver = receiver;
 	}
 
 	get section(): Uint8Array {
@@ -43,8 +46,22 @@ export class Address implements CallAddress {
  */
 export type Use = (address: Address | Error) => PromiseLike<unknown> | undefined;
 
+/** Identifies the current thread. Simulated nodes share one, and differ in these fields. */
+export interface ThreadOfNode {
+	readonly clock: Clock;
+	readonly node: string;
+}
+
+/** An actor, whose messages may bypass the node. Their first argument is a head that nobody changes. */
+export interface Receiver {
+	readonly id: string;
+	/** Whether it lives in the current thread, and accepts messages. */
+	isIn(thread: ThreadOfNode): boolean;
+}
+
 /** Finds the new address when a call did not start at the old one. */
 export interface AddressFinder {
+	readonly receiver?: Receiver;
 	/**
 	 * Whether this error of a call means that it did not start, because the receiver has left the address.
 	 * @param hasBegun true if a function ran and threw the error
@@ -155,7 +172,7 @@ export class LateAddress {
 
 	/** An error ends all calls for this address, now and later. */
 	settle(address: CallAddress | Error): void {
-		this.#address = address instanceof Error ? address : new Address(address);
+		this.#address = address instanceof Error ? address : new Address(address, this.finder?.receiver);
 		this.#order();
 		this.#serve();
 		for (const resolve of this.#onKnown.splice(0)) resolve();

@@ -13,8 +13,9 @@ import {
 	isSuspension,
 	SkeinError,
 } from "@skein/kernel";
+import type { RegisteredFunction } from "@skein/registry";
 import { CallStatistics } from "./call-statistics.js";
-import type { EndedAs, EndedCall, ShownArguments, ShownBytes } from "./ended-call.js";
+import type { CountedCalls, EndedAs, EndedCall, ShownArguments, ShownBytes } from "./ended-call.js";
 import { joinStacks, placeOf } from "./join-stacks.js";
 import type { CallFailure, Moment, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure } from "./pending-calls.js";
@@ -94,6 +95,22 @@ export class CallLog {
 	failed(call: OutgoingCall, failure: CallFailure): void {
 		const status = failure.kind === "unplaced" ? "threw" : failure.kind;
 		this.#ends(call, status, failure.error, failure.kind === "cancelled" && failure.deadline);
+	}
+
+	/** Adds direct calls that a thread has reported. The first of them, which has this id, is retained. */
+	addCounted(entry: RegisteredFunction, counted: CountedCalls, first: Pick<EndedCall, "id" | "node">): void {
+		const { status, isLate, calls, failure } = counted;
+		const { at } = this.moment;
+		const made = { at: at - counted.ran / calls };
+		this.#count();
+		this.#last = { entry, made, entered: made, status, isLate, at };
+		this.#alike = calls;
+		const recent = status === "ok" ? this.#ok : this.#others;
+		if (!recent.accepts(at)) return;
+		const error = isLate ? "SKEIN_TASK_DEADLINE: it did not finish in time" : failure?.error;
+		const times = { made: made.at, entered: made.at, ended: at };
+		const unknown = { attempt: 0, sent: 0, received: 0, shown: undefined };
+		recent.add({ ...first, function: entry.id, status, ...times, ...unknown, error, stack: failure?.stack });
 	}
 
 	#ends(call: OutgoingCall, status: EndedAs, answer: Frame | Error | undefined, isLate = false): void {
@@ -245,9 +262,18 @@ const errorInLine = (error: Error): string => titleOf(error).split("\n", 1)[0]!.
 function writeStack(error: Error, call: OutgoingCall, { id, hasThrown }: { id: string; hasThrown: boolean }): string {
 	const own = hasThrown ? error : Object.assign(new Error(), { stack: titleOf(error) });
 	if (!(call instanceof RelayCall)) joinStacks(own, call.site, placeOf(id, call));
-	const lines = String(own.stack).split("\n");
-	return lines
+	return ownFrames(own);
+}
+
+const ownFrames = ({ stack }: Error): string =>
+	String(stack)
+		.split("\n")
 		.filter((line) => !FOREIGN.test(line))
 		.join("\n")
 		.slice(0, STACK);
-}
+
+/** Describes the error of a direct call. */
+export const describeFailure = (error: Error): NonNullable<CountedCalls["failure"]> => ({
+	error: errorInLine(error),
+	stack: ownFrames(error),
+});

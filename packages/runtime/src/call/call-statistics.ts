@@ -113,6 +113,10 @@ const PER_MILLISECOND = 4;
 const CLASSES = 23;
 const UP_TO: readonly number[] = Array.from({ length: CLASSES }, (_, at) => 2 ** at / PER_MILLISECOND / 1000);
 
+/** The index of the bucket for a duration. It is below 32. */
+export const bucketOf = (milliseconds: number): number =>
+	milliseconds === 0 ? 0 : Math.min(CLASSES, 32 - Math.clz32(Math.ceil(milliseconds * PER_MILLISECOND) - 1));
+
 /** A histogram whose buckets double in width. */
 export class DurationTally {
 	/** The counts of the buckets, then the count of longer durations, and then the sum in milliseconds. */
@@ -124,8 +128,7 @@ export class DurationTally {
 	 */
 	add(milliseconds: number, times = 1): void {
 		const counts = this.#counts;
-		const at = milliseconds === 0 ? 0 : 32 - Math.clz32(Math.ceil(milliseconds * PER_MILLISECOND) - 1);
-		counts[Math.min(at, CLASSES)]! += times;
+		counts[bucketOf(milliseconds)]! += times;
 		counts[CLASSES + 1]! += milliseconds * times;
 	}
 

@@ -30,6 +30,21 @@ export interface EndedCall {
 	readonly shown: ShownBytes | undefined;
 }
 
+/** Direct calls of one thread and function, with the same outcome and a similar duration. */
+export interface CountedCalls {
+	/** The index of the function in that thread. */
+	readonly target: number;
+	readonly status: EndedAs;
+	/** Whether they timed out. */
+	readonly isLate: boolean;
+	readonly calls: number;
+	/** The sum of their durations, in milliseconds. */
+	readonly ran: number;
+	/** This and `failure` describe the first of them. */
+	readonly sequence: number;
+	readonly failure?: Pick<EndedCall, "error" | "stack">;
+}
+
 const MAX_BYTES = 16 * 1024 * 1024;
 const MAX_CALL_BYTES = 4_096;
 /** The maximum length of the formatted arguments. */

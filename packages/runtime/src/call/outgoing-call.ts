@@ -8,7 +8,7 @@
  * queued    waits for its turn on a link                              LinkCalls
  * remote    was sent to another node                                  Dispatcher, which gets the reply
  * local     is on this node; `here.phase` says whether it has started   the pool
- * relayed   was given to the node by a worker thread                  ThreadCaller; the node has a RelayCall for it
+ * relayed   was made in a worker thread                               ThreadCaller; the node has a RelayCall unless it is direct
  * inDoubt   may have started: its link has ended                        InDoubtCalls
  * returned  has left its node, and its outcome is being decided       Dispatcher; the call itself while it reads its result
  * done      has its outcome
@@ -98,6 +98,11 @@ export abstract class OutgoingCall {
 
 	/** Whether a task of this node has made the call. It may then run here even while the node drains. @internal */
 	get isNested(): boolean {
+		return false;
+	}
+
+	/** Whether its result or one of its arguments is a stream. */
+	get hasStreams(): boolean {
 		return false;
 	}
 

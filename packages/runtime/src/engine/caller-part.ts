@@ -111,6 +111,7 @@ export function createCallerPart(
 		dispatcher,
 		log,
 		upcalls: new Upcalls({
+			log,
 			dispatcher,
 			node: here.node,
 			planFor,

@@ -16,6 +16,7 @@ import { createCallerPart, type EngineOwner } from "./caller-part.js";
 import { createClusterPart } from "./cluster-part.js";
 import type { Joining } from "./cluster-warnings.js";
 import { ControlHandler } from "./control-handler.js";
+import type { DirectReports } from "./direct-reports.js";
 import type { Environment } from "./environment.js";
 import { createNodePart } from "./node-part.js";
 
@@ -40,6 +41,7 @@ export interface Engine {
 	 * @throws SKEIN_TRANSPORT_ADDRESS, SKEIN_TRANSPORT_IN_USE, SKEIN_TRANSPORT_INSECURE
 	 */
 	open(): Promise<Joining>;
+	readonly direct: Pick<DirectReports, "open" | "completed">;
 	/** Starts the services that have to start with the node. */
 	startServices(): Promise<void>;
 	/** Applies the authentication and access settings of a reloaded configuration. */
@@ -127,6 +129,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 			return cluster.address;
 		},
 		traffic: environment.traffic,
+		direct: caller.upcalls.direct,
 		stats: () => here.pool.stats(),
 		warmUp: async (targets) => here.pool.warmUp?.(targets),
 		serviceMetrics: () => here.hosts?.services.metrics() ?? {},
@@ -160,12 +163,16 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		losses: async () => (await here.hosts?.services.losses()) ?? [],
 		async drain() {
 			await Promise.all([here.node.drain(), here.hosts?.services.drain()]);
+			// Direct tasks may make further calls.
+			const { direct } = caller.upcalls;
+			for (let idle = direct.idle(); idle !== undefined; idle = direct.idle()) await idle.then(() => here.node.drain());
 		},
 		async close(error) {
 			forget();
 			dispatcher.close(error);
 			await cluster.close();
 			await Promise.all([here.pool.close(), here.hosts?.close()]);
+			caller.upcalls.direct.close();
 		},
 	};
 	return engine;

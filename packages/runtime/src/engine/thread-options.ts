@@ -11,7 +11,7 @@ import { ThreadArguments } from "./thread-arguments.js";
 
 /** @param program the URLs of the files whose statements no thread runs */
 export function threadOptions(
-	{ node, pool, functions, streams, logs, log, built, programArgs, program: entries }: ResolvedConfig,
+	{ node, pool, functions, streams, logs, log, built, showArguments, programArgs, program: entries }: ResolvedConfig,
 	program: ReadonlySet<string>,
 	check: ThreadArguments = new ThreadArguments(program),
 ): ThreadHostOptions {
@@ -26,6 +26,8 @@ export function threadOptions(
 			streams,
 			logs,
 			tasks: pool.tasks,
+			// The node can show only the arguments that pass through it.
+			direct: showArguments === true ? undefined : { stopGrace: node.stopGrace },
 			logLevel: log?.level,
 			logTarget: log?.file === undefined ? undefined : { file: resolve(log.file), rotate: log.rotate },
 			extensions: filesForThreads(),

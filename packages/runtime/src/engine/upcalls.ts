@@ -14,6 +14,7 @@ import {
 	findAddress,
 	findSection,
 	findStreams,
+	formatTaskId,
 	frameCall,
 	frameKind,
 	frameOrigin,
@@ -37,6 +38,7 @@ import { decodeJsonFrame } from "@skein/pool/thread";
 import { type FunctionTable, learnFunction, type RegisteredFunction } from "@skein/registry";
 import { Address } from "../call/address.js";
 import { sectionsOf, withSections } from "../call/call-encoder.js";
+import type { CallLog } from "../call/call-log.js";
 import { type CallPlan, withStreams } from "../call/call-plan.js";
 import type { Dispatcher } from "../call/dispatcher.js";
 import { createGang, type Gang, type GangMember } from "../call/gang.js";
@@ -47,8 +49,11 @@ import { withChunk } from "../map/chunk-call.js";
 import type { MapList } from "../map/progress-list.js";
 import type { MapReport } from "../map/progress-reports.js";
 import { failedEnd } from "../stream/streamed-call.js";
+import type { DirectReport } from "../thread/direct-activity.js";
+import { OF_DIRECT_TASK } from "../thread/task-call.js";
 import { traceCall } from "../trace/open-tracing.js";
 import { findTrace } from "../trace/trace-runs.js";
+import { DirectReports } from "./direct-reports.js";
 import { type PlanFor, RelayedPlans } from "./relayed-plans.js";
 import { findHolder, type StarvedCalls } from "./starved-calls.js";
 
@@ -58,6 +63,7 @@ const placed = ({ view, start }: Frame): boolean => frameSections(view, start) !
 export interface UpcallOptions {
 	readonly starved: StarvedCalls;
 	readonly dispatcher: Dispatcher;
+	readonly log: CallLog;
 	readonly functions: FunctionTable;
 	readonly maps: MapList | undefined;
 	readonly node: Pick<Node, "description">;
@@ -67,6 +73,7 @@ export interface UpcallOptions {
 }
 
 export class Upcalls {
+	readonly direct: DirectReports = new DirectReports();
 	readonly #options: UpcallOptions;
 	readonly #calls = new RelayedCalls();
 	readonly #gangs = new RelayedGangs();
@@ -82,6 +89,7 @@ export class Upcalls {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind >= FrameKind.itemsDown) {
 			if (kind === FrameKind.mapProgress) this.#options.maps?.onReport(origin, decodeJsonFrame(frame) as MapReport);
+			else if (kind === FrameKind.directCalls) this.#onDirect(origin, decodeJsonFrame(frame) as DirectReport);
 			else this.#stream(origin, frame);
 			return;
 		}
@@ -99,13 +107,24 @@ export class Upcalls {
 	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. */
 	onClosed(origin: UpcallOrigin): void {
 		this.#options.maps?.onThreadEnd(origin);
+		this.direct.forget(origin);
 		for (const call of this.#calls.of(origin))
 			if (!call.extras.detached) this.#options.dispatcher.stop(call, AbortMode.abort);
 	}
 
 	/** Whether the end of the thread would abort a call that a program would wait for before it exits. */
 	awaitsCalls(origin: UpcallOrigin): boolean {
+		if (this.direct.isBusy(origin)) return true;
 		return this.#calls.of(origin).some(({ extras, plan }) => !extras.detached && !plan.background);
+	}
+
+	#onDirect(origin: UpcallOrigin, report: DirectReport): void {
+		const { log, node } = this.#options;
+		this.direct.onReport(origin, report);
+		for (const counted of report.ended) {
+			const first = { id: formatTaskId(origin.origin, counted.sequence), node: node.description.name };
+			log.addCounted(this.#entry(origin, counted.target), counted, first);
+		}
 	}
 
 	#stop(origin: UpcallOrigin, originCall: number, mode: number): void {
@@ -123,7 +142,8 @@ export class Upcalls {
 	#start(origin: UpcallOrigin, originCall: number, frame: Frame): void {
 		const { dispatcher } = this.#options;
 		const { bytes, view, start } = frame;
-		const parent = origin.findCall(frameOrigin(view, start));
+		const maker = frameOrigin(view, start);
+		const parent = origin.findCall(maker);
 		if (parent?.aborted === true) {
 			origin.send(bareFrame(FrameKind.cancelled, originCall));
 			return;
@@ -154,7 +174,8 @@ export class Upcalls {
 			// The thread knows how much time its task has left, and uses the same options as this node.
 			call.timeout = frameRemaining(view, start);
 			call.sequence = frameSequence(view, start);
-			if (parent !== undefined) {
+			if (maker === OF_DIRECT_TASK) call.isOfTask = true;
+			else if (parent !== undefined) {
 				this.#adopt(parent, call);
 				call.isOfTask = !(parent as AdmittedCall).isServed;
 				if (to === undefined && call.entry.service === undefined) parent.hasSpawned = true;

@@ -76,6 +76,10 @@ export class StreamedCall extends SpawnedCall {
 		});
 	}
 
+	override get hasStreams(): boolean {
+		return true;
+	}
+
 	override planAgain(plan: CallPlan): void {
 		super.planAgain(withStreams(plan, this.#section));
 	}

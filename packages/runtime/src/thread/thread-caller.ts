@@ -1,9 +1,10 @@
 /**
  * Makes calls inside a worker thread. When a task spawns a call, it asks its node, which places the call like its own
- * ones.
+ * ones. A *direct* call bypasses the node, because its callee is in this thread or in a neighbouring one.
  *
  * A call has no more time than the task that makes it has left. The node keeps the tree of calls and aborts it from the
- * root. So a task that does not react to its own abort cannot delay the abort of the calls that it has made.
+ * root. So a task that does not react to its own abort cannot delay the abort of the calls that it has made. Direct
+ * calls, and the calls of direct tasks, are aborted by this thread.
  */
 
 import { detachMarked, kindsWritten } from "@skein/codec";
@@ -14,14 +15,13 @@ import {
 	callClock,
 	callTracing,
 	type Explanation,
-	encodeSection,
 	type Frame,
 	FrameKind,
 	frameCall,
 	frameKind,
 	NO_CALL,
-	SectionTag,
 	SkeinError,
+	SLOT_MASK,
 	type StreamWindow,
 	setFrameOrigin,
 	waitWatch,
@@ -36,20 +36,21 @@ import {
 	sharedInResults,
 } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
-import { CallEncoder, FOR_RUN } from "../call/call-encoder.js";
-import { type CallPlan, joinSections } from "../call/call-plan.js";
-import type { Gang, GangMember } from "../call/gang.js";
-import type { HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
+import { CallEncoder } from "../call/call-encoder.js";
+import type { CallFailure, HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
-import { type Copies, copiesOf } from "../call/prefer-copies.js";
-import type { RelayOptions } from "../call/relay-call.js";
+import { copiesOf } from "../call/prefer-copies.js";
 import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
-import { isTraced, traceSection } from "../trace/open-tracing.js";
+import { isTraced } from "../trace/open-tracing.js";
+import { DirectActivity } from "./direct-activity.js";
+import { DirectMessages } from "./direct-messages.js";
+import { sectionsOf } from "./relay-sections.js";
 import { RunCall } from "./run-call.js";
+import { type CallSettler, OF_DIRECT_TASK, TaskCall } from "./task-call.js";
 
-export class ThreadCaller implements Caller, NestedCalls {
+export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	readonly clock: Clock;
 	readonly functions = realmFunctions;
 	readonly origin: number;
@@ -61,10 +62,12 @@ export class ThreadCaller implements Caller, NestedCalls {
 	readonly #pending: PendingCalls;
 	readonly #encoder: CallEncoder;
 	readonly #defined = new Set<number>();
-	/** What to call when a call has ended for which its task waits. */
-	readonly #waits = new Map<OutgoingCall, () => void>();
+	/** By the slots of the pending calls. */
+	readonly #records: (TaskCall | undefined)[] = [];
 	readonly #ofRuns = new Map<OutgoingCall, RunCall>();
 	#server: ChannelServer | undefined;
+	#activity: DirectActivity | undefined;
+	#messages: DirectMessages | undefined;
 	#sequence = 0;
 
 	constructor(origin: number, streams: StreamWindow, clock: Clock = callClock, node?: string) {
@@ -81,48 +84,80 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#server = server;
 		sharedInResults.fetch = fetchToSend;
 		sharedInResults.hold = holdInside;
+		const { clock, node } = this;
+		if (server.direct === undefined || node === undefined) return;
+		const activity = new DirectActivity(server, server.direct.tasks, clock);
+		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
+		this.#activity = activity;
+		this.#messages = new DirectMessages({ ...server.direct, caller: this, activity, clock, node, encode });
 	}
 
 	start(call: OutgoingCall, args: readonly unknown[]): void {
-		const server = this.#server!;
 		this.#sequence += 1;
 		call.sequence = this.#sequence;
 		const parent = findCurrentTask();
 		if (parent !== undefined && !this.#inherit(call, parent)) return;
 		this.#define(call.entry);
 		this.#pending.add(call);
-		const goesOn = waitWatch.begin?.();
-		if (goesOn !== undefined) this.#waits.set(call, goesOn);
-		if ((parent?.fence !== undefined || parent?.isForRun) && call.entry.service === undefined)
-			this.#holdRun(call, parent);
+		const record = new TaskCall(call, this, parent?.direct === undefined ? waitWatch.begin?.() : undefined);
+		this.#records[call.call & SLOT_MASK] = record;
+		const isOfRun = (parent?.fence !== undefined || parent?.isForRun === true) && call.entry.service === undefined;
+		if (isOfRun) this.#holdRun(call, parent!);
 		try {
 			const within = callTracing.tracer?.current() ?? parent?.trace;
 			const trace = within !== undefined && isTraced(call) ? within : undefined;
-			const before = kindsWritten;
-			let frame = this.#encoder.encode(call, args, sectionsOf(call, trace, undefined));
-			if (kindsWritten !== before) {
-				call.hold(args, frame, before);
-				const copies = copiesOf(args);
-				if (copies !== undefined) frame = this.#encoder.encode(call, args, sectionsOf(call, trace, copies));
-			}
-			if (frame.attachments !== undefined) detachMarked(frame.attachments);
-			// Its result may be kept, and then lost.
-			if (call.plan.idempotent) call.remember(frame);
-			setFrameOrigin(frame.view, frame.start, parent === undefined || parent.isOver ? NO_CALL : parent.call);
-			call.relay();
-			server.send(frame);
-			if (call.extras.isKept) this.#sendControl(call, AbortMode.keep);
+			const isNear = call.to?.receiver !== undefined && call.to.node === this.node;
+			if (isNear && this.#messages?.send(record, args, parent, trace === undefined && !isOfRun)) call.relay();
+			else this.#relay(record, args, parent, trace);
 		} catch (error) {
 			this.#remove(call);
 			throw error;
 		}
 	}
 
+	#relay(record: TaskCall, args: readonly unknown[], parent: RunningTask | undefined, trace?: Uint8Array): void {
+		const { call } = record;
+		const before = kindsWritten;
+		let frame = this.#encoder.encode(call, args, sectionsOf(call, trace, undefined));
+		if (kindsWritten !== before) {
+			call.hold(args, frame, before);
+			const copies = copiesOf(args);
+			if (copies !== undefined) frame = this.#encoder.encode(call, args, sectionsOf(call, trace, copies));
+		}
+		if (frame.attachments !== undefined) detachMarked(frame.attachments);
+		// Its result may be kept, and then lost.
+		if (call.plan.idempotent) call.remember(frame);
+		const isOfDirect = parent?.direct !== undefined;
+		if (isOfDirect) record.attach(parent);
+		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
+		setFrameOrigin(frame.view, frame.start, isOfDirect ? OF_DIRECT_TASK : maker);
+		call.relay();
+		this.#server!.send(frame);
+		if (call.extras.isKept) this.#sendControl(call, AbortMode.keep);
+	}
+
+	#encodeDirect(call: OutgoingCall, args: readonly unknown[]): Frame {
+		const before = kindsWritten;
+		const frame = this.#encoder.encode(call, args, contextSection(call.extras.context));
+		if (kindsWritten !== before) call.hold(args, frame, before);
+		if (frame.attachments !== undefined) detachMarked(frame.attachments);
+		return frame;
+	}
+
+	beforeReply(): void {
+		this.#activity?.flush();
+	}
+
 	onReply(frame: Frame): void {
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
-		if (call === undefined) return;
+		// A late reply may have the id of a later call.
+		if (call !== undefined && this.#recordOf(call)!.route === undefined) this.receive(call, frame);
+	}
+
+	receive(call: OutgoingCall, frame: Frame): void {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind >= FrameKind.items) {
+			this.#recordOf(call)!.arrived();
 			call.onStream(frame);
 			return;
 		}
@@ -134,34 +169,34 @@ export class ThreadCaller implements Caller, NestedCalls {
 		else call.settleFailure({ kind: "lost", mayHaveRun: mayHaveRun(frame), error: decodeFailure(frame) });
 	}
 
-	send(_call: OutgoingCall, frame: Frame): void {
-		this.#server!.send(frame);
+	fail(call: OutgoingCall, failure: CallFailure): void {
+		this.#remove(call);
+		call.settleFailure(failure);
+	}
+
+	send(call: OutgoingCall, frame: Frame): void {
+		(this.#recordOf(call)?.route ?? this.#server!).send(frame);
 	}
 
 	abort(call: OutgoingCall): void {
-		call.abortAsked = true;
-		// A call that waits for its arguments was never sent.
-		if (call.isUnplaced) call.settleFailure({ kind: "cancelled", deadline: false });
-		else this.#sendControl(call, AbortMode.abort);
+		this.#stop(call, "abort");
 	}
 
 	kill(call: OutgoingCall): void {
-		if (call.isUnplaced) this.abort(call);
-		else {
-			call.abortAsked = true;
-			this.#sendControl(call, AbortMode.kill);
-		}
+		this.#stop(call, "kill");
 	}
 
 	detach(call: OutgoingCall): void {
 		call.ownExtras().detached = true;
+		this.#recordOf(call)?.detach();
 		this.#sendControl(call, AbortMode.detach);
 		this.#releaseRun(call);
 	}
 
+	/** The result of a direct call is on this node anyway, and the caller gets its value. */
 	keep(call: OutgoingCall): void {
 		call.ownExtras().isKept = true;
-		if (call.state === "relayed") this.#sendControl(call, AbortMode.keep);
+		this.#sendControl(call, AbortMode.keep);
 	}
 
 	explain(): Explanation {
@@ -188,16 +223,34 @@ export class ThreadCaller implements Caller, NestedCalls {
 		return false;
 	}
 
+	/** Undefined if the call is not pending. */
+	#recordOf(call: OutgoingCall): TaskCall | undefined {
+		const record = this.#records[call.call & SLOT_MASK];
+		return record?.call === call ? record : undefined;
+	}
+
+	#stop(call: OutgoingCall, how: "abort" | "kill"): void {
+		call.abortAsked = true;
+		const route = this.#recordOf(call)?.route;
+		// A call that waits for its arguments was never sent.
+		if (call.isUnplaced) call.settleFailure({ kind: "cancelled", deadline: false });
+		else if (route !== undefined) route.stop(how);
+		else this.#sendControl(call, AbortMode[how]);
+	}
+
 	#expire(call: OutgoingCall): void {
+		const { route } = this.#recordOf(call)!;
+		if (route !== undefined) return void route.stop("deadline");
 		this.#sendControl(call, AbortMode.abort);
-		this.#remove(call);
-		call.settleFailure({ kind: "cancelled", deadline: !call.abortAsked });
+		this.fail(call, { kind: "cancelled", deadline: !call.abortAsked });
 	}
 
 	#remove(call: OutgoingCall): void {
+		const record = this.#recordOf(call);
+		if (record === undefined) return;
 		this.#pending.remove(call);
-		this.#waits.get(call)?.();
-		this.#waits.delete(call);
+		this.#records[call.call & SLOT_MASK] = undefined;
+		record.ended();
 		if (this.#ofRuns.size > 0) this.#releaseRun(call);
 	}
 
@@ -210,8 +263,11 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#ofRuns.delete(call);
 	}
 
+	/** Does nothing unless the node has the call. */
 	#sendControl(call: OutgoingCall, mode: AbortMode): void {
-		this.#server!.send(bareFrame(FrameKind.abort, call.call, mode));
+		const record = this.#recordOf(call);
+		if (record !== undefined && record.route === undefined)
+			this.#server!.send(bareFrame(FrameKind.abort, call.call, mode));
 	}
 
 	#define(entry: RegisteredFunction): void {
@@ -222,45 +278,4 @@ export class ThreadCaller implements Caller, NestedCalls {
 		this.#server!.send(encodeDefinition({ index, id: fullId, module, options, contract, serves, calls, isForeign }));
 		this.#defined.add(index);
 	}
-}
-
-function sectionsOf(
-	call: OutgoingCall,
-	trace: Uint8Array | undefined,
-	copies: Copies | undefined,
-): Uint8Array | undefined {
-	const requested = relaySectionOf(call, copies);
-	const { context, isForRun } = call.extras;
-	if (trace === undefined && context === undefined && !isForRun) return requested;
-	return joinSections(requested, trace && traceSection(trace), contextSection(context), isForRun ? FOR_RUN : undefined);
-}
-
-/** What the node must know about the call, besides its function's options. Undefined if nothing. */
-function relaySectionOf(
-	{ call, plan, extras: { gang }, to }: OutgoingCall,
-	copies: Copies | undefined,
-): Uint8Array | undefined {
-	const { overrides, local } = plan;
-	if (overrides === undefined && !local && copies === undefined) return to?.section;
-	const isShared = gang === undefined && copies === undefined;
-	let section = isShared ? planSections.get(plan) : undefined;
-	if (section === undefined) {
-		const requested: RelayOptions = {
-			...overrides,
-			...(local ? { local } : {}),
-			...(gang === undefined ? {} : { member: memberOf(gang, call) }),
-			...(copies === undefined ? {} : { copies }),
-		};
-		section = encodeSection(SectionTag.placement, Buffer.from(JSON.stringify(requested)));
-		if (isShared) planSections.set(plan, section);
-	}
-	return to === undefined ? section : Buffer.concat([section, to.section]);
-}
-
-const planSections = new WeakMap<CallPlan, Uint8Array>();
-
-/** The id of the first member that is sent identifies the gang. */
-function memberOf(gang: Gang<OutgoingCall>, call: number): GangMember {
-	gang.first ??= call;
-	return { first: gang.first, size: gang.size, strategy: gang.strategy };
 }

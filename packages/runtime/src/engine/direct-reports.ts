@@ -1,0 +1,45 @@
+/** The node's view of the direct calls of its threads, from their reports (`direct-activity.ts`). */
+import { KeepAlive, type UpcallOrigin } from "@skein/kernel";
+import type { DirectReport } from "../thread/direct-activity.js";
+
+export class DirectReports {
+	/** The number of direct calls that have ended. */
+	completed = 0;
+	/** The threads that have direct calls, with the number of those in flight. */
+	readonly #busy = new Map<UpcallOrigin, number>();
+	#alive: KeepAlive | undefined;
+	#onIdle: (() => void)[] = [];
+
+	get open(): number {
+		return [...this.#busy.values()].reduce((sum, open) => sum + open, 0);
+	}
+
+	isBusy(origin: UpcallOrigin): boolean {
+		return this.#busy.has(origin);
+	}
+
+	onReport(origin: UpcallOrigin, { isBusy, open, ended }: DirectReport): void {
+		for (const { calls } of ended) this.completed += calls;
+		if (!isBusy) return void this.forget(origin);
+		this.#busy.set(origin, open);
+		this.#alive ??= new KeepAlive();
+		this.#alive.hold();
+	}
+
+	forget(origin: UpcallOrigin): void {
+		this.#busy.delete(origin);
+		if (this.#busy.size === 0) this.close();
+	}
+
+	/** Resolves when no thread has a direct call in flight. Undefined if that is so now. */
+	idle(): Promise<void> | undefined {
+		return this.#busy.size === 0 ? undefined : new Promise((resolve) => this.#onIdle.push(resolve));
+	}
+
+	close(): void {
+		this.#busy.clear();
+		this.#alive?.close();
+		this.#alive = undefined;
+		for (const resolve of this.#onIdle.splice(0)) resolve();
+	}
+}

@@ -1,0 +1,93 @@
+/**
+ * Tells the node what it has to know of the direct calls of a thread, which it does not see: that there are some, so that it neither
+ * exits nor replaces the thread, and how they have ended, for its metrics.
+ *
+ * The counts also leave before each reply to the node. So whoever has the result of a task finds its calls in the metrics.
+ */
+import { type Clock, FrameKind } from "@skein/kernel";
+import { type ChannelServer, type DirectTasks, encodeJsonFrame } from "@skein/pool/thread";
+import { bucketOf } from "../call/call-statistics.js";
+import type { CountedCalls, EndedAs } from "../call/ended-call.js";
+import type { OutgoingCall } from "../call/outgoing-call.js";
+
+/** The payload of a frame of the kind `directCalls`. */
+export interface DirectReport {
+	/** If false, no direct call is in flight, and the next one will be announced. */
+	readonly isBusy: boolean;
+	readonly open: number;
+	readonly ended: readonly CountedCalls[];
+}
+
+/** A change is reported after this time. A program with direct calls exits that much later. */
+const REPORT_MS = 20;
+
+type Counting = { -readonly [Field in keyof CountedCalls]: CountedCalls[Field] };
+
+const STATUSES: readonly EndedAs[] = ["ok", "threw", "cancelled", "lost"];
+
+export class DirectActivity {
+	readonly #server: ChannelServer;
+	readonly #tasks: DirectTasks;
+	readonly #clock: Clock;
+	readonly #ended = new Map<number, Counting>();
+	#open = 0;
+	#isBusy = false;
+	#isScheduled = false;
+
+	constructor(server: ChannelServer, tasks: DirectTasks, clock: Clock) {
+		this.#server = server;
+		this.#tasks = tasks;
+		this.#clock = clock;
+	}
+
+	/** Called for each direct call, which must be followed by `ends` or `leaves`. */
+	begins(): void {
+		this.#open += 1;
+		if (!this.#isScheduled) this.#schedule();
+		if (this.#isBusy) return;
+		this.#isBusy = true;
+		this.#tasks.watch(Number.POSITIVE_INFINITY);
+		this.#report();
+	}
+
+	/** Called when a call is no longer in flight here. */
+	leaves(): void {
+		this.#open -= 1;
+		if (!this.#isScheduled) this.#schedule();
+	}
+
+	/** Counts an outcome. Returns the group of the call, which may still need a description of its failure. */
+	count({ entry, sequence }: OutgoingCall, status: EndedAs | "late", milliseconds: number): Counting {
+		const isLate = status === "late";
+		const kind = status === "ok" ? 0 : isLate ? STATUSES.length : STATUSES.indexOf(status);
+		const key = (entry.index * 8 + kind) * 32 + bucketOf(milliseconds);
+		let group = this.#ended.get(key);
+		if (group === undefined) {
+			group = { target: entry.index, status: isLate ? "cancelled" : status, isLate, calls: 0, ran: 0, sequence };
+			this.#ended.set(key, group);
+		}
+		group.calls += 1;
+		group.ran += milliseconds;
+		return group;
+	}
+
+	flush(): void {
+		if (this.#ended.size > 0) this.#report();
+	}
+
+	#schedule(): void {
+		this.#isScheduled = true;
+		this.#clock.schedule(REPORT_MS, () => {
+			this.#isScheduled = false;
+			this.#isBusy = this.#open > 0;
+			if (!this.#isBusy) this.#tasks.unwatch();
+			this.#report();
+		});
+	}
+
+	#report(): void {
+		const report: DirectReport = { isBusy: this.#isBusy, open: this.#open, ended: [...this.#ended.values()] };
+		this.#ended.clear();
+		this.#server.send(encodeJsonFrame(FrameKind.directCalls, report));
+	}
+}
