@@ -3,6 +3,7 @@
  * codecs, as it does with a user's program.
  */
 import { distributed, transfer } from "skein";
+import { grow, halve, shift } from "./actors/chain-loops.js";
 import { burn } from "./local/burn.js";
 import { type Measured, measureShape, type Shape } from "./map/shapes.js";
 import { readAndSpin, spin } from "./map/uneven-work.js";
@@ -33,15 +34,15 @@ export const lastOf = distributed((values: Float64Array): number => values.at(-1
 
 /** Each of these makes a new array, as functions do that work on tables. */
 export const makeNumbers = distributed((length: number): Float64Array => new Float64Array(length).fill(1));
-export const growNumbers = distributed((values: Float64Array): Float64Array => changed(values, (value) => value * 2));
-export const shiftNumbers = distributed((values: Float64Array): Float64Array => changed(values, (value) => value + 4));
-export const halveNumbers = distributed((values: Float64Array): Float64Array => changed(values, (value) => value / 2));
-
-function changed(values: Float64Array, change: (value: number) => number): Float64Array {
-	const others = new Float64Array(values.length);
-	for (let i = 0; i < values.length; i += 1) others[i] = change(values[i]!);
-	return others;
-}
+export const growNumbers = distributed(
+	(values: Float64Array): Float64Array => grow(values, new Float64Array(values.length)),
+);
+export const shiftNumbers = distributed(
+	(values: Float64Array): Float64Array => shift(values, new Float64Array(values.length)),
+);
+export const halveNumbers = distributed(
+	(values: Float64Array): Float64Array => halve(values, new Float64Array(values.length)),
+);
 
 /** Returns a large result, which is moved out of the thread. */
 export const bytesOf = distributed((length: number): Uint8Array => transfer(new Uint8Array(length).fill(7)));

@@ -4,7 +4,7 @@ import { findCommit } from "./harness/earlier-commit.js";
 import { type Area, areas } from "./harness/subject.js";
 
 export const usage = `usage: node benchmarks/dist/main.js [options]
-  --only area     local, actors, objects, files, remote, codec, scheduler, compiler, start or peers; several allowed
+  --only area     local, actors, objects, files, remote, codec, scheduler, compiler or start; several allowed
   --match text    only rows whose title contains it
   --against c     compare with Skein at an earlier commit, which is built first, instead of the peers
   --rounds n      rounds of each contestant; default 5, with --quick 3

@@ -7,7 +7,6 @@ import { fileSubjects } from "./files/subjects.js";
 import type { Subject } from "./harness/subject.js";
 import { localSubjects } from "./local/subjects.js";
 import { objectSubjects } from "./objects/subjects.js";
-import { peerSubjects } from "./peers/subjects.js";
 import { natsSubjects } from "./remote/nats-subjects.js";
 import { remoteSubjects } from "./remote/subjects.js";
 import { schedulerSubjects } from "./scheduler/subjects.js";
@@ -24,6 +23,5 @@ export const subjects: readonly Subject[] = [
 	...generatedCodecSubjects,
 	...schedulerSubjects,
 	...compilerSubjects,
-	...peerSubjects,
 	...startSubjects,
 ];

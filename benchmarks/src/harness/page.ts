@@ -8,7 +8,6 @@ import type { Report, Row } from "./report.js";
 type Choice = readonly [title: string, ...peers: string[]];
 
 const ADD = "`spawnFn(add, 1, 2)`";
-const CHAIN = "five functions, each with the 100 MB of the one before";
 
 /** The tables by the names of their markers. Each library that is faster than Skein at something must appear with that row. */
 const TABLES: Readonly<Record<string, readonly Choice[]>> = {
@@ -22,15 +21,7 @@ const TABLES: Readonly<Record<string, readonly Choice[]>> = {
 		["64 MB `ArrayBuffer`, `transfer()`, one thread, 1 in flight, p50", "`postMessage`, transfer"],
 		["codec, object of about 1 KB, encode and decode, one thread", "msgpackr"],
 		["codec, `Float64Array(100,000)`, encode and decode, one thread", "msgpackr", "`v8", "`structuredClone"],
-	],
-	actors: [
 		["calls to one actor, one thread, 1,000 in flight"],
-		["actors made and called once, in batches of 10,000, on 4 nodes of a process, 1,000 in flight"],
-	],
-	data: [
-		[`beside Ray: ${CHAIN}, two threads, 1 in flight`],
-		[`beside Ray: ${CHAIN}, two nodes over unix, 1 in flight`],
-		["beside Ray: `share` of 100 MB, and `free`, 1 in flight"],
 	],
 	starts: [
 		["cold start of a thread, 10,000 functions registered, 1 in flight, p50"],

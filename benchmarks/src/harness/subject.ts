@@ -11,7 +11,6 @@ export const areas = [
 	"scheduler",
 	"compiler",
 	"start",
-	"peers",
 ] as const;
 export type Area = (typeof areas)[number];
 

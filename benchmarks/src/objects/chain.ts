@@ -4,10 +4,10 @@
  * result goes to the program and out again.
  */
 import { createRuntime, type Runtime } from "skein";
+import { LENGTH } from "../actors/workloads.js";
 import { growNumbers, halveNumbers, lastOf, makeNumbers, shiftNumbers } from "../functions.js";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
 import { startNode } from "../remote/node-process.js";
-import { LENGTH } from "./plain.js";
 
 export async function open({ nodes, kept }: ContestantOptions): Promise<Caller> {
 	const children = await Promise.all(Array.from({ length: Number(nodes) }, () => startNode()));

@@ -1,10 +1,8 @@
 /** Does the work on large values without Skein. The option `work` is `chain` for the five functions, or `copy`. */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { LENGTH } from "../actors/workloads.js";
 import { growNumbers, halveNumbers, lastOf, makeNumbers, shiftNumbers } from "../functions.js";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
-
-/** So many numbers have 100 MB. */
-export const LENGTH = 100_000_000 / Float64Array.BYTES_PER_ELEMENT;
 
 export function open({ work }: ContestantOptions): Caller {
 	const run = work === "chain" ? chain : copyOf(makeNumbers(LENGTH).fill(3));

@@ -1,9 +1,9 @@
 /** Measures `share` of 100 MB of numbers, which are freed again. With the option `read`, a call gets them in between. */
 import { createRuntime } from "skein";
 import { share } from "skein/objects";
+import { LENGTH } from "../actors/workloads.js";
 import { lastOf } from "../functions.js";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
-import { LENGTH } from "./plain.js";
 
 export async function open({ read }: ContestantOptions): Promise<Caller> {
 	const runtime = await createRuntime({ pool: { threads: 1 } });
