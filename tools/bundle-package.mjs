@@ -60,6 +60,7 @@ const AT_THREAD_START = 'import "../index.js";\nimport "../register-function.js"
 
 rmSync(dist, { recursive: true, force: true });
 await bundle();
+await bundleClient();
 writeFileSync(join(dist, "LICENSES.txt"), licences());
 await bundleTypes({ packages: built(""), names, folder: join(dist, "types") });
 writeRequired(join(dist, "require"), names);
@@ -67,7 +68,10 @@ writeRequired(join(dist, "require"), names);
 async function bundle() {
 	const build = await rolldown({
 		input: {
-			...Object.fromEntries(names.map((name) => [name, built(`skein/dist/${name}.js`)])),
+			...Object.fromEntries(
+				names.filter((name) => name !== "client").map((name) => [name, built(`skein/dist/${name}.js`)]),
+			),
+			"internal/node-web-socket": built("client/dist/web-socket.js"),
 			"internal/skein": built("skein/bin/skein.js"),
 		},
 		platform: "node",
@@ -106,6 +110,16 @@ async function bundle() {
 			if (folder !== undefined) taken.set(folder, (taken.get(folder) ?? new Set()).add(id));
 		}
 	}
+}
+
+/**
+ * `skein/client` is one file that a page can load as it is. It imports `#web-socket` only where there is no global `WebSocket`.
+ * Except for Node.js, package.json resolves that name to this same file, so that a page's bundle gets no further chunk.
+ */
+async function bundleClient() {
+	const build = await rolldown({ input: built("skein/dist/client.js"), platform: "neutral", external: "#web-socket" });
+	await build.write({ file: join(dist, "client.js"), comments: false });
+	await build.close();
 }
 
 /** Packages with the same licence text are listed together above one copy of it. */

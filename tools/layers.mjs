@@ -13,6 +13,8 @@ const capabilities = ["actors", "objects", "process", "files", "channels", "mesh
 /** @type {Record<string, string[]>} */
 export const layers = {
 	kernel: [],
+	// It runs in browsers.
+	client: [],
 	codec: ["kernel"],
 	registry: ["kernel", "codec"],
 	sync: ["kernel"],
@@ -28,7 +30,7 @@ export const layers = {
 	runtime: [...words, ...stations, "settings", "macros"],
 	...Object.fromEntries(capabilities.map((name) => [name, [...words, "runtime"]])),
 	// The types that the macros read say which JSON is valid.
-	gateway: [...words, "runtime", "macros"],
+	gateway: [...words, "runtime", "macros", "client"],
 	// The macros tell whether the code of a resumed job has changed.
 	data: [...words, "runtime", "files", "macros"],
 	"sync-nodes": [...words, "runtime", "sync"],
@@ -40,6 +42,7 @@ export const layers = {
 		"macros",
 		"runtime",
 		...capabilities,
+		"client",
 		"data",
 		"sync-nodes",
 		"simulator",

@@ -84,12 +84,14 @@ export const errorCodes = {
 	SKEIN_GATEWAY_BODY: final(
 		"the request is malformed: its body is not a JSON array of arguments, or a header is invalid",
 	),
+	SKEIN_GATEWAY_DISCONNECTED: again("the client has no connection to the gateway, or lost it during the call"),
 	SKEIN_GATEWAY_ENCODING: final("the request body is compressed, or uses an unsupported character set"),
 	SKEIN_GATEWAY_FOREIGN: final("the request's host or origin is not allowed"),
 	SKEIN_GATEWAY_KEY: final(
 		"the idempotency key was already used with different input, is too long, or was sent for a stream",
 	),
 	SKEIN_GATEWAY_METHOD: final("the HTTP method is not allowed for this path"),
+	SKEIN_GATEWAY_PROTOCOL: final("a WebSocket message is malformed, or its protocol version is unknown"),
 	SKEIN_GATEWAY_RATE: again("the client exceeded the gateway's rate limit"),
 	SKEIN_GATEWAY_SIZE: final("the request body exceeds the gateway's size limit"),
 	SKEIN_GATEWAY_TYPES: final("the function's types are unknown, so its arguments cannot be validated"),

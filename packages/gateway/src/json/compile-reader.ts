@@ -4,12 +4,13 @@
  * J1  values are never coerced: "3" is not a number, and an unknown property is an error.
  * J2  null is read as undefined if undefined is allowed and null is not.
  * J3  in a union, the variant that JSON can represent directly wins: a string is read as a string and not as a Date.
+ * J4  a WebSocket delivers dates, maps and the like as such. They match only their own type.
  */
 
 import { nearestName } from "@skein/kernel";
 import { displayText, type ObjectModel, type TupleModel, type TypeModel, templatePattern } from "@skein/macros/types";
 import { LongInteger, MAX_DIGITS, readBigint, withNumber } from "./parse-json.js";
-import { builtInForms, numbersOf } from "./read-built-in.js";
+import { isBuiltIn, numbersOf, readBuiltIn } from "./read-built-in.js";
 import { MISMATCH, type Mismatch, type ReadState } from "./read-state.js";
 import { findBuffer } from "./write-json.js";
 
@@ -52,8 +53,9 @@ export function compileReader(type: TypeModel, enclosing: Enclosing = []): Reade
 		case "set": {
 			const wrap = (items: unknown[]): unknown => (type.kind === "set" ? new Set(items) : items);
 			const readList = readItems(compileReader(type.item, enclosing), name, wrap);
-			if (type.item.kind === "number") return readNumbers(readList, wrap);
-			return isNumberLiterals(type.item) ? readNumbers(readList, readList) : readList;
+			const finish = type.item.kind === "number" ? wrap : isNumberLiterals(type.item) ? readList : undefined;
+			const read = finish === undefined ? readList : readNumbers(readList, finish);
+			return type.kind === "set" ? (json, state) => read(json instanceof Set ? [...json] : json, state) : read;
 		}
 		case "map":
 			return readMap(compileReader(type.key, enclosing), compileReader(type.value, enclosing), name);
@@ -61,10 +63,8 @@ export function compileReader(type: TypeModel, enclosing: Enclosing = []): Reade
 			return readTuple(type, enclosing, name);
 		case "object":
 			return readObject(type, enclosing, name);
-		case "built-in": {
-			const { expected, read } = builtInForms[type.name];
-			return (json, state) => read(findBuffer(json, state.buffers) ?? json) ?? state.reject(expected, json);
-		}
+		case "built-in":
+			return (json, state) => readBuiltIn(type.name, json, state);
 		case "union":
 			return readUnion(type.of, enclosing, name);
 		case "recursive": {
@@ -124,7 +124,7 @@ function readMap(readKey: Reader, readValue: Reader, name: string): Reader {
 	const entry = readTupleOf([readKey, readValue], 2, undefined, "a key and its value");
 	const readList = readItems(entry, name, (entries) => new Map(entries as [unknown, unknown][]));
 	return (json, state) => {
-		if (!isObject(json)) return readList(json, state);
+		if (!isObject(json)) return readList(json instanceof Map ? [...json] : json, state);
 		const read = new Map<unknown, unknown>();
 		for (const [key, member] of Object.entries(json)) {
 			const mapKey = readPart(readKey, key, key, state);
@@ -164,7 +164,11 @@ const numberIn = (json: unknown): number | undefined => (json instanceof LongInt
 const rejectExtra: Reader = (json, state) => state.reject("nothing more", json);
 
 const isObject = (json: unknown): json is Readonly<Record<string, unknown>> =>
-	typeof json === "object" && json !== null && !Array.isArray(json) && !(json instanceof LongInteger);
+	typeof json === "object" &&
+	json !== null &&
+	!Array.isArray(json) &&
+	!(json instanceof LongInteger) &&
+	!isBuiltIn(json);
 
 /** If undefined is allowed and null is not, null is read as undefined. */
 function optionally(read: Reader, type: TypeModel, optional: boolean): Reader {
@@ -270,7 +274,7 @@ function bestMismatch(mismatches: readonly Mismatch[]): Mismatch {
 /** For an unknown type, any JSON value is accepted unless a number would lose precision. */
 function readPlain(json: unknown, state: ReadState): unknown {
 	if (json instanceof LongInteger) return json.number ?? state.reject("a number or a string", json);
-	if (typeof json !== "object" || json === null) return json;
+	if (typeof json !== "object" || json === null || isBuiltIn(json)) return json;
 	const view = findBuffer(json, state.buffers);
 	if (view !== undefined) return view;
 	let copy: object | undefined;

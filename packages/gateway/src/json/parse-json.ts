@@ -24,6 +24,7 @@ export const MAX_DIGITS = 100_000;
 
 /** Reads an integer that was written as a number or a string. */
 export function readBigint(json: unknown): bigint | undefined {
+	if (typeof json === "bigint") return json;
 	if (typeof json === "number") {
 		if (!Number.isInteger(json)) return undefined;
 		// Use the digits as written: the double 1e30 is not exactly a one with thirty zeros.

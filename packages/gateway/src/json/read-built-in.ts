@@ -1,8 +1,24 @@
 /** Reads built-in types that JSON cannot represent, from a string or an array. */
 import type { BuiltInName } from "@skein/macros/types";
 import { readBigint, withNumber } from "./parse-json.js";
+import type { ReadState } from "./read-state.js";
+import { findBuffer } from "./write-json.js";
 
-export interface BuiltInForm {
+/** Whether the value is a date, a map or the like already, and not its form in JSON. */
+export const isBuiltIn = (value: unknown): boolean =>
+	typeof value === "object" && value !== null && (Symbol.toStringTag in value || value instanceof Date);
+
+export function readBuiltIn(name: BuiltInName, json: unknown, state: ReadState): unknown {
+	const { expected, read } = builtInForms[name];
+	if (!isBuiltIn(json)) return read(findBuffer(json, state.buffers) ?? json) ?? state.reject(expected, json);
+	// Browsers have no `Buffer`.
+	if (name === "Buffer" && json instanceof Uint8Array) return read(json);
+	return (json as object).constructor.name === name && !(json instanceof Date && Number.isNaN(+json))
+		? json
+		: state.reject(name, json);
+}
+
+interface BuiltInForm {
 	/** Describes the accepted input in error messages. */
 	readonly expected: string;
 	/** Undefined if the value does not match. */
@@ -76,7 +92,7 @@ const unsupported = (name: string): BuiltInForm => ({
 	read: () => undefined,
 });
 
-export const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
+const builtInForms: Readonly<Record<BuiltInName, BuiltInForm>> = {
 	Date: {
 		expected: 'Date as a string with a time zone, such as "2024-05-01T10:00:00Z"',
 		read: (json) => (typeof json === "string" ? readDate(json) : undefined),

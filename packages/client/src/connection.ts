@@ -1,0 +1,83 @@
+/**
+ * One WebSocket to the gateway: it connects, sends the credentials, answers heartbeats and detects silence. It never
+ * reconnects, and reports nothing after it has closed.
+ */
+import type { ConnectOptions } from "./client-types.js";
+import { type ClientMessage, type GatewayMessage, PROTOCOL_VERSION } from "./protocol.js";
+
+export interface Connection {
+	send(text: string): void;
+	/** Sends the credentials again, with a fresh token. */
+	authenticate(): void;
+	close(cause?: unknown): void;
+}
+
+interface ConnectionEvents {
+	onMessage(message: GatewayMessage): void;
+	onClose(cause: unknown): void;
+}
+
+/** Silence is counted in ticks and not by the clock, so that a throttled tab or a blocked thread does not look like it. */
+const TICK_MS = 5_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
+
+type Sockets = typeof import("#web-socket");
+
+export function openConnection(
+	url: string,
+	{ token, key }: ConnectOptions,
+	{ onMessage, onClose }: ConnectionEvents,
+): Connection {
+	let socket: InstanceType<Sockets["WebSocket"]> | undefined;
+	let isClosed = false;
+	let silentMs = 0;
+	/** Zero during a handshake. */
+	let timeoutMs = 0;
+	const watchdog = setInterval(() => {
+		silentMs += TICK_MS;
+		if (silentMs > (timeoutMs || HANDSHAKE_TIMEOUT_MS)) close(new Error("timed out"));
+	}, TICK_MS);
+	const close = (cause?: unknown): void => {
+		if (isClosed) return;
+		isClosed = true;
+		clearInterval(watchdog);
+		// The socket's own event may take minutes if the network is gone.
+		socket?.close();
+		onClose(cause);
+	};
+	const send = (text: string): void => {
+		if (socket?.readyState === 1) socket.send(text);
+	};
+	const authenticate = async (): Promise<void> => {
+		silentMs = timeoutMs = 0;
+		try {
+			const current = typeof token === "function" ? await token() : token;
+			send(JSON.stringify(["hello", PROTOCOL_VERSION, current ?? null, key ?? null] satisfies ClientMessage));
+		} catch (error) {
+			close(error);
+		}
+	};
+	const receive = ({ data }: { data: unknown }): void => {
+		if (isClosed) return;
+		try {
+			const message = JSON.parse(data as string) as GatewayMessage;
+			if (message[0] === "welcome") timeoutMs = 2 * message[1];
+			if (message[0] === "ping") send('["pong"]');
+			if (timeoutMs) silentMs = 0;
+			onMessage(message);
+		} catch (error) {
+			close(error);
+		}
+	};
+	const dial = async (): Promise<void> => {
+		const Socket = (globalThis as unknown as Partial<Sockets>).WebSocket ?? (await import("#web-socket")).WebSocket;
+		if (isClosed) return;
+		socket = new Socket(url);
+		socket.onopen = authenticate;
+		socket.onmessage = receive;
+		socket.onerror = ({ error }) => close(error);
+		socket.onclose = () => close();
+	};
+	dial().catch(close);
+	return { send, authenticate, close };
+}

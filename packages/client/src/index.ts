@@ -1,0 +1,11 @@
+export { ClientError } from "./client-error.js";
+export type {
+	ActorClient,
+	Client,
+	ConnectOptions,
+	EventOptions,
+	EventStream,
+	RunClient,
+	RunItem,
+} from "./client-types.js";
+export { connect } from "./connect.js";

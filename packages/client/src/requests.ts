@@ -1,0 +1,220 @@
+/**
+ * The requests of a client, across its connections. It connects while there are any, with exponential backoff.
+ *
+ * R1  requests are sent in the order in which they were made.
+ * R2  a call is sent again only if the gateway has said that it did not start.
+ * R3  an established subscription is made again until it succeeds or is refused for good.
+ */
+import { type ClientError, disconnected, errorOf, type Problem } from "./client-error.js";
+import type { ConnectOptions } from "./client-types.js";
+import { type Connection, openConnection } from "./connection.js";
+import { type ClientMessage, type ClientRequest, type GatewayMessage, MAX_IN_FLIGHT } from "./protocol.js";
+
+export interface Request {
+	/** True for a subscription, which may be repeated. */
+	readonly resumes?: boolean;
+	/** Called each time the request is sent. */
+	message(id: number): ClientRequest;
+	receive(message: GatewayMessage): void;
+	fail(error: ClientError): void;
+}
+
+export interface RequestHandle {
+	credit(items: number): void;
+	cancel(): void;
+}
+
+interface Entry extends Request {
+	/** Its number among the requests of the current connection, from 1. Zero if it has not been sent there. */
+	id: number;
+	failures: number;
+	isEstablished?: boolean;
+	wasRefused?: boolean;
+	/** The connect timeout, or the backoff of an established subscription. */
+	timer?: ReturnType<typeof setTimeout> | undefined;
+}
+
+/** With jitter, so that the clients of a restarted gateway do not return together. */
+const backoff = (failures: number): number => Math.min(5_000, 100 * 2 ** failures) * (0.5 + Math.random() / 2);
+
+export class Requests {
+	isClosed = false;
+	readonly #url: string;
+	readonly #options: ConnectOptions;
+	readonly #all = new Set<Entry>();
+	#unsent = new Set<Entry>();
+	readonly #sent = new Map<number, Entry>();
+	/** The ids without a response so far. */
+	readonly #inFlight = new Set<number>();
+	#connection: Connection | undefined;
+	#status = "closed";
+	/** Zero while no request may be sent. */
+	#maxMessage = 0;
+	#lastId = 0;
+	#selected = 0;
+	#failures = 0;
+	#cause: unknown;
+	#timer: ReturnType<typeof setTimeout> | undefined;
+
+	constructor(url: string, options: ConnectOptions) {
+		this.#url = url;
+		this.#options = options;
+	}
+
+	add(request: Request): RequestHandle {
+		const entry: Entry = { id: 0, failures: 0, ...request };
+		const send = (...message: ClientMessage) => entry.id && this.#connection?.send(JSON.stringify(message));
+		this.#all.add(entry);
+		this.#enqueue(entry);
+		if (this.isClosed) this.close();
+		else if (this.#status === "closed") this.#connect();
+		return {
+			credit: (items) => send("credit", entry.id, items),
+			cancel: () => {
+				send("cancel", entry.id);
+				this.#remove(entry);
+				this.#flush();
+			},
+		};
+	}
+
+	close(): void {
+		this.isClosed = true;
+		for (const entry of this.#all) this.#remove(entry, disconnected("the client is closed", entry.id > 0, false));
+		this.#connection?.close();
+		clearTimeout(this.#timer);
+		this.#setStatus("closed");
+	}
+
+	#setStatus(status: "connecting" | "open" | "closed"): void {
+		if (status !== this.#status) queueMicrotask(() => this.#options.onStatus?.(status));
+		this.#status = status;
+	}
+
+	#connect(): void {
+		this.#setStatus(this.#all.size ? "connecting" : "closed");
+		if (!this.#all.size) return;
+		this.#connection = openConnection(this.#url, this.#options, {
+			onMessage: (message) => this.#receive(message),
+			onClose: (cause) => {
+				this.#cause = cause;
+				this.#maxMessage = this.#lastId = 0;
+				for (const entry of this.#all) {
+					if (entry.id && !entry.resumes) this.#remove(entry, disconnected("the connection was lost", true), cause);
+					else this.#enqueue(entry);
+				}
+				this.#setStatus(this.#all.size ? "connecting" : "closed");
+				if (this.#all.size) this.#timer = setTimeout(() => this.#connect(), backoff(this.#failures++));
+			},
+		});
+	}
+
+	#detach(entry: Entry): void {
+		this.#sent.delete(entry.id);
+		this.#inFlight.delete(entry.id);
+		entry.id = 0;
+	}
+
+	#remove(entry: Entry, problem?: Problem, cause?: unknown): void {
+		this.#detach(entry);
+		this.#all.delete(entry);
+		this.#unsent.delete(entry);
+		clearTimeout(entry.timer);
+		if (problem) entry.fail(errorOf(problem, cause));
+	}
+
+	#enqueue(entry: Entry): void {
+		const { connectTimeout = 15_000 } = this.#options;
+		this.#detach(entry);
+		this.#unsent.add(entry);
+		this.#flush();
+		// Timers overflow at 2^31 ms.
+		if (this.#maxMessage || entry.isEstablished || connectTimeout >= 2 ** 31) return;
+		entry.timer ??= setTimeout(() => {
+			const why = `cannot connect to ${this.#url}; check the address and gateway.origins`;
+			this.#remove(entry, disconnected(why, false), this.#cause);
+		}, connectTimeout);
+	}
+
+	#flush(): void {
+		const max = this.#maxMessage;
+		for (const entry of this.#unsent) {
+			if (!max || this.#inFlight.size >= MAX_IN_FLIGHT) return;
+			const text = JSON.stringify(entry.message(this.#lastId + 1));
+			// The gateway would close the connection, with all other calls. A character has at most 3 bytes.
+			if (text.length * 3 > max && new TextEncoder().encode(text).length > max) {
+				this.#remove(entry, {
+					code: "SKEIN_GATEWAY_SIZE",
+					detail: `the call exceeds ${max} bytes (gateway.maxMessage)`,
+				});
+				continue;
+			}
+			entry.id = ++this.#lastId;
+			this.#unsent.delete(entry);
+			this.#sent.set(entry.id, entry);
+			this.#inFlight.add(entry.id);
+			this.#connection!.send(text);
+		}
+	}
+
+	#receive(message: GatewayMessage): void {
+		switch (message[0]) {
+			case "welcome":
+				this.#maxMessage = message[2];
+				this.#unsent = new Set([...this.#all].filter(({ id }) => !id));
+				for (const entry of this.#unsent) {
+					clearTimeout(entry.timer);
+					entry.timer = undefined;
+				}
+				this.#setStatus("open");
+				break;
+			case "refused":
+				if (!message[1].retryable)
+					for (const entry of this.#all) this.#remove(entry, { ...message[1], mayHaveRun: entry.id > 0 });
+				this.#connection!.close(errorOf(message[1]));
+				break;
+			case "ping":
+				// Only a connection that has lasted resets the backoff.
+				this.#failures = 0;
+				break;
+			case "closing":
+				this.#maxMessage = this.#failures = 0;
+				for (const entry of this.#all) if (entry.id > message[1]) this.#enqueue(entry);
+				break;
+			case "select":
+				this.#selected = message[1];
+				break;
+			default:
+				this.#respond(message[0] === "events" ? this.#selected : message[1], message);
+		}
+		this.#flush();
+	}
+
+	#respond(id: number, message: GatewayMessage): void {
+		const entry = this.#sent.get(id);
+		if (!entry) return;
+		if (message[0] === "error") {
+			this.#retryOrFail(entry, message[2]);
+			return;
+		}
+		this.#inFlight.delete(id);
+		entry.isEstablished = true;
+		entry.wasRefused = false;
+		if (message[0] !== "stream") entry.failures = 0;
+		entry.receive(message);
+		if (message[0] === "result") this.#remove(entry);
+	}
+
+	#retryOrFail(entry: Entry, problem: Problem): void {
+		const isRefusal = (problem.status === 401 || problem.status === 403) && !problem.mayHaveRun;
+		if (isRefusal && !entry.wasRefused && typeof this.#options.token === "function") {
+			entry.wasRefused = true;
+			if (this.#maxMessage) this.#connection!.authenticate();
+			this.#maxMessage = 0;
+			this.#enqueue(entry);
+		} else if (entry.resumes && entry.isEstablished && (problem.retryable || problem.status === 503)) {
+			this.#detach(entry);
+			entry.timer = setTimeout(() => this.#enqueue(entry), backoff(entry.failures++));
+		} else this.#remove(entry, problem);
+	}
+}
