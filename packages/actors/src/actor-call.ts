@@ -110,7 +110,14 @@ export const describeUnsaved = ({ states, reason = "there was not enough time" }
  */
 export type LateHead = readonly ["late", head: ActorHead, whole: Promise<readonly unknown[]>];
 
-export type MessageHead = readonly ["call" | "tell" | "stream", actor: string, method: string, chain?: CallChain];
+/** `client` is what `currentClient()` returns in the message. Releases before 0.4.0 ignore it. */
+export type MessageHead = readonly [
+	"call" | "tell" | "stream",
+	actor: string,
+	method: string,
+	chain?: CallChain | undefined,
+	client?: object,
+];
 
 /** The messages that wait for this one, from the first to the last. Each link names the actor in which a message runs, and its number there. */
 export type CallChain = readonly ChainLink[];

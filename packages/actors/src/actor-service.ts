@@ -6,6 +6,7 @@ import { describeUnknown, describeUnsaved } from "./actor-call.js";
 import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
 import { DeadLetters } from "./dead-letters.js";
+import { NodeEvents } from "./events/node-events.js";
 import "./home-calls.js";
 import "./host-actor.js";
 import { HostedSessions } from "./host-actor.js";
@@ -50,6 +51,7 @@ export class ActorService implements NodeService {
 	#monitor: StoreMonitor | undefined;
 	#metrics: ActorMetrics | undefined;
 	#topics: Topics | undefined;
+	#events: NodeEvents | undefined;
 	#home: ActorHome | undefined;
 	#identities: Identities | undefined;
 	readonly #settings: NonNullable<ServiceSettings["actors"]>;
@@ -91,6 +93,11 @@ export class ActorService implements NodeService {
 		return this.#topics;
 	}
 
+	get events(): NodeEvents {
+		this.#events ??= new NodeEvents(this.#runtime!, (id) => this.#identities?.hosts(id) === true);
+		return this.#events;
+	}
+
 	hosts(): readonly string[] {
 		const nodes = new NodeNames(this.#runtime!, PAGE);
 		// A program that uses nodes may have actors in its own threads, too.
@@ -113,6 +120,7 @@ export class ActorService implements NodeService {
 			clock: task.clock,
 			store: () => this.store(),
 			onActivation: (activation) => this.#metrics!.countActivation(activation),
+			onChange: (id, isLost) => this.#events?.onActorChange(id, isLost),
 			storeCheck: this.storeCheck,
 			handovers: this.topics.handovers,
 			maxActive: this.#settings.maxActive,
@@ -199,7 +207,7 @@ export class ActorService implements NodeService {
 		const mode = others > 0 || this.#runtime!.address !== "" ? "moving" : undefined;
 		const feeds = this.#topics?.drainFeeds();
 		await Promise.all([this.#waker?.drain(), this.hosted.leave(mode, isLastNode(this.#runtime!)), moved, feeds]);
-		await this.#topics?.drainHandovers();
+		await Promise.all([this.#topics?.drainHandovers(), this.#events?.drain()]);
 	}
 
 	async losses(): Promise<string | undefined> {

@@ -6,6 +6,7 @@ import { ActorTurn } from "./actor-cell.js";
 import type { ActorRef } from "./actor-refs.js";
 import { createRef, RemoteActor, streamsOf } from "./actor-refs.js";
 import { ActorTimer } from "./actor-timer.js";
+import { broadcast } from "./events/broadcast.js";
 import { IdentityActor } from "./identity/actor-of.js";
 import { identityOf } from "./identity/identity.js";
 import { callLimits } from "./message-limits.js";
@@ -65,6 +66,14 @@ export interface CurrentActor<T = unknown> {
 	): Promise<Reminder>;
 	/** Resolves with this actor's reminders whose methods have not finished, the earliest first. */
 	reminders(): Promise<readonly Reminder[]>;
+	/**
+	 * Sends an event to all who listen with `eventsOf` or through the gateway. It copies the event and returns at once. An
+	 * event that is broadcast while a save is pending, as inside `update()`, waits for it and is dropped if the save fails.
+	 *
+	 * @throws SKEIN_ACTOR_EVENTS if the actor is not keyed or has ended, or the event exceeds 1 MiB; SKEIN_CODEC_UNSENDABLE
+	 * @example currentActor().broadcast({ by: "ann", text: "hello" });
+	 */
+	broadcast(event: unknown): void;
 }
 
 /**
@@ -102,5 +111,6 @@ export function currentActor<T = unknown>(): CurrentActor<T> {
 		after: (delay, run) => start(delay, "after", false, run),
 		remind: (method, when, ...args) => remind(cell, method, when, args),
 		reminders: () => remindersOf(cell),
+		broadcast: (event) => broadcast(cell, task, event),
 	};
 }

@@ -10,6 +10,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import { describeActor } from "./cell-errors.js";
 import type { ConcurrentTasks } from "./cell-messages.js";
+import { outboxes } from "./events/open-outboxes.js";
 import { runHook, waitWithin } from "./hook-limits.js";
 import { reportSentTells } from "./identity/sent-tells.js";
 import { classLimits, toPromise } from "./message-limits.js";
@@ -75,6 +76,8 @@ export async function dispose(
 		// The next activation must load what was saved without `await`, too. Errors go to whoever has asked for the write.
 		const writes = actor.outcome === undefined ? actor.writes?.catch(() => undefined) : undefined;
 		if (writes !== undefined) await waitWithin(task, { what: "a save", timeout: hookTimeout, stopGrace }, writes);
+		const events = outboxes.get(actor)?.flush();
+		if (events !== undefined) await waitWithin(task, { what: "a broadcast", timeout: hookTimeout, stopGrace }, events);
 		if (end.reason === "crashed") actor.isReplaced = true;
 		const reported = reportSentTells(actor, task);
 		if (reported !== undefined) await reported;

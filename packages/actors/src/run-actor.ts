@@ -130,7 +130,7 @@ type MessageArguments = unknown[] | Promise<readonly unknown[]>;
 function handleMessage(
 	of: ActorClass,
 	task: RunningTask,
-	[kind, id, name, chain]: MessageHead,
+	[kind, id, name, chain, client]: MessageHead,
 	given: MessageArguments,
 ): unknown {
 	const cell = cellsOn(task).get(id);
@@ -149,6 +149,7 @@ function handleMessage(
 	}
 	const turn = new ActorTurn(cell, task, chain);
 	turn.method = name;
+	turn.client = client;
 	if (chain !== undefined) method = unlessWithdrawn(turn, method);
 	method = withRevisionCheck(turn, method);
 	turn.isTell = kind === "tell";

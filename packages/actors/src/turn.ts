@@ -40,6 +40,8 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 	isStream = false;
 	/** @internal True if a new activation has sent this message to itself. */
 	isOwn = false;
+	/** @internal Set if the gateway has sent this message. */
+	client: object | undefined = undefined;
 
 	constructor(cell: Cell, task: RunningTask, chain?: CallChain) {
 		this.cell = cell;

@@ -12,6 +12,7 @@ const again = (meaning: string): CodeMeaning => ({ meaning, retryable: true });
 export const errorCodes = {
 	SKEIN_ACTOR_DEADLOCK: final("a chain of calls returned to an actor that is waiting for it to finish"),
 	SKEIN_ACCESS_DENIED: final("the node's access rules deny the request"),
+	SKEIN_ACTOR_EVENTS: final("the actor is not keyed or has ended, or its events exceed a size limit"),
 	SKEIN_ACTOR_GONE: final("the actor has stopped, or its node is gone"),
 	SKEIN_ACTOR_KEY: final("the actor key is not a string, or is too long"),
 	SKEIN_ACTOR_MAILBOX_FULL: again("the actor's mailbox is full"),

@@ -9,6 +9,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 		"Break the cycle: send one of the messages with `tell`, or list the method in `@actor({ reentrant: […] })`.",
 	SKEIN_ACCESS_DENIED:
 		"`skein access test` shows which rule applies. Change `access` on the node that denied it, or use another certificate.",
+	SKEIN_ACTOR_EVENTS:
+		"Broadcast from a running actor of `actorOf`. For large data, broadcast an id and let listeners call for it.",
 	SKEIN_ACTOR_GONE: "Spawn a new actor, or use a keyed actor (`actorOf`), which is reactivated automatically.",
 	SKEIN_ACTOR_KEY: "Use a non-empty string, such as the id of the entity that the actor represents.",
 	SKEIN_ACTOR_MAILBOX_FULL: "Send more slowly, or spread the work over several keys.",

@@ -40,6 +40,8 @@ export interface IdentitiesOptions extends Pick<EarlierTellsOptions, "onTellsLef
 	readonly store: () => Promise<StateStore>;
 	/** Called when an actor starts to activate here. */
 	readonly onActivation: (activation: Promise<unknown>) => void;
+	/** Called when `hosts(id)` has changed. `isLost` says that the thread of the actor has died. */
+	readonly onChange: (id: string, isLost: boolean) => void;
 	readonly storeCheck: StoreCheck;
 	readonly handovers: Pick<Handovers, "takeOver" | "announce">;
 	/** `actors.maxActive`, if it is set. */
@@ -58,6 +60,7 @@ export class Identities implements IdentityHandlers {
 	readonly #clock: Clock;
 	readonly #store: IdentitiesOptions["store"];
 	readonly #onActivation: IdentitiesOptions["onActivation"];
+	readonly #onChange: IdentitiesOptions["onChange"];
 	readonly #storeCheck: StoreCheck;
 	readonly #handovers: IdentitiesOptions["handovers"];
 	readonly #nodes: NodeNames;
@@ -71,27 +74,15 @@ export class Identities implements IdentityHandlers {
 	/** The actors that are active or activating here, with the numbers of their threads. */
 	readonly #living = new Map<string, Promise<number>>();
 
-	constructor(
-		runtime: Runtime,
-		{
-			home,
-			clock,
-			store,
-			storeCheck,
-			handovers,
-			doubt,
-			onActivation,
-			onMoved,
-			onTellsLeft,
-			maxActive,
-		}: IdentitiesOptions,
-	) {
+	constructor(runtime: Runtime, options: IdentitiesOptions) {
+		const { home, clock, store, storeCheck, handovers, doubt, onMoved, onTellsLeft, maxActive } = options;
 		this.#doubt = doubt;
 		this.#handovers = handovers;
 		this.#runtime = runtime;
 		this.#store = store;
 		this.#home = home;
-		this.#onActivation = onActivation;
+		this.#onActivation = options.onActivation;
+		this.#onChange = options.onChange;
 		this.#clock = clock;
 		this.#nodes = new NodeNames(runtime, FIND);
 		this.#storeCheck = storeCheck;
@@ -162,6 +153,7 @@ export class Identities implements IdentityHandlers {
 			living = this.#make(id, module);
 			this.#living.set(id, living);
 			this.#onActivation(living);
+			this.#onChange(id, false);
 			living.catch(() => this.#remove(id));
 		}
 		return living;
@@ -183,6 +175,10 @@ export class Identities implements IdentityHandlers {
 		const hasEnded = await this.#nodes.thread(key).spawnFn(entryOf(id), ["move", id]);
 		if (hasEnded === true) await new Promise((resolve) => this.#home.watch(id, resolve));
 		return hasEnded === true;
+	}
+
+	hosts(id: string): boolean {
+		return this.#living.has(id);
 	}
 
 	get ids(): readonly string[] {
@@ -254,7 +250,7 @@ export class Identities implements IdentityHandlers {
 		if (changes !== this.#memberWatch.changes) this.#doubt(DOUBT_MS, id);
 		const spot = { host: this.#nodes.self, key: address.key };
 		const hasEnded = this.#home.entryOf(id) === undefined;
-		this.#home.watch(id, () => void this.#ended(id, spot));
+		this.#home.watch(id, ({ reason }) => void this.#ended(id, spot, reason === "lost"));
 		// If it were activated again, it would only end again.
 		if (hasEnded) throw new SkeinError("SKEIN_ACTOR_GONE", `the actor ${entry} "${key}" ended while it was starting`);
 		this.#limit?.enforce(id, address.key);
@@ -266,14 +262,15 @@ export class Identities implements IdentityHandlers {
 		if (draining) throw new SkeinError("SKEIN_NODE_DRAINING", `node ${name} is draining and takes no new actors`);
 	}
 
-	#remove(id: string): void {
+	#remove(id: string, isLost = false): void {
 		this.#living.delete(id);
+		this.#onChange(id, isLost);
 		// It may not have continued the subscriptions that were taken over for it.
 		void this.#handovers.announce(id);
 	}
 
-	async #ended(id: string, spot: Spot): Promise<void> {
-		this.#remove(id);
+	async #ended(id: string, spot: Spot, isLost: boolean): Promise<void> {
+		this.#remove(id, isLost);
 		const owner = this.#directory.ownerOf(id);
 		// If this notification is lost, the owner learns of the end when a caller does not find the actor.
 		if (owner === spot.host) await this.forget(id, spot);

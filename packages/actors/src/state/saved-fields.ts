@@ -95,6 +95,11 @@ export class SavedFields {
 		return identityOf(this.#cell.id)!;
 	}
 
+	/** Another object after each change that was undone. */
+	get lastRollback(): object | undefined {
+		return this.#undone;
+	}
+
 	get all(): readonly SavedField[] {
 		return this.#fields;
 	}

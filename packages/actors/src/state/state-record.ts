@@ -36,9 +36,9 @@ export const nameOf = ({ entry, key }: Identity): string =>
 	hash("sha256", Buffer.from(`${entry}\n${key}`, "utf16le"), "hex");
 
 /** @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT */
-export function encodeState(value: unknown): Uint8Array {
+export function encodeState(value: unknown, what = "the state"): Uint8Array {
 	const writer = new ByteWriter(512);
-	encodeValue(writer, value, "the state");
+	encodeValue(writer, value, what);
 	return writer.bytes.slice(0, writer.position);
 }
 

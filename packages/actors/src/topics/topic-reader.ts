@@ -1,6 +1,6 @@
 /** The reading end of a subscription, in the thread that has subscribed. */
 import { errorMessage, isSkeinError, wait } from "@skein/kernel";
-import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { type AddressedSpawns, callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { type ActorCell, ActorTurn } from "../actor-cell.js";
 import { describeActor } from "../cell-errors.js";
 import { countDeadLetter } from "../home-calls.js";
@@ -16,12 +16,14 @@ const LOOP_TIMEOUT_MS = 1_000;
 const STALLED_AFTER_MS = 60_000;
 const END = { done: true, value: undefined } as const;
 
+type Batches = AsyncIterableIterator<TopicBatch> & { abort(): void };
+
 let lastNumber = 0;
 
 export class TopicReader<T> implements ActorReader {
 	readonly ready: Promise<void>;
 	dropped = 0;
-	readonly #batches: AsyncIterableIterator<TopicBatch> & { abort(): void };
+	readonly #batches: Batches;
 	readonly #cell: ActorCell | undefined;
 	readonly #isKeyed: boolean;
 	/** Set for the subscription of an actor. */
@@ -45,17 +47,21 @@ export class TopicReader<T> implements ActorReader {
 	#onClosed: (() => void) | undefined;
 	readonly #onActorEnd = (): void => void (this.#id === undefined ? this.return() : this.end());
 
-	constructor(topic: string) {
+	/** @param topic its name, or a function that opens another source, which the next instance of an actor does not continue */
+	constructor(topic: string | ((here: AddressedSpawns) => Batches)) {
 		const task = findCurrentTask();
 		const cell = task?.heir instanceof ActorTurn ? task.heir.cell : undefined;
 		const isKeyed = cell !== undefined && identityOf(cell.id) !== undefined;
 		// A trial instance only reveals the names of the state fields.
-		if (cell?.isReplaceable === true && !isLeaving(cell) && cell.birth?.isTrial !== true) {
+		if (typeof topic === "string" && cell?.isReplaceable === true && !isLeaving(cell) && cell.birth?.isTrial !== true) {
 			this.#id = { actor: cell.id, topic, number: ++lastNumber, isRestart: !isKeyed && cell.generation > 1 };
 			addReader(cell, this);
 		}
 		// A keyed actor does not keep its program running.
-		const subscribe = () => callHere(undefined, { background: isKeyed }).spawnStream(subscribeTopic, topic, this.#id);
+		const subscribe = (): Batches => {
+			const here = callHere(undefined, { background: isKeyed });
+			return typeof topic === "string" ? here.spawnStream(subscribeTopic, topic, this.#id) : topic(here);
+		};
 		// A subscription of an actor lasts longer than the message that makes it, and ends with the instance.
 		this.#task = cell && task!.successor();
 		this.#batches = this.#task?.enter(subscribe) ?? subscribe();

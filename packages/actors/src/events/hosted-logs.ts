@@ -1,0 +1,189 @@
+/**
+ * The event logs that one node holds. It numbers events, and moves logs between nodes. It does not know who listens.
+ *
+ * L1  only one node appends to a series. A node stops appending before it gives a log away, and never gives it away twice.
+ * L2  a log stays after its actor has ended, until the actor broadcasts on another node or this one stops.
+ * L3  if the log of an actor is not found, a new series starts. So a number in a series never stands for two events.
+ */
+import { hash } from "node:crypto";
+import { realDate, wait } from "@skein/kernel";
+import type { Runtime } from "@skein/runtime";
+import { NodeNames } from "../identity/node-names.js";
+import { MAX_BATCH_BYTES } from "../topics/subscriptions.js";
+import { adoptEventLogs, EVENT_FEED, type NamedLog, type TakenLog, takeEventLog } from "./event-calls.js";
+import { ENTRY_OVERHEAD, EventLog, LogBudget, type LogEntry, type LogSlice, sizeOf } from "./event-log.js";
+
+const MAX_LOGS = 100_000;
+/** How long a node that does not respond delays the first event of an activation, or a stop. */
+export const PEER_TIMEOUT_MS = 5_000;
+/** A node still shows a log that it has given away for this long, so that a new listener finds it while it is in transit. */
+const COPY_RETENTION_MS = 10_000;
+
+export interface HostedLogsOptions {
+	/** Called with new events. Without them, a log has arrived from another node. */
+	readonly onChange: (id: string, slice?: LogSlice) => void;
+	/** Whether the actor is active here or has listeners. Its log is then not evicted. */
+	readonly isInUse: (id: string) => boolean;
+}
+
+export class HostedLogs {
+	readonly #runtime: Runtime;
+	readonly #nodes: NodeNames;
+	readonly #options: HostedLogsOptions;
+	readonly #budget = new LogBudget();
+	readonly #logs = new Map<string, EventLog>();
+	readonly #copies = new Map<string, EventLog>();
+	/** The events that wait while their log is looked for. */
+	readonly #pending = new Map<string, { readonly batches: (readonly LogEntry[])[]; readonly done: Promise<void> }>();
+	#evictAt = MAX_LOGS;
+	#lastSeries = 0;
+	#isStopping = false;
+	#transfer: Promise<unknown> | undefined;
+
+	constructor(runtime: Runtime, options: HostedLogsOptions) {
+		this.#runtime = runtime;
+		this.#nodes = new NodeNames(runtime, EVENT_FEED);
+		this.#options = options;
+	}
+
+	has(id: string): boolean {
+		return this.#logs.has(id);
+	}
+
+	/** Resolves when the events that wait for their log have their numbers. Undefined if none wait. */
+	findPending(id: string): Promise<void> | undefined {
+		return this.#pending.get(id)?.done;
+	}
+
+	snapshot(id: string): { readonly slice: LogSlice | undefined; readonly isCopy: boolean } {
+		return { slice: (this.#logs.get(id) ?? this.#copies.get(id))?.snapshot(), isCopy: !this.has(id) };
+	}
+
+	append(id: string, entries: readonly LogEntry[]): Promise<void> | undefined {
+		const log = this.#logs.get(id);
+		if (log === undefined || this.#pending.has(id)) {
+			const pending = this.#pending.get(id) ?? { batches: [], done: this.#acquire(id) };
+			this.#pending.set(id, pending);
+			pending.batches.push(entries);
+			return pending.done;
+		}
+		const slice = { series: log.series, first: log.last + 1, entries };
+		log.merge(slice);
+		this.#options.onChange(id, slice);
+		return undefined;
+	}
+
+	async give(id: string): Promise<TakenLog> {
+		if (!this.has(id)) await this.#transfer;
+		if (this.has(id)) return this.#release(id);
+		return this.#copies.has(id) ? "moved" : undefined;
+	}
+
+	adopt(logs: readonly NamedLog[]): boolean {
+		if (this.#isStopping) return false;
+		for (const [id, slice] of logs) this.#receive(id, slice);
+		return true;
+	}
+
+	/** Gives all logs to nodes that stay. The listeners of a log that does not arrive see a new series, and report a gap. */
+	async handOver(): Promise<void> {
+		this.#isStopping = true;
+		await Promise.all(Array.from(this.#pending.values(), ({ done }) => done));
+		const successors = this.#others().filter((node) => !this.#nodes.isLeaving(node));
+		while (this.#logs.size > 0 && successors.length > 0) {
+			const node = successors.shift()!;
+			const transfer = this.#transferTo(node);
+			this.#transfer = transfer;
+			if (await transfer) successors.push(node);
+		}
+	}
+
+	async #transferTo(node: string): Promise<boolean> {
+		const logs: NamedLog[] = [];
+		let bytes = 0;
+		for (const id of this.#logs.keys()) {
+			const slice = this.#release(id);
+			logs.push([id, slice]);
+			bytes += ENTRY_OVERHEAD + id.length + sizeOf(slice.entries);
+			if (bytes >= MAX_BATCH_BYTES) break;
+		}
+		const response = await this.#within(this.#nodes.at(node).spawnFn(adoptEventLogs, logs).outcome());
+		// Without a response the node may have the logs (L1).
+		if (response?.status !== "ok") return false;
+		if (!response.value) for (const [id, slice] of logs) this.#receive(id, slice);
+		return response.value;
+	}
+
+	async #acquire(id: string): Promise<void> {
+		const mayHaveMoved = await this.#askOthers(id);
+		if (mayHaveMoved && !this.has(id)) await this.#askOthers(id);
+		if (!this.has(id)) this.#add(id, this.#createSeries());
+		const { batches } = this.#pending.get(id)!;
+		this.#pending.delete(id);
+		for (const entries of batches) void this.append(id, entries);
+	}
+
+	/** Resolves when the log is here or all nodes have responded. True if it may have moved between two of them meanwhile. */
+	async #askOthers(id: string): Promise<boolean> {
+		let mayHaveMoved = false;
+		let onFound = (): void => undefined;
+		const found = new Promise<void>((resolve) => {
+			onFound = resolve;
+		});
+		const ask = async (node: string): Promise<void> => {
+			const response = await this.#nodes.at(node).spawnFn(takeEventLog, id).outcome();
+			if (response.status !== "ok" || response.value === "moved") mayHaveMoved = true;
+			else if (response.value !== undefined) this.#receive(id, response.value);
+			if (this.has(id)) onFound();
+		};
+		await this.#within(Promise.race([found, Promise.all(this.#others().map(ask))]));
+		return mayHaveMoved;
+	}
+
+	#receive(id: string, slice: LogSlice): void {
+		// The actor has had two logs, as in a partition. The events of the other one are a gap in this one.
+		if (this.has(id)) return void this.append(id, [undefined]);
+		this.#add(id, slice.series).merge(slice);
+		this.#options.onChange(id);
+	}
+
+	#add(id: string, series: string): EventLog {
+		if (this.#logs.size >= this.#evictAt) this.#evict();
+		const log = new EventLog(this.#budget, series);
+		this.#logs.set(id, log);
+		return log;
+	}
+
+	#evict(): void {
+		for (const [id, log] of this.#logs) {
+			if (this.#logs.size <= 0.9 * MAX_LOGS) break;
+			if (!this.#options.isInUse(id) && this.#logs.delete(id)) log.clear();
+		}
+		this.#evictAt = this.#logs.size + 0.1 * MAX_LOGS;
+	}
+
+	#release(id: string): LogSlice {
+		const log = this.#logs.get(id)!;
+		this.#logs.delete(id);
+		this.#copies.set(id, log);
+		this.#runtime.clock.schedule(COPY_RETENTION_MS, () => {
+			log.clear();
+			if (this.#copies.get(id) === log) this.#copies.delete(id);
+		});
+		return log.snapshot();
+	}
+
+	#createSeries(): string {
+		const time = Math.floor(realDate()).toString(36).padStart(9, "0");
+		return `${time}-${hash("sha256", `${this.#nodes.self} ${++this.#lastSeries}`, "hex").slice(0, 12)}`;
+	}
+
+	#others(): string[] {
+		const { self } = this.#nodes;
+		return this.#nodes.members().filter((node) => node !== self);
+	}
+
+	#within<T>(response: Promise<T>): Promise<T | undefined> {
+		return Promise.race([response, wait(this.#runtime.clock, PEER_TIMEOUT_MS).then(() => undefined)]);
+	}
+}

@@ -1,0 +1,84 @@
+/** One node's part in the events of actors. It connects its logs to the feeds of listening processes, and serves `eventsOf` in its threads. */
+import { wait } from "@skein/kernel";
+import type { Runtime } from "@skein/runtime";
+import type { TopicBatch } from "../topics/topic-calls.js";
+import type { FeedBatch, FeedChange, FeedUpdate } from "./event-calls.js";
+import { EventFeed } from "./event-feed.js";
+import { HostedLogs, PEER_TIMEOUT_MS } from "./hosted-logs.js";
+import { readEvents } from "./read-events.js";
+
+export class NodeEvents {
+	readonly logs: HostedLogs;
+	readonly #runtime: Runtime;
+	readonly #hosts: (id: string) => boolean;
+	readonly #feeds = new Map<string, EventFeed>();
+
+	/** @param hosts whether the actor is active or activating on this node */
+	constructor(runtime: Runtime, hosts: (id: string) => boolean) {
+		this.#runtime = runtime;
+		this.#hosts = hosts;
+		this.logs = new HostedLogs(runtime, {
+			onChange: (id, slice) => this.#send(slice ? { id, slice, isActive: this.#isActive(id) } : this.#snapshotOf(id)),
+			isInUse: (id) => hosts(id) || this.#isFollowed(id),
+		});
+	}
+
+	/**
+	 * Called when an actor starts to activate here, and when it has ended.
+	 * @param isLost true if its thread has died, perhaps with events
+	 */
+	onActorChange(id: string, isLost: boolean): void {
+		if (isLost && (this.logs.has(id) || this.#isFollowed(id))) void this.logs.append(id, [undefined]);
+		else this.#send({ id, isActive: this.#isActive(id) });
+	}
+
+	async *openFeed(name: string, signal: AbortSignal): AsyncGenerator<FeedBatch, void, never> {
+		const feed = new EventFeed((id) => this.#snapshotOf(id));
+		this.#feeds.set(name, feed);
+		try {
+			yield* feed.read(signal);
+		} finally {
+			this.#feeds.delete(name);
+			feed.onFlushed?.();
+		}
+	}
+
+	/** Does nothing if the feed has ended. Its process then opens another. */
+	changeFeed(name: string, { follow, unfollow, hasFlushed }: FeedChange): void {
+		const feed = this.#feeds.get(name);
+		if (feed === undefined) return;
+		for (const id of unfollow) feed.followed.delete(id);
+		for (const id of follow) {
+			feed.followed.add(id);
+			// Events that wait for their numbers are older than the listener, so they belong into the snapshot.
+			void Promise.resolve(this.logs.findPending(id)).then(() => feed.sendSnapshot(id));
+		}
+		if (hasFlushed) feed.onFlushed?.();
+	}
+
+	subscribe(id: string, signal: AbortSignal): AsyncGenerator<TopicBatch, void, never> {
+		return readEvents(this.#runtime, id, signal);
+	}
+
+	/** Called when the actors have left. Resolves when the listeners have their last events, and other nodes have the logs. */
+	async drain(): Promise<void> {
+		const flushed = Promise.all(Array.from(this.#feeds.values(), (feed) => feed.flush()));
+		await Promise.all([this.logs.handOver(), Promise.race([flushed, wait(this.#runtime.clock, PEER_TIMEOUT_MS)])]);
+	}
+
+	#send(update: FeedUpdate): void {
+		for (const feed of this.#feeds.values()) if (feed.followed.has(update.id)) feed.send(update);
+	}
+
+	#snapshotOf(id: string): FeedUpdate {
+		return { id, isActive: this.#isActive(id), isSnapshot: true, ...this.logs.snapshot(id) };
+	}
+
+	#isActive(id: string): boolean {
+		return this.#hosts(id) || this.logs.findPending(id) !== undefined;
+	}
+
+	#isFollowed(id: string): boolean {
+		return [...this.#feeds.values()].some(({ followed }) => followed.has(id));
+	}
+}
