@@ -3,7 +3,7 @@
  * about that actor.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import { type ActorClass, type AnyFunction, findFunction, findFunctionById, requireActor } from "@skein/registry";
+import { type AnyFunction, findFunction, findFunctionById } from "@skein/registry";
 import type { JoinHandle, Placer, StreamHandle } from "@skein/runtime";
 import {
 	type AddressedSpawns,
@@ -95,8 +95,13 @@ export class RemoteActor implements AddressFinder, Receiver {
 		return this;
 	}
 
-	isIn(thread: ThreadOfNode): boolean {
-		return cellsOn(thread).get(this.id)?.isOpen === true;
+	isIn(thread: ThreadOfNode, key: number | undefined): boolean {
+		const cell = cellsOn(thread).get(this.id);
+		return cell?.isOpen === true && cell.stay.key === key;
+	}
+
+	isTell(head: unknown): boolean {
+		return (head as MessageHead)[0] === "tell";
 	}
 
 	isStream(method: string): boolean {
@@ -320,30 +325,3 @@ export type ActorRef<T> = ValueOfKind<"skein.actor"> & {
 export type ToldActor<T> = {
 	readonly [K in MethodsOf<T>]: T[K] extends (...args: infer A) => unknown ? (...args: ArgumentsOf<A>) => void : never;
 };
-
-const known = new WeakMap<ActorClass, readonly string[]>();
-
-/** Finds the generator methods of a class. Calls of these methods are streams. */
-export function streamsOf(of: ActorClass): readonly string[] {
-	let names = known.get(of);
-	if (names === undefined) {
-		names = lookUp(of);
-		known.set(of, names);
-	}
-	return names;
-}
-
-function lookUp(of: ActorClass): string[] {
-	const { hidden } = requireActor(of);
-	const names: string[] = [];
-	for (let at = of.prototype as object; at !== Object.prototype && at !== null; at = Object.getPrototypeOf(at)) {
-		for (const name of Object.getOwnPropertyNames(at)) {
-			const method = Object.getOwnPropertyDescriptor(at, name)?.value as unknown;
-			if (typeof method === "function" && isGenerator(method) && !hidden.has(name)) names.push(name);
-		}
-	}
-	return names;
-}
-
-const isGenerator = (method: object): boolean =>
-	/^\[object (?:Async)?GeneratorFunction\]$/.test(Object.prototype.toString.call(method));

@@ -3,11 +3,12 @@ import { isSkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { callAt, callHere } from "@skein/runtime/seam";
 import type { ActorRef } from "./actor-refs.js";
-import { createRef, RemoteActor, streamsOf } from "./actor-refs.js";
+import { createRef, RemoteActor } from "./actor-refs.js";
 import { IdentityActor } from "./identity/actor-of.js";
 import { identityOf } from "./identity/identity.js";
 import { callLimits } from "./message-limits.js";
 import { hostsOfActors, type ListedActor, type PageRequest, pageOfActors } from "./page-of-actors.js";
+import { streamsOf } from "./stream-methods.js";
 
 /** A running actor, as `actorsOf` lists it. */
 export interface LivingActor<T> {

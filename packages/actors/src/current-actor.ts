@@ -4,7 +4,7 @@ import { requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { ActorTurn } from "./actor-cell.js";
 import type { ActorRef } from "./actor-refs.js";
-import { createRef, RemoteActor, streamsOf } from "./actor-refs.js";
+import { createRef, RemoteActor } from "./actor-refs.js";
 import { ActorTimer } from "./actor-timer.js";
 import { broadcast } from "./events/broadcast.js";
 import { IdentityActor } from "./identity/actor-of.js";
@@ -20,6 +20,7 @@ import {
 } from "./reminders/reminders.js";
 import { onStart } from "./start-hooks.js";
 import { type ActorState, findState } from "./state/actor-state.js";
+import { streamsOf } from "./stream-methods.js";
 
 /** The context of a running actor: its reference, key, timers and reminders. `currentActor()` returns it. */
 export interface CurrentActor<T = unknown> {

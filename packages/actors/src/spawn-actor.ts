@@ -7,21 +7,14 @@ import { addPlaceVerb, callHere, findCurrentTask, place, wordsOf } from "@skein/
 import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
-import {
-	type ActorRef,
-	createMethods,
-	createRef,
-	RemoteActor,
-	remoteOf,
-	streamsOf,
-	type ToldActor,
-} from "./actor-refs.js";
+import { type ActorRef, createMethods, createRef, RemoteActor, remoteOf, type ToldActor } from "./actor-refs.js";
 import { awaitEnd, type EndMode, endActor, makeActor } from "./home-calls.js";
 import { recordOwnEnd } from "./identity/early-crashes.js";
 import { callLimits } from "./message-limits.js";
 import { outliveAbort } from "./outlive-abort.js";
 import { trackTell } from "./pending-tells.js";
 import { refuseActivation } from "./start-hooks.js";
+import { streamsOf } from "./stream-methods.js";
 
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {

@@ -4,12 +4,13 @@ import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle } from "@skein/runtime";
 import { callHere, place, wordsOf } from "@skein/runtime/seam";
 import type { ActorRef } from "./actor-refs.js";
-import { createRef, RemoteActor, streamsOf } from "./actor-refs.js";
+import { createRef, RemoteActor } from "./actor-refs.js";
 import type { ActorAddress } from "./home-actor.js";
 import { findActor, superviseActors } from "./home-calls.js";
 import { callLimits } from "./message-limits.js";
 import { RestartBudget, type RestartRule } from "./restart-budget.js";
 import { nextId } from "./spawn-actor.js";
+import { streamsOf } from "./stream-methods.js";
 import type { ChildRequest, SupervisorRequest } from "./supervision-tree.js";
 import type { ChildRestart, SupervisorStrategy } from "./supervisor.js";
 

@@ -43,8 +43,8 @@ export interface LaneOpening {
 	readonly node: string;
 	/** How many tasks may be in flight in the thread. Absent if any number may. */
 	readonly tasks?: number | undefined;
-	/** Absent if all calls of tasks go through the node. `stopGrace` is that of the node, in milliseconds. */
-	readonly direct?: { readonly stopGrace: number } | undefined;
+	/** Absent if all calls of tasks go through the node. */
+	readonly direct?: DirectOptions | undefined;
 	/** The bytes of memory above which the thread asks to be replaced. Absent if it never does. */
 	readonly maxMemory?: number | undefined;
 	/** Absent if the node does not capture the output of tasks. */
@@ -69,6 +69,14 @@ export interface LaneOpening {
 	readonly disposal?: DisposalEnd;
 	/** For the main thread: the values of `threadLocal` that the tasks of this channel get. */
 	readonly localValues?: LocalValues;
+}
+
+/** How a thread runs the calls that bypass its node. */
+export interface DirectOptions {
+	/** That of the node, in milliseconds. */
+	readonly stopGrace: number;
+	/** True in a simulation. Some calls then go through the node for no reason, so that it covers each change of path. */
+	readonly mixesPaths?: boolean;
 }
 
 /** What a worker thread cannot find out about its process by itself. */

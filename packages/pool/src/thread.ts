@@ -4,8 +4,9 @@
  */
 
 export type { BarFlag, LaneOpening } from "./channel-messages.js";
-export { decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./channel-messages.js";
+export { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./channel-messages.js";
 export { currentTask, findCurrentTask } from "./current-task.js";
+export { type Acknowledgement, PeerReader, PeerWriter } from "./ring/peer-ring.js";
 export { REPORT_WINDOW } from "./stream/lossy-sender.js";
 export { StreamInbox } from "./stream/stream-inbox.js";
 export { StreamSender, sharedInResults } from "./stream/stream-sender.js";

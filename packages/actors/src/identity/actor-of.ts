@@ -5,10 +5,13 @@ import { type AddressedSpawns, type CallAddress, callHere, findCurrentTask, plac
 import { actorGone } from "../actor-call.js";
 import { ActorTurn } from "../actor-cell.js";
 import type { ActorRef } from "../actor-refs.js";
-import { createRef, RemoteActor, type RemoteOptions, streamsOf } from "../actor-refs.js";
+import { createRef, RemoteActor, type RemoteOptions } from "../actor-refs.js";
+import { cellsOn } from "../describe-cells.js";
 import type { ActorAddress } from "../home-actor.js";
 import { callLimits } from "../message-limits.js";
+import { streamsOf } from "../stream-methods.js";
 import { ActivationBudget } from "./activation-budget.js";
+import { doubts } from "./doubts.js";
 import { crashErrorOf } from "./early-crashes.js";
 import { identityOf, idOf } from "./identity.js";
 import { type FoundActor, findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
@@ -202,8 +205,21 @@ export class IdentityActor extends RemoteActor {
 	/** Locates the actor before the first call. That call waits for the address, so that its arguments are encoded only once. */
 	protected override seek(): void {
 		const { address } = this.address;
-		if (address !== undefined && !(address instanceof Error) && address.node === NOWHERE.node)
-			this.address.isLeft(address, NOT_LOCATED, false);
+		if (address === undefined || address instanceof Error || address.node !== NOWHERE.node) return;
+		const neighbour = this.#findNeighbour();
+		if (neighbour === undefined) this.address.isLeft(address, NOT_LOCATED, false);
+		else this.settle(neighbour);
+	}
+
+	/** The address of the actor if it is at work in the caller's thread, and no message of that thread still looks for it. */
+	#findNeighbour(): ActorAddress | undefined {
+		const task = findCurrentTask();
+		const cell = task?.thread === undefined ? undefined : cellsOn(task).get(this.id);
+		if (cell === undefined || !cell.isOpen || !cell.hasHandledMessage || doubts.has(cell)) return undefined;
+		// The oldest reference is the one that may have begun its lookup before the actor was here.
+		const [oldest] = this.#busyRefs()?.values() ?? [];
+		if (oldest !== undefined && oldest.address.open === undefined) return undefined;
+		return { node: cell.node, key: cell.stay.key, home: cell.stay.home, generation: cell.generation };
 	}
 
 	/** Resolves even if the actor stays, so that only the calls of the missing method fail, when they are sent again. */

@@ -104,7 +104,7 @@ class Server implements ChannelServer {
 		this.#tasks = new Tasks({ ...opening, clock, sender: { send, flush }, hold: this.#hold, onLeft });
 		const direct =
 			opening.direct &&
-			new DirectTasks({ ...opening, clock, onLeft }, opening.direct.stopGrace, opening.isOwnThread ? undefined : words);
+			new DirectTasks({ ...opening, clock, onLeft }, opening.direct, opening.isOwnThread ? undefined : words);
 		// A message may block the thread.
 		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, () => this.#sender.flush()) };
 		this.#tasks.kept.poll = () => this.#pollBetweenTurns();

@@ -19,6 +19,7 @@ import {
 	type Timer,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
+import type { DirectOptions } from "../channel-messages.js";
 import { WORD } from "../ring/ring-memory.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { ReplyHold } from "./reply-hold.js";
@@ -46,13 +47,15 @@ export class DirectTasks {
 	readonly #requests = new SlotTable<DirectRequest>();
 	readonly #graceTimers = new Map<DirectRequest, Timer>();
 	readonly #outside = new AsyncResource("skein.direct");
+	readonly #mixSeed: number | undefined;
 	#watchAfter = Number.POSITIVE_INFINITY;
 
 	/** @param words those of the ring from the node; undefined in the main thread, which nobody can end */
-	constructor(options: Omit<TasksOptions, "sender" | "hold">, stopGrace: number, words: Int32Array | undefined) {
+	constructor(options: Omit<TasksOptions, "sender" | "hold">, direct: DirectOptions, words: Int32Array | undefined) {
 		const sender = { send: (frame: Frame) => this.#onFrame(frame), flush: () => undefined };
 		this.tasks = new Tasks({ ...options, sender, hold: new ReplyHold(), isDirect: true });
-		this.stopGrace = stopGrace;
+		this.stopGrace = direct.stopGrace;
+		this.#mixSeed = direct.mixesPaths === true ? options.origin : undefined;
 		this.#clock = options.clock;
 		this.#words = words;
 	}
@@ -60,6 +63,11 @@ export class DirectTasks {
 	/** The number of tasks that run. */
 	get size(): number {
 		return this.#requests.size;
+	}
+
+	/** True for a quarter of the calls of a simulation, which its seed selects. */
+	avoids(sequence: number): boolean {
+		return this.#mixSeed !== undefined && Math.imul(this.#mixSeed ^ sequence, 0x9e37_79b1) >>> 30 === 0;
 	}
 
 	/** Runs `body` in the async context of the thread itself (D2). `start` may be called only in there. */

@@ -193,8 +193,8 @@ export class RunningTask implements CurrentTask {
 	/** The id under which the node knows this task, or the nearest one with which it is aborted. NO_CALL if there is none. */
 	get root(): number {
 		let task: RunningTask | undefined = this;
-		while (task !== undefined && task.#host.isDirect) task = task.direct?.parent;
-		return task === undefined || (task !== this && task.isOver) ? NO_CALL : task.call;
+		while (task?.direct !== undefined) task = task.direct.parent;
+		return task === undefined || task.#host.isDirect || (task !== this && task.isOver) ? NO_CALL : task.call;
 	}
 
 	get function(): string {

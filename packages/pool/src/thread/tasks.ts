@@ -185,7 +185,6 @@ export class Tasks {
 	}
 
 	/** Returns true if the call is answered already. */
-	// biome-ignore lint/complexity/useMaxParams: an object for these would be allocated for each call
 	#returned(
 		task: RunningTask,
 		fn: RegisteredFunction,

@@ -55,8 +55,10 @@ export interface ThreadOfNode {
 /** An actor, whose messages may bypass the node. Their first argument is a head that nobody changes. */
 export interface Receiver {
 	readonly id: string;
-	/** Whether it lives in the current thread, and accepts messages. */
-	isIn(thread: ThreadOfNode): boolean;
+	/** Whether it lives in the current thread under that key, and accepts messages. */
+	isIn(thread: ThreadOfNode, key: number | undefined): boolean;
+	/** Whether the message with this head is answered, with nothing, as soon as it has arrived. */
+	isTell(head: unknown): boolean;
 }
 
 /** Finds the new address when a call did not start at the old one. */

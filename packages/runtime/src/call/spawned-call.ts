@@ -172,6 +172,11 @@ export class SpawnedCall extends OutgoingCall {
 		}
 	}
 
+	/** Settles a call that has returned nothing. */
+	succeed(): void {
+		this.#finish("ok", undefined);
+	}
+
 	settleFailure(failure: CallFailure): void {
 		const { id: taskId } = this;
 		const what = `task ${taskId} (${this.entry.id})`;

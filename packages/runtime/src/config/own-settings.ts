@@ -258,6 +258,11 @@ export const ownTable = {
 		 * belong to another task. Default: the thread's other calls wait for the native call.
 		 */
 		replaceBlocked: yesNo(),
+		/**
+		 * Lets the calls of tasks and actors bypass the main thread when their callee is on the same node. With `false` they are many times
+		 * slower, but `skein tasks` lists each of them. Default: true.
+		 */
+		direct: yesNo(),
 		/** The heap limits of each thread. If the process was started with `--max-old-space-size`, that value applies instead, with a warning. */
 		resourceLimits: {
 			/** The size of the old generation in MiB. Default: chosen by Node.js. */

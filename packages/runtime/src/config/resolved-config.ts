@@ -57,6 +57,7 @@ export interface ResolvedConfig extends ServiceSettings, TrustSettings {
 		readonly threads: number;
 		readonly recycle?: { readonly tasks?: number; readonly memory?: number };
 		readonly replaceBlocked?: boolean;
+		readonly direct?: boolean;
 		readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number; readonly maxYoungGenerationSizeMb?: number };
 	};
 	readonly limits: LinkLimits;

@@ -42,7 +42,8 @@ export function ownThreadEnvironment(
 	let isAbandoned = false;
 	const options = {
 		...threadOptions(config, new Set()),
-		openHere: async (opening: Parameters<typeof openMainChannel>[0]) => openMainChannel(opening, clock),
+		openHere: async (opening: Parameters<typeof openMainChannel>[0]) =>
+			openMainChannel({ ...opening, direct: opening.direct && { ...opening.direct, mixesPaths: true } }, clock),
 		clock,
 		random,
 	};

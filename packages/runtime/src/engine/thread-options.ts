@@ -27,7 +27,7 @@ export function threadOptions(
 			logs,
 			tasks: pool.tasks,
 			// The node can show only the arguments that pass through it.
-			direct: showArguments === true ? undefined : { stopGrace: node.stopGrace },
+			direct: pool.direct === false || showArguments === true ? undefined : { stopGrace: node.stopGrace },
 			logLevel: log?.level,
 			logTarget: log?.file === undefined ? undefined : { file: resolve(log.file), rotate: log.rotate },
 			extensions: filesForThreads(),

@@ -4,11 +4,13 @@
  *
  * The counts also leave before each reply to the node. So whoever has the result of a task finds its calls in the metrics.
  */
-import { type Clock, FrameKind } from "@skein/kernel";
+import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
 import { type ChannelServer, type DirectTasks, encodeJsonFrame } from "@skein/pool/thread";
+import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, EndedAs } from "../call/ended-call.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
+import { decodeFailure } from "../call/pending-calls.js";
 
 /** The payload of a frame of the kind `directCalls`. */
 export interface DirectReport {
@@ -69,6 +71,14 @@ export class DirectActivity {
 		group.calls += 1;
 		group.ran += milliseconds;
 		return group;
+	}
+
+	countReply(call: OutgoingCall, reply: Frame, milliseconds: number): void {
+		const kind = frameKind(reply.view, reply.start);
+		if (kind === FrameKind.ok || kind === FrameKind.cancelled)
+			return void this.count(call, kind === FrameKind.ok ? "ok" : "cancelled", milliseconds);
+		const group = this.count(call, kind === FrameKind.lost ? "lost" : "threw", milliseconds);
+		group.failure ??= describeFailure(decodeFailure(reply));
 	}
 
 	flush(): void {

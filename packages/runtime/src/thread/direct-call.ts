@@ -2,9 +2,7 @@
 import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
 import type { Delivery, DirectRequest, DirectTasks, PlainCall, RunningTask } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
-import { describeFailure } from "../call/call-log.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
-import { decodeFailure } from "../call/pending-calls.js";
 import type { DirectActivity } from "./direct-activity.js";
 import type { CallSettler, DirectRoute, TaskCall } from "./task-call.js";
 
@@ -112,8 +110,7 @@ export class DirectCall implements DirectRoute, DirectRequest, Delivery {
 		if (isLate(call, now)) return void this.#cancel(true, ran);
 		if (call.abortAsked || kind === FrameKind.cancelled) return void this.#cancel(false, ran);
 		this.#record = undefined;
-		if (kind === FrameKind.ok) activity.count(call, "ok", ran);
-		else activity.count(call, "threw", ran).failure ??= describeFailure(decodeFailure(frame));
+		activity.countReply(call, frame, ran);
 		caller.receive(call, frame);
 	}
 

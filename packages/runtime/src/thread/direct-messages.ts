@@ -7,40 +7,43 @@
 import { textsOf } from "@skein/codec";
 import { type Frame, keepFrame } from "@skein/kernel";
 import type { DirectInbox, RunningTask } from "@skein/pool/thread";
-import { findFunctionById } from "@skein/registry";
-import type { Receiver, ThreadOfNode } from "../call/address.js";
+import { findFunctionById, type RegisteredFunction } from "@skein/registry";
+import type { ThreadOfNode } from "../call/address.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { arePlain, DirectCall, type DirectHost, mayBeDirect } from "./direct-call.js";
+import { RelayedMessages } from "./relayed-messages.js";
+import { RingLink } from "./ring-link.js";
 import type { TaskCall } from "./task-call.js";
 
 export interface MessageHost extends DirectHost, ThreadOfNode {
 	readonly inbox: DirectInbox;
 	/** Returns a frame for a direct path, which is valid until the next one is made. */
 	encode(call: OutgoingCall, args: readonly unknown[]): Frame;
+	/** Gives such a frame to the node after all. */
+	relay(call: OutgoingCall, frame: Frame): void;
+	/** The function that reads a ring. Undefined in the main thread. */
+	readonly serveRing: RegisteredFunction | undefined;
 }
 
-/** The number of messages that are on their way through the node, by the ids of their actors. */
-export class RelayedMessages {
-	readonly #counts = new Map<string, number>();
+/** A thread gets a ring when this many tells to it have gone through the node within WINDOW_MS. */
+const OPEN_AT = 64;
+const WINDOW_MS = 100;
+/** Under steady load M1 would never allow the ring again. So a new one is opened after this many tells in a row have bypassed it. */
+const REOPEN_AT = 1_024;
 
-	has({ id }: Receiver): boolean {
-		return this.#counts.size > 0 && this.#counts.has(id);
-	}
-
-	/** Returns a function to call when the message has arrived. */
-	add({ id }: Receiver): () => void {
-		const counts = this.#counts;
-		counts.set(id, (counts.get(id) ?? 0) + 1);
-		return () => {
-			if (counts.get(id) === 1) counts.delete(id);
-			else counts.set(id, counts.get(id)! - 1);
-		};
-	}
+/** Another thread of the node. */
+interface Peer {
+	link: RingLink | undefined;
+	/** The number of tells in a row that have gone through the node. */
+	bypassed: number;
+	since: number;
 }
 
 export class DirectMessages {
 	readonly #host: MessageHost;
 	readonly #relayed = new RelayedMessages();
+	/** By the keys of their calls. */
+	readonly #peers = new Map<number | undefined, Peer>();
 
 	constructor(host: MessageHost) {
 		this.#host = host;
@@ -54,7 +57,9 @@ export class DirectMessages {
 		const host = this.#host;
 		const { call } = record;
 		const receiver = call.to!.receiver!;
-		if (isAllowed && mayBeDirect(call) && !this.#relayed.has(receiver) && receiver.isIn(host)) {
+		const mayBypass = isAllowed && mayBeDirect(call) && !host.tasks.avoids(call.sequence);
+		const isHere = mayBypass && receiver.isIn(host, call.to!.key);
+		if (isHere && !this.#relayed.has(receiver)) {
 			const plain = args.slice();
 			plain[0] = textsOf(args[0]);
 			const input = plain[0] !== undefined && arePlain(call, plain, 1) ? plain : keepFrame(host.encode(call, args));
@@ -63,7 +68,40 @@ export class DirectMessages {
 			record.attach(parent);
 			return true;
 		}
-		record.onArrived = this.#relayed.add(receiver);
-		return false;
+		// Only the node can stop a call in another thread.
+		const isUnstoppable = call.timeout === 0 && parent?.isOver !== false && receiver.isTell(args[0]);
+		const peer = mayBypass && !isHere && isUnstoppable ? this.#connect(call) : undefined;
+		const frame = peer?.link?.relayed.has(receiver) === false ? host.encode(call, args) : undefined;
+		if (frame !== undefined && peer!.link!.send(record, frame)) {
+			peer!.bypassed = 0;
+			return true;
+		}
+		const onArrived = this.#relayed.add(receiver);
+		const onLink = this.#peers.get(call.to!.key)?.link?.relayed.add(receiver);
+		record.onArrived = () => {
+			onArrived();
+			onLink?.();
+		};
+		if (frame !== undefined) host.relay(call, frame);
+		return frame !== undefined;
+	}
+
+	/** Opens a ring to the thread of the tell if that is worth it. */
+	#connect(call: OutgoingCall): Peer | undefined {
+		const { serveRing, clock, caller } = this.#host;
+		if (serveRing === undefined) return undefined;
+		let peer = this.#peers.get(call.to!.key);
+		if (peer === undefined || peer.link?.ring.isClosed || (!peer.link && clock.now() - peer.since > WINDOW_MS)) {
+			peer = { link: undefined, bypassed: 0, since: clock.now() };
+			this.#peers.set(call.to!.key, peer);
+		}
+		peer.bypassed += 1;
+		if (peer.bypassed < (peer.link === undefined ? OPEN_AT : REOPEN_AT)) return peer;
+		const link = new RingLink(this.#host, serveRing, call);
+		caller.start(link, [link.ring.shared]);
+		peer.link?.ring.close();
+		peer.link = link;
+		peer.bypassed = 0;
+		return peer;
 	}
 }

@@ -14,6 +14,7 @@ import { adoptBarFlag } from "../map/progress-flag.js";
 import { setThreadSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
 import { openTracing } from "../trace/open-tracing.js";
+import { offerRings } from "./serve-ring.js";
 import { ThreadCaller } from "./thread-caller.js";
 
 /** The pool calls this once. It returns the thread's id. */
@@ -27,7 +28,8 @@ export function openWorkerChannel(opening: LaneOpening): number {
 		forwardLogs(opening.node, opening.logs, { level: opening.logLevel, ...opening.logTarget });
 	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
-	caller.connect(serveChannel(opening, caller, callClock));
+	const server = serveChannel(opening, caller, callClock);
+	caller.connect(server, offerRings(server));
 	const spawner = new Spawner(caller);
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);

@@ -9,9 +9,12 @@ export const OF_DIRECT_TASK: number = NO_CALL - 1;
 /** The thread's caller, as its calls see it. */
 export interface CallSettler {
 	readonly origin: number;
+	start(call: OutgoingCall, args: readonly unknown[]): void;
 	abort(call: OutgoingCall): void;
 	/** Gets the reply of a call, or a frame of one of its streams. */
 	receive(call: OutgoingCall, frame: Frame): void;
+	/** Ends a tell that has arrived. */
+	succeed(call: OutgoingCall): void;
 	fail(call: OutgoingCall, failure: CallFailure): void;
 }
 
@@ -63,9 +66,9 @@ export class TaskCall {
 		this.onArrived = undefined;
 	}
 
+	/** Called when the caller has an outcome. Idempotent. */
 	ended(): void {
 		this.detach();
-		this.arrived();
 		this.resume?.();
 	}
 }

@@ -36,10 +36,11 @@ import {
 	sharedInResults,
 } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
-import { CallEncoder } from "../call/call-encoder.js";
+import { CallEncoder, withSections } from "../call/call-encoder.js";
 import type { CallFailure, HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
 import { copiesOf } from "../call/prefer-copies.js";
+import type { SpawnedCall } from "../call/spawned-call.js";
 import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
@@ -80,7 +81,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#encoder = new CallEncoder(origin);
 	}
 
-	connect(server: ChannelServer): void {
+	/** @param serveRing see `offerRings` */
+	connect(server: ChannelServer, serveRing?: RegisteredFunction): void {
 		this.#server = server;
 		sharedInResults.fetch = fetchToSend;
 		sharedInResults.hold = holdInside;
@@ -88,8 +90,21 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		if (server.direct === undefined || node === undefined) return;
 		const activity = new DirectActivity(server, server.direct.tasks, clock);
 		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
+		const relay = (call: OutgoingCall, frame: Frame): void => {
+			setFrameOrigin(frame.view, frame.start, NO_CALL);
+			server.send(withSections(frame, sectionsOf(call, undefined, undefined)));
+		};
 		this.#activity = activity;
-		this.#messages = new DirectMessages({ ...server.direct, caller: this, activity, clock, node, encode });
+		this.#messages = new DirectMessages({
+			...server.direct,
+			caller: this,
+			activity,
+			clock,
+			node,
+			encode,
+			relay,
+			serveRing,
+		});
 	}
 
 	start(call: OutgoingCall, args: readonly unknown[]): void {
@@ -150,8 +165,9 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	onReply(frame: Frame): void {
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
-		// A late reply may have the id of a later call.
-		if (call !== undefined && this.#recordOf(call)!.route === undefined) this.receive(call, frame);
+		if (call === undefined) return;
+		if (call.state !== "done") this.receive(call, frame);
+		else if (frameKind(frame.view, frame.start) < FrameKind.items) this.#remove(call);
 	}
 
 	receive(call: OutgoingCall, frame: Frame): void {
@@ -167,6 +183,11 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		if (isHidden) call.abortAsked = true;
 		else if (kind !== FrameKind.lost) call.settleReply(frame);
 		else call.settleFailure({ kind: "lost", mayHaveRun: mayHaveRun(frame), error: decodeFailure(frame) });
+	}
+
+	succeed(call: OutgoingCall): void {
+		this.#remove(call);
+		(call as SpawnedCall).succeed();
 	}
 
 	fail(call: OutgoingCall, failure: CallFailure): void {
@@ -238,11 +259,14 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		else this.#sendControl(call, AbortMode[how]);
 	}
 
+	/** The call keeps its id until the node has replied, so that this reply cannot reach a later call. */
 	#expire(call: OutgoingCall): void {
-		const { route } = this.#recordOf(call)!;
-		if (route !== undefined) return void route.stop("deadline");
+		const record = this.#recordOf(call)!;
+		if (record.route !== undefined) return void record.route.stop("deadline");
 		this.#sendControl(call, AbortMode.abort);
-		this.fail(call, { kind: "cancelled", deadline: !call.abortAsked });
+		record.ended();
+		this.#releaseRun(call);
+		call.settleFailure({ kind: "cancelled", deadline: !call.abortAsked });
 	}
 
 	#remove(call: OutgoingCall): void {
@@ -250,6 +274,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		if (record === undefined) return;
 		this.#pending.remove(call);
 		this.#records[call.call & SLOT_MASK] = undefined;
+		record.arrived();
 		record.ended();
 		if (this.#ofRuns.size > 0) this.#releaseRun(call);
 	}

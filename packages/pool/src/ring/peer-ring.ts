@@ -1,0 +1,122 @@
+/**
+ * A ring that carries calls from one worker thread to another. There is no ring for replies: the reader writes the state of each call
+ * into its frame, and the writer frees the frame when it has read that.
+ *
+ * P1  a frame is visible as soon as it is written, and a sleeping reader is woken once for a batch.
+ * P2  either side may close the ring. The reader sees each frame that `write` has accepted.
+ */
+import { atTurnEnd, type Frame, FrameKind, frameLength, LARGE_FRAME } from "@skein/kernel";
+import { allocateRing, around, claim, IN_RING, openRing, paddedSize, WORD } from "./ring-memory.js";
+import { RingReader } from "./ring-reader.js";
+import { RingWriter } from "./ring-writer.js";
+
+/** The offset of the kind in a frame's header. */
+const KIND = 4;
+/** After this many frames in one turn, the reader is woken, so that both threads work at the same time. */
+const WAKE_AT = 32;
+
+/** `ok`: the call has returned nothing. `started`: the frame was read, and any reply takes another path. */
+export type Acknowledgement = typeof FrameKind.ok | typeof FrameKind.started;
+
+function wake(words: Int32Array): void {
+	if (Atomics.exchange(words, WORD.sleep, 0) !== 0) Atomics.notify(words, WORD.sleep);
+}
+
+function close(words: Int32Array): void {
+	Atomics.store(words, WORD.closed, 1);
+	wake(words);
+}
+
+export class PeerWriter {
+	readonly shared: SharedArrayBuffer = allocateRing();
+	readonly #ring = new RingWriter(openRing(this.shared));
+	#unannounced = 0;
+
+	get isClosed(): boolean {
+		return Atomics.load(this.#ring.memory.words, WORD.closed) !== 0;
+	}
+
+	/** Returns the position of the frame, or -1 if it has to take another path. */
+	write(frame: Frame): number {
+		const ring = this.#ring;
+		const length = frame.end - frame.start;
+		if (frame.attachments !== undefined || length > LARGE_FRAME || !ring.fits(length)) return -1;
+		const position = ring.write(frame, length);
+		ring.publish();
+		if (this.isClosed && this.withdraw(position)) return -1;
+		this.#unannounced += 1;
+		if (this.#unannounced === 1) atTurnEnd(this.#wake);
+		else if (this.#unannounced === WAKE_AT) this.#wake();
+		return position;
+	}
+
+	/** Returns false if the reader has started the call. */
+	withdraw(position: number): boolean {
+		return claim(this.#ring.memory, this.#ring.offsetOf(position), IN_RING.withdrawn);
+	}
+
+	/** Frees the oldest frame, which is at `position`. Returns undefined, and does nothing, if the reader still needs it. */
+	free(position: number): Acknowledgement | undefined {
+		const { bytes, view, words } = this.#ring.memory;
+		const at = this.#ring.offsetOf(position);
+		const kind = Atomics.load(bytes, at + KIND);
+		if (kind !== FrameKind.ok && kind !== FrameKind.started) return undefined;
+		words[WORD.head] = around(position + paddedSize(frameLength(view, at)));
+		return kind;
+	}
+
+	close(): void {
+		close(this.#ring.memory.words);
+	}
+
+	readonly #wake = (): void => {
+		this.#unannounced = 0;
+		wake(this.#ring.memory.words);
+	};
+}
+
+export class PeerReader {
+	readonly #ring: RingReader;
+	readonly #onFrame: (frame: Frame) => void;
+
+	/** @param onFrame gets each frame, which stays valid until it is acknowledged */
+	constructor(shared: SharedArrayBuffer, onFrame: (frame: Frame) => void) {
+		this.#ring = new RingReader(openRing(shared));
+		this.#onFrame = onFrame;
+	}
+
+	poll(): void {
+		const ring = this.#ring;
+		const { bytes, view, words } = ring.memory;
+		for (const tail = Atomics.load(words, WORD.tail); ring.seen !== tail; ring.seen = ring.after(ring.seen)) {
+			const start = ring.at(ring.seen);
+			if (start >= 0)
+				this.#onFrame({ bytes, view, start, end: start + frameLength(view, start), attachments: undefined });
+		}
+	}
+
+	/** Polls whenever the writer asks for it. Resolves when the ring is closed, and all its frames were seen. */
+	async follow(): Promise<void> {
+		const { words } = this.#ring.memory;
+		for (;;) {
+			Atomics.store(words, WORD.sleep, 1);
+			const isClosed = Atomics.load(words, WORD.closed) !== 0;
+			this.poll();
+			if (isClosed) return;
+			await Atomics.waitAsync(words, WORD.sleep, 1).value;
+		}
+	}
+
+	/** Returns false if the writer has withdrawn the frame. */
+	claim({ start }: Frame): boolean {
+		return claim(this.#ring.memory, start, IN_RING.started);
+	}
+
+	acknowledge({ bytes, start }: Frame, as: Acknowledgement): void {
+		Atomics.store(bytes, start + KIND, as);
+	}
+
+	close(): void {
+		close(this.#ring.memory.words);
+	}
+}

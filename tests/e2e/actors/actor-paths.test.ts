@@ -1,0 +1,154 @@
+// Tests that messages between actors keep their promises on each path: through the node, inside a thread, and through a ring.
+import { actorOf, createRuntime, type Runtime, tell } from "skein";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { userProject } from "../../support/user-project.js";
+import { Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
+
+describe.each([
+	{ path: "through the node", threads: 1, direct: false },
+	{ path: "inside a thread", threads: 1, direct: true },
+	{ path: "between threads", threads: 2, direct: true },
+])("messages $path", ({ threads, direct }) => {
+	let runtime: Runtime;
+	const start = async (stopGrace: "1h" | "50ms"): Promise<void> => {
+		await runtime?.shutdown();
+		runtime = await createRuntime({ node: { stopGrace }, pool: { threads, direct }, actors: { store: "memory:" } });
+	};
+	beforeAll(() => start("1h"));
+	afterAll(() => runtime.shutdown());
+
+	/** With two threads, it is in the other one. */
+	async function senderFor(to: { thread(): PromiseLike<number> }) {
+		const thread = await to.thread();
+		for (const _ of upTo(100)) {
+			const sender = runtime.place().spawnActor(Sender);
+			if ((await sender.thread()) !== thread || threads === 1) return sender;
+		}
+		throw new Error("all actors start in one thread");
+	}
+
+	async function pair(timeout: "1h" | "200ms" = "1h") {
+		const to = runtime.place().withTimeout(timeout).spawnActor(Receiver);
+		return { to, sender: await senderFor(to) };
+	}
+
+	it("keep their order when their path changes, and arrive before what the sender's result causes", async () => {
+		const { to, sender } = await pair();
+		await sender.mix(to, 3_000);
+		expect(await to.list()).toEqual(upTo(3_000));
+		expect((await to.direct()) > 0).toBe(direct);
+	});
+
+	it.each(["add", "addLater"] as const)(
+		"lose none of a burst that is larger than a ring or the mailbox: %s",
+		async (method) => {
+			const { to, sender } = await pair();
+			await sender.burst(to, 8_000, method);
+			expect(await to.list()).toEqual(upTo(8_000));
+		},
+	);
+
+	it("follow a keyed actor through its activations, once and in order", async () => {
+		const sender = await runtime.run(() => senderFor(actorOf(Journal, "day")));
+		expect(await sender.write("day", 3_000)).toEqual(upTo(3_000));
+	});
+
+	it.each([8, 100_000])("copy arguments and results of %i bytes, or transfer them", async (size) => {
+		const { to, sender } = await pair();
+		expect(await sender.copies(to, size)).toEqual([1, 7, 1, 0, []]);
+		expect(await sender.snapshot(to)).toEqual([]);
+	});
+
+	it("carry no async context in either direction", async () => {
+		const { to, sender } = await pair();
+		expect(await sender.users(to)).toEqual([undefined, undefined, "ann"]);
+	});
+
+	it("fail with the method's error, a deadlock, a full mailbox and the end of the actor", async () => {
+		const { to, sender } = await pair();
+		expect(await sender.failures(to)).toEqual(["too far", "SKEIN_ACTOR_DEADLOCK"]);
+		expect(await sender.overflow(to)).toEqual(["SKEIN_ACTOR_MAILBOX_FULL"]);
+		expect(await sender.hold(to, "kill")).toBe("SKEIN_ACTOR_GONE");
+	});
+
+	it("are in the metrics when the sender has returned", async () => {
+		const { to, sender } = await pair();
+		const counted = () => runtime.metrics().functions.find((one) => one.function.endsWith("#addLater"));
+		await sender.count(to);
+		expect(counted()).toMatchObject({ ok: 100, ran: { count: 100 } });
+	});
+
+	it("leave the thread time for other work", async () => {
+		const [one, other] = [runtime.place().spawnActor(Receiver), runtime.place().spawnActor(Receiver)];
+		for (const _ of upTo(100)) tell(one).bounce(other);
+		await one.bounce(other);
+		await one.add(1);
+		expect(await one.list()).toEqual([1]);
+	});
+
+	it("are aborted with the message that has sent them", async () => {
+		const { to, sender } = await pair();
+		const held = sender.hold(to, "wait");
+		expect((await held.progress.next()).value).toBe("held");
+		held.abort();
+		await to.aborted();
+		await to.release();
+	});
+
+	it("time out, also in a loop with checkpoints", async () => {
+		const { to, sender } = await pair("200ms");
+		expect(await sender.spin(to, true)).toBe("SKEIN_TASK_DEADLINE");
+		expect(await sender.hold(to, "wait")).toBe("SKEIN_TASK_DEADLINE");
+		await to.release();
+	});
+
+	it("settle after an abort that the method ignores, and cost the thread if they block it then", async () => {
+		await start("50ms");
+		const { to, sender } = await pair();
+		expect(await sender.hold(to, "abort")).toBe("SKEIN_TASK_CANCELLED");
+		await to.aborted();
+		await to.release();
+		const { threadsLost } = runtime.metrics();
+		const started = new Int32Array(new SharedArrayBuffer(4));
+		const spinning = sender.spin(to, false, started);
+		await expect.poll(() => Atomics.load(started, 0), { timeout: 60_000 }).toBe(1);
+		spinning.abort();
+		await expect.poll(() => runtime.metrics().threadsLost, { timeout: 60_000 }).toBe(threadsLost + 1);
+	});
+});
+
+it("tells in a ring that had not started when their thread ended reach the next instance, once and in order", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 2 } });
+	const seen = new Int32Array(new SharedArrayBuffer(4 * 3_000));
+	const [fuse, sender] = [runtime.place().spawnActor(Fuse, seen), runtime.place().spawnActor(Sender)];
+	expect(await fuse.thread()).not.toBe(await sender.thread());
+	await sender.blow(fuse, 2_000);
+	expect([...seen.subarray(1, seen[0]! + 1)]).toEqual(upTo(2_000));
+});
+
+it("a direct message that blocks its thread beyond its timeout ends the thread", async () => {
+	await using runtime = await createRuntime({ node: { stopGrace: "50ms" }, pool: { threads: 1 } });
+	const [to, sender] = [runtime.place().withTimeout("500ms").spawnActor(Receiver), runtime.place().spawnActor(Sender)];
+	await expect(sender.spinUntilStarted(to)).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
+});
+
+it("a program runs until its keyed actors have stopped telling each other, and then ends", async () => {
+	using project = userProject({
+		"app.ts": `import { actorOf, tell } from "skein";
+			export class Hop {
+				go(n: number): void {
+					if (n === 0) console.log("arrived");
+					else tell(actorOf(Hop, String(n % 2))).go(n - 1);
+				}
+			}
+			await actorOf(Hop, "0").go(20_000);`,
+		"skein.config.json": JSON.stringify({ pool: { threads: 1 }, actors: { store: "memory:" } }),
+	});
+	expect(await project.node("--import", "skein/register", "app.ts")).toMatchObject({
+		code: 0,
+		stdout: "arrived\n",
+		stderr: "",
+	});
+});
