@@ -10,7 +10,7 @@ describe.each([
 	{ path: "through the node", threads: 1, direct: false },
 	{ path: "inside a thread", threads: 1, direct: true },
 	{ path: "between threads", threads: 2, direct: true },
-])("messages $path", ({ threads, direct }) => {
+])("messages $path", ({ path, threads, direct }) => {
 	let runtime: Runtime;
 	const start = async (stopGrace: "1h" | "50ms"): Promise<void> => {
 		await runtime?.shutdown();
@@ -51,8 +51,8 @@ describe.each([
 	);
 
 	it("follow a keyed actor through its activations, once and in order", async () => {
-		const sender = await runtime.run(() => senderFor(actorOf(Journal, "day")));
-		expect(await sender.write("day", 3_000)).toEqual(upTo(3_000));
+		const sender = await runtime.run(() => senderFor(actorOf(Journal, path)));
+		expect(await sender.write(path, 3_000)).toEqual(upTo(3_000));
 	});
 
 	it.each([8, 100_000])("copy arguments and results of %i bytes, or transfer them", async (size) => {
@@ -125,14 +125,23 @@ it("tells in a ring that had not started when their thread ended reach the next 
 	const [fuse, sender] = [runtime.place().spawnActor(Fuse, seen), runtime.place().spawnActor(Sender)];
 	expect(await fuse.thread()).not.toBe(await sender.thread());
 	await sender.blow(fuse, 2_000);
+	Atomics.store(seen, seen.length - 1, 1);
+	Atomics.notify(seen, seen.length - 1);
+	await expect.poll(() => seen.includes(1_999), { timeout: 60_000 }).toBe(true);
 	expect([...seen.subarray(1, seen[0]! + 1)]).toEqual(upTo(2_000));
 });
 
-it("a direct message that blocks its thread beyond its timeout ends the thread", async () => {
-	await using runtime = await createRuntime({ node: { stopGrace: "50ms" }, pool: { threads: 1 } });
-	const [to, sender] = [runtime.place().withTimeout("500ms").spawnActor(Receiver), runtime.place().spawnActor(Sender)];
-	await expect(sender.spinUntilStarted(to)).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
-});
+it.each(["spin", "waitNatively"] as const)(
+	"a direct message that blocks its thread beyond its timeout ends the thread: %s",
+	async (how) => {
+		await using runtime = await createRuntime({ node: { stopGrace: "50ms" }, pool: { threads: 1 } });
+		const [to, sender] = [
+			runtime.place().withTimeout("500ms").spawnActor(Receiver),
+			runtime.place().spawnActor(Sender),
+		];
+		await expect(sender.block(to, how)).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
+	},
+);
 
 it("a program runs until its keyed actors have stopped telling each other, and then ends", async () => {
 	using project = userProject({

@@ -61,6 +61,8 @@ export interface OverdueChannel extends PoolCallLane {
 		readonly left: number;
 		/** In milliseconds (O6). 0 or absent if the thread has no direct calls. */
 		readonly watchAfter?: number;
+		/** When the direct task that has not reached its first await is overdue. */
+		readonly overdueAt?: number;
 	};
 	nudge(): void;
 	/** Reads what the thread has sent. */
@@ -185,7 +187,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
 			const overdue = begun.filter(isOver);
 			const isHeld = this.#isHeldByNativeCode(channel, overdue);
-			if (task?.isOverdue === true) this.#owner.end(channel, undefined);
+			const { overdueAt = Number.POSITIVE_INFINITY } = channel.ring;
+			if (task?.isOverdue ?? overdueAt <= now) this.#owner.end(channel, undefined);
 			else if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(channel, blocks);
 			else {
 				if (isHeld) warnOfStall(stall, begun.length - overdue.length);

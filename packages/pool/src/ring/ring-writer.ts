@@ -119,6 +119,11 @@ export class RingWriter {
 		return this.memory.words[WORD.watchAfter]!;
 	}
 
+	/** When the direct task that the reader is starting is overdue, in milliseconds. Infinity if there is none. */
+	get overdueAt(): number {
+		return Atomics.load(this.memory.words, WORD.overdueAt) * 1000 || Number.POSITIVE_INFINITY;
+	}
+
 	/** The positions of the frames that were published and not freed, the oldest first. */
 	*pending(): Generator<number> {
 		const { memory } = this;

@@ -79,11 +79,15 @@ export class DirectTasks {
 	/** Runs the call up to its first await. */
 	start(request: DirectRequest, fn: RegisteredFunction, input: Frame | PlainCall): void {
 		request.task = this.#requests.add(request);
+		const words = request.overdueAt < MAX_WORD * 1000 ? this.#words : undefined;
+		// A thread in native code cannot be asked.
+		if (words !== undefined) words[WORD.overdueAt] = Math.ceil(request.overdueAt / 1000);
 		if ("args" in input) this.tasks.startPlain(fn, request.task, input, request);
 		else {
 			setFrameCall(input.view, input.start, request.task);
 			this.tasks.start(fn, fn.index, input, request);
 		}
+		if (words !== undefined) words[WORD.overdueAt] = 0;
 		if (enteredStores.size > 0) resetEnteredStores();
 	}
 

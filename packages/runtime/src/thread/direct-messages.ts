@@ -59,12 +59,12 @@ export class DirectMessages {
 		const receiver = call.to!.receiver!;
 		const mayBypass = isAllowed && mayBeDirect(call) && !host.tasks.avoids(call.sequence);
 		const isHere = mayBypass && receiver.isIn(host, call.to!.key);
-		if (isHere && !this.#relayed.has(receiver)) {
+		// The reference may be older than the class in this thread.
+		if (isHere && !this.#relayed.has(receiver) && findFunctionById(call.entry.id) === call.entry) {
 			const plain = args.slice();
 			plain[0] = textsOf(args[0]);
 			const input = plain[0] !== undefined && arePlain(call, plain, 1) ? plain : keepFrame(host.encode(call, args));
-			// The reference may be older than the class in this thread.
-			host.inbox.push(new DirectCall(host, record, findFunctionById(call.entry.id) ?? call.entry, input));
+			host.inbox.push(new DirectCall(host, record, call.entry, input));
 			record.attach(parent);
 			return true;
 		}
