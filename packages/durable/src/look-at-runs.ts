@@ -77,12 +77,16 @@ export const changeRun = distributed(
 );
 
 /**
- * The id of the run's function.
+ * The id of the run's function, and the run's key.
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export const functionOf = distributed(
 	{ id: "skein/durable/function-of", ...service },
-	(id: string): Promise<string> => ask(async (store) => (await requireRun(store, id)).function),
+	(id: string): Promise<Pick<RunView, "function" | "key">> =>
+		ask(async (store) => {
+			const run = await requireRun(store, id);
+			return { function: run.function, key: run.key };
+		}),
 );
 
 /** Whether the run has made a link with this secret for the signal, and has neither completed nor been cancelled. */

@@ -36,14 +36,20 @@ export async function stateOf<S>(find: Find): Promise<S | undefined> {
 	return last && (valueBytes.toValue(last.bytes) as S);
 }
 
+/** @param signal ends the wait for further items */
 export async function* itemsOf<V>(
 	find: Find,
 	{ from = 0 }: { readonly from?: number } = {},
+	signal?: AbortSignal,
 ): AsyncGenerator<StreamItem<V>, void> {
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	const id = await find();
 	for (let next = from, cursor = 0; ; ) {
-		const page = await awaitOtherRun(spawnBlocking(durableCalls.output, id, next, cursor));
+		signal?.throwIfAborted();
+		const call = spawnBlocking(durableCalls.output, id, next, cursor);
+		const abort = (): void => call.abort();
+		signal?.addEventListener("abort", abort);
+		const page = await awaitOtherRun(call).finally(() => signal?.removeEventListener("abort", abort));
 		if (page === undefined) return yield* missingMarks(id, next);
 		cursor = page.cursor;
 		for (const { offset, step, discardFrom, bytes } of page.items) {

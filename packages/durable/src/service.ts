@@ -16,6 +16,7 @@ export { changeRun, functionOf, hasLink, listRuns } from "./look-at-runs.js";
 export { type MoveReport, moveRuns, type UseStore } from "./move-runs.js";
 export { hasRuns, openStore } from "./open-store.js";
 export { schemaOf, schemaSql } from "./postgres/schema.js";
+export { itemsOf, stateOf } from "./read-output.js";
 export { lastError, requireRun, runsWith } from "./run-lists.js";
 export { isRunId, runId } from "./run-records.js";
 export type { FoundRun, RunQuery, RunStore } from "./run-store.js";

@@ -36,6 +36,8 @@ function formOf(path, operation) {
 	const output = element("pre", { hidden: true, ariaLive: "polite" });
 	const button = element("button", {}, "Call");
 	const form = element("form", {}, element("p", {}, operation.description.replaceAll("`", "")), input, button, output);
+	const actorKey = element("input", { required: true });
+	if (path.includes("{key}")) input.before(element("label", {}, "Key of the actor ", actorKey));
 	form.addEventListener("submit", async (event) => {
 		event.preventDefault();
 		button.disabled = true;
@@ -43,7 +45,7 @@ function formOf(path, operation) {
 		output.textContent = "…";
 		output.className = "";
 		try {
-			await call(path, input.value, output);
+			await call(path.replace("{key}", encodeURIComponent(actorKey.value)), input.value, output);
 		} catch (error) {
 			output.textContent = String(error);
 			output.className = "wrong";
@@ -75,8 +77,8 @@ const access = () => (key.value === "" ? {} : { authorization: `Bearer ${key.val
 async function show() {
 	const response = await fetch("/openapi.json", { headers: access() });
 	const answer = await response.json();
-	const paths = Object.entries(answer.paths ?? {});
-	if (response.status === 401) key.parentElement.hidden = false;
+	const paths = Object.entries(answer.paths ?? {}).filter(([, { post }]) => post);
+	if (response.status === 401 || answer.components?.securitySchemes) key.parentElement.hidden = false;
 	if (!response.ok) state.textContent = answer.detail;
 	else if (paths.length === 0)
 		state.textContent = 'None is offered. The configuration names them: gateway: { expose: ["my-app/*"] }';

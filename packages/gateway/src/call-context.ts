@@ -13,6 +13,8 @@ export interface CallContext {
 	readonly key: string | undefined;
 }
 
+export const NO_CONTEXT: CallContext = { deadline: undefined, trace: undefined, key: undefined };
+
 /** Header names are lower case. */
 export type RequestHeaders = Readonly<Record<string, unknown>>;
 

@@ -1,21 +1,26 @@
-/** Authenticates a gateway's clients by API key. Each client sees only the functions that its key allows. */
+/** Authenticates a gateway's clients by API key. Each client sees only what its key allows. */
 import { createHash } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
+import { ExposedActors } from "./exposed-actors.js";
 import { type ExposedFunctions, type ExposeOptions, exposeFunctions, patternOf } from "./exposed-functions.js";
 import { ResponseCache } from "./http/response-cache.js";
+import type { ProgramTypes } from "./read-program.js";
 
 export interface Client {
 	/** Empty if the gateway has no keys. */
 	readonly name: string;
 	readonly functions: ExposedFunctions;
+	readonly actors: ExposedActors;
 	/** One cache is shared by all clients and protocols. */
 	readonly responses: ResponseCache;
 	/** Whether a process of this client may serve the function. */
 	mayServe(id: string): boolean;
+	/** Whether the state and the stream of this workflow's runs are exposed to the client. */
+	mayRead(id: string): boolean;
 }
 
-export interface ClientsOptions extends ExposeOptions {
+export interface ClientsOptions extends ExposeOptions, ProgramTypes {
 	readonly settings: GatewaySettings;
 }
 
@@ -25,18 +30,32 @@ export class Clients {
 	readonly #byKey: ReadonlyMap<string, Client> | undefined;
 
 	constructor(options: ClientsOptions) {
-		const { keys, serve } = options.settings;
+		const { keys, serve, actors, runs, expose } = options.settings;
 		const servedPattern = patternOf(serve);
 		const functions = exposeFunctions(options);
 		const responses = new ResponseCache(options.settings);
-		this.unrestricted = { name: "", functions, responses, mayServe: (id) => servedPattern.test(id) };
+		const readPattern = patternOf([...runs, ...expose]);
+		this.unrestricted = {
+			name: "",
+			functions,
+			actors: new ExposedActors(actors, options.methodTypes),
+			responses,
+			mayServe: (id) => servedPattern.test(id),
+			mayRead: (id) => readPattern.test(id),
+		};
 		if (keys === undefined) return;
 		const clients = Object.entries(keys).map(([name, key]): [string, Client] => {
 			const [callPattern, servePattern] = [key.call ?? "*", key.serve ?? []].map((ids) => patternOf([ids].flat()));
 			const known = functions.ids.filter((id) => callPattern!.test(id));
-			const allowed = exposeFunctions({ ...options, known, tenant: key.tenant });
-			const mayServe = (id: string): boolean => servedPattern.test(id) && servePattern!.test(id);
-			return [digestOf(key.secret), { name, functions: allowed, responses, mayServe }];
+			const client: Client = {
+				name,
+				functions: exposeFunctions({ ...options, known, tenant: key.tenant }),
+				actors: new ExposedActors(actors, options.methodTypes, callPattern),
+				responses,
+				mayServe: (id) => servedPattern.test(id) && servePattern!.test(id),
+				mayRead: (id) => readPattern.test(id) && callPattern!.test(id),
+			};
+			return [digestOf(key.secret), client];
 		});
 		this.#byKey = new Map(clients);
 	}
@@ -46,8 +65,12 @@ export class Clients {
 	 * @throws SKEIN_GATEWAY_ACCESS
 	 */
 	find(authorization: string | undefined): Client {
+		return this.findByKey(bearerOf(authorization));
+	}
+
+	/** @throws SKEIN_GATEWAY_ACCESS */
+	findByKey(secret = ""): Client {
 		if (this.#byKey === undefined) return this.unrestricted;
-		const [, secret = ""] = /^bearer +(\S+)\s*$/i.exec(authorization ?? "") ?? [];
 		const found = this.#byKey.get(digestOf(secret));
 		if (found !== undefined) return found;
 		const message =
@@ -55,6 +78,8 @@ export class Clients {
 		throw new SkeinError("SKEIN_GATEWAY_ACCESS", `the gateway ${message}`);
 	}
 }
+
+export const bearerOf = (authorization = ""): string | undefined => /^bearer +(\S+)\s*$/i.exec(authorization)?.[1];
 
 /** Keys are looked up by digest, so the time of a lookup leaks nothing about them. */
 const digestOf = (secret: string): string => createHash("sha256").update(secret).digest("base64");

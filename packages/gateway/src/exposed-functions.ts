@@ -13,7 +13,8 @@ import { compileReader } from "./json/compile-reader.js";
 import { MISMATCH, ReadState } from "./json/read-state.js";
 import { isPlainJson } from "./json/write-json.js";
 
-export interface ExposedFunction {
+/** The types of a function or a method. */
+export interface Signature {
 	readonly id: string;
 	/** The names of the parameters. */
 	readonly names: readonly string[];
@@ -30,6 +31,9 @@ export interface ExposedFunction {
 	 * @throws SKEIN_CONTRACT_VIOLATION
 	 */
 	read(json: unknown, length: number, buffers?: readonly Uint8Array[]): unknown[];
+}
+
+export interface ExposedFunction extends Signature {
 	/** @throws SKEIN_TASK_DEADLINE if the client's deadline has passed */
 	call(args: readonly unknown[], context: CallContext): JoinHandle<unknown>;
 	/** @throws SKEIN_TASK_DEADLINE, SKEIN_GATEWAY_KEY */
@@ -55,10 +59,7 @@ export interface ExposeOptions {
 }
 
 export function exposeFunctions({ runtime, known, types, settings, tenant }: ExposeOptions): ExposedFunctions {
-	const isExposed = patternOf(settings.expose);
-	// Not exposed: closures (their ids change with their source), methods (they need an actor) and service functions
-	// ("$").
-	const ids = known.filter((id) => isExposed.test(id) && !/^\$|[~#]/.test(id)).sort();
+	const ids = exposedIds(known, settings.expose);
 	const place = () => (tenant === undefined ? runtime.place() : runtime.place().withTenant(tenant));
 	const described = new Map<string, ExposedFunction>();
 	const all = types.then((functions) => {
@@ -71,10 +72,7 @@ export function exposeFunctions({ runtime, known, types, settings, tenant }: Exp
 		await all;
 		const found = described.get(id);
 		if (found !== undefined) return found;
-		throw new SkeinError(
-			"SKEIN_GATEWAY_TYPES",
-			`the types of ${id} are not known, so the gateway cannot validate its arguments; run \`skein build\`, which writes them to skein.manifest.json`,
-		);
+		throw unknownTypes(id);
 	};
 	return {
 		ids,
@@ -95,16 +93,24 @@ export function exposeFunctions({ runtime, known, types, settings, tenant }: Exp
 	};
 }
 
-function expose(one: ManifestFunction, place: () => Placer, timeout: number): ExposedFunction {
-	const { id, parameters, documentation, type, types } = one;
+/** Never closures (their ids change with their source), methods (they need an actor) or service functions ("$"). */
+export function exposedIds(known: readonly string[], expose: readonly string[]): string[] {
+	const isExposed = patternOf(expose);
+	return known.filter((id) => isExposed.test(id) && !/^\$|[~#]/.test(id)).sort();
+}
+
+export const unknownTypes = (id: string): SkeinError =>
+	new SkeinError(
+		"SKEIN_GATEWAY_TYPES",
+		`the types of ${id} are not known, so the gateway cannot validate its arguments; run \`skein build\`, which writes them to skein.manifest.json`,
+	);
+
+/** @throws SKEIN_GATEWAY_TYPES */
+export function signatureOf({ id, parameters, documentation, type, types }: ManifestFunction): Signature {
 	const [parameterTypes, result] = [types?.parameters, types?.result].map((text) => parseTypeText(text ?? ""));
 	if (parameterTypes?.kind !== "tuple" || result === undefined)
 		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the manifest does not contain the types of ${id}; rebuild it`);
 	const readArguments = compileReader(parameterTypes);
-	// The entry may be replaced when a thread loads the function, which can reveal options that its source does not show.
-	let known: RegisteredFunction | undefined;
-	let timeoutMs = timeout;
-	let placer = place();
 	return {
 		id,
 		names: parameters.names,
@@ -119,6 +125,17 @@ function expose(one: ManifestFunction, place: () => Placer, timeout: number): Ex
 			if (args === MISMATCH) throw state.error(id, parameters.names);
 			return args as unknown[];
 		},
+	};
+}
+
+function expose(one: ManifestFunction, place: () => Placer, timeout: number): ExposedFunction {
+	const { id } = one;
+	// The entry may be replaced when a thread loads the function, which can reveal options that its source does not show.
+	let known: RegisteredFunction | undefined;
+	let timeoutMs = timeout;
+	let placer = place();
+	return {
+		...signatureOf(one),
 		call: (args, { deadline, trace, key }) => {
 			const entry = realmFunctions.findById(id)!;
 			if (entry !== known) {
@@ -132,11 +149,7 @@ function expose(one: ManifestFunction, place: () => Placer, timeout: number): Ex
 			return inTrace(trace, () => callPlacer.spawnFn(entry.fn, ...args));
 		},
 		stream: (args, { deadline, trace, key }) => {
-			if (key !== undefined)
-				throw new SkeinError(
-					"SKEIN_GATEWAY_KEY",
-					`${id} returns a stream, which cannot be replayed for an idempotency key`,
-				);
+			refuseStreamKey(id, key);
 			const entry = realmFunctions.findById(id)!;
 			const remainingMs = remainingTime(id, deadline);
 			const callPlacer =
@@ -144,6 +157,15 @@ function expose(one: ManifestFunction, place: () => Placer, timeout: number): Ex
 			return inTrace(trace, () => callPlacer.spawnStream(entry.fn, ...args));
 		},
 	};
+}
+
+/** @throws SKEIN_GATEWAY_KEY */
+export function refuseStreamKey(id: string, key: string | undefined): void {
+	if (key !== undefined)
+		throw new SkeinError(
+			"SKEIN_GATEWAY_KEY",
+			`${id} returns a stream, which cannot be replayed for an idempotency key`,
+		);
 }
 
 /** About 24 days. */

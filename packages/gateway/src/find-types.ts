@@ -26,10 +26,8 @@ export async function findTypes(
 	{ orWritten = false }: { readonly orWritten?: boolean } = {},
 ): Promise<readonly ManifestFunction[]> {
 	if (functions.length === 0) return [];
-	for (const file of new Set(entries.flatMap(manifestsAbove))) {
-		const { functions: described } = JSON.parse(decodeText(readFileSync(file))) as Manifest;
-		if (isCurrent(file, described, functions)) return described;
-	}
+	const built = findManifestTypes(entries, functions);
+	if (built !== undefined) return built;
 	const annotated = orWritten ? readAnnotatedTypes(functions) : [];
 	if (orWritten && functions.every(({ id }) => annotated.some((one) => one.id === id && isComplete(one))))
 		return annotated;
@@ -49,14 +47,26 @@ export async function findTypes(
 	}
 }
 
+/** Undefined if no manifest is current. */
+export function findManifestTypes(
+	entries: readonly string[],
+	functions: readonly TypedFunction[],
+): readonly ManifestFunction[] | undefined {
+	for (const file of new Set(entries.flatMap(manifestsAbove))) {
+		const { functions: described } = JSON.parse(decodeText(readFileSync(file))) as Manifest;
+		if (isCurrent(file, described, functions)) return described;
+	}
+	return undefined;
+}
+
 /** Reads types from the syntax alone. This is fast and needs no compiler, but infers nothing. */
-function readAnnotatedTypes(functions: readonly TypedFunction[]): readonly ManifestFunction[] {
+export function readAnnotatedTypes(functions: readonly TypedFunction[]): readonly ManifestFunction[] {
 	const files = new Set(functions.map(({ module }) => fileURLToPath(module.split("?", 1)[0]!)));
 	return [...files].flatMap((file) => functionsInSource(file, decodeText(readFileSync(file))));
 }
 
 /** Whether the annotations give the types of all parameters. */
-const isComplete = ({ types }: ManifestFunction): boolean => !/\bunknown\b/.test(types?.parameters ?? "unknown");
+export const isComplete = ({ types }: ManifestFunction): boolean => !/\bunknown\b/.test(types?.parameters ?? "unknown");
 
 /** Searches from the entry's directory up to the root of its package. */
 function manifestsAbove(entry: string): string[] {

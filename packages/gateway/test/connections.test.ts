@@ -19,7 +19,11 @@ import { sendProblem } from "../src/http/problems.js";
 import { McpServer } from "../src/mcp/mcp-server.js";
 import { closeAgentOutput, openAgentOutput, serveAgent } from "../src/mcp/serve-agent.js";
 import { toolsOf } from "../src/mcp/tools.js";
+import type { Sessions } from "../src/sessions.js";
 import { fakeFunction } from "./fake-function.js";
+
+/** Only calls of actors need them. */
+const sessions = {} as Sessions;
 
 function fakeClient() {
 	const calls: { end(result: string): void; abort(): void }[] = [];
@@ -27,7 +31,10 @@ function fakeClient() {
 		const abort = vi.fn();
 		return Object.assign(new Promise((end) => calls.push({ end, abort })), { abort });
 	});
-	return { calls, client: { functions: { all: async () => [fn] } } as unknown as Client };
+	return {
+		calls,
+		client: { functions: { all: async () => [fn] }, actors: { all: async () => [] } } as unknown as Client,
+	};
 }
 
 const callOf = (id: number): string => `${JSON.stringify({ id, method: "tools/call", params: { name: "app_f" } })}\n`;
@@ -37,6 +44,7 @@ async function listen(client: Client) {
 	const options = {
 		client: "",
 		server: new McpServer(client),
+		sessions,
 		limits,
 		settings: { maxBody: 100, timeout: 600_000 },
 		headers: {},
@@ -73,7 +81,7 @@ it("output waits for a full pipe (A1), but not once the gateway has stopped", as
 it("answers for 8 s after the input has closed, and aborts the rest (A2)", async () => {
 	const { client, calls } = fakeClient();
 	const [input, output, clock] = [new PassThrough(), new PassThrough(), createVirtualClock()];
-	const served = serveAgent(client, { input: input.end(callOf(1) + callOf(2)), output }, clock);
+	const served = serveAgent({ client, sessions }, { input: input.end(callOf(1) + callOf(2)), output }, clock);
 	await setImmediate();
 	clock.advance(7_999);
 	calls[0]!.end("in time");
@@ -118,7 +126,7 @@ it("rejects a rest argument that is not an array", () => {
 
 it("responds with the digits of a long id", async () => {
 	const [input, output] = [new PassThrough().end('{"id":9007199254740993,"method":"ping"}'), new PassThrough()];
-	await serveAgent(fakeClient().client, { input, output });
+	await serveAgent({ ...fakeClient(), sessions }, { input, output });
 	expect(await text(output.end())).toContain('"id":9007199254740993,');
 });
 
@@ -143,6 +151,6 @@ it("a server that closes finishes a large response", async () => {
 it("skips a byte order mark, and refuses a call that is not UTF-8", async () => {
 	const [input, output] = [new PassThrough(), new PassThrough()];
 	input.end(`\xef\xbb\xbf${callOf(1).replace("}}", ',"arguments":{"x":"M\xfcller"}}}')}`, "latin1");
-	await serveAgent(fakeClient().client, { input, output });
+	await serveAgent({ ...fakeClient(), sessions }, { input, output });
 	expect(JSON.parse(output.read())).toMatchObject({ id: 1, error: { message: expect.stringContaining("UTF-8") } });
 });

@@ -1,5 +1,5 @@
 /** Loads the configuration of a process, for commands. A program's runtime does this itself, and threads never need it. */
-export { type GatewaySettings, whole } from "@skein/settings";
+export { type GatewayRequest, type GatewaySettings, type GatewayTarget, whole } from "@skein/settings";
 export type { AccessRule } from "./access/access-rule.js";
 export { type AccessDecision, decideAccess, type Operation } from "./access/decide-access.js";
 export { configFromFlags, readTexts, type SettingFlag, settingFlags } from "./config/environment.js";

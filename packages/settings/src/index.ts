@@ -6,7 +6,7 @@ export {
 	fileSources,
 	resolveCapabilities,
 } from "./capability-settings.js";
-export type { GatewayKey, GatewaySettings } from "./gateway-settings.js";
+export type { GatewayKey, GatewayRequest, GatewaySettings, GatewayTarget } from "./gateway-settings.js";
 export {
 	addresses,
 	bytes,

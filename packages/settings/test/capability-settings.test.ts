@@ -56,6 +56,13 @@ describe("the settings of capabilities", () => {
 		expect(resolve({ gateway }).gateway).toEqual({
 			expose: ["my-app/*"],
 			serve: [],
+			actors: {},
+			runs: [],
+			maxMessage: 2 ** 20,
+			maxUnread: 4 * 2 ** 20,
+			maxSubscriptions: 100,
+			maxConnections: 50_000,
+			messagesPerSecond: 1_000,
 			strictNumbers: false,
 			origins: new Set(["https://app.example"]),
 			maxBody: 1_024,

@@ -7,7 +7,7 @@ import { declareTypes } from "../client/declare-types.js";
 import type { Client } from "../clients.js";
 import { functionServices } from "../grpc/function-services.js";
 import { protoText } from "../grpc/service-definitions.js";
-import { openApi } from "./open-api.js";
+import { type ApiOptions, openApi } from "./open-api.js";
 
 export interface ServedDocument {
 	readonly type: string;
@@ -19,10 +19,18 @@ const PLAIN = "text/plain; charset=utf-8";
 /** Undefined if there is no such document at the path. @throws SKEIN_GATEWAY_TYPES */
 export async function generatedDocument(
 	path: string,
-	{ name, functions }: Client,
+	{ name, functions, actors }: Client,
+	served: Pick<ApiOptions, "prefix" | "needsToken" | "hasRuns">,
 ): Promise<ServedDocument | undefined> {
-	if (path === "/openapi.json")
-		return { type: "application/json", text: JSON.stringify(openApi(await functions.all(), name !== "")) };
+	if (path === "/openapi.json") {
+		const options = {
+			...served,
+			needsKey: name !== "",
+			methods: await actors.all(),
+			broadcasters: actors.broadcasters,
+		};
+		return { type: "application/json", text: JSON.stringify(openApi(await functions.all(), options)) };
+	}
 	if (path === "/client.d.mts") return { type: PLAIN, text: declareTypes(await functions.all()) };
 	if (!path.endsWith(".proto")) return undefined;
 	const service = functionServices(await functions.all()).find(({ file }) => path === `/${file}`);

@@ -5,16 +5,17 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { nextTurn, realClock, SkeinError, type Timer } from "@skein/kernel";
+import { nextTurn, SkeinError } from "@skein/kernel";
 import type { JoinHandle, StreamHandle } from "@skein/runtime";
 import type { GatewaySettings } from "@skein/runtime/config";
-import { readCallContext } from "../call-context.js";
+import { type CallContext, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
 import type { ExposedFunction } from "../exposed-functions.js";
 import { parseJson } from "../json/parse-json.js";
 import { writeJson } from "../json/write-json.js";
 import type { CallLimits } from "./call-limits.js";
-import { endWith, type HttpResponse, problemOf } from "./problems.js";
+import { errorEvent, startEvents } from "./event-streams.js";
+import { endWith, type HttpResponse } from "./problems.js";
 import { BYTES_TYPE, decodeText, rawBytes, readBody } from "./read-body.js";
 import { respondOnce } from "./response-cache.js";
 
@@ -41,30 +42,49 @@ export async function handleCall(
 		const body = await readBody(request, settings.maxBody);
 		await endOfTurn();
 		const fn = found instanceof Promise ? await found : found;
-		const args = rawBytes.areSent(request.headers)
-			? rawBytes.toArguments(fn, body)
-			: readJsonArguments(fn, decodeText(body, request.headers["content-type"]));
-		// The client may have disconnected while it waited for the types.
-		if (response.destroyed) return;
-		const write = (value: unknown): string => writeJson(value, fn.isPlain);
-		if (fn.result.kind === "stream")
-			return await sendEvents(abortOnClose(response, fn.stream(args, context)), response, headers, write);
-		const toResponse = (value: unknown): HttpResponse => {
-			const bytes = rawBytes.areWanted(request.headers) ? rawBytes.ofResult(value) : undefined;
-			if (bytes !== undefined) return { status: 200, headers: { "content-type": BYTES_TYPE }, body: bytes };
-			return { status: 200, headers: JSON_TYPE, body: write(value) };
-		};
-		const call = (): JoinHandle<unknown> => fn.call(args, context);
-		const { key } = context;
-		const type = `HTTP ${request.headers["content-type"] ?? ""}`;
-		const reply =
-			key === undefined
-				? toResponse(await abortOnClose(response, call()))
-				: await respondOnce({ id, client, key, type, body, call }, toResponse);
-		send(response, reply, headers);
+		await respondToCall(request, response, { fn, body, context, headers, scope: () => client, outlivesClient: false });
 	} finally {
 		limits.leave();
 	}
+}
+
+export interface AdmittedCall extends Pick<CallRequest, "headers"> {
+	readonly fn: ExposedFunction;
+	readonly body: Buffer;
+	readonly context: CallContext;
+	/** Whether the call continues after a disconnect. A stream never does. */
+	readonly outlivesClient: boolean;
+	/** The scope of an idempotency key. */
+	scope(): Pick<Client, "name" | "responses">;
+}
+
+/** @throws errors that the caller must send as problem details */
+export async function respondToCall(
+	request: IncomingMessage,
+	response: ServerResponse,
+	{ fn, body, context, headers, scope, outlivesClient }: AdmittedCall,
+): Promise<void> {
+	const args = rawBytes.areSent(request.headers)
+		? rawBytes.toArguments(fn, body)
+		: readJsonArguments(fn, decodeText(body, request.headers["content-type"]));
+	// The client may have disconnected while it waited for the types.
+	if (response.destroyed) return;
+	const write = (value: unknown): string => writeJson(value, fn.isPlain);
+	if (fn.result.kind === "stream")
+		return await sendEvents(abortOnClose(response, fn.stream(args, context)), response, headers, write);
+	const toResponse = (value: unknown): HttpResponse => {
+		const bytes = rawBytes.areWanted(request.headers) ? rawBytes.ofResult(value) : undefined;
+		if (bytes !== undefined) return { status: 200, headers: { "content-type": BYTES_TYPE }, body: bytes };
+		return { status: 200, headers: JSON_TYPE, body: write(value) };
+	};
+	const call = (): JoinHandle<unknown> => fn.call(args, context);
+	const { key } = context;
+	const type = `HTTP ${request.headers["content-type"] ?? ""}`;
+	const reply =
+		key === undefined
+			? toResponse(await (outlivesClient ? call() : abortOnClose(response, call())))
+			: await respondOnce({ id: fn.id, client: scope(), key, type, body, call }, toResponse);
+	send(response, reply, headers);
 }
 
 /**
@@ -76,6 +96,11 @@ function send(
 	{ status, headers, body }: HttpResponse,
 	common: HttpResponse["headers"],
 ): void {
+	// Middleware that wraps `writeHead`, such as a logger, may not understand the array.
+	if (Object.hasOwn(response, "writeHead")) {
+		endWith(response.writeHead(status, { ...common, ...headers, "content-length": Buffer.byteLength(body) }), body);
+		return;
+	}
 	const all = ["content-length", String(Buffer.byteLength(body))];
 	for (const name in common) all.push(name, common[name]!);
 	for (const name in headers) all.push(name, headers[name]!);
@@ -114,9 +139,6 @@ function readJsonArguments(fn: ExposedFunction, text: string): unknown[] {
 	throw new SkeinError("SKEIN_GATEWAY_BODY", `the body must be a JSON array of the arguments: ${fn.type}`);
 }
 
-/** Proxies close idle connections, so an event stream sends a comment at this interval. */
-const KEEP_ALIVE_MS = 15_000;
-
 /**
  * Sends a stream as server-sent events: an unnamed event for each value, then `end` with the return value or `error`
  * with the problem details.
@@ -129,30 +151,19 @@ async function sendEvents(
 	write: (value: unknown) => string,
 ): Promise<void> {
 	const first = await stream.next();
-	response.writeHead(200, { ...headers, "content-type": "text/event-stream" });
-	let keepAlive: Timer;
-	const scheduleKeepAlive = (): void => {
-		keepAlive = realClock.schedule(KEEP_ALIVE_MS, () => {
-			// A slow client may still be reading a stream that has ended.
-			if (!response.writableEnded) response.write(":\n\n");
-			scheduleKeepAlive();
-		});
-	};
-	scheduleKeepAlive();
+	startEvents(response, headers);
 	async function* events(): AsyncGenerator<string> {
 		try {
 			let next = first;
 			for (; next.done !== true; next = await stream.next()) yield `data: ${write(next.value)}\n\n`;
 			yield `event: end\ndata: ${write(next.value)}\n\n`;
 		} catch (error) {
-			yield `event: error\ndata: ${JSON.stringify(problemOf(error))}\n\n`;
+			yield errorEvent(error);
 		}
 	}
 	try {
 		await pipeline(Readable.from(events()), response);
 	} catch {
 		// The client has disconnected, which aborts the stream.
-	} finally {
-		keepAlive!.cancel();
 	}
 }

@@ -8,6 +8,7 @@ import { realClock, type Timer } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
 import { MAX_UNREAD_BYTES, type McpServer } from "../mcp/mcp-server.js";
 import { SESSION_VERSIONS } from "../mcp/versions.js";
+import type { Sessions } from "../sessions.js";
 import type { CallLimits } from "./call-limits.js";
 import { endWith } from "./problems.js";
 import { decodeText, readBody } from "./read-body.js";
@@ -16,6 +17,7 @@ export interface McpHttpRequest {
 	/** The client's name. */
 	readonly client: string;
 	readonly server: McpServer;
+	readonly sessions: Sessions;
 	readonly limits: CallLimits;
 	readonly settings: Pick<GatewaySettings, "maxBody" | "timeout">;
 	readonly headers: Readonly<Record<string, string>>;
@@ -25,7 +27,7 @@ export interface McpHttpRequest {
 export async function handleMcp(
 	request: IncomingMessage,
 	response: ServerResponse,
-	{ client, server, limits, settings, headers }: McpHttpRequest,
+	{ client, server, sessions, limits, settings, headers }: McpHttpRequest,
 ): Promise<void> {
 	limits.enter(client || (request.socket.remoteAddress ?? ""));
 	let abandoned: Timer | undefined;
@@ -50,7 +52,13 @@ export async function handleMcp(
 				response.writeHead(200, { ...responseHeaders, "content-type": EVENT_STREAM_TYPE, "x-accel-buffering": "no" });
 			response.write(eventOf(message));
 		};
-		const reply = await server.handle(text, { name, signal: disconnected.signal, headers: request.headers, notify });
+		const reply = await server.handle(text, {
+			name,
+			signal: disconnected.signal,
+			headers: request.headers,
+			notify,
+			openSession: () => sessions.ofRequest(request),
+		});
 		if (response.headersSent) endWith(response, reply === undefined ? "" : eventOf(reply.text));
 		else if (reply === undefined) response.writeHead(202, responseHeaders).end();
 		else

@@ -4,22 +4,14 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { SkeinError } from "@skein/kernel";
+import type { StoredRuns } from "../backend.js";
 import type { Client, Clients } from "../clients.js";
 import { parseUntypedJson } from "../json/parse-json.js";
 import type { CallLimits } from "./call-limits.js";
 import { decodeText, readBody } from "./read-body.js";
 
-/** The workflow runs in the program's store. */
-export interface StoredRuns {
-	/** The id of the run's function. @throws SKEIN_DURABLE_UNKNOWN */
-	functionOf(run: string): Promise<string>;
-	/** Whether the run has created a link with this secret. */
-	hasLink(run: string, signal: string, secret: string): Promise<boolean>;
-	/** @throws SKEIN_DURABLE_UNKNOWN, also if the run has ended */
-	signal(run: string, signal: string, value: unknown): Promise<void>;
-}
-
 export interface SignalRequest {
+	readonly path: string;
 	readonly clients: Clients;
 	readonly runs: StoredRuns;
 	readonly limits: CallLimits;
@@ -33,10 +25,10 @@ const PATH = /^\/runs\/([^/]+)\/signals\/([^/]+)$/;
 export async function handleSignal(
 	request: IncomingMessage,
 	response: ServerResponse,
-	{ clients, runs, limits, maxBody, headers }: SignalRequest,
+	{ path, clients, runs, limits, maxBody, headers }: SignalRequest,
 ): Promise<void> {
-	const { pathname, searchParams } = new URL(request.url ?? "", "http://gateway");
-	const [, run = "", name = ""] = PATH.exec(pathname) ?? [];
+	const { searchParams } = new URL(request.url ?? "", "http://gateway");
+	const [, run = "", name = ""] = PATH.exec(path) ?? [];
 	const signal = decodeURIComponent(name);
 	const secret = searchParams.get("secret");
 	// Requests with a secret are rate-limited too, which slows down guessing.
@@ -54,7 +46,7 @@ export async function handleSignal(
 }
 
 const mayCall = async ({ functions }: Client, runs: StoredRuns, run: string): Promise<boolean> =>
-	functions.ids.includes(await runs.functionOf(run));
+	functions.ids.includes((await runs.functionOf(run)).function);
 
 /** The same error for a run that does not exist and for one that the client may not see. */
 const unknownRun = (run: string): SkeinError =>

@@ -85,6 +85,7 @@ export interface Problem {
 
 /** The errors that have a specific status. Any other error of Skein gets 503 if it is retryable, and otherwise 500. */
 const STATUS: Partial<Record<ErrorCode, number>> = {
+	SKEIN_ACTOR_KEY: 400,
 	SKEIN_CONTRACT_VIOLATION: 422,
 	SKEIN_DURABLE_UNKNOWN: 404,
 	SKEIN_GATEWAY_ACCESS: 401,
@@ -133,4 +134,12 @@ export function problemOf(error: unknown): Problem {
 		...(typeof name === "string" ? { name } : {}),
 		...(typeof code === "string" ? { code } : {}),
 	};
+}
+
+/** @throws SKEIN_GATEWAY_METHOD */
+export function requireMethod({ method = "" }: IncomingMessage, ...allowed: readonly string[]): void {
+	if (allowed.includes(method)) return;
+	throw new HttpError("SKEIN_GATEWAY_METHOD", `the method ${method} is not allowed here; use ${allowed[0]}`, {
+		allow: allowed.join(", "),
+	});
 }

@@ -4,18 +4,28 @@ import { SkeinError, textEncodingOf } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
 import type { ExposedFunction } from "../exposed-functions.js";
 import { bufferTypes } from "../json/write-json.js";
+import { parsedBody } from "./parsed-body.js";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
-/** @throws SKEIN_GATEWAY_SIZE, SKEIN_GATEWAY_ENCODING */
-export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
-	checkHeaders(request, maxBytes);
-	const chunks = await collect(request, maxBytes);
+/**
+ * @param setting the name of the limit
+ * @throws SKEIN_GATEWAY_SIZE, SKEIN_GATEWAY_ENCODING, SKEIN_GATEWAY_BODY
+ */
+export async function readBody(request: IncomingMessage, maxBytes: number, setting = "maxBody"): Promise<Buffer> {
+	checkHeaders(request, maxBytes, setting);
+	if (request.readableEnded) {
+		const body = parsedBody(request);
+		if (body.length > maxBytes) throw tooLarge(maxBytes, setting);
+		return body;
+	}
+	if (request.destroyed) throw new SkeinError("SKEIN_GATEWAY_BODY", "the client has disconnected");
+	const chunks = await collect(request, maxBytes, setting);
 	return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
 }
 
 /** Avoids `for await`: leaving that loop closes the connection, so the client could not read the error. */
-function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer[]> {
+function collect(request: IncomingMessage, maxBytes: number, setting: string): Promise<Buffer[]> {
 	return new Promise((resolve, reject) => {
 		const chunks: Buffer[] = [];
 		let length = 0;
@@ -25,24 +35,24 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer[]> 
 			else {
 				request.removeAllListeners("data");
 				chunks.length = 0;
-				reject(tooLarge(maxBytes));
+				reject(tooLarge(maxBytes, setting));
 			}
 		});
 		request.on("end", () => resolve(chunks));
-		request.on("error", reject);
+		request.on("error", reject).resume();
 	});
 }
 
 /** Makes the checks that are possible before the body is sent. */
-export function checkHeaders({ headers }: IncomingMessage, maxBytes: number): void {
-	if (Number(headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);
+export function checkHeaders({ headers }: IncomingMessage, maxBytes: number, setting = "maxBody"): void {
+	if (Number(headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes, setting);
 	const encoding = headers["content-encoding"] ?? "identity";
 	if (encoding !== "identity")
 		throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body is compressed (${encoding}); send it uncompressed`);
 }
 
-const tooLarge = (maxBytes: number): SkeinError =>
-	new SkeinError("SKEIN_GATEWAY_SIZE", `the body exceeds the limit of ${maxBytes} bytes (gateway.maxBody)`);
+const tooLarge = (maxBytes: number, setting: string): SkeinError =>
+	new SkeinError("SKEIN_GATEWAY_SIZE", `the body exceeds the limit of ${maxBytes} bytes (gateway.${setting})`);
 
 /**
  * If the header and the bytes disagree about the encoding, the bytes decide.

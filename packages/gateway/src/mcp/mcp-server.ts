@@ -7,6 +7,7 @@ import { listenForAbort, SKEIN_VERSION } from "@skein/kernel";
 import { type RequestHeaders, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
 import { LongInteger, parseJson } from "../json/parse-json.js";
+import type { Session } from "../sessions.js";
 import { callTool, type Progress, type Tool, toolsOf } from "./tools.js";
 import {
 	CODES,
@@ -37,6 +38,8 @@ export interface Agent {
 	readonly isGarbled?: boolean;
 	/** Sends a notification before the response. */
 	notify(text: string): void;
+	/** For the call of an actor. */
+	openSession(): Session;
 }
 
 export interface McpResponse {
@@ -115,7 +118,8 @@ export class McpServer {
 		if (!isStateless && method === "ping") return {};
 		if (method !== "tools/list" && method !== "tools/call")
 			throw new InvalidRequest(CODES.method, `unknown method ${method}`, { status: isStateless ? 404 : 200 });
-		this.#tools ??= this.#client.functions.all().then(toolsOf);
+		const { functions, actors } = this.#client;
+		this.#tools ??= Promise.all([functions.all(), actors.all()]).then((all) => toolsOf(all.flat()));
 		const tools = await this.#tools;
 		if (method === "tools/list")
 			return { tools: [...tools.values()].map(({ description }) => description), ...(isStateless && CACHE_HINTS) };
@@ -125,7 +129,11 @@ export class McpServer {
 		return this.#call(tool, request, agent);
 	}
 
-	async #call(tool: Tool, { params, meta }: McpRequest, { signal, headers, notify }: Agent): Promise<object> {
+	async #call(
+		tool: Tool,
+		{ params, meta }: McpRequest,
+		{ signal, headers, notify, openSession }: Agent,
+	): Promise<object> {
 		const { progressToken, traceparent, tracestate } = meta;
 		let isDone = false;
 		const notifyProgress = (progress: Progress): void => {
@@ -136,6 +144,7 @@ export class McpServer {
 			const context = readCallContext({ ...headers, ...(traceparent !== undefined && { traceparent, tracestate }) });
 			const toolCall = {
 				client: this.#client,
+				openSession,
 				context,
 				signal,
 				onProgress: progressToken === undefined ? undefined : notifyProgress,

@@ -11,6 +11,7 @@ import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
 import { type Clock, realClock, splitLines, untilAborted } from "@skein/kernel";
 import type { Client } from "../clients.js";
+import type { Sessions } from "../sessions.js";
 import { MAX_UNREAD_BYTES, McpServer } from "./mcp-server.js";
 
 const DRAIN_TIMEOUT_MS = 8_000;
@@ -24,7 +25,7 @@ export interface AgentStreams {
 
 /** Resolves after the agent has closed either stream: with "answered" if it has got all responses. */
 export async function serveAgent(
-	client: Client,
+	{ client, sessions }: { readonly client: Client; readonly sessions: Sessions },
 	{ input, output }: AgentStreams,
 	clock: Clock = realClock,
 ): Promise<"answered" | "aborted"> {
@@ -33,7 +34,8 @@ export async function serveAgent(
 	const notify = (text: string): void => {
 		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
 	};
-	const agent = { name: "", signal: ended.signal, headers: undefined, notify };
+	const openSession = () => sessions.open({ request: undefined });
+	const agent = { name: "", signal: ended.signal, headers: undefined, notify, openSession };
 	// `closeAgentOutput` reports the error.
 	output.on("error", () => ended.abort());
 	const responses = new Set<Promise<void>>();
@@ -52,7 +54,7 @@ export async function serveAgent(
 		}
 		const answered = Promise.all(responses);
 		// No call starts before the types are known, which can take longer than the timeout in a large project.
-		await Promise.race([answered, Promise.allSettled([client.functions.all()])]);
+		await Promise.race([answered, Promise.allSettled([client.functions.all(), client.actors.ready])]);
 		const timer = clock.schedule(DRAIN_TIMEOUT_MS, () => ended.abort());
 		await answered;
 		timer.cancel();

@@ -1,17 +1,19 @@
 /**
- * Describes functions as MCP tools, and calls them. Tool names use only characters that all agents accept, and
- * arguments are named after the function's parameters.
+ * Describes functions and methods of actors as MCP tools, and calls them. Tool names use only characters that all
+ * agents accept, and arguments are named after the function's parameters.
  */
 import { errorMessage, SkeinError } from "@skein/kernel";
 import { type JsonSchema, jsonSchema } from "@skein/macros/types";
 import type { CallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
-import type { ExposedFunction } from "../exposed-functions.js";
+import type { ExposedMethod } from "../exposed-actors.js";
+import type { ExposedFunction, Signature } from "../exposed-functions.js";
 import { resultOnce } from "../http/response-cache.js";
 import { writeJson } from "../json/write-json.js";
+import type { Session } from "../sessions.js";
 
 export interface Tool {
-	readonly fn: ExposedFunction;
+	readonly fn: ExposedFunction | ExposedMethod;
 	/** The tool's entry in `tools/list`. */
 	readonly description: {
 		readonly name: string;
@@ -20,7 +22,7 @@ export interface Tool {
 		readonly inputSchema: JsonSchema;
 	};
 	/**
-	 * Converts named arguments to positional ones.
+	 * Converts named arguments to positional ones. For a method, the first one is the key of the actor.
 	 * @throws SKEIN_CONTRACT_VIOLATION
 	 */
 	toArguments(input: unknown): unknown[];
@@ -28,7 +30,7 @@ export interface Tool {
 
 const MAX_NAME_LENGTH = 64;
 
-export function toolsOf(functions: readonly ExposedFunction[]): ReadonlyMap<string, Tool> {
+export function toolsOf(functions: readonly Tool["fn"][]): ReadonlyMap<string, Tool> {
 	const tools = new Map<string, Tool>();
 	for (const fn of functions) {
 		const plain = fn.id.replace(/[^A-Za-z0-9_-]+/g, "_").replace(/^[_-]+/, "");
@@ -38,14 +40,25 @@ export function toolsOf(functions: readonly ExposedFunction[]): ReadonlyMap<stri
 	return tools;
 }
 
-function toolOf(fn: ExposedFunction, name: string): Tool {
-	const { id, parameters, documentation, type } = fn;
+function withActorKey(method: ExposedMethod): Signature {
+	const { names, parameters, documentation, actor } = method;
+	const key = uniqueName(names.includes("key") ? "actorKey" : "key", new Set(names));
+	return {
+		...method,
+		names: [key, ...names],
+		parameters: { ...parameters, items: [{ type: { kind: "string" }, optional: false }, ...parameters.items] },
+		documentation: `${documentation}\n\n\`${key}\` selects the instance of ${actor}.`,
+	};
+}
+
+function toolOf(fn: Tool["fn"], name: string): Tool {
+	const { id, names, parameters, documentation, type } = "actor" in fn ? withActorKey(fn) : fn;
 	const { items, rest } = parameters;
 	const types = [
 		...items.map((one) => one.type),
 		...(rest === undefined ? [] : [{ kind: "array", item: rest } as const]),
 	];
-	const declared = types.map((_, at) => nameOf(fn.names[at], at));
+	const declared = types.map((_, at) => nameOf(names[at], at));
 	const all = portableNames(declared);
 	const properties = all.map((one, at) => [one, jsonSchema(types[at]!, { at: `#/properties/${one}`, isExact: true })]);
 	return {
@@ -114,6 +127,7 @@ export interface Progress {
 
 export interface ToolCall {
 	readonly client: Client;
+	readonly openSession: () => Session;
 	readonly context: CallContext;
 	/** Aborts when the agent cancels the request or disconnects. */
 	readonly signal: AbortSignal;
@@ -125,9 +139,10 @@ export interface ToolCall {
  * Calls a tool, and forwards the task's progress reports or the values of its stream as progress. Resolves with the
  * strings of the result. Rejects with the function's error, or if the arguments are invalid.
  */
-export async function callTool({ fn, toArguments }: Tool, input: unknown, toolCall: ToolCall): Promise<string[]> {
-	const { client, context, signal, onProgress } = toolCall;
-	const args = fn.read(toArguments(input), MAX_ARGUMENTS_LENGTH);
+export async function callTool(tool: Tool, input: unknown, toolCall: ToolCall): Promise<string[]> {
+	const { context, signal, onProgress } = toolCall;
+	const { fn, json, scope } = await admit(tool, input, toolCall);
+	const args = fn.read(json, MAX_ARGUMENTS_LENGTH);
 	const write = (value: unknown): string => (typeof value === "string" ? value : writeJson(value, fn.isPlain));
 	signal.throwIfAborted();
 	if (fn.result.kind === "stream") {
@@ -153,10 +168,22 @@ export async function callTool({ fn, toArguments }: Tool, input: unknown, toolCa
 	};
 	const { key } = context;
 	if (key !== undefined)
-		return [await resultOnce({ id: fn.id, client, key, type: "MCP", body: writeJson(args, false), call }, write)];
+		return [
+			await resultOnce({ id: fn.id, client: scope(), key, type: "MCP", body: writeJson(args, false), call }, write),
+		];
 	const handle = call();
-	signal.addEventListener("abort", () => handle.abort());
+	// An abort can get an actor replaced, so no client may cause one.
+	if (!("actor" in tool.fn)) signal.addEventListener("abort", () => handle.abort());
 	return [write(await handle)];
+}
+
+async function admit({ fn, toArguments }: Tool, input: unknown, { client, openSession }: ToolCall) {
+	if (!("actor" in fn)) return { fn, json: toArguments(input), scope: () => client };
+	const [key, ...json] = toArguments(input);
+	if (typeof key !== "string")
+		throw new SkeinError("SKEIN_CONTRACT_VIOLATION", `${fn.id}: the key of the actor must be a string`);
+	const grant = await openSession().actor(fn.actor, key);
+	return { fn: grant.method(fn.name), json, scope: grant.scope };
 }
 
 /**

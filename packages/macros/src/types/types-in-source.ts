@@ -78,8 +78,8 @@ function typeOfDefault(value: SyntaxNode | undefined): TypeModel {
 
 function readResult(node: SyntaxNode, reader: SourceReader): TypeModel {
 	const written = field(node, "returnType") as TSTypeAnnotation | null;
-	if (written) return reader.read(written.typeAnnotation);
-	if (field(node, "generator") !== true) return ANY;
+	const type = written ? reader.read(written.typeAnnotation) : ANY;
+	if (type.kind === "stream" || field(node, "generator") !== true) return type;
 	return { kind: "stream", item: ANY, returns: undefined, isReadable: false };
 }
 

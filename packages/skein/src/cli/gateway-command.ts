@@ -1,4 +1,4 @@
-/** `skein gateway` offers the exposed functions of a program to clients that are not nodes, until SIGINT or SIGTERM. */
+/** `skein gateway` offers the exposed functions and actors to clients that are not nodes, until SIGINT or SIGTERM. */
 import "../internal/services.js";
 import "../internal/control.js";
 import { Socket } from "node:net";
@@ -7,8 +7,14 @@ import { KeepAlive, parseDuration, SkeinError } from "@skein/kernel";
 import { type HttpAddress, parseHttpAddress } from "@skein/kernel/http";
 import { outliveOutput } from "@skein/pool/thread";
 import { Runtime } from "@skein/runtime";
-import { configFromFlags, loadConfig, mergeConfig, type ResolvedConfig } from "@skein/runtime/config";
-import { storedRuns } from "../internal/dashboard-jobs.js";
+import {
+	configFromFlags,
+	type GatewaySettings,
+	loadConfig,
+	mergeConfig,
+	type ResolvedConfig,
+} from "@skein/runtime/config";
+import { gatewayBackend } from "../internal/gateway-backend.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { respondOnOwnPipe } from "./respond-on-own-pipe.js";
@@ -17,7 +23,7 @@ import { hasTerminal, stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
 
 const FLAGS = {
-	...configFlags("entry", "expose", "serve", "transport", "seed", "threads", "insecure"),
+	...configFlags("entry", "expose", "expose-actor", "expose-runs", "serve", "transport", "seed", "threads", "insecure"),
 	http: { type: "string", help: "address for HTTP; default 127.0.0.1:8080" },
 	grpc: { type: "string", help: "address for gRPC, such as 127.0.0.1:8081; default: off" },
 	mcp: {
@@ -57,27 +63,31 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const rpcAddress = flags.grpc === undefined ? undefined : addressOf("--grpc", flags.grpc as string, config);
 	const { files, functions } = offerEntries(config.entry);
 	warnOfProgramReads(config.node.name, { files, functions });
-	const { Clients, closeAgentOutput, findTypes, openAgentOutput, serveAgent, serveGrpc, serveHttp } = await import(
-		"@skein/gateway"
-	);
+	const { Clients, closeAgentOutput, openAgentOutput, readProgram, Sessions, serveAgent, serveGrpc, serveHttp } =
+		await import("@skein/gateway");
 	const answers = wholeNumber(flags["answers-to"], "answers-to");
 	const requests = wholeNumber(flags["requests-from"], "requests-from");
 	const output = answers === undefined ? undefined : openAgentOutput(answers);
 	const settings = config.gateway!;
+	if (httpAddress?.isOwn === false) requireAuthentication(settings, httpAddress);
+	const program = readProgram({ files, functions }, settings, (message) => printError(`skein: ${message}`));
 	// The nodes of Python processes are in this process, and dial this one.
 	const listen = config.listen ?? (settings.serve.length > 0 ? "memory://" : undefined);
 	const runtime = new Runtime({ ...config, listen, program: files });
-	const known = functions.map(({ id }) => id);
-	const types = findTypes(files, functions);
-	types.catch(({ message }: Error) => printError(`skein: ${message}`));
-	const clients = new Clients({ runtime, known, types, settings });
+	const clients = new Clients({ ...program, runtime, settings });
+	const backend = gatewayBackend(runtime);
 	const offered = clients.unrestricted.functions;
 	const input = output && (requests === undefined ? process.stdin : new Socket({ fd: requests, writable: false }));
 	let isWhole = true;
 	try {
-		const agent = input && output && serveAgent(clients.unrestricted, { input, output });
-		const server =
-			httpAddress === undefined ? undefined : await serveHttp(clients, settings, httpAddress, storedRuns(runtime));
+		const agent =
+			input &&
+			output &&
+			serveAgent(
+				{ client: clients.unrestricted, sessions: new Sessions(clients, backend, settings) },
+				{ input, output },
+			);
+		const server = httpAddress === undefined ? undefined : await serveHttp({ clients, backend, settings }, httpAddress);
 		const rpc =
 			rpcAddress === undefined
 				? undefined
@@ -91,7 +101,8 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 						listenAt: rpcAddress,
 					});
 		if (rpc !== undefined) print(`gRPC at ${rpc.address}`);
-		print(`${summaryOf(offered.ids, known)} ${server === undefined ? "for an agent" : `at ${server.origin}`}`);
+		const summary = summaryOf(offered.ids, program.known, Object.keys(settings.actors));
+		print(`${summary} ${server === undefined ? "for an agent" : `at ${server.origin}`}`);
 		await runtime.ready;
 		process.send?.({ ready: server?.origin, grpc: rpc?.address, node: runtime.address });
 		alive.hold();
@@ -121,11 +132,21 @@ async function importGrpc(): Promise<typeof Grpc> {
 	}
 }
 
-function summaryOf(offered: readonly string[], known: readonly string[]): string {
+function summaryOf(offered: readonly string[], known: readonly string[], actors: readonly string[]): string {
+	if (actors.length > 0) return `${offered.length} of ${known.length} functions and the actors ${actors.join(", ")}`;
 	if (known.length === 0) return "no functions, because no --entry names a module that has any,";
 	if (offered.length > 0) return `${offered.length} of ${known.length} functions`;
 	const example = `${known[0]!.slice(0, known[0]!.lastIndexOf("/"))}/*`;
 	return `none of ${known.length} functions, because none is exposed (gateway: { expose: ["${example}"] } in the configuration),`;
+}
+
+/** @throws SKEIN_TRANSPORT_INSECURE */
+function requireAuthentication({ actors, runs, authorize, keys }: GatewaySettings, { written }: HttpAddress): void {
+	if (authorize !== undefined || keys !== undefined || Object.keys(actors).length + runs.length === 0) return;
+	throw new SkeinError(
+		"SKEIN_TRANSPORT_INSECURE",
+		`--http is ${written}, but actors and runs are served only on loopback unless gateway.authorize or gateway.keys is set; \`authorize: () => true\` admits everybody`,
+	);
 }
 
 /** @throws SKEIN_CONFIG_INVALID, SKEIN_TRANSPORT_INSECURE */

@@ -26,13 +26,17 @@ export interface OfferedEntries {
 	readonly built: readonly string[];
 }
 
-/** @throws UsageError, and the errors of the macro */
-export function offerEntries(entries: readonly string[]): OfferedEntries {
+/**
+ * With `onlyUnknown`, functions that this process has registered stay as they are.
+ * @throws UsageError, and the errors of the macro
+ */
+export function offerEntries(entries: readonly string[], { onlyUnknown = false } = {}): OfferedEntries {
 	const files = entries.map(entryFile);
 	const { functions, classModules, problems, built, reached, dataEntry } = knownFunctions(files);
 	if (dataEntry !== undefined) rememberFiles(reached);
 	for (const module of classModules) addClassModule(module);
-	for (const one of functions) registerElsewhere(one, { bySyntax: true });
+	for (const one of functions)
+		if (!onlyUnknown || findFunctionById(one.id) === undefined) registerElsewhere(one, { bySyntax: true });
 	if (dataEntry !== undefined && findFunctionById(DATASET_TASK.id) === undefined)
 		registerElsewhere({ ...DATASET_TASK, module: dataEntry });
 	for (const { message } of problems) printError(`skein: could not serve the functions of a module: ${message}`);

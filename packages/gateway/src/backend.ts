@@ -1,0 +1,71 @@
+/** What the gateway needs of actors and workflows. It does not import their packages. */
+import type { JoinHandle, StreamHandle } from "@skein/runtime";
+
+export interface Backend {
+	readonly actors: KeyedActors;
+	readonly runs: StoredRuns;
+}
+
+export interface ActorTarget {
+	/** The id of the class. */
+	readonly actor: string;
+	readonly key: string;
+}
+
+export interface KeyedActors {
+	/** Activates nothing. @throws SKEIN_ACTOR_KEY */
+	open(target: ActorTarget): ServedActor;
+	/** All listeners of an actor share one subscription, and get the same batches. */
+	listen(options: ActorTarget & ActorListener): ActorSubscription;
+}
+
+/** Keeps its calls in order. `currentClient()` returns `client`. */
+export interface ServedActor {
+	call(method: string, args: readonly unknown[], client: { readonly identity: unknown }): JoinHandle<unknown>;
+	stream(method: string, args: readonly unknown[], client: { readonly identity: unknown }): StreamHandle<unknown>;
+}
+
+export interface ActorListener {
+	/** The position after which to resume. */
+	readonly after?: string | undefined;
+	/** Must not throw. The first batch comes just before `ready`, even if it has no events. */
+	onBatch(batch: EventBatch): void;
+	/** The subscription has ended after `ready`. */
+	onError(error: unknown): void;
+}
+
+export interface ActorSubscription {
+	readonly ready: Promise<void>;
+	close(): void;
+}
+
+export interface EventBatch {
+	/** Reading `value` decodes it, which may throw. */
+	readonly events: readonly { readonly position: string; readonly value: unknown }[];
+	/** How many events before these the listener has missed. */
+	readonly missed: number;
+	/** The position after this batch. */
+	readonly position: string;
+}
+
+/** A value of a run's stream, or a mark that takes back the values of `step` from the offset `discardFrom` on. */
+export interface RunItem {
+	readonly offset: number;
+	readonly value?: unknown;
+	readonly step?: string;
+	readonly discardFrom?: number | undefined;
+}
+
+/** The workflow runs in the program's store. */
+export interface StoredRuns {
+	/** The id of the run's function, and the run's key. @throws SKEIN_DURABLE_UNKNOWN */
+	functionOf(run: string): Promise<{ readonly function: string; readonly key: string }>;
+	/** Whether the run has created a link with this secret. */
+	hasLink(run: string, signal: string, secret: string): Promise<boolean>;
+	/** @throws SKEIN_DURABLE_UNKNOWN, also if the run has ended */
+	signal(run: string, signal: string, value: unknown): Promise<void>;
+	status(run: string): Promise<string>;
+	state(run: string): Promise<unknown>;
+	/** Ends with the run, and fails when the signal fires. */
+	stream(run: string, from: number, signal: AbortSignal): AsyncIterable<RunItem>;
+}

@@ -1,0 +1,170 @@
+/**
+ * Decides which actors and runs a client may use, for all protocols. A session lasts for one HTTP request or one
+ * WebSocket connection.
+ *
+ * S1  `authorize` decides if there is one, and otherwise the API keys do. With neither, the client must be on loopback.
+ * S2  nothing is sent to an actor before that decision, and no decision outlives its session.
+ */
+import { createHmac, randomBytes } from "node:crypto";
+import type { IncomingMessage } from "node:http";
+import { isSkeinError, SkeinError } from "@skein/kernel";
+import type { GatewayRequest, GatewaySettings } from "@skein/runtime/config";
+import { inTrace } from "@skein/runtime/seam";
+import { createIdentify, type Identify, isLoopback } from "./authorize.js";
+import type { ActorListener, ActorSubscription, ActorTarget, Backend, RunItem, ServedActor } from "./backend.js";
+import { bearerOf, type Client, type Clients } from "./clients.js";
+import { type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
+import { writeJson } from "./json/write-json.js";
+
+export interface Credentials {
+	readonly token?: string | undefined;
+	/** An API key. HTTP has one header for both, so each stands in for the other. */
+	readonly key?: string | undefined;
+	/** Undefined for the agent that has started the gateway. */
+	readonly request: Pick<IncomingMessage, "socket" | "headers"> | undefined;
+}
+
+export interface Session {
+	/** Whom the limits count. It reveals no credentials. */
+	readonly name: string;
+	/** False if the name is an address or an API key, which many users may share. */
+	readonly isUser: boolean;
+	/** Only the API keys decide about functions. @throws SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_UNKNOWN, SKEIN_GATEWAY_TYPES */
+	fn(id: string): ExposedFunction | Promise<ExposedFunction>;
+	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_ACTOR_KEY, SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE */
+	actor(actor: string, key: string): Promise<Grant>;
+	/** @throws SKEIN_DURABLE_UNKNOWN, SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE */
+	run(id: string): Promise<RunGrant>;
+}
+
+/** Access to one actor. Its calls arrive in the order in which they are made. */
+export interface Grant {
+	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_GATEWAY_TYPES */
+	method(name: string): ExposedFunction;
+	/** @throws SKEIN_GATEWAY_UNKNOWN */
+	listen(listener: ActorListener): ActorSubscription;
+	/** The scope of idempotency keys: this actor and this identity. */
+	scope(): Pick<Client, "name" | "responses">;
+}
+
+export interface RunGrant {
+	status(): Promise<string>;
+	state(): Promise<unknown>;
+	stream(from: number, signal: AbortSignal): AsyncIterable<RunItem>;
+}
+
+interface Caller {
+	readonly client: Client;
+	readonly name: string;
+	readonly asked: GatewayRequest;
+	/** Whether the client has to be on loopback, and is not. */
+	readonly isForeign: boolean;
+}
+
+/** With more references to actors than this, the cache of them is cleared. */
+const MAX_CACHED_ACTORS = 10_000;
+
+export class Sessions {
+	readonly #clients: Clients;
+	readonly #backend: Backend;
+	readonly #identify: Identify | undefined;
+	readonly #hasKeys: boolean;
+	/** A reference remembers where its actor is, which saves each HTTP request a lookup. */
+	readonly #actors = new Map<string, ServedActor>();
+	readonly #salt = randomBytes(16);
+
+	constructor(clients: Clients, backend: Backend, { authorize, keys, timeout }: GatewaySettings) {
+		this.#clients = clients;
+		this.#backend = backend;
+		this.#identify = authorize && createIdentify(authorize, timeout);
+		this.#hasKeys = keys !== undefined;
+	}
+
+	/** @throws as `open` */
+	ofRequest(request: IncomingMessage): Session {
+		return this.open({ token: bearerOf(request.headers.authorization), request });
+	}
+
+	/** @throws SKEIN_GATEWAY_ACCESS */
+	open({ token, key = token, request }: Credentials): Session {
+		const needsKey = this.#identify === undefined && request !== undefined;
+		const client = needsKey ? this.#clients.findByKey(key) : this.#clients.unrestricted;
+		const isForeign = needsKey && !this.#hasKeys && !isLoopback(request);
+		const asked = { token: token ?? key, headers: request?.headers ?? {} };
+		const secret = this.#identify && (asked.token ?? asked.headers.cookie);
+		const address = request?.socket.remoteAddress ?? "";
+		const name = secret === undefined ? client.name || address : `client ${this.#digest(secret).slice(0, 12)}`;
+		const caller = { client, name, asked, isForeign };
+		return {
+			name,
+			isUser: secret !== undefined,
+			fn: (id) => this.#clients.findByKey(key).functions.find(id),
+			actor: (actor, key) => this.#grantActor(caller, { actor, key }),
+			run: (id) => this.#grantRun(caller, id),
+		};
+	}
+
+	async #grantActor({ client, name, asked, isForeign }: Caller, { actor, key }: ActorTarget): Promise<Grant> {
+		if (isForeign) throw onlyLoopback();
+		client.actors.checkClass(actor);
+		const served = this.#openActor({ actor, key });
+		const identity = (await this.#identify?.(asked, { actor, key })) ?? (client.name || undefined);
+		await client.actors.ready;
+		return {
+			method: (method) => ({
+				...client.actors.method(actor, method),
+				call: (args, { trace }) => inTrace(trace, () => served.call(method, args, { identity })),
+				stream: (args, context) => {
+					refuseStreamKey(`${actor}#${method}`, context.key);
+					return inTrace(context.trace, () => served.stream(method, args, { identity }));
+				},
+			}),
+			listen: (listener) => {
+				client.actors.checkEvents(actor);
+				return this.#backend.actors.listen({ ...listener, actor, key });
+			},
+			// The identity survives the renewal of a token, but `true` does not tell clients apart.
+			scope: () => ({
+				name: this.#digest(writeJson([key, identity === true ? name : identity], false)),
+				responses: client.responses,
+			}),
+		};
+	}
+
+	async #grantRun({ client, asked, isForeign }: Caller, run: string): Promise<RunGrant> {
+		if (isForeign) throw onlyLoopback();
+		const { runs } = this.#backend;
+		const found = await runs.functionOf(run).catch((error: unknown) => {
+			throw isSkeinError(error, "SKEIN_DURABLE_UNKNOWN") ? unknownRun(run) : error;
+		});
+		if (!client.mayRead(found.function)) throw unknownRun(run);
+		await this.#identify?.(asked, { actor: found.function, key: found.key, run });
+		return {
+			status: () => runs.status(run),
+			state: () => runs.state(run),
+			stream: (from, signal) => runs.stream(run, from, signal),
+		};
+	}
+
+	#openActor(target: ActorTarget): ServedActor {
+		const id = `${target.actor}\n${target.key}`;
+		const served = this.#actors.get(id) ?? this.#backend.actors.open(target);
+		if (this.#actors.size >= MAX_CACHED_ACTORS) this.#actors.clear();
+		this.#actors.set(id, served);
+		return served;
+	}
+
+	#digest(secret: string): string {
+		return createHmac("sha256", this.#salt).update(secret).digest("base64url");
+	}
+}
+
+const onlyLoopback = (): SkeinError =>
+	new SkeinError(
+		"SKEIN_GATEWAY_FOREIGN",
+		"this gateway serves actors and runs only on loopback, because it has neither gateway.authorize nor gateway.keys",
+	);
+
+/** The same error for a run that does not exist and for one that is not exposed. */
+const unknownRun = (run: string): SkeinError =>
+	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${run} is stored, or it is not exposed (gateway.runs)`);
