@@ -51,7 +51,7 @@ function withoutMessage(error: unknown): string {
 	return `${error.name}${/^ +( at .*:\d+:\d+\)?)$/m.exec(frames)?.[1] ?? ""}`;
 }
 
-const LOOPBACK = /^(?:(?:::ffff:)?127\.[\d.]+|::1|\[::1\]|localhost)(?::\d+)?$/i;
+const LOOPBACK = /^(?:::1|(?:(?:::ffff:)?127\.[\d.]+|\[::1\]|localhost)(?::\d+)?)$/i;
 
 /** A reverse proxy on this machine connects over loopback too, so what the headers say of the client also counts. */
 export function isLoopback({ socket, headers }: Pick<IncomingMessage, "socket" | "headers">): boolean {

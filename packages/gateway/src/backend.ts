@@ -21,6 +21,8 @@ export interface KeyedActors {
 
 /** Keeps its calls in order. `currentClient()` returns `client`. */
 export interface ServedActor {
+	/** Resolves when the timeouts of the class are known. Rejects if no node has the class. */
+	readonly ready: Promise<void>;
 	call(method: string, args: readonly unknown[], client: { readonly identity: unknown }): JoinHandle<unknown>;
 	stream(method: string, args: readonly unknown[], client: { readonly identity: unknown }): StreamHandle<unknown>;
 }

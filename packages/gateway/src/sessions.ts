@@ -107,9 +107,9 @@ export class Sessions {
 	async #grantActor({ client, name, asked, isForeign }: Caller, { actor, key }: ActorTarget): Promise<Grant> {
 		if (isForeign) throw onlyLoopback();
 		client.actors.checkClass(actor);
-		const served = this.#openActor({ actor, key });
 		const identity = (await this.#identify?.(asked, { actor, key })) ?? (client.name || undefined);
-		await client.actors.ready;
+		const served = this.#openActor({ actor, key });
+		await Promise.all([client.actors.ready, served.ready]);
 		return {
 			method: (method) => ({
 				...client.actors.method(actor, method),

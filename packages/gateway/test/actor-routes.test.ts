@@ -1,0 +1,186 @@
+// Tests who may use actors and runs over HTTP and MCP, their server-sent events, and the gateway in a program's server.
+import { once } from "node:events";
+import { buffer, json, text } from "node:stream/consumers";
+import { createVirtualClock } from "@skein/testkit";
+import { describe, expect, it, vi } from "vitest";
+import { createIdentify, isLoopback } from "../src/authorize.js";
+import { bearer, fakeGateway, ROOM } from "./fake-gateway.js";
+
+const EVENTS = `${ROOM}/lobby/events`;
+const byToken = { authorize: ({ token }: { token: string | undefined }) => token };
+
+describe("access", () => {
+	it("calls only named methods, and only with valid arguments", async () => {
+		const { ask, say, call } = await fakeGateway({ actors: { "app/Room": ["say", "untyped"] }, maxMessage: 20 });
+		for (const name of ["clear", "constructor", "__proto__"])
+			expect((await ask(`${ROOM}/lobby/${name}`, {}, '["hi"]')).status).toBe(404);
+		expect((await ask("/api/actors/app/Other/lobby/events")).status).toBe(404);
+		expect((await ask(`${ROOM}/lobby/untyped`, {}, "[]")).body.code).toBe("SKEIN_GATEWAY_TYPES");
+		expect((await ask(`${ROOM}/lobby/say`)).status).toBe(405);
+		expect((await say({}, "lobby", "[true]")).body).toMatchObject({ status: 422, pointer: "#/0" });
+		expect((await say({}, "lobby", `["${"a".repeat(20)}"]`)).body.detail).toContain("gateway.maxMessage");
+		expect((await say({}, "100%")).status).toBe(400);
+		expect(call).not.toHaveBeenCalled();
+		expect((await say({}, encodeURIComponent("a/ü %41"))).body).toEqual({ key: "a/ü %41", args: ["hi"] });
+	});
+
+	it("asks authorize for each request, before the actor (S2)", async () => {
+		const authorize = vi.fn(({ token }, { key }) => token === key && { name: token });
+		const { say, ask, call, listeners } = await fakeGateway({ authorize, runs: "app/sell" });
+		expect((await say(bearer("ann"), "ann")).body.identity).toEqual({ name: "ann" });
+		expect((await say(bearer("tom"), "ann")).status).toBe(401);
+		expect((await ask(`${EVENTS}?token=lobby`)).status).toBe(401);
+		expect([call.mock.calls.length, listeners.size]).toEqual([1, 0]);
+		expect((await ask("/api/runs/sell/state", bearer("ann"))).status).toBe(401);
+		expect((await ask("/api/runs/other/state", bearer("17"))).status).toBe(404);
+		expect((await ask("/api/runs/sell/state", bearer("17"))).body).toBe("packed");
+		expect(authorize.mock.lastCall![1]).toEqual({ actor: "app/sell", key: "17", run: "sell" });
+	});
+
+	it("keeps a token out of the response and the warning if authorize throws", async () => {
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const { say } = await fakeGateway({ authorize: ({ token }) => JSON.parse(token!) });
+		const responses = [await say(bearer("hunter2")), await say(bearer("hunter3"))];
+		expect(responses).toMatchObject([{ status: 401 }, { status: 401 }]);
+		expect(warn.mock.calls).toEqual([[expect.stringMatching(/SyntaxError at .*actor-routes/), "SkeinWarning"]]);
+		expect(JSON.stringify([responses, warn.mock.calls])).not.toContain("hunter");
+	});
+
+	it("gives up on an authorize that hangs", async () => {
+		const clock = createVirtualClock();
+		const identify = createIdentify(() => new Promise(() => undefined), 1_000, clock);
+		const identity = identify({ token: "", headers: {} }, { actor: "", key: "" });
+		clock.advance(1_000);
+		await expect(identity).rejects.toMatchObject({ code: "SKEIN_GATEWAY_AUTHORIZE", retryable: true });
+	});
+
+	it("lets the keys decide without authorize (S1)", async () => {
+		const [writer, shop] = ["the-key-of-the-writer", "the-key-of-the-shop"];
+		const keys = { writer: { secret: writer, call: "app/Room#say" }, shop: { secret: shop, call: "app/sell" } };
+		const { say, ask } = await fakeGateway({ keys, runs: "*" });
+		expect([(await say()).status, (await say(bearer(shop))).status]).toEqual([401, 404]);
+		expect((await say(bearer(writer))).body.identity).toBe("writer");
+		for (const path of [EVENTS, "/api/runs/sell/state"]) expect((await ask(path, bearer(writer))).status).toBe(404);
+		expect(JSON.stringify(await ask("/api/openapi.json", bearer(shop)))).not.toContain("Room");
+	});
+
+	it("serves only loopback with neither (S1), and no foreign origin (H1)", async () => {
+		const { say, ask } = await fakeGateway({ origins: ["https://app.example"], runs: "*" });
+		for (const headers of [
+			{ "x-forwarded-for": "127.0.0.1, 192.0.2.1" },
+			{ forwarded: 'for="[2001:db8::1]:80"' },
+			{ host: "app.example" },
+			{ origin: "https://other.example" },
+			{ origin: "null" },
+		])
+			expect([(await say(headers)).status, (await ask("/api/runs/sell/state", headers)).status]).toEqual([403, 403]);
+		expect((await say({ "x-forwarded-for": "::1", origin: "https://app.example" })).status).toBe(200);
+		for (const remoteAddress of ["192.0.2.1", "::1:5", undefined])
+			expect(isLoopback({ socket: { remoteAddress } as never, headers: { host: "localhost" } })).toBe(false);
+		const upgrade = { connection: "upgrade", upgrade: "websocket", origin: "https://other.example" };
+		expect((await ask("/api/socket", upgrade)).status).toBe(403);
+	});
+
+	it.each([byToken, { authorize: () => true }])(
+		"scopes idempotency keys to actor and client (%#)",
+		async (settings) => {
+			const { say, call } = await fakeGateway(settings);
+			for (const [token, key] of ["a1", "a1", "a2", "b1"])
+				await say({ ...bearer(token!), "idempotency-key": "k" }, key);
+			expect(call).toHaveBeenCalledTimes(3);
+		},
+	);
+
+	it("lists methods in OpenAPI and MCP, where authorize decides too", async () => {
+		const { ask } = await fakeGateway(byToken);
+		const { paths, servers } = (await ask("/api/openapi.json")).body;
+		expect(Object.keys(paths)).toEqual(["/actors/app/Room/{key}/say", "/actors/app/Room/{key}/events"]);
+		expect(servers).toEqual([{ url: "/api" }]);
+		const params = { name: "app_Room_say", arguments: { actorKey: "lobby", key: "hi" } };
+		const mcp = async (method: string, headers = {}) =>
+			(await ask("/api/mcp", headers, JSON.stringify({ id: 1, method, params }))).body.result;
+		expect((await mcp("tools/list")).tools).toMatchObject([{ inputSchema: { required: ["actorKey", "key"] } }]);
+		expect((await mcp("tools/call")).isError).toBe(true);
+		const [result] = (await mcp("tools/call", bearer("ann"))).content;
+		expect(JSON.parse(result.text)).toEqual({ key: "lobby", args: ["hi"], identity: "ann" });
+	});
+});
+
+describe("events", () => {
+	it("have ids, report gaps, and end when the gateway closes", async () => {
+		using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const { open, listeners, gateway, say } = await fakeGateway();
+		const received = text(await open(EVENTS, { "last-event-id": "p0" }));
+		const [listener] = listeners;
+		expect(listener!.after).toBe("p0");
+		const cycle: unknown[] = [];
+		cycle.push(cycle);
+		const events = [["a\n\nb", 1n], cycle].map((value, at) => ({ position: `p${at + 3}`, value }));
+		listener!.onBatch({ events, missed: 2, position: "p4" });
+		await gateway.close();
+		expect((await received).trim().split("\n\n")).toEqual([
+			"id: p0",
+			"event: dropped\ndata: 2",
+			'id: p3\ndata: ["a\\n\\nb","1"]',
+			"id: p4\nevent: dropped\ndata: 1",
+		]);
+		expect([listeners.size, (await say()).status]).toEqual([0, 503]);
+	});
+
+	it("count as subscriptions of their client until it leaves, and not as calls", async () => {
+		const { open, listeners } = await fakeGateway({ ...byToken, maxSubscriptions: 1, maxConnections: 2, maxCalls: 1 });
+		const responses = [];
+		for (const token of "aabc") responses.push(await open(EVENTS, bearer(token)));
+		expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 429, 200, 503]);
+		responses[0]!.destroy();
+		await expect.poll(() => listeners.size).toBe(1);
+		expect((await open(EVENTS, bearer("a"))).statusCode).toBe(200);
+	});
+
+	it("drop a client that does not read", async () => {
+		const { open, listeners } = await fakeGateway();
+		await open(EVENTS);
+		const batch = { events: [{ position: "p1", value: "a".repeat(2 ** 20) }], missed: 0, position: "p1" };
+		for (let count = 0; count < 64; count += 1) for (const one of listeners) one.onBatch(batch);
+		await expect.poll(() => listeners.size).toBe(0);
+	});
+
+	it("retain nothing of clients that leave during authorize", async () => {
+		const authorize = async (): Promise<boolean> => {
+			await leave?.();
+			return true;
+		};
+		let leave: (() => unknown) | undefined;
+		const { open, say, server, listeners } = await fakeGateway({ authorize, maxCalls: 1 });
+		for (const send of [() => open(EVENTS), say]) {
+			server.prependOnceListener("request", ({ socket }) => {
+				leave = () => once(socket.destroy(), "close");
+			});
+			await expect(send()).rejects.toThrow();
+		}
+		leave = undefined;
+		expect([(await say()).status, listeners.size]).toEqual([200, 0]);
+	});
+});
+
+describe("in the program's server", () => {
+	it("leaves other paths to the program, and ignores offers of HTTP/2", async () => {
+		const { ask, say } = await fakeGateway();
+		const offer = { connection: "upgrade", upgrade: "h2c" };
+		for (const path of ["/api/", "/api/actors/7", "/api/runs/7", "/apix/mcp", "/mcp"])
+			expect((await ask(path, offer)).body).toBe("of the program");
+		expect((await say(offer)).body.args).toEqual(["hi"]);
+	});
+
+	it.each([json, text, buffer])("reads a body that middleware has parsed, and rounds nothing (%#)", async (parse) => {
+		const { say } = await fakeGateway({}, async (request) => Object.assign(request, { body: await parse(request) }));
+		expect((await say({}, "lobby", '["ü"]')).body.args).toEqual(["ü"]);
+		const { body } = await say({}, "lobby", "[9007199254740993]");
+		expect(body).toMatchObject(parse === json ? { status: 400 } : { args: ["9007199254740993"] });
+	});
+
+	it("refuses a body that middleware has consumed", async () => {
+		const { say } = await fakeGateway({}, text);
+		expect((await say()).body.detail).toContain("before its body parser");
+	});
+});

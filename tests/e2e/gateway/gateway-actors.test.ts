@@ -1,0 +1,141 @@
+// Tests real actors and runs over plain HTTP: through `skein gateway`, and through the servers of examples/servers.
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { createServer } from "vite";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { ROOT } from "../../support/install-skein.js";
+import { CLI } from "../../support/start-node.js";
+import { userProject } from "../../support/user-project.js";
+
+const ROOM = `import { actor, currentActor, currentClient, distributed } from "skein";
+import { currentRun, currentStep, durable, step, waitFor } from "skein/durable";
+
+export const answer = distributed({ idempotent: true }, async (): Promise<void> => {
+	await currentRun().setState({ at: new Date(0) });
+	await step("model", async () => {
+		await currentRun().write(\`attempt \${currentStep().attempt}\`);
+		if (currentStep().attempt === 0) throw new Error("overloaded");
+	}, { retries: 1, backoff: { from: 1, to: 1 } });
+	if (currentRun().key === "open") await waitFor("never");
+});
+
+export class Room {
+	say(text: string): void {
+		currentActor().broadcast(\`\${currentClient()?.identity}: \${text}\`);
+	}
+	async *count(to: number): AsyncGenerator<number, string> {
+		for (let at = 1; at <= to; at += 1) yield at;
+		return "done";
+	}
+	async ask(key: string): Promise<string> {
+		return (await durable({ key }).spawnFn(answer)).id;
+	}
+}
+actor(Room);
+`;
+const HEADERS = { authorization: "Bearer ann", "content-type": "application/json" };
+
+const post = (url: string, ...args: unknown[]): Promise<Response> =>
+	fetch(url, { method: "POST", headers: HEADERS, body: JSON.stringify(args) });
+
+const get = (url: string, after = ""): Promise<Response> =>
+	fetch(url, { headers: { ...HEADERS, "last-event-id": after } });
+
+/** Reads the first event that has data, and disconnects. */
+async function firstEvent(response: Response): Promise<{ id: string; data: unknown }> {
+	let text = "";
+	for await (const piece of response.body!.pipeThrough(new TextDecoderStream())) {
+		text += piece;
+		const [, id, data] = /id: (.*)\ndata: (.*)\n\n/.exec(text) ?? [];
+		if (id !== undefined) return { id, data: JSON.parse(data!) };
+	}
+	throw new Error(`there is no event in ${text}`);
+}
+
+/** Runs `skein …` in a project until it has printed its origin. */
+async function start(files: Record<string, string>, ...args: string[]) {
+	const project = userProject(files);
+	for (const name of ["express", "fastify", "hono", "@hono"])
+		symlinkSync(join(ROOT, "node_modules", name), join(project.folder, "node_modules", name));
+	const env = { ...process.env, PORT: "0", SKEIN_POOL_THREADS: "1" };
+	const child = fork(CLI, args, { cwd: project.folder, env, stdio: ["ignore", "pipe", "inherit", "ipc"] });
+	const closed = once(child, "close");
+	onTestFinished(async () => {
+		child.kill();
+		await closed;
+		project[Symbol.dispose]();
+	});
+	const [line] = await Promise.race([once(createInterface(child.stdout!), "line"), closed]);
+	return { child, closed, origin: /http:\S+/.exec(line)![0] };
+}
+
+it("the command serves methods, generators, events and runs, and ends their streams when it stops", async () => {
+	const config = "export default { gateway: { authorize: ({ token }) => token } };";
+	const { origin, child, closed } = await start(
+		{ "room.ts": ROOM, "skein.config.mjs": config },
+		...["gateway", "--entry", "room.ts", "--http", "127.0.0.1:0", "--expose-runs", "my-app/answer"],
+		...["--expose-actor", "my-app/Room#say", "--expose-actor", "my-app/Room#count,my-app/Room#ask"],
+	);
+	const room = `${origin}/actors/my-app/Room/lobby`;
+	const events = await get(`${room}/events`);
+	await post(`${room}/say`, "one");
+	const { id, data } = await firstEvent(events);
+	await post(`${room}/say`, "two");
+	expect([data, (await firstEvent(await get(`${room}/events`, id))).data]).toEqual(["ann: one", "ann: two"]);
+	expect(await (await post(`${room}/count`, 1)).text()).toBe('data: 1\n\nevent: end\ndata: "done"\n\n');
+	expect((await post(`${origin}/actors/my-app/Room/${"k".repeat(1_025)}/say`, "")).status).toBe(400);
+
+	const ask = async (key: string) => `${origin}/runs/${await (await post(`${room}/ask`, key)).json()}`;
+	const run = await ask("short");
+	expect(await firstEvent(await get(`${run}/stream`))).toEqual({ id: "0", data: "attempt 0" });
+	expect((await (await get(`${run}/stream`, "0")).text()).match(/^\w.*?(?=\n\n)/gms)).toEqual([
+		'id: 1\nevent: discard\ndata: {"step":"model","discardFrom":0,"offsets":[0]}',
+		'id: 2\ndata: "attempt 1"',
+		'event: end\ndata: {"status":"completed"}',
+	]);
+	expect(await (await get(`${run}/state`)).json()).toEqual({ at: "1970-01-01T00:00:00.000Z" });
+	expect([(await get(`${run}/stream`, "x")).status, (await get(`${origin}/runs/x/stream`)).status]).toEqual([400, 404]);
+
+	const open = [await get(`${await ask("open")}/stream`), await get(`${room}/events`)];
+	child.kill();
+	for (const one of open) expect(await one.text()).not.toMatch(/event: (?:end|error)/);
+	expect(await closed).toEqual([0, null]);
+});
+
+it("the command refuses actors on a public address without authentication", async () => {
+	using project = userProject({});
+	const ended = await project.skein("gateway", "--expose-actor", "my-app/Room", "--http", "0.0.0.0:0", "--insecure");
+	expect(ended.stderr).toContain("only on loopback");
+});
+
+async function startVite(target: string): Promise<string> {
+	vi.stubEnv("API_ORIGIN", target);
+	const { server } = (await import("../../../examples/servers/vite.config.js")).default;
+	const project = userProject({});
+	const vite = await createServer({
+		root: project.folder,
+		configFile: false,
+		server: { ...server, host: "127.0.0.1", port: 0, watch: null },
+	});
+	onTestFinished(() => vite.close().then(project[Symbol.dispose]));
+	return new URL((await vite.listen()).resolvedUrls!.local[0]!).origin;
+}
+
+it.each(["express", "fastify", "hono"])("the example for %s serves its actor and its own route", async (name) => {
+	const read = (file: string) => [file, readFileSync(join(ROOT, "examples/servers", file), "utf8")];
+	const started = await start(
+		Object.fromEntries([`${name}.ts`, "poll.ts", "package.json"].map(read)),
+		"run",
+		`${name}.ts`,
+	);
+	const origin = name === "express" ? await startVite(started.origin) : started.origin;
+	const poll = `${origin}/api/actors/polls/Poll/lunch`;
+	const events = await fetch(`${poll}/events`, { headers: { origin } });
+	expect((await post(`${poll}/vote`, "cake")).status).toBe(422);
+	expect(await (await post(`${poll}/vote`, "soup")).json()).toBe(1);
+	expect((await firstEvent(events)).data).toEqual({ choice: "soup", votes: 1 });
+	expect(await (await get(`${origin}/api/hello`)).text()).toBe("hello");
+});
