@@ -58,6 +58,7 @@ export const navigation = [
 					["docs/OBJECTS.md", "Shared objects", "values that each node fetches once"],
 					["docs/TOKIO.md", "Tasks, timers and locks", "tokio's primitives in TypeScript"],
 					["docs/GATEWAY.md", "Gateway", "calls over HTTP, gRPC and MCP"],
+					["docs/GATEWAY-ACTORS.md", "Serving actors and runs", "access, server-sent events, and createGateway"],
 					["docs/FILES.md", "Files", "reading, writing and mounting remote files"],
 					["docs/DATA-FORMATS.md", "Data formats", "lines, JSON Lines, CSV and Parquet in datasets"],
 					["docs/PROCESSES.md", "Processes", "running programs on nodes"],

@@ -11,7 +11,7 @@ import { isSkeinError, SkeinError } from "@skein/kernel";
 import type { GatewayRequest, GatewaySettings } from "@skein/runtime/config";
 import { inTrace } from "@skein/runtime/seam";
 import { createIdentify, type Identify, isLoopback } from "./authorize.js";
-import type { ActorListener, ActorSubscription, ActorTarget, Backend, RunItem, ServedActor } from "./backend.js";
+import type { ActorListener, ActorSubscription, ActorTarget, Backend, RunItem } from "./backend.js";
 import { bearerOf, type Client, type Clients } from "./clients.js";
 import { type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
 import { writeJson } from "./json/write-json.js";
@@ -61,16 +61,11 @@ interface Caller {
 	readonly isForeign: boolean;
 }
 
-/** With more references to actors than this, the cache of them is cleared. */
-const MAX_CACHED_ACTORS = 10_000;
-
 export class Sessions {
 	readonly #clients: Clients;
 	readonly #backend: Backend;
 	readonly #identify: Identify | undefined;
 	readonly #hasKeys: boolean;
-	/** A reference remembers where its actor is, which saves each HTTP request a lookup. */
-	readonly #actors = new Map<string, ServedActor>();
 	readonly #salt = randomBytes(16);
 
 	constructor(clients: Clients, backend: Backend, { authorize, keys, timeout }: GatewaySettings) {
@@ -108,7 +103,7 @@ export class Sessions {
 		if (isForeign) throw onlyLoopback();
 		client.actors.checkClass(actor);
 		const identity = (await this.#identify?.(asked, { actor, key })) ?? (client.name || undefined);
-		const served = this.#openActor({ actor, key });
+		const served = this.#backend.actors.open({ actor, key });
 		await Promise.all([client.actors.ready, served.ready]);
 		return {
 			method: (method) => ({
@@ -144,14 +139,6 @@ export class Sessions {
 			state: () => runs.state(run),
 			stream: (from, signal) => runs.stream(run, from, signal),
 		};
-	}
-
-	#openActor(target: ActorTarget): ServedActor {
-		const id = `${target.actor}\n${target.key}`;
-		const served = this.#actors.get(id) ?? this.#backend.actors.open(target);
-		if (this.#actors.size >= MAX_CACHED_ACTORS) this.#actors.clear();
-		this.#actors.set(id, served);
-		return served;
 	}
 
 	#digest(secret: string): string {

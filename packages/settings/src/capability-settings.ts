@@ -46,7 +46,7 @@ interface Tables {
 	readonly processes: typeof processTable;
 	/** This node's storage for shared objects, including copies of other nodes' objects. */
 	readonly objects: typeof objectTable;
-	/** What `skein gateway` exposes to clients that are not nodes. */
+	/** What `skein gateway` and `createGateway` expose to clients that are not nodes. */
 	readonly gateway: typeof gatewayTable;
 	/**
 	 * Directories that this node serves, by name: `{ data: "/srv/data" }` is `skein://node/data`. Anyone who may call the
