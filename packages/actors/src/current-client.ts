@@ -10,7 +10,8 @@ export interface CurrentClient<Identity = unknown> {
 
 /**
  * Returns the client whose call the actor is handling, or undefined if the call did not come through the gateway. Only that
- * one message has it: the constructor, the actor's timers and reminders, and the actors and tasks that it calls do not.
+ * one message has it: the constructor, the actor's timers and reminders, and the actors and tasks that it calls do not. Nor
+ * does code that runs after the method has ended, so read it first, and do not treat undefined as trusted.
  *
  * @typeParam Identity what `gateway.authorize` returns, which is not checked
  * @example const name = currentClient<User>()?.identity.name;

@@ -79,8 +79,10 @@ export class FeedReader {
 					this.#changes.delete(id);
 					if ((isFollowed ? change.follow : change.unfollow).push(id) >= MAX_CHANGES_PER_CALL) break;
 				}
-				for (const [id, reason] of await this.#node.spawnFn(changeEventFeed, this.#name, change))
+				for (const [id, reason] of await this.#node.spawnFn(changeEventFeed, this.#name, change)) {
+					this.awaited.delete(id);
 					this.#handlers.onRefused(id, new SkeinError("SKEIN_ACCESS_DENIED", reason));
+				}
 			}
 			this.#isBusy = false;
 		} catch (error) {

@@ -37,7 +37,6 @@ export class HostedLogs {
 	readonly #pending = new Map<string, { readonly batches: (readonly LogEntry[])[]; readonly done: Promise<void> }>();
 	#evictAt = MAX_LOGS;
 	#lastSeries = 0;
-	#isStopping = false;
 	#transfer: Promise<unknown> | undefined;
 
 	constructor(runtime: Runtime, options: HostedLogsOptions) {
@@ -80,14 +79,13 @@ export class HostedLogs {
 	}
 
 	adopt(logs: readonly NamedLog[]): boolean {
-		if (this.#isStopping) return false;
+		if (this.#nodes.isLeaving(this.#nodes.self)) return false;
 		for (const [id, slice] of logs) this.#receive(id, slice);
 		return true;
 	}
 
 	/** Gives all logs to nodes that stay. The listeners of a log that does not arrive see a new series, and report a gap. */
 	async handOver(): Promise<void> {
-		this.#isStopping = true;
 		await Promise.all(Array.from(this.#pending.values(), ({ done }) => done));
 		const successors = this.#others().filter((node) => !this.#nodes.isLeaving(node));
 		while (this.#logs.size > 0 && successors.length > 0) {

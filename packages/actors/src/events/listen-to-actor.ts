@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { type Clock, isSkeinError, SkeinError, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
-import { idOf } from "../identity/identity.js";
+import { identityOf, idOf } from "../identity/identity.js";
 import { NodeNames, UndiscoveredNodes } from "../identity/node-names.js";
 import type { EventBatch } from "./event-batches.js";
 import { EVENT_FEED, type FeedUpdate } from "./event-calls.js";
@@ -37,8 +37,9 @@ const READY_TIMEOUT_MS = 5_000;
 const RECONNECT_DELAY_MS = 500;
 const DISCOVERY_POLL_MS = 50;
 const BACKGROUND = { background: true };
-/** The errors that a retry would only repeat. All others mean that the node has gone or is stopping. */
-const REFUSALS = /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/;
+/** The errors that a retry would only repeat. */
+const REFUSALS = /^SKEIN_(ACCESS_DENIED|CODEC_\w+)$/;
+const CLOSED = /^SKEIN_(RUNTIME_CLOSED|TASK_CANCELLED)$/;
 
 const byRuntime = new WeakMap<Runtime, FollowedActors>();
 
@@ -82,6 +83,8 @@ class FollowedActors implements MirrorContext {
 	readonly #feeds = new Map<string, FeedReader | undefined>();
 	readonly #discovered: Promise<void>;
 	#lastFeed = 0;
+	#hasWarned = false;
+	#isStopping = false;
 	/** Why the runtime is closed, or has failed to start. */
 	#closed: unknown;
 
@@ -142,6 +145,12 @@ class FollowedActors implements MirrorContext {
 		const events = this.#runtime.events();
 		this.#connect();
 		for await (const { kind } of events) if (kind !== "moved" && kind !== "replaced") this.#connect();
+		// The runtime has no events during its grace period, in which tasks still listen.
+		this.#isStopping = true;
+		for (; this.#closed === undefined; this.#connect()) await wait(this.clock, RECONNECT_DELAY_MS);
+	}
+
+	#close(): void {
 		this.#closed ??= new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime has closed, so no more events arrive");
 		for (const id of [...this.#actors.keys()]) this.unfollow(id, this.#closed);
 	}
@@ -163,20 +172,32 @@ class FollowedActors implements MirrorContext {
 		const calls = callAt({ node: this.#nodes.nameOf(node)! }, BACKGROUND, this.#runtime.place());
 		const feed = new FeedReader(calls, `${this.#nodes.self}/${++this.#lastFeed}`, {
 			onUpdate: (update) => this.#receive(node, update),
-			onRefused: (id, error) => this.unfollow(id, error),
+			onRefused: (id, error) => this.#onRefused(node, id, error),
 		});
 		this.#feeds.set(node, feed);
 		for (const id of this.#actors.keys()) feed.follow(id);
 		const error = await feed.closed;
 		this.#feeds.set(node, undefined);
+		if (this.#isStopping && isSkeinError(error) && CLOSED.test(error.code)) return this.#close();
+		if (isSkeinError(error, "SKEIN_NODE_OVERLOADED") && !this.#hasWarned) {
+			this.#hasWarned = true;
+			process.emitWarning(`events of actors are delayed: ${error.message}`, { type: "SkeinWarning", code: error.code });
+		}
 		for (const [id, { mirror }] of [...this.#actors]) {
-			if (isSkeinError(error) && REFUSALS.test(error.code)) this.unfollow(id, error);
+			if (isSkeinError(error) && REFUSALS.test(error.code)) this.#onRefused(node, id, error);
 			else mirror.onDisconnected(node);
 			this.#startIfComplete(id);
 		}
 		await wait(this.clock, RECONNECT_DELAY_MS);
 		this.#feeds.delete(node);
 		this.#connect();
+	}
+
+	/** The refusal of a node without the class does not matter, if another node has it. */
+	#onRefused(node: string, id: string, error: SkeinError): void {
+		const hosts = this.#runtime.nodes().filter(({ functions }) => functions?.has(identityOf(id)!.entry) === true);
+		if (hosts.length === 0 || hosts.some(({ instance }) => instance === node)) this.unfollow(id, error);
+		else this.#startIfComplete(id);
 	}
 
 	#receive(node: string, update: FeedUpdate): void {

@@ -35,6 +35,8 @@ export class LogMirror {
 	#isCopy = false;
 	/** The last numbers that were seen of other series. */
 	#others: BoundedMap<string, number> | undefined;
+	/** The number in this series after which the actor used another one for a while. */
+	#interruptedAt = -1;
 	/** The nodes on which the actor is active. True for those that are disconnected. */
 	readonly #hosts = new Map<string, boolean>();
 	#gapTimer: Timer | undefined;
@@ -51,15 +53,6 @@ export class LogMirror {
 		const from = after === undefined ? undefined : parsePosition(after);
 		if (from === undefined) this.#notify(listener, after === undefined ? 0 : 1);
 		else this.#resume(listener, from);
-	}
-
-	#resume(listener: Listener, from: Position): void {
-		const { series, number } = this.#position;
-		const isKnown = from.series === series || from.series === this.#context.emptySeries;
-		if (from.series === series ? from.number > number : from.series > series && from.number > 0) listener.ahead = from;
-		if (this.#log === undefined || listener.ahead !== undefined) this.#notify(listener, isKnown ? 0 : 1);
-		else this.#deliver(listener, batchesAfter(this.#log.snapshot(), isKnown ? from.number : 0, isKnown ? 0 : 1));
-		if (this.#hasOpenGap && isKnown) this.#notify(listener, 1);
 	}
 
 	receive(node: string, { isActive, slice, isSnapshot = false, isCopy = false }: FeedUpdate): void {
@@ -100,6 +93,15 @@ export class LogMirror {
 		return { series: this.#log?.series ?? this.#context.emptySeries, number: this.#log?.last ?? 0 };
 	}
 
+	#resume(listener: Listener, from: Position): void {
+		const { series, number } = this.#position;
+		const isKnown = from.series === series || from.series === this.#context.emptySeries;
+		if (from.series === series ? from.number > number : from.series > series && from.number > 0) listener.ahead = from;
+		if (this.#log === undefined || listener.ahead !== undefined) this.#notify(listener, isKnown ? 0 : 1);
+		else this.#deliver(listener, batchesAfter(this.#log.snapshot(), isKnown ? from.number : 0, isKnown ? 0 : 1));
+		if (isKnown && (this.#hasOpenGap || from.number <= this.#interruptedAt)) this.#notify(listener, 1);
+	}
+
 	#switchTo(slice: LogSlice, isCopy: boolean): void {
 		const previous = this.#log;
 		// If two nodes have logs when the mirror starts, either may have the latest events.
@@ -107,6 +109,7 @@ export class LogMirror {
 		if (previous !== undefined) this.#remember(previous.series, previous.last);
 		previous?.clear();
 		this.#log = new EventLog(this.#context.budget, slice.series, this.#others?.get(slice.series));
+		this.#interruptedAt = previous === undefined ? -1 : this.#log.last;
 		this.#isCopy = isCopy;
 		if (isCopy) this.#expectGap();
 		this.#append(slice, previous !== undefined && !this.#hasOpenGap);

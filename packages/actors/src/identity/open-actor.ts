@@ -30,7 +30,7 @@ type StreamEntry = (head: ActorHead, ...args: unknown[]) => AsyncIterable<unknow
 /** A rolling update may change the limits of a class. */
 const LIMITS_TTL_MS = 60_000;
 const LIMITS_QUERY = { timeout: "30s" } as const;
-const cachedLimits = new WeakMap<RegisteredFunction, { readonly at: number; readonly limits: Promise<unknown> }>();
+const cachedLimits = new WeakMap<RegisteredFunction, { at: number; limits: Promise<unknown> }>();
 
 /**
  * Activates nothing. The calls through one result stay in order.
@@ -45,8 +45,11 @@ export function openActor(by: Placer, { actor, key, module }: Target): ServedAct
 	const learnLimits = async (): Promise<void> => {
 		if (of === undefined) remote = new IdentityActor({ ...options, limits: await askLimits(by, entry) });
 	};
+	const ready = learnLimits();
+	// A caller that does not wait gets the error from its calls.
+	ready.catch(() => undefined);
 	return {
-		ready: learnLimits(),
+		ready,
 		call(method, args, client) {
 			const calls = remote.limits?.reentrant?.includes(method) ? remote.others : remote.senderFor(method).calls;
 			return calls.spawnFn(remote.entryOf(method), ["call", id, method, undefined, client], ...args);
@@ -60,13 +63,19 @@ export function openActor(by: Placer, { actor, key, module }: Target): ServedAct
 	};
 }
 
+/** The query needs a free thread, so only the first one is waited for. If a later one fails, the known limits stay. */
 function askLimits(by: Placer, entry: RegisteredFunction): Promise<CallLimits | undefined> {
-	let cached = cachedLimits.get(entry);
-	if (cached === undefined || Math.abs(realDate() - cached.at) > LIMITS_TTL_MS) {
-		const limits = Promise.resolve(withOptions(by, LIMITS_QUERY).spawnFn(entry.fn as ActorEntry, ["limits"]));
-		limits.catch(() => cachedLimits.delete(entry));
-		cached = { at: realDate(), limits };
-		cachedLimits.set(entry, cached);
+	const ask = () => withOptions(by, LIMITS_QUERY).spawnFn(entry.fn as ActorEntry, ["limits"]);
+	const cached = cachedLimits.get(entry) ?? { at: realDate(), limits: Promise.resolve(ask()) };
+	cachedLimits.set(entry, cached);
+	cached.limits.catch(() => cachedLimits.delete(entry));
+	if (Math.abs(realDate() - cached.at) > LIMITS_TTL_MS) {
+		cached.at = realDate();
+		void ask()
+			.outcome()
+			.then((response) => {
+				if (response.status === "ok") cached.limits = Promise.resolve(response.value);
+			});
 	}
 	return cached.limits as Promise<CallLimits | undefined>;
 }

@@ -1,0 +1,226 @@
+// Tests `broadcast`, `eventsOf` and the listeners of a gateway through moves and crashes, in simulated time.
+import { listenToActor, openActor } from "@skein/actors/served";
+import { expect, it } from "vitest";
+import {
+	actor,
+	actorOf,
+	actorState,
+	currentActor,
+	currentClient,
+	currentTask,
+	eventsOf,
+	spawnActor,
+} from "../src/index.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
+
+const LOBBY = { actor: "events/Room", key: "lobby" };
+const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
+let activations = 0;
+
+class Room {
+	readonly count = actorState(0);
+	readonly clients: Record<string, unknown> = { start: currentClient() };
+	constructor() {
+		activations += 1;
+	}
+	async say(times = 1): Promise<string> {
+		await this.count.update((count) => count + times);
+		for (const number of range(this.count.value - times + 1, this.count.value)) currentActor().broadcast(number);
+		return currentTask().node;
+	}
+	send(event: unknown): void {
+		currentActor().broadcast(event);
+	}
+	async failFirstOfTwo(): Promise<void> {
+		const failing = this.count.update(() => {
+			this.send("undone");
+			throw new Error("refused");
+		});
+		await Promise.allSettled([failing, this.count.update(() => void this.send("saved"))]);
+	}
+	async probe(): Promise<void> {
+		currentActor().after(1, () => this.#note("timer"));
+		setTimeout(() => this.#note("callback"), 2_000);
+		this.clients.other = await actorOf(Room, "other").who();
+		this.#note("own");
+	}
+	async *watch(): AsyncGenerator<number> {
+		try {
+			for (;;) yield 1;
+		} finally {
+			await this.count.save();
+			this.#note("stream");
+		}
+	}
+	who(): unknown {
+		return currentClient();
+	}
+	notes(): unknown {
+		this.#note("next");
+		return this.clients;
+	}
+	#note(where: string): void {
+		this.clients[where] = currentClient()?.identity;
+	}
+}
+actor(Room, { id: LOBBY.actor, module: import.meta.url, idleTimeout: "1m" });
+
+async function start(nodes: number, seed = 1) {
+	const cluster = createTestCluster({ nodes, seed });
+	await cluster.advance("5s");
+	return Object.assign(cluster, { room: cluster.program.run(() => actorOf(Room, LOBBY.key)) });
+}
+
+/** The result changes as events arrive. */
+async function listen(cluster: TestCluster, after?: string, runtime = cluster.program) {
+	const seen = { values: [] as unknown[], missed: 0, position: "", error: undefined as unknown };
+	const { ready, close } = listenToActor(runtime, {
+		...LOBBY,
+		after,
+		onBatch({ events, missed, position }) {
+			seen.values.push(...events.map(({ value }) => value));
+			seen.missed += missed;
+			seen.position = position;
+		},
+		onError: (error) => Object.assign(seen, { error }),
+	});
+	await Promise.all([ready, cluster.advance(200)]);
+	return Object.assign(seen, { close });
+}
+
+async function restartAll(cluster: TestCluster, meanwhile: () => PromiseLike<unknown>): Promise<void> {
+	for (const node of ["node-1", "node-2", "node-3"]) {
+		await Promise.all([cluster.runtimeOf(node)!.shutdown({ grace: "30s" }), meanwhile(), cluster.advance("2s")]);
+		cluster.restart(node);
+		await Promise.all([meanwhile(), cluster.advance("5s")]);
+	}
+}
+
+it("a listener neither activates an actor nor keeps it active, and gets the events of all its activations", async () => {
+	await using cluster = await start(3);
+	activations = 0;
+	const seen = await listen(cluster);
+	expect(activations).toBe(0);
+	for (let round = 0; round < 3; round += 1) {
+		await cluster.room.say(2);
+		await cluster.advance("90s");
+	}
+	expect(activations).toBe(3);
+	expect(seen).toMatchObject({ values: range(1, 6), missed: 0 });
+});
+
+it.each([1, 2])("each event arrives once and in order through a rolling update (seed %i)", async (seed) => {
+	await using cluster = await start(3, seed);
+	cluster.delay("program", `node-${seed}`, 40);
+	const seen = await listen(cluster);
+	await restartAll(cluster, async () => {
+		for (let line = 0; line < 10; line += 1) await cluster.room.say(2);
+	});
+	await cluster.advance("10s");
+	expect(seen).toMatchObject({ values: range(1, 120), missed: 0 });
+});
+
+it("a listener resumes in another process after all nodes were replaced", async () => {
+	await using cluster = await start(3);
+	await cluster.room.say();
+	const first = await listen(cluster);
+	first.close();
+	await cluster.room.say(2);
+	await restartAll(cluster, async () => undefined);
+	const second = await listen(cluster, first.position, cluster.runtimeOf("node-2"));
+	await Promise.all([cluster.room.say(), cluster.advance("10s")]);
+	expect([first, second]).toMatchObject([{ values: [] }, { values: [2, 3, 4], missed: 0 }]);
+});
+
+it("a listener that resumes too late learns how many events it has missed", async () => {
+	await using cluster = await start(2);
+	const first = await listen(cluster);
+	first.close();
+	await cluster.room.say(1_200);
+	expect(await listen(cluster, first.position)).toMatchObject({ values: range(201, 1_200), missed: 200 });
+	expect(await listen(cluster, "nonsense")).toMatchObject({ values: [], missed: 1 });
+});
+
+it("a crash is reported although no event follows, and earlier positions do not hide later events", async () => {
+	await using cluster = await start(3);
+	const seen = await listen(cluster);
+	const [node] = await Promise.all([cluster.room.say(2), cluster.advance("1s")]);
+	const { position } = seen;
+	cluster.kill(node);
+	await cluster.advance("40s");
+	expect(seen.missed).toBe(1);
+	await Promise.all([cluster.room.say(3), cluster.advance("1s")]);
+	expect(seen).toMatchObject({ values: range(1, 5), missed: 1 });
+	expect(await listen(cluster, position)).toMatchObject({ values: [3, 4, 5], missed: 1 });
+});
+
+it("the crash of another node is no gap, and a listener that was cut off catches up", async () => {
+	await using cluster = await start(3);
+	const seen = await listen(cluster);
+	const node = await cluster.room.say();
+	cluster.kill(node === "node-1" ? "node-2" : "node-1");
+	await cluster.advance("30s");
+	expect(seen.missed).toBe(0);
+	cluster.partition(["program"]);
+	await cluster.advance("20s");
+	await Promise.all([cluster.runtimeOf(node)!.run(() => actorOf(Room, LOBBY.key).say(2)), cluster.advance("1s")]);
+	cluster.heal();
+	await cluster.advance("30s");
+	expect(seen.values).toEqual([1, 2, 3]);
+	await Promise.all([cluster.program.shutdown(), cluster.advance("1s")]);
+	expect(seen.error).toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
+});
+
+it("an event of an update that fails is withdrawn and counted", async () => {
+	await using cluster = await start(1);
+	const seen = await listen(cluster);
+	await Promise.all([cluster.room.failFirstOfTwo(), cluster.advance("1s")]);
+	expect(seen).toMatchObject({ values: ["saved"], missed: 1 });
+});
+
+it("eventsOf gives each reader a copy of its own", async () => {
+	await using cluster = await start(2);
+	await cluster.program.run(async () => {
+		const readers = [eventsOf(cluster.room), eventsOf(cluster.room)];
+		await Promise.all(readers.map(({ ready }) => ready));
+		await cluster.room.send(new Map([[1n, new Date(0)]]));
+		const [one, other] = await Promise.all(readers.map((reader) => reader.next()));
+		expect(one!.value).toEqual(new Map([[1n, new Date(0)]]));
+		expect(one!.value).not.toBe(other!.value);
+	});
+});
+
+it("a reader that is slow gets the latest events, and counts the others", async () => {
+	await using cluster = await start(1);
+	await cluster.program.run(async () => {
+		const events = eventsOf<number>(cluster.room);
+		await events.ready;
+		// These fill the window of the stream.
+		for (let line = 0; line < 10; line += 1) await cluster.room.send(new Uint8Array(1_000_000));
+		await Promise.all([cluster.room.say(11_000), cluster.advance("1s")]);
+		const values: number[] = [];
+		for await (const value of events) if (values.push(value) && value === 11_000) break;
+		expect(events.dropped).toBeGreaterThan(0);
+		expect(values.length + events.dropped).toBe(11_010);
+	});
+});
+
+it("refuses an actor that is not keyed, and an event that is too large", async () => {
+	await using cluster = await start(1);
+	await cluster.program.run(async () => {
+		const spawned = spawnActor(Room);
+		expect(() => eventsOf(spawned)).toThrow("only keyed actors");
+		await expect(spawned.send(1)).rejects.toThrow("only keyed actors");
+		await expect(cluster.room.send("x".repeat(2 ** 20))).rejects.toThrow("the limit is 1 MiB");
+	});
+});
+
+it("only the message of a client has its identity", async () => {
+	await using cluster = await start(1);
+	const served = openActor(cluster.program.place(), LOBBY);
+	await served.call("probe", [], { identity: "ann" });
+	for await (const _ of served.stream("watch", [], { identity: "bob" })) break;
+	await cluster.advance("3s");
+	const none = { start: undefined, timer: undefined, callback: undefined, other: undefined, next: undefined };
+	expect(await cluster.room.notes()).toStrictEqual({ ...none, own: "ann", stream: "bob" });
+});
