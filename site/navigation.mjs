@@ -57,6 +57,7 @@ export const navigation = [
 				pages: [
 					["docs/OBJECTS.md", "Shared objects", "values that each node fetches once"],
 					["docs/TOKIO.md", "Tasks, timers and locks", "tokio's primitives in TypeScript"],
+					["docs/CLIENT.md", "Browser client", "calling actors from a page, events and reconnection"],
 					["docs/GATEWAY.md", "Gateway", "calls over HTTP, gRPC and MCP"],
 					["docs/GATEWAY-ACTORS.md", "Serving actors and runs", "access, server-sent events, and createGateway"],
 					["docs/FILES.md", "Files", "reading, writing and mounting remote files"],

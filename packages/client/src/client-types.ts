@@ -9,7 +9,7 @@ export interface ConnectOptions {
 	readonly token?: string | (() => string | undefined | Promise<string | undefined>) | undefined;
 	/** One of `gateway.keys`. */
 	readonly key?: string | undefined;
-	/** Closes the client when it aborts. */
+	/** Closes the client when it aborts. Errors then have the `name` of its reason, such as `AbortError`. */
 	readonly signal?: AbortSignal | undefined;
 	/** How long a call or a new subscription waits for a connection, in milliseconds, or `Infinity`. Default 15,000. */
 	readonly connectTimeout?: number | undefined;

@@ -3,7 +3,7 @@
  *
  * R1  requests are sent in the order in which they were made.
  * R2  a call is sent again only if the gateway has said that it did not start.
- * R3  an established subscription is made again until it succeeds or is refused for good.
+ * R3  an established subscription is retried until it succeeds or is refused for good.
  */
 import { type ClientError, disconnected, errorOf, type Problem } from "./client-error.js";
 import type { ConnectOptions } from "./client-types.js";
@@ -80,7 +80,10 @@ export class Requests {
 
 	close(): void {
 		this.isClosed = true;
-		for (const entry of this.#all) this.#remove(entry, disconnected("the client is closed", entry.id > 0, false));
+		const reason: Error | undefined = this.#options.signal?.reason;
+		const name = reason?.name ?? "SkeinError";
+		for (const entry of this.#all)
+			this.#remove(entry, { ...disconnected("the client is closed", entry.id > 0, false), name }, reason);
 		this.#connection?.close();
 		clearTimeout(this.#timer);
 		this.#setStatus("closed");

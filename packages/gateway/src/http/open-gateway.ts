@@ -14,6 +14,7 @@ import { refuseForeign } from "@skein/kernel/http";
 import type { GatewaySettings } from "@skein/runtime/config";
 import { closeServer } from "../close-server.js";
 import { Sessions } from "../sessions.js";
+import { SocketServer } from "../socket/socket-server.js";
 import { CallLimits } from "./call-limits.js";
 import { EventStreams, gatewayClosed } from "./event-streams.js";
 import { sendProblem } from "./problems.js";
@@ -35,6 +36,7 @@ export function openGateway(options: GatewayOptions): OpenGateway {
 	const limits = new CallLimits(settings);
 	const sessions = new Sessions(clients, backend, settings);
 	const streams = new EventStreams(settings);
+	const sockets = new SocketServer({ sessions, limits, settings });
 	const route = createRouter({ ...options, limits, sessions, streams });
 	const inFlight = new Set<ServerResponse>();
 	let isClosed = false;
@@ -64,10 +66,10 @@ export function openGateway(options: GatewayOptions): OpenGateway {
 				sendProblem(error, request, response, headers);
 			}
 		},
-		upgrade(request, socket) {
+		upgrade(request, socket, head) {
 			try {
 				admit(request);
-				throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", "this gateway has no WebSocket endpoint");
+				sockets.upgrade(request, socket, head);
 			} catch (error) {
 				refuseUpgrade(socket, error);
 			}
@@ -76,7 +78,8 @@ export function openGateway(options: GatewayOptions): OpenGateway {
 			isClosed = true;
 			const responded = Promise.allSettled([...inFlight].map((response) => once(response, "close")));
 			streams.close();
-			await closeServer(responded, graceMs, () => {
+			await closeServer(Promise.all([responded, sockets.drain()]), graceMs, () => {
+				sockets.terminate();
 				for (const response of inFlight) response.destroy();
 			});
 		},

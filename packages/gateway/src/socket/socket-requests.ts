@@ -1,0 +1,235 @@
+/**
+ * Serves the requests of one connection: calls, streams and subscriptions, within the limits of a client.
+ *
+ * S1  an error says `mayHaveRun: false` only if the call never started.
+ * S2  a cancel or a disconnect stops streams, subscriptions and functions. A message to an actor is not taken back.
+ * S3  results, items and replays wait for the network. Only live events cannot, and may get a client dropped.
+ */
+import { type ClientRequest, MAX_IN_FLIGHT, STREAM_WINDOW, toWire } from "@skein/client/protocol";
+import { SkeinError } from "@skein/kernel";
+import { NO_CONTEXT } from "../call-context.js";
+import type { ExposedFunction } from "../exposed-functions.js";
+import type { CallLimits } from "../http/call-limits.js";
+import { problemOf } from "../http/problems.js";
+import type { Grant } from "../sessions.js";
+import { encodeEvents } from "./encode-events.js";
+import { checkFields, decodeArguments, violation } from "./read-message.js";
+import type { SocketAccess } from "./socket-access.js";
+import type { SocketWriter } from "./socket-writer.js";
+
+interface RequestOptions {
+	readonly limits: CallLimits;
+	readonly settings: { readonly maxSubscriptions: number };
+}
+
+interface OpenRequest {
+	readonly id: number;
+	hasStarted?: boolean;
+	hasEnded?: boolean;
+	isSubscription?: boolean;
+	isAbortable?: boolean;
+	/** How many more items the client takes. */
+	credit: number;
+	/** Ends a wait for credit, or for the start of a subscription. */
+	wake?(): void;
+	stop?(): void;
+}
+
+/** A client does not count the requests that it has cancelled, which may still be at work here. */
+const MAX_BUSY = 2 * MAX_IN_FLIGHT;
+
+export class SocketRequests {
+	readonly #writer: SocketWriter;
+	readonly #access: SocketAccess;
+	readonly #options: RequestOptions;
+	readonly #open = new Map<number, OpenRequest>();
+	#subscriptions = 0;
+	/** Calls, and other requests until they are admitted. */
+	#busy = 0;
+	/** Replays are sent one by one. Together they could get a client dropped at each reconnection. */
+	#replayed: Promise<void> | undefined;
+	#onIdle: (() => void) | undefined;
+
+	constructor(writer: SocketWriter, access: SocketAccess, options: RequestOptions) {
+		this.#writer = writer;
+		this.#access = access;
+		this.#options = options;
+	}
+
+	/** @throws SKEIN_GATEWAY_PROTOCOL */
+	start(message: ClientRequest, length: number): void {
+		const request: OpenRequest = { id: message[1], credit: STREAM_WINDOW };
+		if (this.#open.has(request.id)) throw violation(`the request id ${request.id} is in use`);
+		this.#open.set(request.id, request);
+		this.#busy += 1;
+		void this.#serve(request, message, length)
+			.catch((error) => this.#fail(request, error))
+			.then(() => {
+				this.#busy -= 1;
+				if (this.#busy === 0) this.#onIdle?.();
+			});
+	}
+
+	credit(id: number, items: number): void {
+		const request = this.#open.get(id);
+		if (request === undefined) return;
+		request.credit += items;
+		request.wake?.();
+	}
+
+	cancel(id: number): void {
+		const request = this.#open.get(id);
+		if (request !== undefined) this.#end(request);
+	}
+
+	cancelAll(): void {
+		for (const request of this.#open.values()) this.#end(request);
+	}
+
+	afterCalls(callback: () => void): void {
+		if (this.#busy === 0) callback();
+		else this.#onIdle = callback;
+	}
+
+	async #serve(request: OpenRequest, message: ClientRequest, length: number): Promise<void> {
+		checkFields(message);
+		if (this.#busy > MAX_BUSY)
+			throw new SkeinError(
+				"SKEIN_GATEWAY_RATE",
+				`this connection has ${MAX_BUSY} requests in flight, which is the limit`,
+			);
+		const { session } = this.#access;
+		switch (message[0]) {
+			case "method": {
+				const fn = (await this.#access.actor(message[2], message[3])).method(message[4]);
+				return this.#respond(request, () => this.#call(request, fn, fn.read(decodeArguments(message[5]), length)));
+			}
+			case "function": {
+				const fn = await session.fn(message[2]);
+				request.isAbortable = true;
+				return this.#respond(request, () => this.#call(request, fn, fn.read(decodeArguments(message[3]), length)));
+			}
+			case "listen": {
+				const [, , actor, key, after] = message;
+				const grant = await this.#access.actor(actor, key);
+				if (after === null) return this.#listen(request, grant, { actor });
+				this.#replayed = Promise.resolve(this.#replayed)
+					.then(() => this.#writer.drained())
+					.then(() => this.#listen(request, grant, { actor, after }));
+				return this.#replayed;
+			}
+			case "run-state":
+				return this.#respond(request, async () => (await session.run(message[2])).state());
+			case "run-stream":
+				return this.#respond(request, async () => {
+					const run = await session.run(message[2]);
+					if (request.hasEnded) return;
+					this.#subscribe(request);
+					const reading = new AbortController();
+					request.stop = () => reading.abort();
+					void this.#sendStream(request, run.stream(message[3], reading.signal)[Symbol.asyncIterator]());
+				});
+		}
+	}
+
+	/** Runs `work` within `maxCalls` and `callsPerSecond`, and sends its result unless it has started a stream. */
+	async #respond(request: OpenRequest, work: () => unknown): Promise<void> {
+		if (request.hasEnded) return;
+		this.#options.limits.enter(this.#access.session.name);
+		let result: unknown;
+		try {
+			result = await work();
+		} finally {
+			this.#options.limits.leave();
+		}
+		if (!request.isSubscription) await this.#send(request, "result", result);
+	}
+
+	#call(request: OpenRequest, fn: ExposedFunction, args: unknown[]): unknown {
+		if (fn.result.kind === "stream") {
+			this.#subscribe(request);
+			const stream = fn.stream(args, NO_CONTEXT);
+			request.hasStarted = true;
+			request.stop = () => stream.abort();
+			return void this.#sendStream(request, stream);
+		}
+		const handle = fn.call(args, NO_CONTEXT);
+		request.hasStarted = true;
+		if (request.isAbortable) request.stop = () => handle.abort();
+		return handle;
+	}
+
+	async #sendStream(request: OpenRequest, items: AsyncIterator<unknown>): Promise<void> {
+		this.#writer.send("stream", request.id);
+		try {
+			while (!request.hasEnded) {
+				const { done, value } = await items.next();
+				await this.#send(request, done ? "result" : "item", value);
+				request.credit -= 1;
+				while (request.credit <= 0 && !request.hasEnded)
+					await new Promise<void>((resolve) => {
+						request.wake = resolve;
+					});
+			}
+		} catch (error) {
+			this.#fail(request, error);
+		}
+	}
+
+	/** Resolves when the missed events have been written, or the subscription has failed. */
+	async #listen(
+		request: OpenRequest,
+		grant: Grant,
+		{ actor, after }: { actor: string; after?: string },
+	): Promise<void> {
+		if (request.hasEnded) return;
+		try {
+			this.#subscribe(request);
+			const listener = grant.listen({
+				after,
+				onBatch: (batch) => this.#writer.sendEvents(request.id, encodeEvents(batch, actor)),
+				onError: (error) => this.#fail(request, error),
+			});
+			request.stop = () => listener.close();
+			await new Promise<void>((resolve, reject) => {
+				request.wake = resolve;
+				listener.ready.then(resolve, reject);
+			});
+		} catch (error) {
+			this.#fail(request, error);
+		}
+	}
+
+	#subscribe(request: OpenRequest): void {
+		const { maxSubscriptions } = this.#options.settings;
+		if (this.#subscriptions >= maxSubscriptions)
+			throw new SkeinError(
+				"SKEIN_GATEWAY_RATE",
+				`this connection has ${maxSubscriptions} subscriptions and streams, which is the limit (gateway.maxSubscriptions)`,
+			);
+		this.#subscriptions += 1;
+		request.isSubscription = true;
+	}
+
+	async #send(request: OpenRequest, kind: "result" | "item", value: unknown): Promise<void> {
+		while (!request.hasEnded && this.#writer.drained() !== undefined) await this.#writer.drained();
+		if (request.hasEnded) return;
+		this.#writer.send(kind, request.id, toWire(value));
+		if (kind === "result") this.#end(request);
+	}
+
+	#fail(request: OpenRequest, error: unknown): void {
+		if (!request.hasEnded)
+			this.#writer.send("error", request.id, { ...problemOf(error), mayHaveRun: request.hasStarted === true });
+		this.#end(request);
+	}
+
+	#end(request: OpenRequest): void {
+		if (request.hasEnded) return;
+		request.hasEnded = true;
+		this.#open.delete(request.id);
+		if (request.isSubscription) this.#subscriptions -= 1;
+		request.stop?.();
+		request.wake?.();
+	}
+}

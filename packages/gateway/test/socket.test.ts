@@ -1,0 +1,257 @@
+// The WebSocket endpoint with real sockets, a virtual clock, and plain functions in place of actors.
+import { on, once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Duplex } from "node:stream";
+import { connect } from "@skein/client";
+import { SkeinError } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { WebSocket } from "ws";
+import type { ActorListener, EventBatch } from "../src/backend.js";
+import { CallLimits } from "../src/http/call-limits.js";
+import { refuseUpgrade } from "../src/http/upgrades.js";
+import type { Credentials, Session } from "../src/sessions.js";
+import type { ConnectionOptions } from "../src/socket/socket-connection.js";
+import { SocketServer } from "../src/socket/socket-server.js";
+import { fakeFunction } from "./fake-function.js";
+
+const DEFAULTS = { maxConnections: 9, maxMessage: 1_000, maxSubscriptions: 9, maxUnread: 1_000, messagesPerSecond: 0 };
+
+/** Each actor has the generator `count`. Any other name is the type of the parameters of a method that calls `run`. */
+async function serve(settings: Partial<ConnectionOptions["settings"]> = {}) {
+	const listeners = new Set<ActorListener>();
+	const run = vi.fn((args?: unknown): unknown => args);
+	const generator = { pulled: 0, abort: vi.fn(), next: async () => ({ value: generator.pulled++ }) };
+	const count = { ...fakeFunction([], "[]"), result: { kind: "stream" }, stream: () => generator };
+	const listen = vi.fn((listener: ActorListener) => {
+		listeners.add(listener);
+		const ready = Promise.resolve().then(() => listener.onBatch({ events: [], missed: 0, position: "p0" }));
+		return { ready, close: () => listeners.delete(listener) };
+	});
+	const authorize = vi.fn(async (token: unknown) => {
+		await new Promise(setImmediate);
+		if (token === "expired") throw new SkeinError("SKEIN_GATEWAY_ACCESS", "refused");
+		return { listen, method: (name: string) => (name === "count" ? count : fakeFunction([], name, run)) };
+	});
+	async function* stream(offset: number) {
+		yield { offset, value: 1n };
+	}
+	const stored = async () => ({ stream, state: async () => new Date(1) });
+	const open = ({ token }: Credentials) => ({ actor: () => authorize(token), run: stored }) as unknown as Session;
+	const clock = createVirtualClock();
+	const limits = new CallLimits({ maxCalls: 100, callsPerSecond: 0 });
+	const endpoint = new SocketServer({ sessions: { open }, limits, settings: { ...DEFAULTS, ...settings } }, clock);
+	const sockets: Duplex[] = [];
+	const server = createServer().on("upgrade", (request, socket, head) => {
+		sockets.push(socket);
+		try {
+			endpoint.upgrade(request, socket, head);
+		} catch (error) {
+			refuseUpgrade(socket, error);
+		}
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	const url = `ws://127.0.0.1:${(server.address() as AddressInfo).port}`;
+	const token = vi.fn(() => "valid");
+	const client = connect(url, { token });
+	onTestFinished(() => {
+		client.close();
+		server.close();
+		for (const socket of sockets) socket.destroy();
+		vi.restoreAllMocks();
+	});
+	const broadcast = (...events: { value: unknown }[]): void => {
+		const batch = { events, missed: 0, position: "p1" } as unknown as EventBatch;
+		for (const listener of listeners) listener.onBatch(batch);
+	};
+	const room = client.actor("Room", "a");
+	return {
+		url,
+		client,
+		room,
+		token,
+		clock,
+		endpoint,
+		sockets,
+		run,
+		generator,
+		authorize,
+		listen,
+		listeners,
+		broadcast,
+	};
+}
+
+/** Sends messages as they are written here. They are version 1 of the protocol, and must stay valid. */
+async function dial(url: string, hello = '["hello",1,null,null]') {
+	const socket = new WebSocket(url);
+	onTestFinished(() => socket.terminate());
+	await once(socket, "open");
+	const messages = on(socket, "message");
+	const read = async (): Promise<string> => String((await messages.next()).value[0]);
+	const ask = (message: string): Promise<string> => {
+		socket.send(message);
+		return read();
+	};
+	return { socket, read, ask, first: hello && (await ask(hello)) };
+}
+
+it("speaks version 1 of the protocol", async () => {
+	const { first, ask, read } = await dial((await serve()).url);
+	expect(first).toBe('["welcome",15000,1000]');
+	expect(await ask('["method",1,"Room","a","[Date]",[{"$":"Date","v":"5"}]]')).toBe(
+		'["result",1,[{"$":"Date","v":"5"}]]',
+	);
+	expect([await ask('["listen",2,"Room","a",null]'), await read()]).toEqual(['["select",2]', '["events","p0",0,[]]']);
+});
+
+it.each(['["hello",2]', '["hello",1,secret]', "null", '["listen",1,"Room","a",null]'])(
+	"refuses %s as the first message",
+	async (hello) => {
+		const { first } = await dial((await serve()).url, hello);
+		expect(first).toMatch(/^\["refused".*SKEIN_GATEWAY_PROTOCOL/);
+		expect(first).not.toContain("secret");
+	},
+);
+
+it("starts many calls once and in order, although their token has expired", async () => {
+	const { room, run, token, authorize } = await serve();
+	token.mockReturnValueOnce("expired");
+	const numbers = Array.from({ length: 300 }, (_, at) => at);
+	await Promise.all(numbers.map((at) => room["[number]"](at)));
+	expect(run.mock.calls.flatMap(([args]) => args)).toEqual(numbers);
+	expect(authorize.mock.calls.filter(([given]) => given === "valid")).toHaveLength(1);
+});
+
+it("checks rich arguments against their types", async () => {
+	const { room } = await serve();
+	const args = [new Date(1), new Map([[1n, new Set(["a"])]]), new Uint8Array([1]), { at: new Date(2) }];
+	const type = "[string | Date, Map<bigint, Set<string>>, Float32Array | Uint8Array, any]";
+	expect(await room[type](...args)).toStrictEqual(args);
+	const wrong = { "[{ a?: number }]": new Date(), "[Set<string>]": new Set([1]), "[Date]": new Date(Number.NaN) };
+	for (const [name, value] of Object.entries(wrong))
+		await expect(room[name](value)).rejects.toMatchObject({ status: 422, mayHaveRun: false });
+});
+
+it("fails only the call that is too large, has a wrong key, or returns what cannot be sent", async () => {
+	const { client, room, run, sockets } = await serve();
+	await expect(room["[string]"]("€".repeat(400))).rejects.toMatchObject({ code: "SKEIN_GATEWAY_SIZE" });
+	await expect(client.actor("Room", 7 as never)["[]"]()).rejects.toThrow('"key" must be a string');
+	run.mockReturnValueOnce(new WeakMap());
+	await expect(room["[]"]()).rejects.toMatchObject({ code: "SKEIN_CODEC_UNSENDABLE", mayHaveRun: true });
+	await expect(room["[]"]().next()).rejects.toThrow("no stream");
+	expect(sockets).toHaveLength(1);
+});
+
+it("pulls a generator as it is read, and frees its slot when the reader leaves", async () => {
+	const { client, room, generator } = await serve({ maxSubscriptions: 1 });
+	const numbers = room.count();
+	await numbers.next();
+	await expect(client.events("Room", "a").ready).rejects.toThrow("gateway.maxSubscriptions");
+	expect(generator.pulled).toBe(64);
+	for await (const value of numbers) if (value === 200) break;
+	await client.events("Room", "a").ready;
+	expect(generator.abort).toHaveBeenCalled();
+});
+
+it("serves the state and the stream of a run", async () => {
+	const run = (await serve()).client.run("r");
+	const items = [await run.state()];
+	for await (const item of run.stream({ from: 3 })) items.push(item);
+	expect(items).toEqual([new Date(1), { offset: 3, value: 1n }]);
+});
+
+it("encodes an event once, and counts one that cannot be sent as dropped", async () => {
+	const { client, broadcast } = await serve();
+	const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const both = [client.events("Room", "a"), client.events("Room", "a")];
+	await Promise.all(both.map(({ ready }) => ready));
+	const get = vi.fn(() => 5n);
+	broadcast({ value: new WeakMap() }, Object.defineProperty({ value: 0 }, "value", { get }));
+	for (const events of both) expect([(await events.next()).value, events.dropped]).toEqual([5n, 1]);
+	expect(get).toHaveBeenCalledOnce();
+	expect(warn).toHaveBeenCalledWith(expect.stringContaining("WeakMap"), "SkeinWarning");
+});
+
+it("drops a client that does not read its events, and serves the others", async () => {
+	const { url, client, broadcast, sockets, listeners } = await serve();
+	await (await dial(url)).ask('["listen",1,"Room","a",null]');
+	const events = client.events("Room", "a");
+	await events.ready;
+	// A corked socket writes nothing, like one whose buffers are full.
+	sockets[0]!.cork();
+	for (const isDropped of [false, true]) {
+		broadcast({ value: "x".repeat(2_000) });
+		await events.next();
+		expect(sockets[0]!.destroyed).toBe(isDropped);
+	}
+	await client.run("r").state();
+	expect(listeners.size).toBe(1);
+});
+
+it("holds back results and replays for a congested client, and does not drop it", async () => {
+	const { url, run, sockets, listen } = await serve();
+	const { socket, ask, read } = await dial(url);
+	await ask('["method",1,"Room","a","[]",[]]');
+	run.mockReturnValue("x".repeat(100_000));
+	sockets[0]!.cork();
+	for (const message of [
+		'["method",2,"Room","a","[]",[]]',
+		'["method",3,"Room","a","[]",[]]',
+		'["listen",4,"Room","a","p"]',
+	]) {
+		socket.send(message);
+		await once(sockets[0]!, "data");
+		await new Promise(setImmediate);
+	}
+	expect([sockets[0]!.destroyed, listen.mock.calls]).toEqual([false, []]);
+	sockets[0]!.uncork();
+	const starts = [await read(), await read(), await read()].map((text) => text.slice(0, 11));
+	expect(starts.sort()).toEqual(['["result",2', '["result",3', '["select",4']);
+});
+
+it("drops clients that send no hello, or do not answer heartbeats", async () => {
+	const { url, clock, sockets } = await serve();
+	const [, , alive] = [await dial(url, ""), await dial(url), await dial(url)];
+	for (const isSilentDropped of [false, false, true]) {
+		clock.advance(15_000);
+		expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, isSilentDropped, false]);
+		expect(await alive.read()).toBe('["ping"]');
+		alive.socket.send('["pong"]');
+		await once(sockets[2]!, "data");
+	}
+});
+
+it("stops reading from a client that exceeds its rate, and loses nothing", async () => {
+	const { room, clock, sockets } = await serve({ messagesPerSecond: 1 });
+	await room["[]"]();
+	expect(sockets[0]!.isPaused()).toBe(true);
+	const delayed = room["[number]"](1);
+	clock.advance(1_000);
+	expect(await delayed).toEqual([1]);
+});
+
+it("refuses connections and messages beyond their limits", async () => {
+	const { url } = await serve({ maxConnections: 1 });
+	vi.spyOn(process, "emitWarning").mockReturnValue();
+	const { socket } = await dial(url);
+	await expect(dial(url)).rejects.toThrow("503");
+	socket.send("x".repeat(1_001));
+	expect((await once(socket, "close"))[0]).toBe(1009);
+});
+
+it("finishes accepted calls at a shutdown, and starts no others", async () => {
+	const { url, endpoint, run, sockets, clock } = await serve();
+	const { socket, read } = await dial(url);
+	socket.send('["method",1,"Room","a","[]",[]]');
+	const finish = await new Promise<(value: string) => void>((started) =>
+		run.mockImplementation(() => new Promise(started)),
+	);
+	const closed = Promise.all([once(socket, "close"), endpoint.drain()]);
+	socket.send('["method",2,"Room","a","[]",[]]');
+	await once(sockets[0]!, "data");
+	finish("done");
+	expect([await read(), await read(), (await closed)[0][0]]).toEqual(['["closing",1]', '["result",1,"done"]', 1001]);
+	expect([run.mock.calls.length, clock.pending]).toEqual([1, 0]);
+});
