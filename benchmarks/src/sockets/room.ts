@@ -1,7 +1,7 @@
 /** The actor of the WebSocket benchmarks. The gateway runs this source, from which it reads the types. */
 import { actor, currentActor } from "skein";
 
-@actor
+@actor()
 export class Room {
 	/** Broadcasts `count` events. */
 	say(count: number, text: string): number {

@@ -127,7 +127,7 @@ it("starts many calls once and in order, although their token has expired", asyn
 it("checks rich arguments against their types", async () => {
 	const { room } = await serve();
 	const args = [new Date(1), new Map([[1n, new Set(["a"])]]), new Uint8Array([1]), { at: new Date(2) }];
-	const type = "[string | Date, Map<bigint, Set<string>>, Float32Array | Uint8Array, any]";
+	const type = "[string | Date, Map<bigint, Set<string>>, Float32Array | Uint8Array, unknown]";
 	expect(await room[type](...args)).toStrictEqual(args);
 	const wrong = { "[{ a?: number }]": new Date(), "[Set<string>]": new Set([1]), "[Date]": new Date(Number.NaN) };
 	for (const [name, value] of Object.entries(wrong))
