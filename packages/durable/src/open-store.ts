@@ -1,8 +1,6 @@
 /** Opens the store that a configuration names: on a server, in a folder, or in memory. */
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { realClock, realDate, realRandom } from "@skein/kernel";
+import { realClock, realDate, realRandom, storePath } from "@skein/kernel";
 import { connectNats, type ServiceSettings } from "@skein/runtime/seam";
 import type { RunStore } from "./run-store.js";
 import { SqlStore } from "./sql/sql-store.js";
@@ -35,7 +33,7 @@ export function openStore(settings: Settings, memory?: () => Promise<RunStore>, 
 		}
 		if (store.startsWith("memory:")) return memoryOf(settings).open(clock);
 		const link = store.startsWith("file:")
-			? await (await import("./sqlite/folder-link.js")).openFolderLink({ folder: folderOf(store), lease, keep, sync })
+			? await (await import("./sqlite/folder-link.js")).openFolderLink({ folder: storePath(store), lease, keep, sync })
 			: await (await import("./postgres/postgres-link.js")).openPostgresLink(store, { lease, keep });
 		return new SqlStore({ link, clock, lease, keep });
 	};
@@ -50,7 +48,4 @@ function memoryOf({ store, lease, keep }: Settings): RunMemory {
 
 /** False for a folder that does not exist, so that a look at the runs does not make it. */
 export const hasRuns = ({ server, store }: Settings): boolean =>
-	server !== undefined || !store.startsWith("file:") || existsSync(folderOf(store));
-
-const folderOf = (store: string): string =>
-	store.startsWith("file://") ? fileURLToPath(store) : resolve(store.slice("file:".length));
+	server !== undefined || !store.startsWith("file:") || existsSync(storePath(store));

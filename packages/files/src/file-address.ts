@@ -5,7 +5,7 @@
  * contain spaces, `?` and `#`. In an S3 key, `%` is literal too, because tools that list a bucket print it that way.
  */
 import { resolve } from "node:path";
-import type { FileSourceKind } from "@skein/kernel";
+import { addressWithSlashes, type FileSourceKind, fromUrlPath, withSlashes } from "@skein/kernel";
 import { fileSources } from "@skein/runtime/seam";
 import { fileError } from "./file-error.js";
 
@@ -27,7 +27,7 @@ export function parseFileAddress(address: string): FileAddress {
 			return nodeAddress(address, rest);
 		case "file":
 			// These are `file:///path`, `file:/path`, and `file:path` relative to the working directory.
-			return { scheme: "file", path: resolve(decodeNames(rest.replace(/^\/\/(localhost)?(?=\/)/i, ""))) };
+			return { scheme: "file", path: resolve(fromUrlPath(decodeNames(rest.replace(/^\/\/(localhost)?(?=\/)/i, "")))) };
 		case "s3":
 			return storeAddress(address, rest);
 		case "http":
@@ -84,13 +84,14 @@ export function addressBelow(folder: string, path: string): string {
 	const names = path.split("/").map(scheme === "web" ? encodeURIComponent : escapeName);
 	// This is the working directory, and a slash would make it the root.
 	if (/^file:$/i.test(folder)) return folder + names.join("/");
-	return `${folder.replace(/\/+$/, "")}/${names.join("/")}`;
+	return `${addressWithSlashes(folder).replace(/\/+$/, "")}/${names.join("/")}`;
 }
 
-/** The unescaped path of an address. @throws EINVAL */
+/** The unescaped path of an address, with slashes. @throws EINVAL */
 export function pathOf(address: string): string {
 	const parsed = parseFileAddress(address);
 	if (parsed.scheme === "s3") return parsed.key;
+	if (parsed.scheme === "file") return withSlashes(parsed.path);
 	return parsed.scheme === "web" ? decodeNames(new URL(parsed.url).pathname) : parsed.path;
 }
 

@@ -1,5 +1,5 @@
 /** Errors about files. Each has the operating system's name for the error, in its message and in `details.errno`. */
-import { type ErrorCode, isSkeinError, SkeinError } from "@skein/kernel";
+import { type ErrorCode, isSkeinError, mayBeOpen, SkeinError } from "@skein/kernel";
 
 const CODES = {
 	EACCES: "SKEIN_FILES_DENIED",
@@ -88,6 +88,11 @@ export function asFileError(error: unknown, where: string, hint = ""): SkeinErro
 
 /** Like `asFileError`, for writes. */
 export function asWriteError(error: unknown, where: string): SkeinError {
+	if (mayBeOpen(error) && (error as NodeJS.ErrnoException).syscall === "rename")
+		return fileError(
+			"EBUSY",
+			`${where}: Windows cannot replace a file that is open or protected; close it in other programs`,
+		);
 	const [errno, what] = WRITE_MESSAGES[String((error as NodeJS.ErrnoException).code)] ?? [];
 	return errno === undefined ? asFileError(error, where) : fileError(errno, `${where}: ${what}`);
 }

@@ -6,9 +6,9 @@
  *     walks the mount would change files outside it.
  */
 import { lstat, readlink, realpath } from "node:fs/promises";
-import { join, relative, sep } from "node:path";
-import type { FileState } from "@skein/kernel";
-import { isInside, locate, namesOf, type Stats, stateOf, statOf } from "./source/local-paths.js";
+import { join, relative } from "node:path";
+import { type FileState, isInside, withSlashes } from "@skein/kernel";
+import { locate, namesOf, type Stats, stateOf, statOf } from "./source/local-paths.js";
 
 /**
  * Whether a link's target stays in the mount. After a name, which may itself be a link, `..` could lead anywhere.
@@ -51,12 +51,12 @@ export async function shownEntries({
 	const [mounted, real] = await Promise.all([locate(folder, top, where), locate(folder, path, where)]);
 	const between = namesOf(path).slice(namesOf(top).length);
 	const shown = join(mounted, ...between);
-	const relativeLink = (target: string): string => relative(shown, target).replaceAll(sep, "/") || ".";
+	const relativeLink = (target: string): string => withSlashes(relative(shown, target)) || ".";
 	return async (name) => {
 		const entryPath = join(real, name);
 		const found = await lstat(entryPath, { bigint: true });
 		if (!found.isSymbolicLink()) return withMode(found);
-		const linkText = (await readlink(entryPath)).replaceAll(sep, "/");
+		const linkText = withSlashes(await readlink(entryPath));
 		if (staysInMount(linkText, real === shown ? between.length : 0)) return asLink(found, linkText);
 		const target = await realpath(entryPath).catch(() => undefined);
 		return asLink(found, target !== undefined && isInside(target, mounted) ? relativeLink(target) : "");

@@ -1,5 +1,6 @@
 /** Lists a directory, or all files below it. */
 import {
+	addressWithSlashes,
 	type Duration,
 	type FileSource,
 	type FileState,
@@ -25,7 +26,7 @@ export async function listFolder(
 	await loadSources([address]);
 	const source = openSource(address, sourceOptions(options));
 	const limit = { clock: realClock, timeout: parseDuration(timeout, "timeout"), address };
-	const trimmed = address.replace(/\/+$/, "");
+	const trimmed = addressWithSlashes(address).replace(/\/+$/, "");
 	try {
 		const { version: _, ...state } = await withRetries(limit, (idleTimer) => source.stat("", idleTimer));
 		if (state.kind !== "folder") return [{ name: trimmed.slice(trimmed.lastIndexOf("/") + 1), address, ...state }];

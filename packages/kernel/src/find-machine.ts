@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import { join } from "node:path";
+import { platform } from "./platform.js";
 
 export interface Machine {
 	/** At least 1. A quota of one and a half cores is 1.5. */
@@ -15,7 +16,7 @@ export interface Machine {
 
 /** @param root the directory that has `proc` and `sys`. Tests have their own. */
 export function findMachine(root = "/"): Machine {
-	const limits = groupsOf(root).map(limitsOf);
+	const limits = platform.isLinux ? groupsOf(root).map(limitsOf) : [];
 	const least = (amounts: readonly number[]): number => Math.min(...amounts.filter((amount) => amount > 0));
 	return {
 		cores: Math.max(1, least([availableParallelism(), ...limits.map(({ cores }) => cores)])),

@@ -227,8 +227,23 @@ export type {
 	TopologySpread,
 } from "./option/placement.js";
 export { formatRequirement } from "./option/placement.js";
+export {
+	addressWithSlashes,
+	findFileNameProblem,
+	findPathProblem,
+	fromUrlPath,
+	isInside,
+	pathKey,
+	resolveModulePath,
+	socketEndpoint,
+	storePath,
+	toUrlPath,
+	withSlashes,
+} from "./paths.js";
+export { platform, readProc, readProcessStat } from "./platform.js";
 export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
+export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";
 export { SchemeTable } from "./scheme-table.js";
 export { createLoopProbe, startServiceThread } from "./service-thread.js";
 export { networkOf } from "./shared-file-systems.js";

@@ -83,6 +83,8 @@ function connect(file: string, { sync, missing }: SqliteOptions): Database {
 	database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
 	enableWal(database);
 	database.exec(`PRAGMA synchronous = ${sync === "full" ? "FULL" : "NORMAL"}`);
+	// On macOS, a plain `fsync` leaves the data in the drive's cache. Other systems ignore these settings.
+	database.exec(`PRAGMA ${sync === "full" ? "fullfsync" : "checkpoint_fullfsync"} = ON`);
 	return database;
 }
 

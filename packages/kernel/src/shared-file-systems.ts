@@ -3,6 +3,7 @@
  * so a second machine would corrupt a database there.
  */
 import { readFileSync, realpathSync, statfsSync } from "node:fs";
+import { platform } from "./platform.js";
 
 /** Network file systems, by the numbers that Linux gives them. Their locks and shared memory do not hold between machines. */
 const REMOTE = new Map([
@@ -21,7 +22,7 @@ const MAYBE_SHARED =
 
 /** Returns the name of the network file system on which the directory is, or undefined. */
 export const networkOf = (folder: string): string | undefined =>
-	process.platform === "linux" ? REMOTE.get(statfsSync(folder).type >>> 0) : undefined;
+	platform.isLinux ? REMOTE.get(statfsSync(folder).type >>> 0) : undefined;
 
 /** Warns if another machine, or the host of this virtual machine, may have the file too. */
 export function warnIfShared(file: string): void {
@@ -40,8 +41,8 @@ export function findSharedType(
 ): string | undefined {
 	try {
 		const path = resolve(file);
-		if (process.platform === "win32") return path.startsWith("\\\\") ? "a network drive" : undefined;
-		if (process.platform === "linux") return sharedTypeIn(readFileSync("/proc/self/mounts", "utf8"), path);
+		if (platform.isWindows) return path.startsWith("\\\\") ? "a network drive" : undefined;
+		if (platform.isLinux) return sharedTypeIn(readFileSync("/proc/self/mounts", "utf8"), path);
 		const { execFileSync } = process.getBuiltinModule("node:child_process");
 		return sharedTypeIn(execFileSync("/sbin/mount", { encoding: "utf8", timeout: 2_000 }), path);
 	} catch {

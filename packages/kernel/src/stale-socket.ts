@@ -7,6 +7,7 @@
  */
 import { lstatSync, type Stats, unlinkSync } from "node:fs";
 import { connect } from "node:net";
+import { platform } from "./platform.js";
 import { keepAliveUntil, realClock, realDate } from "./real-world.js";
 import { wait } from "./waiting.js";
 
@@ -15,6 +16,8 @@ const [STARTING_MS, ASK_AGAIN_MS] = [1_000, 50];
 
 /** Says whether the path is free now, is used by a live listener, or has a file that is not ours to remove. */
 export async function clearPath(path: string): Promise<"free" | "listened on" | "no socket"> {
+	// A named pipe ends with its process.
+	if (platform.isWindows) return (await isAnswered(path)) ? "listened on" : "free";
 	const before = findFile(path);
 	if (before === undefined) return "free";
 	if (!before.isSocket()) return "no socket";

@@ -1,5 +1,6 @@
 /** Makes new and removed file names survive a loss of power. Syncing a file covers only its content. */
 import { open } from "node:fs/promises";
+import { platform } from "./platform.js";
 
 const ignoring =
 	(...codes: string[]) =>
@@ -9,6 +10,7 @@ const ignoring =
 
 /** Does nothing where a directory cannot be opened or synced, as on Windows and some network file systems. */
 export async function syncDirectory(directory: string): Promise<void> {
+	if (platform.isWindows) return;
 	const opened = await open(directory, "r").catch(ignoring("EISDIR", "EACCES", "EPERM"));
 	await opened
 		?.sync()

@@ -1,5 +1,6 @@
 /** System calls that Node.js does not offer. They need the package `koffi`, and Linux. */
 import { createRequire } from "node:module";
+import { platform } from "./platform.js";
 
 export interface SystemCalls {
 	/** Makes a C library function callable, from its declaration. */
@@ -39,7 +40,7 @@ export const lazySystemCalls = <T>(bind: (system: SystemCalls) => T): (() => T |
 	});
 
 function load(): SystemCalls | undefined {
-	if (process.platform !== "linux") return undefined;
+	if (!platform.isLinux) return undefined;
 	let koffi: typeof import("koffi");
 	try {
 		koffi = createRequire(import.meta.url)("koffi");

@@ -5,6 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { type FileHandle, open, readlink, statfs, unlink } from "node:fs/promises";
+import { platform } from "@skein/kernel";
 import { readWhole, writeWhole } from "./byte-parts.js";
 
 const FOLDER = "/dev/shm";
@@ -29,7 +30,7 @@ let self: Neighbour | null | undefined;
 
 /** Undefined on other systems than Linux. */
 export function describeSelf(): Neighbour | undefined {
-	if (self === undefined) {
+	if (self === undefined && platform.isLinux) {
 		try {
 			const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
 			self = { machine: `${boot} ${readlinkSync("/proc/self/ns/pid")} ${process.getuid!()}`, process: process.pid };

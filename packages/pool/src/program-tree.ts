@@ -3,8 +3,18 @@
  *
  * Processes that started their own session are skipped, because they are meant to keep running: those with `detached: true`, and daemons.
  */
-import { readdirSync, readFileSync } from "node:fs";
-import { type Frame, frameCall, frameRemaining, frameTarget, NO_CALL, TaskEvent } from "@skein/kernel";
+import { readdirSync } from "node:fs";
+import {
+	type Frame,
+	frameCall,
+	frameRemaining,
+	frameTarget,
+	NO_CALL,
+	platform,
+	readProc,
+	readProcessStat,
+	TaskEvent,
+} from "@skein/kernel";
 
 export interface Program {
 	readonly pid: number;
@@ -15,14 +25,14 @@ export interface Program {
 /** Finds these processes and their descendants. */
 export function programTree(pids: readonly number[]): Program[] {
 	return pids.flatMap((pid) => {
-		const threads = attempt(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+		const threads = platform.isLinux ? (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []) : [];
 		return [{ pid, born: stateOf(pid)?.born }, ...programTree(threads.flatMap((thread) => startedBy(pid, thread)))];
 	});
 }
 
 /** The child processes of one thread of a process. */
 const startedBy = (pid: number, thread: number | string): number[] =>
-	(attempt(() => readFileSync(`/proc/${pid}/task/${thread}/children`, "latin1")) ?? "")
+	(readProc(`${pid}/task/${thread}/children`) ?? "")
 		.split(" ")
 		.map(Number)
 		.filter((child) => child > 0 && stateOf(child)?.session !== child);
@@ -31,9 +41,8 @@ export function signalPrograms(programs: readonly Program[], signal: NodeJS.Sign
 	for (const { pid, born } of programs) if (stateOf(pid)?.born === born) attempt(() => process.kill(pid, signal));
 }
 
-/** The fields of `proc_pid_stat(5)`, from the third on. The name before them may have any characters. */
 function stateOf(pid: number): { readonly session: number; readonly born: string | undefined } | undefined {
-	const fields = attempt(() => readFileSync(`/proc/${pid}/stat`, "latin1").replace(/^.*\) /s, ""))?.split(" ");
+	const fields = readProcessStat(pid);
 	return fields && { session: Number(fields[3]), born: fields[19] };
 }
 

@@ -2,10 +2,9 @@
  * Finds the file of a program. It always uses the node's own PATH and never the caller's. Otherwise the name of an
  * allowed program could lead to another file.
  */
-import { accessSync, constants, statSync } from "node:fs";
-import { realpath } from "node:fs/promises";
+import { accessSync, constants, lstatSync, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
-import { openMounts } from "@skein/runtime/seam";
+import { platform, withSlashes } from "@skein/kernel";
 
 /**
  * @param program a name, or a path, which is relative to `cwd`
@@ -17,41 +16,30 @@ export function findProgram(program: string, cwd: string): string | undefined {
 	return found ?? (program === "node" ? process.execPath : undefined);
 }
 
-/** The program's path, if it leads into a mount that this thread serves, where `findProgram` cannot look. */
-export async function findInOwnMount(program: string, cwd: string): Promise<string | undefined> {
-	if (openMounts.size === 0) return undefined;
-	for (const path of candidatesFor(program, cwd)) {
-		if (await isInOwnMount(path)) return path;
-		if ((await findRealPath(path)) !== undefined && canRun(path)) break;
-	}
-	return undefined;
+export const isPath = (program: string): boolean => withSlashes(program).includes("/");
+
+/** Batch files cannot be started, so they come last. They are found only to say that. */
+const WINDOWS_EXTENSIONS = [
+	[".com", ".exe"],
+	[".bat", ".cmd"],
+];
+
+/** The paths at which the program may be, in the order of the search. */
+export function candidatesFor(program: string, cwd: string): string[] {
+	const paths = (isPath(program) ? [cwd] : searchPath()).map((folder) => resolve(folder, program));
+	if (!platform.isWindows || /\.(?:com|exe|bat|cmd)$/i.test(program)) return paths;
+	return WINDOWS_EXTENSIONS.flatMap((group) => paths.flatMap((path) => group.map((extension) => path + extension)));
 }
 
-/** False for a path that does not exist. */
-export async function isInOwnMount(path: string): Promise<boolean> {
-	const real = openMounts.size === 0 ? undefined : await findRealPath(path);
-	if (real === undefined) return false;
-	for (const mount of openMounts)
-		if (`${real}/`.startsWith(`${await findRealPath(mount.metrics().folder)}/`)) return true;
-	return false;
+function searchPath(): string[] {
+	const { PATH = "" } = process.env;
+	return (platform.isWindows ? PATH.replaceAll('"', "") : PATH).split(delimiter).filter((folder) => folder !== "");
 }
 
-let lookups: Promise<string | undefined> = Promise.resolve(undefined);
-
-/** One at a time: each holds one of libuv's four pool threads until the mount replies, which may need another. */
-function findRealPath(path: string): Promise<string | undefined> {
-	lookups = lookups.then(() => realpath(path)).catch(() => undefined);
-	return lookups;
-}
-
-function candidatesFor(program: string, cwd: string): string[] {
-	if (program.includes("/")) return [resolve(cwd, program)];
-	const folders = (process.env.PATH ?? "").split(delimiter).filter((folder) => folder !== "");
-	return folders.map((folder) => resolve(folder, program));
-}
-
-function canRun(path: string): boolean {
+export function canRun(path: string): boolean {
 	try {
+		// Programs from the Microsoft Store are links that can be started, but not followed.
+		if (platform.isWindows) return !lstatSync(path).isDirectory();
 		accessSync(path, constants.X_OK);
 		return statSync(path).isFile();
 	} catch {

@@ -1,6 +1,7 @@
 /** Finds out what Node.js does not report about a program and its process group. */
 import type { ChildProcess } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { platform, readProcessStat } from "@skein/kernel";
 
 /** Returns a function that says whether a member of the group runs. Zombies do not count, because a container may never reap them. */
 export function watchGroup(group: number): () => boolean {
@@ -10,7 +11,7 @@ export function watchGroup(group: number): () => boolean {
 		return state !== "Z" && Number(own) === group;
 	};
 	return () => {
-		if (!groupExists(group)) return false;
+		if (platform.isWindows || !groupExists(group)) return false;
 		if (readStat(process.pid).length === 0) return true;
 		if (member === undefined || !runsInGroup(member))
 			member = readdirSync("/proc").map(Number).filter(Number.isInteger).find(runsInGroup);
@@ -27,7 +28,7 @@ const [SIGRTMIN, PF_EXITING] = [32, 4];
 export function watchRealTimeSignal(child: ChildProcess): () => number {
 	let code = 0;
 	const inspect = (): void => {
-		if (process.platform !== "linux" || child.exitCode !== null || child.signalCode !== null) return;
+		if (!platform.isLinux || child.exitCode !== null || child.signalCode !== null) return;
 		const fields = readStat(child.pid!);
 		const [flags, signal] = [Number(fields[6]), Number(fields[49]) & 0x7f];
 		if ((flags & PF_EXITING) !== 0 && signal >= SIGRTMIN) code = 128 + signal;
@@ -38,15 +39,7 @@ export function watchRealTimeSignal(child: ChildProcess): () => number {
 	return () => code;
 }
 
-/** The fields after the program's name. There are none if the process was reaped, or if `/proc` hides it. */
-function readStat(pid: number): string[] {
-	try {
-		const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
-		return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-	} catch {
-		return [];
-	}
-}
+const readStat = (pid: number): string[] => readProcessStat(pid) ?? [];
 
 function groupExists(group: number): boolean {
 	try {

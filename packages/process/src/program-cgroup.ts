@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readProc } from "@skein/kernel";
 
 export interface Amounts {
 	/** Cores. */
@@ -179,7 +180,7 @@ export function findCgroups(mounts: string, own: string, controllersOf: (path: s
 export function ownCgroups(): Cgroups {
 	const read = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
 	const controllersOf = (path: string): string => read(join(path, "cgroup.controllers"));
-	return findCgroups(read("/proc/self/mountinfo"), read("/proc/self/cgroup"), controllersOf);
+	return findCgroups(readProc("self/mountinfo") ?? "", readProc("self/cgroup") ?? "", controllersOf);
 }
 
 /** The lines look like `4:cpu,cpuacct:/docker/1`. The line of version 2 names no controller. */

@@ -3,7 +3,7 @@
  * used. Otherwise its memory is limited by the kernel for each process, or by a check that ends the program.
  */
 import { execFile } from "node:child_process";
-import { realClock, type Timer } from "@skein/kernel";
+import { platform, realClock, type Timer } from "@skein/kernel";
 import { findProgram } from "./find-program.js";
 import type { ProcessLimits } from "./process-run.js";
 import { type Amounts, type Cgroups, ProgramCgroup } from "./program-cgroup.js";
@@ -26,11 +26,11 @@ export class ProgramLimits {
 		this.#memory = memory;
 		this.paths = this.#cgroup.paths;
 		const { limits } = this.#cgroup;
-		if (memory > 0 && !limits.has("memory")) this.#prlimit = findProgram("prlimit", "/");
+		if (platform.isLinux && memory > 0 && !limits.has("memory")) this.#prlimit = findProgram("prlimit", "/");
 		this.inForce = {
 			...(cpu > 0 ? { cpu: limits.has("cpu") ? "cgroup" : "none" } : {}),
 			...(memory > 0 ? { memory: this.#ofMemory() } : {}),
-			processes: process.platform === "linux" ? "all" : "group",
+			processes: platform.isLinux ? "all" : "group",
 		};
 	}
 

@@ -3,11 +3,13 @@
  * end of a pipe, which the kernel closes when the node ends. It also finds processes that have left the group of their
  * program, by a variable that every process inherits. That needs `/proc`, which exists on Linux.
  *
- * Each node has one such shell, which is started with its first program.
+ * Each node has one such shell, which is started with its first program. Windows needs none: there Node.js puts
+ * programs into a job object, which ends them with the node.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
+import { platform } from "@skein/kernel";
 
 /** The name of the variable by which the processes of a program are found. */
 export const MARK = "SKEIN_PROCESS";
@@ -61,7 +63,7 @@ export class Reaper {
 	 * nothing of the program can remain.
 	 */
 	open(id: string): string {
-		if (this.#shell === undefined) {
+		if (this.#shell === undefined && !platform.isWindows) {
 			this.#shell = this.#start();
 			for (const [group, rooms] of this.#groups) this.#tell(group, rooms);
 		}
@@ -88,7 +90,7 @@ export class Reaper {
 
 	/** Kills every process that the program has started, wherever it is. */
 	sweep(id: string): void {
-		this.#say(`sweep ${id}`);
+		if (platform.isLinux) this.#say(`sweep ${id}`);
 	}
 
 	async close(): Promise<void> {

@@ -16,6 +16,7 @@ import { OutputReader } from "./output-reader.js";
 import type { ProcessEnd, ProgramEnd, ProgramInput } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
 import type { Reaper } from "./reaper.js";
+import { signalOf, signalProgram } from "./signal-program.js";
 
 /** In milliseconds (R2). */
 const GRACE_PERIOD_MS = 1_000;
@@ -62,7 +63,10 @@ export class RunningProgram {
 		keepers.limits.hold(this.pid, () => this.#send("SIGKILL"));
 		keepers.reaper.add(this.pid, keepers.limits.paths);
 		const realTimeCode = watchRealTimeSignal(child);
-		this.ended = once(child, "exit").then(([code, signal]) => this.#over(code === 0 ? realTimeCode() : code, signal));
+		this.ended = once(child, "exit").then(([code]) => {
+			const signal = signalOf(child);
+			return this.#over(signal === null ? code || realTimeCode() : null, signal);
+		});
 		this.ended.catch(() => undefined);
 		if (timeout !== undefined) this.#after(timeout, () => this.#timeIsUp());
 	}
@@ -151,15 +155,7 @@ export class RunningProgram {
 	}
 
 	#send(signal: NodeJS.Signals): void {
-		try {
-			process.kill(-this.pid, signal);
-		} catch (error) {
-			const { code } = error as NodeJS.ErrnoException;
-			// No process of the group is left.
-			if (code === "ESRCH") return;
-			if (code !== "EPERM") throw error;
-			process.emitWarning(`this node is not permitted to send ${signal} to the program ${this.pid}`, "SkeinWarning");
-		}
+		signalProgram(this.#child, signal);
 	}
 }
 

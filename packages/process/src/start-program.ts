@@ -1,10 +1,11 @@
 /** Starts a program on this node, or says why it cannot start. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
-import { SkeinError } from "@skein/kernel";
-import { findInOwnMount, findProgram, isInOwnMount } from "./find-program.js";
+import { basename, resolve } from "node:path";
+import { pathKey, platform, SkeinError } from "@skein/kernel";
+import { findProgram, isPath } from "./find-program.js";
 import { programGpus } from "./gpu/read-gpus.js";
+import { findInOwnMount, isInOwnMount } from "./own-mounts.js";
 import type { ProgramOrder } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
 import { MARK } from "./reaper.js";
@@ -32,15 +33,20 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	const { program, args, env } = order;
 	const { node, allow, gpus, mark, limits, pipes, hasInput } = options;
 	const cwd = resolve(order.cwd ?? ".");
-	const mounted = await findInOwnMount(program, cwd);
+	const fail = (cause: Error): never => {
+		throw failed(program, node, cause.message, cause);
+	};
+	const mounted = await findInOwnMount(program, cwd).catch(fail);
 	const file = mounted ?? findProgram(program, cwd);
 	// A caller who may not start a program must not learn whether it exists.
 	if (!isAllowed(allow, file ?? resolve(cwd, program))) throw denied(program, node, allow);
 	// Starting a program blocks this thread, which could not reply to the requests for its mount.
-	if (mounted !== undefined || (await isInOwnMount(cwd)))
+	if (mounted !== undefined || (await isInOwnMount(cwd).catch(fail)))
 		throw failed(program, node, "it or its directory is in a mount that this process serves; use `sh -c` to go there");
 	if (file === undefined) throw failed(program, node, "no such executable was found");
 	if (!existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
+	const lack = findLack(file, order, limits);
+	if (lack !== undefined) throw failed(program, node, lack);
 	const writes = order.cwd === undefined ? undefined : cwd;
 	const own = await programGpus(gpus);
 	const sandbox = { node, writes, gpus: own.files };
@@ -49,19 +55,30 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	try {
 		return await pipes.spawn(hasInput, (stdio) =>
 			spawn(started, given, {
-				...(started === file ? { argv0: program } : {}),
+				...(started === file && !platform.isWindows ? { argv0: program } : {}),
 				cwd,
 				env: {
 					...programEnvironment(env, order.sandbox === true ? own.visibleAlone : own.visible),
 					[MARK]: mark,
 				},
-				detached: true,
+				// On Windows, a detached program would outlive its node. A hidden console keeps Ctrl-C away from it.
+				detached: !platform.isWindows,
+				windowsHide: true,
 				stdio,
 			}),
 		);
 	} catch (cause) {
-		throw failed(program, node, (cause as Error).message, cause);
+		return fail(cause as Error);
 	}
+}
+
+/** Says what the program needs that this operating system does not have. */
+function findLack(file: string, { sandbox }: ProgramOrder, { inForce }: ProgramLimits): string | undefined {
+	if (sandbox === true && !platform.isLinux) return `a sandbox needs Linux, and the node runs on ${platform.name}`;
+	if (!platform.isWindows) return undefined;
+	if (inForce.memory !== undefined) return "its memory cannot be limited on Windows; leave out the option `memory`";
+	if (!/\.(?:bat|cmd)$/i.test(file)) return undefined;
+	return `${basename(file)} is a batch file, whose arguments a shell would interpret; if you trust them, start "cmd" with "/c"`;
 }
 
 function denied(program: string, node: string, allow: readonly string[]): SkeinError {
@@ -78,6 +95,8 @@ const failed = (program: string, node: string, why: string, cause?: unknown): Sk
 
 /** Taken from the node unless the caller gives them. */
 const INHERITED = ["PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "TZ", "TMPDIR"];
+/** Node.js itself adds others, such as `SystemRoot`, `TEMP` and `USERPROFILE`. */
+const ON_WINDOWS = ["PATHEXT", "ComSpec", "TMP", "APPDATA", "LOCALAPPDATA", "ProgramData", "ProgramFiles"];
 /** In containers, this often says where the libraries of NVIDIA's driver are. */
 const WITH_GPUS = ["LD_LIBRARY_PATH"];
 
@@ -86,9 +105,12 @@ const WITH_GPUS = ["LD_LIBRARY_PATH"];
  * @param gpus the value of `CUDA_VISIBLE_DEVICES`, for the devices that the program may use
  */
 function programEnvironment(given: Readonly<Record<string, string>>, gpus: string): Record<string, string> {
-	const own = [...INHERITED, ...(gpus === "" ? [] : WITH_GPUS)].flatMap((name) => {
+	const names = [...INHERITED, ...(platform.isWindows ? ON_WINDOWS : []), ...(gpus === "" ? [] : WITH_GPUS)];
+	// On Windows, `Path` and `PATH` are one variable.
+	const replaced = platform.isWindows ? Object.keys(given).map((name) => name.toUpperCase()) : [];
+	const own = names.flatMap((name) => {
 		const value = process.env[name];
-		return value === undefined ? [] : [[name, value] as const];
+		return value === undefined || replaced.includes(name.toUpperCase()) ? [] : [[name, value] as const];
 	});
 	// These numbers follow the order of the bus. By default CUDA counts the fastest device first.
 	const devices = { CUDA_VISIBLE_DEVICES: gpus, CUDA_DEVICE_ORDER: "PCI_BUS_ID" };
@@ -102,18 +124,22 @@ function programEnvironment(given: Readonly<Record<string, string>>, gpus: strin
  * @param file the result of `findProgram`, so that `..` in a path cannot lead to another file
  */
 function isAllowed(allow: readonly string[], file: string): boolean {
+	const isFile = (name: string): boolean => comparable(findProgram(name, "/") ?? "") === comparable(file);
 	return allow.some((pattern) => {
 		if (pattern === "*") return true;
-		if (pattern.includes("/")) return matches(pattern, file);
-		if (!pattern.includes("*")) return findProgram(pattern, "/") === file;
-		const name = file.slice(file.lastIndexOf("/") + 1);
-		return matches(pattern, name) && findProgram(name, "/") === file;
+		if (isPath(pattern)) return matches(pattern, file);
+		if (!pattern.includes("*")) return isFile(pattern);
+		return matches(pattern, basename(file)) && isFile(basename(file));
 	});
 }
 
+const comparable = (path: string): string => (platform.isWindows ? pathKey(path) : path);
+
 function matches(pattern: string, text: string): boolean {
-	const parts = pattern.split("*").map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-	return new RegExp(`^${parts.join("[^/]*")}$`, "s").test(text);
+	const parts = comparable(pattern)
+		.split("*")
+		.map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+	return new RegExp(`^${parts.join("[^/]*")}${platform.isWindows ? "(?:\\.exe)?" : ""}$`, "s").test(comparable(text));
 }
 
 interface Sandbox {

@@ -6,7 +6,7 @@ import type { ChildProcess, StdioOptions } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync } from "node:fs";
 import { Socket } from "node:net";
-import { errorMessage } from "@skein/kernel";
+import { errorMessage, platform } from "@skein/kernel";
 import { createPipes } from "./create-pipes.js";
 
 const { O_RDONLY, O_WRONLY } = constants;
@@ -36,7 +36,7 @@ export class StdioPipes {
 	/** Resolves with undefined where sockets have to do. */
 	async #take(hasInput: boolean): Promise<number[] | undefined> {
 		while (this.#spare.length === 0) {
-			if (process.platform !== "linux" || this.#isClosed) return undefined;
+			if (!platform.isLinux || this.#isClosed) return undefined;
 			this.#refilling ??= this.#refill();
 			if (!(await this.#refilling)) return undefined;
 		}

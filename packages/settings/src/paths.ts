@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
-import { isRecord, nearestFileHint } from "@skein/kernel";
+import { fromUrlPath, isRecord, nearestFileHint } from "@skein/kernel";
 import { readPairs, refined, text, textMap, textOrTexts } from "./kinds.js";
 import { invalid, type Setting } from "./setting.js";
 
@@ -17,7 +17,7 @@ const anchored = (path: string, anchor: Anchor): string => (path === "" || OF_HO
 
 /** For addresses of which some are a file: `file:revoked.txt`. */
 export const anchorFile = (written: string, anchor: Anchor): string =>
-	/^file:(?!\/\/)/.test(written) ? `file:${anchored(written.slice("file:".length), anchor)}` : written;
+	/^file:(?!\/\/)/.test(written) ? `file:${anchored(fromUrlPath(written.slice("file:".length)), anchor)}` : written;
 
 /** Takes addresses as well: `file:~/a`. @throws SKEIN_CONFIG_INVALID */
 export function checkPath(written: string, source: string, key: string): string {
@@ -29,9 +29,10 @@ export function checkPath(written: string, source: string, key: string): string 
 
 /** Also warns if it is a directory that Skein cannot create when it needs it. @throws SKEIN_CONFIG_INVALID */
 export function checkOwnFolder(written: string, source: string, key: string): string {
-	const folder = resolve(checkPath(written, source, key).replace(/^file:/, ""));
+	const folder = resolve(fromUrlPath(checkPath(written, source, key).replace(/^file:/, "")));
 	let place = folder;
-	while (!existsSync(place)) place = dirname(place);
+	// On Windows, the drive itself may be missing.
+	while (!existsSync(place) && place !== dirname(place)) place = dirname(place);
 	if (!mayWriteTo(place))
 		warn(
 			`${source}: ${key}: ${folder} cannot be used, because ${place} is not a directory that this user can write to`,

@@ -6,7 +6,7 @@
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { type Clock, realClock, realDate } from "@skein/kernel";
+import { type Clock, realClock, realDate, retryWhileOpenSync } from "@skein/kernel";
 import { parseHttpAddress } from "@skein/kernel/http";
 import type { FunctionState, Runtime } from "@skein/runtime";
 
@@ -87,7 +87,7 @@ export class DayMetrics {
 		}
 		mkdirSync(dirname(file), { recursive: true });
 		writeFileSync(`${file}.new`, `${[HEAD, ...this.#rows.map((one) => JSON.stringify(one))].join("\n")}\n`);
-		renameSync(`${file}.new`, file);
+		retryWhileOpenSync(() => renameSync(`${file}.new`, file));
 		this.#lines = this.#rows.length;
 	}
 }

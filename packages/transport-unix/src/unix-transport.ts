@@ -1,8 +1,8 @@
-/** Links over Unix sockets, between processes on one machine. */
+/** Links over Unix sockets, between processes on one machine. On Windows they are named pipes. */
 import { chmodSync, existsSync } from "node:fs";
 import type { Server } from "node:net";
 import { dirname } from "node:path";
-import { type Listener, SkeinError, type Transport } from "@skein/kernel";
+import { type Listener, platform, SkeinError, socketEndpoint, type Transport } from "@skein/kernel";
 import { clearPath } from "@skein/kernel/stale-socket";
 import {
 	type ByteStream,
@@ -21,7 +21,7 @@ const EXAMPLE = "unix:///tmp/a.sock";
  * The longest path that fits into the kernel's `sun_path` besides the zero at its end. On macOS and the BSDs that field
  * has 104 bytes.
  */
-const PATH_LIMIT = process.platform === "linux" ? 107 : 103;
+const pathLimit = (): number => (platform.isLinux ? 107 : 103);
 /** Only processes of the same user may connect. */
 const MODE = 0o600;
 
@@ -36,12 +36,12 @@ export function createUnixTransport(options: TransportOptions = {}): Transport {
 }
 
 function socketPath(uri: string): string {
-	const { path } = parseAddress(uri, "unix");
+	const path = socketEndpoint(parseAddress(uri, "unix").path);
 	const bytes = Buffer.byteLength(path);
-	if (bytes <= PATH_LIMIT) return path;
+	if (bytes <= pathLimit()) return path;
 	throw createAddressError(
 		uri,
-		`the path has ${bytes} bytes, but a socket path can have at most ${PATH_LIMIT}`,
+		`the path has ${bytes} bytes, but a socket path can have at most ${pathLimit()}`,
 		EXAMPLE,
 	);
 }
@@ -53,7 +53,7 @@ async function listen(
 ): Promise<Listener> {
 	const path = socketPath(uri);
 	const server = await bind(uri, path, { listen: { path }, onStream, isFull });
-	chmodSync(path, MODE);
+	if (!platform.isWindows) chmodSync(path, MODE);
 	// Closing the handle removes the file. The server waits for its links to end, so nobody waits for the server.
 	return { address: uri, close: async () => void server.close() };
 }
@@ -85,6 +85,7 @@ function createListenError(uri: string, cause: NodeJS.ErrnoException): SkeinErro
 
 /** libuv reports a missing directory as missing permission. */
 function describeProblem(path: string, cause: NodeJS.ErrnoException): string {
+	if (platform.isWindows) return cause.message;
 	if (!existsSync(dirname(path))) return "the directory of the socket does not exist";
 	return cause.code === "EACCES" ? "the directory of the socket is not writable" : cause.message;
 }

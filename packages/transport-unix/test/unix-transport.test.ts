@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import type { ErrorCode } from "@skein/kernel";
+import { type ErrorCode, platform } from "@skein/kernel";
 import { createUnixTransport } from "@skein/transport-unix";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { createFolder, createSetup } from "./support.js";
 
 const transport = createUnixTransport();
@@ -64,11 +64,8 @@ it("a path that the system cannot take is refused with its length", async () => 
 });
 
 it("a path has fewer bytes on macOS, and is refused with its length there, too", async () => {
-	vi.resetModules();
-	const { platform } = process;
-	Object.defineProperty(process, "platform", { value: "darwin" });
-	const { createUnixTransport } = await import("../src/unix-transport.js");
-	Object.defineProperty(process, "platform", { value: platform });
+	const isLinux = vi.spyOn(platform, "isLinux", "get").mockReturnValue(false);
+	onTestFinished(() => isLinux.mockRestore());
 	const uri = `unix:///tmp/${"x".repeat(99)}`;
 	const words = /the path has 104 bytes, but a socket path can have at most 103/;
 	await expect(createUnixTransport().dial(uri, createSetup("near"))).rejects.toMatchObject(

@@ -1,30 +1,63 @@
-// Tests what a program is told on other systems than Linux. Only the name of the system is another one here.
+// Runs the code for macOS on Linux: with SKEIN_TEST_PLATFORM, Skein does without /proc, /dev/shm and control groups.
 import { afterAll, expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 
-const PROGRAM = `import { createRuntime } from "skein";
-const start = async () => (await createRuntime({ pool: { threads: 0 } })).shutdown();
-Object.defineProperty(process, "platform", { value: process.argv[2] });
-await start();
-await start();
+const PROGRAM = `import { distributed, spawnFn } from "skein";
+import { channel, value } from "skein/channels";
+import { copyFiles, mount } from "skein/files";
+import { share } from "skein/objects";
+import { spawnProcess } from "skein/process";
+
+const last = distributed((bytes) => bytes.at(-1));
+const put = distributed((words) => words.send("a frame"));
+const report = (error) => console.log(error.message);
+
+console.log(await spawnFn(last, await share(new Uint8Array(2 ** 24).fill(7))));
+const words = channel("ipc://other-systems-" + process.pid, { of: value(100) });
+console.log((await Promise.all([words.receive(), spawnFn(put, words)]))[0]);
+words.close();
+const run = spawnProcess("true", [], { memory: "256Mi", cpu: 0.5 });
+console.log((await run).status, JSON.stringify(run.limits));
+await spawnProcess("true", [], { sandbox: true }).then(undefined, report);
+await mount("file:data", "mounted").catch(report);
+await copyFiles("file:data/*", "file:copy/").catch(report);
 `;
 
-const project = userProject({ "app.js": PROGRAM });
-afterAll(() => project[Symbol.dispose]());
+/** Stands in for npm, which sets its title and starts commands through a shell. */
+const NPM = `process.title = "npm exec";
+require("node:child_process").spawn("sh", ["-c", '"$@"; exit', "sh", process.execPath, ...process.argv.slice(2)], { stdio: "inherit" });`;
 
-it.each([
-	["darwin", /not tested on macOS\. These features are not available: mounts, sandboxes, [^.]*\.\n/],
-	[
-		"win32",
-		/not tested on Windows\. These features are not available: mounts, .* unix:\/\/ are not available either: use tcp:\/\//,
-	],
-])("a program on %s is told once, at its start, what is missing there", async (system, warning) => {
-	const { code, stderr } = await project.node("app.js", system);
-	expect([code, stderr]).toEqual([0, expect.stringMatching(warning)]);
-	expect(stderr.match(/SkeinWarning/g)).toHaveLength(1);
+const project = userProject({
+	"app.js": PROGRAM,
+	"npm.cjs": NPM,
+	"wait.js":
+		'process.on("SIGTERM", () => process.exit(console.log("stopped"))); setTimeout(() => {}, 100_000); console.log("ready");',
+	"skein.config.json": '{ "processes": { "allow": ["true"] } }',
+	"data/A.txt": "",
+	"data/a.txt": "",
+});
+afterAll(() => project[Symbol.dispose]());
+const options = { cwd: project.folder, env: { SKEIN_TEST_PLATFORM: "darwin", npm_execpath: "npm.cjs" } };
+
+it("a program starts without a warning, and what needs Linux is refused where it is used", async () => {
+	const { code, stdout, stderr } = await runCommand(process.execPath, [CLI, "run", "app.js", "--nodes", "1"], options);
+	expect([code, stderr]).toEqual([0, ""]);
+	expect(stdout.split("\n", 5)).toEqual([
+		"7",
+		"a frame",
+		'completed {"cpu":"none","memory":"watch","processes":"group"}',
+		expect.stringContaining("a sandbox needs Linux, and the node runs on macOS"),
+		expect.stringContaining("mounts need Linux, and this is macOS"),
+	]);
+	expect(stdout).toContain("a.txt has the same destination as file:data/A.txt");
 });
 
-it("the warning can be hidden, and there is none on Linux", async () => {
-	expect((await project.node("--disable-warning=SKEIN_OTHER_SYSTEM", "app.js", "darwin")).stderr).toBe("");
-	expect((await project.node("app.js", "linux")).stderr).toBe("");
+it("the program is stopped when npm is killed", async () => {
+	const { stdout } = await runCommand(process.execPath, ["npm.cjs", CLI, "run", "wait.js"], {
+		...options,
+		onOutput: (_, npm) => npm.kill("SIGKILL"),
+	});
+	expect(stdout).toBe("ready\nstopped\n");
 });

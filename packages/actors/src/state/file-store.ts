@@ -11,7 +11,7 @@
 import { randomUUID } from "node:crypto";
 import { link, mkdir, open, readdir, readFile, rm, rmdir, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type StateStore, type StoredState, syncDirectory } from "@skein/kernel";
+import { retryWhileOpen, type StateStore, type StoredState, syncDirectory } from "@skein/kernel";
 
 const DELETED = ".deleted";
 
@@ -28,7 +28,7 @@ export function openFileStore(root: string): StateStore {
 			const revisions = await revisionsIn(directory);
 			if (revisions.at(-1) !== revision) return revision === 0;
 			// The oldest goes first, so that it never becomes the current state again.
-			for (const one of revisions) await rm(join(directory, String(one)), { force: true });
+			for (const one of revisions) await removeRevision(directory, one);
 			await syncDirectory(directory);
 			// This fails if another process writes into the directory just now.
 			await rmdir(directory).catch(() => undefined);
@@ -50,7 +50,7 @@ async function load(directory: string): Promise<StoredState | undefined> {
 		const revision = (await revisionsIn(directory)).at(-1);
 		if (revision === undefined) return undefined;
 		try {
-			return { bytes: await readFile(join(directory, String(revision))), revision };
+			return { bytes: await retryWhileOpen(() => readFile(join(directory, String(revision)))), revision };
 		} catch (error) {
 			// A newer file has replaced it.
 			if (!isCode(error, "ENOENT")) throw error;
@@ -70,18 +70,18 @@ async function save(directory: string, bytes: Uint8Array, revision: number): Pro
 		throw error;
 	} finally {
 		// Also after a failed write: on a full disk, the part that was written would keep the remaining space.
-		await unlink(temporary).catch((error: unknown) => {
+		await retryWhileOpen(() => unlink(temporary)).catch((error: unknown) => {
 			if (!isCode(error, "ENOENT")) throw error;
 		});
 	}
 	const there = await revisionsIn(directory);
 	// A writer that knew an older revision than the last one must not overwrite it.
 	if (there.at(-1) !== next || (revision === 0 ? there.length > 1 : !there.includes(revision))) {
-		await unlink(target).catch(() => undefined);
+		await retryWhileOpen(() => unlink(target)).catch(() => undefined);
 		return undefined;
 	}
 	await Promise.all([syncDirectory(directory), revision === 0 && syncDirectory(dirname(directory))]);
-	for (const older of there) if (older < next) await rm(join(directory, String(older)), { force: true });
+	for (const older of there) if (older < next) await removeRevision(directory, older);
 	return next;
 }
 
@@ -98,8 +98,11 @@ async function noteDeleted(directory: string, revision: number): Promise<void> {
 	await createDirectory(directory);
 	await writeFile(join(directory, String(revision)), "");
 	await Promise.all([syncDirectory(directory), earlier.length === 0 && syncDirectory(dirname(directory))]);
-	for (const one of earlier) await rm(join(directory, String(one)), { force: true });
+	for (const one of earlier) await removeRevision(directory, one);
 }
+
+const removeRevision = (directory: string, revision: number): Promise<void> =>
+	retryWhileOpen(() => rm(join(directory, String(revision)), { force: true }));
 
 /** Resolves when the file is on the disk. */
 async function writeWhole(directory: string, path: string, bytes: Uint8Array): Promise<void> {

@@ -1,14 +1,11 @@
-/** Stores states in an SQLite file of this machine. */
-import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { type StateStore, type StoredState, startSqliteThread, warnOfLostLog } from "@skein/kernel";
+import { type StateStore, type StoredState, startSqliteThread, storePath, warnOfLostLog } from "@skein/kernel";
 import { missingClient, unreachable } from "@skein/kernel/database-client";
 import type { Opened, Reply, StoreRequest } from "./sqlite-thread.js";
 
 /** @param address `sqlite:` and a path, or a URL */
 export async function openSqliteStore(address: string): Promise<StateStore> {
 	const path = address.slice("sqlite:".length);
-	const file = path.startsWith("//") ? fileURLToPath(`file:${path}`) : resolve(path);
+	const file = storePath(`file:${path}`);
 	let thread = await startThread(address, file);
 	let restart: Promise<unknown> | undefined;
 	let isClosed = false;

@@ -13,7 +13,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { realClock, SkeinError, wait } from "@skein/kernel";
+import { platform, realClock, SkeinError, wait } from "@skein/kernel";
 import { deriveKey } from "@skein/kernel/derive-key";
 import type { ChannelSettings, WhenFull } from "../channel.js";
 import { holdLoop, lingerAtEnd } from "../event-loop.js";
@@ -72,7 +72,7 @@ export class Datagrams {
 		const socket = createSocket({ type: isIPv6(target.group) ? "udp6" : "udp4", reuseAddr: true });
 		try {
 			// Bound to the group's address, the socket gets no unicast datagrams. Not every operating system allows that.
-			const isAtGroup = secret === undefined && process.platform === "linux" && !isIPv6(target.group);
+			const isAtGroup = secret === undefined && platform.isLinux && !isIPv6(target.group);
 			socket.bind(target.port, isAtGroup ? target.group : undefined);
 			await once(socket, "listening");
 			join(socket, target.group, secret === undefined);

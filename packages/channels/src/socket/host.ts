@@ -2,7 +2,7 @@
 
 import { chmodSync } from "node:fs";
 import type { AddressInfo, Server, Socket } from "node:net";
-import { SkeinError } from "@skein/kernel";
+import { platform, SkeinError } from "@skein/kernel";
 import { dialableAddress } from "@skein/kernel/dialable-host";
 import { clearPath } from "@skein/kernel/stale-socket";
 import { Sharers } from "../mapped/sharers.js";
@@ -70,7 +70,7 @@ export async function host<T, V>(options: SocketOptions<T, V>): Promise<OpenSock
 		throw new SkeinError("SKEIN_CHANNEL_INVALID", message, { cause: error });
 	}
 	server.unref();
-	if ("path" in target) chmodSync(target.path, 0o600);
+	if ("path" in target && !platform.isWindows) chmodSync(target.path, 0o600);
 	if (!("host" in target)) return opened(options, address, hosted, sharers);
 	return opened(options, remember(options, port, server), hosted);
 }

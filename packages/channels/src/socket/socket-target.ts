@@ -3,7 +3,7 @@ import { lstatSync, mkdirSync } from "node:fs";
 import { isIP } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, socketEndpoint } from "@skein/kernel";
 import type { ChannelSettings } from "../channel.js";
 import type { DatagramTarget } from "../datagram/datagrams.js";
 import type { RingChannel } from "../ring-channel.js";
@@ -54,7 +54,7 @@ function socketPath(address: string, rest: string): string {
 			"a name may contain only letters, digits, dots, dashes and underscores; a path must begin with /",
 		);
 	}
-	const path = rest.startsWith("/") ? rest : join(ownDirectory(address), `${rest}.sock`);
+	const path = socketEndpoint(rest.startsWith("/") ? rest : join(ownDirectory(address), `${rest}.sock`));
 	if (Buffer.byteLength(path) <= PATH_LIMIT) return path;
 	throw refusal(address, `its socket would be ${path}, but a socket path can have at most ${PATH_LIMIT} bytes`);
 }

@@ -1,7 +1,7 @@
 /** Turns the paths that users write into addresses, and finds the files of a source. */
-import { resolve, sep } from "node:path";
+import { resolve } from "node:path";
 import { listMatches, type Match } from "@skein/files";
-import { BoundedMap, SkeinError } from "@skein/kernel";
+import { addressWithSlashes, BoundedMap, SkeinError, withSlashes } from "@skein/kernel";
 import type { Source } from "./format.js";
 
 /** A directory has this file while its parts are not the whole output of one dataset. */
@@ -10,10 +10,10 @@ export const INCOMPLETE_MARKER = ".skein-incomplete";
 /** Returns an address that does not depend on the working directory. Wildcards and a trailing slash are preserved. */
 export function toAddress(written: string): string {
 	// A single letter before a colon is a drive.
-	if (/^(?:[a-z][a-z0-9+.-]+:\/\/|file:\/)/i.test(written)) return written;
+	if (/^(?:[a-z][a-z0-9+.-]+:\/\/|file:\/)/i.test(written)) return addressWithSlashes(written);
 	const path = /^file:/i.test(written) ? written.slice("file:".length) : written.replaceAll("%", "%25");
 	const directory = process.cwd().replace(/[%*?[\]{}]/g, (special) => `%${special.charCodeAt(0).toString(16)}`);
-	return `file:${resolve(directory, path)}${path.endsWith("/") || path.endsWith(sep) ? "/" : ""}`;
+	return `file:${withSlashes(resolve(directory, path))}${withSlashes(path).endsWith("/") ? "/" : ""}`;
 }
 
 /** A file is compared with this many earlier ones, to find links. */

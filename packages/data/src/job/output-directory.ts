@@ -12,7 +12,7 @@ import {
 	renameFile,
 	writeFile,
 } from "@skein/files";
-import { isSkeinError, SkeinError, type Timer } from "@skein/kernel";
+import { findPathProblem, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
 import { INCOMPLETE_MARKER } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
@@ -51,7 +51,11 @@ export class OutputDirectory {
 	/** Claims the directory, until `close`. Earlier claims stay valid until `takeOver`. */
 	static async open(job: Job, address: string, sink: Sink): Promise<OutputDirectory> {
 		const parsed = parseFileAddress(address);
-		if (parsed.scheme === "file") await mkdir(parsed.path, { recursive: true });
+		if (parsed.scheme === "file") {
+			const problem = findPathProblem(parsed.path);
+			if (problem !== undefined) throw invalid(job.method, `cannot write to ${address}: ${problem}`);
+			await mkdir(parsed.path, { recursive: true });
+		}
 		const directory = new OutputDirectory(job, ((await realAddress(address)) ?? address).replace(/\/?$/, "/"), sink);
 		// An empty object in a bucket costs more requests.
 		await writeFile(directory.address + directory.#claim, "\n", { signal: job.signal });

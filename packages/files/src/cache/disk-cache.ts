@@ -12,6 +12,7 @@ import { chmod, mkdir, open, readdir, readFile, rename, rm, stat, unlink, utimes
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { crc32 } from "node:zlib";
+import { retryWhileOpen, withSlashes } from "@skein/kernel";
 import { diskSlots } from "../descriptor-slots.js";
 import { fileError, isOutOfDescriptors } from "../file-error.js";
 
@@ -52,7 +53,10 @@ export class DiskCache implements BlockFolder {
 
 	/** @throws EACCES if other users could read or change the directory */
 	static async open(folder: string, limit: number): Promise<DiskCache> {
-		const blocks = new DiskCache(join(resolve(folder.replace(/^~(?=\/|$)/, homedir())), `files-${VERSION}`), limit);
+		const blocks = new DiskCache(
+			join(resolve(withSlashes(folder).replace(/^~(?=\/|$)/, homedir())), `files-${VERSION}`),
+			limit,
+		);
 		await blocks.#open();
 		return blocks;
 	}
@@ -93,7 +97,7 @@ export class DiskCache implements BlockFolder {
 		const part = join(this.#folder, `${randomUUID()}.part`);
 		try {
 			await diskSlots.use(() => writeBlock(part, block));
-			await rename(part, join(this.#folder, name));
+			await retryWhileOpen(() => rename(part, join(this.#folder, name)));
 			this.#add(name, block.length + HEADER_BYTES);
 			this.#writtenSinceScan += block.length;
 			if (this.#writtenSinceScan > this.limit / 8) await this.#scan();

@@ -1,4 +1,6 @@
 /** Splits an address into the directory where a search starts, and a glob for the paths below it. */
+
+import { addressWithSlashes } from "@skein/kernel";
 import picomatch from "picomatch";
 import { decodeNames, parseFileAddress } from "../file-address.js";
 import { fileError } from "../file-error.js";
@@ -27,7 +29,7 @@ export async function findGlob(
 ): Promise<Glob | undefined> {
 	const { scheme } = parseFileAddress(address);
 	if (scheme === "web") return undefined;
-	const written = scheme === "file" && process.platform === "win32" ? address.replaceAll("\\", "/") : address;
+	const written = addressWithSlashes(address);
 	const [root = ""] = /^[^:]+:(?:\/\/[^/]*)?/.exec(written) ?? [];
 	const segments = written.slice(root.length).split("/");
 	for (const [index, segment] of segments.entries()) {

@@ -1,6 +1,6 @@
 /** `mount` makes a remote directory available to every program on this machine. */
 import { resolve } from "node:path";
-import { KeepAlive, onProcessEvent, realClock } from "@skein/kernel";
+import { KeepAlive, onProcessEvent, platform, realClock } from "@skein/kernel";
 import { type MountMetrics, openMounts } from "@skein/runtime/seam";
 import { fileError } from "../file-error.js";
 import type { FolderOptions } from "../open-file.js";
@@ -69,6 +69,8 @@ export async function mount(
 	folder: string,
 	options: MountOptions = {},
 ): Promise<Mount> {
+	if (!platform.isLinux)
+		throw fileError("EACCES", `mounts need Linux, and this is ${platform.name}; use openFile or \`skein cp\` instead`);
 	const at = resolve(folder);
 	const log = (message: string): void => logSafely(`${at}: ${message}`);
 	// Until the mount is established, errors of the source go to the caller instead.

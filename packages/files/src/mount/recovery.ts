@@ -11,10 +11,10 @@ import * as fs from "node:fs";
 import { createServer, type Server } from "node:net";
 import { homedir, tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { errorMessage } from "@skein/kernel";
+import { errorMessage, isInside } from "@skein/kernel";
 import { openMounts } from "@skein/runtime/seam";
 import { asWriteError, fileError } from "../file-error.js";
-import { codeOf, isInside } from "../source/local-paths.js";
+import { codeOf } from "../source/local-paths.js";
 import { findOrigin, runSteps, WorkingFile } from "./working-file.js";
 
 export interface RecoveryOptions {

@@ -1,7 +1,7 @@
 /** Makes a complete draft the content of its local file: by a rename, or for some edits in place. */
 import * as fs from "node:fs/promises";
 import { dirname } from "node:path";
-import { syncDirectory } from "@skein/kernel";
+import { pathKey, retryWhileOpen, syncDirectory } from "@skein/kernel";
 import { fileError, writeConflict } from "../file-error.js";
 import { type Edit, editInPlace, withSize } from "./edit-in-place.js";
 import { commitDraft, identityOf, writeInto } from "./local-drafts.js";
@@ -13,7 +13,8 @@ export async function finishDraft(edit: Edit): Promise<Stats> {
 	const { draft, target, last, where } = edit;
 	const size = await writeInto(draft, last);
 	if (size !== undefined && size !== last.offset + last.bytes.length) throw draftLost(where);
-	const replace = () => replaceFile(edit, size !== undefined);
+	// Each attempt checks the version, because the program that has the file open may change it.
+	const replace = () => retryWhileOpen(() => replaceFile(edit, size !== undefined));
 	const stored = await withLock(target, async () => {
 		if (edit.isEdit !== true) return replace();
 		await refuseOpenDatabase(target, where);
@@ -44,7 +45,8 @@ const locks = new Map<string, Promise<unknown>>();
 
 /** Keeps other writers in this thread from replacing the file between the version check and the rename. */
 export function withLock<T>(target: string, work: () => Promise<T>): Promise<T> {
-	const result = (locks.get(target) ?? Promise.resolve()).then(work, work);
-	locks.set(target, result);
-	return result.finally(() => locks.get(target) === result && locks.delete(target));
+	const key = pathKey(target);
+	const result = (locks.get(key) ?? Promise.resolve()).then(work, work);
+	locks.set(key, result);
+	return result.finally(() => locks.get(key) === result && locks.delete(key));
 }

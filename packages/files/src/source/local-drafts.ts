@@ -91,8 +91,9 @@ export async function commitDraft(draft: string, target: string, isNew: boolean)
 		return true;
 	} catch (error) {
 		if (codeOf(error) === "EEXIST") return false;
-		// Some file systems have no hard links.
-		if (isNew && /^(?:EPERM|ENOTSUP|ENOSYS)$/.test(codeOf(error) ?? "")) return commitDraft(draft, target, false);
+		// Some file systems have no hard links. Windows reports that as EISDIR.
+		if (isNew && /^(?:EPERM|ENOTSUP|ENOSYS|EISDIR)$/.test(codeOf(error) ?? ""))
+			return commitDraft(draft, target, false);
 		throw error;
 	}
 }

@@ -4,6 +4,7 @@
  */
 import { lstat, readdir, readlink, realpath, symlink } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
+import { platform, withSlashes } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { isDraft, namesOf } from "./local-paths.js";
@@ -16,7 +17,7 @@ export interface Boundary {
 
 /** @throws EPERM */
 export async function createLink(entry: string, target: string, { folder, where }: Boundary): Promise<void> {
-	const isPlain = typeof target === "string" && (sep === "/" || !/[\\:]/.test(target));
+	const isPlain = typeof target === "string" && (!platform.isWindows || !/[\\:]/.test(target));
 	if (!isPlain || namesOf(target).some(isDraft) || !staysInMount(target, depthOf(entry, await realpath(folder))))
 		throw fileError("EPERM", `${where}: a link needs a relative target inside the served directory`);
 	await symlink(target, entry);
@@ -28,7 +29,7 @@ export async function checkMovedLinks(from: string, to: string, { folder, where 
 	const levels = depthOf(from, root) - depthOf(to, root);
 	if (levels <= 0) return;
 	for await (const link of linksAt(from, await lstat(from))) {
-		const [target, depth] = [(await readlink(link)).replaceAll(sep, "/"), depthOf(link, root)];
+		const [target, depth] = [withSlashes(await readlink(link)), depthOf(link, root)];
 		if (staysInMount(target, depth) && !staysInMount(target, depth - levels))
 			throw fileError(
 				"EPERM",

@@ -1,7 +1,7 @@
 /** Path resolution, file versions and exact reads, for reading and writing on this machine. */
 import { type FileHandle, lstat, realpath, stat } from "node:fs/promises";
-import { join, sep } from "node:path";
-import type { FileState } from "@skein/kernel";
+import { join } from "node:path";
+import { type FileState, findFileNameProblem, isInside, withSlashes } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 
 export type Stats = Awaited<ReturnType<typeof statOf>>;
@@ -19,17 +19,22 @@ export async function locate(folder: string, path: string, where: string): Promi
 	return real;
 }
 
-export const isInside = (path: string, folder: string): boolean =>
-	path === folder || path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
-
 export const namesOf = (path: string): string[] => path.split("/").filter((name) => name !== "" && name !== ".");
 
 export function checkNames(path: string, where: string): void {
-	const names = path.split(sep === "/" ? sep : /[\\/]/);
+	const names = withSlashes(path).split("/");
 	if (names.includes("..")) throw outside(where);
 	if (path.includes("\0")) throw fileError("ENOENT", `${where}: a name cannot contain a NUL character`);
 	if (names.some(isDraft))
 		throw fileError("EACCES", `${where}: such names are reserved for files that are being written`);
+}
+
+/** @throws EINVAL if this system cannot give a file one of the names in the path */
+export function checkWritableNames(path: string, where: string): void {
+	for (const name of namesOf(path)) {
+		const problem = findFileNameProblem(name);
+		if (problem !== undefined) throw fileError("EINVAL", `${where}: ${problem}`);
+	}
 }
 
 const outside = (where: string): Error => fileError("EACCES", `${where} points outside the served directory`);

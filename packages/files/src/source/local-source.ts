@@ -14,6 +14,7 @@ import {
 	type FolderEntry,
 	type IdleTimer,
 	nearestFileHint,
+	platform,
 	type ReadOrder,
 	realClock,
 	wait,
@@ -162,7 +163,7 @@ export class LocalSource implements FileSource {
 const KERNEL_FILE_SYSTEMS: readonly unknown[] = [0x9fa0, 0x62656572, 0x27e0eb, 0x63677270];
 
 async function isGenerated(path: string, found: Stats): Promise<boolean> {
-	if (process.platform !== "linux" || !found.isFile() || found.blocks > 0n) return false;
+	if (!platform.isLinux || !found.isFile() || found.blocks > 0n) return false;
 	return KERNEL_FILE_SYSTEMS.includes((await statfs(path).catch(ignoring("ENOSYS", "ENOTSUP")))?.type);
 }
 

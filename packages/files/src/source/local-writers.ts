@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { constants } from "node:fs";
 import * as fs from "node:fs/promises";
-import { keepAliveUntil, realClock, wait } from "@skein/kernel";
+import { keepAliveUntil, platform, realClock, wait } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { findState, ignoring, readExactly, type Stats } from "./local-paths.js";
 
@@ -11,7 +11,7 @@ const LEASE_SCRIPT = "sysopen(F, $ARGV[0], 2048) or exit 1; fcntl(F, 1024, 0) or
 
 /** Undefined if that cannot be known: without Linux or Perl, or for another user's file. */
 export async function hasWriter(path: string): Promise<boolean | undefined> {
-	if (process.platform !== "linux") return undefined;
+	if (!platform.isLinux) return undefined;
 	const failure = await new Promise<{ readonly code?: unknown } | null>((resolve) =>
 		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: 5_000 }, resolve),
 	);
@@ -38,7 +38,7 @@ const CLOSE_DELAYS_MS = [10, 100, 1_000];
  */
 export async function keepLateAppends(target: string, where: string, replace: () => Promise<Stats>): Promise<Stats> {
 	// Windows cannot replace an open file.
-	if (process.platform === "win32") return replace();
+	if (platform.isWindows) return replace();
 	const flags = constants.O_NOFOLLOW | constants.O_NONBLOCK;
 	await using old = await fs.open(target, flags).catch(ignoring("ENOENT", "EACCES"));
 	if (old === undefined) return await replace();

@@ -17,7 +17,9 @@ import {
 	type FileState,
 	type FileWriting,
 	type IdleTimer,
+	retryWhileOpen,
 	syncDirectory,
+	withSlashes,
 } from "@skein/kernel";
 import { diskSlots } from "../descriptor-slots.js";
 import { asWriteError, fileError, nameBelow, writeConflict } from "../file-error.js";
@@ -37,6 +39,7 @@ import {
 import { type Boundary, checkMovedLinks, createLink } from "./local-links.js";
 import {
 	checkNames,
+	checkWritableNames,
 	codeOf,
 	findState,
 	ignoring,
@@ -176,7 +179,7 @@ export class LocalWriting implements FileWriting {
 					"EPERM",
 					`${nameBelow(this.#address, path)} is reached through a symbolic link; remove it by its real path`,
 				);
-			if (kind === "file") return withLock(entry, () => fs.unlink(entry));
+			if (kind === "file") return withLock(entry, () => retryWhileOpen(() => fs.unlink(entry)));
 			// Outside mounts, a link to a directory is shown as a directory.
 			const isLink = (await fs.lstat(entry)).isSymbolicLink();
 			const real = await locate(this.#folder, path, nameBelow(this.#address, path));
@@ -200,7 +203,7 @@ export class LocalWriting implements FileWriting {
 					this.#findFile(path),
 					this.#findFile(to),
 				]);
-				const rename = () => fs.rename(from, target);
+				const rename = () => retryWhileOpen(() => fs.rename(from, target));
 				await (moved.isFile() && replaced !== undefined ? renameWithOwner(from, replaced, rename) : rename());
 				if (own !== undefined) recordRename(from, own);
 			});
@@ -227,6 +230,7 @@ export class LocalWriting implements FileWriting {
 		const where = nameBelow(this.#address, path);
 		const [root, inner] = this.#within(path);
 		checkNames(inner, where);
+		checkWritableNames(inner, where);
 		const names = namesOf(inner);
 		const last = names.pop();
 		if (last === undefined) throw fileError("EISDIR", `${where} is the served directory itself; name an entry in it`);
@@ -252,7 +256,7 @@ export class LocalWriting implements FileWriting {
 	#within(path: string): [root: string, path: string] {
 		if (path !== "" || this.#isOffered) return [this.#folder, path];
 		const { root } = parse(this.#folder);
-		return [root, relative(root, this.#folder)];
+		return [root, withSlashes(relative(root, this.#folder))];
 	}
 
 	async #withFileErrors<T>(path: string, work: () => Promise<T>): Promise<T> {

@@ -1,6 +1,6 @@
 /** Finds what a copy consists of: its files, its directories, and what cannot be copied. It changes nothing. */
-import { posix, sep } from "node:path";
-import type { FileState } from "@skein/kernel";
+import { posix } from "node:path";
+import { addressWithSlashes, type FileState, findFileNameProblem, pathKey } from "@skein/kernel";
 import { addressBelow, hasDotSegment, parseFileAddress, pathOf } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
 import { findGlob, type Glob } from "../list/glob.js";
@@ -33,7 +33,8 @@ export interface CopySettings {
 }
 
 /** @throws if the destination, or one of the sources themselves, cannot be used */
-export async function planCopy(sources: readonly string[], to: string, settings: CopySettings): Promise<CopyPlan> {
+export async function planCopy(sources: readonly string[], target: string, settings: CopySettings): Promise<CopyPlan> {
+	const to = addressWithSlashes(target);
 	const { reading, writing, recursive } = settings;
 	await withSource(to, writing, async (source) => writingOf(source, source.nameOf("")));
 	// Write-only credentials cannot check what exists.
@@ -41,12 +42,14 @@ export async function planCopy(sources: readonly string[], to: string, settings:
 	if (!isInto && sources.length > 1)
 		throw fileError("ENOTDIR", `${to} is not a directory; add a trailing slash to create it`);
 	const plan: CopyPlan = { files: new Map(), folders: [], failures: [] };
-	for (const from of sources) {
+	for (const from of sources.map(addressWithSlashes)) {
 		const found = await resolve(from, reading);
 		const name = nameIn(from);
 		const copy = { from, to: isInto && name !== "" ? addressBelow(to, name) : to };
+		const problem = isInto && isLocal(to) ? findFileNameProblem(name) : undefined;
 		if ("matches" in found)
 			await addMatches(plan, { from, to, glob: recursive ? withContents(found) : found }, settings);
+		else if (problem !== undefined) refuse(plan, withoutPassword(from), `cannot be copied: ${problem}`);
 		else if (found.kind !== "folder") {
 			addFile(plan, copy, found.size);
 			if (recursive && isInStore(from) && (await existsAt(`${from}/`, reading)))
@@ -78,7 +81,7 @@ export function inStages<T extends Copy>(copies: readonly T[]): T[][] {
 function identityOf(address: string): string {
 	const parsed = parseFileAddress(address);
 	if (parsed.scheme === "skein") return `skein://${posix.join(parsed.node, parsed.path)}`;
-	return parsed.scheme === "file" ? parsed.path : address;
+	return parsed.scheme === "file" ? pathKey(parsed.path) : address;
 }
 
 const needsRecursive = (address: string): Error =>
@@ -88,8 +91,7 @@ export const isInStore = (address: string): boolean => parseFileAddress(address)
 
 /** Empty if the address means the contents of a directory. */
 function nameIn(address: string): string {
-	const path = parseFileAddress(address).scheme === "file" ? pathOf(address).replaceAll(sep, "/") : pathOf(address);
-	return /[:/]\.$/.test(address) ? "" : (path.replace(/\/+$/, "").split("/").at(-1) ?? "");
+	return /[:/]\.$/.test(address) ? "" : (pathOf(address).replace(/\/+$/, "").split("/").at(-1) ?? "");
 }
 
 /** A name that exists is never a glob, because a shell may already have expanded it. */
@@ -173,9 +175,9 @@ function addEntry(plan: CopyPlan, entry: WalkedEntry, folder: string): void {
 		if (state.kind !== "folder" || isEmpty) refuse(plan, address, obstacle);
 	} else if (state.kind === "file") addFile(plan, copy, state.size);
 	else {
-		const file = plan.files.get(copy.to);
+		const file = plan.files.get(keyOf(copy));
 		if (file !== undefined) refuse(plan, file.from, "has the same name as a directory; copy it separately");
-		plan.files.delete(copy.to);
+		plan.files.delete(keyOf(copy));
 		plan.folders.push({ ...copy, isEmpty });
 	}
 }
@@ -187,13 +189,18 @@ function findObstacle({ path, state }: WalkedEntry, folder: string): string | un
 	if (names.at(-1) === "") return "ends with an empty name, which no file or directory can have";
 	if (isInStore(folder)) return undefined;
 	if (names.includes("")) return "has an empty segment, which only a bucket can store; copy it separately";
-	const isWindows = sep === "\\" && parseFileAddress(folder).scheme === "file";
-	return isWindows && /[\\:]/.test(path) ? "has a character that names on Windows cannot have" : undefined;
+	const problem = isLocal(folder) ? names.map(findFileNameProblem).find(Boolean) : undefined;
+	return problem && `cannot be copied: ${problem}`;
 }
 
+const isLocal = (address: string): boolean => /^file:/i.test(address);
+
+/** On Windows and macOS, `A.txt` would replace `a.txt`. */
+const keyOf = ({ to }: Copy): string => (isLocal(to) ? pathKey(to) : to);
+
 function addFile(plan: CopyPlan, copy: Copy, size: number): void {
-	const other = plan.files.get(copy.to)?.from ?? copy.from;
-	if (other === copy.from) plan.files.set(copy.to, { ...copy, size });
+	const other = plan.files.get(keyOf(copy))?.from ?? copy.from;
+	if (other === copy.from) plan.files.set(keyOf(copy), { ...copy, size });
 	else refuse(plan, withoutPassword(copy.from), `has the same destination as ${withoutPassword(other)}`);
 }
 

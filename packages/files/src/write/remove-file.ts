@@ -1,4 +1,6 @@
 /** `removeFile` deletes one file on any machine. */
+
+import { addressWithSlashes } from "@skein/kernel";
 import { parseFileAddress } from "../file-address.js";
 import { fileError } from "../file-error.js";
 import { loadSources } from "../open-source.js";
@@ -30,7 +32,9 @@ async function remove(address: string, options: RequestOptions): Promise<void> {
 	const { scheme } = parseFileAddress(address);
 	// A store confirms the deletion of any key, even of a missing one or a prefix.
 	const isFolder =
-		scheme === "s3" ? (await statAt(address, options)).kind === "folder" : scheme !== "web" && address.endsWith("/");
+		scheme === "s3"
+			? (await statAt(address, options)).kind === "folder"
+			: scheme !== "web" && addressWithSlashes(address).endsWith("/");
 	if (isFolder) throw fileError("EISDIR", `${address} is a directory; remove the files that listFiles finds in it`);
 	await withSource(address, options, (source, idleTimer) =>
 		writingOf(source, source.nameOf("")).remove("", "file", idleTimer),

@@ -1,6 +1,7 @@
 /** `writeFile` and `openFile(address, "w")` store a file atomically on any machine. */
 import { Stream } from "node:stream";
 import {
+	addressWithSlashes,
 	announceConsumer,
 	type Duration,
 	listenForAbort,
@@ -152,7 +153,8 @@ export async function openForWriting(
 		);
 	rejectUnknown(options, ["contentType", "timeout"]);
 	const { isKnown = false, signal, mode, size, headers = headersOf(options) } = attributes;
-	if (address.endsWith("/")) throw fileError("EISDIR", `${address} is a directory; name a file in it`);
+	if (addressWithSlashes(address).endsWith("/"))
+		throw fileError("EISDIR", `${address} is a directory; name a file in it`);
 	const timeout = parseDuration(options.timeout ?? "30s", "timeout");
 	await loadSources([address]);
 	const source = openSource(address, { maxBytes: 0 });

@@ -9,7 +9,7 @@ import { isUtf8 } from "node:buffer";
 import { createWriteStream, fstatSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
-import { type Clock, realClock, splitLines, untilAborted } from "@skein/kernel";
+import { type Clock, platform, realClock, splitLines, untilAborted } from "@skein/kernel";
 import type { Client } from "../clients.js";
 import type { Sessions } from "../sessions.js";
 import { MAX_UNREAD_BYTES, McpServer } from "./mcp-server.js";
@@ -66,7 +66,7 @@ export async function serveAgent(
 /** Opens a file descriptor for responses. A file stream would fail with EAGAIN when a pipe is full (A1). */
 export function openAgentOutput(fd: number): Writable {
 	const stats = fstatSync(fd);
-	const isPipe = process.platform !== "win32" && (stats.isFIFO() || stats.isSocket());
+	const isPipe = !platform.isWindows && (stats.isFIFO() || stats.isSocket());
 	return isPipe ? new Socket({ fd, readable: false }) : createWriteStream("", { fd, autoClose: false });
 }
 

@@ -54,7 +54,8 @@ function withoutTypes(input: StripInput): Step {
 	const { code, map, errors } = transformSync(input.file, input.code, optionsFor(input));
 	if (errors[0] !== undefined) throw syntaxError(input, errors[0].message);
 	// The user's modules cannot import Skein's dependencies by name.
-	return { code: code.replace(HELPER, (_, name: string) => JSON.stringify(HELPERS[name]!())), map };
+	const specifierOf = (path: string): string => (input.format === "commonjs" ? path : pathToFileURL(path).href);
+	return { code: code.replace(HELPER, (_, name: string) => JSON.stringify(specifierOf(HELPERS[name]!()))), map };
 }
 
 function optionsFor({ file, format, compilerOptions }: StripInput): TransformOptions {

@@ -1,5 +1,6 @@
 /** The contents of `skein.manifest.json`: the distributed functions of a build, for tools that cannot read TypeScript. */
-import { relative, sep } from "node:path";
+import { relative } from "node:path";
+import { withSlashes } from "@skein/kernel";
 import type { ProjectFunction } from "../project/describe-project.js";
 import type { BuiltInName, TypeModel } from "../types/type-model.js";
 import { typeText } from "../types/type-text.js";
@@ -35,7 +36,7 @@ export function manifestOf(functions: readonly ProjectFunction[], folder: string
 		({ id, name, file, line, contract, signature, options }): ManifestFunction => ({
 			id,
 			name,
-			file: relative(folder, file).split(sep).join("/"),
+			file: withSlashes(relative(folder, file)),
 			line,
 			contract: contract.hash,
 			type: signature.text,

@@ -1,8 +1,8 @@
 /** Compiles a project into JavaScript with the macro applied and codecs included, declarations, and the manifest. */
 
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
-import { groupBy, SkeinError, withoutStack } from "@skein/kernel";
+import { dirname, join, relative } from "node:path";
+import { groupBy, isInside, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { wireName } from "../contract/contract-of.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { shareCodecs } from "../emit/shared-codecs.js";
@@ -87,12 +87,7 @@ function placeCodecs(
 		files,
 		importOf(file, codec) {
 			const path = paths.get(file)?.get(codec);
-			return (
-				path &&
-				relative(dirname(file), path)
-					.replaceAll(sep, "/")
-					.replace(/^(?!\.\.\/)/, "./")
-			);
+			return path && withSlashes(relative(dirname(file), path)).replace(/^(?!\.\.\/)/, "./");
 		},
 	};
 }
@@ -144,8 +139,7 @@ export function generateTypes(
 /** The innermost directory that contains all these files. There must be at least one. */
 function commonFolder(files: readonly string[]): string {
 	let common = dirname(files[0]!);
-	for (const path of files)
-		while (!path.startsWith(`${common}/`) && common !== dirname(common)) common = dirname(common);
+	for (const path of files) while (!isInside(path, common) && common !== dirname(common)) common = dirname(common);
 	return common;
 }
 
@@ -177,7 +171,7 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 		}
 		for (const change of changes) {
 			file = change.path;
-			renameSync(change.beside, change.path);
+			retryWhileOpenSync(() => renameSync(change.beside, change.path));
 			renamed.push(change);
 		}
 	} catch (cause) {
@@ -202,7 +196,7 @@ function putBack(change: Change): boolean {
 	return attempt(() => {
 		if (change.before === undefined) return rmSync(change.path);
 		writeTemporary(change, change.before);
-		renameSync(change.beside, change.path);
+		retryWhileOpenSync(() => renameSync(change.beside, change.path));
 	});
 }
 

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { onProcessEvent, splitLines } from "@skein/kernel";
+import { fromUrlPath, onProcessEvent, socketEndpoint, splitLines } from "@skein/kernel";
 import { nearestPackage, type PackageCache } from "../project/nearest-package.js";
 
 /** The part of vite's server that is used here. Versions before 6 have no environments. */
@@ -71,7 +71,7 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 	if (hot?.handleInvoke === undefined || runner === undefined) return undefined;
 	servers += 1;
 	folder ??= makeFolder();
-	const path = join(process.platform === "win32" ? `\\\\.\\pipe\\${folder}` : folder, `${servers}.sock`);
+	const path = socketEndpoint(join(folder, `${servers}.sock`));
 	const packages: PackageCache = new Map();
 	const answer = (payload: Invocation): object | Promise<object> => {
 		const { name, data } = payload.data;
@@ -105,7 +105,7 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 function fileOf(url: string, root: string): string {
 	const path = url.replace(/\?.*$/s, "");
 	if (path.startsWith("file:")) return fileURLToPath(path);
-	if (path.startsWith("/@fs/")) return path.slice("/@fs".length);
+	if (path.startsWith("/@fs/")) return fromUrlPath(path.slice("/@fs".length));
 	return path.startsWith("/node_modules/") ? join(root, path) : path;
 }
 

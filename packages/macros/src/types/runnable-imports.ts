@@ -2,7 +2,8 @@
  * Makes the imports in the compiler's output run in Node. The compiler keeps them as they are written, although Node knows
  * no `paths` and no `baseUrl`, and ES modules need extensions, the names of files in directories, and the type of JSON.
  */
-import { dirname, relative, sep } from "node:path";
+import { dirname, relative } from "node:path";
+import { withSlashes } from "@skein/kernel";
 import { ts } from "ts-morph";
 
 export interface ImportedFiles {
@@ -65,7 +66,7 @@ const isForNode = (specifier: string, script: boolean): boolean =>
 
 /** The specifier with which the output in a directory imports the output of a file. */
 function pathTo(file: string, folder: string): string {
-	const path = relative(folder, file).split(sep).join("/");
+	const path = withSlashes(relative(folder, file));
 	const written = path.replace(/\.([cm]?)tsx?$/, ".$1js");
 	return written.startsWith(".") ? written : `./${written}`;
 }

@@ -2,13 +2,14 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { decodeText, nearestFileHint, SkeinError, withoutStack } from "@skein/kernel";
+import { decodeText, nearestFileHint, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { ts } from "ts-morph";
 import { becomesScript, type Declarations, emitCode, emitDeclarations, outputOptions } from "./emit-project.js";
 import { asInstalled, createProjectProgram } from "./project-program.js";
 import { maySend } from "./sendable-types.js";
 import { declarationAt, describeSignature, describeValue, nodeAt } from "./signature-reader.js";
 import type { DeclaredValue, InheritedMethod, ProjectProblem, TypeEngine } from "./type-engine.js";
+import { withNativePaths } from "./with-native-paths.js";
 
 export interface TsMorphOptions {
 	/** The path of the `tsconfig.json`. */
@@ -29,7 +30,10 @@ const DEFAULTS: ts.CompilerOptions = {
 };
 
 /** @throws SKEIN_MACRO_PROJECT */
-export function createTsMorphEngine({ config, files: given }: TsMorphOptions): TypeEngine {
+export const createTsMorphEngine = ({ config, files }: TsMorphOptions): TypeEngine =>
+	withNativePaths(createEngine({ config: withSlashes(config), ...(files && { files: files.map(withSlashes) }) }));
+
+function createEngine({ config, files: given }: TsMorphOptions): TypeEngine {
 	const parsed = given === undefined ? parseConfig(config) : parseLoosely(config, given);
 	const project = createProjectProgram(config, parsed);
 	const program = (): ts.Program => project.get();

@@ -1,4 +1,6 @@
 /** Finds the code that has called a wrapped function of Node.js or of a library, for warnings. */
+import { fileURLToPath } from "node:url";
+
 const SKEIN = new URL("../..", import.meta.url);
 const FRAME = /(?:at |\()(?:async )?((?:file:|\/|[A-Za-z]:[\\/]).*:\d+:\d+)\)?$/;
 const FILE = /^(?:file:|\/|[A-Za-z]:[\\/])/;
@@ -33,5 +35,4 @@ export function findTopLevelFiles(): string[] {
 const isTopLevel = (site: NodeJS.CallSite): boolean =>
 	!site.getFunctionName() && site.getEnclosingLineNumber() === 1 && site.getEnclosingColumnNumber() === 1;
 
-const isOfSkein = (place: string): boolean =>
-	place.startsWith(SKEIN.href) || place.startsWith(decodeURI(SKEIN.pathname));
+const isOfSkein = (place: string): boolean => place.startsWith(SKEIN.href) || place.startsWith(fileURLToPath(SKEIN));

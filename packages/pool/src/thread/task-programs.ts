@@ -18,7 +18,7 @@ import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { readlinkSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
-import { NO_CALL, realClock, TaskEvent } from "@skein/kernel";
+import { NO_CALL, platform, realClock, TaskEvent } from "@skein/kernel";
 import { LEAVES } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
 import { OF_THREAD, type Program, programTree, signalPrograms } from "../program-tree.js";
@@ -202,6 +202,7 @@ function callBefore<T extends object>(owner: T | null, name: keyof T, listener: 
 
 /** This thread's id in the operating system, or 0. The node uses it to find processes that the thread waits for, as in `execSync`. */
 export function systemThread(): number {
+	if (!platform.isLinux) return 0;
 	try {
 		return Number(readlinkSync("/proc/thread-self").split("/").at(-1));
 	} catch {

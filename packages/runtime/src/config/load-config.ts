@@ -12,6 +12,7 @@ import {
 	isSkeinError,
 	isUtf8,
 	nearestFileHint,
+	resolveModulePath,
 	SkeinError,
 	withoutLogin,
 	withoutStack,
@@ -113,7 +114,7 @@ async function readConfig(file: string, { readings = 0, withMacro = false }: Loa
 		if (/\.jsonc?$/i.test(file)) return await readJson(file);
 		if (withMacro || file.endsWith(".ts") || !isUtf8(readFileSync(file)))
 			await import(import.meta.resolve("@skein/macros/register"));
-		const url = pathToFileURL(file).href;
+		const url = pathToFileURL(resolveModulePath(file)).href;
 		const module = (await import(url + (readings === 0 ? "" : `?reading=${readings}`))) as {
 			default?: SkeinConfig;
 		};

@@ -111,11 +111,13 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 }
 
 /** What others need to dial this node. Undefined if they cannot. */
-function findOffer(own: string): { readonly name: string; readonly port: number } | undefined {
+function findOffer(own: string): Pick<Service, "name" | "host" | "port"> | undefined {
 	if (!own.startsWith("tcp:")) return undefined;
 	const { host, port } = parseAddress(own, "tcp");
 	// The names of services must differ, and two clusters may have nodes with the same name.
-	return isLoopback(host) ? undefined : { name: `${host}-${port}`.replaceAll(/[.:]/g, "-"), port };
+	const name = `${host}-${port}`.replaceAll(/[.:]/g, "-");
+	// By default the offer claims the machine's own host name. macOS takes that for a conflict, and renames the computer.
+	return isLoopback(host) ? undefined : { name, host: `${name}.local`, port };
 }
 
 /** The first address of each network interface. */

@@ -32,31 +32,11 @@ const NO_THREADS =
 const NO_FILE =
 	"context: threads import the configuration file to get the same instances, but there is no such file; set `context` in skein.config.ts";
 
-const ONLY_LINUX =
-	"mounts, sandboxes, cgroup limits, shared memory between processes, and stopping the descendants of a task's child processes";
-
-/** The warning is given once, and only by the process that a person has started. */
-let knowsOfSystem = false;
-
-function warnOfSystem(): void {
-	if (knowsOfSystem || process.platform === "linux" || process.send !== undefined) return;
-	knowsOfSystem = true;
-	const name = { darwin: "macOS", win32: "Windows" }[process.platform as string] ?? process.platform;
-	const more =
-		name === "Windows" ? " spawnProcess and unix:// are not available either: use tcp://, or --transport tcp." : "";
-	process.emitWarning(`Skein is not tested on ${name}. These features are not available: ${ONLY_LINUX}.${more}`, {
-		type: "SkeinWarning",
-		code: "SKEIN_OTHER_SYSTEM",
-		detail: "NODE_OPTIONS=--disable-warning=SKEIN_OTHER_SYSTEM hides this.",
-	});
-}
-
 /** @throws SKEIN_CONFIG_INVALID under Bun if functions are to run in threads, and if these cannot know the `context` */
 export function machineEnvironment(config: ResolvedConfig): Environment {
 	if (process.versions.bun !== undefined && config.pool.threads > 0) {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_THREADS);
 	}
-	warnOfSystem();
 	publishProgramState(true);
 	const time = { clock: realClock, random: realRandom };
 	const program = programFiles(config.program);

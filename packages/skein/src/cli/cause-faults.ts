@@ -3,9 +3,10 @@
  * made to compute wrong results. The same seed chooses the same nodes and times.
  */
 import { rmSync } from "node:fs";
-import { type Clock, KeepAlive, type Random, wait } from "@skein/kernel";
+import { type Clock, KeepAlive, platform, type Random, wait } from "@skein/kernel";
 import { beginFault, endFault, faultFolder, isAlive, requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
+import { sendStop } from "./stop-signal.js";
 import { print } from "./terminal.js";
 
 export const FAULTS = ["kill", "freeze", "slow", "partition", "corrupt"] as const;
@@ -30,6 +31,7 @@ const POLL_MS = 10;
 
 /** @throws UsageError */
 export async function causeFaults({ wanted, time, clock, random, stopped }: FaultPlan): Promise<void> {
+	refuseMissingFaults(FAULTS.filter((fault) => wanted[fault] !== undefined));
 	const left = requireCluster().nodes.map(({ name }) => name);
 	const drawTime = (): { readonly begin: number; readonly end: number } => {
 		const begin = random.next() * time;
@@ -48,6 +50,15 @@ export async function causeFaults({ wanted, time, clock, random, stopped }: Faul
 		};
 		await Promise.all(faults.map(cause));
 	});
+}
+
+/** @throws UsageError if this system cannot cause one of the faults */
+export function refuseMissingFaults(faults: readonly string[]): void {
+	const missing = faults.find((fault) => platform.isWindows && (fault === "freeze" || fault === "slow"));
+	if (missing !== undefined)
+		throw new UsageError(
+			`the fault "${missing}" needs SIGSTOP, which Windows does not have; use --partition or --kill`,
+		);
 }
 
 export interface Striker {
@@ -83,7 +94,7 @@ export async function withFaults(
 		const pid = aim("sent SIGTERM to", name);
 		if (pid === undefined) return;
 		beginFault("stop", name, String(grace));
-		send(pid, "SIGTERM");
+		if (!(await sendStop(pid))) send(pid, "SIGTERM");
 		// The node must find the file, so this wait does not end early.
 		while (isAlive(pid)) await wait(clock, POLL_MS);
 		endFault("stop", name);

@@ -17,6 +17,7 @@ import { superviseCluster } from "./local-cluster.js";
 import { type FlagValues, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
 import { stopRequested } from "./stop-requested.js";
+import { sendStop } from "./stop-signal.js";
 import { print, printError, printJson } from "./terminal.js";
 
 const FLAGS = {
@@ -233,7 +234,11 @@ async function stop(): Promise<void> {
 	// The supervisor process removes the log, so nobody else would see the warnings of nodes that stop.
 	const log = openSync(clusterLog(), "a+");
 	const { size } = fstatSync(log);
-	process.kill(keeper, "SIGTERM");
+	if (!(await sendStop(keeper))) {
+		closeSync(log);
+		removeClusterFiles();
+		return print("the cluster had already ended");
+	}
 	const alive = new KeepAlive();
 	alive.hold();
 	while (isAlive(keeper)) await wait(realClock, POLL_MS);

@@ -13,7 +13,7 @@ import {
 	writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { realClock } from "@skein/kernel";
+import { realClock, retryWhileOpenSync } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 
 const FOLDER = ".skein";
@@ -33,7 +33,7 @@ export const clusterLog = (): string => join(FOLDER, "cluster.log");
 export function writeClusterFile(state: Omit<ClusterFile, "version">): void {
 	mkdirSync(FOLDER, { recursive: true });
 	writeFileSync(`${file()}.new`, `${JSON.stringify({ version: VERSION, ...state }, undefined, "\t")}\n`);
-	renameSync(`${file()}.new`, file());
+	retryWhileOpenSync(() => renameSync(`${file()}.new`, file()));
 }
 
 /** Returns undefined if no cluster runs in this directory. */
@@ -64,7 +64,8 @@ export function requireCluster(): ClusterFile {
 }
 
 export function removeClusterFiles(): void {
-	for (const path of [file(), clusterLog(), faultFolder()]) rmSync(path, { force: true, recursive: true });
+	for (const path of [file(), clusterLog(), faultFolder()])
+		retryWhileOpenSync(() => rmSync(path, { force: true, recursive: true }));
 	try {
 		rmdirSync(FOLDER);
 	} catch {

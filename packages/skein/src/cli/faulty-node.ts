@@ -3,7 +3,7 @@
  * blocks it, in both directions.
  */
 import { basename } from "node:path";
-import { realClock, wait } from "@skein/kernel";
+import { realClock, socketEndpoint, wait } from "@skein/kernel";
 import { MeshService } from "@skein/mesh/service";
 import { Runtime } from "@skein/runtime";
 import { machineEnvironment } from "@skein/runtime/environment";
@@ -38,7 +38,7 @@ export function startFaultyNode(config: Parameters<typeof machineEnvironment>[0]
 			const { path } = parseAddress(uri, "unix");
 			const peer = basename(path, ".sock");
 			while (isPartitioned(peer) && !signal.aborted) await wait(realClock, RETRY_DELAY_MS);
-			const inner = await connectSocket({ uri, signal, options: { path } });
+			const inner = await connectSocket({ uri, signal, options: { path: socketEndpoint(path) } });
 			const stream = new PartitionedStream(inner, () => streams.delete(stream));
 			streams.set(stream, peer);
 			return stream;

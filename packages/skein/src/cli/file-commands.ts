@@ -2,6 +2,7 @@
 import { promisify } from "node:util";
 import { MessageChannel } from "node:worker_threads";
 import { listFolder, makeManifest, openFile, splitFile } from "@skein/files";
+import { addressWithSlashes } from "@skein/kernel";
 import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { onlyOne, parseFlags, UsageError } from "./parse-flags.js";
@@ -44,7 +45,7 @@ export async function listCommand(args: string[]): Promise<number> {
 
 /** Names are shown as in an address, so that no name can move the cursor and each one can be typed. */
 const nameOf = ({ address }: { readonly address: string }): string =>
-	address.slice(address.lastIndexOf("/") + 1).replace(/\p{Cc}/gu, encodeURIComponent);
+	address.slice(addressWithSlashes(address).lastIndexOf("/") + 1).replace(/\p{Cc}/gu, encodeURIComponent);
 
 const timeOf = (modified: number): string =>
 	modified === 0 ? "" : new Date(modified).toISOString().slice(0, 19).replace("T", " ");

@@ -1,6 +1,7 @@
 /** `skein init` adds a working example to the project in this directory, and says how to start it. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { withSlashes } from "@skein/kernel";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { print } from "./terminal.js";
 
@@ -44,7 +45,9 @@ export function initCommand(args: string[]): Promise<number> {
 	if (rest.length > 0) throw new UsageError(`unexpected "${rest[0]}"\n${USAGE}`);
 	if (!/\.[cm]?ts$/.test(file)) throw new UsageError(`the example is TypeScript: "${file}" does not end in .ts`);
 	const added = addFile(file);
-	print(`${file} ${added ? "was added" : "already exists"}. Run it on two nodes:\n\n  ${commandFor(file)}`);
+	print(
+		`${file} ${added ? "was added" : "already exists"}. Run it on two nodes:\n\n  ${commandFor(withSlashes(file))}`,
+	);
 	return Promise.resolve(0);
 }
 

@@ -6,12 +6,13 @@ import { closeSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { backoff, findMachine, realClock, type Timer } from "@skein/kernel";
+import { backoff, findMachine, platform, realClock, type Timer, toUrlPath } from "@skein/kernel";
 import { hasLostWrite, openRunFile, runFileOrder } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { LOCAL_GRACE_MS } from "./stop-requested.js";
+import { receiveStop, stopChild } from "./stop-signal.js";
 import { printError } from "./terminal.js";
 
 const CLI = fileURLToPath(new URL("../../bin/skein.js", import.meta.url));
@@ -63,7 +64,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 		isLost ||= surroundings !== undefined && hasLostWrite(surroundings);
 		if (surroundings !== undefined) closeSync(surroundings);
 		surroundings = undefined;
-		rmSync(directory, { recursive: true, force: true });
+		rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 	};
 	try {
 		const start = async (index: number): Promise<void> => {
@@ -107,7 +108,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 const addressesOf = (nodes: readonly SupervisedNode[]): string[] => nodes.flatMap((node) => node.address);
 
 function listenAddress(transport: string, directory: string, index: number): string {
-	if (transport === "unix") return `unix://${join(directory, `node-${index}.sock`)}`;
+	if (transport === "unix") return `unix://${toUrlPath(join(directory, `node-${index}.sock`))}`;
 	if (transport === "tcp") return "tcp://127.0.0.1:0";
 	if (transport.startsWith("nats://")) return transport;
 	throw new UsageError(`--transport takes unix, tcp, memory or nats://host:port, not "${transport}"`);
@@ -154,8 +155,8 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 			SKEIN_ORDERS: JSON.stringify({ ...prefix, ...order, SKEIN_CONTROL: "", SKEIN_HEALTH: "" }),
 		},
 		// Ctrl-C reaches the whole process group of the terminal. Nodes have groups of their own, so that the parent
-		// can decide the order in which they end.
-		detached: true,
+		// can decide the order in which they end. On Windows they would lose the console, so there they ignore Ctrl-C instead.
+		...(platform.isWindows ? { windowsHide: options.args === undefined } : { detached: true }),
 	});
 }
 
@@ -228,7 +229,7 @@ const DISPOSAL_MS = 8_000;
 async function end(name: string, child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const exited = once(child, "exit");
-	child.kill("SIGTERM");
+	stopChild(child);
 	let loss: string | undefined = "does not respond, so it cannot dispose of its threadLocal values";
 	const kill = (): void => {
 		if (loss !== undefined) printError(`skein: killing a node that ${loss}: ${name}`);
@@ -258,7 +259,7 @@ function createSocketFolder(longest: string): string {
 	const fits = (parent: string): boolean =>
 		Buffer.byteLength(join(parent, "skein-123456", longest)) <= MAX_SOCKET_PATH_BYTES;
 	const wanted = tmpdir();
-	if (!fits(wanted) && process.platform !== "win32") {
+	if (!fits(wanted) && !platform.isWindows) {
 		for (const parent of [process.env.XDG_RUNTIME_DIR ?? "/tmp", "/tmp", "/var/tmp"].filter(fits)) {
 			try {
 				return mkdtempSync(join(parent, "skein-"));
@@ -276,6 +277,7 @@ const POLL_MS = 100;
  * `skein cluster start` leaves a process running that does this. It supervises the nodes, and ends them when it is asked to stop.
  */
 export async function superviseCluster(nodes: number, entry: string | undefined): Promise<void> {
+	receiveStop();
 	const stopped = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")]);
 	const cluster = await startLocalCluster({
 		nodes,

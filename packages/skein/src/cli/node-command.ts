@@ -2,7 +2,7 @@
 import "../internal/services.js";
 import "../internal/control.js";
 import { spawn } from "node:child_process";
-import { type Clock, KeepAlive, parseDuration, realClock } from "@skein/kernel";
+import { type Clock, KeepAlive, parseDuration, platform, realClock } from "@skein/kernel";
 import { recordSources, takeOrders } from "@skein/macros";
 import { threadsNeedTime } from "@skein/pool";
 import { forwardLogs, outliveOutput } from "@skein/pool/thread";
@@ -15,6 +15,7 @@ import { findStopGrace } from "./cluster-file.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { hasTerminal, LOCAL_GRACE_MS, stopRequested } from "./stop-requested.js";
+import { receiveStop } from "./stop-signal.js";
 import { print, printError } from "./terminal.js";
 
 const FLAGS = {
@@ -44,7 +45,9 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	outliveOutput();
 	takeOrders();
 	const programArgs = adoptProgram(listOf(flags.entry));
-	const stop = stopRequested();
+	// On Windows, the nodes of `skein run` share the console with the program, whose handler for Ctrl-C may still need them.
+	const stop = stopRequested({ ignoresConsole: platform.isWindows && programArgs !== undefined });
+	receiveStop();
 	const alive = new KeepAlive();
 	const asked = {
 		file: flags.config as string | undefined,

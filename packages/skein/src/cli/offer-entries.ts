@@ -4,6 +4,7 @@
  */
 import { realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
+import { resolveModulePath } from "@skein/kernel";
 import {
 	createProgramReadsCheck,
 	type KnownFunction,
@@ -55,7 +56,7 @@ export function warnOfProgramReads(node: string, { files, functions }: Omit<Offe
 /** The real path of a module that somebody has named. @throws UsageError */
 export function entryFile(entry: string): string {
 	try {
-		return realpathSync(resolve(entry));
+		return realpathSync(resolveModulePath(entry));
 	} catch (cause) {
 		throw noFile(resolve(entry), cause);
 	}

@@ -8,7 +8,7 @@
 import type { Runtime } from "@skein/runtime";
 import { type Harm, type NodeFault, readSeed, STOP_GRACE } from "@skein/simulator";
 import { inspectCluster } from "@skein/telemetry/introspection";
-import { type FaultPlan, type Striker, withFaults } from "./cause-faults.js";
+import { type FaultPlan, refuseMissingFaults, type Striker, withFaults } from "./cause-faults.js";
 import { requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { print } from "./terminal.js";
@@ -38,6 +38,7 @@ export async function replayFaults(
 	{ struck: faults, lostAnswers, workflowFaults }: Harm,
 	plan: Pick<FaultPlan, "time" | "clock" | "stopped">,
 ): Promise<void> {
+	refuseMissingFaults(faults.map(({ kind }) => kind));
 	const { clock, time } = plan;
 	const names = requireCluster().nodes.map(({ name }) => name);
 	/** The real nodes by the simulated ones. */

@@ -10,7 +10,7 @@ import { Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DurableService, type JournalEntry, journalLines, RunMemory, stepWatch } from "@skein/durable/service";
-import { isSkeinError, realClock, realDate, SkeinError, setGlobalFlag } from "@skein/kernel";
+import { isSkeinError, realClock, realDate, SkeinError, setGlobalFlag, withSlashes } from "@skein/kernel";
 import { type KnownFunction, knownFunctions } from "@skein/macros";
 import { findFunctionById } from "@skein/registry";
 import { Runtime } from "@skein/runtime";
@@ -137,7 +137,7 @@ function refuseConnection(): never {
 
 const SOURCE = /(?<!\.d)\.[cm]?[jt]sx?$/;
 /** Sources come before their build output. */
-const isMade = (file: string): boolean => /(?:^|\/)(?:dist|build|out)\//.test(file);
+const isMade = (file: string): boolean => /(?:^|\/)(?:dist|build|out)\//.test(withSlashes(file));
 
 /**
  * Returns the URL of the module that has the function of a stored run. It looks in the entries of the program, or else

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { fstatSync } from "node:fs";
 import type { Socket } from "node:net";
 import { constants } from "node:os";
-import { realClock, wait } from "@skein/kernel";
+import { platform, realClock, wait } from "@skein/kernel";
 import { outliveOutput } from "@skein/pool/thread";
 import { exitIfUnread, relayOutput } from "./standard-output.js";
 
@@ -40,7 +40,7 @@ export async function respondOnOwnPipe(args: readonly string[]): Promise<number>
 }
 
 function isPipe(descriptor: number): boolean {
-	const stats = process.platform === "win32" ? undefined : fstatSync(descriptor);
+	const stats = platform.isWindows ? undefined : fstatSync(descriptor);
 	return stats !== undefined && (stats.isFIFO() || stats.isSocket());
 }
 

@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { resolveModulePath } from "@skein/kernel";
 import { CONFIG_FILES, loadConfig, runFileOrder } from "@skein/runtime/config";
 import { startLocalCluster } from "./local-cluster.js";
 import { envFilesOf, loadEnvFiles, type NodeFlags, takeNodeFlags } from "./node-flags.js";
@@ -64,7 +65,7 @@ export async function runCommand(args: string[]): Promise<number> {
 	const isDebugged = nodeFlags.program.some((flag) => /^--inspect(?:-brk|-wait)?(?:=|$)/.test(flag));
 	const out = flags["profile-out"] as string | undefined;
 	const plain: Run = {
-		entry: resolve(file),
+		entry: resolveModulePath(file),
 		args: split < 0 ? [] : args.slice(split + 1),
 		nodes: wholeNumber(flags.nodes, "nodes") ?? 0,
 		// A debugger attaches to one process.

@@ -2,9 +2,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
-import { realClock } from "@skein/kernel";
+import { platform, realClock } from "@skein/kernel";
 import { programTree, signalPrograms } from "@skein/pool";
 import { npmEnds } from "./stop-requested.js";
+import { stopChild } from "./stop-signal.js";
 
 export interface Program {
 	readonly entry: string;
@@ -48,7 +49,8 @@ export function listenForStop(killsAtSecond: boolean): StopSignals {
 			firstAt ??= realClock.now();
 			if (killsAtSecond && realClock.now() - firstAt > REPEAT_MS) stop.forward("SIGKILL");
 			stop.received ??= signal;
-			if (!(await witness.saw(signal))) stop.forward(signal);
+			// On Windows these events come only from the console, which sends them to the program, too.
+			if (!platform.isWindows && !(await witness.saw(signal))) stop.forward(signal);
 		});
 	}
 	return stop;
@@ -60,13 +62,16 @@ export async function runProgram(program: Program, stop: StopSignals): Promise<n
 	if (stop.received !== undefined || restart?.aborted) return 128 + constants.signals[stop.received ?? "SIGTERM"];
 	// The loader comes first, so that modules which the flags preload may be TypeScript.
 	const loader = ["--import", import.meta.resolve("@skein/macros/register")];
+	if (platform.isWindows && restart !== undefined)
+		loader.push("--import", new URL("./receive-stop.js", import.meta.url).href);
 	const child = spawn(process.execPath, [...loader, ...nodeFlags, entry, ...args], {
 		stdio: ["inherit", "inherit", "inherit", surroundings ?? "ignore"],
 		env,
 	});
 	stop.forward = (signal) => child.kill(signal);
 	restart?.addEventListener("abort", () => terminate(child));
-	const release = child.pid === undefined ? undefined : endWithMe(child.pid);
+	// On Windows, Node.js ends child processes with their parent.
+	const release = child.pid === undefined || platform.isWindows ? undefined : endWithMe(child.pid);
 	if (child.pid !== undefined) program.onStart(child.pid);
 	const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
 	await release?.();
@@ -82,7 +87,7 @@ function terminate(child: ChildProcess): void {
 		timer.cancel();
 		signalPrograms(tree.slice(1), "SIGKILL");
 	});
-	child.kill("SIGTERM");
+	stopChild(child);
 }
 
 /** Sends SIGTERM to the program, and SIGKILL after three seconds. */
@@ -153,8 +158,8 @@ class GroupWitness {
 }
 
 function start(): ChildProcess | undefined {
-	// Windows has no such groups, and there a signal ends its process anyway.
-	if (process.platform === "win32") return undefined;
+	// Windows has no such groups.
+	if (platform.isWindows) return undefined;
 	const witness = spawn("cat", { stdio: ["pipe", "ignore", "ignore"] });
 	// If the machine does not have this program, there is no second process.
 	witness.on("error", () => undefined);

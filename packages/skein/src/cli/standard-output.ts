@@ -1,7 +1,7 @@
 /** Corrects how Node.js treats a standard output that is on a full disk, or that nobody reads. */
 import { existsSync, fstatSync, fsyncSync, statfsSync, writeFileSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
-import { type Clock, realClock } from "@skein/kernel";
+import { type Clock, platform, realClock } from "@skein/kernel";
 
 const UNREAD_TIMEOUT_MS = 1_000;
 const MAX_UNREAD_BYTES = 16 * 2 ** 20;
@@ -11,7 +11,7 @@ const MAX_UNREAD_BYTES = 16 * 2 ** 20;
  * writes everything, or reports the error.
  */
 export function completeWrites(stream: Writable & { readonly fd: number }): void {
-	if (process.platform === "win32") return;
+	if (platform.isWindows) return;
 	const output = fstatSync(stream.fd);
 	if (!output.isFile() && !output.isBlockDevice()) return;
 	stream._write = (chunk: Buffer, _encoding, done) => {
@@ -32,6 +32,7 @@ export function confirmWrites(stream: Writable & { readonly fd: number }): void 
 	const path = `/proc/self/fd/${stream.fd}`;
 	try {
 		if (
+			platform.isLinux &&
 			existsSync(path) &&
 			fstatSync(stream.fd).isFile() &&
 			DEFERRING_FILE_SYSTEMS.includes(statfsSync(path).type >>> 0)

@@ -1,14 +1,17 @@
 /** Detects when a long-running command must stop. */
-import { readFileSync } from "node:fs";
-import { realClock, wait } from "@skein/kernel";
+import { spawnSync } from "node:child_process";
+import { platform, readProc, readProcessStat, realClock, wait } from "@skein/kernel";
+import { isAlive } from "./cluster-file.js";
 
 /** How long the running calls of a local node have when the command that has started it stops it. */
 export const LOCAL_GRACE_MS = 3_000;
 
 /** Resolves when the process is asked to stop: by a signal, or by the end of the process that started it. */
-export const stopRequested = (): Promise<string> =>
+export const stopRequested = ({ ignoresConsole = false } = {}): Promise<string> =>
 	new Promise((stop) => {
-		for (const told of ["SIGINT", "SIGTERM", "disconnect"]) process.once(told, () => stop(told));
+		if (ignoresConsole) process.on("SIGINT", () => undefined);
+		else process.once("SIGINT", () => stop("SIGINT"));
+		for (const told of ["SIGTERM", "disconnect"]) process.once(told, () => stop(told));
 		void npmEnds().then(() => stop("SIGTERM"));
 	});
 
@@ -20,24 +23,30 @@ const POLL_MS = 1_000;
 
 /**
  * Resolves when `npx` or `npm run` has ended, and never if npm has not started this process. npm starts it through a
- * shell, so when npm is stopped or killed, only the shell notices, or nobody. This needs `/proc`, which exists on
- * Linux.
+ * shell, so when npm is stopped or killed, only the shell notices, or nobody. Windows cannot name the parent of
+ * that shell, so there it never resolves.
  */
 export async function npmEnds(): Promise<void> {
 	const { ppid } = process;
-	const above = parentOf(ppid);
-	const isNpm = (pid: number): boolean => read(pid, "cmdline").startsWith("npm ");
-	if (!isNpm(ppid) && !isNpm(above)) return new Promise(() => undefined);
-	while (process.ppid === ppid && (isNpm(ppid) || parentOf(ppid) === above)) await wait(realClock, POLL_MS);
+	const parent = describeProcess(ppid);
+	const npm = parent.isNpm ? ppid : parent.ppid;
+	if (!parent.isNpm && !describeProcess(npm).isNpm) return new Promise(() => undefined);
+	// `ps` is too slow to poll.
+	const hasNpm = (): boolean => (platform.isLinux ? describeProcess(ppid).ppid === npm : isAlive(npm));
+	while (process.ppid === ppid && (parent.isNpm || hasNpm())) await wait(realClock, POLL_MS);
 }
 
-/** The name of the program, before the parent, may have any characters. */
-const parentOf = (pid: number): number => Number(/^.*\) \S+ (\d+)/s.exec(read(pid, "stat"))?.[1] ?? 0);
+const PS_TIMEOUT_MS = 30_000;
 
-function read(pid: number, file: string): string {
-	try {
-		return readFileSync(`/proc/${pid}/${file}`, "latin1");
-	} catch {
-		return "";
-	}
+/** The parent is 0 if it cannot be found. */
+function describeProcess(pid: number): { readonly ppid: number; readonly isNpm: boolean } {
+	const line = platform.isLinux ? `${readProcessStat(pid)?.[1]} ${readProc(`${pid}/cmdline`)}` : askPs(pid);
+	const [, ppid = 0, npm] = /^\s*(\d+) +(npm )?/.exec(line) ?? [];
+	return { ppid: Number(ppid), isNpm: npm !== undefined };
+}
+
+function askPs(pid: number): string {
+	if (platform.isWindows || process.env.npm_execpath === undefined) return "";
+	const args = ["-o", "ppid=", "-o", "args=", "-p", String(pid)];
+	return spawnSync("/bin/ps", args, { encoding: "utf8", timeout: PS_TIMEOUT_MS }).stdout ?? "";
 }

@@ -1,6 +1,7 @@
 /** `skein volumes` mounts directories of nodes and stores for containers: as a plugin of Docker, or as a CSI driver. */
 import { followGlobalAgent } from "@skein/files";
 import { serveVolumes } from "@skein/files/volumes";
+import { platform } from "@skein/kernel";
 import { serveHealth, version } from "@skein/telemetry";
 import { askCluster, JOIN_FLAGS } from "./ask-cluster.js";
 import { CACHE_FLAGS, cacheOptions, RECOVERY_FLAGS } from "./file-flags.js";
@@ -30,6 +31,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 	}
 	const [kind, ...rest] = positionals;
 	if ((kind !== "docker" && kind !== "csi") || rest.length > 0) throw new UsageError(USAGE);
+	if (!platform.isLinux) throw new UsageError(`volumes are mounts, which need Linux, and this is ${platform.name}`);
 	const socket = String(flags.socket ?? SOCKETS[kind]).replace(/^unix:\/\//, "");
 	const folder = String(flags.folder ?? "/var/lib/skein/docker");
 	const stop = new MountStop();

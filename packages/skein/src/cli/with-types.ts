@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { isSkeinError } from "@skein/kernel";
+import { isSkeinError, platform } from "@skein/kernel";
 import { COMPILER, withCompiler } from "@skein/macros";
 import { printError } from "./terminal.js";
 
@@ -34,7 +34,7 @@ function install(): boolean {
 	const { status } = spawnSync("npm", ["install", "--prefix", ".", ...options, COMPILER], {
 		cwd: HERE,
 		stdio: ["ignore", "ignore", "inherit"],
-		shell: process.platform === "win32",
+		shell: platform.isWindows,
 	});
 	return status === 0;
 }

@@ -1,0 +1,32 @@
+/**
+ * The operating system. All code that differs between systems asks here, so tests can set `SKEIN_TEST_PLATFORM=darwin` to
+ * run Skein on Linux without `/proc`, `/dev/shm` and control groups.
+ */
+import { readFileSync } from "node:fs";
+
+const id = process.env.SKEIN_TEST_PLATFORM || process.platform;
+
+export const platform = {
+	/** As messages name it. */
+	name: { linux: "Linux", darwin: "macOS", win32: "Windows" }[id] ?? id,
+	isLinux: id === "linux",
+	isWindows: id === "win32",
+	/** Whether its file systems ignore letter case by default. */
+	ignoresCase: id === "win32" || id === "darwin",
+};
+
+/** Reads a file below `/proc`. Undefined if its process has ended or is hidden, and on other systems than Linux. */
+export function readProc(path: string): string | undefined {
+	if (!platform.isLinux) return undefined;
+	try {
+		return readFileSync(`/proc/${path}`, "utf8");
+	} catch {
+		return undefined;
+	}
+}
+
+/** The fields of `proc_pid_stat(5)`, from the third on. The name before them may have any characters. */
+export const readProcessStat = (pid: number): string[] | undefined =>
+	readProc(`${pid}/stat`)
+		?.replace(/^.*\) /s, "")
+		.split(" ");
