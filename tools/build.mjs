@@ -1,11 +1,12 @@
 // @ts-check
 /**
  * `npm run build` compiles the packages, makes of them the package that people install, and puts that into
- * `node_modules/skein`, packed and unpacked as npm does it. So tests, examples, benchmarks and commands of this
+ * `node_modules/skein`, with the files that npm packs. So tests, examples, benchmarks and commands of this
  * repository use the files that people have. If no input has changed since then, only the compiler runs.
  */
 import { execFileSync } from "node:child_process";
 import {
+	cpSync,
 	existsSync,
 	lstatSync,
 	mkdtempSync,
@@ -16,9 +17,11 @@ import {
 	statSync,
 	symlinkSync,
 	utimesSync,
+	writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { npmCommand } from "./npm-command.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const installed = join(root, "node_modules/skein");
@@ -87,17 +90,19 @@ function installedAt() {
 function install() {
 	const work = mkdtempSync(join(root, "node_modules/.skein-"));
 	try {
-		const options = ["--ignore-scripts", "--silent", "--pack-destination", work];
-		const shell = process.platform === "win32";
-		const packed = execFileSync("npm", ["pack", ...options], { cwd: root, encoding: "utf8", shell });
-		renameSync(join(work, packed.trim()), join(root, "node_modules/skein.tgz"));
-		execFileSync("tar", ["-xzf", join(root, "node_modules/skein.tgz"), "-C", work]);
+		const options = ["--ignore-scripts", "--silent", "--json", "--pack-destination", work];
+		const packed = execFileSync(...npmCommand("pack", ...options), { cwd: root, encoding: "utf8" });
+		const [{ filename, files }] = Object.values(JSON.parse(packed));
+		renameSync(join(work, filename), join(root, "node_modules/skein.tgz"));
+		for (const { path } of files) cpSync(join(root, path), join(work, "package", path));
 		rmSync(installed, { recursive: true, force: true });
 		renameSync(join(work, "package"), installed);
 		utimesSync(installed, new Date(), new Date());
 		const command = join(root, "node_modules/.bin/skein");
 		rmSync(command, { force: true });
-		symlinkSync("../skein/bin/skein.js", command);
+		// On Windows, a link needs a privilege.
+		if (process.platform === "win32") writeFileSync(`${command}.cmd`, '@node "%~dp0../skein/bin/skein.js" %*\r\n');
+		else symlinkSync("../skein/bin/skein.js", command);
 	} finally {
 		rmSync(work, { recursive: true, force: true });
 	}

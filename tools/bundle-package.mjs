@@ -13,7 +13,7 @@
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
-import { basename, join } from "node:path";
+import { basename, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 import { asciiOnly } from "./ascii-only.mjs";
@@ -153,6 +153,7 @@ function licenceOf(folder, modules) {
  */
 function staysOutside(id, importer) {
 	if (isBuiltin(id)) return true;
+	if (isAbsolute(id)) return false;
 	const name = /^(?:@[^/]+\/)?[^./#@\0][^/]*/.exec(id)?.[0];
 	if (name === undefined || name.startsWith("@skein/")) return false;
 	if (name in { ...dependencies, ...peerDependencies }) return true;

@@ -5,7 +5,7 @@
  * `import` gets `NAME.d.mts`, which only re-exports `NAME.d.ts`. So a class is one type in a program with both kinds of modules.
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
+import { dirname, isAbsolute, join, relative, sep } from "node:path";
 import { rollup } from "rollup";
 import { dts } from "rollup-plugin-dts";
 import { refuseInternal, stripInternal } from "./strip-internal.mjs";
@@ -28,7 +28,7 @@ export async function bundleTypes({ packages, names, folder }) {
 	const build = await rollup({
 		input: { ...Object.fromEntries(entries), "internal/verbs": verbs },
 		plugins: [{ name: "packages of ours", load: withRelativePaths }, dts()],
-		external: (id) => /^[^./#\0]/.test(id) && !id.startsWith(packages),
+		external: (id) => /^[^./#\0]/.test(id) && !isAbsolute(id),
 		onwarn: ({ message }) => {
 			if (!EXPECTED.test(message)) throw new Error(message);
 		},

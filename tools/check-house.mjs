@@ -5,7 +5,7 @@
  * there are any.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { basename, join, relative, sep } from "node:path";
 import { parseSync } from "oxc-parser";
 import { declaredPackages } from "./declared-packages.mjs";
 import { layers } from "./layers.mjs";
@@ -47,7 +47,7 @@ function sourceFiles(folder) {
 
 /** @param {string} path */
 function lengthProblems(path) {
-	const name = relative(root, path);
+	const name = relative(root, path).replaceAll(sep, "/");
 	const lines = codeLines(path);
 	const limit = lineLimit(name);
 	if (lines <= limit || longFiles[name]) return [];
@@ -67,7 +67,7 @@ function codeLines(path) {
 
 /** @param {string} path */
 function nameProblems(path) {
-	const name = relative(root, path);
+	const name = relative(root, path).replaceAll(sep, "/");
 	const found = name.split(/[^A-Za-z0-9]+/).find((word) => emptyNames.includes(word.toLowerCase()));
 	return found ? [`${name}: "${found}" does not say what the file holds. Name it after its one export`] : [];
 }

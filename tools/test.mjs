@@ -15,6 +15,7 @@ import { rmSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isAllowedSkip } from "./allowed-skips.mjs";
+import { npmCommand } from "./npm-command.mjs";
 import { projectFlags } from "./test-projects.mjs";
 
 /** @typedef {import("./totals-reporter.mjs").Totals} Totals */
@@ -58,7 +59,7 @@ async function runSteps() {
 
 /** Returns the failure of a script of package.json, if it has one. @param {string} script */
 async function runScript(script) {
-	const { code } = await runStep(script, "npm", ["run", "--silent", script]);
+	const { code } = await runStep(script, ...npmCommand("run", "--silent", script));
 	return code === 0 ? [] : onlyFailed(script, code).failures;
 }
 
@@ -83,7 +84,7 @@ async function runOnNode24() {
 	const directory = path("../.ci/node24");
 	console.log("Installing Node 24 from npm into .ci/node24");
 	const install = ["install", "--prefix", directory, "--no-save", `node-linux-${process.arch}@24`];
-	const { code } = await runStep("install Node 24", "npm", install);
+	const { code } = await runStep("install Node 24", ...npmCommand(...install));
 	if (code !== 0) return onlyFailed("install Node 24", code);
 	const bin = join(directory, `node_modules/node-linux-${process.arch}/bin`);
 	process.env.PATH = `${bin}${delimiter}${process.env.PATH}`;

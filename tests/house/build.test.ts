@@ -23,7 +23,7 @@ it("the build removes the output of deleted sources, keeps other files, and comp
 			readdirSync(join(root, project, "dist"), { recursive: true, encoding: "utf8" });
 		return PROJECTS.map((project) => filesOf(project).sort());
 	};
-	cpSync(join(repository, "tools/build.mjs"), join(root, "tools/build.mjs"));
+	cpSync(join(repository, "tools"), join(root, "tools"), { recursive: true });
 	write("package.json", { type: "module", files: [] });
 	write("tsconfig.json", { files: [], references: PROJECTS.map((path) => ({ path })) });
 	write("node_modules/skein/package.json", {});
