@@ -84,6 +84,7 @@ export const navigation = [
 			["docs/CLUSTER.md", "Cluster", "discovery, failure detection and network partitions"],
 			["docs/CONTRACTS.md", "Contracts", "types between nodes, and compatible changes"],
 			["docs/SECURITY.md", "Security", "authentication, encryption and access rules"],
+			["docs/PLATFORMS.md", "Operating systems", "what works on Linux, Windows and macOS, and how it is tested"],
 			["docs/COMPATIBILITY.md", "Compatibility", "which releases and stored formats work together"],
 			["docs/PATCHES.md", "Patches to Node.js", "what Skein changes in Node.js, and which internals it uses"],
 		],

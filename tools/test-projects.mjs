@@ -84,6 +84,8 @@ export const testProjects = [
 	under("peers"),
 	under("simulation"),
 	under("upgrade"),
+	{ name: "windows", include: ["tests/windows/*.test.ts"] },
+	{ name: "windows-slow", include: ["tests/windows/slow/*.test.ts"], release: true },
 ];
 
 /**

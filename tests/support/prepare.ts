@@ -29,14 +29,14 @@ export async function setup(project: TestProject): Promise<void> {
 	if (findNatsServer() === undefined) missing.push("nats-server");
 	// Rust is often installed in the home directory.
 	if (spawnSync("cargo", ["--version"]).status !== 0) missing.push("cargo");
+	const runs = (folder: string): boolean =>
+		project.vitest.state.getPaths().some((path) => path.startsWith(join(project.config.root, folder)));
+	if (runs("tests/windows/") && !existsSync("/usr/bin/wine")) missing.push("wine", "wine64");
 	installDebianPackages(...missing, ...(hasPythonGrpc() ? [] : PYTHON_PACKAGES));
 	installFromCondaForge("minio", "minio-server");
 	installFromCondaForge("grpcurl");
 	installFromCondaForge("actionlint");
 	installFromCondaForge("duckdb", "duckdb-cli");
 
-	const needInstall = ["tests/e2e/", "tests/upgrade/"].map((folder) => join(project.config.root, folder));
-	if (project.vitest.state.getPaths().some((path) => needInstall.some((folder) => path.startsWith(folder)))) {
-		project.provide("installed", await installOutside());
-	}
+	if (runs("tests/e2e/") || runs("tests/upgrade/")) project.provide("installed", await installOutside());
 }

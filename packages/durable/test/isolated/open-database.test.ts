@@ -46,6 +46,7 @@ it.each([
 	const folder = mkdtempSync(join(tmpdir(), "skein-sync-"));
 	const database = openDatabase({ folder, sync });
 	expect(database.prepare("PRAGMA synchronous").all()).toEqual([{ synchronous }]);
+	expect(database.prepare("PRAGMA fullfsync").all()).toEqual([{ fullfsync: sync === "full" ? 1 : 0 }]);
 	database.close();
 	rmSync(folder, { recursive: true });
 });
