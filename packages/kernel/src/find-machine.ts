@@ -24,6 +24,9 @@ export function findMachine(root = "/"): Machine {
 	};
 }
 
+/** Whether a control group limits the CPU time of this process, to however many cores. */
+export const hasCpuQuota = (root = "/"): boolean => groupsOf(root).some((group) => limitsOf(group).cores > 0);
+
 /** The directory of a control group, and the version of its files. */
 interface Group {
 	readonly folder: string;

@@ -82,7 +82,7 @@ export {
 export { decoderOf, decodeText, guessingDecoder, isUtf8, textEncodingOf, UTF8_SEQUENCE } from "./decode-text.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
-export { findMachine } from "./find-machine.js";
+export { findMachine, hasCpuQuota } from "./find-machine.js";
 export {
 	type CallAddress,
 	encodeAddress,

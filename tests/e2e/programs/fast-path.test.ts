@@ -217,7 +217,9 @@ describe("the system calls of a lone call", () => {
 		const trace = join(folder, `trace-${where}`);
 		// Some virtual machines have no way to read the clock without a system call.
 		const flags = ["-f", "-qq", "-e", "trace=!futex,clock_gettime", "-o", trace];
-		const program = [process.execPath, fixture("lone-calls.mjs"), where, join(folder, "lone")];
+		// On one core, no thread spins.
+		const core = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))![1]!;
+		const program = ["taskset", "-c", core, process.execPath, fixture("lone-calls.mjs"), where, join(folder, "lone")];
 		const { code, stderr } = await runCommand(STRACE, [...flags, ...program]);
 		expect(code, stderr).toBe(0);
 		const traces = readFileSync(trace, "utf8").split("getppid(").slice(-200, -1);

@@ -3,11 +3,15 @@ import type { MessagePort } from "node:worker_threads";
 import { type Frame, nextTurn } from "@skein/kernel";
 import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
 import type { FrameSender } from "../frame-sender.js";
-import { openRing } from "../ring/ring-memory.js";
+import { openRing, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
+import { SpinPolicy } from "../ring/spin-policy.js";
+import { Spinner } from "../ring/spinner.js";
 
 /** How many frames are read in one turn of the event loop, so that timers and sockets are served too. */
 const MAX_FRAMES_PER_TURN = 4_096;
+/** An asynchronous task reports its start before its result. */
+const MAX_FRAMES_OF_LONE_CALL = 2;
 
 export interface ReplyReaderOptions {
 	readonly ring: SharedArrayBuffer;
@@ -17,11 +21,14 @@ export interface ReplyReaderOptions {
 	readonly onFrame: (frame: Frame) => void;
 	/** Called when everything that the thread has sent so far was processed. */
 	readonly onTurn: () => void;
+	/** Whether the other end is a thread of its own with at most one call. */
+	readonly isLone: () => boolean;
 }
 
 export class ReplyReader {
 	readonly #ring: RingReader;
 	readonly #frames: FrameReceiver;
+	readonly #spinner: Spinner;
 	readonly #options: ReplyReaderOptions;
 
 	constructor(options: ReplyReaderOptions) {
@@ -29,6 +36,7 @@ export class ReplyReader {
 		this.#options = options;
 		this.#ring = new RingReader(openRing(options.ring));
 		this.#frames = new FrameReceiver(this.#ring.memory, port);
+		this.#spinner = new Spinner(this.#ring, this.read, new SpinPolicy());
 		// The thread sends messages until it has seen that this side is awake.
 		this.#ring.sleep();
 		port.on("message", (message: ChannelMessage) => {
@@ -43,7 +51,7 @@ export class ReplyReader {
 	}
 
 	readonly read = (): void => {
-		const { sender, onTurn } = this.#options;
+		const { sender, onTurn, isLone } = this.#options;
 		if (sender.closed) return;
 		const ring = this.#ring;
 		ring.wake();
@@ -57,8 +65,10 @@ export class ReplyReader {
 				nextTurn(this.read);
 				break;
 			}
+			const spins = all && taken <= MAX_FRAMES_OF_LONE_CALL && isLone() && this.#spinner.start();
+			Atomics.store(ring.memory.words, WORD.spins, spins ? 1 : 0);
 			// If a message is on its way, its arrival leads to the next read.
-			if (sender.closed || ring.sleep() || !all) break;
+			if (spins || sender.closed || ring.sleep() || !all) break;
 		}
 		onTurn();
 	};

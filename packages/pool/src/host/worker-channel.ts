@@ -112,6 +112,8 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 			sender: this.#sender,
 			onFrame: this.#receive.bind(this),
 			onTurn: () => owner.onTurn(this),
+			// Only a real worker thread sets this word, so tests and simulations never spin.
+			isLone: () => this.inFlight <= 1 && this.waiting <= 1 && this.ring.memory.words[WORD.own] !== 0,
 		});
 		this.poll = this.#replies.read;
 	}

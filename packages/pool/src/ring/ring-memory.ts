@@ -20,6 +20,7 @@
  * WATCHAFTER reader 0, or after how many milliseconds of being blocked one of its direct tasks may be overdue
  * OVERDUEAT reader  0, or when the direct task that has not reached its first await is overdue, in seconds of the process
  * CLOSED both       1: a ring between two worker threads takes no more frames (`peer-ring.ts`)
+ * SPINS reader      1: the node polls this ring instead of sleeping, so the thread may do the same (`spinner.ts`)
  * ```
  */
 /** In bytes, a power of two. There is capacity for several milliseconds of the shortest calls. */
@@ -37,6 +38,7 @@ export const WORD = {
 	watchAfter: 12,
 	closed: 13,
 	overdueAt: 14,
+	spins: 15,
 } as const;
 const WORD_BYTES = 64;
 

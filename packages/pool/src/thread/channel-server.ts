@@ -32,6 +32,7 @@ import { FrameSender } from "../frame-sender.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
+import { followNode, Spinner } from "../ring/spinner.js";
 import { DirectInbox, SLICE } from "./direct-inbox.js";
 import { DirectTasks } from "./direct-tasks.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
@@ -72,6 +73,7 @@ class Server implements ChannelServer {
 	/** Posted calls that were seen and not started, by the offsets of their headers in the ring. */
 	readonly #postedCalls = new Map<number, Frame>();
 	readonly #sender: FrameSender;
+	readonly #spinner: Spinner;
 	readonly #hold = new ReplyHold();
 	readonly #tasks: Tasks;
 	readonly #isOwnThread: boolean;
@@ -91,7 +93,9 @@ class Server implements ChannelServer {
 		this.#loader = new FunctionLoader(opening);
 		this.#ring = new RingReader(openRing(opening.toThread));
 		this.#frames = new FrameReceiver(this.#ring.memory, opening.port);
-		this.#sender = new FrameSender(new RingWriter(openRing(opening.toHost)), opening.port, 0);
+		const toHost = openRing(opening.toHost);
+		this.#sender = new FrameSender(new RingWriter(toHost), opening.port, 0);
+		this.#spinner = new Spinner(this.#ring, this.#turn, followNode(toHost.words));
 		const { words } = this.#ring.memory;
 		const onLeft = (change: number): void => void Atomics.add(words, WORD.left, change);
 		const replies =
@@ -150,7 +154,7 @@ class Server implements ChannelServer {
 			this.#sender.flush();
 			if (ring.free()) this.#sender.nudge();
 			// If a message is on its way, its arrival starts the next turn, unless a task has polled and taken it meanwhile.
-			if (ring.sleep() || postedAt === ring.seen) {
+			if (this.#spinner.start() || ring.sleep() || postedAt === ring.seen) {
 				if (ring.head === ring.seen) this.#tasks.rest();
 				this.#hold.sleeps();
 				this.#sleeps = true;
