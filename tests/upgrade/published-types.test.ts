@@ -9,7 +9,7 @@ import { userProject } from "../support/user-project.js";
 import { findBreaks } from "./find-breaks.js";
 
 const EXCEPTIONS = {
-	madeBySkein: ["Placer"],
+	madeBySkein: ["Placer", "CurrentTask"],
 	// The engine's own arguments to the constructor of `Runtime`. No entry exports or returns them: programs call `createRuntime`.
 	// `TaskPrograms` is a field of the engine's record of a task, of which programs see only `CurrentTask`.
 	opaque: ["ResolvedConfig", "Environment", "TaskPrograms"],

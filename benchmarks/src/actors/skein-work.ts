@@ -74,9 +74,7 @@ export const fib = distributed(named("fib"), async (n: number): Promise<number> 
 export const add = distributed(named("add"), (a: number, b: number): number => a + b);
 
 /** 0.3.0 has no `output`. */
-const output = (): Float64Array =>
-	(currentTask() as { output?(type: unknown, length: number): Float64Array }).output?.(Float64Array, LENGTH) ??
-	new Float64Array(LENGTH);
+const output = (): Float64Array => currentTask().output?.(Float64Array, LENGTH) ?? new Float64Array(LENGTH);
 
 export const makeStep = distributed(named("make"), () => output().fill(1));
 export const growStep = distributed(named("grow"), (values: Float64Array) => grow(values, output()));

@@ -23,7 +23,7 @@ export const ATTACH_FROM: number = 16 * 1024;
 /** Whether `bytes` bytes of this buffer are sent as attachments. */
 export function isAttached({ writer, lenient }: Encoding, buffer: ArrayBufferLike, bytes: number): boolean {
 	if (writer.attachments === undefined || lenient) return false;
-	return bytes >= ATTACH_FROM || buffer instanceof SharedArrayBuffer || isMarked(buffer);
+	return bytes >= ATTACH_FROM || stays(buffer);
 }
 
 export function writeAttachedBuffer(encoding: Encoding, buffer: ArrayBufferLike): void {
@@ -57,7 +57,17 @@ export function writeAttachedView(encoding: Encoding, view: ArrayBufferView, kin
 }
 
 /** Whether the buffer itself is sent, so that all views of it still share it afterwards. */
-const stays = (buffer: ArrayBufferLike): boolean => buffer instanceof SharedArrayBuffer || isMarked(buffer);
+const stays = (buffer: ArrayBufferLike): boolean =>
+	buffer instanceof SharedArrayBuffer ? !copied.has(buffer) : isMarked(buffer);
+
+const copied: WeakSet<ArrayBufferLike> = new WeakSet();
+
+/** Says that this buffer and its views are sent as those of an ArrayBuffer are, because its memory is not meant to be shared. */
+export function sendByCopy(buffer: SharedArrayBuffer): void {
+	copied.add(buffer);
+}
+
+export const isSentByCopy = (buffer: ArrayBufferLike): boolean => copied.has(buffer);
 
 function attach({ writer }: Encoding, buffer: ArrayBufferLike, start: number, length: number): number {
 	const attachments = writer.attachments!;

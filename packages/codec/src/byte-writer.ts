@@ -59,7 +59,7 @@ export class ByteWriter {
 	 */
 	copyToAttach(buffer: ArrayBufferLike, start: number, length: number): ArrayBuffer {
 		const at = this.#pool.findIndex((kept) => kept.byteLength === length);
-		if (at < 0) return buffer.slice(start, start + length) as ArrayBuffer;
+		if (at < 0) return new Uint8Array(buffer, start, length).slice().buffer;
 		const copy = this.#pool.splice(at, 1)[0]!;
 		new Uint8Array(copy).set(new Uint8Array(buffer, start, length));
 		return copy;

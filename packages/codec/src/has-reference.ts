@@ -1,4 +1,5 @@
 /** Finds what is sent as a reference, and not as a copy. */
+import { isSentByCopy } from "./attached.js";
 import { objectsIn } from "./members.js";
 import { findValueKind } from "./value-kinds.js";
 
@@ -9,7 +10,8 @@ export function hasReference(value: unknown): boolean {
 		const prototype: unknown = Object.getPrototypeOf(object);
 		if (prototype === Object.prototype || prototype === Array.prototype) continue;
 		const { buffer = object } = object as { readonly buffer?: unknown };
-		if (buffer instanceof SharedArrayBuffer || findValueKind(object) !== undefined) return true;
+		if ((buffer instanceof SharedArrayBuffer && !isSentByCopy(buffer)) || findValueKind(object) !== undefined)
+			return true;
 	}
 	return false;
 }

@@ -7,7 +7,7 @@
  * little-endian.
  */
 import { types } from "node:util";
-import { isAttached, readAttachedRange, writeAttachedBuffer, writeAttachedView } from "./attached.js";
+import { isAttached, isSentByCopy, readAttachedRange, writeAttachedBuffer, writeAttachedView } from "./attached.js";
 import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
 import { readCount, writeCount } from "./numbers.js";
@@ -63,7 +63,7 @@ function writeView(encoding: Encoding, view: ArrayBufferView, kind: number): voi
 		writeAttachedView(encoding, view, kind);
 		return;
 	}
-	if (types.isSharedArrayBuffer(buffer) || isDetached(buffer)) {
+	if ((types.isSharedArrayBuffer(buffer) && !isSentByCopy(buffer)) || isDetached(buffer)) {
 		encoding.refuse(view);
 		return;
 	}

@@ -8,11 +8,11 @@ import type { JoinHandle } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import { inParts } from "./byte-parts.js";
 import { giveBytes, giveFile, type Loan, lendObject, type ObjectKeeper, passOnObject } from "./lend-object.js";
-import { OpenMemoryFile } from "./memory-file.js";
+import { MIN_FILE_BYTES, OpenMemoryFile } from "./memory-file.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
 import type { ObjectCapacity } from "./object-capacity.js";
 import type { ObjectHere } from "./object-here.js";
-import { ArrivingBytes, expectBytes, MIN_FILE_BYTES } from "./object-memory.js";
+import { ArrivingBytes, expectBytes } from "./object-memory.js";
 import { isNear, type PassedFile, readFileOf } from "./pass-in-file.js";
 
 /**

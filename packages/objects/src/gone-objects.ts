@@ -1,6 +1,6 @@
 /** Lets the main thread notify the worker threads that an object was evicted from the node's memory, so that they release it too. */
 import { BroadcastChannel } from "node:worker_threads";
-import { nextTurn, realClock } from "@skein/kernel";
+import { findMachine, nextTurn, realClock } from "@skein/kernel";
 
 const NAME = "skein.objects";
 
@@ -26,7 +26,7 @@ export function notifyThreads(gone: GoneObject, isHere: boolean): void {
 	if (isHere) collectGarbage(gone.byteLength);
 }
 
-/** Must be called in each thread that has objects. `drop` returns whether the thread had the object. */
+/** Must be called in each thread that has objects. `drop` returns whether its memory must be collected now. */
 export function onObjectGone(drop: (id: string) => boolean): void {
 	open().onmessage = (event) => {
 		const { id, byteLength } = (event as { data: GoneObject }).data;
@@ -44,11 +44,37 @@ const GC_DELAY_MS = 1_000;
  * and the memory would never be freed. An ordinary buffer is counted, and takes no memory as long as nobody writes to it.
  */
 export function collectGarbage(byteLength: number): void {
+	collectEventually(byteLength);
+	// In this turn, the memory may still be referenced.
+	nextTurn(() => allocate(byteLength));
+}
+
+let budget: number | undefined;
+let mapped = 0;
+/** A small view takes as much address space as a large one. */
+const MIN_VIEW_BYTES = 16 * 1024 * 1024;
+
+/** How many bytes of views a thread maps between two collections. */
+export function viewBudget(): number {
+	if (budget !== undefined) return budget;
+	const { memory, cores } = findMachine();
+	budget = Math.min(2 ** 30, memory / cores / 16);
+	return budget;
+}
+
+/** Called for each view in shared memory that only one call uses. */
+export function countView(byteLength: number): void {
+	mapped += Math.max(MIN_VIEW_BYTES, byteLength);
+	if (mapped < viewBudget()) return;
+	mapped = 0;
+	allocate(GC_TRIGGER_BYTES);
+}
+
+/** Like `collectGarbage`, unless the collector runs anyway in the next second. */
+export function collectEventually(byteLength: number): void {
 	left += byteLength;
 	leaves += 1;
 	searched.register({}, leaves);
-	// In this turn, the memory may still be referenced.
-	nextTurn(() => allocate(byteLength));
 	if (!isAwaited) realClock.schedule(GC_DELAY_MS, collectAgain);
 	isAwaited = true;
 }

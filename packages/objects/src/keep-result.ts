@@ -17,8 +17,9 @@ import {
 import { HeldCall } from "./held-call.js";
 import { notifyCaller } from "./lost-argument.js";
 import { ownerAt } from "./object-address.js";
-import { storeBytes } from "./object-memory.js";
+import { type HandedBytes, storeBytes } from "./object-memory.js";
 import { offerObject, takeObject } from "./open-object.js";
+import { storeAroundOutput } from "./output-file.js";
 import { encodeToPack, type Packing } from "./pack-value.js";
 import { SharedObject } from "./shared-object.js";
 
@@ -30,7 +31,7 @@ export async function keepResult(task: RunningTask, value: unknown): Promise<boo
 	const packing = encode(fetched === undefined ? value : await fetched);
 	if (packing === undefined || packing.byteLength <= SMALL) return false;
 	task.holds(true);
-	const { offer, offered } = await openOffer(task, packing);
+	const { offer, offered } = await openOffer(task, storeResult(task, packing));
 	const declined = new Promise<false>((resolve) => {
 		task.answered = () => resolve(false);
 	});
@@ -42,16 +43,20 @@ export async function keepResult(task: RunningTask, value: unknown): Promise<boo
 
 /** For a task with several results, which it announces itself. */
 export const offerValue: ObjectStore["offer"] = async (task, value, announce) => {
-	const { offer, offered } = await openOffer(task, encodeToPack(value, "result"));
+	const { offer, offered } = await openOffer(task, storeBytes(encodeToPack(value, "result")));
 	announce(offer);
 	await offered;
 	return offer.id;
 };
 
+function storeResult({ outputs }: RunningTask, packing: Packing): HandedBytes {
+	const place = outputs && storeAroundOutput(packing, outputs);
+	return place === undefined ? storeBytes(packing) : { place, done: () => undefined };
+}
+
 /** The call `offered` ends when the value was taken over. */
-async function openOffer(task: Pick<RunningTask, "id" | "node" | "function">, packing: Packing) {
+async function openOffer(task: Pick<RunningTask, "id" | "node" | "function">, { place, done }: HandedBytes) {
 	const id = randomUUID();
-	const { place, done } = storeBytes(packing);
 	const offered = callHere().spawnFn(offerObject, id, place);
 	try {
 		// The call ends early only if it fails.

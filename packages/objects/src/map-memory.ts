@@ -42,6 +42,22 @@ export function mapAsShared(file: number, from: number, byteLength: number): Sha
 	return { memory, start: at - first };
 }
 
+/** A view whose writes go to the file. */
+export interface WritableView extends SharedView {
+	/** Makes it copy-on-write. Returns false if the kernel refuses. */
+	makePrivate(): boolean;
+}
+
+/** Like `mapAsShared`. The file must stay open until `makePrivate` was called. */
+export function mapForWriting(file: number, from: number, byteLength: number): WritableView | undefined {
+	const view = mapAsShared(file, from, byteLength);
+	if (view === undefined) return undefined;
+	const { addressOf, mmap } = findCalls()!;
+	const remap = (flags: number): boolean =>
+		mmap(addressOf(view.memory) + view.start, byteLength, READ_AND_WRITE, flags | FIXED, file, from) !== FAILED;
+	return remap(SHARED) ? { ...view, makePrivate: () => remap(PRIVATE_WITHOUT_RESERVE) } : undefined;
+}
+
 /** Gives huge pages to the part of a file in memory that was added after its first `before` bytes. */
 export function useHugePages(file: number, before: number, byteLength: number): void {
 	const [start, end] = [roundDown(before), roundDown(byteLength)];

@@ -30,11 +30,17 @@ interface Library {
 	readonly tooMany: number;
 }
 
+/** Smaller objects are not worth a file. */
+export const MIN_FILE_BYTES = 1024 * 1024;
+
 const NAME = "skein";
 /** Where the bytes start. A mapping must be page-aligned. */
 export const START = 65_536;
 /** How many files a thread caches for reuse, and for how long. */
-const [MAX_SPARE_FILES, SPARE_TIMEOUT_MS] = [6, 5_000];
+export const MAX_SPARE_FILES = 6;
+export const SPARE_TIMEOUT_MS = 5_000;
+/** Where a file has its id a second time, if a task wrote it through `currentTask().output`. */
+const OUTPUT_MARK = 64;
 const MFD_CLOEXEC = 1;
 /** Commands for `fcntl`. */
 const [SET_SIGNAL, SET_LEASE] = [10, 1024];
@@ -88,14 +94,29 @@ export class OpenMemoryFile {
 
 	/** Undefined if this system has no such files. */
 	static create(byteLength: number): OpenMemoryFile | undefined {
+		return OpenMemoryFile.reuse(byteLength) ?? OpenMemoryFile.createNew(byteLength);
+	}
+
+	/** A file with its old contents. Undefined if none is free. */
+	static reuse(byteLength: number): OpenMemoryFile | undefined {
 		const id = randomUUID();
-		const file = takeSpare(id) ?? findLibrary()?.create();
-		if (file === undefined) return undefined;
+		const file = takeSpare(id);
+		return file === undefined ? undefined : OpenMemoryFile.#prepare(file, id, byteLength);
+	}
+
+	/** A file with zeros. */
+	static createNew(byteLength: number): OpenMemoryFile | undefined {
+		const file = findLibrary()?.create();
+		return file === undefined ? undefined : OpenMemoryFile.#prepare(file, randomUUID(), byteLength);
+	}
+
+	static #prepare(file: number, id: string, byteLength: number): OpenMemoryFile {
+		const opened = new OpenMemoryFile({ process: process.pid, file, id, byteLength });
 		const { size } = fstatSync(file);
 		ftruncateSync(file, START + byteLength);
 		useHugePages(file, size, START + byteLength);
 		writeSync(file, id, 0);
-		return new OpenMemoryFile({ process: process.pid, file, id, byteLength });
+		return opened;
 	}
 
 	/** Undefined if this process cannot open it, or if it does not exist any more. */
@@ -106,15 +127,27 @@ export class OpenMemoryFile {
 			const path = `/proc/${Number(owner)}/fd/${Number(file)}`;
 			if (!readlinkSync(path).startsWith(`/memfd:${NAME} `)) return undefined;
 			opened = openSync(path, constants.O_RDONLY);
-			const found = Buffer.alloc(id.length);
-			readSync(opened, found, 0, id.length, 0);
-			if (found.toString("latin1") === id && (owner === process.pid || opened < findLibrary()!.tooMany))
+			if (hasId(opened, id, 0) && (owner === process.pid || opened < findLibrary()!.tooMany))
 				return new OpenMemoryFile({ process: process.pid, file: opened, id, byteLength });
 		} catch {
 			// The process has ended, or belongs to somebody else.
 		}
 		if (opened !== undefined) closeSync(opened);
 		return undefined;
+	}
+
+	/** Returns the file with another size, in place of this object. Nobody else may know of it yet. */
+	resized(byteLength: number): OpenMemoryFile {
+		this.#release();
+		return OpenMemoryFile.#prepare(this.place.file, this.place.id, byteLength);
+	}
+
+	markAsOutput(): void {
+		writeSync(this.place.file, this.place.id, OUTPUT_MARK);
+	}
+
+	isOutput(): boolean {
+		return hasId(this.place.file, this.place.id, OUTPUT_MARK);
 	}
 
 	/** Nobody may read the bytes before this. @throws the system error if there is no memory for them */
@@ -141,8 +174,8 @@ export class OpenMemoryFile {
 	}
 
 	/** Like `close`, for the thread that has created the file and may need such a file again soon. */
-	rest(): void {
-		if (this.#release()) keepSpare(this.place.file);
+	rest(maxSpare: number = MAX_SPARE_FILES): void {
+		if (this.#release()) keepSpare(this.place.file, maxSpare);
 	}
 
 	#release(): boolean {
@@ -153,12 +186,17 @@ export class OpenMemoryFile {
 	}
 }
 
+function hasId(file: number, id: string, at: number): boolean {
+	const found = Buffer.alloc(id.length);
+	readSync(file, found, 0, id.length, at);
+	return found.toString("latin1") === id;
+}
+
 /** The files that this thread does not need now, the oldest first. */
 const spare = new Map<number, Timer>();
 
-function keepSpare(file: number): void {
-	const [oldest] = spare.size < MAX_SPARE_FILES ? [] : spare.keys();
-	if (oldest !== undefined) closeSpare(oldest);
+function keepSpare(file: number, maxSpare: number): void {
+	for (const oldest of spare.keys()) if (spare.size >= maxSpare) closeSpare(oldest);
 	spare.set(
 		file,
 		realClock.schedule(SPARE_TIMEOUT_MS, () => closeSpare(file)),

@@ -6,11 +6,8 @@
 import { copyToMove } from "./byte-parts.js";
 import type { SharedView } from "./map-memory.js";
 import type { Reservation } from "./memory-budget.js";
-import { type MemoryFile, OpenMemoryFile } from "./memory-file.js";
+import { type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile } from "./memory-file.js";
 import { allocateShared, type Packing, packInto } from "./pack-value.js";
-
-/** Smaller objects are not worth a file. */
-export const MIN_FILE_BYTES = 1024 * 1024;
 
 /** An object's bytes, as one thread hands them to another. */
 export interface HandedBytes {

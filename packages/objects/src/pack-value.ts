@@ -29,8 +29,20 @@ class ViewWriter extends ByteWriter {
 /** The encoded value, before it has memory of its own. */
 export interface Packing {
 	readonly byteLength: number;
+	/** How many bytes precede the large buffers. */
+	readonly encodedLength: number;
+	readonly buffers: readonly Uint8Array[];
+	/** The same value, for memory that has one of its buffers already. */
+	around(placed: PlacedBuffer): Packing;
 	/** Gives all bytes to `write`. Must be called once, in the turn in which the value was encoded. */
 	store(write: (bytes: Uint8Array, at: number) => void): void;
+}
+
+interface PlacedBuffer {
+	readonly array: Uint8Array;
+	readonly start: number;
+	/** The other buffers are stored from here on. */
+	readonly end: number;
 }
 
 /** @throws SKEIN_CODEC_LIMIT */
@@ -46,11 +58,16 @@ export function encodeToPack(value: unknown, what: string): Packing {
 	const writer = new ViewWriter();
 	writer.attachments = [];
 	encodeValue(writer, value, what);
-	const buffers = writer.takeAttachments() ?? [];
-	const sizes = buffers.map(({ byteLength }) => byteLength);
+	return layOut(writer, writer.takeAttachments() ?? []);
+}
+
+function layOut(writer: ByteWriter, attachments: Attachment[], placed?: PlacedBuffer): Packing {
+	const buffers = attachments.map(asBytes);
+	const sizes = attachments.map(({ byteLength }) => byteLength);
 	const first = HEAD + RANGE * sizes.length;
-	let end = first + writer.position;
-	const starts = sizes.map((size) => {
+	let end = placed?.end ?? first + writer.position;
+	const starts = sizes.map((size, i) => {
+		if (placed !== undefined && buffers[i] === placed.array) return placed.start;
 		const start = Math.ceil(end / ALIGNMENT) * ALIGNMENT;
 		end = start + size;
 		return start;
@@ -65,11 +82,14 @@ export function encodeToPack(value: unknown, what: string): Packing {
 	}
 	return {
 		byteLength: end,
+		encodedLength: first + writer.position,
+		buffers,
+		around: (given) => layOut(writer, attachments, given),
 		store(write) {
 			write(new Uint8Array(head.buffer), 0);
 			write(writer.bytes.subarray(0, writer.position), first);
-			for (const [i, buffer] of buffers.entries()) write(asBytes(buffer), starts[i]!);
-			detachMarked(buffers);
+			for (const [i, buffer] of buffers.entries()) if (buffer !== placed?.array) write(buffer, starts[i]!);
+			detachMarked(attachments);
 		},
 	};
 }

@@ -6,13 +6,15 @@
  * R2  no call sees what another one has changed in a kept result. What cannot change is decoded once, too, and the rest
  *     again for each call.
  */
+import { sendByCopy } from "@skein/codec";
 import { isSkeinError } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
-import { onObjectGone } from "./gone-objects.js";
-import { type MemoryFile, OpenMemoryFile, START } from "./memory-file.js";
+import { collectEventually, countView, GC_TRIGGER_BYTES, onObjectGone } from "./gone-objects.js";
+import type { SharedView } from "./map-memory.js";
+import { type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
 import type { ObjectAddress } from "./object-address.js";
 import type { OpenedObject } from "./object-here.js";
-import { MIN_FILE_BYTES, openPlace } from "./object-memory.js";
+import { openPlace } from "./object-memory.js";
 import { findObject, openObject, pinObject } from "./open-object.js";
 import { unpackValue } from "./pack-value.js";
 
@@ -53,7 +55,7 @@ export interface ObjectBytes {
 }
 
 /** The object to which each buffer belongs. Undefined in a thread in which nobody watches. */
-let owners: WeakMap<ArrayBufferLike, KnownObject> | undefined;
+let owners: WeakMap<ArrayBufferLike, { readonly object: KnownObject; readonly start: number }> | undefined;
 
 /**
  * For code that passes values on to another language. The returned function finds the bytes for the buffer of an array that this
@@ -66,15 +68,19 @@ export function watchMemory(onGone: (id: string) => void): (buffer: ArrayBufferL
 		onGone(id);
 		return false;
 	});
-	return (buffer) => owners!.get(buffer)?.bytesIn(buffer);
+	return (buffer) => {
+		const owner = owners!.get(buffer);
+		return owner?.object.bytesIn(buffer, owner.start);
+	};
 }
 
 /** In a function of its own, because what it gives away would keep the variables of `readObject`, and so the first object. */
 function knowObjects(): Map<string, KnownObject> {
 	const objects = new Map<string, KnownObject>();
 	onObjectGone((id) => {
-		objects.get(id)?.close();
-		return objects.delete(id);
+		const one = objects.get(id);
+		one?.close();
+		return objects.delete(id) && !one!.isOutput;
 	});
 	return objects;
 }
@@ -83,6 +89,8 @@ class KnownObject {
 	readonly opening: Promise<void>;
 	/** How many bytes of the cached value were copied. */
 	copied = 0;
+	/** Whether a task wrote it through `currentTask().output`. Its views are then in shared memory (U4). */
+	isOutput = false;
 	/** Simulated nodes share one thread, and each of them has a clock of its own. */
 	readonly #clock = findCurrentTask()?.clock;
 	readonly #address: ObjectAddress;
@@ -120,9 +128,9 @@ class KnownObject {
 		if (this.#isClosed) return readObject(this.#address, this.#by);
 		this.#used![0] = 1;
 		if (this.#value !== undefined) return this.#value.value;
-		const view = this.#view();
-		owners?.set(view, this);
-		const { value, copied } = unpackValue(view, this.#start);
+		const { memory: view, start } = this.#viewOfOutput() ?? { memory: this.#view(), start: this.#start };
+		owners?.set(view, { object: this, start });
+		const { value, copied } = unpackValue(view, start);
 		const isKept = this.#address.of !== undefined;
 		if (isKept && !freezeAll(value)) return value;
 		this.#value = { value };
@@ -132,18 +140,19 @@ class KnownObject {
 	}
 
 	/** Undefined if the object was evicted from the node's memory. */
-	bytesIn(view: ArrayBufferLike): ObjectBytes | undefined {
+	bytesIn(view: ArrayBufferLike, start: number): ObjectBytes | undefined {
 		if (this.#isClosed) return undefined;
 		const { id, of } = this.#address;
 		const place = this.#file;
 		const file = place && { process: place.process, number: place.file, id: place.id, start: START };
-		return { id, isKept: of !== undefined, bytes: new Uint8Array(view, this.#start, place?.byteLength), file };
+		return { id, isKept: of !== undefined, bytes: new Uint8Array(view, start, place?.byteLength), file };
 	}
 
 	/** Called when the object was evicted from the node's memory. */
 	close(): void {
 		this.#isClosed = true;
 		if (this.#memory instanceof OpenMemoryFile) this.#memory.close();
+		if (this.isOutput) collectEventually(GC_TRIGGER_BYTES);
 	}
 
 	async #open(): Promise<void> {
@@ -167,6 +176,15 @@ class KnownObject {
 		this.#file = opened?.file;
 		this.#start = opened?.start ?? 0;
 		this.#memory = opened && openPlace(opened.memory);
+		this.isOutput = this.#memory instanceof OpenMemoryFile && this.#memory.isOutput();
+	}
+
+	#viewOfOutput(): SharedView | undefined {
+		const view = this.isOutput ? (this.#memory as OpenMemoryFile).mapAsShared() : undefined;
+		if (view === undefined) return undefined;
+		sendByCopy(view.memory);
+		countView(view.memory.byteLength);
+		return view;
 	}
 
 	#view(): ArrayBufferLike {

@@ -6,8 +6,8 @@ import { registerValueKind, type StoredObject } from "@skein/runtime/seam";
 import { collectGarbage, GC_TRIGGER_BYTES } from "./gone-objects.js";
 import type { HeldCall } from "./held-call.js";
 import { readArgument } from "./lost-argument.js";
+import { MIN_FILE_BYTES } from "./memory-file.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
-import { MIN_FILE_BYTES } from "./object-memory.js";
 import { readObject } from "./read-object.js";
 import type { HolderChange } from "./spread-tree.js";
 

@@ -16,6 +16,8 @@ export {
 	currentTask,
 	findCurrentTask,
 	type Heir,
+	type OutputMemory,
+	provideOutputMemory,
 	provideResultKeeper,
 	type RunningTask,
 } from "@skein/pool/thread";

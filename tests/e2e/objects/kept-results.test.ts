@@ -20,8 +20,10 @@ import {
 	load,
 	loadDeep,
 	loadForever,
+	loadIntoOutput,
 	loadMissing,
 	RowCount,
+	raiseFirst,
 	rename,
 	split,
 	spoil,
@@ -56,6 +58,16 @@ describe.each(["on threads of the program", "on two nodes"])("a kept result %s",
 	afterAll(async () => {
 		await runtime.shutdown();
 		await Promise.all(nodes.map((node) => node.stop()));
+	});
+
+	it.each([10, ROWS])("may be an output array of %i numbers, which is sent as a copy", async (rows) => {
+		await using table = runtime.spawnFn(loadIntoOutput, rows).keep();
+		const raise = (): JoinHandle<Float64Array> => runtime.spawnFn(raiseFirst, table);
+		const arrays = [await raise(), await raise(), (await runtime.spawnFn(loadIntoOutput, rows)).prices];
+		for (const array of arrays)
+			expect([array.length, array.at(-1), array.buffer instanceof ArrayBuffer]).toEqual([rows, 8, true]);
+		expect([...arrays, (await table.value()).prices].map((array) => array[0])).toEqual([0, 0, -1, -1]);
+		await expect(runtime.spawnFn(loadIntoOutput, 1.5)).rejects.toMatchObject({ code: "SKEIN_CONFIG_INVALID" });
 	});
 
 	it("can be an argument before it is ready, and only the last result travels", async () => {

@@ -28,8 +28,9 @@ import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
 import { followExitCodeReset, reportExitCode, reportedExitCode } from "./program-state.js";
 import type { RunTimer } from "./run-timer.js";
+import { createOutput, type OutputMemory } from "./task-outputs.js";
 import type { TaskPrograms } from "./task-programs.js";
-import type { CurrentTask, Heir, RunningStreams } from "./task-roles.js";
+import type { CurrentTask, Heir, OutputType, RunningStreams } from "./task-roles.js";
 import { TaskStore } from "./task-store.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
@@ -112,6 +113,8 @@ export class RunningTask implements CurrentTask {
 	declare isSignalTaken: true | undefined;
 	/** Set only if the call has a `runTimeout`. */
 	declare runTimer: RunTimer | undefined;
+	/** Set once the task has an array from `output`. @internal */
+	declare outputs: OutputMemory[] | undefined;
 	/** True once `currentTask()` has returned this task. The items of a chunk cannot share it then. */
 	declare isSeen: boolean | undefined;
 	/** Set only for a chunk of a map: how often its item was attempted in earlier calls. */
@@ -243,6 +246,13 @@ export class RunningTask implements CurrentTask {
 		this.enter(() => console.log(...data));
 	}
 
+	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number): T {
+		// Tasks with their own local values run in a test, where no real I/O may start.
+		const isLent = !this.isOver && this.localValues === undefined;
+		if (isLent) this.outputs ??= [];
+		return createOutput(Type, length, isLent ? this.outputs : undefined);
+	}
+
 	/** Tells the caller where the result is, or that a kept result among the arguments is lost. */
 	tellOfKept(message: Uint8Array): void {
 		this.#host.send(itemsFrame(this.call, KEPT_STREAM, [message]));
@@ -341,6 +351,7 @@ export class RunningTask implements CurrentTask {
 		this.isOver = true;
 		if (this.direct !== undefined) this.direct = undefined;
 		this.ended?.();
+		if (this.outputs !== undefined) for (const memory of this.outputs.splice(0)) memory.release();
 		this.#reporter?.end();
 		this.streams?.close();
 		if (this.aborted) this.programs?.kill();

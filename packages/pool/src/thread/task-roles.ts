@@ -34,6 +34,27 @@ export interface CurrentTask {
 	 * output goes to the caller's `handle.logs`. Otherwise it is printed here.
 	 */
 	log(...data: unknown[]): void;
+	/**
+	 * Returns a zero-filled typed array for a large result. If the function returns it and the caller uses `keep()`, it
+	 * becomes the kept result without a copy, and its memory is reused after that result is freed. This needs Linux, the
+	 * package `koffi` and more than 1 MiB. Otherwise the array has ordinary memory.
+	 *
+	 * Writes after the task has ended change no result. The array may be a part of a larger `SharedArrayBuffer`, so mind its
+	 * `byteOffset`.
+	 *
+	 * @param length the number of elements
+	 * @throws SKEIN_CONFIG_INVALID if `Type` is not a typed array class, or `length` is not an integer of at least 0
+	 * @example const out = currentTask().output(Float64Array, values.length);
+	 */
+	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number): T;
+}
+
+/** A typed array class, such as `Float64Array`. */
+export interface OutputType<T> {
+	/** The size of one element. */
+	readonly BYTES_PER_ELEMENT: number;
+	/** Creates a view of `length` elements. */
+	new (buffer: ArrayBuffer, byteOffset: number, length: number): T;
 }
 
 /** Something that a task works for and that outlives the task, for example an actor. */

@@ -3,10 +3,12 @@ import { existsSync, unwatchFile, watchFile } from "node:fs";
 import { mayHaveReminders } from "@skein/actors";
 import { lazyImport } from "@skein/kernel";
 import type { AllocateOptions } from "@skein/objects";
+import { lendOutputFile } from "@skein/objects/output-file";
 import {
 	addPlaceVerb,
 	explainPlaceVerb,
 	provideObjectStore,
+	provideOutputMemory,
 	provideResultKeeper,
 	provideService,
 	provideValueKind,
@@ -101,6 +103,7 @@ provideService({
 
 provideValueKind("skein.channel", modules.channels);
 provideValueKind("skein.object", modules.objects);
+provideOutputMemory(lendOutputFile);
 provideResultKeeper(async () => (await modules.objects()).keepResult);
 provideObjectStore(async () => {
 	const { offerValue, storeObject, takeResult } = await modules.objects();
