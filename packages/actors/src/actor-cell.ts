@@ -317,22 +317,20 @@ export class ActorCell {
 
 	#run(turn: ActorTurn, method: ActorMethod, args: unknown[], wasQueued = false): unknown {
 		const result = turn.run(method, args);
-		// A direct message may arrive before the result of a queued one has reached its encoder.
-		const isExposed = wasQueued && !isThenable(result) && typeof result === "object" && turn.hasCaller;
-		if (!isThenable(result) && !isExposed && !this.#mayChange(turn, result)) return result;
+		if (!isThenable(result) && !this.#mayChange(turn, result, wasQueued)) return result;
 		this.#running = turn;
 		if (turn.task.aborted) this.stopping(turn);
 		// A result reaches its encoder through several promises (A7).
 		const over = (value: unknown) =>
-			isExposed || this.#mayChange(turn, value) ? afterMicrotasks(() => this.#next()) : this.#next();
+			this.#mayChange(turn, value, wasQueued) ? afterMicrotasks(() => this.#next()) : this.#next();
 		if (isThenable(result)) result.then(over, over);
 		else over(result);
 		return result;
 	}
 
-	/** Whether what follows the message could change a result that its caller waits for. */
-	#mayChange(turn: ActorTurn, result: unknown): boolean {
-		return typeof result === "object" && turn.hasCaller && (this.isStopping || (this.#waiting?.size ?? 0) > 0);
+	/** Whether what follows the message could change a result that its caller waits for. A direct message may follow a queued one at once. */
+	#mayChange(turn: ActorTurn, result: unknown, wasQueued: boolean): boolean {
+		return typeof result === "object" && turn.hasCaller && (wasQueued || this.isStopping || !!this.#waiting?.size);
 	}
 
 	#next(): void {
@@ -347,11 +345,8 @@ export class ActorCell {
 			if (turn.task.aborted) resolve(undefined);
 			else {
 				try {
-					resolve(
-						turn.task.enter(() =>
-							isConcurrent ? this.beside(turn, method, args) : this.#run(turn, method, args, true),
-						),
-					);
+					const run = () => (isConcurrent ? this.beside(turn, method, args) : this.#run(turn, method, args, true));
+					resolve(turn.task.enter(run));
 				} catch (error) {
 					reject(error);
 				}

@@ -77,12 +77,15 @@ export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 		// The names are not encoded in advance, because the check of the arguments reads them.
 		const head = ["tell", remote.id, method] as const;
 		return (...args: unknown[]): void =>
-			outliveAbort(() =>
-				trackTell(remote.senderFor(method).tells.spawnFn(remote.entry, head, ...args), remote, method),
+			outliveAbort(
+				() => trackTell(remote.senderFor(method).tells.spawnFn(remote.entry, head, ...args), remote, method),
+				args.some(isObject) ? undefined : remote.address.open?.node,
 			);
 	});
 	return remote.tellMethods as ToldActor<T>;
 }
+
+const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;
 
 /**
  * Stops an actor gracefully after its current message, and resolves when its `[Symbol.asyncDispose]()` has finished.

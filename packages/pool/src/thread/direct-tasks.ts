@@ -23,11 +23,12 @@ import type { DirectOptions } from "../channel-messages.js";
 import { WORD } from "../ring/ring-memory.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { ReplyHold } from "./reply-hold.js";
-import type { DirectOrigin } from "./running-task.js";
+import type { RunningTask } from "./running-task.js";
+import type { DirectOrigin } from "./task-host.js";
 import { type PlainCall, Tasks, type TasksOptions } from "./tasks.js";
 
 /** A direct call, as the thread that runs it sees it. */
-export interface DirectRequest extends DirectOrigin {
+export interface DirectRequest extends DirectOrigin<RunningTask> {
 	/** The id of its task while that runs. Otherwise -1. */
 	task: number;
 	/** In milliseconds. */

@@ -28,62 +28,19 @@ import { hasContext, inContext } from "./call-context.js";
 import type { LocalValues } from "./local-values.js";
 import { followExitCodeReset, reportExitCode, reportedExitCode } from "./program-state.js";
 import type { RunTimer } from "./run-timer.js";
+import type { DirectOrigin, TaskHost, TaskIdentity } from "./task-host.js";
 import { createOutput, type OutputMemory } from "./task-outputs.js";
 import type { TaskPrograms } from "./task-programs.js";
 import type { CurrentTask, Heir, OutputType, RunningStreams } from "./task-roles.js";
 import { TaskStore } from "./task-store.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
-/** What tasks need from the thread that they run in. */
-export interface TaskHost {
-	readonly node: string;
-	/** Identifies the thread. Undefined for the tasks of services. */
-	readonly origin?: number | undefined;
-	readonly clock: Clock;
-	/** The owner of the tasks, if they do not run in a worker thread of a node. */
-	readonly owner?: unknown;
-	/** Whether the functions ask for their task only before their first await. */
-	readonly asksAtOnce: boolean;
-	/** True if the calls have not passed through the node, which does not know their ids. */
-	readonly isDirect?: boolean | undefined;
-	/** Undefined if the tasks get the `threadLocal` values of the thread itself. */
-	readonly localValues?: LocalValues | undefined;
-	/** Sends a frame of a stream to the caller. It is sent at once, because the task may take long afterwards. */
-	send(frame: Frame): void;
-	/** Called when the task has failed although its function continues. */
-	fail(task: RunningTask, error: unknown): void;
-	/** Answers the call of a durable run, and leaves its function as it is. */
-	suspend(task: RunningTask, reason: unknown): void;
-	/** Counts abandoned tasks: their calls have settled, but their functions still run. */
-	countLeft(change: 1 | -1): void;
-}
-
-export interface TaskIdentity {
-	readonly call: number;
-	/** The id of the task's function. */
-	readonly function: string;
-	readonly origin: number;
-	readonly sequence: number;
-	readonly attempt: number;
-	readonly remaining: number;
-	/** When the task arrived, by the thread's clock. */
-	readonly since: number;
-}
-
-/** The caller's side of a direct call. */
-export interface DirectOrigin {
-	/** The task of this thread with which the call is aborted. */
-	readonly parent: RunningTask | undefined;
-	/** When the grace period of the task is over, by the thread's clock. Infinity if nothing has asked it to stop, or will. */
-	overdueAt: number;
-}
-
 const NONE: readonly number[] = Object.freeze([]);
 const NOTHING: ResourceAmounts = Object.freeze({});
 
 export class RunningTask implements CurrentTask {
 	readonly #identity: TaskIdentity;
-	readonly #host: TaskHost;
+	readonly #host: TaskHost<RunningTask>;
 	aborted = false;
 	gpus = NONE;
 	/** Undefined if the call is not an attempt at a durable run. */
@@ -124,7 +81,7 @@ export class RunningTask implements CurrentTask {
 	/** Set for clean-up on a stopping node that has no other: why calls that need the scheduler fail. Successors have it, too. */
 	declare unschedulable: string | undefined;
 	/** Set while the task of a direct call runs. */
-	declare direct: DirectOrigin | undefined;
+	declare direct: DirectOrigin<RunningTask> | undefined;
 	/** Those of its calls in flight that the node would not abort with it. */
 	declare children: Set<{ abort(): void }> | undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
@@ -157,7 +114,7 @@ export class RunningTask implements CurrentTask {
 	/** When the task was abandoned (its call settled while its function still ran), by the thread's clock. Otherwise undefined. */
 	leftAt: number | undefined = undefined;
 
-	constructor(host: TaskHost, identity: TaskIdentity) {
+	constructor(host: TaskHost<RunningTask>, identity: TaskIdentity) {
 		this.#identity = identity;
 		this.#host = host;
 		if (reportedExitCode !== 0) followExitCodeReset();
@@ -275,12 +232,15 @@ export class RunningTask implements CurrentTask {
 		return task;
 	}
 
-	/** Runs `body` in a successor, so that its calls have no deadline and are not aborted with this task. They keep the trace and the context. */
-	detached<T>(body: () => T): T {
+	/**
+	 * Runs `body` in a successor, so that its calls have no deadline and are not aborted with this task. They keep the trace and the context.
+	 * @param isAtOnce true if nothing that `body` starts makes calls later, which saves an async context
+	 */
+	detached<T>(body: () => T, isAtOnce = false): T {
 		const task = this.successor();
 		task.heir = this.heir;
 		task.trace = this.trace;
-		return currentTaskStore.run(task, body);
+		return isAtOnce ? currentTaskStore.runAtOnce(task, body) : currentTaskStore.run(task, body);
 	}
 
 	/**

@@ -36,7 +36,8 @@ import { WorkEstimate } from "../work-estimate.js";
 import { invoke, invokeWithExtras, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
-import { currentTaskStore, type DirectOrigin, RunningTask, type TaskHost } from "./running-task.js";
+import { currentTaskStore, RunningTask } from "./running-task.js";
+import type { DirectOrigin, TaskHost } from "./task-host.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, TaskWaits } from "./task-waits.js";
 
@@ -58,7 +59,7 @@ export interface TasksOptions {
 	readonly asksAtOnce?: boolean | undefined;
 	/** Whether other nodes run tasks in this thread, too, as in tests. */
 	readonly isOwnThread?: boolean;
-	readonly localValues?: TaskHost["localValues"];
+	readonly localValues?: TaskHost<RunningTask>["localValues"];
 	/** How many tasks may be in flight. Undefined if any number may. */
 	readonly tasks?: number | undefined;
 	/** The options of functions from the configuration. */
@@ -87,7 +88,7 @@ export class Tasks {
 	readonly #functions: NonNullable<TasksOptions["functions"]>;
 	readonly kept = new KeptResults();
 	readonly memory = new TaskMemory();
-	readonly #host: TaskHost;
+	readonly #host: TaskHost<RunningTask>;
 	/** Whether calls that read some arguments must be made as the task, because they would come from another node. */
 	readonly #readsInside: boolean;
 	readonly #streamEnd: StreamEnd;
@@ -117,7 +118,7 @@ export class Tasks {
 	}
 
 	/** Runs one call up to its first await. */
-	start(fn: RegisteredFunction | SkeinError, target: number, frame: Frame, direct?: DirectOrigin): void {
+	start(fn: RegisteredFunction | SkeinError, target: number, frame: Frame, direct?: DirectOrigin<RunningTask>): void {
 		const { view, start } = frame;
 		const call = frameCall(view, start);
 		if (fn instanceof SkeinError) {
@@ -163,7 +164,7 @@ export class Tasks {
 	}
 
 	/** Like `start`. */
-	startPlain(fn: RegisteredFunction, call: number, plain: PlainCall, direct: DirectOrigin): void {
+	startPlain(fn: RegisteredFunction, call: number, plain: PlainCall, direct: DirectOrigin<RunningTask>): void {
 		const { args, origin, sequence, remaining } = plain;
 		const since = this.now;
 		const task = new RunningTask(this.#host, { call, function: fn.id, origin, sequence, attempt: 0, remaining, since });
