@@ -119,11 +119,14 @@ describe.each([
 	});
 });
 
-it("tells in a ring that had not started when their thread ended reach the next instance, once and in order", async () => {
+it("tells in a ring arrive while their sender blocks, and reach the next instance once and in order if their thread ends", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 2 } });
 	const seen = new Int32Array(new SharedArrayBuffer(4 * 3_000));
 	const [fuse, sender] = [runtime.place().spawnActor(Fuse, seen), runtime.place().spawnActor(Sender)];
 	expect(await fuse.thread()).not.toBe(await sender.thread());
+	await sender.tellAndBlock(fuse, seen);
+	await fuse.thread();
+	seen.fill(0);
 	await sender.blow(fuse, 2_000);
 	Atomics.store(seen, seen.length - 1, 1);
 	Atomics.notify(seen, seen.length - 1);

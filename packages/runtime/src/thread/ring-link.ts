@@ -6,11 +6,12 @@
  * R2  if the thread ends, the call is lost. The tells that had not started there are then sent again, like those that the node had.
  * R3  an idle link closes, so that it keeps neither a program nor a thread alive.
  */
-import { type Frame, FrameKind, frameCall, HEADER_BYTES, LinkedQueue, SkeinError } from "@skein/kernel";
+import { type Frame, FrameKind, frameCall, frameKind, HEADER_BYTES, LinkedQueue, SkeinError } from "@skein/kernel";
 import { encodeDefinition, PeerWriter } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
 import { Address } from "../call/address.js";
-import { OutgoingCall } from "../call/outgoing-call.js";
+import { type CallFailure, OutgoingCall } from "../call/outgoing-call.js";
+import { decodeFailure } from "../call/pending-calls.js";
 import type { DirectHost } from "./direct-call.js";
 import { RelayedMessages } from "./relayed-messages.js";
 import type { DirectRoute, TaskCall } from "./task-call.js";
@@ -73,13 +74,13 @@ export class RingLink extends OutgoingCall {
 		this.#host.caller.receive(call, reply);
 	}
 
-	settleReply(): void {
-		this.#end(new SkeinError("SKEIN_TASK_LOST", "the ring to the thread of the actor was closed"));
+	settleReply(reply: Frame): void {
+		const kind = frameKind(reply.view, reply.start);
+		this.#end(kind === FrameKind.threw || kind === FrameKind.refused ? decodeFailure(reply) : undefined);
 	}
 
-	settleFailure({ error }: { readonly error?: Error }): void {
-		if (error === undefined) this.settleReply();
-		else this.#end(error);
+	settleFailure({ error }: CallFailure): void {
+		this.#end(error);
 	}
 
 	#write(frame: Frame, call?: OutgoingCall): boolean {
@@ -115,7 +116,7 @@ export class RingLink extends OutgoingCall {
 		if (this.#written.size > 0 || !this.ring.isClosed) this.#host.clock.schedule(COLLECT_MS, this.#check);
 	};
 
-	#end(error: Error): void {
+	#end(error: Error = new SkeinError("SKEIN_TASK_LOST", "the ring to the thread of the actor was closed")): void {
 		this.finish();
 		this.ring.close();
 		this.#collect();

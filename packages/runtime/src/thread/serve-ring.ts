@@ -26,6 +26,8 @@ import {
 import { findFunctionById, type RegisteredFunction, registerFunction } from "@skein/registry";
 
 const ID = "$skein/threads/ring";
+/** A writer that goes on computing does not wake the reader, so the ring is also read this often. */
+const POLL_MS = 5;
 
 /** Registers the function whose task reads a ring for as long as that is open. */
 export function offerRings(server: ChannelServer): RegisteredFunction {
@@ -39,7 +41,13 @@ export function offerRings(server: ChannelServer): RegisteredFunction {
 		inbox.sources.add(reader);
 		// The calls behind this one may have been sent after the first tells.
 		inbox.mark();
+		const poll = (): void => {
+			timer = task.clock.schedule(POLL_MS, poll);
+			reader.poll();
+		};
+		let timer = task.clock.schedule(POLL_MS, poll);
 		await reader.follow();
+		timer.cancel();
 		inbox.sources.delete(reader);
 		if (ring.open > 0) await new Promise<void>((resolve) => (ring.onIdle = resolve));
 	};
