@@ -14,6 +14,8 @@ export interface Caller extends HandleOwner {
 	readonly maps: MapListener;
 	/** The number of threads in the cluster, or undefined while the runtime starts. Absent in tasks, which do not know it. */
 	threads?(): number | undefined;
+	/** Counts the tells that have not arrived, which keep the program alive. Present only in tasks. */
+	readonly countTell?: ((change: 1 | -1) => void) | undefined;
 	/** True once the runtime has shut down. Absent in tasks. */
 	readonly isClosed?: boolean;
 	/** These are called when that number may have changed, and when the runtime has shut down. */

@@ -181,10 +181,11 @@ export class Spawner {
 			if (to !== undefined) to.last = call.sequence;
 			return;
 		}
-		const { clock } = this.#caller;
+		const { clock, countTell } = this.#caller;
 		const kept = LateArguments.of(args);
 		const begin: Use = (address) => this.#beginAt(address, call, kept?.read(call.entry) ?? args);
-		if (to.finder !== undefined) call.late = new LateCall(call, to, clock, begin);
+		const count = countTell && to.finder?.receiver?.isTell(args[0]) ? countTell : undefined;
+		if (to.finder !== undefined) call.late = new LateCall(call, to, clock, begin, count);
 		const { open } = to;
 		// The frame of a call with streams cannot be decoded without them.
 		if (open === undefined || call instanceof StreamedCall) kept?.keep();

@@ -146,21 +146,25 @@ it.each(["spin", "waitNatively"] as const)(
 	},
 );
 
-it("a program runs until its keyed actors have stopped telling each other, and then ends", async () => {
-	using project = userProject({
-		"app.ts": `import { actorOf, tell } from "skein";
+it.each([1, 2])(
+	"a program with %i threads runs until its keyed actors have stopped telling each other",
+	async (threads) => {
+		using project = userProject({
+			"app.ts": `import { type ActorRef, actorOf, tell } from "skein";
 			export class Hop {
+				#next?: ActorRef<Hop>;
 				go(n: number): void {
 					if (n === 0) console.log("arrived");
-					else tell(actorOf(Hop, String(n % 2))).go(n - 1);
+					else tell((this.#next ??= actorOf(Hop, String(n % 20)))).go(n - 1);
 				}
 			}
-			await actorOf(Hop, "0").go(20_000);`,
-		"skein.config.json": JSON.stringify({ pool: { threads: 1 }, actors: { store: "memory:" } }),
-	});
-	expect(await project.node("--import", "skein/register", "app.ts")).toMatchObject({
-		code: 0,
-		stdout: "arrived\n",
-		stderr: "",
-	});
-});
+			await actorOf(Hop, "1").go(1_000);`,
+			"skein.config.json": JSON.stringify({ pool: { threads }, actors: { store: "memory:" } }),
+		});
+		expect(await project.node("--import", "skein/register", "app.ts")).toMatchObject({
+			code: 0,
+			stdout: "arrived\n",
+			stderr: "",
+		});
+	},
+);

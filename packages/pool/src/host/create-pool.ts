@@ -255,6 +255,7 @@ class ThreadPool implements PoolOfThreads {
 			take: (id) => table.delete(id),
 			answered: (channel, call, reply) => this.#answered(channel, call, reply),
 			onUpcall: (origin, frame) => this.#owner.onUpcall(origin, frame),
+			channels: () => this.#channels.all(),
 			onPreloaded: (channel, reply) => this.#channels.onPreloaded(channel, reply),
 			onFull: (channel) => this.#channels.onFull(channel),
 			onTurn: (channel) => this.#onTurn(channel),

@@ -10,6 +10,7 @@
  */
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import {
+	atTurnEnd,
 	type Frame,
 	FrameKind,
 	type FunctionSource,
@@ -52,6 +53,7 @@ export interface ChannelOwner {
 	take(id: number): PoolCall | undefined;
 	answered(channel: WorkerChannel, call: PoolCall, reply: Frame): void;
 	onUpcall(channel: WorkerChannel, frame: Frame): void;
+	channels(): readonly WorkerChannel[];
 	onPreloaded(channel: WorkerChannel, reply: PreloadReply): void;
 	/** Called when the thread has passed its limit of memory. */
 	onFull(channel: WorkerChannel): void;
@@ -271,6 +273,8 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	/** A frame of a stream. It belongs to a call that the thread runs, or to one that the thread made. */
 	#stream(kind: number, frame: Frame): void {
 		this.progress += 1;
+		// If this thread has become idle, another one may have got its work through a ring. The process must not exit before it knows.
+		if (kind === FrameKind.directCalls) atTurnEnd(() => pollAll(this.#owner.channels()));
 		if (kind >= FrameKind.itemsDown) this.#owner.onUpcall(this, frame);
 		else this.#owner.find(frameCall(frame.view, frame.start))?.onStream(frame);
 	}
@@ -300,4 +304,8 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.#owner.answered(this, call, frame);
 		if (call.isReleased !== true) call.onReply(frame);
 	}
+}
+
+function pollAll(channels: readonly WorkerChannel[]): void {
+	for (const channel of channels) if (channel.hasUnread) channel.poll();
 }

@@ -22,9 +22,9 @@ export interface Delivery {
 	deliver(): void;
 }
 
-/** The ring of another thread. */
+/** An end of a ring between this thread and another. */
 export interface InboxSource {
-	/** Pushes the messages that have arrived. */
+	/** Reads the messages, or the acknowledgements, that have arrived. */
 	poll(): void;
 }
 
@@ -54,7 +54,7 @@ export class DirectInbox {
 
 	/** Makes calls from the node wait for the messages that have been sent by now (I2). */
 	mark(): void {
-		this.#poll();
+		this.poll();
 		this.#ahead = this.#size;
 	}
 
@@ -68,7 +68,7 @@ export class DirectInbox {
 		afterMicrotasks(this.#run);
 	}
 
-	#poll(): void {
+	poll(): void {
 		if (this.sources.size > 0) for (const source of this.sources) source.poll();
 	}
 
@@ -93,7 +93,7 @@ export class DirectInbox {
 			this.#leftInSlice -= 1;
 			this.#shift().deliver();
 		}
-		this.#poll();
+		this.poll();
 		if (this.#size > 0) afterMicrotasks(this.#run);
 		else this.#isScheduled = false;
 	};

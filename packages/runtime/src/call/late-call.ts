@@ -19,12 +19,17 @@ export class LateCall implements Follower {
 	readonly #to: LateAddress;
 	readonly #clock: Clock;
 	readonly #begin: Use;
+	readonly #count: ((change: 1 | -1) => void) | undefined;
 	readonly #made: number;
 	#losses = 0;
 	#isCounted = false;
 
-	/** @param begin makes the call at an address */
-	constructor(call: SpawnedCall, to: LateAddress, clock: Clock, begin: Use) {
+	/**
+	 * @param begin makes the call at an address
+	 * @param count called like `countCall` of the finder
+	 */
+	constructor(call: SpawnedCall, to: LateAddress, clock: Clock, begin: Use, count?: (change: 1 | -1) => void) {
+		this.#count = count;
 		this.#call = call;
 		this.#to = to;
 		this.#clock = clock;
@@ -37,10 +42,13 @@ export class LateCall implements Follower {
 		if (this.#isCounted || this.#call.state === "done") return;
 		this.#isCounted = true;
 		this.#to.finder?.countCall?.(1);
+		this.#count?.(1);
 	}
 
 	ended(): void {
-		if (this.#isCounted) this.#to.finder?.countCall?.(-1);
+		if (!this.#isCounted) return;
+		this.#to.finder?.countCall?.(-1);
+		this.#count?.(-1);
 		this.#isCounted = false;
 	}
 

@@ -7,6 +7,8 @@ export class DirectReports {
 	completed = 0;
 	/** The threads that have direct calls, with the number of those in flight. */
 	readonly #busy = new Map<UpcallOrigin, number>();
+	/** The threads that have tells in flight. */
+	readonly #telling = new Set<UpcallOrigin>();
 	#alive: KeepAlive | undefined;
 	#onIdle: (() => void)[] = [];
 
@@ -18,17 +20,17 @@ export class DirectReports {
 		return this.#busy.has(origin);
 	}
 
-	onReport(origin: UpcallOrigin, { isBusy, open, ended }: DirectReport): void {
+	onReport(origin: UpcallOrigin, { isBusy, hasTells, open, ended }: DirectReport): void {
 		for (const { calls } of ended) this.completed += calls;
-		if (!isBusy) return void this.forget(origin);
-		this.#busy.set(origin, open);
-		this.#alive ??= new KeepAlive();
-		this.#alive.hold();
+		if (isBusy) this.#busy.set(origin, open);
+		else this.#busy.delete(origin);
+		if (hasTells) this.#telling.add(origin);
+		else this.#telling.delete(origin);
+		this.#onChange();
 	}
 
 	forget(origin: UpcallOrigin): void {
-		this.#busy.delete(origin);
-		if (this.#busy.size === 0) this.close();
+		this.onReport(origin, { isBusy: false, hasTells: false, open: 0, ended: [] });
 	}
 
 	/** Resolves when no thread has a direct call in flight. Undefined if that is so now. */
@@ -38,8 +40,18 @@ export class DirectReports {
 
 	close(): void {
 		this.#busy.clear();
-		this.#alive?.close();
-		this.#alive = undefined;
-		for (const resolve of this.#onIdle.splice(0)) resolve();
+		this.#telling.clear();
+		this.#onChange();
+	}
+
+	#onChange(): void {
+		if (this.#busy.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
+		if (this.#busy.size + this.#telling.size > 0) {
+			this.#alive ??= new KeepAlive();
+			this.#alive.hold();
+		} else {
+			this.#alive?.close();
+			this.#alive = undefined;
+		}
 	}
 }

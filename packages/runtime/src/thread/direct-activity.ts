@@ -16,6 +16,8 @@ import { decodeFailure } from "../call/pending-calls.js";
 export interface DirectReport {
 	/** If false, no direct call is in flight, and the next one will be announced. */
 	readonly isBusy: boolean;
+	/** The same for tells on any path. The node does not know one that waits for the address of its actor. */
+	readonly hasTells: boolean;
 	readonly open: number;
 	readonly ended: readonly CountedCalls[];
 }
@@ -33,6 +35,8 @@ export class DirectActivity {
 	readonly #clock: Clock;
 	readonly #ended = new Map<number, Counting>();
 	#open = 0;
+	#tells = 0;
+	#hasTells = false;
 	#isBusy = false;
 	#isScheduled = false;
 
@@ -56,6 +60,14 @@ export class DirectActivity {
 	leaves(): void {
 		this.#open -= 1;
 		if (!this.#isScheduled) this.#schedule();
+	}
+
+	countTell(change: 1 | -1): void {
+		this.#tells += change;
+		if (!this.#isScheduled) this.#schedule();
+		if (this.#hasTells) return;
+		this.#hasTells = true;
+		this.#report();
 	}
 
 	/** Counts an outcome. Returns the group of the call, which may still need a description of its failure. */
@@ -88,7 +100,9 @@ export class DirectActivity {
 	#schedule(): void {
 		this.#isScheduled = true;
 		this.#clock.schedule(REPORT_MS, () => {
+			this.#server.direct!.inbox.poll();
 			this.#isScheduled = false;
+			this.#hasTells = this.#tells > 0;
 			this.#isBusy = this.#open > 0;
 			if (!this.#isBusy) this.#tasks.unwatch();
 			this.#report();
@@ -96,7 +110,12 @@ export class DirectActivity {
 	}
 
 	#report(): void {
-		const report: DirectReport = { isBusy: this.#isBusy, open: this.#open, ended: [...this.#ended.values()] };
+		const report: DirectReport = {
+			isBusy: this.#isBusy,
+			hasTells: this.#hasTells,
+			open: this.#open,
+			ended: [...this.#ended.values()],
+		};
 		this.#ended.clear();
 		this.#server.send(encodeJsonFrame(FrameKind.directCalls, report));
 	}

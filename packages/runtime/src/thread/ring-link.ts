@@ -4,19 +4,20 @@
  *
  * R1  that call is behind all earlier messages to the thread, so the ring can be used at once.
  * R2  if the thread ends, the call is lost. The tells that had not started there are then sent again, like those that the node had.
- * R3  an idle link closes, so that it keeps neither a program nor a thread alive.
+ * R3  an idle link closes, so that it delays neither a drain nor the replacement of a thread. It never keeps a program alive.
  */
 import { type Frame, FrameKind, frameCall, frameKind, HEADER_BYTES, LinkedQueue, SkeinError } from "@skein/kernel";
-import { encodeDefinition, PeerWriter } from "@skein/pool/thread";
+import { type DirectInbox, encodeDefinition, PeerWriter } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
 import { Address } from "../call/address.js";
+import { compilePlan } from "../call/call-plan.js";
 import { type CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure } from "../call/pending-calls.js";
 import type { DirectHost } from "./direct-call.js";
 import { RelayedMessages } from "./relayed-messages.js";
 import type { DirectRoute, TaskCall } from "./task-call.js";
 
-/** Acknowledgements are read this often, and after every COLLECT_AT tells. Only a move or a stop of the sender waits for them. */
+/** Acknowledgements are read at least this often, and after every COLLECT_AT tells. Only a move or a stop of the sender waits for them. */
 const COLLECT_MS = 5;
 const COLLECT_AT = 64;
 /** The link closes after this many intervals without a tell. */
@@ -24,6 +25,8 @@ const IDLE_CHECKS = 4;
 
 /** A tell in a ring has no parent, no deadline and no handle that anybody could use. */
 const ONE_WAY: DirectRoute = { stop: () => undefined, send: () => undefined };
+
+type RingHost = DirectHost & { readonly inbox: DirectInbox };
 
 interface Written {
 	readonly position: number;
@@ -35,7 +38,7 @@ export class RingLink extends OutgoingCall {
 	readonly ring: PeerWriter = new PeerWriter();
 	/** The messages to that thread that have gone through the node since the link was opened. */
 	readonly relayed: RelayedMessages = new RelayedMessages();
-	readonly #host: DirectHost;
+	readonly #host: RingHost;
 	readonly #written = new LinkedQueue<Written>();
 	/** The tells whose replies come through the node, by their ids. */
 	readonly #forwarded = new Map<number, OutgoingCall>();
@@ -43,11 +46,12 @@ export class RingLink extends OutgoingCall {
 	#uncollected = 0;
 	#idleChecks = 0;
 
-	/** @param first the first tell, whose plan and address the link takes */
-	constructor(host: DirectHost, serve: RegisteredFunction, first: OutgoingCall) {
-		super(serve, first.plan);
+	/** @param first the first tell, whose address the link takes */
+	constructor(host: RingHost, serve: RegisteredFunction, first: OutgoingCall) {
+		super(serve, compilePlan(serve, { background: true }));
 		this.to = new Address(first.to!);
 		this.#host = host;
+		host.inbox.sources.add(this);
 		host.clock.schedule(COLLECT_MS, this.#check);
 	}
 
@@ -66,7 +70,7 @@ export class RingLink extends OutgoingCall {
 	override onStream(outer: Frame): void {
 		const reply = { ...outer, start: outer.start + HEADER_BYTES };
 		const id = frameCall(reply.view, reply.start);
-		this.#collect();
+		this.poll();
 		const call = this.#forwarded.get(id)!;
 		this.#forwarded.delete(id);
 		this.#host.activity.leaves();
@@ -86,13 +90,13 @@ export class RingLink extends OutgoingCall {
 	#write(frame: Frame, call?: OutgoingCall): boolean {
 		this.#idleChecks = 0;
 		this.#uncollected += 1;
-		if (this.#uncollected >= COLLECT_AT) this.#collect();
+		if (this.#uncollected >= COLLECT_AT) this.poll();
 		const position = this.ring.write(frame);
 		if (position >= 0) this.#written.push({ position, call });
 		return position >= 0;
 	}
 
-	#collect(): void {
+	poll(): void {
 		const { caller, activity } = this.#host;
 		this.#uncollected = 0;
 		for (let first = this.#written.first; first !== undefined; first = this.#written.first) {
@@ -110,16 +114,17 @@ export class RingLink extends OutgoingCall {
 	}
 
 	readonly #check = (): void => {
-		this.#collect();
+		this.poll();
 		this.#idleChecks += 1;
 		if (this.#idleChecks > IDLE_CHECKS) this.ring.close();
 		if (this.#written.size > 0 || !this.ring.isClosed) this.#host.clock.schedule(COLLECT_MS, this.#check);
+		else this.#host.inbox.sources.delete(this);
 	};
 
 	#end(error: Error = new SkeinError("SKEIN_TASK_LOST", "the ring to the thread of the actor was closed")): void {
 		this.finish();
 		this.ring.close();
-		this.#collect();
+		this.poll();
 		const { caller, activity } = this.#host;
 		const lose = (call: OutgoingCall, mayHaveRun: boolean): void => {
 			activity.leaves();

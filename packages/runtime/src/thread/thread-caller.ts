@@ -159,6 +159,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		return frame;
 	}
 
+	readonly countTell = (change: 1 | -1): void => this.#activity?.countTell(change);
+
 	beforeReply(): void {
 		this.#activity?.flush();
 	}
