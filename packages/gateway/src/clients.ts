@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
+import { isLoopback } from "./authorize.js";
 import { ExposedActors } from "./exposed-actors.js";
 import { type ExposedFunctions, type ExposeOptions, exposeFunctions, patternOf } from "./exposed-functions.js";
 import { ResponseCache } from "./http/response-cache.js";
@@ -22,11 +23,15 @@ export interface Client {
 
 export interface ClientsOptions extends ExposeOptions, ProgramTypes {
 	readonly settings: GatewaySettings;
+	/** Whether only clients on loopback may call functions if there are no keys. Default false. */
+	readonly onlyLoopback?: boolean;
 }
 
 export class Clients {
 	/** Has all exposed functions. Used where no key is required. */
 	readonly unrestricted: Client;
+	/** Stands in for `unrestricted` if a client has to be on loopback, and is not. */
+	readonly #foreign: Client | undefined;
 	readonly #byKey: ReadonlyMap<string, Client> | undefined;
 
 	constructor(options: ClientsOptions) {
@@ -43,6 +48,7 @@ export class Clients {
 			mayServe: (id) => servedPattern.test(id),
 			mayRead: (id) => readPattern.test(id),
 		};
+		if (keys === undefined && options.onlyLoopback) this.#foreign = { ...this.unrestricted, functions: NO_FUNCTIONS };
 		if (keys === undefined) return;
 		const clients = Object.entries(keys).map(([name, key]): [string, Client] => {
 			const [callPattern, servePattern] = [key.call ?? "*", key.serve ?? []].map((ids) => patternOf([ids].flat()));
@@ -69,6 +75,11 @@ export class Clients {
 	}
 
 	/** @throws SKEIN_GATEWAY_ACCESS */
+	ofRequest(request: Parameters<typeof isLoopback>[0], key = bearerOf(request.headers.authorization)): Client {
+		return this.#foreign === undefined || isLoopback(request) ? this.findByKey(key) : this.#foreign;
+	}
+
+	/** @throws SKEIN_GATEWAY_ACCESS */
 	findByKey(secret = ""): Client {
 		if (this.#byKey === undefined) return this.unrestricted;
 		const found = this.#byKey.get(digestOf(secret));
@@ -78,6 +89,17 @@ export class Clients {
 		throw new SkeinError("SKEIN_GATEWAY_ACCESS", `the gateway ${message}`);
 	}
 }
+
+const NO_FUNCTIONS: ExposedFunctions = {
+	ids: [],
+	all: async () => [],
+	find() {
+		throw new SkeinError(
+			"SKEIN_GATEWAY_FOREIGN",
+			"this gateway serves functions only on loopback, because it has neither gateway.keys nor the option `insecure`",
+		);
+	},
+};
 
 export const bearerOf = (authorization = ""): string | undefined => /^bearer +(\S+)\s*$/i.exec(authorization)?.[1];
 

@@ -33,11 +33,18 @@ export interface Signature {
 	read(json: unknown, length: number, buffers?: readonly Uint8Array[]): unknown[];
 }
 
-export interface ExposedFunction extends Signature {
+export type CallHandle = PromiseLike<unknown> & Pick<JoinHandle<unknown>, "abort" | "outcome" | "node" | "progress">;
+
+/** A function, or a method of one actor. */
+export interface Callable extends Signature {
 	/** @throws SKEIN_TASK_DEADLINE if the client's deadline has passed */
-	call(args: readonly unknown[], context: CallContext): JoinHandle<unknown>;
+	call(args: readonly unknown[], context: CallContext): CallHandle;
 	/** @throws SKEIN_TASK_DEADLINE, SKEIN_GATEWAY_KEY */
 	stream(args: readonly unknown[], context: CallContext): StreamHandle<unknown, unknown>;
+}
+
+export interface ExposedFunction extends Callable {
+	call(args: readonly unknown[], context: CallContext): JoinHandle<unknown>;
 }
 
 export interface ExposedFunctions {

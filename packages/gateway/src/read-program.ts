@@ -39,12 +39,10 @@ export function readProgram(
 	const exposed = new Set(exposedIds(known, expose));
 	const called = functions.filter(({ id }) => exposed.has(id));
 	if (called.length > 0 && authorize !== undefined && keys === undefined)
-		warn(
-			"anybody may call the functions in gateway.expose: gateway.keys protects them, and gateway.authorize does not",
-		);
+		warn("gateway.authorize does not protect the functions in gateway.expose; only gateway.keys does");
 	const types = findTypes(files, called);
 	types.catch((error: unknown) => warn(errorMessage(error)));
-	const methodTypes = findMethodTypes(files, methods, types).then(
+	const methodTypes = findMethodTypes({ files, functions }, methods, types).then(
 		({ found, failure }) => {
 			for (const { id } of methods) if (!has(found, id)) warn(explainMissing(id, ids, failure));
 			return found;
@@ -61,11 +59,14 @@ const has = (types: Awaited<Types>, id: string): boolean => types.some((one) => 
 
 /** The compiler takes seconds and may not be installed, so annotations are used where they say enough. */
 async function findMethodTypes(
-	files: readonly string[],
+	{ files, functions }: Program,
 	methods: readonly TypedFunction[],
 	ofFunctions: Types,
 ): Promise<{ found: Awaited<Types>; failure?: string }> {
-	const built = methods.length === 0 ? [] : findManifestTypes(files, methods);
+	if (methods.length === 0) return { found: [] };
+	// The others are inherited or misspelt, and a misspelt name must not disqualify the manifest.
+	const declared = methods.filter(({ id }) => functions.some((one) => one.id === id));
+	const built = findManifestTypes(files, methods) ?? (declared[0] && findManifestTypes(files, declared));
 	if (built !== undefined) return { found: built };
 	const covers = (types: Awaited<Types>): boolean => methods.every(({ id }) => has(types, id));
 	const annotated = readAnnotatedTypes(methods).filter(isComplete);
@@ -81,6 +82,8 @@ async function findMethodTypes(
 function explainMissing(id: string, ids: readonly string[], failure: string | undefined): string {
 	const why = failure === undefined ? "" : ` (${failure})`;
 	if (ids.includes(id)) return `${id} cannot be called, because the types of its parameters are not known${why}`;
+	if (!ids.some((one) => one.startsWith(id.slice(0, id.indexOf("#") + 1))))
+		return `${id} cannot be called, because no methods of its class were found${why}; if the class has the option \`module\`, remove that`;
 	const nearest = nearestName(id, ids);
 	const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
 	return `gateway.actors names ${id}, but no such public method was found${why}${hint}`;

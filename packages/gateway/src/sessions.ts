@@ -13,8 +13,9 @@ import { inTrace } from "@skein/runtime/seam";
 import { createIdentify, type Identify, isLoopback } from "./authorize.js";
 import type { ActorListener, ActorSubscription, ActorTarget, Backend, RunItem } from "./backend.js";
 import { bearerOf, type Client, type Clients } from "./clients.js";
-import { type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
+import { type Callable, type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
 import { writeJson } from "./json/write-json.js";
+import { TimedCall } from "./timed-call.js";
 
 export interface Credentials {
 	readonly token?: string | undefined;
@@ -40,7 +41,7 @@ export interface Session {
 /** Access to one actor. Its calls arrive in the order in which they are made. */
 export interface Grant {
 	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_GATEWAY_TYPES */
-	method(name: string): ExposedFunction;
+	method(name: string): Callable;
 	/** @throws SKEIN_GATEWAY_UNKNOWN */
 	listen(listener: ActorListener): ActorSubscription;
 	/** The scope of idempotency keys: this actor and this identity. */
@@ -66,12 +67,14 @@ export class Sessions {
 	readonly #backend: Backend;
 	readonly #identify: Identify | undefined;
 	readonly #hasKeys: boolean;
+	readonly #timeoutMs: number;
 	readonly #salt = randomBytes(16);
 
 	constructor(clients: Clients, backend: Backend, { authorize, keys, timeout }: GatewaySettings) {
 		this.#clients = clients;
 		this.#backend = backend;
 		this.#identify = authorize && createIdentify(authorize, timeout);
+		this.#timeoutMs = timeout;
 		this.#hasKeys = keys !== undefined;
 	}
 
@@ -93,7 +96,7 @@ export class Sessions {
 		return {
 			name,
 			isUser: secret !== undefined,
-			fn: (id) => this.#clients.findByKey(key).functions.find(id),
+			fn: (id) => (request === undefined ? client : this.#clients.ofRequest(request, key ?? "")).functions.find(id),
 			actor: (actor, key) => this.#grantActor(caller, { actor, key }),
 			run: (id) => this.#grantRun(caller, id),
 		};
@@ -108,7 +111,10 @@ export class Sessions {
 		return {
 			method: (method) => ({
 				...client.actors.method(actor, method),
-				call: (args, { trace }) => inTrace(trace, () => served.call(method, args, { identity })),
+				call: (args, { trace }) => {
+					const handle = inTrace(trace, () => served.call(method, args, { identity }));
+					return this.#timeoutMs === 0 ? handle : new TimedCall(handle, `${actor}#${method}`, this.#timeoutMs);
+				},
 				stream: (args, context) => {
 					refuseStreamKey(`${actor}#${method}`, context.key);
 					return inTrace(context.trace, () => served.stream(method, args, { identity }));

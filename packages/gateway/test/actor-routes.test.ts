@@ -1,5 +1,6 @@
 // Tests who may use actors and runs over HTTP and MCP, their server-sent events, and the gateway in a program's server.
 import { once } from "node:events";
+import { type AddressInfo, connect } from "node:net";
 import { buffer, json, text } from "node:stream/consumers";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it, vi } from "vitest";
@@ -52,6 +53,19 @@ describe("access", () => {
 		const identity = identify({ token: "", headers: {} }, { actor: "", key: "" });
 		clock.advance(1_000);
 		await expect(identity).rejects.toMatchObject({ code: "SKEIN_GATEWAY_AUTHORIZE", retryable: true });
+	});
+
+	it("aborts a method after gateway.timeout, and frees its slot", async () => {
+		const { say, call } = await fakeGateway({ timeout: 1, maxCalls: 1 });
+		const abort = vi.fn();
+		call.mockReturnValueOnce(Object.assign(new Promise<never>(() => undefined), { abort }));
+		expect([(await say()).status, (await say()).status, abort.mock.calls.length]).toEqual([504, 200, 1]);
+	});
+
+	it("serves functions without keys only on loopback, whatever authorize says", async () => {
+		const { ask, say } = await fakeGateway(byToken);
+		const far = { ...bearer("ann"), "x-forwarded-for": "192.0.2.1" };
+		expect([(await ask("/api/call/app/f", far, "")).status, (await say(far)).status]).toEqual([403, 200]);
 	});
 
 	it("lets the keys decide without authorize (S1)", async () => {
@@ -135,6 +149,16 @@ describe("events", () => {
 		responses[0]!.destroy();
 		await expect.poll(() => listeners.size).toBe(1);
 		expect((await open(EVENTS, bearer("a"))).statusCode).toBe(200);
+	});
+
+	it("are not subscribed for a pipelined request before its turn", async () => {
+		const { server, listeners, gateway } = await fakeGateway();
+		const socket = connect((server.address() as AddressInfo).port, "127.0.0.1");
+		socket.write(`GET ${EVENTS} HTTP/1.1\r\nhost: localhost\r\n\r\n`.repeat(3));
+		await once(socket, "data");
+		expect(listeners.size).toBe(1);
+		await gateway.close();
+		socket.destroy();
 	});
 
 	it("drop a client that does not read", async () => {

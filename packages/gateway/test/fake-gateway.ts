@@ -48,7 +48,7 @@ export async function fakeGateway(
 	const settings = resolveConfig({ gateway: { actors: { "app/Room": ["say"] }, ...written } }, "test").gateway!;
 	const program = { known: [], types: Promise.resolve([]), methodTypes: Promise.resolve(METHODS) };
 	const { backend, ...fakes } = fakeBackend();
-	const clients = new Clients({ ...program, settings, runtime: undefined as never });
+	const clients = new Clients({ ...program, settings, onlyLoopback: true, runtime: undefined as never });
 	const gateway = embedGateway({ clients, settings, backend, prefix: "/api" });
 	const server = createServer(async (incoming, response) => {
 		await before?.(incoming);

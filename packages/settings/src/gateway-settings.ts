@@ -139,7 +139,7 @@ export const gatewayTable = {
 	maxConnections: whole({ default: 50_000 }),
 	/** The rate limit for each WebSocket, in messages per second. 0 means no limit. Default 1,000. */
 	messagesPerSecond: whole({ default: 1_000 }),
-	/** The timeout of a function's call, and of `authorize`. The function's own `timeout` applies as well, and is the only one that applies to streams. Default 60 s. */
+	/** The timeout of a call, and of `authorize`. The `timeout` of the function or actor class applies as well, and is the only one that applies to streams. Default 60 s. */
 	timeout: duration({ default: "60s" }),
 	/** The maximum number of calls in flight. Default 1,000. */
 	maxCalls: whole({ default: 1_000 }),

@@ -4,8 +4,10 @@ import { once } from "node:events";
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { connect } from "skein/client";
 import { createServer } from "vite";
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { Poll } from "../../../examples/servers/poll.js";
 import { ROOT } from "../../support/install-skein.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
@@ -100,7 +102,9 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	expect([(await get(`${run}/stream`, "x")).status, (await get(`${origin}/runs/x/stream`)).status]).toEqual([400, 404]);
 
 	const open = [await get(`${await ask("open")}/stream`), await get(`${room}/events`)];
+	const endless = (await post(`${room}/count`, 1e15)).text();
 	child.kill();
+	expect((await endless).slice(-1_000)).toContain("event: error");
 	for (const one of open) expect(await one.text()).not.toMatch(/event: (?:end|error)/);
 	expect(await closed).toEqual([0, null]);
 });
@@ -137,5 +141,8 @@ it.each(["express", "fastify", "hono"])("the example for %s serves its actor and
 	expect((await post(`${poll}/vote`, "cake")).status).toBe(422);
 	expect(await (await post(`${poll}/vote`, "soup")).json()).toBe(1);
 	expect((await firstEvent(events)).data).toEqual({ choice: "soup", votes: 1 });
+	const client = connect(`${origin}/api`);
+	onTestFinished(() => client.close());
+	expect(await client.actor<Poll>("polls/Poll", "lunch").vote("soup")).toBe(2);
 	expect(await (await get(`${origin}/api/hello`)).text()).toBe("hello");
 });

@@ -37,6 +37,8 @@ export class EventStreams {
 				"SKEIN_OVERLOADED",
 				`this gateway has ${maxConnections} open streams, which is the limit (gateway.maxConnections)`,
 			);
+		// After a shutdown, the client must reconnect to another gateway.
+		response.shouldKeepAlive = false;
 		const ended = new AbortController();
 		this.#open.add(ended);
 		this.#count(name, 1);

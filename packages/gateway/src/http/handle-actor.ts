@@ -7,6 +7,7 @@ import { errorMessage, listenForAbort, SkeinError, untilAborted } from "@skein/k
 import type { GatewaySettings } from "@skein/runtime/config";
 import type { EventBatch } from "../backend.js";
 import { readCallContext } from "../call-context.js";
+import type { Callable } from "../exposed-functions.js";
 import { writeJson } from "../json/write-json.js";
 import type { Grant, Sessions } from "../sessions.js";
 import type { CallLimits } from "./call-limits.js";
@@ -51,12 +52,21 @@ export async function handleActor(
 		const body = await readBody(request, settings[limit], limit);
 		const call = { fn, body, context, headers, scope: grant.scope, outlivesClient: true };
 		if (fn.result.kind !== "stream") return await respondToCall(request, response, call);
-		streams.add(session, response);
-		return respondToCall(request, response, call);
+		return respondToCall(request, response, { ...call, fn: abortedBy(fn, streams.add(session, response)) });
 	} finally {
 		limits.leave();
 	}
 }
+
+/** A generator may be endless, so a shutdown does not wait for it. */
+const abortedBy = (fn: Callable, ended: AbortSignal): Callable => ({
+	...fn,
+	stream(args, context) {
+		const stream = fn.stream(args, context);
+		listenForAbort(ended, () => stream.abort());
+		return stream;
+	},
+});
 
 /** The id of a class has slashes, so the path is read from its end. */
 function parsePath(path: string): [actor: string, key: string, name: string] {

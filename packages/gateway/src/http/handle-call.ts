@@ -3,18 +3,16 @@
  * call is aborted, unless the request has an idempotency key.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import { nextTurn, SkeinError } from "@skein/kernel";
-import type { JoinHandle, StreamHandle } from "@skein/runtime";
+import type { StreamHandle } from "@skein/runtime";
 import type { GatewaySettings } from "@skein/runtime/config";
 import { type CallContext, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
-import type { ExposedFunction } from "../exposed-functions.js";
+import type { Callable, CallHandle } from "../exposed-functions.js";
 import { parseJson } from "../json/parse-json.js";
 import { writeJson } from "../json/write-json.js";
 import type { CallLimits } from "./call-limits.js";
-import { errorEvent, startEvents } from "./event-streams.js";
+import { errorEvent, startEvents, writeEvent } from "./event-streams.js";
 import { endWith, type HttpResponse } from "./problems.js";
 import { BYTES_TYPE, decodeText, rawBytes, readBody } from "./read-body.js";
 import { respondOnce } from "./response-cache.js";
@@ -49,7 +47,7 @@ export async function handleCall(
 }
 
 export interface AdmittedCall extends Pick<CallRequest, "headers"> {
-	readonly fn: ExposedFunction;
+	readonly fn: Callable;
 	readonly body: Buffer;
 	readonly context: CallContext;
 	/** Whether the call continues after a disconnect. A stream never does. */
@@ -77,7 +75,7 @@ export async function respondToCall(
 		if (bytes !== undefined) return { status: 200, headers: { "content-type": BYTES_TYPE }, body: bytes };
 		return { status: 200, headers: JSON_TYPE, body: write(value) };
 	};
-	const call = (): JoinHandle<unknown> => fn.call(args, context);
+	const call = (): CallHandle => fn.call(args, context);
 	const { key } = context;
 	const type = `HTTP ${request.headers["content-type"] ?? ""}`;
 	const reply =
@@ -128,7 +126,7 @@ function abortOnClose<T extends { abort(): void }>(response: ServerResponse, han
 	return handle;
 }
 
-function readJsonArguments(fn: ExposedFunction, text: string): unknown[] {
+function readJsonArguments(fn: Callable, text: string): unknown[] {
 	let value: unknown;
 	try {
 		value = text.trim() === "" ? [] : parseJson(text);
@@ -150,20 +148,14 @@ async function sendEvents(
 	headers: Readonly<Record<string, string>>,
 	write: (value: unknown) => string,
 ): Promise<void> {
-	const first = await stream.next();
+	const closed = abortOnClose(response, new AbortController()).signal;
+	let next = await stream.next();
 	startEvents(response, headers);
-	async function* events(): AsyncGenerator<string> {
-		try {
-			let next = first;
-			for (; next.done !== true; next = await stream.next()) yield `data: ${write(next.value)}\n\n`;
-			yield `event: end\ndata: ${write(next.value)}\n\n`;
-		} catch (error) {
-			yield errorEvent(error);
-		}
-	}
 	try {
-		await pipeline(Readable.from(events()), response);
-	} catch {
-		// The client has disconnected, which aborts the stream.
+		for (; next.done !== true; next = await stream.next())
+			await writeEvent(response, `data: ${write(next.value)}\n\n`, closed);
+		endWith(response, `event: end\ndata: ${write(next.value)}\n\n`);
+	} catch (error) {
+		if (!closed.aborted) response.end(errorEvent(error));
 	}
 }

@@ -32,7 +32,7 @@ export async function handleSignal(
 	const signal = decodeURIComponent(name);
 	const secret = searchParams.get("secret");
 	// Requests with a secret are rate-limited too, which slows down guessing.
-	const client = secret === null ? clients.find(request.headers.authorization) : undefined;
+	const client = secret === null ? clients.ofRequest(request) : undefined;
 	limits.enter(client?.name || (request.socket.remoteAddress ?? ""));
 	try {
 		const maySignal = client === undefined ? runs.hasLink(run, signal, secret!) : mayCall(client, runs, run);

@@ -48,8 +48,8 @@ export function openGateway(options: GatewayOptions): OpenGateway {
 		if (isClosed) throw gatewayClosed();
 	}
 
-	function forget(this: ServerResponse): void {
-		inFlight.delete(this);
+	function track(response: ServerResponse): void {
+		inFlight.add(response.on("close", () => inFlight.delete(response)));
 	}
 
 	return {
@@ -57,8 +57,11 @@ export function openGateway(options: GatewayOptions): OpenGateway {
 			// The client may have left while the program's middleware ran.
 			if (response.destroyed) return;
 			const headers = headersFor(request, settings);
-			inFlight.add(response.on("close", forget));
+			// The response to a pipelined request gets no `close` event if the connection ends before its turn.
+			if (response.socket === null) response.once("socket", () => track(response));
+			else track(response);
 			try {
+				if (response.socket === null && !path.startsWith("/call/")) await once(response, "socket");
 				admit(request);
 				accept?.();
 				await route(request, response, { path, headers });

@@ -10,7 +10,8 @@ export interface HttpResponse {
 
 /** A server that closes takes an ended response for an idle connection. So a large one ends only when it has been sent. */
 export function endWith(response: ServerResponse, body: HttpResponse["body"]): void {
-	if (body.length <= response.writableHighWaterMark) response.end(body);
+	// Middleware that wraps `write`, as for compression, may never call the callback.
+	if (body.length <= response.writableHighWaterMark || Object.hasOwn(response, "write")) response.end(body);
 	else response.write(body, () => response.end());
 }
 

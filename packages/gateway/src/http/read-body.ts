@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { SkeinError, textEncodingOf } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
-import type { ExposedFunction } from "../exposed-functions.js";
+import type { Signature } from "../exposed-functions.js";
 import { bufferTypes } from "../json/write-json.js";
 import { parsedBody } from "./parsed-body.js";
 
@@ -93,7 +93,7 @@ export const rawBytes = {
 	areWanted: ({ accept = "" }: IncomingHttpHeaders): boolean => accept.toLowerCase().includes(BYTES_TYPE),
 
 	/** The arguments of a request whose body is the first one. @throws SKEIN_CONTRACT_VIOLATION */
-	toArguments(fn: ExposedFunction, body: Uint8Array): unknown[] {
+	toArguments(fn: Signature, body: Uint8Array): unknown[] {
 		const first = fn.parameters.items[0]?.type;
 		const type = first?.kind === "built-in" && Object.hasOwn(bufferTypes, first.name) ? first.name : "Uint8Array";
 		return fn.read([{ "@buffer": 0, type }], body.length, [body]);

@@ -8,8 +8,8 @@
 
 import { createHash } from "node:crypto";
 import { type Clock, realClock, SkeinError } from "@skein/kernel";
-import type { JoinHandle } from "@skein/runtime";
 import type { GatewaySettings } from "@skein/runtime/config";
+import type { CallHandle } from "../exposed-functions.js";
 import { type HttpResponse, type Problem, problemResponse } from "./problems.js";
 
 export interface KeyedCall {
@@ -101,7 +101,7 @@ export interface IdempotentRequest {
 	/** The request's protocol and format. The same bytes may mean something else in another format. */
 	readonly type: string;
 	readonly body: Uint8Array | string;
-	call(): JoinHandle<unknown>;
+	call(): CallHandle;
 }
 
 /** The cached error of a call with an idempotency key. */
@@ -140,7 +140,7 @@ export function respondOnce(
 		throw new SkeinError("SKEIN_GATEWAY_KEY", `an idempotency key must have 1 to ${MAX_KEY_LENGTH} characters`);
 	const input = createHash("sha256").update(`${type}\n`).update(body).digest("base64");
 	const run = async (): Promise<{ response: HttpResponse; hasStarted: boolean }> => {
-		let handle: JoinHandle<unknown> | undefined;
+		let handle: CallHandle | undefined;
 		try {
 			handle = call();
 			return { response: toResponse(await handle), hasStarted: true };
@@ -151,7 +151,7 @@ export function respondOnce(
 	return client.responses.getOrRun({ key: `${client.name} ${id} ${key}`, input, run });
 }
 
-async function mayHaveStarted(handle: JoinHandle<unknown>): Promise<boolean> {
+async function mayHaveStarted(handle: CallHandle): Promise<boolean> {
 	const outcome = await handle.outcome();
 	// `handle.node` is undefined if no node accepted the call.
 	return handle.node !== undefined && !(outcome.status === "lost" && !outcome.mayHaveRun);

@@ -41,7 +41,7 @@ export function createRouter(
 			response.writeHead(204, headers).end();
 		} else if (path.startsWith("/call/")) {
 			requireMethod(request, "POST");
-			const client = clients.find(request.headers.authorization);
+			const client = clients.ofRequest(request);
 			await handleCall(request, response, { id: decode(path.slice(6)), client, settings, limits, headers });
 		} else if (path.startsWith("/actors/")) {
 			await handleActor(request, response, { path, sessions, streams, limits, settings, headers });
@@ -53,13 +53,13 @@ export function createRouter(
 			await handleSignal(request, response, { path, clients, runs: backend.runs, limits, maxBody, headers });
 		} else if (path === "/mcp") {
 			requireMethod(request, "POST");
-			const client = clients.find(request.headers.authorization);
+			const client = clients.ofRequest(request);
 			const server = mcpServers.get(client) ?? new McpServer(client);
 			mcpServers.set(client, server);
 			await handleMcp(request, response, { client: client.name, server, sessions, limits, settings, headers });
 		} else {
 			requireMethod(request, "GET", "HEAD");
-			const { type, text } = await documentAt(path, request.headers.authorization, options);
+			const { type, text } = await documentAt(path, request, options);
 			response.writeHead(200, { ...pageHeaders, ...headers, "content-type": type }).end(text);
 		}
 	};
@@ -67,7 +67,7 @@ export function createRouter(
 
 async function documentAt(
 	path: string,
-	authorization: string | undefined,
+	request: IncomingMessage,
 	{ clients, prefix, settings }: GatewayOptions,
 ): Promise<ServedDocument> {
 	const code = path.slice("/errors/".length);
@@ -76,7 +76,7 @@ async function documentAt(
 		return { type: "text/plain; charset=utf-8", text: `${code}: ${meaning}\n` };
 	}
 	const served = { prefix, needsToken: settings.authorize !== undefined, hasRuns: settings.runs.length > 0 };
-	const file = pageFiles.get(path) ?? (await generatedDocument(path, clients.find(authorization), served));
+	const file = pageFiles.get(path) ?? (await generatedDocument(path, clients.ofRequest(request), served));
 	if (file !== undefined) return file;
 	throw new SkeinError("SKEIN_GATEWAY_UNKNOWN", `${path} was not found; functions are at /call/<function>`);
 }

@@ -8,7 +8,7 @@
 import { type ClientRequest, MAX_IN_FLIGHT, STREAM_WINDOW, toWire } from "@skein/client/protocol";
 import { SkeinError } from "@skein/kernel";
 import { NO_CONTEXT } from "../call-context.js";
-import type { ExposedFunction } from "../exposed-functions.js";
+import type { Callable } from "../exposed-functions.js";
 import type { CallLimits } from "../http/call-limits.js";
 import { problemOf } from "../http/problems.js";
 import type { Grant } from "../sessions.js";
@@ -145,7 +145,7 @@ export class SocketRequests {
 		if (!request.isSubscription) await this.#send(request, "result", result);
 	}
 
-	#call(request: OpenRequest, fn: ExposedFunction, args: unknown[]): unknown {
+	#call(request: OpenRequest, fn: Callable, args: unknown[]): unknown {
 		if (fn.result.kind === "stream") {
 			this.#subscribe(request);
 			const stream = fn.stream(args, NO_CONTEXT);

@@ -32,7 +32,9 @@ export function functionsInSource(file: string, code: string): readonly Manifest
 	return scanned.functions.flatMap(({ id, name, line, fn, start }) => {
 		const node = findNode(module.program, fn.start, fn.end);
 		if (node === undefined) return [];
-		const given = ((field(node, "params") ?? []) as ParamPattern[]).map((one, at) => readParameter(one, at, reader));
+		const given = ((field(node, "params") ?? []) as ParamPattern[])
+			.filter((one) => field(one, "name") !== "this")
+			.map((one, at) => readParameter(one, at, reader));
 		const items = given.filter(({ isRest }) => !isRest).map(({ type, optional }): ItemModel => ({ type, optional }));
 		const rest = given.find(({ isRest }) => isRest)?.type;
 		const parameters: TupleModel = { kind: "tuple", items, rest: rest?.kind === "array" ? rest.item : rest };
@@ -84,7 +86,8 @@ function readResult(node: SyntaxNode, reader: SourceReader): TypeModel {
 }
 
 function findNode(node: SyntaxNode, start: number, end: number): SyntaxNode | undefined {
-	if (node.start === start && node.end === end && Array.isArray(field(node, "params"))) return node;
+	const fn = node.type === "MethodDefinition" ? (field(node, "value") as SyntaxNode) : node;
+	if (node.start === start && node.end === end && Array.isArray(field(fn, "params"))) return fn;
 	let found: SyntaxNode | undefined;
 	forEachChild(node, (child) => {
 		if (found === undefined && child.start <= start && child.end >= end) found = findNode(child, start, end);

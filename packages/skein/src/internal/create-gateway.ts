@@ -10,6 +10,8 @@ import { isInternalFunction } from "@skein/runtime/seam";
 export interface GatewayOptions extends Omit<NonNullable<SkeinConfig["gateway"]>, "serve" | "strictNumbers"> {
 	/** The path under which the gateway's routes are, such as `"/api"`. Default: none. */
 	readonly prefix?: string;
+	/** Lets other machines call the exposed functions although there are no `keys`. Default: `insecure` of the configuration. */
+	readonly insecure?: boolean;
 	/**
 	 * Modules with exposed classes and functions that the program does not import, relative to the working directory.
 	 * Default: `entry` of the configuration.
@@ -27,7 +29,8 @@ export interface GatewayOptions extends Omit<NonNullable<SkeinConfig["gateway"]>
  * server.on("request", (request, response) => gateway.handle(request, response) || app(request, response));
  * server.on("upgrade", gateway.upgrade);
  */
-export async function createGateway({ prefix = "", entry, ...gateway }: GatewayOptions = {}): Promise<Gateway> {
+export async function createGateway(options: GatewayOptions = {}): Promise<Gateway> {
+	const { prefix = "", entry, insecure, ...gateway } = options;
 	if (typeof prefix !== "string" || !/^(?:\/[\w.~@-]+)*\/?$/.test(prefix))
 		throw new SkeinError(
 			"SKEIN_CONFIG_INVALID",
@@ -45,7 +48,7 @@ export async function createGateway({ prefix = "", entry, ...gateway }: GatewayO
 	const warn = (message: string): void => process.emitWarning(message, "SkeinWarning");
 	const program = readProgram(await findProgram(config.entry), settings, warn);
 	await runtime.ready;
-	const clients = new Clients({ ...program, runtime, settings });
+	const clients = new Clients({ ...program, runtime, settings, onlyLoopback: (insecure ?? config.insecure) !== true });
 	return embedGateway({ clients, settings, backend: gatewayBackend(runtime), prefix: prefix.replace(/\/$/, "") });
 }
 
