@@ -14,6 +14,10 @@ export type ActorHead =
 	| readonly ["stay", session: string, home: string, key: number]
 	/** Creates an actor that belongs to that session. */
 	| readonly ["make", actor: string, session: string, generation: number, mayRestart?: boolean]
+	/** Creates the first instances of several actors. Only the home on the same node sends this and the next. */
+	| readonly ["makeAll", session: string, actors: readonly NewActor[]]
+	/** Asks for the outcome of one of them that had not started by the response. */
+	| readonly ["made", session: string, actor: string]
 	| MessageHead
 	/** Asks whether the actor exists and accepts messages. From a sender, it also says that all its messages have arrived. */
 	| readonly ["holds", actor: string, isFromHost?: true]
@@ -43,6 +47,8 @@ export type ActorHead =
 	| readonly ["rests", session: string]
 	/** The node or the program stops: all actors of the session drain their mailboxes, and end. */
 	| readonly ["leave", session: string, mode?: LeaveMode | undefined, concurrency?: number, isLastNode?: boolean];
+
+export type NewActor = readonly [id: string, mayRestart: boolean, ...args: unknown[]];
 
 /** Selects the tells of an actor to one receiver, up to the one with the number `last`. */
 export interface TellsQuery {
@@ -152,6 +158,10 @@ export const describeLastNode = (node: string): string => `node ${node} is shutt
 /** Returns the error for a caller whose actor is not at the address that was called. From the home, it means that the actor has ended permanently. */
 export const actorGone = (actor: string): SkeinError =>
 	new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended", { details: { actor } });
+
+/** A constructor may throw any value, but a reference takes only an error for a failure. */
+export const startFailure = (thrown: unknown): Error =>
+	thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
 
 interface Callee {
 	readonly id: string;

@@ -11,7 +11,7 @@ import { BoundedMap, type Clock, isExitOnly, isSkeinError, type Timer } from "@s
 import type { Runtime } from "@skein/runtime";
 import type { ActorEnd } from "./actor-call.js";
 import { actorGone, internString } from "./actor-call.js";
-import { type ActorAddress, type ActorRequest, HomeActor } from "./home-actor.js";
+import { type ActorAddress, type ActorRequest, HomeActor, type StartHints } from "./home-actor.js";
 import { HomeInstances } from "./home-instances.js";
 import { type ProgramActors, ProgramEnd } from "./program-end.js";
 import { RestartBudget } from "./restart-budget.js";
@@ -57,11 +57,25 @@ export class ActorHome implements ProgramActors {
 
 	/** Resolves when the actor has started; rejects with the error of its constructor. */
 	async make(request: ActorRequest, args: readonly unknown[], renew?: HomeActor["renew"]): Promise<ActorAddress> {
-		const { restart, entry } = request;
+		const { restart, entry, thread } = request;
 		const actor = this.add(request, args, restart && new RestartBudget(restart, entry));
 		actor.renew = renew;
+		return await this.#startFirst(actor, { threads: this.#instances.threadsNear(thread) });
+	}
+
+	/** Like `make`, for actors that differ only in their ids and arguments. */
+	makeAll(request: ActorRequest, actors: readonly (readonly [string, ...unknown[]])[]): Promise<ActorAddress>[] {
+		const { restart, entry, module, words, thread } = request;
+		const hints = { threads: this.#instances.threadsNear(thread), isBatched: true };
+		return actors.map(([id, ...args]) => {
+			const actor = this.add({ id, entry, module, words }, args, restart && new RestartBudget(restart, entry));
+			return this.#startFirst(actor, hints);
+		});
+	}
+
+	async #startFirst(actor: HomeActor, hints: StartHints): Promise<ActorAddress> {
 		try {
-			await this.start(actor);
+			await this.#instances.start(actor, hints);
 		} catch (error) {
 			// The loss of its node is a crash like a later one (H2). An error of its constructor is not.
 			if (actor.budget !== undefined && !actor.isOver && isSkeinError(error, "SKEIN_TASK_LOST"))
@@ -72,7 +86,7 @@ export class ActorHome implements ProgramActors {
 			}
 		}
 		// The actor may have crashed at once and may be starting again.
-		return this.find(request.id);
+		return actor.phase === "running" ? this.#instances.addressOf(actor) : this.find(actor.request.id);
 	}
 
 	/** For diagnostics. A supervisor is listed before those that it supervises. */

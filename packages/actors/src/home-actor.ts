@@ -25,6 +25,16 @@ export interface ActorRequest {
 	/** The options of `place()` that constrain the placement of the actor. The name of the field is part of the protocol. */
 	readonly words: PlacerOptions;
 	readonly restart?: RestartRule | undefined;
+	/** The origin of the thread in which the actor should start, if it starts on the home's node. */
+	readonly thread?: number | undefined;
+}
+
+/** Applies to the first instance of an actor, if that starts on the home's node. */
+export interface StartHints {
+	/** The keys of the threads to choose from. Default: all. */
+	readonly threads?: ReadonlySet<number> | undefined;
+	/** True if its arguments are small and always sendable, so that it may share a call with other actors. */
+	readonly isBatched?: boolean;
 }
 
 /** `halting`: its supervisor ends the instance, and may start another one · `stopping`: it ends permanently. */

@@ -12,6 +12,7 @@ import {
 import type { ActorEnd } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import type { ActorAddress, ActorRequest } from "./home-actor.js";
+import { outcomesOf } from "./start-outcomes.js";
 import { entriesOf, type SupervisorRequest, startSupervisor } from "./supervision-tree.js";
 
 interface HasHome extends NodeService {
@@ -28,6 +29,15 @@ export const makeActor = distributed(
 	(request: ActorRequest, ...args: unknown[]): Promise<ActorAddress> => {
 		currentCaller().checkCall(request.entry);
 		return home().make(request, args);
+	},
+);
+
+/** Only the threads of the home's own node call this. The actors differ from `request` in their ids. */
+export const makeActors = distributed(
+	{ id: "skein/actors/make-all", ...service },
+	(request: ActorRequest, actors: readonly (readonly [id: string, ...args: unknown[]])[]) => {
+		currentCaller().checkCall(request.entry);
+		return outcomesOf(home().makeAll(request, actors));
 	},
 );
 

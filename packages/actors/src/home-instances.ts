@@ -4,12 +4,13 @@ import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import { type ActorEnd, type ActorEntry, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
-import type { ActorAddress, HomeActor } from "./home-actor.js";
+import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { isLastNode } from "./identity/node-names.js";
 import { endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
+import { ThreadChoice } from "./thread-choice.js";
 
 type Session = HomeSession<HomeActor>;
 
@@ -40,14 +41,19 @@ interface Located {
 export class HomeInstances {
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
-	/** The number of the thread that got the last actor, by the name of its node. */
-	readonly #lastThread = new Map<string, number>();
+	readonly #threads: ThreadChoice;
 	/** The nodes that were chosen in this turn of the event loop, by the options of `place()` and then by class. */
 	readonly #located = new Map<PlacerOptions, Map<RegisteredFunction, Located>>();
 	#sessionCount = 0;
 
 	constructor(options: HomeInstancesOptions) {
 		this.#options = options;
+		this.#threads = new ThreadChoice(options.clock);
+	}
+
+	/** The threads of this node for the actors that the thread with this origin spawns now. */
+	threadsNear(origin: number | undefined): StartHints["threads"] {
+		return origin === undefined ? undefined : this.#threads.near(origin, this.#options.runtime.threadsByKey());
 	}
 
 	addressOf({ session, generation }: HomeActor): ActorAddress {
@@ -59,11 +65,12 @@ export class HomeInstances {
 	 * Resolves when the actor has an instance, or has ended permanently. Rejects with the error of its constructor. If messages wait for the
 	 * instance in a thread, it is created there.
 	 */
-	async start(actor: HomeActor, attempts = MAX_ATTEMPTS): Promise<void> {
+	async start(actor: HomeActor, hints?: StartHints, attempts = MAX_ATTEMPTS): Promise<void> {
 		const entry = entryOf(actor);
 		const node = actor.isAwaitedInThread ? undefined : await this.#locate(actor, entry);
 		if (actor.isOver) return;
-		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry);
+		const local = node === this.#options.home ? hints : undefined;
+		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads);
 		actor.session = session;
 		actor.earlyExit = undefined;
 		actor.generation += 1;
@@ -72,17 +79,15 @@ export class HomeInstances {
 		try {
 			await session.opened;
 			isOpen = true;
-			await session.ask(
-				entry.fn,
-				["make", actor.request.id, session.id, actor.generation, actor.isReplaceable],
-				...actor.args,
-			);
+			const { request, generation, isReplaceable, args } = actor;
+			if (local?.isBatched === true) await session.batchesOf(entry.fn).make([request.id, isReplaceable, ...args]);
+			else await session.ask(entry.fn, ["make", request.id, session.id, generation, isReplaceable], ...args);
 		} catch (error) {
 			// The thread has refused those messages.
 			actor.isAwaitedInThread = false;
 			this.#detach(actor);
 			// The thread has disappeared since it was chosen.
-			if ((!isOpen || isNotCreated(error, actor)) && attempts > 1) return this.start(actor, attempts - 1);
+			if ((!isOpen || isNotCreated(error, actor)) && attempts > 1) return this.start(actor, undefined, attempts - 1);
 			throw error;
 		}
 		actor.isAwaitedInThread = false;
@@ -144,10 +149,16 @@ export class HomeInstances {
 		const byClass = this.#located.get(placement) ?? new Map<RegisteredFunction, Located>();
 		const located = byClass.get(entry) ?? { nodes: [], count: 0 };
 		this.#located.set(placement, byClass.set(entry, located));
-		const at = placement.local === true ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
+		const hasNoChoice = placement.local === true || this.#hasOneNode;
+		const at = hasNoChoice ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
 		located.count += 1;
 		located.nodes[at] ??= this.#choose(placement, entry);
 		return located.nodes[at];
+	}
+
+	get #hasOneNode(): boolean {
+		const { runtime } = this.#options;
+		return runtime.nodes().length === 1 && runtime.nodes()[0]!.threads > 0;
 	}
 
 	async #choose(placement: PlacerOptions, entry: RegisteredFunction, attempts = MAX_ATTEMPTS): Promise<string> {
@@ -172,12 +183,11 @@ export class HomeInstances {
 		}
 	}
 
-	/** Returns the session for the next actor on the node. Its threads are chosen round-robin. */
-	#sessionAt(node: string, entry: RegisteredFunction): Session {
+	/** Returns the session for the next actor on the node. */
+	#sessionAt(node: string, entry: RegisteredFunction, among: StartHints["threads"]): Session {
 		const { runtime, home } = this.#options;
 		const threads = runtime.nodes().find(({ name }) => name === node)?.threads ?? 1;
-		const key = ((this.#lastThread.get(node) ?? -1) + 1) % Math.max(1, threads);
-		this.#lastThread.set(node, key);
+		const key = this.#threads.next(node, Math.max(1, threads), among);
 		const known = this.#sessions.get(`${node}/${key}`);
 		if (known !== undefined) return known;
 		this.#sessionCount += 1;

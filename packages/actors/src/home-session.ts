@@ -7,6 +7,7 @@ import type { Placer } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import type { ActorEntry, ActorExit, Unsaved } from "./actor-call.js";
 import { endThread, hostActors } from "./host-actor.js";
+import { MakeBatches } from "./make-batches.js";
 
 export interface HomeSessionOptions {
 	readonly id: string;
@@ -34,6 +35,7 @@ export class HomeSession<A> {
 	readonly #options: HomeSessionOptions;
 	readonly #calls: AddressedSpawns;
 	readonly #exits: AsyncIterableIterator<readonly ActorExit[]> & { abort(): void };
+	readonly #batches = new Map<AnyFunction, MakeBatches>();
 	#isClosed = false;
 
 	constructor(options: HomeSessionOptions) {
@@ -55,6 +57,11 @@ export class HomeSession<A> {
 	/** @param entry the entry of the actor's class */
 	ask(entry: AnyFunction, ...call: Parameters<ActorEntry>): PromiseLike<unknown> {
 		return this.#calls.spawnFn(entry as ActorEntry, ...call);
+	}
+
+	batchesOf(entry: AnyFunction): MakeBatches {
+		if (!this.#batches.has(entry)) this.#batches.set(entry, new MakeBatches(this.id, (head) => this.ask(entry, head)));
+		return this.#batches.get(entry)!;
 	}
 
 	/** Threads older than 0.3.0 do not know this request. Their actors may be busy. */

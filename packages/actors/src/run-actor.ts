@@ -16,6 +16,7 @@ import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { fenceSender, isFenced, liftFence } from "./identity/sender-fences.js";
 import { pinThread, waitForTells } from "./identity/sent-tells.js";
+import { BatchedStarts } from "./make-batches.js";
 import { callLimits, classLimits } from "./message-limits.js";
 import { abandonTells, flushTells } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
@@ -51,6 +52,10 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 			return callLimits(of) ?? {};
 		case "make":
 			return make(of, task, head, args);
+		case "makeAll":
+			return makeAll(of, task, head);
+		case "made":
+			return sessionsOf(task).get(head[1])?.starts.take(head[2]) ?? Promise.reject(actorGone(head[2]));
 		case "holds":
 			return holds(task, head);
 		case "stop":
@@ -217,6 +222,14 @@ function make(
 	}
 	if (cell === awaited) cell.started(generation);
 	return undefined;
+}
+
+function makeAll(of: ActorClass, task: RunningTask, [, name, actors]: HeadOf<"makeAll">): unknown {
+	// Without the session, each actor fails as it would alone.
+	const starts = sessionsOf(task).get(name)?.starts ?? new BatchedStarts();
+	return starts.makeAll(task, actors, (own, [id, mayRestart, ...args]) =>
+		make(of, own, ["make", id, name, 1, mayRestart], args),
+	);
 }
 
 async function* runSession(task: RunningTask, [, name, home, key]: HeadOf<"stay">): ReturnType<ThreadSession["exits"]> {

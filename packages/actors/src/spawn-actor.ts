@@ -3,16 +3,17 @@ import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer } from "@skein/runtime";
-import { addPlaceVerb, callHere, findCurrentTask, place, wordsOf } from "@skein/runtime/seam";
+import { addPlaceVerb, findCurrentTask, place, wordsOf } from "@skein/runtime/seam";
 import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
 import { type ActorRef, createMethods, createRef, RemoteActor, remoteOf, type ToldActor } from "./actor-refs.js";
-import { awaitEnd, type EndMode, endActor, makeActor } from "./home-calls.js";
+import { awaitEnd, type EndMode, endActor } from "./home-calls.js";
 import { recordOwnEnd } from "./identity/early-crashes.js";
 import { callLimits } from "./message-limits.js";
 import { outliveAbort } from "./outlive-abort.js";
 import { trackTell } from "./pending-tells.js";
+import { flushSpawns, requestSpawn } from "./spawn-requests.js";
 import { refuseActivation } from "./start-hooks.js";
 import { streamsOf } from "./stream-methods.js";
 
@@ -29,6 +30,7 @@ addPlaceVerb("spawnActor", (placer, of: ActorClass, ...args: never[]) => spawnAc
  * Starts an actor on a node that the scheduler chooses, and returns its reference immediately. Calls wait until the
  * actor has started. If the constructor throws, every call rejects with that error.
  *
+ * An actor that a task or another actor spawns on its own node starts in the same thread, unless other threads are idle.
  * The actor lives until it is stopped, or until the program that spawned it ends.
  *
  * @throws SKEIN_FUNCTION_UNREGISTERED for a class that is not declared as an actor
@@ -60,8 +62,9 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 	const words = wordsOf(where);
 	const limits = callLimits(of, words);
 	const remote = new RemoteActor({ id, entry, streams: streamsOf(of), limits, by: where });
-	const request = { id, entry: name, module: findFunction(entry)?.module, words, restart };
-	remote.settleBy(callHere(where).spawnFn(makeActor, request, ...args));
+	const thread = Object.keys(words).length === 0 ? findCurrentTask()?.thread : undefined;
+	const request = { id, entry: name, module: findFunction(entry)?.module, words, restart, thread };
+	requestSpawn(where, remote, request, args);
 	return createRef(remote);
 }
 
@@ -115,6 +118,7 @@ export function killActor(ref: ActorRef<unknown>): void {
 
 /** Asks the home to end the actor. If the home is gone, so is the actor. */
 async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<void> {
+	flushSpawns();
 	recordOwnEnd(remote.id, how === "kill" ? "killed" : "stopped");
 	// The messages that were sent before have to reach it first. A restarting actor ends without a new instance.
 	const mayWait = remote.home === undefined || remote.address.address !== undefined;
@@ -160,6 +164,7 @@ class Watch implements AsyncGenerator<ActorEnd, void, undefined> {
 	async next(): Promise<End> {
 		if (this.#isOver) return NOTHING;
 		this.#isOver = true;
+		flushSpawns();
 		try {
 			const hasStarted = this.#remote.home !== undefined;
 			const home = await this.#remote.atHome();

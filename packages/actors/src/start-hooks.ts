@@ -47,10 +47,11 @@ export function construct(cell: ActorCell, create: () => object): readonly Start
 
 /**
  * Settles when the home may give callers the address of the actor.
- * @param task the call by which the home creates the actor
+ * @param task the call by which the home creates the actor, or a successor of it
  */
 export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: readonly StartHook[]): Promise<void> {
 	const own = task.successor();
+	const isCall = !task.isOver;
 	const { hookTimeout: timeout, stopGrace } = classLimits(cell.of);
 	const isKeyed = identityOf(cell.id) !== undefined;
 	cell.isStarting = !isKeyed;
@@ -70,7 +71,7 @@ export async function runStartHooks(cell: ActorCell, task: RunningTask, hooks: r
 	}
 	await Promise.race([finished.catch((error: unknown) => cell.failStart(error)), untilAborted(cell.signal)]);
 	// An uncaught error from the constructor has failed the call, so the home has given up on this instance.
-	if (task.isOver) cell.end({ reason: "lost" });
+	if (isCall && task.isOver) cell.end({ reason: "lost" });
 	if (cell.outcome === undefined) return cell.started(cell.generation);
 	throw cell.outcome.error ?? new SkeinError("SKEIN_ACTOR_GONE", `the actor ${cell.name} ended while it was starting`);
 }

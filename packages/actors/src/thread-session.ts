@@ -20,10 +20,12 @@ import { recordEnd } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
 import { reportSentTells } from "./identity/sent-tells.js";
+import { BatchedStarts } from "./make-batches.js";
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
 	readonly key: number;
+	readonly starts = new BatchedStarts();
 	/** All actors of this node that live in the thread, by their ids. */
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();

@@ -54,6 +54,7 @@ export type {
 	PoolCallPhase,
 	PoolOwner,
 	PoolStats,
+	ThreadState,
 	UpcallOrigin,
 } from "./contract/pool.js";
 export type { StateStore, StateStoreKind, StateWrite, StoredState } from "./contract/state-store.js";

@@ -137,6 +137,12 @@ export interface PoolStats {
 	readonly messages: number;
 }
 
+export interface ThreadState {
+	readonly origin: number;
+	/** True if no call is known to compute there, or to wait for it. */
+	readonly isIdle: boolean;
+}
+
 export interface Pool {
 	/** Copies the frame, or passes it on before it returns. The call never runs before `submit` has returned. */
 	submit(call: PoolCall, frame: Frame): void;
@@ -170,6 +176,8 @@ export interface Pool {
 	 * @throws SKEIN_FUNCTION_LOAD, SKEIN_FUNCTION_UNKNOWN, SKEIN_TASK_LOST, SKEIN_RUNTIME_CLOSED
 	 */
 	warmUp?(targets: readonly number[]): Promise<void>;
+	/** @internal The thread that runs the calls of each key below the number of threads. Absent if the pool has no threads. */
+	threadsByKey?(): readonly (ThreadState | undefined)[];
 	/** The calls that were submitted and have not been answered. */
 	calls(): readonly PoolCall[];
 	stats(): PoolStats;

@@ -30,6 +30,10 @@ export class ChannelLoad {
 		this.memory = memory;
 	}
 
+	get isIdle(): boolean {
+		return this.waiting === 0;
+	}
+
 	/** How many tasks of the function hold a concurrency slot, or will. */
 	activeOf(target: number): number {
 		return this.#ofFunction[target] ?? 0;

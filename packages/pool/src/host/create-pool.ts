@@ -39,6 +39,7 @@ import {
 	type Random,
 	SkeinError,
 	stationWatch,
+	type ThreadState,
 } from "@skein/kernel";
 import { WorkEstimate } from "../work-estimate.js";
 import { askThreads } from "./ask-threads.js";
@@ -195,6 +196,10 @@ class ThreadPool implements PoolOfThreads {
 		if (key >= KEPT_KEYS) return this.#poolOf(key);
 		this.#keyed[key] ??= this.#poolOf(key);
 		return this.#keyed[key];
+	}
+
+	threadsByKey(): readonly (ThreadState | undefined)[] {
+		return this.#queued.keyed.channels();
 	}
 
 	#poolOf(key: number): Pool {

@@ -66,6 +66,11 @@ export class KeyedCalls {
 		}
 	}
 
+	/** The thread that each shard has, or would get now. */
+	channels(): (WorkerChannel | undefined)[] {
+		return Array.from({ length: this.#count }, (_, key) => this.#shards[key]?.channel ?? this.#chooseChannel(key));
+	}
+
 	/** Whether the thread holds the state of any key. */
 	has(channel: WorkerChannel): boolean {
 		return this.#shards.some((shard) => shard?.channel === channel);
