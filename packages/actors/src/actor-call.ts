@@ -22,6 +22,8 @@ export type ActorHead =
 	/** Asks whether the actor exists and accepts messages. From a sender, it also says that all its messages have arrived. */
 	| readonly ["holds", actor: string, isFromHost?: true]
 	| readonly ["stop", actor: string, drain: boolean]
+	/** Only the home on the same node sends this. */
+	| readonly ["stopAll", actors: readonly string[]]
 	| readonly ["kill", actor: string]
 	/** Ends the actor between two messages, with its states saved, unless something would be lost with it. */
 	| readonly ["move", actor: string]

@@ -19,6 +19,8 @@ import type { SupervisorView } from "./supervisor.js";
 
 /** How long the home waits to learn that a node is lost, when a caller cannot reach that node. */
 const NODE_LOSS_TIMEOUT_MS = 5_000;
+/** How long an actor with a slow clean-up may delay the report that others have stopped. */
+const STOP_BATCH_MS = 250;
 /** How many ends the home retains for watchers that come late. */
 const MAX_RETAINED_ENDS = 1_000;
 
@@ -188,6 +190,30 @@ export class ActorHome implements ProgramActors {
 			if (!drain) this.#instances.stop(actor, false);
 		} else this.end(actor, { reason: "stopped" });
 		await ended;
+	}
+
+	/** Stops those of the actors that run. Resolves with the ids of all that are left, after STOP_BATCH_MS at the latest. */
+	async stopAll(ids: readonly string[]): Promise<string[]> {
+		const running = [...new Set(ids)]
+			.flatMap((id) => this.#actors.get(id) ?? [])
+			.filter(({ phase, supervisor }) => phase === "running" && supervisor === undefined);
+		let timer: Timer | undefined;
+		let left = running.length;
+		await new Promise<void>((resolve) => {
+			if (left === 0) return resolve();
+			timer = this.clock.schedule(STOP_BATCH_MS, resolve);
+			const onEnd = (): void => {
+				left -= 1;
+				if (left === 0) resolve();
+			};
+			for (const actor of running) {
+				actor.watch(onEnd);
+				actor.enter("stopping");
+			}
+			this.#instances.stopAll(running);
+		});
+		timer?.cancel();
+		return ids.filter((id) => this.#actors.has(id));
 	}
 
 	/** The actor stops itself. This is an end like any other for its supervisor, which may restart it. */

@@ -65,6 +65,16 @@ export const endActor = distributed(
 	},
 );
 
+/** Only the threads of the home's own node call this. It responds soon, with the ids of the actors that have not ended by then. */
+export const stopActors = distributed(
+	{ id: "skein/actors/stop-all", ...service },
+	(ids: readonly string[]): Promise<string[]> => {
+		const here = home();
+		for (const entry of new Set(ids.map((id) => here.entryOf(id)))) if (entry !== undefined) currentCaller().checkCall(entry);
+		return here.stopAll(ids);
+	},
+);
+
 /** Resolves with the address of the supervisor when all children have started. */
 export const superviseActors = distributed(
 	{ id: "skein/actors/supervise", ...service },

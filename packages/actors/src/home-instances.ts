@@ -106,6 +106,15 @@ export class HomeInstances {
 		void ignoreFailure(actor.session!.ask(entryOf(actor).fn, ["stop", actor.request.id, drain]));
 	}
 
+	/** Like `stop` without `drain`, with one call for each thread of this node. */
+	stopAll(actors: readonly HomeActor[]): void {
+		for (const session of new Set(actors.map((actor) => actor.session!))) {
+			const own = actors.filter((actor) => actor.session === session);
+			if (session.node !== this.#options.home) for (const actor of own) this.stop(actor, false);
+			else void ignoreFailure(session.ask(entryOf(own[0]!).fn, ["stopAll", own.map(({ request }) => request.id)]));
+		}
+	}
+
 	/** Ends the instance at once. Its thread is ended only if it is unresponsive. */
 	abandon(actor: HomeActor): void {
 		const { session } = actor;

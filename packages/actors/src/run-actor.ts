@@ -23,7 +23,7 @@ import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
-import { ThreadSession, vacate } from "./thread-session.js";
+import { stopAll, ThreadSession, vacate } from "./thread-session.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
 
@@ -60,6 +60,8 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 			return holds(task, head);
 		case "stop":
 			return cellsOn(task).get(head[1])?.stop(head[2], task);
+		case "stopAll":
+			return stopAll(head[1], task);
 		case "kill":
 			return cellsOn(task).get(head[1])?.end({ reason: "killed" });
 		case "move":

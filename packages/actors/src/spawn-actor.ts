@@ -15,6 +15,7 @@ import { outliveAbort } from "./outlive-abort.js";
 import { trackTell } from "./pending-tells.js";
 import { flushSpawns, requestSpawn } from "./spawn-requests.js";
 import { refuseActivation } from "./start-hooks.js";
+import { stopInBatch } from "./stop-requests.js";
 import { streamsOf } from "./stream-methods.js";
 
 declare module "@skein/runtime/verbs" {
@@ -129,7 +130,8 @@ async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<vo
 	try {
 		// While the actor first starts, its home may not know it yet.
 		const hasStarted = remote.home !== undefined;
-		await (await remote.atHome()).spawnFn(endActor, remote.id, how, drain);
+		const batched = how === "stop" ? stopInBatch(remote) : undefined;
+		if (batched === undefined || !(await batched)) await (await remote.atHome()).spawnFn(endActor, remote.id, how, drain);
 		if (hasStarted && how !== "leave") remote.ended();
 	} catch (error) {
 		const isGone = error instanceof SkeinError && /^SKEIN_(ACTOR_GONE|TASK_LOST|UNSCHEDULABLE)$/.test(error.code);

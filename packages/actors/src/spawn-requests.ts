@@ -15,7 +15,7 @@ import { BURST_MS } from "./thread-choice.js";
 
 /** The first spawns of a burst are sent at once, so that these actors start even if their task goes on computing. */
 const UNBATCHED = 16;
-const MAX_BATCH = 256;
+export const MAX_BATCH = 256;
 /** Together with MAX_BATCH, this bounds the size of a call. */
 const MAX_STRING_LENGTH = 1_024;
 
@@ -67,7 +67,8 @@ const mayDefer = (task: RunningTask): boolean =>
 	task.fence === undefined &&
 	(task.ended === undefined || task.ended === flushSpawns);
 
-function isInBurst(clock: Clock): boolean {
+/** Counts a request. Returns true if many have come shortly before it. */
+export function isInBurst(clock: Clock): boolean {
 	const now = clock.now();
 	let burst = bursts.get(clock);
 	if (burst === undefined || now - burst.at > BURST_MS) {

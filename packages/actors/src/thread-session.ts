@@ -156,6 +156,11 @@ export class ThreadSession implements CellOwner {
 	}
 }
 
+export async function stopAll(ids: readonly string[], task: RunningTask): Promise<void> {
+	const cells = cellsOn(task);
+	await Promise.all(ids.map((id) => cells.get(id)?.stop(false, task)));
+}
+
 /** Resolves when each of these actors has ended, or has to stay. */
 export async function vacate(ids: readonly string[], options: EvacuationOptions, task: RunningTask): Promise<Vacated> {
 	const evacuation = new Evacuation(task);
