@@ -161,6 +161,16 @@ export const describeLastNode = (node: string): string => `node ${node} is shutt
 export const actorGone = (actor: string): SkeinError =>
 	new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended", { details: { actor } });
 
+/** For the error that each stopped reference holds. To capture a stack costs more than the stop, and a call adds its own anyway. */
+export function actorGoneWithoutStack(actor: string): SkeinError {
+	const { stackTraceLimit } = Error;
+	// An assignment would throw under `--frozen-intrinsics`.
+	Reflect.set(Error, "stackTraceLimit", 0);
+	const error = actorGone(actor);
+	Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
+	return error;
+}
+
 /** A constructor may throw any value, but a reference takes only an error for a failure. */
 export const startFailure = (thrown: unknown): Error =>
 	thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });

@@ -26,6 +26,7 @@ import {
 	type ActorEntry,
 	type ActorHead,
 	actorGone,
+	actorGoneWithoutStack,
 	type CallChain,
 	internString,
 	type MessageHead,
@@ -163,7 +164,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 		const { address } = this.address;
 		if (address instanceof Error) return;
 		this.lastAddress = address;
-		this.settle(actorGone(this.id));
+		this.settle(actorGoneWithoutStack(this.id));
 	}
 
 	/** It is cached at the first call, because the caller is no longer known when a call is retried. */

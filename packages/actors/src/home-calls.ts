@@ -70,7 +70,8 @@ export const stopActors = distributed(
 	{ id: "skein/actors/stop-all", ...service },
 	(ids: readonly string[]): Promise<string[]> => {
 		const here = home();
-		for (const entry of new Set(ids.map((id) => here.entryOf(id)))) if (entry !== undefined) currentCaller().checkCall(entry);
+		for (const entry of new Set(ids.map((id) => here.entryOf(id))))
+			if (entry !== undefined) currentCaller().checkCall(entry);
 		return here.stopAll(ids);
 	},
 );

@@ -2,7 +2,7 @@
 import { type Clock, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
-import { type PlacerOptions, withOptions } from "@skein/runtime/seam";
+import { currentThreads, type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import { type ActorEnd, type ActorEntry, type ActorExit, describeLastNode, learnClass } from "./actor-call.js";
 import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
@@ -51,9 +51,9 @@ export class HomeInstances {
 		this.#threads = new ThreadChoice(options.clock);
 	}
 
-	/** The threads of this node for the actors that the thread with this origin spawns now. */
+	/** The threads of this node for the actors that the thread with this origin spawns now. For functions of the service. */
 	threadsNear(origin: number | undefined): StartHints["threads"] {
-		return origin === undefined ? undefined : this.#threads.near(origin, this.#options.runtime.threadsByKey());
+		return origin === undefined ? undefined : this.#threads.near(origin, currentThreads());
 	}
 
 	addressOf({ session, generation }: HomeActor): ActorAddress {

@@ -131,7 +131,8 @@ async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<vo
 		// While the actor first starts, its home may not know it yet.
 		const hasStarted = remote.home !== undefined;
 		const batched = how === "stop" ? stopInBatch(remote) : undefined;
-		if (batched === undefined || !(await batched)) await (await remote.atHome()).spawnFn(endActor, remote.id, how, drain);
+		if (batched === undefined || !(await batched))
+			await (await remote.atHome()).spawnFn(endActor, remote.id, how, drain);
 		if (hasStarted && how !== "leave") remote.ended();
 	} catch (error) {
 		const isGone = error instanceof SkeinError && /^SKEIN_(ACTOR_GONE|TASK_LOST|UNSCHEDULABLE)$/.test(error.code);

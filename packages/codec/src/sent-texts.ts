@@ -26,14 +26,18 @@ class Texts {
 	}
 }
 
+let scratch: ByteWriter | undefined;
+
 export const SentTexts: typeof Texts = globalSlot("skein.sent-texts", () => Texts);
 
 /** Returns what can be sent in place of the strings. */
 export function encodeTexts<T extends Three>(texts: T): T {
-	const writer = new ByteWriter(64);
+	scratch ??= new ByteWriter(256);
+	const writer = scratch;
+	writer.position = 0;
 	writer.bytes[writer.position++] = SHORT_ARRAY + texts.length;
 	for (const text of texts) writeText(writer, text);
-	return new SentTexts(writer.bytes.slice(0, writer.position), texts) as unknown as T;
+	return new SentTexts(new Uint8Array(writer.bytes.subarray(0, writer.position)), texts) as unknown as T;
 }
 
 /** The inverse of `encodeTexts`. Other values stay as they are. Undefined if the class is that of an earlier release. */

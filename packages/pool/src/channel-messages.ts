@@ -25,6 +25,8 @@ export interface LaneOpening {
 	readonly toThread: SharedArrayBuffer;
 	/** The ring that the thread writes frames to. */
 	readonly toHost: SharedArrayBuffer;
+	/** Where nested calls wait that may stay in the thread. */
+	readonly slots?: SharedArrayBuffer;
 	/** One half of the ids of all tasks that the thread spawns. */
 	readonly origin: number;
 	/** The URL of the module that gives the thread the macro and TypeScript. */
@@ -123,7 +125,7 @@ export interface TerminalSize {
 export const LEAVES = "skein: leaves";
 
 /** The part that belongs to the thread's own channel. */
-export type LaneEnds = Pick<LaneOpening, "port" | "toThread" | "toHost" | "origin">;
+export type LaneEnds = Pick<LaneOpening, "port" | "toThread" | "toHost" | "slots" | "origin">;
 
 /** Opens the thread's end of a channel in the main thread. */
 export type OpenHere = (opening: LaneOpening) => Promise<void>;

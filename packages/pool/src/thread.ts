@@ -6,6 +6,7 @@
 export type { BarFlag, LaneOpening } from "./channel-messages.js";
 export { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./channel-messages.js";
 export { currentTask, findCurrentTask } from "./current-task.js";
+export { remainingUntil, SLOT_WORD } from "./ring/call-slots.js";
 export { type Acknowledgement, PeerReader, PeerWriter } from "./ring/peer-ring.js";
 export { REPORT_WINDOW } from "./stream/lossy-sender.js";
 export { StreamInbox } from "./stream/stream-inbox.js";
@@ -14,7 +15,8 @@ export type { LogEntry } from "./stream/task-logs.js";
 export { formOf, isAsyncIterable, TaskStreams } from "./stream/task-streams.js";
 export { adoptProcessInfo } from "./thread/adopt-process-info.js";
 export { type CallContext, contextSection, mayHaveContext, takeContext, useContext } from "./thread/call-context.js";
-export { type ChannelServer, type NestedCalls, serveChannel } from "./thread/channel-server.js";
+export type { ChannelServer, NestedCalls, SpawnPort } from "./thread/channel-roles.js";
+export { serveChannel } from "./thread/channel-server.js";
 export type { Delivery, DirectInbox } from "./thread/direct-inbox.js";
 export type { DirectRequest, DirectTasks } from "./thread/direct-tasks.js";
 export { forwardLogs } from "./thread/forward-logs.js";
@@ -25,5 +27,5 @@ export { provideResultKeeper, type ResultKeeper } from "./thread/reply-writer.js
 export type { RunningTask } from "./thread/running-task.js";
 export { type OutputMemory, provideOutputMemory } from "./thread/task-outputs.js";
 export type { CurrentTask, Heir } from "./thread/task-roles.js";
-export type { PlainCall } from "./thread/tasks.js";
+export type { PlainCall } from "./thread/tasks-options.js";
 export { simulatedValues, type ThreadLocal, threadLocal } from "./thread/thread-local.js";

@@ -321,11 +321,6 @@ export class Runtime implements AsyncDisposable {
 		this.deadLetters += 1;
 	}
 
-	/** @internal The thread of this node that runs the calls of each key. */
-	threadsByKey(): ReturnType<Engine["threadsByKey"]> {
-		return this.#engine?.threadsByKey() ?? [];
-	}
-
 	/** @internal What probes and scrapes ask of this node's services. Undefined while it starts. */
 	get serviceChecks(): ServiceChecks | undefined {
 		return this.#engine?.serviceChecks();

@@ -62,7 +62,7 @@ export type { ArgumentsOf, Arrived, StandIn } from "./place/stand-in.js";
 export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";
-export { currentAmounts, currentCaller, currentService } from "./service/current-service.js";
+export { currentAmounts, currentCaller, currentService, currentThreads } from "./service/current-service.js";
 export type { LazyService, ServiceSettings } from "./service/node-service.js";
 export { openTrust } from "./service/open-trust.js";
 export { type NodeLogLine, subscribeToNodeLog, writeNodeLog } from "./service/own-log.js";

@@ -1,7 +1,7 @@
 // Tests where the actors start that tasks spawn, and that those of one batch stay independent.
 import { createRuntime } from "skein";
 import { expect, it, onTestFinished } from "vitest";
-import { block, endAtOnce, spawnMany, startMixed } from "../fixtures/spawners.js";
+import { block, endAtOnce, spawnMany, startMixed, stopMany } from "../fixtures/spawners.js";
 
 async function start(threads: number) {
 	const runtime = await createRuntime({ pool: { threads } });
@@ -16,6 +16,10 @@ it("an actor that fails or waits at its start does not affect those spawned with
 
 it("an actor can be killed, stopped and watched in the turn of its spawn, and crashes alone", async () => {
 	expect(await (await start(1)).spawnFn(endAtOnce)).toEqual(["killed", "stopped", "crashed", "lives"]);
+});
+
+it("each of many stops waits for its own disposer, and not for one that hangs", async () => {
+	expect(await (await start(1)).spawnFn(stopMany)).toEqual([80, 81, "SKEIN_ACTOR_GONE"]);
 });
 
 it("the actors of a task stay in its thread while the other one is busy, and spread when that is idle", async () => {

@@ -125,6 +125,8 @@ export interface PoolOwner {
 	onOriginClosed(origin: UpcallOrigin): void;
 	/** Whether nested calls of the thread are in flight that would be aborted with it. Default: false. */
 	awaitsCalls?(origin: UpcallOrigin): boolean;
+	/** @internal Whether nested calls without options may stay in their threads, unseen by the scheduler. Default: false. */
+	mayKeepCalls?(): boolean;
 }
 
 export interface PoolStats {
@@ -176,8 +178,8 @@ export interface Pool {
 	 * @throws SKEIN_FUNCTION_LOAD, SKEIN_FUNCTION_UNKNOWN, SKEIN_TASK_LOST, SKEIN_RUNTIME_CLOSED
 	 */
 	warmUp?(targets: readonly number[]): Promise<void>;
-	/** @internal The thread that runs the calls of each key below the number of threads. Absent if the pool has no threads. */
-	threadsByKey?(): readonly (ThreadState | undefined)[];
+	/** @internal Called when `mayKeepCalls` of the owner may have become false. */
+	reviewNested?(): void;
 	/** The calls that were submitted and have not been answered. */
 	calls(): readonly PoolCall[];
 	stats(): PoolStats;

@@ -22,7 +22,8 @@ const NO_KEY = 0xffff_ffff;
 export function encodeAddress({ node, key }: CallAddress): Uint8Array {
 	const name = Buffer.from(node, "utf8");
 	const content = new Uint8Array(4 + name.length);
-	new DataView(content.buffer).setUint32(0, key ?? NO_KEY, true);
+	// A `DataView` would move the array out of the heap.
+	for (let byte = 0; byte < 4; byte += 1) content[byte] = (key ?? NO_KEY) >>> (8 * byte);
 	content.set(name, 4);
 	return encodeSection(SectionTag.address, content, key !== undefined);
 }

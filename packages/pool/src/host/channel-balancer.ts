@@ -1,5 +1,6 @@
 /** Keeps all threads busy: it decides when queued calls are sent, and when an idle thread steals calls from a busy one (P3). */
 import type { Clock, FailingRunners } from "@skein/kernel";
+import type { CallStealer } from "./call-stealer.js";
 import { ChannelWatch } from "./channel-watch.js";
 import type { QueuedCalls } from "./queued-calls.js";
 import type { WorkerChannel } from "./worker-channel.js";
@@ -9,6 +10,7 @@ const MIN_STEAL = 200;
 
 export interface ChannelBalancerOptions {
 	readonly queued: QueuedCalls;
+	readonly stealer: CallStealer;
 	readonly failing: FailingRunners<WorkerChannel>;
 	readonly clock: Clock;
 	/** Whether calls are in flight. */
@@ -55,8 +57,10 @@ export class ChannelBalancer {
 	}
 
 	#pump(): void {
-		this.#options.recycle();
-		this.#options.queued.pump();
+		const { recycle, queued, stealer } = this.#options;
+		recycle();
+		queued.pump();
+		if (stealer.queues.size > 0) stealer.check();
 	}
 
 	#move(from: WorkerChannel, to: WorkerChannel): void {

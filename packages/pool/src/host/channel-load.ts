@@ -3,6 +3,9 @@ import { AbortMode, bareFrame, type Frame, FrameKind, type PoolCall, TaskEvent }
 import type { MemoryLimits } from "./memory-limits.js";
 import { NO_QUOTA } from "./recycler.js";
 
+/** The backlog, in microseconds, that stands for the nested calls which stay in a thread. */
+const NESTED_WORK = 2_000;
+
 export class ChannelLoad {
 	/** Estimated work that waits in the thread, in microseconds (L2). */
 	backlog = 0;
@@ -18,6 +21,8 @@ export class ChannelLoad {
 	movable = 0;
 	/** How many more calls without a key the thread takes before it is recycled. */
 	quota: number = NO_QUOTA;
+	/** True if the thread was last seen with nested calls that have stayed in it. */
+	hasNestedWork = false;
 	/** Tasks that wait for a Skein operation. They have released their concurrency slots. */
 	readonly #waitingTasks = new Set<PoolCall>();
 	/** The same as `active`, by the index of the function. */
@@ -31,7 +36,12 @@ export class ChannelLoad {
 	}
 
 	get isIdle(): boolean {
-		return this.waiting === 0;
+		return this.waiting === 0 && !this.hasNestedWork;
+	}
+
+	setNestedWork(hasWork: boolean): void {
+		if (hasWork !== this.hasNestedWork) this.backlog += hasWork ? NESTED_WORK : -NESTED_WORK;
+		this.hasNestedWork = hasWork;
 	}
 
 	/** How many tasks of the function hold a concurrency slot, or will. */

@@ -5,7 +5,7 @@
  * threads have work while this thread is busy. Calls that wait in one channel while another is idle move there (P3). The
  * threads start with the first call.
  *
- * This file connects the parts: `OpenCalls`, `QueuedCalls`, `ChannelBalancer`, `ChannelSupervisor` and `OverdueTasks`.
+ * This file connects the parts: `OpenCalls`, `QueuedCalls`, `ChannelBalancer`, `CallStealer`, `ChannelSupervisor` and `OverdueTasks`.
  *
  * P1  a channel is given a call only while its backlog is under BACKLOG microseconds and fewer than MAX_CALLS_PER_CHANNEL calls run
  *     in it. An asynchronous function also has an adaptive limit in each channel (`AdaptiveLimits`).
@@ -43,6 +43,7 @@ import {
 } from "@skein/kernel";
 import { WorkEstimate } from "../work-estimate.js";
 import { askThreads } from "./ask-threads.js";
+import { CallStealer } from "./call-stealer.js";
 import { ChannelBalancer } from "./channel-balancer.js";
 import { ChannelFailures } from "./channel-failures.js";
 import { ChannelSupervisor, type SupervisorOptions } from "./channel-supervisor.js";
@@ -67,6 +68,8 @@ export interface PoolOptions extends SupervisorOptions {
 export interface PoolOfThreads extends Pool {
 	/** A view of the pool for the calls with this key. They run in one thread, in order (`KeyedCalls`). */
 	of(key: number): Pool;
+	/** @internal The thread that runs the calls of each key below the number of threads. */
+	threadsByKey(): readonly (ThreadState | undefined)[];
 	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
 	/** Closes the channels and answers nobody, as if the process was killed. Only simulated nodes need this. */
@@ -87,6 +90,7 @@ class ThreadPool implements PoolOfThreads {
 	readonly #queued: QueuedCalls;
 	readonly #estimate = new WorkEstimate(BACKLOG);
 	readonly #failures: ChannelFailures<WorkerChannel>;
+	readonly #stealer: CallStealer;
 	readonly #balancer: ChannelBalancer;
 	readonly #channels: ChannelSupervisor;
 	readonly #overdue: OverdueTasks<WorkerChannel>;
@@ -108,11 +112,14 @@ class ThreadPool implements PoolOfThreads {
 		this.#failures = failures;
 		this.#queued = queued;
 		this.#calls = calls;
+		const isBusy = (): boolean => calls.table.size > 0;
+		this.#stealer = new CallStealer({ owner, queued, clock: options.callClock ?? clock, isBusy });
 		this.#balancer = new ChannelBalancer({
+			stealer: this.#stealer,
 			queued,
 			failing: failures.channels,
 			clock,
-			isBusy: () => calls.table.size > 0,
+			isBusy,
 			recycle: () => this.#channels.recycler?.check(),
 		});
 		this.#channels = new ChannelSupervisor(options, {
@@ -198,6 +205,10 @@ class ThreadPool implements PoolOfThreads {
 		return this.#keyed[key];
 	}
 
+	reviewNested(): void {
+		this.#stealer.check();
+	}
+
 	threadsByKey(): readonly (ThreadState | undefined)[] {
 		return this.#queued.keyed.channels();
 	}
@@ -259,8 +270,8 @@ class ThreadPool implements PoolOfThreads {
 			find: (id) => table.get(id),
 			take: (id) => table.delete(id),
 			answered: (channel, call, reply) => this.#answered(channel, call, reply),
-			onUpcall: (origin, frame) => this.#owner.onUpcall(origin, frame),
 			channels: () => this.#channels.all(),
+			onUpcall: (origin, frame) => this.#stealer.onUpcall(origin, frame),
 			onPreloaded: (channel, reply) => this.#channels.onPreloaded(channel, reply),
 			onFull: (channel) => this.#channels.onFull(channel),
 			onTurn: (channel) => this.#onTurn(channel),

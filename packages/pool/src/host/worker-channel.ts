@@ -30,6 +30,7 @@ import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } 
 import { FrameSender } from "../frame-sender.js";
 import { ChannelPrograms } from "../program-tree.js";
 import { RequireGuard } from "../require-guard.js";
+import { allocateSlots } from "../ring/call-slots.js";
 import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import type { AdaptiveLimits } from "./adaptive-limits.js";
@@ -97,7 +98,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	constructor(origin: number, owner: ChannelOwner) {
 		super(owner.memory);
 		const { port1, port2 } = new MessageChannel();
-		this.ends = { port: port2, toThread: allocateRing(), toHost: allocateRing(), origin };
+		this.ends = { port: port2, toThread: allocateRing(), toHost: allocateRing(), slots: allocateSlots(), origin };
 		this.guard = new RequireGuard(this.ends.toThread);
 		this.#owner = owner;
 		this.#port = port1;
@@ -207,6 +208,10 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 
 	function(index: number): FunctionSource | undefined {
 		return this.#upcallFunctions[index];
+	}
+
+	get hasUnreadFrames(): boolean {
+		return this.#replies.hasUnread;
 	}
 
 	/** False if `poll` would find nothing to do. */

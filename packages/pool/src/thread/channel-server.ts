@@ -24,15 +24,16 @@ import {
 	SkeinError,
 	skipCallTime,
 } from "@skein/kernel";
-import type { LaneOpening, MemoryRequest, PreloadReply, PreloadRequest } from "../channel-messages.js";
-import { type Definition, decodeDefinition, decodeJsonFrame, encodeJsonFrame } from "../channel-messages.js";
-import type { ChannelMessage } from "../frame-receiver.js";
-import { FrameReceiver } from "../frame-receiver.js";
+import type { LaneOpening, MemoryRequest, PreloadRequest } from "../channel-messages.js";
+import { type Definition, decodeDefinition, decodeJsonFrame } from "../channel-messages.js";
+import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import { followNode, Spinner } from "../ring/spinner.js";
+import { type ChannelServer, type NestedCalls, openSpawnPort, type SpawnPort } from "./channel-roles.js";
+import { reportMemory, reportPreload } from "./control-replies.js";
 import { DirectInbox, SLICE } from "./direct-inbox.js";
 import { DirectTasks } from "./direct-tasks.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
@@ -45,26 +46,13 @@ import { watchWaits } from "./task-waits.js";
 import { Tasks } from "./tasks.js";
 import { watchMemory } from "./watch-memory.js";
 
-export interface ChannelServer {
-	/** Sends a frame of a nested call to the node. */
-	send(frame: Frame): void;
-	/** Absent if all calls of tasks go through the node. */
-	readonly direct?: { readonly tasks: DirectTasks; readonly inbox: DirectInbox } | undefined;
-}
-
-export interface NestedCalls {
-	/** Called with each reply to a nested call. */
-	onReply(frame: Frame): void;
-	/** Called before a task sends a frame to the node. */
-	beforeReply?(): void;
-}
-
 export function serveChannel(opening: LaneOpening, nested: NestedCalls, clock: Clock): ChannelServer {
 	return new Server(opening, nested, clock);
 }
 
 class Server implements ChannelServer {
 	readonly direct: ChannelServer["direct"];
+	readonly spawns: SpawnPort | undefined;
 	readonly #nested: NestedCalls;
 	readonly #clock: Clock;
 	readonly #loader: FunctionLoader;
@@ -98,24 +86,22 @@ class Server implements ChannelServer {
 		this.#spinner = new Spinner(this.#ring, this.#turn, followNode(toHost.words));
 		const { words } = this.#ring.memory;
 		const onLeft = (change: number): void => void Atomics.add(words, WORD.left, change);
-		const replies =
-			opening.maxMemory === undefined ? this.#sender : watchMemory(this.#sender, opening.maxMemory, clock);
+		const replies = opening.maxMemory ? watchMemory(this.#sender, opening.maxMemory, clock) : this.#sender;
 		const send = (frame: Frame): void => {
 			nested.beforeReply?.();
 			replies.send(frame);
 		};
 		const flush = (): void => replies.flush();
 		this.#tasks = new Tasks({ ...opening, clock, sender: { send, flush }, hold: this.#hold, onLeft });
-		const direct =
-			opening.direct &&
-			new DirectTasks({ ...opening, clock, onLeft }, opening.direct, opening.isOwnThread ? undefined : words);
+		const watched = opening.isOwnThread ? undefined : words;
+		const direct = opening.direct && new DirectTasks({ ...opening, clock, onLeft }, opening.direct, watched);
 		// A message may block the thread.
 		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, () => this.#sender.flush()) };
 		this.#tasks.kept.poll = () => this.#pollBetweenTurns();
+		this.spawns = openSpawnPort(opening, this.#sender, this.#tasks.kept.poll);
 		this.#isOwnThread = opening.isOwnThread === true;
 		watchWaits(() => currentTaskStore.getStore());
-		if (!this.#isOwnThread)
-			prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, direct, clock });
+		if (watched) prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, direct, clock });
 		opening.port.on("message", (message: ChannelMessage) => {
 			this.#frames.receive(message);
 			this.#turn();
@@ -288,28 +274,13 @@ class Server implements ChannelServer {
 	/** A number means that a test has moved the clock. Later calls then wait until all timers that were due have fired. */
 	#obey(frame: Frame): void {
 		const order = decodeJsonFrame(frame) as number | MemoryRequest | PreloadRequest;
+		const thread = { loader: this.#loader, sender: this.#sender, tasks: this.#tasks };
 		if (typeof order === "number") {
 			// The main thread has done so already.
 			if (!this.#isOwnThread) this.#waitFor(skipCallTime(order));
-		} else if ("preload" in order) this.#preload(order);
-		else this.#reportMemory(order).catch(endThread);
-	}
-
-	#preload({ preload }: PreloadRequest): void {
-		const reply = (): void => {
-			const fn = this.#loader.get(preload);
-			const failure = fn instanceof SkeinError && { failure: { code: fn.code, message: fn.message } };
-			this.#sender.send(encodeJsonFrame(FrameKind.control, { preload, ...failure } satisfies PreloadReply));
-		};
-		if (preload >= 0 && this.#loader.get(preload) === undefined) this.#load(preload, reply);
-		else reply();
-	}
-
-	async #reportMemory(request: MemoryRequest): Promise<void> {
-		const fn = this.#loader.get(request.target);
-		const tasks = this.#tasks.of(fn === undefined || fn instanceof SkeinError ? "" : fn.id);
-		this.#sender.send(encodeJsonFrame(FrameKind.control, await this.#tasks.memory.answer(request, tasks)));
-		this.#sender.flush();
+		} else if (!("preload" in order)) reportMemory(thread, order).catch(endThread);
+		else if (order.preload < 0 || this.#loader.get(order.preload) !== undefined) reportPreload(thread, order.preload);
+		else this.#load(order.preload, () => reportPreload(thread, order.preload));
 	}
 
 	#load(target: number, loaded?: () => void): void {

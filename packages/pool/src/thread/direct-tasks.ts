@@ -25,7 +25,8 @@ import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { ReplyHold } from "./reply-hold.js";
 import type { RunningTask } from "./running-task.js";
 import type { DirectOrigin } from "./task-host.js";
-import { type PlainCall, Tasks, type TasksOptions } from "./tasks.js";
+import { Tasks } from "./tasks.js";
+import type { PlainCall, TasksOptions } from "./tasks-options.js";
 
 /** A direct call, as the thread that runs it sees it. */
 export interface DirectRequest extends DirectOrigin<RunningTask> {

@@ -131,3 +131,6 @@ function chunkOf([chunk, encoding]: readonly unknown[]): string | Uint8Array | u
 	const isText = typeof encoding !== "string" || !Buffer.isEncoding(encoding) || /^utf-?8$/i.test(encoding);
 	return isText ? chunk : Buffer.from(chunk, encoding as BufferEncoding);
 }
+
+export const promiseWithin = (task: RunningTask, result: PromiseLike<unknown>): Promise<unknown> =>
+	task.enter(() => Promise.resolve(result));

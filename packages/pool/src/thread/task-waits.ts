@@ -1,5 +1,15 @@
 /** Detects when a task waits for a Skein operation. The node then starts another task, and the timeout of a durable run is paused. */
-import { type Clock, parseDuration, SkeinError, type Timer, waitWatch } from "@skein/kernel";
+import {
+	bareFrame,
+	type Clock,
+	type Frame,
+	FrameKind,
+	parseDuration,
+	SkeinError,
+	TaskEvent,
+	type Timer,
+	waitWatch,
+} from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { RunTimer } from "./run-timer.js";
 
@@ -37,6 +47,18 @@ export class TaskWaits {
 interface WaitingTask {
 	readonly isOver: boolean;
 	waits: TaskWaits | undefined;
+}
+
+/** Tells the node whenever the task starts to wait, and when it resumes. */
+export function reportWaits(
+	task: WaitingTask & { readonly call: number },
+	sender: { send(frame: Frame): unknown },
+): void {
+	task.waits ??= new TaskWaits();
+	task.waits.tellTo((isWaiting) => {
+		const event = isWaiting ? TaskEvent.rests : TaskEvent.goesOn;
+		if (!task.isOver) sender.send(bareFrame(FrameKind.started, task.call, event));
+	});
 }
 
 /** @param current returns the task that runs the code which calls it */

@@ -8,10 +8,7 @@
 
 import { genericCodec } from "@skein/codec/typed";
 import {
-	bareFrame,
-	type Clock,
 	callTakesContents,
-	type DistributedOptions,
 	type Frame,
 	FrameKind,
 	findFence,
@@ -27,55 +24,18 @@ import {
 	readClaim,
 	readDevices,
 	SkeinError,
-	type StreamWindow,
 	SUSPENDED,
-	TaskEvent,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
-import { invoke, invokeWithExtras, type StreamEnd } from "./invoke.js";
+import { invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask } from "./running-task.js";
 import type { DirectOrigin, TaskHost } from "./task-host.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
-import { endOf, TaskWaits } from "./task-waits.js";
-
-export interface TasksOptions {
-	/** The name of the node. */
-	readonly node: string;
-	/** Identifies the thread. Absent for the tasks of services. */
-	readonly origin?: number;
-	readonly streams: StreamWindow;
-	readonly clock: Clock;
-	readonly sender: ReplySender;
-	readonly hold: ReplyHold;
-	/** The owner of the tasks, if they do not run in a worker thread of a node. */
-	readonly owner?: unknown;
-	/**
-	 * Whether the functions ask for their task only before their first await. Then nothing follows them across their
-	 * awaits, which would slow down all promises of the process on Node 20 and 22.
-	 */
-	readonly asksAtOnce?: boolean | undefined;
-	/** Whether other nodes run tasks in this thread, too, as in tests. */
-	readonly isOwnThread?: boolean;
-	readonly localValues?: TaskHost<RunningTask>["localValues"];
-	/** How many tasks may be in flight. Undefined if any number may. */
-	readonly tasks?: number | undefined;
-	/** The options of functions from the configuration. */
-	readonly functions?: Readonly<Record<string, DistributedOptions>>;
-	readonly isDirect?: boolean;
-	/** Called when the number of abandoned tasks changes: their calls have settled, but their functions still run. */
-	readonly onLeft?: (change: 1 | -1) => void;
-}
-
-/** A direct call whose arguments need no copy, and so no frame. */
-export interface PlainCall {
-	readonly args: unknown[];
-	readonly origin: number;
-	readonly sequence: number;
-	readonly remaining: number;
-}
+import { endOf, reportWaits } from "./task-waits.js";
+import type { PlainCall, TasksOptions } from "./tasks-options.js";
 
 export class Tasks {
 	/** When the last task started or reached its first await, by this thread's clock. */
@@ -196,15 +156,14 @@ export class Tasks {
 		const { call } = task;
 		if (result instanceof Promise) {
 			this.#await(task, task.fence ? endOf(task, fn, result) : result, codec, microseconds);
-			if (this.#isLimited(fn)) this.#reportWaits(task);
 		} else if ((typeof result === "object" || typeof result === "string") && this.kept.take(call, result)) {
 			this.#await(task, this.kept.keep(task, result), codec, microseconds);
-			if (this.#isLimited(fn)) this.#reportWaits(task);
 		} else {
 			task.end();
 			this.#replies.ok(call, result, codec, microseconds);
 			return true;
 		}
+		if (this.#host.isDirect !== true && this.#isLimited(fn)) reportWaits(task, this.#sender);
 		return false;
 	}
 
@@ -271,14 +230,6 @@ export class Tasks {
 
 	#isLimited({ id, options }: RegisteredFunction): boolean {
 		return this.#tasks !== undefined || options.tasks !== undefined || this.#functions[id]?.tasks !== undefined;
-	}
-
-	#reportWaits(task: RunningTask): void {
-		task.waits ??= new TaskWaits();
-		task.waits.tellTo((isWaiting) => {
-			const event = isWaiting ? TaskEvent.rests : TaskEvent.goesOn;
-			if (!task.isOver) this.#sender.send(bareFrame(FrameKind.started, task.call, event));
-		});
 	}
 
 	#await(task: RunningTask, result: PromiseLike<unknown>, codec: ReplyCodec, microseconds: number): void {
@@ -349,6 +300,3 @@ export class Tasks {
 		return !task.aborted;
 	}
 }
-
-const promiseWithin = (task: RunningTask, result: PromiseLike<unknown>): Promise<unknown> =>
-	task.enter(() => Promise.resolve(result));

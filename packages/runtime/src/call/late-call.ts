@@ -81,7 +81,7 @@ export class LateCall implements Follower {
 			call.lostOn(node);
 			call.settleFailure(failure);
 		};
-		const timer = call.deadline === 0 ? undefined : atDeadline(call, this.#clock, () => fail(loss));
+		const timer = call.deadline === 0 ? undefined : atDeadline(call.deadline, this.#clock, () => fail(loss));
 		void asked.then((end) => {
 			timer?.cancel();
 			// The response took some time, so the end was at this time or before it.
@@ -98,7 +98,7 @@ export function inTime(call: SpawnedCall, clock: Clock, use: Use): Use {
 	const now = clock.now();
 	call.made ??= { at: now };
 	call.deadline ||= now + call.timeout;
-	const timer = atDeadline(call, clock, () => {
+	const timer = withOthers(call.deadline, clock, () => {
 		if (call.state !== "done") call.settleFailure(TOO_LATE);
 	});
 	return (address) => {
@@ -108,7 +108,40 @@ export function inTime(call: SpawnedCall, clock: Clock, use: Use): Use {
 	};
 }
 
-function atDeadline({ deadline }: SpawnedCall, clock: Clock, then: () => void): Timer {
+/** The calls whose deadlines are in the same millisecond. */
+interface SharedTimer {
+	readonly deadline: number;
+	readonly callbacks: Set<() => void>;
+	readonly timer: Timer;
+}
+
+const lastTimers = new WeakMap<Clock, SharedTimer>();
+
+/** Like `atDeadline`. The first message to each new actor waits, and a timer of its own would cost more than the rest of it. */
+function withOthers(deadline: number, clock: Clock, then: () => void): Timer {
+	let shared = lastTimers.get(clock);
+	if (shared?.deadline !== Math.ceil(deadline) || shared.callbacks.size === 0) {
+		const callbacks = new Set<() => void>();
+		const fire = (): void => {
+			for (const callback of callbacks) callback();
+			callbacks.clear();
+		};
+		shared = { deadline: Math.ceil(deadline), callbacks, timer: atDeadline(Math.ceil(deadline), clock, fire) };
+		lastTimers.set(clock, shared);
+	}
+	const { callbacks, timer } = shared;
+	callbacks.add(then);
+	return {
+		cancel() {
+			callbacks.delete(then);
+			if (callbacks.size > 0) return;
+			timer.cancel();
+			lastTimers.delete(clock);
+		},
+	};
+}
+
+function atDeadline(deadline: number, clock: Clock, then: () => void): Timer {
 	// A timer may fire slightly too early.
 	const look = (): void => {
 		if (clock.now() >= deadline) then();

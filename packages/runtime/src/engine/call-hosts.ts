@@ -60,7 +60,7 @@ export class CallHosts {
 				clock: this.#threads.callClock ?? this.#threads.clock,
 				node: node.name,
 				streams,
-				owner: { service, runtime: this.#runtime, accessOf },
+				owner: { service, runtime: this.#runtime, accessOf, threads: () => this.#threads.pool.threadsByKey() },
 				asksAtOnce: service.asksAtOnce,
 				find,
 			});

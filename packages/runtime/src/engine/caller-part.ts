@@ -43,9 +43,14 @@ export interface CallerPart {
 	readonly log: CallLog;
 	/** Makes the calls of tasks. */
 	readonly upcalls: Upcalls;
+	/** @internal True if the scheduler has nothing to decide about a call without options: this node takes it, and no other one is idle. */
+	mayKeepCalls(): boolean;
 	/** Called when something has changed about a node. Without a node, any node may have come or gone. */
 	onNodeChange(node?: NodeView): void;
 }
+
+/** If `node.maxCalls` is lower, the node counts every nested call. */
+const FEW_CALLS = 1_000_000;
 
 export function createCallerPart(
 	config: ResolvedConfig,
@@ -107,6 +112,8 @@ export function createCallerPart(
 		idleTimeout: config.limits.idleTimeout,
 		tenants: config.tenants,
 	});
+	const hasRules =
+		addedScores().length > 0 || Object.keys(config.tenants).length > 0 || config.node.maxCalls < FEW_CALLS;
 	return {
 		dispatcher,
 		log,
@@ -120,6 +127,11 @@ export function createCallerPart(
 			threads: () => countThreads(membership().view),
 			starved: new StarvedCalls(clock),
 		}),
+		mayKeepCalls: () =>
+			!(hasRules || isAvoided || here.self.draining || here.self.taints.length > 0) &&
+			membership()
+				.members()
+				.every(({ threads, running, suspended = 0 }) => threads === 0 || running - suspended >= threads),
 		onNodeChange(node) {
 			// All nodes are scanned only to find out whether the last such call has ended.
 			if (isAvoided || node === undefined || (node as ChangingNode).avoids) isAvoided = avoidsAny();

@@ -3,7 +3,7 @@
  * the stations are connected. It holds no state.
  */
 import type { Membership } from "@skein/cluster";
-import type { Clock, NodeChange, NodeDescription, PoolStats, SkeinError, ThreadState } from "@skein/kernel";
+import type { Clock, NodeChange, NodeDescription, PoolStats, SkeinError } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 import { formatTaint, sameTaint, validateRequirement, validateTaint } from "@skein/scheduler";
 import type { CallLog } from "../call/call-log.js";
@@ -31,8 +31,6 @@ export interface Engine {
 	readonly address: string;
 	readonly traffic: Environment["traffic"];
 	stats(): PoolStats;
-	/** @internal */
-	threadsByKey(): readonly (ThreadState | undefined)[];
 	/** Starts the threads, and loads the functions at these indexes of the node's table in each. */
 	warmUp(targets: readonly number[]): Promise<void>;
 	serviceMetrics(): RuntimeMetrics["services"];
@@ -75,6 +73,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		onUpcall: (origin, frame) => caller.upcalls.onFrame(origin, frame),
 		onOriginClosed: (origin) => caller.upcalls.onClosed(origin),
 		awaitsCalls: (origin) => caller.upcalls.awaitsCalls(origin),
+		mayKeepCalls: () => caller.mayKeepCalls(),
 		onChange: report.soon,
 		onLoad: report.later,
 		isBoundHere: ({ sink, call }) => sink === dispatcher && dispatcher.pending.get(call)?.plan.local === true,
@@ -90,6 +89,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 			owner.onEvent?.({ kind: "changed", node: description.name, reason });
 		}
 		introduction.described();
+		here.pool.reviewNested?.();
 		onNodeChange();
 	};
 	const cluster = createClusterPart(config, environment, {
@@ -133,7 +133,6 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		traffic: environment.traffic,
 		direct: caller.upcalls.direct,
 		stats: () => here.pool.stats(),
-		threadsByKey: () => here.pool.threadsByKey?.() ?? [],
 		warmUp: async (targets) => here.pool.warmUp?.(targets),
 		serviceMetrics: () => here.hosts?.services.metrics() ?? {},
 		serviceChecks: () => here.hosts?.services,

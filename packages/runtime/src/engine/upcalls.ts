@@ -23,6 +23,7 @@ import {
 	frameSequence,
 	frameTarget,
 	NO_BYTES,
+	NO_CALL,
 	type PoolCall,
 	readChunk,
 	SectionTag,
@@ -41,7 +42,7 @@ import { sectionsOf, withSections } from "../call/call-encoder.js";
 import type { CallLog } from "../call/call-log.js";
 import { type CallPlan, withStreams } from "../call/call-plan.js";
 import type { Dispatcher } from "../call/dispatcher.js";
-import { createGang, type Gang, type GangMember } from "../call/gang.js";
+import type { Gang } from "../call/gang.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { planWith } from "../call/prefer-copies.js";
 import { ChildCalls, RelayCall, type RelayOptions } from "../call/relay-call.js";
@@ -50,10 +51,10 @@ import type { MapList } from "../map/progress-list.js";
 import type { MapReport } from "../map/progress-reports.js";
 import { failedEnd } from "../stream/streamed-call.js";
 import type { DirectReport } from "../thread/direct-activity.js";
-import { OF_DIRECT_TASK } from "../thread/task-call.js";
 import { traceCall } from "../trace/open-tracing.js";
 import { findTrace } from "../trace/trace-runs.js";
 import { DirectReports } from "./direct-reports.js";
+import { RelayedCalls, RelayedGangs } from "./relayed-calls.js";
 import { type PlanFor, RelayedPlans } from "./relayed-plans.js";
 import { findHolder, type StarvedCalls } from "./starved-calls.js";
 
@@ -174,8 +175,9 @@ export class Upcalls {
 			// The thread knows how much time its task has left, and uses the same options as this node.
 			call.timeout = frameRemaining(view, start);
 			call.sequence = frameSequence(view, start);
-			if (maker === OF_DIRECT_TASK) call.isOfTask = true;
-			else if (parent !== undefined) {
+			// The parent may be a direct task, or may have returned while the call waited in its thread.
+			if (parent === undefined) call.isOfTask = maker !== NO_CALL;
+			else {
 				this.#adopt(parent, call);
 				call.isOfTask = !(parent as AdmittedCall).isServed;
 				if (to === undefined && call.entry.service === undefined) parent.hasSpawned = true;
@@ -242,62 +244,5 @@ export class Upcalls {
 		if (source === undefined)
 			throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `a thread requested function ${index}, which it had not declared`);
 		return learnFunction(source, this.#options.functions);
-	}
-}
-
-/**
- * The calls that tasks on this node's threads have made and that have not ended, by thread and by the id that the
- * thread gave them.
- */
-class RelayedCalls {
-	readonly #calls = new Map<UpcallOrigin, Map<number, RelayCall>>();
-
-	add(call: RelayCall): void {
-		let calls = this.#calls.get(call.origin);
-		if (calls === undefined) {
-			calls = new Map();
-			this.#calls.set(call.origin, calls);
-		}
-		calls.set(call.originCall, call);
-	}
-
-	/** Undefined if the call has ended. */
-	find(origin: UpcallOrigin, originCall: number): RelayCall | undefined {
-		return this.#calls.get(origin)?.get(originCall);
-	}
-
-	/** Returns all calls of a thread, as a copy, because calls may end while the caller goes through them. */
-	of(origin: UpcallOrigin): readonly RelayCall[] {
-		return [...(this.#calls.get(origin)?.values() ?? [])];
-	}
-
-	/** Removes a call that has ended. A later call with the same id stays. */
-	delete(call: RelayCall): void {
-		const calls = this.#calls.get(call.origin);
-		if (calls?.get(call.originCall) !== call) return;
-		calls.delete(call.originCall);
-		if (calls.size === 0) this.#calls.delete(call.origin);
-	}
-}
-
-/**
- * The gangs that tasks on this node's threads spawn. It finds the gang that each member belongs to.
- *
- * A thread sends the members of a gang one after the other, and nothing of another gang between them.
- */
-class RelayedGangs {
-	/** The last gang of each thread. */
-	readonly #gangs = new WeakMap<UpcallOrigin, { readonly first: number; readonly gang: Gang<OutgoingCall> }>();
-
-	/** @throws SKEIN_TASK_CANCELLED if the gang has failed before all its members came */
-	of(origin: UpcallOrigin, { first, size, strategy }: GangMember): Gang<OutgoingCall> {
-		const known = this.#gangs.get(origin);
-		if (known?.first !== first) {
-			const gang = createGang<OutgoingCall>(size, strategy);
-			this.#gangs.set(origin, { first, gang });
-			return gang;
-		}
-		if (!known.gang.isOver) return known.gang;
-		throw new SkeinError("SKEIN_TASK_CANCELLED", "the gang was abandoned before all of its members were spawned");
 	}
 }

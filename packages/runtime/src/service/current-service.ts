@@ -1,5 +1,5 @@
 /** What a function of a service can ask about the call that it answers on the node's main thread. */
-import { type ResourceAmounts, SkeinError } from "@skein/kernel";
+import { type ResourceAmounts, SkeinError, type ThreadState } from "@skein/kernel";
 import type { CallerAccess } from "@skein/node";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { ServiceOf } from "./node-service.js";
@@ -10,6 +10,7 @@ interface Served {
 	readonly runtime: unknown;
 	/** The caller's access rights under the node's rules. Undefined if everything is allowed. */
 	readonly accessOf: (call: number) => CallerAccess | undefined;
+	readonly threads: () => readonly (ThreadState | undefined)[];
 }
 
 /** Undefined outside the functions of services. */
@@ -30,6 +31,9 @@ export function currentService<S extends ServiceOf<never>>(): S {
  * Empty outside a service.
  */
 export const currentAmounts = (): ResourceAmounts => findCurrentTask()?.amounts ?? {};
+
+/** The worker threads of the node whose service is running, by the keys of their calls. Empty outside a service. */
+export const currentThreads = (): readonly (ThreadState | undefined)[] => findServed()?.threads() ?? [];
 
 const ANYBODY: CallerAccess = { checkCall() {}, checkPart() {}, mayUsePart: () => true };
 

@@ -114,6 +114,14 @@ export class DirectCall implements DirectRoute, DirectRequest, Delivery {
 		caller.receive(call, frame);
 	}
 
+	/** Called when the node has got the call, which has not started here. */
+	protected leave(): void {
+		this.#record!.route = undefined;
+		this.#record = undefined;
+		this.#input = undefined;
+		this.#host.activity.leaves();
+	}
+
 	#withdraw(isLate: boolean): void {
 		this.#input = undefined;
 		this.#host.activity.leaves();

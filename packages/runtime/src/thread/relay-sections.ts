@@ -1,6 +1,7 @@
-/** The sections of a call that a thread gives to its node. */
-import { encodeSection, SectionTag } from "@skein/kernel";
-import { contextSection } from "@skein/pool/thread";
+/** The sections of a call that a thread gives to its node, and the definition of its function. */
+import { encodeSection, type Frame, SectionTag, SkeinError } from "@skein/kernel";
+import { contextSection, encodeDefinition } from "@skein/pool/thread";
+import type { RegisteredFunction } from "@skein/registry";
 import { FOR_RUN } from "../call/call-encoder.js";
 import { type CallPlan, joinSections } from "../call/call-plan.js";
 import type { Gang, GangMember } from "../call/gang.js";
@@ -8,6 +9,13 @@ import type { OutgoingCall } from "../call/outgoing-call.js";
 import type { Copies } from "../call/prefer-copies.js";
 import type { RelayOptions } from "../call/relay-call.js";
 import { traceSection } from "../trace/open-tracing.js";
+
+/** @throws SKEIN_FUNCTION_UNKNOWN */
+export function definitionOf(entry: RegisteredFunction): Frame {
+	const { index, id, fullId = id, module, options, contract, serves, calls, isForeign } = entry;
+	if (module === undefined) throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `${id}: its module is not known`);
+	return encodeDefinition({ index, id: fullId, module, options, contract, serves, calls, isForeign });
+}
 
 export function sectionsOf(
 	call: OutgoingCall,

@@ -1,5 +1,5 @@
 /** What a thread records of each call that it has made, until the call has an outcome. */
-import { type Frame, NO_CALL } from "@skein/kernel";
+import { type Clock, type Frame, NO_CALL, SkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
@@ -24,6 +24,12 @@ export interface DirectRoute {
 	stop(reason: "abort" | "kill" | "deadline"): void;
 	/** Passes a frame of a stream to the task. */
 	send(frame: Frame): void;
+	/** The rest is for a call that the node may still get. Each of them clears the `route` of its record if the node has it. */
+	refresh?(): void;
+	/** From now on the node cannot take the call, which must be stopped next. */
+	pin?(): void;
+	/** Gives the call to the node unless it has started. */
+	relay?(): void;
 }
 
 export class TaskCall {
@@ -36,6 +42,7 @@ export class TaskCall {
 	resume: (() => void) | undefined;
 	/** Called with the first frame that the callee sends, or else at the end. */
 	onArrived: (() => void) | undefined = undefined;
+	#countedIn: { relayed: number } | undefined = undefined;
 	readonly #caller: CallSettler;
 
 	constructor(call: OutgoingCall, caller: CallSettler, resume: (() => void) | undefined) {
@@ -50,6 +57,12 @@ export class TaskCall {
 		this.parent = parent;
 		parent.children ??= new Set();
 		parent.children.add(this);
+	}
+
+	/** Counts the call there until it has ended. */
+	countIn(siblings: { relayed: number }): void {
+		siblings.relayed += 1;
+		this.#countedIn = siblings;
 	}
 
 	detach(): void {
@@ -70,5 +83,23 @@ export class TaskCall {
 	ended(): void {
 		this.detach();
 		this.resume?.();
+		if (this.#countedIn !== undefined) this.#countedIn.relayed -= 1;
+		this.#countedIn = undefined;
 	}
+}
+
+/** Returns false if the task has no time left or was aborted, or no node is left for the call. The call has then ended. */
+export function inherit(call: OutgoingCall, parent: RunningTask, clock: Clock): boolean {
+	if (parent.unschedulable !== undefined && call.to === undefined && !call.plan.local && !call.plan.waitForNodes) {
+		const error = new SkeinError("SKEIN_NODE_DRAINING", `${call.entry.id} cannot run: ${parent.unschedulable}`);
+		call.settleFailure({ kind: "unplaced", error });
+		return false;
+	}
+	// It was done in time. What continues after it, such as a timer or a search that others wait for, has no deadline.
+	if (parent.isOver && !parent.aborted) return true;
+	const left = parent.deadline === undefined ? Number.POSITIVE_INFINITY : parent.left(clock.now());
+	if (call.timeout === 0 || left < call.timeout) call.timeout = Number.isFinite(left) ? left : 0;
+	if (left > 0 && !parent.aborted) return true;
+	call.settleFailure({ kind: "cancelled", deadline: !parent.aborted });
+	return false;
 }

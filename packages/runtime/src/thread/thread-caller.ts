@@ -20,7 +20,6 @@ import {
 	frameCall,
 	frameKind,
 	NO_CALL,
-	SkeinError,
 	SLOT_MASK,
 	type StreamWindow,
 	setFrameOrigin,
@@ -29,7 +28,6 @@ import {
 import {
 	type ChannelServer,
 	contextSection,
-	encodeDefinition,
 	findCurrentTask,
 	type NestedCalls,
 	type RunningTask,
@@ -47,9 +45,10 @@ import { MapReports } from "../map/progress-reports.js";
 import { isTraced } from "../trace/open-tracing.js";
 import { DirectActivity } from "./direct-activity.js";
 import { DirectMessages } from "./direct-messages.js";
-import { sectionsOf } from "./relay-sections.js";
+import { LocalSpawns } from "./local-spawns.js";
+import { definitionOf, sectionsOf } from "./relay-sections.js";
 import { RunCall } from "./run-call.js";
-import { type CallSettler, OF_DIRECT_TASK, TaskCall } from "./task-call.js";
+import { type CallSettler, inherit, OF_DIRECT_TASK, TaskCall } from "./task-call.js";
 
 export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	readonly clock: Clock;
@@ -62,13 +61,14 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	readonly node: string | undefined;
 	readonly #pending: PendingCalls;
 	readonly #encoder: CallEncoder;
-	readonly #defined = new Set<number>();
+	readonly #defined: boolean[] = [];
 	/** By the slots of the pending calls. */
 	readonly #records: (TaskCall | undefined)[] = [];
 	readonly #ofRuns = new Map<OutgoingCall, RunCall>();
 	#server: ChannelServer | undefined;
 	#activity: DirectActivity | undefined;
 	#messages: DirectMessages | undefined;
+	#spawns: LocalSpawns | undefined;
 	#sequence = 0;
 
 	constructor(origin: number, streams: StreamWindow, clock: Clock = callClock, node?: string) {
@@ -95,24 +95,18 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 			server.send(withSections(frame, sectionsOf(call, undefined, undefined)));
 		};
 		this.#activity = activity;
-		this.#messages = new DirectMessages({
-			...server.direct,
-			caller: this,
-			activity,
-			clock,
-			node,
-			encode,
-			relay,
-			serveRing,
-		});
+		const host = { ...server.direct, caller: this, activity, clock };
+		this.#spawns = server.spawns && new LocalSpawns({ ...host, ...server.spawns }, host.inbox);
+		this.#messages = new DirectMessages({ ...host, node, encode, relay, serveRing });
 	}
 
 	start(call: OutgoingCall, args: readonly unknown[]): void {
 		this.#sequence += 1;
 		call.sequence = this.#sequence;
 		const parent = findCurrentTask();
-		if (parent !== undefined && !this.#inherit(call, parent)) return;
-		this.#define(call.entry);
+		if (parent !== undefined && !inherit(call, parent, this.clock)) return;
+		if (this.#defined[call.entry.index] !== true) this.#server!.send(definitionOf(call.entry));
+		this.#defined[call.entry.index] = true;
 		this.#pending.add(call);
 		const record = new TaskCall(call, this, parent?.direct === undefined ? waitWatch.begin?.() : undefined);
 		this.#records[call.call & SLOT_MASK] = record;
@@ -147,6 +141,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
 		setFrameOrigin(frame.view, frame.start, isOfDirect ? OF_DIRECT_TASK : maker);
 		call.relay();
+		const isSpawn = parent !== undefined && call.to === undefined && call.entry.service === undefined;
+		if (isSpawn && this.#spawns?.keeps(record, frame, parent, kindsWritten === before)) return;
 		this.#server!.send(frame);
 		if (call.extras.isKept) this.#sendControl(call, AbortMode.keep);
 	}
@@ -168,6 +164,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	onReply(frame: Frame): void {
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
+		this.#recordOf(call)!.route?.refresh?.();
 		if (call.state !== "done") this.receive(call, frame);
 		else if (frameKind(frame.view, frame.start) < FrameKind.items) this.#remove(call);
 	}
@@ -230,22 +227,6 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		};
 	}
 
-	/** Returns false if the task has no time left or was aborted, or no node is left for the call. The call has then ended. */
-	#inherit(call: OutgoingCall, parent: RunningTask): boolean {
-		if (parent.unschedulable !== undefined && call.to === undefined && !call.plan.local && !call.plan.waitForNodes) {
-			const error = new SkeinError("SKEIN_NODE_DRAINING", `${call.entry.id} cannot run: ${parent.unschedulable}`);
-			call.settleFailure({ kind: "unplaced", error });
-			return false;
-		}
-		// It was done in time. What continues after it, such as a timer or a search that others wait for, has no deadline.
-		if (parent.isOver && !parent.aborted) return true;
-		const left = parent.left(this.clock.now());
-		if (call.timeout === 0 || left < call.timeout) call.timeout = Number.isFinite(left) ? left : 0;
-		if (left > 0 && !parent.aborted) return true;
-		call.settleFailure({ kind: "cancelled", deadline: !parent.aborted });
-		return false;
-	}
-
 	/** Undefined if the call is not pending. */
 	#recordOf(call: OutgoingCall): TaskCall | undefined {
 		const record = this.#records[call.call & SLOT_MASK];
@@ -254,6 +235,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	#stop(call: OutgoingCall, how: "abort" | "kill"): void {
 		call.abortAsked = true;
+		this.#recordOf(call)?.route?.pin?.();
 		const route = this.#recordOf(call)?.route;
 		// A call that waits for its arguments was never sent.
 		if (call.isUnplaced) call.settleFailure({ kind: "cancelled", deadline: false });
@@ -264,6 +246,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	/** The call keeps its id until the node has replied, so that this reply cannot reach a later call. */
 	#expire(call: OutgoingCall): void {
 		const record = this.#recordOf(call)!;
+		record.route?.pin?.();
 		if (record.route !== undefined) return void record.route.stop("deadline");
 		this.#sendControl(call, AbortMode.abort);
 		record.ended();
@@ -290,19 +273,11 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#ofRuns.delete(call);
 	}
 
-	/** Does nothing unless the node has the call. */
+	/** Does nothing unless the node has the call, or can still get it. */
 	#sendControl(call: OutgoingCall, mode: AbortMode): void {
 		const record = this.#recordOf(call);
+		record?.route?.relay?.();
 		if (record !== undefined && record.route === undefined)
 			this.#server!.send(bareFrame(FrameKind.abort, call.call, mode));
-	}
-
-	#define(entry: RegisteredFunction): void {
-		if (this.#defined.has(entry.index)) return;
-		if (entry.module === undefined)
-			throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `${entry.id}: its module is not known`);
-		const { index, id, fullId = id, module, options, contract, serves, calls, isForeign } = entry;
-		this.#server!.send(encodeDefinition({ index, id: fullId, module, options, contract, serves, calls, isForeign }));
-		this.#defined.add(index);
 	}
 }

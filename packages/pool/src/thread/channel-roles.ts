@@ -1,0 +1,40 @@
+/** What the end of a channel and the caller of its thread need from each other. */
+import type { Frame } from "@skein/kernel";
+import type { LaneOpening } from "../channel-messages.js";
+import type { FrameSender } from "../frame-sender.js";
+import { CallSlots } from "../ring/call-slots.js";
+import type { DirectInbox } from "./direct-inbox.js";
+import type { DirectTasks } from "./direct-tasks.js";
+
+export interface ChannelServer {
+	/** Sends a frame of a nested call to the node. */
+	send(frame: Frame): void;
+	/** Absent if no nested call may stay in the thread. */
+	readonly spawns?: SpawnPort | undefined;
+	/** Absent if all calls of tasks go through the node. */
+	readonly direct?: { readonly tasks: DirectTasks; readonly inbox: DirectInbox } | undefined;
+}
+
+export interface NestedCalls {
+	/** Called with each reply to a nested call. */
+	onReply(frame: Frame): void;
+	/** Called before a task sends a frame to the node. */
+	beforeReply?(): void;
+}
+
+/** For the nested calls that stay in a thread. */
+export interface SpawnPort {
+	readonly slots: CallSlots;
+	readonly isOwnThread: boolean;
+	readonly sender: Pick<FrameSender, "send" | "nudge" | "blocked">;
+	/** Handles the aborts and replies that have arrived. */
+	poll(): void;
+}
+
+/** Returns undefined with `pool.tasks`, because only the node counts tasks. */
+export const openSpawnPort = (
+	{ slots, tasks, isOwnThread = false }: LaneOpening,
+	sender: FrameSender,
+	poll: () => void,
+): SpawnPort | undefined =>
+	slots === undefined || tasks !== undefined ? undefined : { slots: new CallSlots(slots), isOwnThread, sender, poll };

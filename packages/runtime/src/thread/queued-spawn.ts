@@ -1,0 +1,91 @@
+/** A nested call that waits in the thread that has made it. Until it starts, the node may take it at any moment (`CallSlots`). */
+import { type Frame, setFrameOrigin, setFrameRemaining } from "@skein/kernel";
+import { remainingUntil, type SpawnPort } from "@skein/pool/thread";
+import { DirectCall, type DirectHost } from "./direct-call.js";
+import type { Siblings } from "./spawn-order.js";
+import type { TaskCall } from "./task-call.js";
+
+export interface SpawnHost extends DirectHost, SpawnPort {}
+
+export class QueuedSpawn extends DirectCall {
+	sibling: QueuedSpawn | undefined = undefined;
+	/** The calls of its task. Undefined until that has spawned one. */
+	children: Siblings<QueuedSpawn> | undefined = undefined;
+	readonly record: TaskCall;
+	readonly #host: SpawnHost;
+	readonly #siblings: Siblings<QueuedSpawn>;
+	readonly #frame: Frame;
+	/** -1 once the call has left it. */
+	#slot: number;
+
+	constructor(host: SpawnHost, record: TaskCall, slot: number, siblings: Siblings<QueuedSpawn>) {
+		const frame = host.slots.frameAt(slot);
+		super(host, record, record.call.entry, frame);
+		this.record = record;
+		this.#host = host;
+		this.#frame = frame;
+		this.#slot = slot;
+		this.#siblings = siblings;
+	}
+
+	/** Starts the call, unless it has left the queue. */
+	override deliver(): void {
+		const slot = this.#claim();
+		if (slot < 0) return;
+		const { caller, slots } = this.#host;
+		setFrameOrigin(this.#frame.view, this.#frame.start, caller.origin);
+		super.deliver();
+		slots.free(slot);
+	}
+
+	/** If the call still waits here, it is sent to the node with all such calls of its task, so that they keep their order. */
+	relay(): void {
+		if (this.#slot >= 0) relayAll(this.#siblings);
+	}
+
+	/** Like `relay`, for a call that has been removed from the front of its siblings. */
+	relayFirst(): void {
+		if (this.#slot < 0) return;
+		this.relayAlone();
+		relayAll(this.#siblings);
+	}
+
+	relayAlone(): void {
+		const slot = this.#claim();
+		if (slot < 0) return;
+		this.#host.sender.send(this.#frame);
+		this.#host.slots.free(slot);
+		this.record.countIn(this.#siblings);
+		this.leave();
+	}
+
+	/** Makes the route final, for a call that is about to be stopped. */
+	pin(): void {
+		const slot = this.#claim();
+		if (slot >= 0) this.#host.slots.free(slot);
+	}
+
+	refresh(): void {
+		if (this.#slot >= 0 && this.#host.slots.isTaken(this.#slot)) this.#claim();
+	}
+
+	/** Returns the slot, which must be freed, or -1 if the call no longer waits here. */
+	#claim(): number {
+		const slot = this.#slot;
+		if (slot < 0) return slot;
+		const { slots, clock } = this.#host;
+		this.#slot = -1;
+		if (!slots.claim(slot)) {
+			slots.free(slot);
+			this.leave();
+			return -1;
+		}
+		const { deadline } = this.record.call;
+		if (deadline !== 0) setFrameRemaining(this.#frame.view, this.#frame.start, remainingUntil(deadline, clock.now()));
+		return slot;
+	}
+}
+
+export function relayAll({ first }: Siblings<QueuedSpawn>): void {
+	for (let call = first; call !== undefined; call = call.sibling) call.relayAlone();
+}
