@@ -135,6 +135,15 @@ function listen(requests: Requests, target: [actor: string, key: string], { buff
 		settle();
 	});
 	const events = Object.assign(inbox.iterator, { ready, dropped: 0 });
+	const miss = (count: number): void => {
+		events.dropped += count;
+		if (count) queueMicrotask(() => onGap?.(count));
+	};
+	let trimming: unknown;
+	const trim = (): void => {
+		trimming = undefined;
+		miss(inbox.trim(buffer));
+	};
 	const handle = requests.add({
 		resumes: true,
 		message: (id) => ["listen", id, ...target, position],
@@ -144,12 +153,12 @@ function listen(requests: Requests, target: [actor: string, key: string], { buff
 		},
 		receive(message) {
 			if (message[0] !== "events") return;
-			for (const value of message[3].map(fromWire)) inbox.push(value);
+			const values = message[3].map(fromWire);
+			miss(message[2]);
+			// The reader gets its turn first, so a fast one loses nothing of a large burst.
+			for (const value of values) if (inbox.push(value) > buffer && !trimming) trimming = setTimeout(trim);
 			position = message[1];
 			settle();
-			const missed = message[2] + inbox.values.splice(0, inbox.values.length - buffer).length;
-			events.dropped += missed;
-			if (missed) queueMicrotask(() => onGap?.(missed));
 		},
 	});
 	return events;

@@ -1,9 +1,11 @@
 /** Buffers the values of a stream or a subscription for its async iterator. */
 
 export interface Inbox {
-	readonly values: unknown[];
 	readonly iterator: AsyncIterableIterator<unknown>;
-	push(value: unknown): void;
+	/** Returns how many values are unread. */
+	push(value: unknown): number;
+	/** Drops all but the newest `max` values, and returns how many. */
+	trim(max: number): number;
 	/** The iterator ends after the buffered values. It throws the error once, if there is one. */
 	end(error?: Error, value?: unknown): void;
 }
@@ -13,12 +15,15 @@ export interface Inbox {
  * @param onRead called for each value that the reader takes
  */
 export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
-	const values: unknown[] = [];
+	// `shift` would take linear time after a large burst.
+	const values = new Map<number, unknown>();
+	let first = 0;
 	const readers: ((result: IteratorResult<unknown> | Promise<never>) => void)[] = [];
 	let ending: [error?: Error | undefined, value?: unknown] | undefined;
 	const deliver = (): void => {
-		while (readers.length && values.length) {
-			readers.shift()!({ done: false, value: values.shift() });
+		while (readers.length && values.size) {
+			readers.shift()!({ done: false, value: values.get(first) });
+			values.delete(first++);
 			onRead?.();
 		}
 		while (readers.length && ending) {
@@ -35,7 +40,7 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 				deliver();
 			}),
 		async return(value) {
-			values.length = 0;
+			values.clear();
 			ending = [];
 			deliver();
 			onReturn();
@@ -43,11 +48,16 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 		},
 	};
 	return {
-		values,
 		iterator,
 		push(value) {
-			values.push(value);
+			values.set(first + values.size, value);
 			deliver();
+			return values.size;
+		},
+		trim(max) {
+			const before = first;
+			while (values.size > Math.max(max, 0)) values.delete(first++);
+			return first - before;
 		},
 		end(error, value) {
 			ending ??= [error, value];

@@ -215,7 +215,7 @@ export class Requests {
 			if (this.#maxMessage) this.#connection!.authenticate();
 			this.#maxMessage = 0;
 			this.#enqueue(entry);
-		} else if (entry.resumes && entry.isEstablished && (problem.retryable || problem.status === 503)) {
+		} else if (entry.resumes && entry.isEstablished && (problem.retryable || problem.status! >= 503)) {
 			this.#detach(entry);
 			entry.timer = setTimeout(() => this.#enqueue(entry), backoff(entry.failures++));
 		} else this.#remove(entry, problem);

@@ -136,20 +136,25 @@ it("does not retry a method that has thrown a 401 itself", async () => {
 	expect(await thrown).toMatchObject({ status: 401 });
 });
 
-it("continues a run's stream after a retryable error, and ends it at a refusal", async () => {
-	const items = open().client.run("r").stream({ from: 4 });
-	const socket = await accept();
-	socket.reply(["stream", 1], ["item", 1, { offset: 4 }], ["error", 1, { detail: "lost", retryable: true }]);
-	await vi.advanceTimersToNextTimerAsync();
-	expect(socket.sent.at(-1)).toEqual(["run-stream", 2, "r", 5]);
-	socket.reply(["error", 2, REFUSED]);
-	expect((await items.next()).value).toEqual({ offset: 4 });
-	await expect(items.next()).rejects.toThrow("refused");
-});
+it.each([{ retryable: true }, { status: 504 }])(
+	"continues a run's stream after %o, but not after a refusal",
+	async (problem) => {
+		const items = open().client.run("r").stream({ from: 4 });
+		const socket = await accept();
+		socket.reply(["stream", 1], ["item", 1, { offset: 4 }], ["error", 1, { detail: "lost", ...problem }]);
+		await vi.advanceTimersToNextTimerAsync();
+		expect(socket.sent.at(-1)).toEqual(["run-stream", 2, "r", 5]);
+		socket.reply(["error", 2, REFUSED]);
+		expect((await items.next()).value).toEqual({ offset: 4 });
+		await expect(items.next()).rejects.toThrow("refused");
+	},
+);
 
-it("drops the oldest unread events, and counts them", async () => {
+it("drops and counts the oldest unread events, after the reader has had its turn", async () => {
 	const events = open().client.events("Room", "a", { buffer: 2 });
-	(await accept()).reply(["select", 1], ["events", "p", 0, [1, 2, 3]]);
+	(await accept()).reply(["select", 1], ["events", "p", 0, [0, 1, 2, 3]]);
+	expect((await events.next()).value).toBe(0);
+	await vi.advanceTimersToNextTimerAsync();
 	expect([(await events.next()).value, events.dropped]).toEqual([2, 1]);
 });
 

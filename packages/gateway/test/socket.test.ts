@@ -223,6 +223,29 @@ it("drops clients that send no hello, or do not answer heartbeats", async () => 
 	}
 });
 
+it.each([
+	["valid", '["result",2,[]]'],
+	["expired", '["closing",1]'],
+])("keeps a connection for over a minute only if a request was allowed: %s token", async (token, last) => {
+	const { url, clock, sockets } = await serve();
+	const { socket, ask, read } = await dial(url, `["hello",1,"${token}",null]`);
+	await ask('["method",1,"Room","a","[]",[]]');
+	for (let heartbeats = 0; heartbeats < 4; heartbeats += 1) {
+		socket.send('["pong"]');
+		await once(sockets[0]!, "data");
+		clock.advance(15_000);
+		await read();
+	}
+	expect(await ask('["method",2,"Room","a","[]",[]]')).toBe(last);
+});
+
+it("closes a connection after many refusals", async () => {
+	const { ask } = await dial((await serve()).url, '["hello",1,"expired",null]');
+	const listen = (id: number) => ask(`["listen",${id},"Room","a",null]`);
+	for (const _ of [1, 2]) await Promise.all(Array.from({ length: 125 }, (_, id) => listen(id)));
+	expect(await listen(0)).toBe('["closing",251]');
+});
+
 it("stops reading from a client that exceeds its rate, and loses nothing", async () => {
 	const { room, clock, sockets } = await serve({ messagesPerSecond: 1 });
 	await room["[]"]();

@@ -33,6 +33,9 @@ interface Upgraded {
 /** Below the idle timeouts of common proxies. */
 const HEARTBEAT_MS = 15_000;
 const MAX_MISSED_HEARTBEATS = 2;
+/** `authorize` is asked only for requests, so without these a stranger could keep a connection, or try tokens on it for ever. */
+const MAX_UNSERVED_HEARTBEATS = 4;
+const MAX_REFUSALS = 250;
 /** How long a client has to read its last messages and to confirm the close. */
 const CLOSE_TIMEOUT_MS = 4_000;
 /** Close codes of RFC 6455. */
@@ -49,6 +52,7 @@ export class SocketConnection {
 	#timer: Timer;
 	#bytesRead = 0;
 	#missedHeartbeats = 0;
+	#unservedHeartbeats = 0;
 	/** When the messages so far would have ended, had they come at the allowed rate. */
 	#paidUntil = Number.NEGATIVE_INFINITY;
 
@@ -72,7 +76,7 @@ export class SocketConnection {
 
 	/** Lets the calls finish, and then closes. Streams and subscriptions may be endless, so it does not wait for them. */
 	drain(): void {
-		if (this.#state === "closed") return;
+		if (this.#state === "closed" || this.#state === "draining") return;
 		this.#state = "draining";
 		this.#writer.send("closing", this.#accepted);
 		this.#requests.afterCalls(() => this.#close(GOING_AWAY));
@@ -106,6 +110,7 @@ export class SocketConnection {
 		} else if (message[0] !== "hello" && this.#state === "open") {
 			this.#requests.start(message, length);
 			this.#accepted += 1;
+			if (this.#requests.refusals >= MAX_REFUSALS) this.drain();
 		} else throw violation("a client must send `hello` and wait for `welcome`");
 	}
 
@@ -148,6 +153,7 @@ export class SocketConnection {
 		}
 		this.#writer.send("ping");
 		this.#timer = this.#options.clock.schedule(HEARTBEAT_MS, () => this.#heartbeat());
+		if (!this.#requests.hasServed && ++this.#unservedHeartbeats >= MAX_UNSERVED_HEARTBEATS) this.drain();
 	}
 
 	#close(code: number): void {

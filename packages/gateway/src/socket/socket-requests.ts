@@ -6,7 +6,7 @@
  * S3  results, items and replays wait for the network. Only live events cannot, and may get a client dropped.
  */
 import { type ClientRequest, MAX_IN_FLIGHT, STREAM_WINDOW, toWire } from "@skein/client/protocol";
-import { SkeinError } from "@skein/kernel";
+import { isSkeinError, SkeinError } from "@skein/kernel";
 import { NO_CONTEXT } from "../call-context.js";
 import type { Callable } from "../exposed-functions.js";
 import type { CallLimits } from "../http/call-limits.js";
@@ -39,6 +39,10 @@ interface OpenRequest {
 const MAX_BUSY = 2 * MAX_IN_FLIGHT;
 
 export class SocketRequests {
+	/** Whether any request has been allowed. */
+	hasServed = false;
+	/** How many requests had credentials that were refused. */
+	refusals = 0;
 	readonly #writer: SocketWriter;
 	readonly #access: SocketAccess;
 	readonly #options: RequestOptions;
@@ -139,13 +143,19 @@ export class SocketRequests {
 		let result: unknown;
 		try {
 			result = await work();
+			this.hasServed = true;
 		} finally {
 			this.#options.limits.leave();
 		}
 		if (!request.isSubscription) await this.#send(request, "result", result);
 	}
 
+<<<<<<< HEAD
 	#call(request: OpenRequest, fn: Callable, args: unknown[]): unknown {
+=======
+	#call(request: OpenRequest, fn: ExposedFunction, args: unknown[]): unknown {
+		this.hasServed = true;
+>>>>>>> 52f6e839 (Close the WebSockets of strangers, and keep large bursts of events)
 		if (fn.result.kind === "stream") {
 			this.#subscribe(request);
 			const stream = fn.stream(args, NO_CONTEXT);
@@ -208,6 +218,7 @@ export class SocketRequests {
 				`this connection has ${maxSubscriptions} subscriptions and streams, which is the limit (gateway.maxSubscriptions)`,
 			);
 		this.#subscriptions += 1;
+		this.hasServed = true;
 		request.isSubscription = true;
 	}
 
@@ -219,6 +230,7 @@ export class SocketRequests {
 	}
 
 	#fail(request: OpenRequest, error: unknown): void {
+		if (isSkeinError(error, "SKEIN_GATEWAY_ACCESS")) this.refusals += 1;
 		if (!request.hasEnded)
 			this.#writer.send("error", request.id, { ...problemOf(error), mayHaveRun: request.hasStarted === true });
 		this.#end(request);
