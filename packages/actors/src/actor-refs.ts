@@ -225,14 +225,25 @@ export class RemoteActor implements AddressFinder, Receiver {
 	}
 }
 
-const remotes = new WeakMap<object, RemoteActor>();
+/** Reads the `RemoteActor` through the proxy. A `WeakMap` would make short-lived references expensive to collect. */
+const REMOTE = Symbol("skein.remote");
 
 /** This class distinguishes a reference from plain data when it is sent. */
-class Reference {}
+class Reference {
+	readonly #remote: RemoteActor;
+
+	constructor(remote: RemoteActor) {
+		this.#remote = remote;
+	}
+
+	get [REMOTE](): RemoteActor {
+		return this.#remote;
+	}
+}
 
 /** @param members what the reference has in addition to the methods */
 export function createRef<T>(remote: RemoteActor, members: object = {}): ActorRef<T> {
-	const ref = createMethods(Object.assign(new Reference(), members), (method) => {
+	const ref = createMethods(Object.assign(new Reference(remote), members), (method) => {
 		const typed = remote.entryOf(method);
 		if (remote.isStream(method)) {
 			const entry = typed as (head: ActorHead, ...args: unknown[]) => AsyncIterable<unknown, unknown, never>;
@@ -249,7 +260,6 @@ export function createRef<T>(remote: RemoteActor, members: object = {}): ActorRe
 				...args,
 			);
 	});
-	remotes.set(ref, remote);
 	return ref as ActorRef<T>;
 }
 
@@ -280,7 +290,7 @@ class Methods implements ProxyHandler<object> {
 
 	get(own: object, name: string | symbol): unknown {
 		if (this.#made !== undefined && Object.hasOwn(this.#made, name)) return this.#made[name as string];
-		if (Object.hasOwn(own, name)) return Reflect.get(own, name);
+		if (name === REMOTE || Object.hasOwn(own, name)) return Reflect.get(own, name);
 		if (typeof name !== "string" || NO_METHODS.has(name)) return undefined;
 		this.#made ??= {};
 		const method = this.#make(name);
@@ -290,7 +300,7 @@ class Methods implements ProxyHandler<object> {
 }
 
 export const findRemote = (value: unknown): RemoteActor | undefined =>
-	typeof value === "object" && value !== null ? remotes.get(value) : undefined;
+	value instanceof Reference ? value[REMOTE] : undefined;
 
 /** @throws SKEIN_ACTOR_GONE for a value that is not a reference */
 export function remoteOf(ref: object): RemoteActor {

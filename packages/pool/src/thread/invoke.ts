@@ -1,4 +1,5 @@
 /** Calls the function of a task, with the streams and the output that its frame asks for. */
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { boundReading, completeValue, takeLate } from "@skein/codec";
 import {
 	type Clock,
@@ -39,6 +40,22 @@ export function invoke(task: RunningTask, entry: Pick<RegisteredFunction, "fn" |
 	if (enterLate !== undefined) return enterLate(args[0], whole);
 	task.reading = whole;
 	return whole.then((all) => (task.aborted ? undefined : task.enter(() => fn.apply(owner, all))));
+}
+
+/**
+ * Returns `invoke` inside the task's context. From Node 24 on, `run` copies a `Map` on the way in and again on the way out. To enter a
+ * scope instead saves most of that. With the older implementation, the task would remain in that scope.
+ * @param isFromHere true if every task may start from the async context that is current now
+ */
+export function createInvoker(isFromHere: boolean): typeof invoke {
+	if (!isFromHere || "_propagate" in AsyncLocalStorage.prototype)
+		return (task, entry, args) => currentTaskStore.run(task, invoke, task, entry, args);
+	const scope = new AsyncResource("skein.direct");
+	const enter: typeof invoke = (task, entry, args) => {
+		currentTaskStore.enterWith(task);
+		return invoke(task, entry, args);
+	};
+	return (task, entry, args) => scope.runInAsyncScope(enter, undefined, task, entry, args);
 }
 
 export interface StreamEnd {

@@ -81,9 +81,9 @@ export class RunningTask implements CurrentTask {
 	/** Set for clean-up on a stopping node that has no other: why calls that need the scheduler fail. Successors have it, too. */
 	declare unschedulable: string | undefined;
 	/** Set while the task of a direct call runs. */
-	declare direct: DirectOrigin<RunningTask> | undefined;
+	direct: DirectOrigin<RunningTask> | undefined = undefined;
 	/** Those of its calls in flight that the node would not abort with it. */
-	declare children: Set<{ abort(): void }> | undefined;
+	children: { position: number; abort(): void }[] | undefined = undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
 	amounts: ResourceAmounts = NOTHING;
 	/** Gets errors that the task causes after it has ended. Undefined if nobody wants them. */
@@ -309,7 +309,7 @@ export class RunningTask implements CurrentTask {
 	end(): void {
 		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;
-		if (this.direct !== undefined) this.direct = undefined;
+		this.direct = undefined;
 		this.ended?.();
 		if (this.outputs !== undefined) for (const memory of this.outputs.splice(0)) memory.release();
 		this.#reporter?.end();
@@ -344,7 +344,7 @@ export class RunningTask implements CurrentTask {
 		this.#controller?.abort(reason());
 		this.interrupted?.();
 		this.streams?.abort();
-		if (!this.isOver) for (const child of this.children ?? []) child.abort();
+		if (!this.isOver) for (const child of this.children?.slice() ?? []) child.abort();
 		this.heir?.stopping?.();
 		this.programs?.stop();
 		if (this.isOver) this.programs?.kill();

@@ -28,13 +28,14 @@ import {
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
-import { invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
+import { createInvoker, invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask } from "./running-task.js";
 import type { DirectOrigin, TaskHost } from "./task-host.js";
 import { type MeasuredTasks, TaskMemory } from "./task-memory.js";
 import { endOf, reportWaits } from "./task-waits.js";
+import { TasksBySlot } from "./tasks-by-slot.js";
 import type { PlainCall, TasksOptions } from "./tasks-options.js";
 
 export class Tasks {
@@ -55,7 +56,8 @@ export class Tasks {
 	readonly #sender: ReplySender;
 	readonly #hold: ReplyHold;
 	readonly #replies: ReplyWriter;
-	readonly #running = new Map<number, RunningTask>();
+	readonly #running: Map<number, RunningTask> | TasksBySlot;
+	readonly #invokePlain: typeof invoke;
 	readonly #estimate = new WorkEstimate(UNKNOWN_WORK);
 
 	constructor({ node, streams, clock, sender, hold, owner, asksAtOnce = false, ...rest }: TasksOptions) {
@@ -72,6 +74,8 @@ export class Tasks {
 		this.#host = { node, origin, clock, owner, asksAtOnce, isDirect, localValues, send, fail, suspend, countLeft };
 		this.#readsInside = owner !== undefined || rest.isOwnThread === true;
 		this.#streamEnd = { window: streams, clock, send };
+		this.#running = isDirect ? new TasksBySlot() : new Map();
+		this.#invokePlain = createInvoker(isDirect === true && !this.#readsInside);
 		this.#sender = sender;
 		this.#hold = hold;
 		this.#replies = new ReplyWriter(sender);
@@ -131,7 +135,7 @@ export class Tasks {
 		task.direct = direct;
 		let result: unknown;
 		try {
-			result = currentTaskStore.run(task, invoke, task, fn, args);
+			result = this.#invokePlain(task, fn, args);
 			if (isThenable(result) && !(result instanceof Promise)) result = promiseWithin(task, result);
 		} catch (error) {
 			return void this.#threw(task, error, since);

@@ -12,6 +12,7 @@ import { type Delivery, type DirectInbox, type RunningTask, SLOT_WORD } from "@s
 import { findFunctionById } from "@skein/registry";
 import type { CallPlan } from "../call/call-plan.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
+import { arePlain } from "./direct-call.js";
 import { QueuedSpawn, relayAll, type SpawnHost } from "./queued-spawn.js";
 import { Siblings, SpawnOrder } from "./spawn-order.js";
 import type { TaskCall } from "./task-call.js";
@@ -53,21 +54,22 @@ export class LocalSpawns implements Delivery {
 
 	/**
 	 * Gets each call that the scheduler would place, with its frame for the node. Returns false if that has to be sent.
-	 * @param isAllowed false if the caller knows that already
+	 * @param args undefined if there are handles among them, which the node has to see
 	 */
-	keeps(record: TaskCall, frame: Frame, parent: RunningTask, isAllowed: boolean): boolean {
+	keeps(record: TaskCall, frame: Frame, parent: RunningTask, args: readonly unknown[] | undefined): boolean {
 		const siblings = this.#siblingsOf(parent);
 		const isOfRun = parent.fence !== undefined || parent.isForRun === true;
 		const mayStay =
-			isAllowed && !isOfRun && this.#qualifies(record.call, frame) && siblings.relayed === 0 && this.#isOpen;
+			args !== undefined && !isOfRun && this.#qualifies(record.call, frame) && siblings.relayed === 0 && this.#isOpen;
 		const slot = mayStay ? this.#host.slots.put(frame, record.call.deadline) : -1;
 		if (slot < 0) {
 			if (siblings.relayed === 0) relayAll(siblings);
 			record.countIn(siblings);
 			return false;
 		}
-		this.#order.push(siblings, new QueuedSpawn(this.#host, record, slot, siblings));
-		if (record.parent === undefined) record.attach(parent);
+		const plain = arePlain(record.call, args!, 0) ? args : undefined;
+		this.#order.push(siblings, new QueuedSpawn(this.#host, record, { slot, siblings, plain }));
+		record.attach(parent);
 		if (!this.#isBusy) {
 			this.#setBusy(true);
 			this.#inbox.push(this);

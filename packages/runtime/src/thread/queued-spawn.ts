@@ -7,6 +7,13 @@ import type { TaskCall } from "./task-call.js";
 
 export interface SpawnHost extends DirectHost, SpawnPort {}
 
+interface QueuePlace {
+	readonly slot: number;
+	readonly siblings: Siblings<QueuedSpawn>;
+	/** The arguments, if the task can get them without decoding the frame. */
+	readonly plain: readonly unknown[] | undefined;
+}
+
 export class QueuedSpawn extends DirectCall {
 	sibling: QueuedSpawn | undefined = undefined;
 	/** The calls of its task. Undefined until that has spawned one. */
@@ -18,9 +25,9 @@ export class QueuedSpawn extends DirectCall {
 	/** -1 once the call has left it. */
 	#slot: number;
 
-	constructor(host: SpawnHost, record: TaskCall, slot: number, siblings: Siblings<QueuedSpawn>) {
+	constructor(host: SpawnHost, record: TaskCall, { slot, siblings, plain }: QueuePlace) {
 		const frame = host.slots.frameAt(slot);
-		super(host, record, record.call.entry, frame);
+		super(host, record, record.call.entry, plain ?? frame);
 		this.record = record;
 		this.#host = host;
 		this.#frame = frame;

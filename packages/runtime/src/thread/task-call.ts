@@ -36,6 +36,8 @@ export class TaskCall {
 	readonly call: OutgoingCall;
 	/** Set if this thread, and not the node, has to abort the call together with the task that has made it. */
 	parent: RunningTask | undefined = undefined;
+	/** Its index among the `children` of that task. */
+	position = 0;
 	/** Undefined if the node has the call. */
 	route: DirectRoute | undefined = undefined;
 	/** Tells the task that it no longer waits for this call. */
@@ -53,10 +55,10 @@ export class TaskCall {
 
 	/** From now on the call is aborted with this task. */
 	attach(parent: RunningTask | undefined): void {
-		if (parent === undefined || parent.isOver || this.call.extras.detached) return;
+		if (parent === undefined || parent.isOver || this.parent !== undefined || this.call.extras.detached) return;
 		this.parent = parent;
-		parent.children ??= new Set();
-		parent.children.add(this);
+		parent.children ??= [];
+		this.position = parent.children.push(this) - 1;
 	}
 
 	/** Counts the call there until it has ended. */
@@ -66,12 +68,16 @@ export class TaskCall {
 	}
 
 	detach(): void {
-		this.parent?.children?.delete(this);
+		if (this.parent === undefined) return;
+		const siblings = this.parent.children!;
+		const last = siblings.pop()!;
+		last.position = this.position;
+		if (last !== this) siblings[this.position] = last;
 		this.parent = undefined;
 	}
 
 	abort(): void {
-		if (!this.call.abortAsked) this.#caller.abort(this.call);
+		if (this.parent !== undefined && !this.call.abortAsked) this.#caller.abort(this.call);
 	}
 
 	arrived(): void {

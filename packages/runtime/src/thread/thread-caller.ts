@@ -142,7 +142,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		setFrameOrigin(frame.view, frame.start, isOfDirect ? OF_DIRECT_TASK : maker);
 		call.relay();
 		const isSpawn = parent !== undefined && call.to === undefined && call.entry.service === undefined;
-		if (isSpawn && this.#spawns?.keeps(record, frame, parent, kindsWritten === before)) return;
+		if (isSpawn && this.#spawns?.keeps(record, frame, parent, kindsWritten === before ? args : undefined)) return;
 		this.#server!.send(frame);
 		if (call.extras.isKept) this.#sendControl(call, AbortMode.keep);
 	}
