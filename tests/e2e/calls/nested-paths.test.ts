@@ -25,7 +25,7 @@ describe.each([
 		["report errors and unsendable results", "errors", ["RangeError: no", "SKEIN_CODEC_UNSENDABLE"]],
 		["have the ids of their handles", "ids", true],
 		["start in order, also when some need the node", "order", 1_107],
-		["never run if they are aborted at once", "abortBeforeStart", [CANCELLED, direct ? false : expect.anything()]],
+		["never run if they are aborted at once", "abortBeforeStart", [CANCELLED, false]],
 		["are aborted with their parent, unless they are detached", "abortTree", [CANCELLED, CANCELLED, "survives"]],
 		["continue when their parent has returned", "outlivesParent", "ran"],
 		["inherit the deadline", "deadline", true],
@@ -53,6 +53,17 @@ it("a thread that becomes idle takes the call for which a blocked parent waits",
 	await expect.poll(() => Atomics.load(word, 0), { timeout: 60_000 }).toBe(1);
 	expect(await runtime.spawnFn(blockOnChild, word)).toEqual({ stays: true, hasMoved: true });
 	expect(await runtime.spawnFn(fib, 17)).toBe(1_597);
+});
+
+it("a thread is replaced when a nested task holds it in native code after the abort of its root", async () => {
+	const runtime = await start({ node: { stopGrace: "50ms" }, pool: { threads: 1 } });
+	const bystander = runtime.spawnFn(play, "bystander");
+	const outcome = bystander.outcome();
+	await bystander.progress.next();
+	const root = runtime.spawnFn(play, "native");
+	await root.progress.next();
+	root.abort();
+	expect(await outcome).toMatchObject({ status: "lost" });
 });
 
 it("no call stays in a thread whose tasks the node counts", async () => {

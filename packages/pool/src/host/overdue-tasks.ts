@@ -64,6 +64,8 @@ export interface OverdueChannel extends PoolCallLane {
 		/** When the direct task that has not reached its first await is overdue. */
 		readonly overdueAt?: number;
 	};
+	/** The id of the call whose nested task the thread is starting. -1 or absent if there is none. */
+	readonly nestedRoot?: number;
 	nudge(): void;
 	/** Reads what the thread has sent. */
 	poll(): void;
@@ -177,7 +179,9 @@ export class OverdueTasks<L extends OverdueChannel> {
 			const begun = this.#owner.calls().filter((call) => call.lane === channel && channel.hasStarted(call));
 			const isOver = (call: PoolCall): boolean => (this.#stopping.get(call)?.due ?? Number.POSITIVE_INFINITY) <= now;
 			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.
-			const blocks = begun.find(({ id, phase }) => (task === undefined ? phase === "sent" : id === task.call));
+			const blocks = begun.find(({ id, phase }) =>
+				task === undefined ? phase === "sent" || id === channel.nestedRoot : id === task.call,
+			);
 			// If the thread cannot say what blocks it, or if that is no call, it must be idle otherwise.
 			const isEnough =
 				blocks === undefined

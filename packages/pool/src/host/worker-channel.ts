@@ -30,7 +30,7 @@ import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } 
 import { FrameSender } from "../frame-sender.js";
 import { ChannelPrograms } from "../program-tree.js";
 import { RequireGuard } from "../require-guard.js";
-import { allocateSlots } from "../ring/call-slots.js";
+import { allocateSlots, SLOT_WORD } from "../ring/call-slots.js";
 import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import type { AdaptiveLimits } from "./adaptive-limits.js";
@@ -208,6 +208,10 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 
 	function(index: number): FunctionSource | undefined {
 		return this.#upcallFunctions[index];
+	}
+
+	get nestedRoot(): number {
+		return Atomics.load(new Int32Array(this.ends.slots!), SLOT_WORD.root) - 1;
 	}
 
 	get hasUnreadFrames(): boolean {

@@ -9,6 +9,7 @@
  * WANTED  thread      1: it has calls that could stay in it
  * BUSY    thread      1: it has queued calls, or runs one
  * USED    thread      how many slots it has ever used
+ * ROOT    thread      0, or 1 + the id of the call with which the nested task is aborted that has not reached its first await
  * OPEN    node        1: calls may stay in the thread
  * WAKE    node        1: the node must be woken when BUSY becomes 0
  * ```
@@ -18,7 +19,7 @@ import { copyBytes, copySmall, type Frame, frameIn, frameLength } from "@skein/k
 export const SLOTS = 1_024;
 const SLOT_BYTES = 256;
 
-export const SLOT_WORD = { wanted: 0, busy: 1, used: 2, open: 3, wake: 4 } as const;
+export const SLOT_WORD = { wanted: 0, busy: 1, used: 2, open: 3, wake: 4, root: 5 } as const;
 
 const TICKETS_AT = 64;
 const DEADLINES_AT = TICKETS_AT + 4 * SLOTS;

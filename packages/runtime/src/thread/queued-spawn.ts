@@ -1,6 +1,6 @@
 /** A nested call that waits in the thread that has made it. Until it starts, the node may take it at any moment (`CallSlots`). */
-import { type Frame, setFrameOrigin, setFrameRemaining } from "@skein/kernel";
-import { remainingUntil, type SpawnPort } from "@skein/pool/thread";
+import { type Frame, NO_CALL, setFrameOrigin, setFrameRemaining } from "@skein/kernel";
+import { remainingUntil, SLOT_WORD, type SpawnPort } from "@skein/pool/thread";
 import { DirectCall, type DirectHost } from "./direct-call.js";
 import type { Siblings } from "./spawn-order.js";
 import type { TaskCall } from "./task-call.js";
@@ -18,6 +18,8 @@ export class QueuedSpawn extends DirectCall {
 	sibling: QueuedSpawn | undefined = undefined;
 	/** The calls of its task. Undefined until that has spawned one. */
 	children: Siblings<QueuedSpawn> | undefined = undefined;
+	/** `root` of its task, without a walk through the recursion. */
+	#root: number = NO_CALL;
 	readonly record: TaskCall;
 	readonly #host: SpawnHost;
 	readonly #siblings: Siblings<QueuedSpawn>;
@@ -41,7 +43,12 @@ export class QueuedSpawn extends DirectCall {
 		if (slot < 0) return;
 		const { caller, slots } = this.#host;
 		setFrameOrigin(this.#frame.view, this.#frame.start, caller.origin);
+		const { parent } = this.record;
+		if (parent?.isOver === false) this.#root = parent.direct instanceof QueuedSpawn ? parent.direct.#root : parent.root;
+		// A thread in native code cannot be asked which task blocks it.
+		if (this.#root !== NO_CALL) slots.words[SLOT_WORD.root] = this.#root + 1;
 		super.deliver();
+		slots.words[SLOT_WORD.root] = 0;
 		slots.free(slot);
 	}
 
