@@ -150,12 +150,8 @@ export class SocketRequests {
 		if (!request.isSubscription) await this.#send(request, "result", result);
 	}
 
-<<<<<<< HEAD
 	#call(request: OpenRequest, fn: Callable, args: unknown[]): unknown {
-=======
-	#call(request: OpenRequest, fn: ExposedFunction, args: unknown[]): unknown {
 		this.hasServed = true;
->>>>>>> 52f6e839 (Close the WebSockets of strangers, and keep large bursts of events)
 		if (fn.result.kind === "stream") {
 			this.#subscribe(request);
 			const stream = fn.stream(args, NO_CONTEXT);
