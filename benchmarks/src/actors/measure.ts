@@ -88,7 +88,8 @@ async function measureRow(name: string): Promise<void> {
 		.filter((who) => flags.who.includes(who))
 		.flatMap((who) => entrantsOf(who, { workload, threads }));
 	if (ours === undefined) return;
-	const measure = { kind: "throughput", inFlight: 1, warmUp: 4 } as const;
+	// The chain reuses memory only after each thread has run it a few times.
+	const measure = { kind: "throughput", inFlight: 1, warmUp: workload === "chain" ? 8 : 4 } as const;
 	const rounds = flags.quick
 		? { rounds: 3, length: 300, retryBudgetMs: 0 }
 		: { rounds: 5, length: 450, retryBudgetMs: 1_500 };

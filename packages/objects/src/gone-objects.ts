@@ -36,6 +36,8 @@ export function onObjectGone(drop: (id: string) => boolean): void {
 
 /** A buffer of this size is enough to make the collector run. */
 export const GC_TRIGGER_BYTES = 128 * 1024 * 1024;
+/** Less than this is not worth a collection. V8 has the same limit for ordinary buffers. */
+const MAX_LEFT_BYTES = 64 * 1024 * 1024;
 /** In milliseconds. */
 const GC_DELAY_MS = 1_000;
 
@@ -91,7 +93,7 @@ const searched = new FinalizationRegistry<number>((number) => {
 
 /** A collection that started before the last eviction does not free that object. */
 function collectAgain(): void {
-	isAwaited = left >= GC_TRIGGER_BYTES;
+	isAwaited = left >= MAX_LEFT_BYTES;
 	if (!isAwaited) return;
 	allocate(GC_TRIGGER_BYTES);
 	realClock.schedule(GC_DELAY_MS, collectAgain);

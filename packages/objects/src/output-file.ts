@@ -11,7 +11,7 @@
 import { closeSync, openSync } from "node:fs";
 import { sendByCopy } from "@skein/codec";
 import type { OutputMemory } from "@skein/runtime/seam";
-import { collectEventually, countView, GC_TRIGGER_BYTES, viewBudget } from "./gone-objects.js";
+import { collectEventually, countView, viewBudget } from "./gone-objects.js";
 import { mapForWriting, type WritableView } from "./map-memory.js";
 import { MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, type OpenMemoryFile, START } from "./memory-file.js";
 import type { Packing } from "./pack-value.js";
@@ -97,6 +97,6 @@ class OutputFile implements OutputMemory {
 		// A file becomes free only with the next collection, so the cache must span two of them.
 		const wanted = (2 * viewBudget()) / this.buffer.byteLength;
 		this.#file.rest(Math.max(MAX_SPARE_FILES, Math.min(MAX_SPARE_OUTPUTS, wanted)));
-		collectEventually(GC_TRIGGER_BYTES);
+		collectEventually(this.buffer.byteLength);
 	}
 }

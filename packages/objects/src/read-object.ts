@@ -9,7 +9,7 @@
 import { sendByCopy } from "@skein/codec";
 import { isSkeinError } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
-import { collectEventually, countView, GC_TRIGGER_BYTES, onObjectGone } from "./gone-objects.js";
+import { collectEventually, countView, onObjectGone } from "./gone-objects.js";
 import type { SharedView } from "./map-memory.js";
 import { type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
 import type { ObjectAddress } from "./object-address.js";
@@ -152,7 +152,7 @@ class KnownObject {
 	close(): void {
 		this.#isClosed = true;
 		if (this.#memory instanceof OpenMemoryFile) this.#memory.close();
-		if (this.isOutput) collectEventually(GC_TRIGGER_BYTES);
+		if (this.isOutput) collectEventually((this.#memory as OpenMemoryFile).place.byteLength);
 	}
 
 	async #open(): Promise<void> {
