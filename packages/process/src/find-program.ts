@@ -5,6 +5,8 @@
 import { accessSync, constants, lstatSync, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { platform, withSlashes } from "@skein/kernel";
+import { openMounts } from "@skein/runtime/seam";
+import { entersOwnMount, isInOwnMount } from "./own-mounts.js";
 
 /**
  * @param program a name, or a path, which is relative to `cwd`
@@ -16,6 +18,19 @@ export function findProgram(program: string, cwd: string): string | undefined {
 	return found ?? (program === "node" ? process.execPath : undefined);
 }
 
+/**
+ * The program's path, if it leads into a mount that this thread serves, where `findProgram` does not look.
+ * @throws if that mount does not respond
+ */
+export async function findInOwnMount(program: string, cwd: string): Promise<string | undefined> {
+	if (openMounts.size === 0) return undefined;
+	for (const path of candidatesFor(program, cwd)) {
+		if (await isInOwnMount(path)) return path;
+		if (canRun(path)) break;
+	}
+	return undefined;
+}
+
 export const isPath = (program: string): boolean => withSlashes(program).includes("/");
 
 /** Batch files cannot be started, so they come last. They are found only to say that. */
@@ -25,7 +40,7 @@ const WINDOWS_EXTENSIONS = [
 ];
 
 /** The paths at which the program may be, in the order of the search. */
-export function candidatesFor(program: string, cwd: string): string[] {
+function candidatesFor(program: string, cwd: string): string[] {
 	const paths = (isPath(program) ? [cwd] : searchPath()).map((folder) => resolve(folder, program));
 	if (!platform.isWindows || /\.(?:com|exe|bat|cmd)$/i.test(program)) return paths;
 	return WINDOWS_EXTENSIONS.flatMap((group) => paths.flatMap((path) => group.map((extension) => path + extension)));
@@ -36,7 +51,8 @@ function searchPath(): string[] {
 	return (platform.isWindows ? PATH.replaceAll('"', "") : PATH).split(delimiter).filter((folder) => folder !== "");
 }
 
-export function canRun(path: string): boolean {
+function canRun(path: string): boolean {
+	if (entersOwnMount(path)) return false;
 	try {
 		// Programs from the Microsoft Store are links that can be started, but not followed.
 		if (platform.isWindows) return !lstatSync(path).isDirectory();

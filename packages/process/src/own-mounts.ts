@@ -9,36 +9,22 @@
 import { readlinkSync } from "node:fs";
 import { realpath } from "node:fs/promises";
 import { isAbsolute, join } from "node:path";
-import { type Clock, isInside, realClock } from "@skein/kernel";
+import { type Clock, realClock } from "@skein/kernel";
 import { openMounts } from "@skein/runtime/seam";
-import { candidatesFor, canRun } from "./find-program.js";
 
 const LOOKUP_TIMEOUT_MS = 30_000;
 const MAX_LINKS = 40;
 
-/** The program's path, if it is in such a mount. @throws if a mount does not respond */
-export async function findInOwnMount(program: string, cwd: string): Promise<string | undefined> {
-	if (openMounts.size === 0) return undefined;
-	for (const path of candidatesFor(program, cwd)) {
-		const place = await locate(path, realClock);
-		if (place === "mount") return path;
-		if (place === "elsewhere" && canRun(path)) break;
-	}
-	return undefined;
+/** Whether a blocking call with this path would have to ask such a mount. It would deadlock while a lookup holds the directory's lock. */
+export function entersOwnMount(path: string): boolean {
+	const mounts: string[] = [];
+	for (const mount of openMounts) mounts.push(followLinks(mount.metrics().folder, mounts));
+	return mounts.length > 0 && mounts.includes(followLinks(path, mounts));
 }
 
 /** False for a path that does not exist. @throws if a mount does not respond */
 export const isInOwnMount = async (path: string, clock: Clock = realClock): Promise<boolean> =>
-	openMounts.size > 0 && (await locate(path, clock)) === "mount";
-
-async function locate(path: string, clock: Clock): Promise<"mount" | "elsewhere" | "missing"> {
-	const mounts: string[] = [];
-	for (const mount of openMounts) mounts.push(followLinks(mount.metrics().folder, mounts));
-	if (!mounts.includes(followLinks(path, mounts))) return "elsewhere";
-	const real = await findRealPath(path, clock);
-	if (real === undefined) return "missing";
-	return mounts.some((mount) => isInside(real, mount)) ? "mount" : "elsewhere";
-}
+	entersOwnMount(path) && (await findRealPath(path, clock)) !== undefined;
 
 /** Returns the real path, or the first of the mount points that the path reaches. It sends no request to these mounts. */
 function followLinks(path: string, mounts: readonly string[]): string {

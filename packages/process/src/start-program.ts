@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { pathKey, platform, SkeinError } from "@skein/kernel";
-import { findProgram, isPath } from "./find-program.js";
+import { findInOwnMount, findProgram, isPath } from "./find-program.js";
 import { programGpus } from "./gpu/read-gpus.js";
-import { findInOwnMount, isInOwnMount } from "./own-mounts.js";
+import { entersOwnMount, isInOwnMount } from "./own-mounts.js";
 import type { ProgramOrder } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
 import { MARK } from "./reaper.js";
@@ -44,7 +44,7 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	if (mounted !== undefined || (await isInOwnMount(cwd).catch(fail)))
 		throw failed(program, node, "it or its directory is in a mount that this process serves; use `sh -c` to go there");
 	if (file === undefined) throw failed(program, node, "no such executable was found");
-	if (!existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
+	if (entersOwnMount(cwd) || !existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
 	const lack = findLack(file, order, limits);
 	if (lack !== undefined) throw failed(program, node, lack);
 	const writes = order.cwd === undefined ? undefined : cwd;

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { openMounts } from "@skein/runtime/seam";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { findInOwnMount, isInOwnMount } from "../src/own-mounts.js";
+import { findInOwnMount, findProgram } from "../src/find-program.js";
+import { isInOwnMount } from "../src/own-mounts.js";
 
 vi.mock(import("node:fs/promises"), { spy: true });
 
@@ -13,6 +14,7 @@ it("a mount that does not respond delays only paths that enter it, and these onl
 	onTestFinished(() => rmSync(top, { recursive: true }));
 	mkdirSync(`${top}/mount/bin`, { recursive: true });
 	symlinkSync("mount/bin", `${top}/link`);
+	symlinkSync("/bin/sh", `${top}/mount/bin/sh`);
 	symlinkSync("loop", `${top}/loop`);
 	openMounts.add({ metrics: () => ({ folder: `${top}/mount` }) } as never);
 	let respond = (_: string): void => undefined;
@@ -25,6 +27,8 @@ it("a mount that does not respond delays only paths that enter it, and these onl
 
 	const stuck = ["mount/bin", "link"].map((path) => isInOwnMount(`${top}/${path}`, clock).catch(String));
 	expect([await findInOwnMount("sh", top), await isInOwnMount(`${top}/loop`, clock)]).toEqual([undefined, false]);
+	// A blocking call there would now wait for the lookup, which waits for this thread.
+	expect(findProgram("./link/sh", top)).toBeUndefined();
 	await clock.advance(30_000);
 	for (const failure of stuck) expect(await failure).toMatch(/did not respond within 30 s/);
 
