@@ -236,6 +236,11 @@ async function stop(): Promise<void> {
 	const { size } = fstatSync(log);
 	if (!(await sendStop(keeper))) {
 		closeSync(log);
+		// Windows reuses process ids quickly, so the supervisor's may belong to another program by now.
+		if (nodes.some(({ pid }) => pid !== undefined && isAlive(pid)))
+			throw new UsageError(
+				`process ${keeper} cannot be asked to stop; end it if it is the cluster's supervisor, or else remove .skein/cluster.json`,
+			);
 		removeClusterFiles();
 		return print("the cluster had already ended");
 	}
