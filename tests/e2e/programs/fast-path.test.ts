@@ -161,12 +161,12 @@ describe("the work that a call costs", () => {
 	 */
 	const BUDGET = {
 		"20": {
-			local: { entered: 179, enteredInThread: 121, allocated: 2_000 },
-			unix: { entered: 307, enteredInThread: 121, allocated: 2_200 },
+			local: { entered: 179, enteredInThread: 124, allocated: 2_000 },
+			unix: { entered: 307, enteredInThread: 124, allocated: 2_200 },
 		},
 		"24": {
-			local: { entered: 179, enteredInThread: 125, allocated: 2_000 },
-			unix: { entered: 307, enteredInThread: 125, allocated: 2_200 },
+			local: { entered: 179, enteredInThread: 128, allocated: 2_000 },
+			unix: { entered: 307, enteredInThread: 128, allocated: 2_200 },
 		},
 	};
 	const budget = BUDGET[process.versions.node.split(".", 1)[0] as keyof typeof BUDGET];

@@ -9,6 +9,8 @@ import type { DirectTasks } from "./direct-tasks.js";
 export interface ChannelServer {
 	/** Sends a frame of a nested call to the node. */
 	send(frame: Frame): void;
+	/** From now on `hook` is called before a task sends a frame to the node. It replaces an earlier one. */
+	beforeReplies?(hook: () => void): void;
 	/** Absent if no nested call may stay in the thread. */
 	readonly spawns?: SpawnPort | undefined;
 	/** Absent if all calls of tasks go through the node. */
@@ -18,8 +20,6 @@ export interface ChannelServer {
 export interface NestedCalls {
 	/** Called with each reply to a nested call. */
 	onReply(frame: Frame): void;
-	/** Called before a task sends a frame to the node. */
-	beforeReply?(): void;
 }
 
 /** For the nested calls that stay in a thread. */

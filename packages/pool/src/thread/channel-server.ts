@@ -41,6 +41,7 @@ import { FunctionLoader } from "./function-loader.js";
 import { endThread } from "./outlive-errors.js";
 import { prepareWorker } from "./prepare-worker.js";
 import { ReplyHold } from "./reply-hold.js";
+import { withHook } from "./reply-writer.js";
 import { currentTaskStore } from "./running-task.js";
 import { watchWaits } from "./task-waits.js";
 import { Tasks } from "./tasks.js";
@@ -53,6 +54,7 @@ export function serveChannel(opening: LaneOpening, nested: NestedCalls, clock: C
 class Server implements ChannelServer {
 	readonly direct: ChannelServer["direct"];
 	readonly spawns: SpawnPort | undefined;
+	readonly beforeReplies: (hook: () => void) => void;
 	readonly #nested: NestedCalls;
 	readonly #clock: Clock;
 	readonly #loader: FunctionLoader;
@@ -87,12 +89,9 @@ class Server implements ChannelServer {
 		const { words } = this.#ring.memory;
 		const onLeft = (change: number): void => void Atomics.add(words, WORD.left, change);
 		const replies = opening.maxMemory ? watchMemory(this.#sender, opening.maxMemory, clock) : this.#sender;
-		const send = (frame: Frame): void => {
-			nested.beforeReply?.();
-			replies.send(frame);
-		};
-		const flush = (): void => replies.flush();
-		this.#tasks = new Tasks({ ...opening, clock, sender: { send, flush }, hold: this.#hold, onLeft });
+		const sender = withHook(replies);
+		this.beforeReplies = sender.setHook;
+		this.#tasks = new Tasks({ ...opening, clock, sender, hold: this.#hold, onLeft });
 		const watched = opening.isOwnThread ? undefined : words;
 		const direct = opening.direct && new DirectTasks({ ...opening, clock, onLeft }, opening.direct, watched);
 		// A message may block the thread.
@@ -224,7 +223,8 @@ class Server implements ChannelServer {
 		while (ring.head !== ring.seen) {
 			const at = ring.at(ring.head);
 			if (at >= 0 && frameKind(memory.view, at) === FrameKind.call) {
-				if (this.#tasks.now > until || this.#isBehindInbox()) return false;
+				if (this.#marked === 0) this.#mark();
+				if (this.#tasks.now > until || this.direct?.inbox.ahead) return false;
 				const target = frameTarget(memory.view, at);
 				const fn = this.#loader.get(target);
 				if (fn === undefined) {
@@ -251,13 +251,10 @@ class Server implements ChannelServer {
 		return true;
 	}
 
-	#isBehindInbox(): boolean {
-		if (this.#marked === 0) {
-			this.#marked = this.#unmarked;
-			this.#unmarked = 0;
-			this.direct?.inbox.mark();
-		}
-		return this.direct?.inbox.isAhead === true;
+	#mark(): void {
+		this.#marked = this.#unmarked;
+		this.#unmarked = 0;
+		this.direct?.inbox.mark();
 	}
 
 	#waitFor(loading: Promise<void>): void {

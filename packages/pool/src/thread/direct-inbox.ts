@@ -36,7 +36,7 @@ export class DirectInbox {
 	#last: Delivery | undefined;
 	#size = 0;
 	/** The number of queued messages that calls from the node wait for. */
-	#ahead = 0;
+	ahead = 0;
 	#isScheduled = false;
 	/** Undefined if no message has started in this turn of the event loop. */
 	#sliceEnd: number | undefined;
@@ -47,15 +47,10 @@ export class DirectInbox {
 		this.#beforeBatch = beforeBatch;
 	}
 
-	/** True while messages that `mark` has found have not started. */
-	get isAhead(): boolean {
-		return this.#ahead > 0;
-	}
-
 	/** Makes calls from the node wait for the messages that have been sent by now (I2). */
 	mark(): void {
 		this.poll();
-		this.#ahead = this.#size;
+		this.ahead = this.#size;
 	}
 
 	push(delivery: Delivery): void {
@@ -109,7 +104,7 @@ export class DirectInbox {
 		first.behind = undefined;
 		if (this.#first === undefined) this.#last = undefined;
 		this.#size -= 1;
-		if (this.#ahead > 0) this.#ahead -= 1;
+		if (this.ahead > 0) this.ahead -= 1;
 		return first;
 	}
 }

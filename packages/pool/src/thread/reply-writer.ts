@@ -23,6 +23,18 @@ export interface ReplySender {
 	flush(): void;
 }
 
+/** Returns a sender that can call a function before each frame. Until one is set, that costs nothing. */
+export function withHook(inner: ReplySender): ReplySender & { readonly setHook: (hook: () => void) => void } {
+	const setHook = (hook: () => void): void => {
+		sender.send = (frame: Frame): unknown => {
+			hook();
+			return inner.send(frame);
+		};
+	};
+	const sender = { send: inner.send.bind(inner), flush: inner.flush.bind(inner), setHook };
+	return sender;
+}
+
 /** The codec of a result, as its caller can read it. */
 export interface ReplyCodec extends FunctionCodec {
 	/** True if the caller would refuse the contents of shared values. */

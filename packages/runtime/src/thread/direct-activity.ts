@@ -52,6 +52,7 @@ export class DirectActivity {
 		if (!this.#isScheduled) this.#schedule();
 		if (this.#isBusy) return;
 		this.#isBusy = true;
+		this.#server.beforeReplies?.(() => this.flush());
 		this.#tasks.watch(Number.POSITIVE_INFINITY);
 		this.#report();
 	}

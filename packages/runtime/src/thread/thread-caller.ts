@@ -157,10 +157,6 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	readonly countTell = (change: 1 | -1): void => this.#activity?.countTell(change);
 
-	beforeReply(): void {
-		this.#activity?.flush();
-	}
-
 	onReply(frame: Frame): void {
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
