@@ -62,7 +62,7 @@ const stays = (buffer: ArrayBufferLike): boolean =>
 
 const copied: WeakSet<ArrayBufferLike> = new WeakSet();
 
-/** Says that this buffer and its views are sent as those of an ArrayBuffer are, because its memory is not meant to be shared. */
+/** Says that the views of this buffer are sent as copies, because its memory is not meant to be shared. The buffer itself is refused. */
 export function sendByCopy(buffer: SharedArrayBuffer): void {
 	copied.add(buffer);
 }

@@ -96,7 +96,8 @@ export function writeArrayBuffer(encoding: Encoding, buffer: ArrayBuffer): void 
 
 /** A shared buffer is always sent as an attachment, because a copy would no longer be shared. */
 export function writeSharedBuffer(encoding: Encoding, buffer: SharedArrayBuffer): void {
-	if (isAttached(encoding, buffer, buffer.byteLength)) writeAttachedBuffer(encoding, buffer);
+	// One that is sent by copy has padding around its array, which the receiver would take for data.
+	if (!isSentByCopy(buffer) && isAttached(encoding, buffer, buffer.byteLength)) writeAttachedBuffer(encoding, buffer);
 	else encoding.refuse(buffer);
 }
 

@@ -48,8 +48,9 @@ it("a result is stored around its array, which cannot change it afterwards", () 
 
 it("a result is copied if it has a small part of the array, more than the array, or much else", () => {
 	const { memory, array, store } = lend(7);
-	for (const value of [array.subarray(0, 100_000), array.buffer, [array, "x".repeat(70_000)]])
+	for (const value of [array.subarray(0, 100_000), new Uint8Array(array.buffer), [array, "x".repeat(70_000)]])
 		expect(store(value)).toBeUndefined();
+	expect(() => store(array.buffer)).toThrow("SharedArrayBuffer");
 	memory.release();
 });
 
