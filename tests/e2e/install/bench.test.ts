@@ -39,7 +39,7 @@ describe("the benchmarks", () => {
 	it("print all stored rows, and write those of docs/BENCHMARKS.md as they are", async () => {
 		const page = readFileSync(join(ROOT, "docs/BENCHMARKS.md"), "utf8");
 		using project = userProject({
-			"page.md": page.replace(/(<!-- (?!map|messages|datasets|keyed|durable)\w+:begin -->)[\s\S]*?(?=<!--)/g, "$1"),
+			"page.md": page.replace(/(<!-- (?:calls|starts|bench):begin -->)[\s\S]*?(?=<!--)/g, "$1"),
 		});
 		const copy = join(project.folder, "page.md");
 		const args = ["benchmarks/dist/main.js", "--from", "benchmarks/results/latest.json", "--docs", copy];
