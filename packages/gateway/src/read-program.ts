@@ -82,17 +82,15 @@ async function findMethodTypes(
 function explainMissing(id: string, ids: readonly string[], failure: string | undefined): string {
 	const why = failure === undefined ? "" : ` (${failure})`;
 	if (ids.includes(id)) return `${id} cannot be called, because the types of its parameters are not known${why}`;
-	if (!ids.some((one) => one.startsWith(id.slice(0, id.indexOf("#") + 1))))
-		return `${id} cannot be called, because no methods of its class were found${why}; if the class has the option \`module\`, remove that`;
 	const nearest = nearestName(id, ids);
 	const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
-	return `gateway.actors names ${id}, but no such public method was found${why}${hint}`;
+	return `gateway.actors names ${id}, but no such public method with known types was found${why}${hint}`;
 }
 
 function unknownClass(actor: string, classes: readonly string[]): SkeinError {
 	const hint = classes.length === 0 ? "" : ` Its classes are ${classes.join(", ")}.`;
 	return new SkeinError(
 		"SKEIN_CONFIG_INVALID",
-		`gateway.actors names "${actor}", but the program has no such actor class.${hint} The module of the class must be imported, or named by \`entry\`.`,
+		`gateway.actors names "${actor}", but the program has no such actor class.${hint} The module of the class must be imported, or named by \`entry\`. Without the macro, actor() needs the options \`id\` and \`module\`.`,
 	);
 }

@@ -15,12 +15,15 @@ const reply = (value: TypePassResult): void => parentPort!.postMessage(value);
 
 try {
 	const files = workerData as string[];
-	const { createTsMorphEngine, describeProject, manifestOf } = await withCompiler(
+	const { createTsMorphEngine, describeProject, describeUnregistered, manifestOf } = await withCompiler(
 		() => import("@skein/macros/project"),
 	);
 	const directory = dirname(files[0]!);
 	const engine = createTsMorphEngine({ config: nearestConfig(directory), files });
-	const described = describeProject(engine).flatMap(({ functions }) => functions);
+	const described = describeProject(engine).flatMap((file) => [
+		...file.functions,
+		...describeUnregistered(engine, file),
+	]);
 	reply({ functions: manifestOf(described, directory).functions });
 } catch (error) {
 	reply({ failure: (error as Error).message });

@@ -51,6 +51,11 @@ it("uses the manifest although a name is misspelt", async () => {
 	expect((await read({ "app/Room": ["put", "sey"] }, manifest)).types).toEqual({ "app/Room#put": types });
 });
 
+it("reads the methods of a class that registers itself", async () => {
+	const source = ROOM.replace("actor(Room)", 'actor(Room, { id: "app/Room", module: import.meta.url })');
+	expect((await read({ "app/Room": ["say"] }, { "room.ts": source })).types).toHaveProperty(["app/Room#say"]);
+});
+
 it("refuses an unknown class, and names the known ones", async () => {
 	await expect(read({ Room: ["say"] })).rejects.toThrow("Its classes are app/Room.");
 });

@@ -26,6 +26,7 @@ export { type BuildInput, buildProject, generateAllTypes, generateTypes, writeFi
 export {
 	type DescribeCache,
 	describeProject,
+	describeUnregistered,
 	type ProjectFile,
 	type ProjectFunction,
 	textsOf,

@@ -98,6 +98,10 @@ export function scanSource(input: ScanInput): ScannedSource | undefined {
 	return { module, found, functions, errorClasses, sendables, registering };
 }
 
+/** The methods of the actor classes that register themselves. They are at the position of their class. */
+export const unregisteredMethods = ({ functions }: ScannedSource): NamedFunction[] =>
+	functions.flatMap(({ methods = [], ...of }) => methods.map((one) => ({ ...of, ...one, id: one.explicitId! })));
+
 /** The positions of what every slice of the module keeps. */
 export const rootOffsets = ({ found, errorClasses, sendables }: ScannedSource): number[] =>
 	[...found.filter(({ kind }) => kind !== "closure"), ...errorClasses, ...sendables].map(({ start }) => start);

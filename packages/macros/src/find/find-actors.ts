@@ -66,7 +66,16 @@ const withIdentity =
 		if (!isComplete || of === undefined) return [];
 		const fn = { start: of.start, end: of.end };
 		const registration = { how: "itself" } as const;
-		return [{ name: id.name, kind: "actor", explicitId: literalId, start, fn, options: undefined, registration }];
+		const found: FoundFunction = {
+			name: id.name,
+			kind: "actor",
+			explicitId: literalId,
+			start,
+			fn,
+			options: undefined,
+			registration,
+		};
+		return [of.type === "ClassExpression" ? { ...found, methods: publicMethods(of, found, call.end) } : found];
 	};
 
 const calleeOf = (expression: Expression): Expression => {
@@ -119,8 +128,9 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 			? { how: "itself" }
 			: { how: "actor", at: end, local, hidden: hiddenMethods(declared), decorator, options: decorator && options },
 	};
+	const methods = publicMethods(declared, found, end);
 	// Nothing here can name the methods of a class that registers itself.
-	return identity.isComplete ? [found] : [found, ...publicMethods(declared, found, end)];
+	return identity.isComplete ? [{ ...found, methods }] : [found, ...methods];
 }
 
 /** TypeScript's `private` and `protected` do not exist at run time. */

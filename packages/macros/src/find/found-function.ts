@@ -21,6 +21,8 @@ export interface FoundFunction {
 	/** The expression of its options. */
 	readonly options: Argument | undefined;
 	readonly registration: Registration;
+	/** The public methods of an actor class that registers itself. They are not registered, but a gateway reads their types. */
+	readonly methods?: readonly FoundFunction[];
 }
 
 export type Registration =

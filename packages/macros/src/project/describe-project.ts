@@ -5,7 +5,7 @@
 import { type Contract, contractOf } from "../contract/contract-of.js";
 import type { Capture, FunctionKind } from "../find/found-function.js";
 import { createIdIndex } from "../id-index.js";
-import { type NamedFunction, type ScannedSource, scanSource } from "../scan-source.js";
+import { type NamedFunction, type ScannedSource, scanSource, unregisteredMethods } from "../scan-source.js";
 import { evaluateLiteral } from "../source/literals.js";
 import type { Span } from "../source/position.js";
 import type { DescribedSignature, TypeEngine } from "../types/type-engine.js";
@@ -147,6 +147,10 @@ function describeFile(engine: TypeEngine, file: string, packages: PackageCache):
 	const inherited = scanned.functions.flatMap((found) => describeInherited(engine, file, found));
 	return { file, packageName, packageFolder, scanned, functions: [...own, ...inherited] };
 }
+
+/** The methods that have no contract, because their class registers itself. */
+export const describeUnregistered = (engine: TypeEngine, { file, scanned }: ProjectFile): ProjectFunction[] =>
+	unregisteredMethods(scanned).map((found) => describeFunction(file, found, engine.signatures(file, [found.fn])[0]!));
 
 /** The inherited methods of an actor. They are at the position of its class. */
 function describeInherited(engine: TypeEngine, file: string, actor: NamedFunction): ProjectFunction[] {

@@ -16,7 +16,7 @@ import type {
 import { jsonSchema, type ManifestFunction } from "../manifest/manifest.js";
 import { nearestPackage } from "../project/nearest-package.js";
 import { createImportResolver } from "../reach/resolve-import.js";
-import { scanSource } from "../scan-source.js";
+import { scanSource, unregisteredMethods } from "../scan-source.js";
 import { type ParsedModule, parseModule } from "../source/parse-module.js";
 import { field, forEachChild, type SyntaxNode } from "../source/syntax-node.js";
 import type { ItemModel, TupleModel, TypeModel } from "./type-model.js";
@@ -29,7 +29,7 @@ export function functionsInSource(file: string, code: string): readonly Manifest
 	if (scanned === undefined) return [];
 	const { module } = scanned;
 	const reader = new SourceReader(module);
-	return scanned.functions.flatMap(({ id, name, line, fn, start }) => {
+	return [...scanned.functions, ...unregisteredMethods(scanned)].flatMap(({ id, name, line, fn, start }) => {
 		const node = findNode(module.program, fn.start, fn.end);
 		if (node === undefined) return [];
 		const given = ((field(node, "params") ?? []) as ParamPattern[])
