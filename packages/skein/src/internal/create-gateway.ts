@@ -10,7 +10,7 @@ import { isInternalFunction } from "@skein/runtime/seam";
 export interface GatewayOptions extends Omit<NonNullable<SkeinConfig["gateway"]>, "serve" | "strictNumbers"> {
 	/** The path under which the gateway's routes are, such as `"/api"`. Default: none. */
 	readonly prefix?: string;
-	/** Lets other machines call the exposed functions although there are no `keys`. Default: `insecure` of the configuration. */
+	/** Lets other machines call the exposed functions although there are no `keys`. Default false. */
 	readonly insecure?: boolean;
 	/**
 	 * Modules with exposed classes and functions that the program does not import, relative to the working directory.
@@ -48,7 +48,7 @@ export async function createGateway(options: GatewayOptions = {}): Promise<Gatew
 	const warn = (message: string): void => process.emitWarning(message, "SkeinWarning");
 	const program = readProgram(await findProgram(config.entry), settings, warn);
 	await runtime.ready;
-	const clients = new Clients({ ...program, runtime, settings, onlyLoopback: (insecure ?? config.insecure) !== true });
+	const clients = new Clients({ ...program, runtime, settings, onlyLoopback: insecure !== true });
 	return embedGateway({ clients, settings, backend: gatewayBackend(runtime), prefix: prefix.replace(/\/$/, "") });
 }
 
