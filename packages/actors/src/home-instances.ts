@@ -44,6 +44,8 @@ export class HomeInstances {
 	readonly #threads: ThreadChoice;
 	/** The nodes that were chosen in this turn of the event loop, by the options of `place()` and then by class. */
 	readonly #located = new Map<PlacerOptions, Map<RegisteredFunction, Located>>();
+	/** The classes for which the scheduler has chosen this node without options. Batches need not ask again while it has no choice. */
+	readonly #ranHere = new WeakSet<RegisteredFunction>();
 	#sessionCount = 0;
 
 	constructor(options: HomeInstancesOptions) {
@@ -67,9 +69,14 @@ export class HomeInstances {
 	 */
 	async start(actor: HomeActor, hints?: StartHints, attempts = MAX_ATTEMPTS): Promise<void> {
 		const entry = entryOf(actor);
-		const node = actor.isAwaitedInThread ? undefined : await this.#locate(actor, entry);
+		const { home } = this.#options;
+		const isNear = hints?.isBatched === true && hints.threads !== undefined;
+		let node: string | undefined;
+		if (isNear && this.#ranHere.has(entry) && this.#hasNoChoice) node = home;
+		else if (!actor.isAwaitedInThread) node = await this.#locate(actor, entry);
+		if (isNear && node === home) this.#ranHere.add(entry);
 		if (actor.isOver) return;
-		const local = node === this.#options.home ? hints : undefined;
+		const local = node === home ? hints : undefined;
 		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads);
 		actor.session = session;
 		actor.earlyExit = undefined;
@@ -158,16 +165,16 @@ export class HomeInstances {
 		const byClass = this.#located.get(placement) ?? new Map<RegisteredFunction, Located>();
 		const located = byClass.get(entry) ?? { nodes: [], count: 0 };
 		this.#located.set(placement, byClass.set(entry, located));
-		const hasNoChoice = placement.local === true || this.#hasOneNode;
-		const at = hasNoChoice ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
+		const at = placement.local === true || this.#hasNoChoice ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
 		located.count += 1;
 		located.nodes[at] ??= this.#choose(placement, entry);
 		return located.nodes[at];
 	}
 
-	get #hasOneNode(): boolean {
-		const { runtime } = this.#options;
-		return runtime.nodes().length === 1 && runtime.nodes()[0]!.threads > 0;
+	/** True if this is the only node, and it takes calls. */
+	get #hasNoChoice(): boolean {
+		const nodes = this.#options.runtime.nodes();
+		return nodes.length === 1 && nodes[0]!.threads > 0 && nodes[0]!.draining !== true && nodes[0]!.taints.length === 0;
 	}
 
 	async #choose(placement: PlacerOptions, entry: RegisteredFunction, attempts = MAX_ATTEMPTS): Promise<string> {
