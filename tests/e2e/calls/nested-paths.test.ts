@@ -20,11 +20,15 @@ describe.each([
 		expect(runtime.metrics().completed).toBe(465);
 	});
 
+	it("do not deadlock when more than 4,096 parents wait", async () => {
+		expect(await runtime.spawnFn(fib, 20)).toBe(6_765);
+	});
+
 	it.each<[string, Scenario, unknown]>([
 		["get and return copies", "copies", [[1], [2]]],
 		["report errors and unsendable results", "errors", ["RangeError: no", "SKEIN_CODEC_UNSENDABLE"]],
 		["have the ids of their handles", "ids", true],
-		["start in order, also when some need the node", "order", 1_107],
+		["start in order, also when some need the node", "order", 8_207],
 		["never run if they are aborted at once", "abortBeforeStart", [CANCELLED, false]],
 		["are aborted with their parent, unless they are detached", "abortTree", [CANCELLED, CANCELLED, "survives"]],
 		["continue when their parent has returned", "outlivesParent", "ran"],

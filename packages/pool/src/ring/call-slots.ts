@@ -16,7 +16,8 @@
  */
 import { copyBytes, copySmall, type Frame, frameIn, frameLength } from "@skein/kernel";
 
-export const SLOTS = 1_024;
+/** The system provides their memory when they are first used. */
+const SLOTS = 8_192;
 const SLOT_BYTES = 256;
 
 export const SLOT_WORD = { wanted: 0, busy: 1, used: 2, open: 3, wake: 4, root: 5 } as const;
@@ -77,6 +78,11 @@ export class CallSlots {
 	/** For the thread. Returns false if the node has taken the call. */
 	claim(slot: number): boolean {
 		return Atomics.exchange(this.#tickets, slot, 0) !== 0;
+	}
+
+	/** For the thread. */
+	get isHalfFull(): boolean {
+		return this.#used - this.#free.length > SLOTS / 2;
 	}
 
 	isTaken(slot: number): boolean {

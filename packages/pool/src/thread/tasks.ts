@@ -38,6 +38,9 @@ import { endOf, reportWaits } from "./task-waits.js";
 import { TasksBySlot } from "./tasks-by-slot.js";
 import type { PlainCall, TasksOptions } from "./tasks-options.js";
 
+/** Half of the default limit. Further tasks report their waits, or parents could take all slots from the calls that they wait for. */
+const MANY_TASKS = 2_048;
+
 export class Tasks {
 	/** When the last task started or reached its first await, by this thread's clock. */
 	now = 0;
@@ -233,6 +236,7 @@ export class Tasks {
 	}
 
 	#isLimited({ id, options }: RegisteredFunction): boolean {
+		if (this.#running.size > MANY_TASKS && this.#host.owner === undefined) return true;
 		return this.#tasks !== undefined || options.tasks !== undefined || this.#functions[id]?.tasks !== undefined;
 	}
 

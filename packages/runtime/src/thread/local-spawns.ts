@@ -94,7 +94,7 @@ export class LocalSpawns implements Delivery {
 			if (tasks.now - before > LONG_MS) use.toRelay = WARM_UP;
 			if (this.#started.push(call) >= use.batch || tasks.now - this.#startedAt > BATCH_MS) break;
 		}
-		this.#order.endTurn();
+		this.#order.endTurn(this.#host.slots.isHalfFull);
 		afterMicrotasks(this.#endBatch);
 	}
 

@@ -71,10 +71,12 @@ export class SpawnOrder<Call extends Ordered<Call>> {
 		return call;
 	}
 
-	endTurn(): void {
+	/** @param isCrowded true if the recursion should continue, because each one that starts needs further slots */
+	endTurn(isCrowded: boolean): void {
 		this.#depth = MAX_DEPTH;
 		const current = this.#recursions.shift();
 		if (current === undefined || current.stack.length === 0) return;
+		if (isCrowded) return void this.#recursions.unshift(current);
 		current.turns += 1;
 		if (current.turns % SPLIT_AFTER === 0 && current.stack.length > 1 && this.#recursions.length < MAX_SPLITS)
 			this.#recursions.push({ stack: [current.stack.shift()!], turns: 0 });
