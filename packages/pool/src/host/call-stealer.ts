@@ -5,9 +5,11 @@
  * S1  calls stay in a thread only while no other one is idle. So a task shares a thread with its parent only where the pool might put it.
  * S2  the oldest calls are taken first, because in a recursion they have the most work.
  * S3  calls stay only while the pool has some in flight, because otherwise nothing checks for blocked threads.
+ * S4  a thread that has calls to give keeps the others. Each call that leaves starts a recursion of its own, and those would multiply.
  */
 import { type Clock, type Frame, type PoolOwner, setFrameRemaining } from "@skein/kernel";
 import { CallSlots, remainingUntil, SLOT_WORD } from "../ring/call-slots.js";
+import { NO_QUOTA } from "./recycler.js";
 import type { WorkerChannel } from "./worker-channel.js";
 
 /** The part of a queue that each idle thread gets. */
@@ -17,7 +19,7 @@ export interface CallStealerOptions {
 	readonly owner: Pick<PoolOwner, "onUpcall" | "mayKeepCalls">;
 	/** The clock of deadlines. */
 	readonly clock: Clock;
-	readonly queued: { readonly channels: readonly WorkerChannel[] };
+	readonly queued: { readonly channels: readonly WorkerChannel[]; readonly hasBacklog: boolean };
 	/** Whether calls are in flight. */
 	isBusy(): boolean;
 }
@@ -40,17 +42,19 @@ export class CallStealer {
 	/** Called whenever a thread has reported something, and regularly while calls are in flight. */
 	check(): void {
 		if (!this.#readLoads()) return;
-		const { owner, isBusy } = this.#options;
-		const { channels } = this.#options.queued;
+		const { owner, isBusy, queued } = this.#options;
+		const { channels } = queued;
 		const mayKeep = isBusy() && owner.mayKeepCalls?.() === true;
-		let idle = countIdle(channels);
+		const giving = new Set<WorkerChannel>();
+		let idle = countIdle(queued);
 		for (const [channel, slots] of this.queues) {
 			if (!channel.hasNestedWork || idle === 0 || !mayKeep) continue;
-			this.#take(channel, slots, idle * SHARE, idle);
-			idle = countIdle(channels);
+			if (this.#take(channel, slots, idle * SHARE, idle)) giving.add(channel);
+			idle = countIdle(queued);
 		}
 		for (const [channel, slots] of this.queues) {
-			const isOpen = mayKeep && idle === Number(channel.isIdle) && channel.quota < 0 && channels.includes(channel);
+			const isUnneeded = idle <= Number(channel.isIdle) || giving.has(channel);
+			const isOpen = mayKeep && isUnneeded && channel.quota === NO_QUOTA && channels.includes(channel);
 			Atomics.store(slots.words, SLOT_WORD.open, Number(isOpen));
 			// The thread sends them itself, unless it is blocked.
 			if (!isOpen && channel.hasNestedWork) this.#take(channel, slots, 1, 0);
@@ -73,19 +77,22 @@ export class CallStealer {
 		return isWanted;
 	}
 
-	#take(channel: WorkerChannel, slots: CallSlots, share: number, atLeast: number): void {
+	/** Returns true if the thread has more calls than `atLeast`. */
+	#take(channel: WorkerChannel, slots: CallSlots, share: number, atLeast: number): boolean {
 		const { owner, clock } = this.#options;
 		const queued = slots.list();
 		// A call must not overtake what its thread has sent before, such as the definition of its function, or a message.
-		if (channel.hasUnreadFrames) return;
+		if (channel.hasUnreadFrames) return queued.length > atLeast;
 		for (const one of queued.slice(0, Math.max(atLeast, Math.ceil(share * queued.length)))) {
 			const { frame, deadline = 0 } = slots.take(one) ?? {};
 			if (frame === undefined) continue;
 			if (deadline !== 0) setFrameRemaining(frame.view, 0, remainingUntil(deadline, clock.now()));
 			owner.onUpcall(channel, frame);
 		}
+		return queued.length > atLeast;
 	}
 }
 
-const countIdle = (channels: readonly WorkerChannel[]): number =>
-	channels.reduce((count, { isIdle }) => count + Number(isIdle), 0);
+/** The number of threads that could start a new call now. */
+const countIdle = ({ channels, hasBacklog }: CallStealerOptions["queued"]): number =>
+	hasBacklog ? 0 : channels.reduce((count, { isIdle }) => count + Number(isIdle), 0);

@@ -61,6 +61,11 @@ export class QueuedCalls {
 		return this.#plain.size + this.keyed.queued + this.#few.queued;
 	}
 
+	/** True if a new call without options would wait behind others. */
+	get hasBacklog(): boolean {
+		return this.#plain.size > 0;
+	}
+
 	/** Gives the call to a thread, or queues it until there is capacity. */
 	submit(call: PoolCall, frame: Frame): void {
 		const { estimate, failing, clock } = this.#options;

@@ -17,7 +17,7 @@ import { QueuedSpawn, relayAll, type SpawnHost } from "./queued-spawn.js";
 import { Siblings, SpawnOrder } from "./spawn-order.js";
 import type { TaskCall } from "./task-call.js";
 
-/** How many calls of a function go through the node first, and again after one has computed for LONG_MS. */
+/** How many calls of a function go through the node first, and again after two in a row have computed for LONG_MS. */
 const WARM_UP = 32;
 const LONG_MS = 50;
 /** A task that has started cannot move, so a batch ends after this many calls or milliseconds. */
@@ -29,6 +29,7 @@ interface FunctionUse {
 	toRelay: number;
 	/** One of its calls ends a batch that has this size. */
 	batch: number;
+	wasLong: boolean;
 }
 
 export class LocalSpawns implements Delivery {
@@ -85,13 +86,16 @@ export class LocalSpawns implements Delivery {
 		this.#startedAt = tasks.now;
 		for (let call = this.#order.shift(); call !== undefined; call = this.#order.shift()) {
 			const use = this.#uses[call.record.call.entry.index]!;
-			if (use.toRelay > 0 || !this.#isOpen) {
+			if (use.toRelay === Number.POSITIVE_INFINITY || this.#words[SLOT_WORD.open] === 0) {
 				call.relayFirst();
 				continue;
 			}
 			const before = tasks.now;
 			call.deliver();
-			if (tasks.now - before > LONG_MS) use.toRelay = WARM_UP;
+			const isLong = tasks.now - before > LONG_MS;
+			// A single call may only have waited for a core.
+			if (isLong && use.wasLong) use.toRelay = WARM_UP;
+			use.wasLong = isLong;
 			if (this.#started.push(call) >= use.batch || tasks.now - this.#startedAt > BATCH_MS) break;
 		}
 		this.#order.endTurn(this.#host.slots.isHalfFull);
@@ -137,7 +141,12 @@ export class LocalSpawns implements Delivery {
 		if (frameSections(frame.view, frame.start) !== 0 || frame.attachments !== undefined) return false;
 		let use = this.#uses[entry.index];
 		if (use?.plan !== plan) {
-			use = { plan, toRelay: needsNode(call, this.#host) ? Number.POSITIVE_INFINITY : WARM_UP, batch: 1 };
+			use = {
+				plan,
+				toRelay: needsNode(call, this.#host) ? Number.POSITIVE_INFINITY : WARM_UP,
+				batch: 1,
+				wasLong: false,
+			};
 			this.#uses[entry.index] = use;
 		}
 		if (use.toRelay === 0) return !extras.isKept && !extras.detached && !this.#host.tasks.avoids(call.sequence);
