@@ -1,49 +1,36 @@
-/** Chat rooms. Each one is an actor on some node, and guests on other nodes talk in it. */
-import { type ActorRef, actor, currentTask, distributed, spawnActor, spawnFn, stopActor, tell } from "skein";
+/** The web server of the chat: `skein run chat.ts`. It serves the page, and lets the page call rooms under /api. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { createGateway } from "skein/gateway";
+import "./room.js";
+import type { User } from "./room.js";
 
-@actor()
-export class Room {
-	readonly #lines: string[] = [];
-	readonly topic: string;
-
-	constructor(topic: string) {
-		this.topic = topic;
-	}
-
-	/** The actor handles one message at a time, so no two guests get the same number. */
-	async say(guest: string, text: string): Promise<number> {
-		const number = this.#lines.length + 1;
-		await new Promise((resolve) => setImmediate(resolve));
-		this.#lines.push(`${number} ${guest}: ${text}`);
-		return number;
-	}
-
-	async *lines(): AsyncGenerator<string> {
-		yield* this.#lines;
-	}
-
-	where(): string {
-		return currentTask().node;
-	}
-}
-
-/** A guest runs on any node with room, and gets the chat room as an argument. */
-export const visit = distributed(async (room: ActorRef<Room>, guest: string): Promise<number[]> => {
-	const numbers: number[] = [];
-	for (const text of ["hello", "how are you?", "bye"]) numbers.push(await room.say(guest, text));
-	return numbers;
+const gateway = await createGateway({
+	prefix: "/api",
+	actors: { "chat/Room": ["say", "history", "visit"] },
+	runs: ["chat/answer"],
+	// Anybody may take any name here. A real application verifies a signed token, and checks who may enter which room.
+	authorize: ({ token: name = "" }): User | undefined =>
+		name.trim() !== "" && name.length <= 24 ? { name } : undefined,
 });
 
-const rooms = ["lobby", "garden", "kitchen"].map((topic) => ({ topic, room: spawnActor(Room, topic) }));
-for (const { topic, room } of rooms) {
-	const visits = ["ann", "bob", "cleo"].map((guest) => spawnFn(visit, room, guest));
-	const numbers = (await Promise.all(visits)).flat().sort((a, b) => a - b);
-	tell(room).say("host", "we close");
-	await room.say("host", "good night");
-	let last = "";
-	for await (const line of room.lines()) last = line;
-	console.log(`${topic}: lines ${numbers.join(" ")}, then "${last}"`);
-}
-const nodes = new Set(await Promise.all(rooms.map(({ room }) => room.where())));
-console.log(`${rooms.length} rooms on ${nodes.size} node(s)`);
-await Promise.all(rooms.map(({ room }) => stopActor(room)));
+const read = (path: string, type: string) => ({ type, body: readFileSync(new URL(path, import.meta.url)) });
+const files = new Map([
+	["/", read("page.html", "text/html")],
+	["/page.css", read("page.css", "text/css")],
+	["/page.mjs", read("page.mjs", "text/javascript")],
+	["/view.mjs", read("view.mjs", "text/javascript")],
+	["/client.js", read(import.meta.resolve("skein/client"), "text/javascript")],
+]);
+
+const server = createServer((request, response) => {
+	if (gateway.handle(request, response)) return;
+	const file = files.get(request.url!.split("?")[0]!);
+	if (file === undefined) response.writeHead(404).end();
+	else response.writeHead(200, { "content-type": `${file.type}; charset=utf-8` }).end(file.body);
+}).on("upgrade", gateway.upgrade);
+
+await once(server.listen(Number(process.env.PORT ?? 8080), "127.0.0.1"), "listening");
+console.log(`Open http://127.0.0.1:${(server.address() as AddressInfo).port} in two tabs.`);

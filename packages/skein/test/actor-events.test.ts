@@ -90,7 +90,10 @@ async function listen(cluster: TestCluster, after?: string, runtime = cluster.pr
 
 async function restartAll(cluster: TestCluster, meanwhile: () => PromiseLike<unknown>): Promise<void> {
 	for (const node of ["node-1", "node-2", "node-3"]) {
-		await Promise.all([cluster.runtimeOf(node)!.shutdown({ grace: "30s" }), meanwhile(), cluster.advance("2s")]);
+		const stopped = cluster.runtimeOf(node)!.shutdown({ grace: "30s" });
+		const inTime = Promise.race([stopped.then(() => true), cluster.advance("3s")]);
+		await meanwhile();
+		expect(await inTime, "listeners must not delay a stop").toBe(true);
 		cluster.restart(node);
 		await Promise.all([meanwhile(), cluster.advance("5s")]);
 	}
@@ -169,6 +172,9 @@ it("the crash of another node is no gap, and a listener that was cut off catches
 	expect(seen.values).toEqual([1, 2, 3]);
 	await Promise.all([cluster.program.shutdown(), cluster.advance("1s")]);
 	expect(seen.error).toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
+	const stopped = cluster.runtimeOf(node)!;
+	await Promise.all([stopped.shutdown(), cluster.advance("1s")]);
+	await expect(listen(cluster, undefined, stopped)).rejects.toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
 });
 
 it("an event of an update that fails is withdrawn and counted", async () => {

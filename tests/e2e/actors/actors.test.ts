@@ -2,13 +2,18 @@
 import { fileURLToPath } from "node:url";
 import { createRuntime, type Runtime, stopActor, tell, watchActor } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { installedSkein } from "../../support/install-outside.js";
 import { runCommand } from "../../support/run-command.js";
-import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
+import { CLI, fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { addTo, Counter, countAlone, Group, Numbers, Unknown } from "../fixtures/rooms.js";
 
-it("the chat example runs its rooms on three nodes", async () => {
-	const { stdout, stderr, code } = await installedSkein(["run", "examples/chat/chat.ts", "--nodes", "3"]);
+it("a program runs its chat rooms on three nodes", async () => {
+	const { stdout, stderr, code } = await runCommand(process.execPath, [
+		CLI,
+		"run",
+		fixture("chat-rooms.ts"),
+		"--nodes",
+		"3",
+	]);
 	const room = (topic: string) => `${topic}: lines 1 2 3 4 5 6 7 8 9, then "11 host: good night"`;
 	expect([stderr, stdout.split("\n"), code]).toEqual([
 		"",
