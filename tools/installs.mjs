@@ -54,7 +54,7 @@ try {
 	}
 	const { PATH: path = "" } = process.env;
 	checkProgram("Deno", ["deno", "run", "-A", "app.js"], path, ANSWER);
-	checkProgram("Bun", ["bun", "app.js"], path, "Skein does not support worker threads under Bun");
+	checkProgram("Bun", ["bun", "--preload", "skein/register", "app.js"], path, ANSWER);
 } finally {
 	rmSync(work, { recursive: true, force: true });
 }

@@ -25,6 +25,7 @@ export async function installHooks({ slicedEntries = [] }: InstallOptions = {}):
 		runtimeParents: [pathToFileURL(`${process.cwd()}/`).href, import.meta.url],
 	};
 	recordSources();
+	if ("Bun" in globalThis) return (await import("./loader/bun-plugin.js")).installBunPlugin(slicedEntries);
 	if (slicedEntries.length > 0 && process.argv.length > 2) guardScripts();
 	const { registerHooks } = nodeModule as { registerHooks?: RegisterHooks };
 	if (registerHooks === undefined) {

@@ -251,6 +251,8 @@ function startThreads<L extends HostedChannel>(
 			);
 			if (holding.length > 0) await Promise.all(holding.map(([, disposal]) => disposal.finish()));
 			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
+			// Bun 1.3 crashes when a thread is terminated. Idle threads do not keep the process alive.
+			if ("Bun" in globalThis) return;
 			await Promise.race([piscina.destroy(), wait(realClock, CLOSE_TIMEOUT_MS)]);
 		},
 	};

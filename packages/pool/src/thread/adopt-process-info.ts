@@ -17,6 +17,7 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
 	watchCommonJs(commands);
+	if ("Bun" in globalThis) process.exit = refuseExit;
 	// This comes first, so that it sees only the writes that happen.
 	watchPackageActions();
 	protectWrittenFiles();
@@ -29,6 +30,11 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);
+}
+
+/** In a thread of Bun, `process.exit` returns, so the task would succeed. */
+function refuseExit(code?: unknown): never {
+	throw new Error(`a task called process.exit(${code ?? ""}), which cannot end a worker thread under Bun`);
 }
 
 function adoptVariables(variables: ReadonlyMap<string, string>): void {

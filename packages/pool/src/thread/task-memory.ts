@@ -169,6 +169,7 @@ export function usedBytes(): number {
 }
 
 function youngBytes(): number {
+	if ("Bun" in globalThis) return 0;
 	const spaces = process.getBuiltinModule("node:v8").getHeapSpaceStatistics();
 	return spaces.find(({ space_name: name }) => name === "new_space")?.space_used_size ?? 0;
 }
@@ -177,7 +178,7 @@ function youngBytes(): number {
 const statistics = () => process.getBuiltinModule("node:v8").getHeapStatistics();
 
 async function collectGarbage(): Promise<void> {
-	if (!process.features.inspector) return;
+	if (!process.features.inspector || "Bun" in globalThis) return;
 	const session = new (process.getBuiltinModule("node:inspector").Session)();
 	session.connect();
 	// If this fails, garbage counts as memory of the tasks until the next delay is over.

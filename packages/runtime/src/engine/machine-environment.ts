@@ -25,18 +25,11 @@ import { ThreadArguments } from "./thread-arguments.js";
 import { threadOptions } from "./thread-options.js";
 import { warnOfArguments } from "./warn-of-arguments.js";
 
-/** Under Bun, a worker thread with its flags never responds, or ends the whole process. */
-const NO_THREADS =
-	"pool.threads: Skein does not support worker threads under Bun; run the program with Node.js or Deno, or set pool: { threads: 0 } and call functions on other nodes";
-
 const NO_FILE =
 	"context: threads import the configuration file to get the same instances, but there is no such file; set `context` in skein.config.ts";
 
-/** @throws SKEIN_CONFIG_INVALID under Bun if functions are to run in threads, and if these cannot know the `context` */
+/** @throws SKEIN_CONFIG_INVALID if threads cannot know the `context` */
 export function machineEnvironment(config: ResolvedConfig): Environment {
-	if (process.versions.bun !== undefined && config.pool.threads > 0) {
-		throw new SkeinError("SKEIN_CONFIG_INVALID", NO_THREADS);
-	}
 	publishProgramState(true);
 	const time = { clock: realClock, random: realRandom };
 	const program = programFiles(config.program);
