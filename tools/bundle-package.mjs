@@ -20,6 +20,7 @@ import { asciiOnly } from "./ascii-only.mjs";
 import { bundleTypes } from "./bundle-types.mjs";
 import { emitNamedFiles } from "./emit-named-files.mjs";
 import { importApart } from "./import-apart.mjs";
+import { listForTracers } from "./list-for-tracers.mjs";
 import { writeRequired } from "./write-required.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -92,7 +93,7 @@ async function bundle() {
 		chunkFileNames: "internal/[name]-[hash].js",
 		assetFileNames: "internal/[name][extname]",
 		comments: false,
-		plugins: [asciiOnly()],
+		plugins: [asciiOnly(), listForTracers(names)],
 		footer: ({ name }) => (name === "thread-entry" ? AT_THREAD_START : ""),
 		// Each file costs a starting thread about half a millisecond, so all that it needs is one.
 		codeSplitting: { groups: [WORDS, { name: "core", test: (id) => core.has(id) }] },

@@ -5,6 +5,7 @@
  */
 import MagicString from "magic-string";
 import { parseSync } from "oxc-parser";
+import { TRACED } from "./list-for-tracers.mjs";
 
 const FILE = "import-module.js";
 const FOLDER = "internal/";
@@ -18,13 +19,18 @@ export function importApart() {
 			if (!fileName.startsWith(FOLDER)) return null;
 			const { dynamicImports } = parseSync(fileName, code).module;
 			if (dynamicImports.length === 0) return null;
+			// Rollup warns about a second argument that it cannot read, in each build of a Nitro server.
+			if (dynamicImports.some(({ moduleRequest, end }) => /,\s*[^\s)]/.test(code.slice(moduleRequest.end, end))))
+				return this.error(`${fileName} calls import() with options, which ${FILE} does not pass on`);
 			const text = new MagicString(code);
 			for (const { start } of dynamicImports) text.update(start, start + "import".length, "importModule");
 			text.prepend(`import { importModule } from "./${FILE}";\n`);
 			return { code: text.toString(), map: null };
 		},
 		generateBundle() {
-			const source = "export const importModule = (name, options) => import(name, options);\n";
+			const source = `export const importModule = (name) => import(name);
+export function forTracers() { return new URL("./${TRACED}", import.meta.url); }
+`;
 			this.emitFile({ type: "asset", fileName: FOLDER + FILE, source });
 		},
 	};

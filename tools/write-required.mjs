@@ -21,6 +21,8 @@ export function writeRequired(folder, names) {
 			'if (outside !== globalThis) require("./share-classes.cjs")(outside);',
 			'const { createRequire } = outside.process.getBuiltinModule("node:module");',
 			`module.exports = createRequire(__filename)("../${name}.js");`,
+			"// Tools that trace the files of a deployment follow only this form.",
+			`void (() => require("../${name}.js"));`,
 		];
 		writeFileSync(join(folder, `${name}.cjs`), `${lines.join("\n")}\n`);
 	}

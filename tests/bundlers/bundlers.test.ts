@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { nodeFileTrace } from "@vercel/nft";
 import { build as esbuild } from "esbuild";
 import { skein } from "skein/rolldown";
 import { describe, expect, it, vi } from "vitest";
@@ -58,6 +59,12 @@ export function fail(why: string): never {
 
 const project = (change: Readonly<Record<string, string>> = {}): string => createProject({ ...FILES, ...change });
 
+async function expectTracedFunctions(base: string, program: string): Promise<void> {
+	const ignore = (path: string): boolean => !path.startsWith("dist");
+	const { fileList } = await nodeFileTrace([join(base, program)], { base, ignore });
+	expect([...fileList].join()).toContain("-functions");
+}
+
 describe.each(Object.entries(builds))("a program built with %s", (_, build) => {
 	it("runs its functions in threads, its own statements once, and shows the user's lines", async () => {
 		const folder = project();
@@ -71,6 +78,7 @@ describe.each(Object.entries(builds))("a program built with %s", (_, build) => {
 		expect(stack[0]).toBe("LuckError LuckError: no luck");
 		expect(stack[1]).toMatch(/\/src\/images\.ts:16:\d+/);
 		expect(stdout).not.toContain("the program runs in a thread");
+		await expectTracedFunctions(folder, "dist/app.mjs");
 	});
 
 	it("is CommonJS when the tool is told so, or is not told to write modules", async () => {
@@ -86,6 +94,7 @@ spawnFn(twice, 21).then(async (n) => console.log(n, await spawnFn(fail, "no luck
 		const { stdout, stderr } = runProgram(folder, "dist/app.cjs");
 		expect(stderr).toBe("");
 		expect(stdout).toBe("the program runs\n42 LuckError\n");
+		await expectTracedFunctions(folder, "dist/app.cjs");
 	});
 
 	it("is built with a warning of a statement that its functions will not see", async () => {

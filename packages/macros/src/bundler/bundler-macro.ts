@@ -25,6 +25,14 @@ export interface BundlerOptions {
 	readonly types?: string;
 }
 
+/** A statement from which tracers such as `@vercel/nft` learn of a file for threads. `path` is relative to the output that gets it. */
+export function tracerMark(path: string, isModule: boolean): string {
+	const file = isModule
+		? `new URL(${JSON.stringify(path)}, import.meta.url)`
+		: `__dirname + ${JSON.stringify(`/${path}`)}`;
+	return `\n;globalThis.__skeinTraced = function () { return ${file}; };\n`;
+}
+
 let resolver: ImportResolver | undefined;
 
 /** Finds the program's own files that an entry imports without using a name from them. */

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports } from "./bundler-macro.js";
+import { effectImports, tracerMark } from "./bundler-macro.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
 type BuildOptions = Build["initialOptions"];
@@ -40,7 +40,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const { build } = this.getNativeBuildContext!() as unknown as { build: Build };
 			const file = id.replace(/[?#].*$/, "");
 			const entries = secondBuilds.get(build);
-			return macro(code, file, {
+			const made = macro(code, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
 				entries: entries?.files,
@@ -50,6 +50,9 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					return functionsUrl(build.initialOptions);
 				},
 			});
+			if (made === undefined || !withFunctions.has(file)) return made;
+			const name = fileName(build.initialOptions);
+			return { ...made, code: made.code + tracerMark(name, name.endsWith(".mjs")) };
 		},
 		esbuild: {
 			setup(build) {

@@ -15,10 +15,12 @@ import { isUserFile } from "../project/nearest-package.js";
 import { type ServerModules, serveModules, threadEnvironment, type ViteServer } from "../served/serve-modules.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports } from "./bundler-macro.js";
+import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
 
 /** The part of `this` in a bundler's hook that is used here. */
 interface Bundler {
 	emitFile(chunk: { readonly type: "chunk"; readonly id: string; readonly name: string }): string;
+	getFileName(reference: string): string;
 	getModuleInfo(id: string): { readonly isEntry: boolean } | null;
 	load(module: { readonly id: string }): Promise<unknown>;
 	resolve(
@@ -38,13 +40,17 @@ const copyOf = (file: string): string => file.replace(/(?:\.skein-functions)?(?=
 /** While a version of vite that cannot serve threads serves the program, they load the user's files as they are. */
 const UNSERVED = "?skein=module";
 
+const NITRO_PLUGINS = ["node-externals", "import-meta"];
+
 /** Modules that match `outside` stay out of the bundle. */
 export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	/** The sources of the program's own modules, as the bundler has them. */
 	const texts = new Map<string, string>();
 	const entries = new Set<string>();
 	const effects = new Set<string>();
-	const references = new Set<string>();
+	/** Nitro keeps packages external by itself, and copies only those into its output that its own plugin has seen. */
+	let isNitro = false;
+	let isBundledAgain = false;
 	let isBuild = true;
 	let isAlone = false;
 	let server: ViteServer | undefined;
@@ -59,26 +65,28 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 		const name = `${basename(file, extname(file))}-functions`;
 		// A bundler makes one file of a module, however often it is asked. Several builds can use this plugin at once, and
 		// each needs its own.
-		const reference = bundler.emitFile({ type: "chunk", id: copyOf(file), name });
-		references.add(reference);
-		return `import.meta.ROLLUP_FILE_URL_${reference}`;
+		return urlPlaceholder(bundler.emitFile({ type: "chunk", id: copyOf(file), name }));
 	};
 	const hooks = {
-		/** Without this, vite would write the address under which a browser finds the file. */
-		resolveFileUrl({ referenceId, relativePath, format }: FileUrl): string | undefined {
-			if (referenceId === null || !references.has(referenceId)) return undefined;
-			return format === "cjs"
-				? `__dirname + ${JSON.stringify(`/${relativePath}`)}`
-				: `new URL(${JSON.stringify(relativePath)}, import.meta.url).href`;
+		renderChunk: {
+			order: "post" as const,
+			handler(this: unknown, code: string, { fileName }: { fileName: string }, { format }: { format: string }) {
+				const fileNameOf = (reference: string): string => (this as Bundler).getFileName(reference);
+				return writeUrls(code, { fileName, format, isBundledAgain, fileNameOf }) as never;
+			},
 		},
-		options({ external }: { readonly external?: unknown }): undefined {
+		options({ external, plugins }: { readonly external?: unknown; readonly plugins?: unknown }): undefined {
+			const names = [plugins].flat().map((one) => (one as { name?: string } | undefined)?.name);
+			isNitro = NITRO_PLUGINS.every((name) => names.includes(name));
 			isAlone = isExternal(external, `./${CODEC_FOLDER}/0000000000000000.js`);
 		},
-		outputOptions: (options: object) => withFunctionFiles(options) as never,
+		// Nitro would put its helpers into one chunk with the server, which a thread would then start again.
+		outputOptions: (options: object) =>
+			({ ...withFunctionFiles(options), ...(isNitro && { manualChunks: undefined }) }) as never,
 	};
 	return {
 		async resolveId(this: unknown, id, importer) {
-			if (outside.test(id)) return isBuild ? { id, external: true } : undefined;
+			if (outside.test(id)) return isBuild && !isNitro ? { id, external: true } : undefined;
 			if (COPY.test(id)) return id;
 			if (importer === undefined || !COPY.test(importer)) return undefined;
 			const found = await (this as Bundler).resolve(id, importer, { skipSelf: true });
@@ -120,7 +128,8 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 		vite: {
 			...(hooks as object),
 			config: (given, { command }) => (command === "serve" ? threadEnvironment(given as ServerModules) : undefined),
-			configResolved({ command }) {
+			configResolved({ command, plugins }) {
+				isBundledAgain = plugins.some(({ name }) => name.startsWith("vite-plugin-sveltekit"));
 				isBuild = command === "build";
 			},
 			configureServer(started) {
@@ -135,12 +144,6 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 function isExternal(external: unknown, specifier: string): boolean {
 	if (typeof external === "function") return Boolean(external(specifier, resolve("module.js"), false));
 	return [external].flat().some((one) => one instanceof RegExp && specifier.search(one) >= 0);
-}
-
-interface FileUrl {
-	readonly referenceId: string | null;
-	readonly relativePath: string;
-	readonly format: string;
 }
 
 interface OutputOptions {

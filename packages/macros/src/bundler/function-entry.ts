@@ -14,7 +14,7 @@ import { isUserFile } from "../project/nearest-package.js";
 import { knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports } from "./bundler-macro.js";
+import { effectImports, tracerMark } from "./bundler-macro.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
@@ -143,7 +143,10 @@ export interface OutputCompiler {
 	readonly hooks: { readonly thisCompilation: Hook<Compilation> };
 	readonly webpack: {
 		readonly Compilation: { readonly PROCESS_ASSETS_STAGE_PRE_PROCESS: number };
-		readonly sources: { readonly ReplaceSource: new (source: Source) => ReplaceSource };
+		readonly sources: {
+			readonly ReplaceSource: new (source: Source) => ReplaceSource;
+			readonly ConcatSource: new (source: Source, text: string) => Source;
+		};
 	};
 }
 
@@ -175,13 +178,14 @@ function leadToFunctions({ hooks, webpack }: OutputCompiler, filename: string): 
 		compilation.hooks.processAssets.tap({ name: "skein", stage }, (assets) => {
 			for (const [name, asset] of Object.entries(assets)) {
 				const way = posix.relative(posix.dirname(name), filename);
-				const text = way === filename || !/\.[cm]?js(?:\?|$)/.test(name) ? "" : String(asset.source());
+				const text = name === filename || !/\.[cm]?js(?:\?|$)/.test(name) ? "" : String(asset.source());
 				if (!text.includes(filename)) continue;
 				const replaced = new webpack.sources.ReplaceSource(asset);
 				for (let at = text.indexOf(filename); at >= 0; at = text.indexOf(filename, at + 1)) {
 					replaced.replace(at, at + filename.length - 1, way);
 				}
-				compilation.updateAsset(name, replaced);
+				const mark = tracerMark(way, filename.endsWith(".mjs"));
+				compilation.updateAsset(name, new webpack.sources.ConcatSource(way === filename ? asset : replaced, mark));
 			}
 		});
 	});
