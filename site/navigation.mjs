@@ -43,6 +43,8 @@ export const navigation = [
 				pages: [
 					["docs/CONFIGURATION.md", "Configuration", "files, environment variables and addresses"],
 					["docs/DEPLOYMENT.md", "Deployment", "systemd, containers and Kubernetes"],
+					["docs/FRAMEWORKS.md", "Frameworks", "Nitro, Next.js, SvelteKit, NestJS and traced deployments"],
+					["docs/EXECUTABLE.md", "One executable file", "Node.js, Skein and the program in one file"],
 					["docs/CONTROL.md", "Commands and dashboard", "inspecting and controlling a running cluster"],
 					["docs/ALERTS.md", "Alerts", "rules for Prometheus"],
 					["docs/NATS.md", "NATS", "connecting nodes through a NATS server"],

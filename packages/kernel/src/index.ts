@@ -83,6 +83,7 @@ export {
 export { decoderOf, decodeText, guessingDecoder, isUtf8, textEncodingOf, UTF8_SEQUENCE } from "./decode-text.js";
 export { type ErrorCode, errorCodes } from "./error-codes.js";
 export { FailingRunners } from "./failing-runners.js";
+export { findExecutable } from "./find-executable.js";
 export { findMachine, hasCpuQuota } from "./find-machine.js";
 export {
 	type CallAddress,

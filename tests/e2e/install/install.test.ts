@@ -149,6 +149,10 @@ describe("skein that was installed from the file that npm pack writes", () => {
 			onStart,
 		});
 		expect(started.stderr).toMatch(/^skein: .*ts-morph, which is not installed here: `npm install --save-dev ts-morph/);
+		for (const command of ["build", "check"]) {
+			const help = await runCommand(process.execPath, ["node_modules/skein/bin/skein.js", command, "--help"], { cwd });
+			expect(help).toMatchObject({ code: 0, stderr: "" });
+		}
 		writeFileSync(join(cwd, "tsconfig.build.json"), TSCONFIG);
 		const args = ["skein", "build", "--project", "tsconfig.build.json"];
 		const build = await runCommand("npx", args, { cwd, env: WITHOUT_NPM });

@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { posix, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
-import { errorMessage, isSkeinError, realDate, SkeinError } from "@skein/kernel";
+import { errorMessage, findExecutable, isSkeinError, realDate, SkeinError } from "@skein/kernel";
 import { findFunctionById, type RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { learnClass } from "../actor-call.js";
@@ -124,7 +124,8 @@ export function relativeModule(module: string | undefined): string | undefined {
 	return `./${posix.relative(workingDirectory().pathname, pathname)}${search.includes("skein-by=") ? "" : search}`;
 }
 
-const workingDirectory = (): URL => pathToFileURL(process.cwd() + sep);
+/** A path from the working directory of an executable would lead its next build to the old code. */
+const workingDirectory = (): URL => pathToFileURL((findExecutable()?.project ?? process.cwd()) + sep);
 
 export const postponed = (reminder: StoredReminder, delay: number, failures = 0): StoredReminder => ({
 	...reminder,

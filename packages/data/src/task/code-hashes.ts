@@ -5,7 +5,7 @@ import { hostname } from "node:os";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { getEnvironmentData, isMainThread, setEnvironmentData } from "node:worker_threads";
-import { lazyImport } from "@skein/kernel";
+import { findExecutable, lazyImport } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
 import { callHere, distributed } from "@skein/runtime/seam";
 import type { CodeHash, Refusal, Task } from "./task.js";
@@ -34,7 +34,9 @@ export const hashUsedCode = distributed(
 		// A development server loads an edited module again in all threads.
 		const isLoaded = version === "loaded" && !module.includes("?skein-by=");
 		if (isLoaded && hashes.has(id)) return hashes.get(id)!;
-		const start = isLoaded ? { time: performance.timeOrigin, isSwapped: isSwapped() } : undefined;
+		// An executable writes its files after its process has started, which is not an edit.
+		const mayBeEdited = isLoaded && findExecutable() === undefined;
+		const start = mayBeEdited ? { time: performance.timeOrigin, isSwapped: isSwapped() } : undefined;
 		const text = describeUsedCode(module, id, start);
 		const language = /\.[cm]?tsx?(?:$|\?)/.test(module) ? "ts" : "js";
 		const hash = text === undefined ? {} : { [language]: createHash("sha256").update(text).digest("hex") };

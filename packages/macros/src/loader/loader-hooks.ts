@@ -4,7 +4,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
+import { decodeText, findExecutable, SkeinError, withoutStack } from "@skein/kernel";
 import { isLoggingLoads, logFile, logLink } from "../load-log.js";
 import { readSource } from "../loaded-sources.js";
 import { createSpecifierRules, sliceOfEntry } from "../reach/resolve-import.js";
@@ -47,6 +47,8 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 	const loadSource = createSourceLoader({ inThread: slicedEntries.length > 0 });
 	const rules = createSpecifierRules();
 	const sliced = new Set(slicedEntries);
+	/** A configuration file next to an executable imports Skein without any `node_modules`. */
+	const isExecutable = findExecutable() !== undefined;
 	/** The file with which a program is started is not imported by another one. */
 	let entry: string | undefined;
 	/** The URLs that the entry imports without using a name from them. */
@@ -70,7 +72,8 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 	};
 	return {
 		resolve(specifier, context, next) {
-			if (specifier === DEFAULT_REGISTER_IMPORT) return resolveRuntime(context, next, runtimeParents);
+			if (specifier === DEFAULT_REGISTER_IMPORT || (isExecutable && specifier === "skein"))
+				return resolveRuntime(context, (from) => next(specifier, from), runtimeParents);
 			if (!specifier.endsWith(EFFECT_QUERY))
 				return then(find(specifier, context, next), (one) => finish(one, specifier, context));
 			return then(find(specifier.slice(0, -EFFECT_QUERY.length), context, next), (one) => {
@@ -97,13 +100,17 @@ const isJsonImport = (url: string, { conditions }: LoadContext): boolean =>
 	/^file:[^?#]*\.json(?:[?#]|$)/.test(url) && conditions?.includes("require") !== true;
 
 /** The import that the macro writes into a user's file must work even if the user's own package does not depend on Skein. */
-function resolveRuntime(context: ResolveContext, next: NextResolve, parents: readonly string[]): Maybe<Resolved> {
+function resolveRuntime(
+	context: ResolveContext,
+	next: (context: ResolveContext) => Maybe<Resolved>,
+	parents: readonly string[],
+): Maybe<Resolved> {
 	const [parentURL, ...others] = parents;
 	const again = (error: unknown): Maybe<Resolved> => {
 		if (parentURL === undefined) throw error;
 		return resolveRuntime({ ...context, parentURL }, next, others);
 	};
-	return orElse(() => next(DEFAULT_REGISTER_IMPORT, context), again);
+	return orElse(() => next(context), again);
 }
 
 /** An error is thrown on this thread, but is a rejected promise on the hooks thread. */

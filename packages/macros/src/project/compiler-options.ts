@@ -42,13 +42,32 @@ function inFolder(folder: string, cache: CompilerOptionsCache): CompilerOptions 
 	return found;
 }
 
-function readConfig(path: string, depth = 0): CompilerOptions {
+/** A `tsconfig.json`, or a file that one extends. */
+interface ConfigFile {
+	readonly path: string;
+	/** As `extends` has it. */
+	readonly name: string;
+	readonly from: string;
+}
+
+/** The nearest `tsconfig.json` and the files that it extends. */
+export function configFilesOf(file: string): ConfigFile[] {
+	const path = join(dirname(file), "tsconfig.json");
+	if (!existsSync(path)) return dirname(file) === file ? [] : configFilesOf(dirname(file));
+	const files = [{ path, name: path, from: file }];
+	readConfig(path, 0, files);
+	return files;
+}
+
+function readConfig(path: string, depth = 0, extended: ConfigFile[] = []): CompilerOptions {
 	const config = parseJsonc(readText(path), path) as
 		| { extends?: unknown; compilerOptions?: CompilerOptions }
 		| undefined;
 	const parents = [config?.extends ?? []].flat().filter((one): one is string => typeof one === "string");
-	const inherited =
-		depth < MAX_CHAIN_LENGTH ? parents.map((name) => readConfig(parentPath(name, path), depth + 1)) : [];
+	const files =
+		depth < MAX_CHAIN_LENGTH ? parents.map((name) => ({ path: parentPath(name, path), name, from: path })) : [];
+	extended.push(...files);
+	const inherited = files.map((one) => readConfig(one.path, depth + 1, extended));
 	return Object.assign({}, ...inherited, config?.compilerOptions);
 }
 

@@ -10,7 +10,7 @@ import type { ImportKind } from "./resolve-import.js";
 
 const JAVASCRIPT = /\.[cm]?js$/;
 /** Such an import may name any file, also one in TypeScript. */
-const COMPUTED_IMPORT = /\b(?:import|require)\s*\((?!\s*"[^"]*"\s*\)|\s*'[^']*'\s*\))/;
+export const COMPUTED_IMPORT = /\b(?:import|require)\s*\((?!\s*"[^"]*"\s*\)|\s*'[^']*'\s*\))/;
 /** A package as a whole, or an entry of Skein. */
 const PACKAGE = /^(?:(?:@[^/]+\/)?[^./#@][^/]*|skein\/.*)$/;
 

@@ -18,6 +18,8 @@ const OTHERS: ReadonlySet<string> = new Set([
 	"SKEIN_LOAD_LOG",
 	"SKEIN_CONFIG",
 	"SKEIN_PROCESS",
+	"SKEIN_EXECUTABLE",
+	"SKEIN_UNPACK_DIR",
 ]);
 
 /** Kubernetes adds such variables to every container if there is a Service whose name begins with "skein". */

@@ -9,6 +9,7 @@ import {
 	decodeText,
 	type ErrorCode,
 	errorMessage,
+	findExecutable,
 	isSkeinError,
 	isUtf8,
 	nearestFileHint,
@@ -52,7 +53,9 @@ export async function loadConfig(options: LoadOptions = {}): Promise<ResolvedCon
 
 async function load(options: LoadOptions): Promise<ResolvedConfig> {
 	const { written } = await readFile(options);
-	const merged = mergeConfig(byRun(), written, configFromEnvironment(environment(), warn), options.flags ?? {});
+	const entry = findExecutable()?.entries;
+	const packed = entry === undefined ? {} : { entry };
+	const merged = mergeConfig(byRun(), written, packed, configFromEnvironment(environment(), warn), options.flags ?? {});
 	return resolveConfig(merged, "configuration");
 }
 
@@ -87,15 +90,19 @@ const warn = (message: string, code: ErrorCode = "SKEIN_CONFIG_UNKNOWN_KEY"): vo
 
 function findFile({ file, directory = process.cwd() }: LoadOptions): string | undefined {
 	const asked = file ?? environment().SKEIN_CONFIG;
-	if (asked === undefined) return CONFIG_FILES.map((name) => resolve(directory, name)).find((path) => existsSync(path));
+	if (asked === undefined) {
+		const found = CONFIG_FILES.map((name) => resolve(directory, name)).find((path) => existsSync(path));
+		return found ?? findExecutable()?.config;
+	}
 	const path = resolve(directory, asked);
 	if (!existsSync(path))
 		throw new SkeinError("SKEIN_CONFIG_LOAD", `there is no configuration file ${path}${nearestFileHint(path)}`);
 	return path;
 }
 
-/** Paths are relative to the file that names them. */
+/** Paths are relative to the file that names them. An executable's file is in a cache, where no data may go. */
 function anchored(config: SkeinConfig, file: string): SkeinConfig {
+	const directory = file === findExecutable()?.config ? process.cwd() : dirname(file);
 	const absolute = {};
 	for (const [path, setting] of settingsOf(settings)) {
 		const written = valueAt(config, path);
@@ -103,7 +110,7 @@ function anchored(config: SkeinConfig, file: string): SkeinConfig {
 		setAt(
 			absolute,
 			path,
-			setting.anchor(written, (one) => resolve(dirname(file), one)),
+			setting.anchor(written, (one) => resolve(directory, one)),
 		);
 	}
 	return mergeConfig(config, absolute);

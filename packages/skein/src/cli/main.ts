@@ -164,17 +164,11 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 	},
 	Build: {
 		build: {
-			run: async (args) =>
-				(await import("./with-types.js")).withTypes(async () =>
-					(await import("./project-commands.js")).buildCommand(args),
-				),
-			help: ["[--project tsconfig.json]", "emit JavaScript, declarations and the manifest"],
+			run: async (args) => (await import("./build-command.js")).buildCommand(args),
+			help: ["[--executable app.ts]", "compile the project, or pack it into one file"],
 		},
 		check: {
-			run: async (args) =>
-				(await import("./with-types.js")).withTypes(async () =>
-					(await import("./project-commands.js")).checkCommand(args),
-				),
+			run: async (args) => (await import("./build-command.js")).checkCommand(args),
 			help: ["[--accept]", "check function contracts against skein.lock"],
 		},
 	},

@@ -20,32 +20,14 @@ import {
 } from "@skein/macros/project";
 import { loadConfig } from "@skein/runtime/config";
 import { openProjects } from "./open-project.js";
-import { type FlagValues, listOf, parseFlags } from "./parse-flags.js";
+import { type FlagValues, listOf } from "./parse-flags.js";
 import { print, printError } from "./terminal.js";
-
-const BUILD_FLAGS = {
-	project: { type: "string", help: "tsconfig.json or its directory; default: the one in this directory" },
-	entry: {
-		type: "string",
-		multiple: true,
-		help: "entry module of the nodes; repeatable; default: `entry` in the configuration",
-	},
-	explain: {
-		type: "boolean",
-		help: "show for each function what was generated, and what fell back to the generic encoding",
-	},
-} as const;
 
 /** More problems than this would not tell the user more. */
 const SHOWN_PROBLEMS = 20;
 
 /** `skein build` writes JavaScript with the macro applied, declarations, and `skein.manifest.json`. */
-export async function buildCommand(args: string[]): Promise<number> {
-	const { flags, help } = parseFlags(args, BUILD_FLAGS, "usage: skein build [options]");
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+export async function compileProject(flags: FlagValues): Promise<number> {
 	const projects = await openProjects(flags.project as string | undefined);
 	const problems = new Set(projects.flatMap(({ engine }) => engine.problems().map(({ message }) => message)));
 	for (const message of [...problems].slice(0, SHOWN_PROBLEMS)) printError(message);
@@ -92,22 +74,8 @@ function explain({ id, file, line, signature, contract }: ProjectFunction): void
 	print();
 }
 
-const CHECK_FLAGS = {
-	project: { type: "string", help: "tsconfig.json or its directory; default: the one in this directory" },
-	accept: { type: "boolean", help: "record the current contracts of the functions in skein.lock" },
-	durable: {
-		type: "boolean",
-		help: "also report stored durable calls that the functions can no longer run or resume; uses `durable` in the configuration",
-	},
-} as const;
-
 /** `skein check` compares the distributed functions of a project with `skein.lock`. `--accept` writes the lock. */
-export async function checkCommand(args: string[]): Promise<number> {
-	const { flags, help } = parseFlags(args, CHECK_FLAGS, "usage: skein check [options]");
-	if (help !== undefined) {
-		print(help);
-		return 0;
-	}
+export async function checkProject(flags: FlagValues): Promise<number> {
 	const opened = await openProjects(flags.project as string | undefined);
 	const { config, functions } = opened.at(-1)!;
 	const file = lockFileOf(config);

@@ -1,0 +1,3 @@
+/** What the commands need that pack a program for another machine. */
+export { type CollectedProgram, collectProgram } from "./deploy/collect-program.js";
+export { findPackage } from "./deploy/file-set.js";

@@ -1,0 +1,129 @@
+/**
+ * The script inside an executable. Threads and native addons need real files, so it unpacks the program and starts it from there.
+ * It can require only the modules of Node.js.
+ *
+ * X1  each start writes the files that are missing or damaged, each under a temporary name first. So concurrent starts
+ *     need no lock, and a start repairs what a crash, a full disk or a cleaner has left.
+ * X2  code runs only from a directory that no other user can write to.
+ * X3  a process that is started through `process.execPath` runs the script that it is given, and not the program again.
+ */
+
+type ArchiveIndex = import("./archive-index.js").ArchiveIndex;
+
+const fs = require("node:fs") as typeof import("node:fs");
+const { createRequire, runMain } = require("node:module") as typeof import("node:module");
+const { tmpdir } = require("node:os") as typeof import("node:os");
+const { basename, dirname, isAbsolute, join, resolve } = require("node:path") as typeof import("node:path");
+const sea = require("node:sea") as typeof import("node:sea");
+const { pathToFileURL } = require("node:url") as typeof import("node:url");
+const { setEnvironmentData } = require("node:worker_threads") as typeof import("node:worker_threads");
+const { crc32, gunzipSync } = require("node:zlib") as typeof import("node:zlib");
+
+const index = JSON.parse(sea.getAsset("index", "utf8")) as ArchiveIndex;
+
+void start(unpack());
+
+async function start(root: string): Promise<void> {
+	const skein = join(root, index.skein);
+	const entries = index.entries.map((entry) => join(root, entry));
+	const config = index.config && join(root, index.config);
+	setEnvironmentData("skein.executable", { project: join(root, index.project), entries, config });
+	const { imports, argv } = chooseScript(process.argv.slice(2), entries[0]!, skein);
+	process.env.SKEIN_EXECUTABLE = process.execPath;
+	process.argv.splice(1, process.argv.length, ...argv);
+	// In this script, `import()` does not load files.
+	const { importModule } = createRequire(process.execPath)(join(skein, "dist/internal/import-module.js"));
+	for (const url of imports) await importModule(url);
+	// What the program throws is an uncaught exception, as under `node`, and not a rejection.
+	setImmediate(runMain);
+}
+
+function chooseScript(args: string[], program: string, skein: string): { imports: string[]; argv: string[] } {
+	const [first = "", command, ...rest] = args;
+	if (first === "skein") {
+		const given = command === "run" ? [command, program, ...rest] : args.slice(1);
+		return { imports: [], argv: [join(skein, "bin/skein.js"), ...given] };
+	}
+	const imports = [pathToFileURL(join(skein, "dist/register.js")).href];
+	const isChild = process.env.SKEIN_EXECUTABLE === process.argv0 || first.includes(index.hash);
+	if (!isChild) return { imports, argv: [program, ...args] };
+	while (args[0] === "--import") imports.push(args.splice(0, 2)[1]!);
+	if (args[0] === undefined || args[0].startsWith("-"))
+		fail(`as process.execPath, this executable takes a script, not "${args[0] ?? ""}"; put flags into NODE_OPTIONS`);
+	return { imports: args[0].startsWith(`${skein}/`) ? [] : imports, argv: [resolve(args[0]), ...args.slice(1)] };
+}
+
+/** Returns the real directory of the files. */
+function unpack(): string {
+	const problems: string[] = [];
+	for (const parent of cacheDirectories()) {
+		try {
+			const root = join(openPrivate(parent), index.hash);
+			writeMissing(root);
+			return root;
+		} catch (error) {
+			problems.push(`  ${parent}: ${(error as Error).message}`);
+		}
+	}
+	return fail(`cannot unpack the program; set SKEIN_UNPACK_DIR to a writable directory\n${problems.join("\n")}`);
+}
+
+function cacheDirectories(): string[] {
+	const { SKEIN_UNPACK_DIR, CACHE_DIRECTORY, XDG_CACHE_HOME, HOME = "" } = process.env;
+	const usual = [CACHE_DIRECTORY?.split(":")[0] ?? "", XDG_CACHE_HOME || join(HOME, ".cache"), tmpdir()];
+	const parents = SKEIN_UNPACK_DIR ? [resolve(SKEIN_UNPACK_DIR)] : usual.filter(isAbsolute);
+	return parents.map((parent) => join(parent, `skein-executables-${process.geteuid!()}`));
+}
+
+function openPrivate(directory: string): string {
+	fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+	const own = process.geteuid!();
+	const { uid, mode } = fs.lstatSync(directory);
+	if (uid !== own || (mode & 0o022) !== 0) throw new Error("it is a link, or other users can write to it");
+	// Node.js looks there for the optional packages that the program lacks.
+	const packages = join(directory, "../node_modules");
+	const owner = fs.lstatSync(packages, { throwIfNoEntry: false })?.uid ?? own;
+	if (owner !== own && owner !== 0) throw new Error(`${packages} belongs to another user`);
+	const probe = join(directory, "executable");
+	if (!fs.existsSync(probe)) fs.writeFileSync(probe, "", { mode: 0o700 });
+	try {
+		fs.accessSync(probe, fs.constants.X_OK);
+	} catch (cause) {
+		throw new Error("native addons cannot be loaded from a file system with noexec", { cause });
+	}
+	return fs.realpathSync(directory);
+}
+
+function writeMissing(root: string): void {
+	const contents = Buffer.from(sea.getRawAsset("contents") as ArrayBuffer);
+	const find = (path: string) => fs.lstatSync(join(root, path), { throwIfNoEntry: false });
+	for (const file of index.files) {
+		const path = join(root, file.path);
+		if (find(file.path) !== undefined) {
+			if (crc32(fs.readFileSync(path)) === file.checksum) continue;
+			fs.writeSync(2, `skein: restoring ${path}, which has changed; store no data next to the program's modules\n`);
+		}
+		const data = gunzipSync(contents.subarray(file.start, file.end));
+		const mode = file.isExecutable ? 0o500 : 0o400;
+		replace(path, (temporary) => fs.writeFileSync(temporary, data, { mode }));
+	}
+	for (const { path, target } of index.links)
+		if (find(path) === undefined) replace(join(root, path), (temporary) => fs.symlinkSync(target, temporary));
+}
+
+function replace(path: string, create: (temporary: string) => void): void {
+	fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+	// Containers that share the directory may have equal process ids.
+	const temporary = join(dirname(path), `.${crypto.randomUUID()}`);
+	try {
+		create(temporary);
+		fs.renameSync(temporary, path);
+	} finally {
+		fs.rmSync(temporary, { force: true });
+	}
+}
+
+function fail(message: string): never {
+	fs.writeSync(2, `${basename(process.execPath)}: ${message}\n`);
+	return process.exit(2);
+}

@@ -1,0 +1,147 @@
+/**
+ * `skein build --executable` writes a single executable application of Node.js. Its script is `start-executable.cts`, and its assets
+ * are the program's files and their index.
+ */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { crc32, gzipSync } from "node:zlib";
+import { errorMessage, platform } from "@skein/kernel";
+import { knownFunctions, warnOfSkippedStatements } from "@skein/macros";
+import { findPackage } from "@skein/macros/deploy";
+import { UsageError } from "../parse-flags.js";
+import { print, printError } from "../terminal.js";
+import { installTool } from "../with-tool.js";
+import type { ArchiveIndex } from "./archive-index.js";
+import { type Deployment, type DeploymentOptions, planDeployment } from "./plan-deployment.js";
+
+/** The tool that Node.js documents for this. */
+const INJECTOR = "postject@1.0.0-alpha.6";
+const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
+/** What Node.js itself needs, and so every machine must have. */
+const SYSTEM_LIBRARY = /^(?:lib(?:c|m|dl|rt|util|resolv|pthread|gcc_s|stdc\+\+|atomic)\.|ld-|\/)/;
+const CODE = /\/node_modules\/|\.(?:[cm]?[jt]sx?|map|node)$|\/(?:package|tsconfig[^/]*|skein\.manifest)\.json$/;
+const TOOL_TIMEOUT_MS = 900_000;
+
+export async function writeExecutable(options: DeploymentOptions): Promise<number> {
+	checkNode();
+	const plan = await planDeployment(options);
+	const out = resolve(options.out);
+	if (fs.existsSync(out) && (!fs.statSync(out).isFile() || plan.files.has(fs.realpathSync(out))))
+		throw new UsageError(`--out ${options.out} is a part of the program, or is not a file; choose another name`);
+	const { functions, problems } = knownFunctions(plan.entries);
+	if (problems[0] !== undefined) throw problems[0];
+	warnOfSkippedStatements(plan.entries[0]!);
+	for (const file of options.included.length === 0 ? plan.computing : [])
+		printError(`skein: ${relative("", file)} loads a module by a computed name; add such files with --include`);
+	const addons = [...plan.files].filter((file) => file.endsWith(".node"));
+	for (const addon of addons) warnOfLibraries(addon, plan.files);
+	try {
+		write(plan, out);
+	} catch (cause) {
+		throw new UsageError(`${options.out} was not written: ${errorMessage(cause)}`, { cause });
+	}
+	// The program's code may name a key or a database, which nobody should hand out unawares.
+	const data = [...plan.files].filter((file) => !CODE.test(file)).map((file) => relative("", file));
+	if (data.length > 0) print(`data files: ${data.join(", ")}`);
+	const size = Math.ceil(fs.statSync(out).size / 1e6);
+	const config = plan.config === undefined ? "" : `, ${basename(plan.config)}`;
+	print(
+		`${options.out}: ${size} MB for linux-${process.arch}, with Node.js ${process.versions.node}${config}, ${functions.length} distributed functions and ${addons.length} native addons`,
+	);
+	return 0;
+}
+
+function checkNode(): void {
+	if (!platform.isLinux)
+		throw new UsageError(
+			"--executable packs the Node.js and the addons of this machine, and supports only Linux; build in a Linux container",
+		);
+	const { variables } = process.config as unknown as { variables: Record<string, unknown> };
+	const isShared = Object.keys(variables).some((name) => name.startsWith("node_shared") && variables[name] === true);
+	if (isShared || variables.single_executable_application !== true)
+		throw new UsageError(
+			`${process.execPath} needs shared libraries or cannot become a single executable; run the build with a Node.js from nodejs.org`,
+		);
+}
+
+/** Libraries that are missing here, too, belong to addons for other systems, which many packages contain. */
+function warnOfLibraries(addon: string, files: ReadonlySet<string>): void {
+	const { stdout, error } = spawnSync("ldd", [addon], { encoding: "utf8", timeout: TOOL_TIMEOUT_MS });
+	const name = `the native addon ${relative("", addon)}`;
+	if (error !== undefined) printError(`skein: the libraries of ${name} were not checked: ${error.message}`);
+	const needed = [...(stdout ?? "").matchAll(/(\S+) => (\/.*) \(0x/g)]
+		.filter(([, library, path]) => !SYSTEM_LIBRARY.test(library!) && !files.has(fs.realpathSync(path!)))
+		.map(([, library]) => library);
+	if (needed.length > 0)
+		printError(`skein: ${name} needs ${needed.join(", ")}, which must be installed where the executable runs`);
+}
+
+/** `out` is replaced in one step, so a failed build leaves it as it was, and a running copy is not disturbed. */
+function write(plan: Deployment, out: string): void {
+	fs.mkdirSync(dirname(out), { recursive: true });
+	const work = fs.mkdtempSync(join(dirname(out), ".skein-build-"));
+	try {
+		const injector = findInjector(work);
+		const { index, contents } = archive(plan);
+		const file = join(work, "executable");
+		fs.copyFileSync(process.execPath, file);
+		fs.chmodSync(file, 0o755);
+		runNode(work, [injector, file, "NODE_SEA_BLOB", writeBlob(work, index, contents), "--sentinel-fuse", FUSE]);
+		fs.renameSync(file, out);
+	} finally {
+		fs.rmSync(work, { recursive: true, force: true });
+	}
+}
+
+function findInjector(work: string): string {
+	const installed = findPackage("postject", process.cwd());
+	if (installed === undefined && !installTool(INJECTOR, "write executables", work))
+		throw new Error("postject could not be installed");
+	return join(installed ?? join(work, "node_modules/postject"), "dist/cli.js");
+}
+
+function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; contents: Buffer } {
+	const parts: Buffer[] = [];
+	const files: ArchiveIndex["files"][number][] = [];
+	const add = (path: string, data: Buffer, isExecutable: boolean): void => {
+		const start = files.at(-1)?.end ?? 0;
+		parts.push(gzipSync(data));
+		files.push({ path, checksum: crc32(data), isExecutable, start, end: start + parts.at(-1)!.length });
+	};
+	for (const file of [...plan.files].sort())
+		add(join("app", placeOf(file)), fs.readFileSync(file), (fs.statSync(file).mode & 0o100) !== 0);
+	// These end the search for settings, which would go on in the directories above the unpacked files.
+	add("package.json", Buffer.from('{ "name": "app" }'), false);
+	add("tsconfig.json", Buffer.from("{}"), false);
+	const inArchive = (path: string): string => join("app", placeOf(path));
+	const listed = {
+		files,
+		links: [...plan.links].map(([link, to]) => ({ path: inArchive(link), target: relative(dirname(link), to) || "." })),
+		project: inArchive(process.cwd()),
+		entries: plan.entries.map(inArchive),
+		config: plan.config && inArchive(plan.config),
+		skein: inArchive(plan.skein),
+	};
+	const contents = Buffer.concat(parts);
+	const hash = createHash("sha256").update(JSON.stringify(listed)).update(contents).digest("hex").slice(0, 24);
+	return { index: { ...listed, hash }, contents };
+}
+
+function writeBlob(work: string, index: ArchiveIndex, contents: Buffer): string {
+	const assets = { index: "index", contents: "contents" };
+	const config = { main: "start.cjs", output: "blob", disableExperimentalSEAWarning: true, assets };
+	fs.copyFileSync(new URL("./start-executable.cjs", import.meta.url), join(work, config.main));
+	fs.writeFileSync(join(work, assets.index), JSON.stringify(index));
+	fs.writeFileSync(join(work, assets.contents), contents);
+	fs.writeFileSync(join(work, "sea.json"), JSON.stringify(config));
+	runNode(work, ["--experimental-sea-config", "sea.json"]);
+	return config.output;
+}
+
+/** The output is shown only after a failure, because postject prints warnings for every valid Node.js. */
+function runNode(cwd: string, args: readonly string[]): void {
+	const ended = spawnSync(process.execPath, args, { cwd, encoding: "utf8", timeout: TOOL_TIMEOUT_MS });
+	if (ended.status !== 0) throw ended.error ?? new Error(`${ended.stdout}${ended.stderr}${ended.signal ?? ""}`.trim());
+}

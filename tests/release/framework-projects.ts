@@ -1,0 +1,131 @@
+/** The recipes of docs/FRAMEWORKS.md as projects. Each server answers `/` with what a function and an actor have returned. */
+
+export interface FrameworkProject {
+	readonly packages: readonly string[];
+	readonly type?: "commonjs";
+	readonly files: Readonly<Record<string, string>>;
+	/** Commands of the project. */
+	readonly build: readonly string[];
+	/** The directory that is deployed, and the server in it. */
+	readonly output: readonly [directory: string, server: string];
+}
+
+export const ANSWER = "49ms in a thread, visit 1";
+
+/** A module with functions, which imports a module of the project and a package. */
+const jobs = (directory: string, identity?: (name: string) => string | undefined): Record<string, string> => ({
+	[`${directory}/times.ts`]: "export const times = (a: number, b: number): number => a * b;",
+	[`${directory}/jobs.ts`]: `import { isMainThread } from "node:worker_threads";
+import ms from "ms";
+import { actor, actorOf, actorState, distributed, spawnFn } from "skein";
+import { times } from "./times";
+
+export const square = distributed(${identity?.("square") ?? "{}"}, (n: number) => ms(times(n, n)) + (isMainThread ? "" : " in a thread"));
+export class Visits {
+	readonly count = actorState(0);
+	async add(): Promise<number> {
+		await this.count.update((count) => count + 1);
+		return this.count.value;
+	}
+}
+actor(Visits, ${identity?.("Visits") ?? "{}"});
+export const answer = async () => (await spawnFn(square, 7)) + ", visit " + (await actorOf(Visits, "home").add());
+`,
+});
+
+const svelteKit = (kit: number, adapter: number): FrameworkProject => ({
+	packages: [
+		`@sveltejs/kit@${kit}`,
+		`@sveltejs/adapter-node@${adapter}`,
+		"@sveltejs/vite-plugin-svelte@7",
+		"svelte@5",
+		"vite@8",
+	],
+	files: {
+		...jobs("src/lib/server"),
+		"src/app.html": "<html><head>%sveltekit.head%</head><body><div>%sveltekit.body%</div></body></html>",
+		"src/routes/+server.ts": `import { answer } from "../lib/server/jobs";
+export const GET = async () => new Response(await answer());`,
+		"vite.config.js": `import adapter from "@sveltejs/adapter-node";
+import { sveltekit } from "@sveltejs/kit/vite";
+import { skein } from "skein/vite";
+export default { plugins: [skein(), sveltekit({ adapter: adapter() })] };`,
+	},
+	build: ["vite build", "skein build --standalone build/index.js --include build --out deploy"],
+	output: ["deploy", "build/index.js"],
+});
+
+export const FRAMEWORKS: Readonly<Record<string, FrameworkProject>> = {
+	Nitro: {
+		packages: ["nitropack@2"],
+		files: {
+			...jobs("server"),
+			"server/routes/index.ts": `import { spawnFn } from "skein";
+import { answer } from "../jobs";
+export default defineEventHandler(async () => {
+	const text = await answer();
+	return spawnFn(() => text.trim());
+});`,
+			"nitro.config.ts": `import { skein } from "skein/rollup";
+export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig: { plugins: [skein()] } };`,
+		},
+		build: ["nitro build"],
+		output: [".output", "server/index.mjs"],
+	},
+	"Next.js": {
+		packages: ["next@16", "react@19", "react-dom@19"],
+		files: {
+			...jobs("lib", (name) => `{ id: "shop/${name}", module: process.cwd() + "/lib/jobs.ts" }`),
+			"app/route.js": `import { answer } from "../lib/jobs.ts";
+export const GET = async () => new Response(await answer());`,
+			"next.config.mjs": 'export default { output: "standalone", serverExternalPackages: ["skein"] };',
+		},
+		build: ["next build", "skein build --standalone lib/jobs.ts --out .next/standalone"],
+		output: [".next/standalone", "server.js"],
+	},
+	"SvelteKit 2": svelteKit(2, 5),
+	"SvelteKit 3": svelteKit(3, 6),
+	NestJS: {
+		packages: [
+			"@nestjs/cli@12",
+			"@nestjs/common@12",
+			"@nestjs/core@12",
+			"@nestjs/platform-express@12",
+			"reflect-metadata",
+			"rxjs@7",
+		],
+		type: "commonjs",
+		files: {
+			...jobs("src", (name) => (name === "Visits" ? '{ id: "shop/Visits", module: __filename }' : undefined)),
+			"src/main.ts": `import { Controller, Get, Module } from "@nestjs/common";
+import { NestFactory } from "@nestjs/core";
+import { answer } from "./jobs";
+
+@Controller()
+class Home {
+	@Get()
+	get(): Promise<string> {
+		return answer();
+	}
+}
+@Module({ controllers: [Home] })
+class App {}
+NestFactory.create(App, { logger: false })
+	.then((app) => app.listen(process.env.PORT!, "127.0.0.1"))
+	.then(() => console.log("Listening"));`,
+			"tsconfig.json": JSON.stringify({
+				compilerOptions: {
+					module: "nodenext",
+					rootDir: "src",
+					outDir: "dist",
+					experimentalDecorators: true,
+					emitDecoratorMetadata: true,
+					noCheck: true,
+				},
+				include: ["src"],
+			}),
+		},
+		build: ["nest build", "skein build --standalone dist/main.js --out deploy"],
+		output: ["deploy", "dist/main.js"],
+	},
+};

@@ -1,0 +1,62 @@
+// Builds a server with each framework, removes the project, and asks the server. The frameworks come from a registry, and need Node 22 or newer.
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { ROOT, run } from "../support/install-skein.js";
+import { runCommand } from "../support/run-command.js";
+import { userProject } from "../support/user-project.js";
+import { ANSWER, FRAMEWORKS, type FrameworkProject } from "./framework-projects.js";
+
+const NO_TELEMETRY = { NEXT_TELEMETRY_DISABLED: "1", DO_NOT_TRACK: "1", NO_UPDATE_NOTIFIER: "1", CI: "1" };
+
+it.for(Object.entries(FRAMEWORKS))(
+	"a server that %s has built runs from its output alone",
+	{ timeout: 1_200_000 },
+	async ([, framework], context) => {
+		if (Number.parseInt(process.versions.node, 10) < 22) context.skip("needs Node 22");
+		const page = readFileSync(join(ROOT, "docs/FRAMEWORKS.md"), "utf8");
+		for (const command of framework.build) expect(page).toContain(command);
+		const cwd = mkdtempSync(join(tmpdir(), "skein-server-"));
+		onTestFinished(() => rmSync(cwd, { recursive: true }));
+		await build(framework, cwd);
+		const PORT = await freePort();
+		let answer: Promise<string> | undefined;
+		const { stderr } = await runCommand(process.execPath, [framework.output[1]], {
+			cwd,
+			env: { ...NO_TELEMETRY, PORT, HOST: "127.0.0.1", HOSTNAME: "127.0.0.1", SKEIN_POOL_THREADS: "1" },
+			onOutput(output, server) {
+				if (!/Listening|Ready/.test(output)) return;
+				answer ??= fetch(`http://127.0.0.1:${PORT}`)
+					.then((response) => response.text())
+					.finally(() => server.kill("SIGKILL"));
+			},
+		});
+		expect({ answer: await answer, stderr }).toEqual({ answer: ANSWER, stderr: "" });
+	},
+);
+
+async function build({ files, packages, type, build: commands, output }: FrameworkProject, out: string): Promise<void> {
+	using project = userProject({ ...files, "package.json": JSON.stringify({ name: "shop", type: type ?? "module" }) });
+	const cwd = project.folder;
+	rmSync(join(cwd, "node_modules"), { recursive: true });
+	const options = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-update-notifier"];
+	await run(cwd, "npm", "install", ...options, join(ROOT, "node_modules/skein.tgz"), "ms@2", ...packages);
+	const PATH = [join(cwd, "node_modules/.bin"), dirname(process.execPath), process.env.PATH].join(delimiter);
+	const env = { ...NO_TELEMETRY, PATH, NODE_ENV: "production", TEST: undefined, VITEST: undefined };
+	for (const [command, ...args] of commands.map((line) => line.split(" "))) {
+		const { code, stdout, stderr } = await runCommand(command!, args, { cwd, env });
+		expect(code, stdout + stderr).toBe(0);
+	}
+	renameSync(join(cwd, output[0]), out);
+}
+
+async function freePort(): Promise<string> {
+	const server = createServer().listen(0, "127.0.0.1");
+	await once(server, "listening");
+	const { port } = server.address() as AddressInfo;
+	await once(server.close(), "close");
+	return String(port);
+}
