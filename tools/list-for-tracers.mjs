@@ -39,6 +39,7 @@ export function listForTracers(entries) {
 				.map((name) => `new URL("./${name}", import.meta.url);`);
 			const gateway = /** @type {import("rolldown").OutputChunk} */ (bundle["gateway.js"]);
 			gateway.code += `\nfunction forTracers() { ${urls.join(" ")} }\n`;
+			reached.delete("gateway.js");
 			const files = [...reached].sort().map((name) => {
 				const path = JSON.stringify(`../${name}`);
 				return /\.c?js$/.test(name) ? `import(${path});` : `new URL(${path}, import.meta.url);`;
