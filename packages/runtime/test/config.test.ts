@@ -181,7 +181,7 @@ describe("a configuration", () => {
 		[{ pool: { resourceLimits: { maxOldGenerationSize: 1 } } }, 'did you mean "maxOldGenerationSizeMb"?'],
 		[
 			{ pool: { qqqqqqqqq: 1 } },
-			'my.json: unknown key "pool.qqqqqqqqq"; known keys are threads, tasks, recycle, replaceBlocked, resourceLimits',
+			'my.json: unknown key "pool.qqqqqqqqq"; known keys are threads, tasks, recycle, replaceBlocked, direct, resourceLimits',
 		],
 		[{ toString: 1 }, 'my.json: unknown key "toString"'],
 		[{ pool: { constructor: 1 } }, 'my.json: unknown key "pool.constructor"'],

@@ -276,7 +276,7 @@ class Server implements ChannelServer {
 			// The main thread has done so already.
 			if (!this.#isOwnThread) this.#waitFor(skipCallTime(order));
 		} else if (!("preload" in order)) reportMemory(thread, order).catch(endThread);
-		else if (order.preload < 0 || this.#loader.get(order.preload) !== undefined) reportPreload(thread, order.preload);
+		else if (order.preload < 0) reportPreload(thread, order.preload);
 		else this.#load(order.preload, () => reportPreload(thread, order.preload));
 	}
 
