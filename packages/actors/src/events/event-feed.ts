@@ -50,7 +50,7 @@ export class EventFeed {
 		});
 	}
 
-	async *read(signal: AbortSignal): AsyncGenerator<FeedBatch, void, never> {
+	async *read(signal: AbortSignal): AsyncGenerator<FeedBatch, void, undefined> {
 		signal.addEventListener("abort", () => this.#wake(), { once: true });
 		yield [];
 		while (!signal.aborted) {
