@@ -28,12 +28,17 @@ import { Place } from "./place.js";
 export class Room extends Place<number> {
 	readonly lines: string[] = [];
 	async say(line: { user: string; text?: string }): Promise<number> { return this.lines.push(line.user); }
-	async *read(from: number): AsyncGenerator<string> { yield* this.lines.slice(from); }
+	async *read(from: number): AsyncGenerator<string> { yield* from < 0 ? misuse() : this.lines.slice(from); }
 	lie(): number { return "a text" as never; }
 	async shares(): Promise<{ numbers: Shared<number[]> }> { return { numbers: await share([7]) }; }
 	private hidden(): void {}
 }
 actor(Room, { idleTimeout: "1m" });
+/** These calls stay in the actor's thread. */
+async function* misuse(): AsyncGenerator<string> {
+	for (const call of [() => lobby().say(5 as never), () => lobby().lie(), () => lobby().echo("a text" as never)])
+		yield await (async () => String(await call()))().catch((error: Error) => error.message.split(": expected")[0]!);
+}
 export const lobby = () => actorOf(Room, "lobby");
 `;
 const APP = `import { tell } from "skein";
@@ -55,6 +60,7 @@ await wild.wrong!().catch(failed);
 await (async () => { for await (const guest of room.guests()) say(guest); })().catch(failed);
 const told = tell(room) as unknown as Record<string, (...args: unknown[]) => void>;
 for (const method of ["say", "echo"]) await (async () => told[method]!({ user: 5 }))().catch(failed);
+for await (const line of room.read(-1)) say(line);
 `;
 
 let folder: string;
@@ -101,6 +107,9 @@ it("a built program holds arguments, results and streams of methods against thei
 			"my-app/Room#guests: value 2 of the stream: expected string, got number 5",
 			"my-app/Room#say: argument 1, .user: expected string, got number 5",
 			"my-app/Room#echo: argument 1: expected number, got object",
+			"my-app/Room#say: argument 1",
+			"my-app/Room#lie: result",
+			"my-app/Room#echo: argument 1",
 		]);
 	}
 });

@@ -269,7 +269,8 @@ function withChain(head: MessageHead, kind: "call" | "stream", id: string, metho
 	return turn instanceof ActorTurn ? [kind, id, method, chainOf(turn)] : head;
 }
 
-const chainOf = ({ cell, number, chain = [] }: ActorTurn): CallChain => [...chain, [cell.id, cell.name, number]];
+const chainOf = ({ cell, number, chain }: ActorTurn): CallChain =>
+	chain === undefined ? [[cell.id, cell.name, number]] : [...chain, [cell.id, cell.name, number]];
 
 /** Programs probe any object for these members. A reference does not have them, because it is neither a promise nor convertible to JSON. */
 const NO_METHODS: ReadonlySet<string | symbol> = new Set(["then", "constructor", "toJSON"]);

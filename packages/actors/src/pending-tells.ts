@@ -31,8 +31,7 @@ export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: st
 	}
 	countSentTell(sent, to.id);
 	recordOwnTell(to.id, sent);
-	const here = pending.get(task.clock) ?? { count: 0 };
-	pending.set(task.clock, here);
+	const here = pending.get(task.clock) ?? pending.set(task.clock, { count: 0 }).get(task.clock)!;
 	here.count += 1;
 	const onEnd = (): void => {
 		here.count -= 1;

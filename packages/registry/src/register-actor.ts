@@ -87,8 +87,12 @@ export function registerActor<C extends ActorClass>(
 ): C {
 	const entry = actorEntry(of);
 	const inherited = codecsOf(info.id, factories);
+	const last = { method: "", id: "" };
 	const codec = createActorCodec((method) => {
-		const id = `${info.id}#${method}`;
+		// A string that was just concatenated is slow as a key.
+		const id = method === last.method ? last.id : `${info.id}#${method}`;
+		last.method = method;
+		last.id = id;
 		const types = (inherited(method) ?? findFunctionById(id)?.codec)?.generated;
 		return types && { id, types };
 	});
@@ -176,11 +180,12 @@ const createActorCodec =
 		encodeResult: () => false,
 		decodeArguments: neverTyped,
 		decodeResult: neverTyped,
-		checkArguments([head, ...args]) {
+		checkArguments(args) {
+			const head = args[0];
 			// The sender may have encoded the names already. Then only the receiver checks the call.
 			if (!Array.isArray(head) || !NAMES_METHOD.has(head[0])) return undefined;
 			const known = typesOf(head[2] as string);
-			const found = known?.types.checkArguments([head, ...args]);
+			const found = known?.types.checkArguments(args);
 			return found && { ...found, id: known!.id };
 		},
 		checkResult: () => undefined,

@@ -36,6 +36,8 @@ export interface DirectRequest extends DirectOrigin<RunningTask> {
 	readonly grace: number;
 	/** Gets the reply, and the reports before it. The frame is valid only until this returns. */
 	onFrame(frame: Frame): void;
+	/** Is offered the result first. Returns true if it needs no reply then. */
+	onValue(value: unknown): boolean;
 }
 
 const MAX_WORD = 2 ** 31 - 1;
@@ -54,7 +56,13 @@ export class DirectTasks {
 
 	/** @param words those of the ring from the node; undefined in the main thread, which nobody can end */
 	constructor(options: Omit<TasksOptions, "sender" | "hold">, direct: DirectOptions, words: Int32Array | undefined) {
-		const sender = { send: (frame: Frame) => this.#onFrame(frame), flush: () => undefined };
+		const sendValue = (task: number, value: unknown): boolean => {
+			const request = this.#requests.get(task);
+			if (request?.onValue(value) !== true) return false;
+			this.#forget(request);
+			return true;
+		};
+		const sender = { send: (frame: Frame) => this.#onFrame(frame), sendValue, flush: () => undefined };
 		this.tasks = new Tasks({ ...options, sender, hold: new ReplyHold(), isDirect: true });
 		this.stopGrace = direct.stopGrace;
 		this.#mixSeed = direct.mixesPaths === true ? options.origin : undefined;
@@ -135,18 +143,19 @@ export class DirectTasks {
 		atTurnEnd(() => request.task >= 0 && this.outside(body));
 	}
 
+	#forget(request: DirectRequest): void {
+		this.#requests.delete(request.task);
+		request.task = -1;
+		if (this.#graceTimers.size === 0) return;
+		this.#graceTimers.get(request)?.cancel();
+		this.#graceTimers.delete(request);
+	}
+
 	#onFrame(frame: Frame): void {
 		const kind = frameKind(frame.view, frame.start);
 		const request = kind === FrameKind.started ? undefined : this.#requests.get(frameCall(frame.view, frame.start));
 		if (request === undefined) return;
-		if (kind < FrameKind.items) {
-			this.#requests.delete(request.task);
-			request.task = -1;
-			if (this.#graceTimers.size > 0) {
-				this.#graceTimers.get(request)?.cancel();
-				this.#graceTimers.delete(request);
-			}
-		}
+		if (kind < FrameKind.items) this.#forget(request);
 		// Only results are always sent from outside of tasks.
 		if (kind === FrameKind.ok) request.onFrame(frame);
 		else this.#outside.runInAsyncScope(request.onFrame, request, frame);

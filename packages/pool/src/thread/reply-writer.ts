@@ -21,6 +21,8 @@ export interface ReplySender {
 	send(frame: Frame): unknown;
 	/** Makes everything sent so far reach the caller before the turn is over. */
 	flush(): void;
+	/** Hands a result to a caller in this thread. Returns false if it has to be encoded after all. */
+	sendValue?(call: number, value: unknown): boolean;
 }
 
 /** Returns a sender that can call a function before each frame. Until one is set, that costs nothing. */
@@ -54,6 +56,7 @@ export class ReplyWriter {
 	 * later, such as a `File`, the answer waits for it.
 	 */
 	ok(call: number, value: unknown, codec: ReplyCodec, microseconds: number): void {
+		if (this.#sender.sendValue?.(call, value)) return;
 		const writer = this.#begin();
 		writer.attachments ??= [];
 		let typed = false;

@@ -172,9 +172,9 @@ export class SpawnedCall extends OutgoingCall {
 		}
 	}
 
-	/** Settles a call that has returned nothing. */
-	succeed(): void {
-		this.#finish("ok", undefined);
+	/** Settles a call whose result needs no decoding. */
+	succeed(value: unknown): void {
+		this.#finish("ok", value);
 	}
 
 	settleFailure(failure: CallFailure): void {

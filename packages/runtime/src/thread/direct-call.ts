@@ -1,5 +1,5 @@
 /** A call that runs in the thread that has made it. Whoever queues it calls `deliver` when its turn has come. */
-import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
+import { type Clock, type Frame, FrameKind, frameKind, setFrameRemaining } from "@skein/kernel";
 import type { Delivery, DirectRequest, DirectTasks, PlainCall, RunningTask } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
 import type { OutgoingCall } from "../call/outgoing-call.js";
@@ -49,6 +49,8 @@ export class DirectCall implements DirectRoute, DirectRequest, Delivery {
 	/** Undefined once the call has left the queue. */
 	#input: Frame | readonly unknown[] | undefined;
 	#started = 0;
+	/** True until the task has reached its first await. Its thread has just read the clock if it ends before that. */
+	#isStarting = true;
 
 	/** @param input a frame that nobody else uses, or plain arguments */
 	constructor(host: DirectHost, record: TaskCall, fn: RegisteredFunction, input: Frame | readonly unknown[]) {
@@ -76,14 +78,15 @@ export class DirectCall implements DirectRoute, DirectRequest, Delivery {
 		this.#started = tasks.tasks.now;
 		if (isLate(call, this.#started)) return void this.#withdraw(true);
 		this.#input = undefined;
-		if (!Array.isArray(input)) return void tasks.start(this, this.#fn, input as Frame);
-		const remaining = call.timeout === 0 ? 0 : Math.ceil(call.deadline - this.#started);
-		tasks.start(this, this.#fn, {
-			args: input,
-			origin: caller.origin,
-			sequence: call.sequence,
-			remaining,
-		} as PlainCall);
+		const remaining = call.timeout === 0 ? 0 : Math.min(Math.ceil(call.deadline - this.#started), 0xffff_ffff);
+		if ("view" in input) {
+			setFrameRemaining(input.view, input.start, remaining);
+			tasks.start(this, this.#fn, input);
+		} else {
+			const plain: PlainCall = { args: input as unknown[], origin: caller.origin, sequence: call.sequence, remaining };
+			tasks.start(this, this.#fn, plain);
+		}
+		this.#isStarting = false;
 	}
 
 	stop(reason: "abort" | "kill" | "deadline"): void {
@@ -95,6 +98,19 @@ export class DirectCall implements DirectRoute, DirectRequest, Delivery {
 
 	send(frame: Frame): void {
 		this.#host.tasks.receive(this, frame);
+	}
+
+	onValue(value: unknown): boolean {
+		const { caller, activity, clock, tasks } = this.#host;
+		const call = this.#record?.call;
+		if (call === undefined || call.abortAsked || !isPlain(value)) return false;
+		const now = this.#isStarting ? tasks.tasks.now : clock.now();
+		if (isLate(call, now) || call.entry.codec.generated?.checkResult(value) !== undefined) return false;
+		this.#record = undefined;
+		activity.leaves();
+		activity.count(call, "ok", now - this.#started);
+		caller.succeed(call, value);
+		return true;
 	}
 
 	onFrame(frame: Frame): void {

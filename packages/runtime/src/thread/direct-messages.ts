@@ -7,7 +7,7 @@
 import { textsOf } from "@skein/codec";
 import { type Frame, keepFrame } from "@skein/kernel";
 import type { DirectInbox, RunningTask } from "@skein/pool/thread";
-import { findFunctionById, type RegisteredFunction } from "@skein/registry";
+import { type RegisteredFunction, realmFunctions } from "@skein/registry";
 import type { ThreadOfNode } from "../call/address.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { arePlain, DirectCall, type DirectHost, mayBeDirect } from "./direct-call.js";
@@ -60,7 +60,7 @@ export class DirectMessages {
 		const mayBypass = isAllowed && mayBeDirect(call) && !host.tasks.avoids(call.sequence);
 		const isHere = mayBypass && receiver.isIn(host, call.to!.key);
 		// The reference may be older than the class in this thread.
-		if (isHere && !this.#relayed.has(receiver) && findFunctionById(call.entry.id) === call.entry) {
+		if (isHere && !this.#relayed.has(receiver) && realmFunctions.list[call.entry.index] === call.entry) {
 			const plain = args.slice();
 			plain[0] = textsOf(args[0]);
 			const input = plain[0] !== undefined && arePlain(call, plain, 1) ? plain : keepFrame(host.encode(call, args));

@@ -99,17 +99,21 @@ class ArrivedTell implements Delivery, DirectRequest {
 		this.#acknowledge(FrameKind.started);
 	}
 
+	onValue(): boolean {
+		if (this.#frame === undefined) return false;
+		this.#acknowledge(FrameKind.ok);
+		this.#end();
+		return true;
+	}
+
 	onFrame(reply: Frame): void {
 		const kind = frameKind(reply.view, reply.start);
 		// Nobody reads the reports of a tell.
 		if (kind >= FrameKind.items) return;
-		const isDone = kind === FrameKind.ok && this.#frame !== undefined;
 		// The writer expects a reply only after it has read this.
-		this.#acknowledge(isDone ? FrameKind.ok : FrameKind.started);
-		if (!isDone) {
-			setFrameCall(reply.view, reply.start, this.#call);
-			this.#ring.forward(reply);
-		}
+		this.#acknowledge(FrameKind.started);
+		setFrameCall(reply.view, reply.start, this.#call);
+		this.#ring.forward(reply);
 		this.#end();
 	}
 

@@ -1,5 +1,5 @@
 /** What a thread records of each call that it has made, until the call has an outcome. */
-import { type Clock, type Frame, NO_CALL, SkeinError } from "@skein/kernel";
+import { type Frame, NO_CALL, SkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
@@ -13,8 +13,8 @@ export interface CallSettler {
 	abort(call: OutgoingCall): void;
 	/** Gets the reply of a call, or a frame of one of its streams. */
 	receive(call: OutgoingCall, frame: Frame): void;
-	/** Ends a tell that has arrived. */
-	succeed(call: OutgoingCall): void;
+	/** Ends a call whose result needs no decoding. */
+	succeed(call: OutgoingCall, value?: unknown): void;
 	fail(call: OutgoingCall, failure: CallFailure): void;
 }
 
@@ -95,7 +95,7 @@ export class TaskCall {
 }
 
 /** Returns false if the task has no time left or was aborted, or no node is left for the call. The call has then ended. */
-export function inherit(call: OutgoingCall, parent: RunningTask, clock: Clock): boolean {
+export function inherit(call: OutgoingCall, parent: RunningTask, now: number): boolean {
 	if (parent.unschedulable !== undefined && call.to === undefined && !call.plan.local && !call.plan.waitForNodes) {
 		const error = new SkeinError("SKEIN_NODE_DRAINING", `${call.entry.id} cannot run: ${parent.unschedulable}`);
 		call.settleFailure({ kind: "unplaced", error });
@@ -103,7 +103,7 @@ export function inherit(call: OutgoingCall, parent: RunningTask, clock: Clock): 
 	}
 	// It was done in time. What continues after it, such as a timer or a search that others wait for, has no deadline.
 	if (parent.isOver && !parent.aborted) return true;
-	const left = parent.deadline === undefined ? Number.POSITIVE_INFINITY : parent.left(clock.now());
+	const left = parent.left(now);
 	if (call.timeout === 0 || left < call.timeout) call.timeout = Number.isFinite(left) ? left : 0;
 	if (left > 0 && !parent.aborted) return true;
 	call.settleFailure({ kind: "cancelled", deadline: !parent.aborted });

@@ -104,10 +104,11 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#sequence += 1;
 		call.sequence = this.#sequence;
 		const parent = findCurrentTask();
-		if (parent !== undefined && !inherit(call, parent, this.clock)) return;
+		const now = call.timeout === 0 && parent?.deadline === undefined ? 0 : this.clock.now();
+		if (parent !== undefined && !inherit(call, parent, now)) return;
 		if (this.#defined[call.entry.index] !== true) this.#server!.send(definitionOf(call.entry));
 		this.#defined[call.entry.index] = true;
-		this.#pending.add(call);
+		this.#pending.add(call, now);
 		const record = new TaskCall(call, this, parent?.direct === undefined ? waitWatch.begin?.() : undefined);
 		this.#records[call.call & SLOT_MASK] = record;
 		const isOfRun = (parent?.fence !== undefined || parent?.isForRun === true) && call.entry.service === undefined;
@@ -180,9 +181,9 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		else call.settleFailure({ kind: "lost", mayHaveRun: mayHaveRun(frame), error: decodeFailure(frame) });
 	}
 
-	succeed(call: OutgoingCall): void {
+	succeed(call: OutgoingCall, value?: unknown): void {
 		this.#remove(call);
-		(call as SpawnedCall).succeed();
+		(call as SpawnedCall).succeed(value);
 	}
 
 	fail(call: OutgoingCall, failure: CallFailure): void {
