@@ -45,14 +45,13 @@ export class FunctionLoader {
 	get(index: number): Loaded | undefined {
 		const loaded = this.#loaded[index];
 		if (loaded === undefined || (this.#opening.isOwnThread !== true && this.#server === undefined)) return loaded;
-		if (loaded instanceof SkeinError) {
-			// This call gets the error, and the next one tries again, because the module may have been corrected by then.
-			this.#loaded[index] = undefined;
-			return loaded;
-		}
-		// A test may import a module again with other mocks.
+		// A test may import a module again with other mocks. A test file fails in a thread, but only after it has declared its functions.
 		const source = this.#sources[index]!;
-		return this.#isEdited(source) ? undefined : findFunctionById(source.id);
+		const found = this.#isEdited(source) ? undefined : findFunctionById(source.id);
+		if (found !== undefined || !(loaded instanceof SkeinError)) return found;
+		// This call gets the error, and the next one tries again, because the module may have been corrected by then.
+		this.#loaded[index] = undefined;
+		return loaded;
 	}
 
 	/** Never rejects. Afterwards `get` has an answer. */
