@@ -41,7 +41,7 @@ const DECORATOR = /^\s*(?:export\s+)?@(?!distributed\b|actor\b)\w/m;
  */
 export function collectProgram(entries: readonly string[], included: readonly string[] = []): CollectedProgram {
 	const skein = findPackage("skein", dirname(entries[0]!));
-	if (skein === undefined) throw refusal(entries[0]!, "has no node_modules with Skein: `npm install skein`");
+	if (skein === undefined) throw refusal(entries[0]!, "has no node_modules with Skein; install it in this project");
 	const walk = new ProgramWalk();
 	walk.packages.add(skein);
 	for (const path of [...entries, ...included]) walk.add(path);
