@@ -26,7 +26,8 @@ const ROWS: Record<string, readonly [title: string, workload: string, threads: n
 	fib: ["fork-join, fib(16), one thread: nested calls", "fib", 1, ACTORS],
 	"fib-2": ["fork-join on two threads", "fib", 2, ["erlang"]],
 	lone: ["one `spawnFn` at a time, on all cores: calls", "lone", 1, ["piscina"]],
-	chain: ["five functions over 100 MB, two threads: chains", "chain", 2, ["plain"]],
+	chain: ["five functions over 100 MB with `zeroed: false`, two threads: chains", "chain", 2, ["plain"]],
+	"chain-zeroed": ["the same with zero-filled arrays, the default", "zeroedChain", 2, ["plain"]],
 };
 
 const USAGE = `usage: npm run bench:actors -- [options]
@@ -89,7 +90,7 @@ async function measureRow(name: string): Promise<void> {
 		.flatMap((who) => entrantsOf(who, { workload, threads }));
 	if (ours === undefined) return;
 	// The chain reuses memory only after each thread has run it a few times.
-	const measure = { kind: "throughput", inFlight: 1, warmUp: workload === "chain" ? 8 : 4 } as const;
+	const measure = { kind: "throughput", inFlight: 1, warmUp: name.startsWith("chain") ? 12 : 4 } as const;
 	const rounds = flags.quick
 		? { rounds: 3, length: 300, retryBudgetMs: 0 }
 		: { rounds: 5, length: 450, retryBudgetMs: 1_500 };

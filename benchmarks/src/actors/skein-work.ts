@@ -74,10 +74,17 @@ export const fib = distributed(named("fib"), async (n: number): Promise<number> 
 export const add = distributed(named("add"), (a: number, b: number): number => a + b);
 
 /** 0.3.0 has no `output`. */
-const output = (): Float64Array => currentTask().output?.(Float64Array, LENGTH) ?? new Float64Array(LENGTH);
+const output = (zeroed: boolean): Float64Array =>
+	currentTask().output?.(Float64Array, LENGTH, { zeroed }) ?? new Float64Array(LENGTH);
 
-export const makeStep = distributed(named("make"), () => output().fill(1));
-export const growStep = distributed(named("grow"), (values: Float64Array) => grow(values, output()));
-export const shiftStep = distributed(named("shift"), (values: Float64Array) => shift(values, output()));
-export const halveStep = distributed(named("halve"), (values: Float64Array) => halve(values, output()));
+export const makeStep = distributed(named("make"), (zeroed: boolean) => output(zeroed).fill(1));
+export const growStep = distributed(named("grow"), (values: Float64Array, zeroed: boolean) =>
+	grow(values, output(zeroed)),
+);
+export const shiftStep = distributed(named("shift"), (values: Float64Array, zeroed: boolean) =>
+	shift(values, output(zeroed)),
+);
+export const halveStep = distributed(named("halve"), (values: Float64Array, zeroed: boolean) =>
+	halve(values, output(zeroed)),
+);
 export const lastStep = distributed(named("last"), (values: Float64Array) => values.at(-1)!);

@@ -23,14 +23,17 @@ const BATCHES: Record<Workload, (runtime: Runtime, threads: number) => Batch | P
 	},
 	skynet: (runtime) => () => runtime.run(() => sumInActor(0, LEAVES)),
 	fib: (runtime) => () => runtime.spawnFn(fib, FIB_OF),
-	chain: (runtime) => async () => {
-		await using made = runtime.spawnFn(makeStep).keep();
-		await using grown = runtime.spawnFn(growStep, made).keep();
-		await using shifted = runtime.spawnFn(shiftStep, grown).keep();
-		await using halved = runtime.spawnFn(halveStep, shifted).keep();
-		return await runtime.spawnFn(lastStep, halved);
-	},
+	chain: (runtime) => () => runChain(runtime, false),
+	zeroedChain: (runtime) => () => runChain(runtime, true),
 };
+
+async function runChain(runtime: Runtime, zeroed: boolean): Promise<number> {
+	await using made = runtime.spawnFn(makeStep, zeroed).keep();
+	await using grown = runtime.spawnFn(growStep, made, zeroed).keep();
+	await using shifted = runtime.spawnFn(shiftStep, grown, zeroed).keep();
+	await using halved = runtime.spawnFn(halveStep, shifted, zeroed).keep();
+	return await runtime.spawnFn(lastStep, halved);
+}
 
 const MAX_BATCHES = 200;
 

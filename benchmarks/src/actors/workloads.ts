@@ -17,6 +17,7 @@ const BATCHES = {
 	skynet: { result: 499_500, count: 1_111 },
 	fib: { result: 987, count: 3_193 },
 	chain: { result: 3, count: 1 },
+	zeroedChain: { result: 3, count: 1 },
 };
 
 export type Workload = keyof typeof BATCHES;

@@ -52,7 +52,8 @@ export function collectGarbage(byteLength: number): void {
 }
 
 let budget: number | undefined;
-let mapped = 0;
+/** They are counted separately, because a thread often reads what it has written, and both views hold the same memory. */
+let mapped = { read: 0, written: 0 };
 /** A small view takes as much address space as a large one. */
 const MIN_VIEW_BYTES = 16 * 1024 * 1024;
 
@@ -65,10 +66,11 @@ export function viewBudget(): number {
 }
 
 /** Called for each view in shared memory that only one call uses. */
-export function countView(byteLength: number): void {
-	mapped += Math.max(MIN_VIEW_BYTES, byteLength);
-	if (mapped < viewBudget()) return;
-	mapped = 0;
+export function countView(use: "read" | "written", byteLength: number): void {
+	mapped[use] += Math.max(MIN_VIEW_BYTES, byteLength);
+	if (mapped[use] < viewBudget()) return;
+	mapped = { read: 0, written: 0 };
+	hasCollected = true;
 	allocate(GC_TRIGGER_BYTES);
 }
 
@@ -86,6 +88,8 @@ let left = 0;
 /** How many objects were evicted so far. */
 let leaves = 0;
 let isAwaited = false;
+/** True if views have caused a collection since the timer last fired. */
+let hasCollected = false;
 /** A collection frees an object's memory only if it started after that object was evicted. */
 const searched = new FinalizationRegistry<number>((number) => {
 	if (number === leaves) left = 0;
@@ -95,7 +99,8 @@ const searched = new FinalizationRegistry<number>((number) => {
 function collectAgain(): void {
 	isAwaited = left >= MAX_LEFT_BYTES;
 	if (!isAwaited) return;
-	allocate(GC_TRIGGER_BYTES);
+	if (!hasCollected) allocate(GC_TRIGGER_BYTES);
+	hasCollected = false;
 	realClock.schedule(GC_DELAY_MS, collectAgain);
 }
 

@@ -97,10 +97,10 @@ export class OpenMemoryFile {
 		return OpenMemoryFile.reuse(byteLength) ?? OpenMemoryFile.createNew(byteLength);
 	}
 
-	/** A file with its old contents. Undefined if none is free. */
-	static reuse(byteLength: number): OpenMemoryFile | undefined {
+	/** A file with its old contents; with `tenant`, one that `rest` got for it. Undefined if none is free. */
+	static reuse(byteLength: number, tenant?: string): OpenMemoryFile | undefined {
 		const id = randomUUID();
-		const file = takeSpare(id);
+		const file = takeSpare(id, tenant);
 		return file === undefined ? undefined : OpenMemoryFile.#prepare(file, id, byteLength);
 	}
 
@@ -173,9 +173,9 @@ export class OpenMemoryFile {
 		if (this.#release()) closeSync(this.place.file);
 	}
 
-	/** Like `close`, for the thread that has created the file and may need such a file again soon. */
-	rest(maxSpare: number = MAX_SPARE_FILES): void {
-		if (this.#release()) keepSpare(this.place.file, maxSpare);
+	/** Like `close`, for the thread that has created the file and may need such a file again soon. `tenant` may see its contents. */
+	rest(maxSpare: number = MAX_SPARE_FILES, tenant?: string): void {
+		if (this.#release()) keepSpare(this.place.file, maxSpare, tenant);
 	}
 
 	#release(): boolean {
@@ -193,25 +193,23 @@ function hasId(file: number, id: string, at: number): boolean {
 }
 
 /** The files that this thread does not need now, the oldest first. */
-const spare = new Map<number, Timer>();
+const spare = new Map<number, { readonly timer: Timer; readonly tenant: string | undefined }>();
 
-function keepSpare(file: number, maxSpare: number): void {
+function keepSpare(file: number, maxSpare: number, tenant: string | undefined): void {
 	for (const oldest of spare.keys()) if (spare.size >= maxSpare) closeSpare(oldest);
-	spare.set(
-		file,
-		realClock.schedule(SPARE_TIMEOUT_MS, () => closeSpare(file)),
-	);
+	spare.set(file, { timer: realClock.schedule(SPARE_TIMEOUT_MS, () => closeSpare(file)), tenant });
 }
 
 function closeSpare(file: number): void {
-	spare.get(file)!.cancel();
+	spare.get(file)!.timer.cancel();
 	spare.delete(file);
 	closeSync(file);
 }
 
 /** Returns a file that nobody else has open or mapped (F1), and writes the new id into it (F2). */
-function takeSpare(id: string): number | undefined {
-	for (const [file, timer] of spare) {
+function takeSpare(id: string, wanted: string | undefined): number | undefined {
+	for (const [file, { timer, tenant }] of spare) {
+		if (wanted !== undefined && wanted !== tenant) continue;
 		if (!findLibrary()!.useAlone(file, () => writeSync(file, id, 0))) continue;
 		timer.cancel();
 		spare.delete(file);

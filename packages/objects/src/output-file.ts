@@ -2,7 +2,8 @@
  * The memory of a large array from `currentTask().output`: a memory file that the task writes through a mapping, and that
  * becomes its kept result. Every thread loads this module at its start, so it imports little.
  *
- * U1  the file is zero-filled, so neither the task nor a reader sees what an earlier call has left there.
+ * U1  the file is zero-filled, so neither the task nor a reader sees what an earlier call has left there. With `zeroed: false`
+ *     it may keep what another such array of the same tenant has left.
  * U2  the task's mapping becomes copy-on-write before a reader can have the file, and at the latest when the task ends.
  * U3  the file is not reused while an array of the task or of a reader can be reached (F1).
  * U4  these arrays are in SharedArrayBuffers. V8 runs a full collection for every 64 MB of new ArrayBuffers, which takes longer
@@ -13,7 +14,7 @@ import { sendByCopy } from "@skein/codec";
 import type { OutputMemory } from "@skein/runtime/seam";
 import { collectEventually, countView, viewBudget } from "./gone-objects.js";
 import { mapForWriting, type WritableView } from "./map-memory.js";
-import { MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, type OpenMemoryFile, START } from "./memory-file.js";
+import { MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
 import type { Packing } from "./pack-value.js";
 import { takeZeroedFile } from "./zeroed-files.js";
 
@@ -26,18 +27,19 @@ const MAX_BYTES = 4_000 * 1024 * 1024;
 const MAX_SPARE_OUTPUTS = 32;
 
 /** Undefined if the array is small, or if this system cannot map it. */
-export function lendOutputFile(byteLength: number): OutputMemory | undefined {
+export function lendOutputFile(byteLength: number, tenant?: string): OutputMemory | undefined {
 	if (byteLength <= MIN_FILE_BYTES || byteLength > MAX_BYTES) return undefined;
 	const mapped = Math.ceil(byteLength / PAGE) * PAGE;
 	let file: OpenMemoryFile | undefined;
 	let writer: number | undefined;
 	try {
-		file = takeZeroedFile(ARRAY_START + mapped);
+		if (tenant !== undefined) file = OpenMemoryFile.reuse(ARRAY_START + mapped, tenant);
+		file ??= takeZeroedFile(ARRAY_START + mapped);
 		if (file === undefined) return undefined;
 		// A lease does not notice mappings of its own descriptor (U3).
 		writer = openSync(`/proc/self/fd/${file.place.file}`, "r+");
 		const view = mapForWriting(writer, START + ARRAY_START, mapped);
-		if (view !== undefined) return new OutputFile(file, writer, view);
+		if (view !== undefined) return new OutputFile(file, writer, view, tenant);
 	} catch {
 		// The process has reached a limit for files, which ordinary memory does not have.
 	}
@@ -64,16 +66,18 @@ class OutputFile implements OutputMemory {
 	readonly #file: OpenMemoryFile;
 	readonly #writer: number;
 	readonly #view: WritableView;
+	readonly #tenant: string | undefined;
 	#isPrivate = false;
 
-	constructor(file: OpenMemoryFile, writer: number, view: WritableView) {
+	constructor(file: OpenMemoryFile, writer: number, view: WritableView, tenant: string | undefined) {
 		this.buffer = view.memory;
 		this.byteOffset = view.start;
 		this.#file = file;
 		this.#writer = writer;
 		this.#view = view;
+		this.#tenant = tenant;
 		sendByCopy(view.memory);
-		countView(view.memory.byteLength);
+		countView("written", view.memory.byteLength);
 	}
 
 	store(packing: Packing, array: Uint8Array): MemoryFile | undefined {
@@ -96,7 +100,7 @@ class OutputFile implements OutputMemory {
 		closeSync(this.#writer);
 		// A file becomes free only with the next collection, so the cache must span two of them.
 		const wanted = (2 * viewBudget()) / this.buffer.byteLength;
-		this.#file.rest(Math.max(MAX_SPARE_FILES, Math.min(MAX_SPARE_OUTPUTS, wanted)));
+		this.#file.rest(Math.max(MAX_SPARE_FILES, Math.min(MAX_SPARE_OUTPUTS, wanted)), this.#tenant);
 		collectEventually(this.buffer.byteLength);
 	}
 }

@@ -183,7 +183,7 @@ class KnownObject {
 		const view = this.isOutput ? (this.#memory as OpenMemoryFile).mapAsShared() : undefined;
 		if (view === undefined) return undefined;
 		sendByCopy(view.memory);
-		countView(view.memory.byteLength);
+		countView("read", view.memory.byteLength);
 		return view;
 	}
 

@@ -77,6 +77,8 @@ export function invokeWithExtras(task: RunningTask, entry: RegisteredFunction, f
 	if (trace !== undefined) task.trace = copyBytes(trace);
 	const context = hasContext() ? findSection(bytes, view, start, SectionTag.context) : undefined;
 	if (context !== undefined) task.context = readContext(context);
+	const tenant = findSection(bytes, view, start, SectionTag.tenant);
+	if (tenant !== undefined) task.tenant = Buffer.from(tenant).toString();
 	const call = frameCall(view, start);
 	const streams = section === undefined ? undefined : new TaskStreams({ call, section, entry, ...end, enter });
 	const fill = streams === undefined ? undefined : (args: unknown[]): void => streams.fill(args);

@@ -72,6 +72,8 @@ export class RunningTask implements CurrentTask {
 	declare runTimer: RunTimer | undefined;
 	/** Set once the task has an array from `output`. @internal */
 	declare outputs: OutputMemory[] | undefined;
+	/** @internal Set if its call names one. */
+	declare tenant: string | undefined;
 	/** True once `currentTask()` has returned this task. The items of a chunk cannot share it then. */
 	declare isSeen: boolean | undefined;
 	/** Set only for a chunk of a map: how often its item was attempted in earlier calls. */
@@ -203,11 +205,13 @@ export class RunningTask implements CurrentTask {
 		this.enter(() => console.log(...data));
 	}
 
-	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number): T {
+	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number, options?: { readonly zeroed?: boolean }): T {
 		// Tasks with their own local values run in a test, where no real I/O may start.
 		const isLent = !this.isOver && this.localValues === undefined;
 		if (isLent) this.outputs ??= [];
-		return createOutput(Type, length, isLent ? this.outputs : undefined);
+		// A message does not name the tenant of its actor.
+		const tenant = options?.zeroed === false && this.heir === undefined ? (this.tenant ?? "") : undefined;
+		return createOutput(Type, length, isLent ? this.outputs : undefined, tenant);
 	}
 
 	/** Tells the caller where the result is, or that a kept result among the arguments is lost. */

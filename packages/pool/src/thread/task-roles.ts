@@ -43,10 +43,12 @@ export interface CurrentTask {
 	 * `byteOffset`.
 	 *
 	 * @param length the number of elements
+	 * @param options `zeroed: false` is faster, for a function that writes every element. The array may then start with the
+	 * contents of an earlier such array of the same tenant. Default: true.
 	 * @throws SKEIN_CONFIG_INVALID if `Type` is not a typed array class, or `length` is not an integer of at least 0
 	 * @example const out = currentTask().output(Float64Array, values.length);
 	 */
-	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number): T;
+	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number, options?: { readonly zeroed?: boolean }): T;
 }
 
 /** A typed array class, such as `Float64Array`. */
