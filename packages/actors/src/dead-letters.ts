@@ -6,7 +6,8 @@ import type { Unsaved } from "./actor-call.js";
 /** A node prints at most so many lines in an interval, and then the number of further dead letters. */
 const MAX_LINES = 5;
 const INTERVAL_MS = 10_000;
-const UNCOUNTED = "any tells in their mailboxes are lost, and do not count as deadLetters";
+const UNCOUNTED =
+	"any tells in their mailboxes are lost, as are those that they have sent to a starting or moving actor, and do not count as deadLetters";
 
 type Counter = Pick<Runtime, "clock" | "countDeadLetter" | "hasLostData">;
 

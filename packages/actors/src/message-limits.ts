@@ -135,6 +135,7 @@ interface CallOptions {
 	readonly timeout: number;
 	readonly runTimeout?: number;
 	readonly countsWaiting?: boolean;
+	readonly oneWay?: boolean;
 	readonly stopGrace?: number;
 }
 
@@ -142,14 +143,19 @@ interface CallOptions {
 const shared = new Map<string, CallOptions>();
 const MAX_SHARED = 64;
 
-function share(timeout: number, stopGrace: number | undefined, countsWaiting = false, runTimeout = 0): CallOptions {
-	const key = `${timeout} ${stopGrace} ${countsWaiting} ${runTimeout}`;
+function share(
+	timeout: number,
+	stopGrace: number | undefined,
+	flag: "countsWaiting" | "oneWay" | false,
+	runTimeout = 0,
+): CallOptions {
+	const key = `${timeout} ${stopGrace} ${flag} ${runTimeout}`;
 	let options = shared.get(key);
 	if (options === undefined) {
 		options = {
 			timeout,
 			...(runTimeout > 0 && { runTimeout }),
-			...(countsWaiting && { countsWaiting }),
+			...(flag && { [flag]: true }),
 			...(stopGrace === undefined ? {} : { stopGrace }),
 		};
 		if (shared.size >= MAX_SHARED) shared.clear();
@@ -163,14 +169,15 @@ function share(timeout: number, stopGrace: number | undefined, countsWaiting = f
  * releases have actors that take longer to start than their calls may take, also with `withTimeout`.
  */
 export const ordinaryCalls = ({ timeout, others = 0, runTimeout = 0, stopGrace }: CallLimits = {}): CallOptions =>
-	share(timeout ?? (runTimeout > 0 ? 0 : DEFAULT_TIMEOUT_MS), stopGrace, others > 0, runTimeout);
+	share(timeout ?? (runTimeout > 0 ? 0 : DEFAULT_TIMEOUT_MS), stopGrace, others > 0 && "countsWaiting", runTimeout);
 
 /** For streams and reentrant methods. */
 export const otherCalls = ({ others = 0, otherRunTimeout, stopGrace }: CallLimits = {}): CallOptions =>
-	share(others, stopGrace, others > 0, otherRunTimeout);
+	share(others, stopGrace, others > 0 && "countsWaiting", otherRunTimeout);
 
 /** For `tell`. Nobody would learn that such a message was dropped, so it waits for the actor however long that takes. */
-export const tellMessages = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions => share(others, stopGrace);
+export const tellMessages = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions =>
+	share(others, stopGrace, "oneWay");
 
 /** Runs a message that has no caller who would end it. After `limit` milliseconds its signal fires. */
 export function runWithin(task: RunningTask, limit: number, body: () => unknown): unknown {

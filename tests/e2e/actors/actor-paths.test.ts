@@ -134,6 +134,23 @@ it("tells in a ring arrive while their sender blocks, and reach the next instanc
 	expect([...seen.subarray(1, seen[0]! + 1)]).toEqual(upTo(2_000));
 });
 
+it.each([true, false])("tells to a busy actor outlive the thread of their sender, with direct: %s", async (direct) => {
+	await using runtime = await createRuntime({ pool: { threads: 2, direct } });
+	const [to, sender] = [runtime.place().spawnActor(Receiver), runtime.place().spawnActor(Sender)];
+	expect(await to.thread()).not.toBe(await sender.thread());
+	const gate = new Int32Array(new SharedArrayBuffer(8));
+	tell(to).waitFor(gate);
+	await expect.poll(() => gate[1], { timeout: 60_000 }).toBe(1);
+	await sender.burst(to, 500, "add");
+	await expect(sender.exit()).rejects.toThrow();
+	Atomics.store(gate, 0, 1);
+	Atomics.notify(gate, 0);
+	expect(await to.list()).toEqual(upTo(500));
+	// New actors also use the thread that replaces the dead one.
+	const threads = await Promise.all(upTo(2).map(() => runtime.place().spawnActor(Sender).thread()));
+	expect(threads[0]).not.toBe(threads[1]);
+});
+
 it.each(["spin", "waitNatively"] as const)(
 	"a direct message that blocks its thread beyond its timeout ends the thread: %s",
 	async (how) => {

@@ -100,7 +100,9 @@ export class KeyedCalls {
 	/** The last threads are chosen first, because a pool that is not busy gives other calls to the first ones. */
 	#chooseChannel(key: number): WorkerChannel | undefined {
 		const channels = this.#channels();
-		return channels[channels.length - 1 - ((key % this.#count) % Math.max(1, channels.length))];
+		const usual = channels[channels.length - 1 - ((key % this.#count) % Math.max(1, channels.length))];
+		// The order of the threads changes when one is replaced.
+		return usual !== undefined && this.has(usual) ? (channels.findLast((one) => !this.has(one)) ?? usual) : usual;
 	}
 }
 

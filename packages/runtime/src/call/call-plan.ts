@@ -75,7 +75,7 @@ export function compilePlan(entry: RegisteredFunction, ...layers: readonly (Plan
 	for (const layer of layers) if (layer !== undefined) checkOptionValues(entry.id, optionsOf(layer));
 	const merged = mergeOptions([entry.options, ...layers]);
 	const { local = false, gang = false, logs = false, background = false, countsWaiting = false, ...rest } = merged;
-	const { fence: _, node, exclude, data, resources = {}, ...options } = rest;
+	const { fence: _, oneWay: _oneWay, node, exclude, data, resources = {}, ...options } = rest;
 	const overrides = mergeOptions(layers);
 	if (Object.keys(overrides).length > 0) checkOptions(entry.id, options);
 	const amounts = amountsOf(entry.id, resources);
@@ -174,6 +174,7 @@ function optionsOf(overrides: PlanOverrides): DistributedOptions {
 		logs: _logs,
 		background: _background,
 		countsWaiting: _countsWaiting,
+		oneWay: _oneWay,
 		fence: _fence,
 		node: _node,
 		exclude: _exclude,

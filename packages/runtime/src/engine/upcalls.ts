@@ -105,12 +105,13 @@ export class Upcalls {
 		}
 	}
 
-	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. */
+	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. Its tells go on. */
 	onClosed(origin: UpcallOrigin): void {
 		this.#options.maps?.onThreadEnd(origin);
 		this.direct.forget(origin);
 		for (const call of this.#calls.of(origin))
-			if (!call.extras.detached) this.#options.dispatcher.stop(call, AbortMode.abort);
+			if (!call.extras.detached && call.plan.overrides?.oneWay !== true)
+				this.#options.dispatcher.stop(call, AbortMode.abort);
 	}
 
 	/** Whether the end of the thread would abort a call that a program would wait for before it exits. */

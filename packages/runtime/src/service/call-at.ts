@@ -19,7 +19,10 @@ import { currentSpawner } from "../spawn.js";
  */
 export function callAt(
 	to: CallAddress | LateAddress,
-	options?: Pick<PlanOverrides, "timeout" | "runTimeout" | "countsWaiting" | "stopGrace" | "logs" | "background">,
+	options?: Pick<
+		PlanOverrides,
+		"timeout" | "runTimeout" | "countsWaiting" | "oneWay" | "stopGrace" | "logs" | "background"
+	>,
 	by?: object,
 ): AddressedSpawns {
 	const spawns = (by && findSpawns(by)) ?? currentSpawner();

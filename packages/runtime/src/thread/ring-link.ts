@@ -48,7 +48,7 @@ export class RingLink extends OutgoingCall {
 
 	/** @param first the first tell, whose address the link takes */
 	constructor(host: RingHost, serve: RegisteredFunction, first: OutgoingCall) {
-		super(serve, compilePlan(serve, { background: true }));
+		super(serve, compilePlan(serve, { background: true, oneWay: true }));
 		this.to = new Address(first.to!);
 		this.#host = host;
 		host.inbox.sources.add(this);

@@ -28,13 +28,19 @@ import { findFunctionById, type RegisteredFunction, registerFunction } from "@sk
 const ID = "$skein/threads/ring";
 /** A writer that goes on computing does not wake the reader, so the ring is also read this often. */
 const POLL_MS = 5;
+/** A writer closes an idle ring much sooner, unless it is blocked or has ended. */
+const MAX_IDLE_POLLS = 100;
 
 /** Registers the function whose task reads a ring for as long as that is open. */
 export function offerRings(server: ChannelServer): RegisteredFunction {
 	const serve = async (shared: SharedArrayBuffer): Promise<void> => {
 		const { inbox, tasks } = server.direct!;
 		const task = findCurrentTask()!;
-		const reader = new PeerReader(shared, (frame) => inbox.push(new ArrivedTell(ring, frame)));
+		let idlePolls = 0;
+		const reader = new PeerReader(shared, (frame) => {
+			idlePolls = 0;
+			inbox.push(new ArrivedTell(ring, frame));
+		});
 		const forward = (reply: Frame): void => server.send(wrap(task.call, reply));
 		const ring: ServedRing = { reader, tasks, forward, ids: [], open: 0, onIdle: undefined };
 		task.ownSignal.addEventListener("abort", () => reader.close());
@@ -44,6 +50,8 @@ export function offerRings(server: ChannelServer): RegisteredFunction {
 		const poll = (): void => {
 			timer = task.clock.schedule(POLL_MS, poll);
 			reader.poll();
+			idlePolls += 1;
+			if (idlePolls === MAX_IDLE_POLLS) reader.close();
 		};
 		let timer = task.clock.schedule(POLL_MS, poll);
 		await reader.follow();
