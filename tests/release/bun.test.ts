@@ -1,6 +1,8 @@
 // Tests worker threads under Bun, which must be on the PATH.
 import { spawnSync } from "node:child_process";
-import { expect, it } from "vitest";
+import { readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, it } from "vitest";
 import { runCommand } from "../support/run-command.js";
 import { userProject } from "../support/user-project.js";
 
@@ -29,10 +31,37 @@ await runtime.shutdown();
 `,
 };
 
-it("Bun runs functions, actors and maps in threads", async (context) => {
+beforeEach((context) => {
 	if (spawnSync("bun", ["--version"]).status !== 0) context.skip("missing bun: not on PATH");
+});
+
+const env = { DO_NOT_TRACK: "1", SKEIN_POOL_THREADS: "1" };
+const runApp = (cwd: string) =>
+	runCommand("bun", ["--no-install", "--preload", "skein/register", "app.ts"], { cwd, env });
+
+it("Bun runs functions, actors and maps in threads", async () => {
 	using project = userProject(FILES);
-	const options = { cwd: project.folder, env: { DO_NOT_TRACK: "1", SKEIN_POOL_THREADS: "1" } };
-	const result = await runCommand("bun", ["--no-install", "--preload", "skein/register", "app.ts"], options);
+	const result = await runApp(project.folder);
 	expect(result).toMatchObject({ code: 0, stdout: "once\nthread,1,200,fails\n", stderr: "" });
+});
+
+it("under Bun, a thread does not empty a file again, and finishes the writes that a task has not awaited", async () => {
+	using project = userProject({
+		"jobs.ts": `import fs, { writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { distributed } from "skein";
+writeFileSync("out.csv", "header;");
+export const save = distributed(() => {
+	fs.createWriteStream("streamed").end(Buffer.alloc(3e7));
+	void writeFile("whole", Buffer.alloc(3e7));
+});`,
+		"app.ts": `import { appendFileSync } from "node:fs";
+import { spawnFn } from "skein";
+import { save } from "./jobs.js";
+appendFileSync("out.csv", "row");
+await spawnFn(save);`,
+	});
+	expect(await runApp(project.folder)).toMatchObject({ code: 0, stderr: "" });
+	expect(readFileSync(join(project.folder, "out.csv"), "utf8")).toBe("header;row");
+	expect(["streamed", "whole"].map((name) => statSync(join(project.folder, name)).size)).toEqual([3e7, 3e7]);
 });

@@ -7,6 +7,8 @@ export interface Executable {
 	readonly project: string;
 	readonly entries: readonly string[];
 	readonly config: string | undefined;
+	/** The spelling of its own path by which it runs a script like Node.js, and not the program. */
+	readonly execPath: string;
 }
 
 /** Undefined in other processes. It is the same in all threads. */

@@ -83,6 +83,8 @@ export interface DirectOptions {
 
 /** What a worker thread cannot find out about its process by itself. */
 export interface ProcessInfo {
+	/** `performance.timeOrigin` of the main thread. Under Bun, each thread has its own. */
+	readonly startedAt?: number;
 	/** Undefined if the output is not a terminal. */
 	readonly stdout: TerminalSize | undefined;
 	readonly stderr: TerminalSize | undefined;

@@ -90,6 +90,7 @@ export function describeProcess(): ProcessInfo {
 	const hasEnvFile = process.execArgv.some((flag) => flag.startsWith("--env-file"));
 	const variables = Object.entries(process.env).filter(([, value]) => value !== undefined);
 	return {
+		startedAt: performance.timeOrigin,
 		stdout: sizeOf(process.stdout),
 		stderr: sizeOf(process.stderr),
 		...(isReplaced || hasEnvFile

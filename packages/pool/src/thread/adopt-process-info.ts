@@ -1,5 +1,6 @@
 /** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
 import { fileURLToPath } from "node:url";
+import { findExecutable } from "@skein/kernel";
 import type { LaneOpening, TerminalSize } from "../channel-messages.js";
 import { COMMANDER } from "../command-copy.js";
 import { adoptCommands } from "./adopt-commands.js";
@@ -16,20 +17,28 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	// Checks for the main module compare this with their own file, and some resolve it first. So it is a file that
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
+	process.execPath = findExecutable()?.execPath ?? process.execPath;
 	watchCommonJs(commands);
-	if ("Bun" in globalThis) process.exit = refuseExit;
 	// This comes first, so that it sees only the writes that happen.
 	watchPackageActions();
-	protectWrittenFiles();
+	protectWrittenFiles(surroundings?.startedAt ?? performance.timeOrigin);
 	connectProgram(program, () => currentTaskStore.getStore() !== undefined);
 	if (disposal !== undefined) {
 		countWrites(new Int32Array(disposal.writes));
 		watchExitListeners(new Int32Array(disposal.listeners));
 	}
+	if ("Bun" in globalThis) adaptToBun();
 	if (surroundings?.variables !== undefined) adoptVariables(surroundings.variables);
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);
+}
+
+function adaptToBun(): void {
+	process.exit = refuseExit;
+	// Bun's `syncBuiltinESMExports` does nothing. Named imports get the wrapped functions only if the module is linked again.
+	const { cache } = process.getBuiltinModule("node:module").createRequire(import.meta.url);
+	for (const name of ["fs", "fs/promises", "child_process"]) delete cache[`node:${name}`];
 }
 
 /** In a thread of Bun, `process.exit` returns, so the task would succeed. */

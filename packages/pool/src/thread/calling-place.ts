@@ -32,7 +32,11 @@ export function findTopLevelFiles(): string[] {
 	return inFiles.slice(0, inFiles.findIndex(isTopLevel) + 1).map((site) => site.getFileName()!);
 }
 
-const isTopLevel = (site: NodeJS.CallSite): boolean =>
-	!site.getFunctionName() && site.getEnclosingLineNumber() === 1 && site.getEnclosingColumnNumber() === 1;
+function isTopLevel(site: NodeJS.CallSite): boolean {
+	if (site.getFunctionName()) return false;
+	// Bun has no enclosing positions, but it prints every function with a name, at least `<anonymous>`.
+	if ("Bun" in globalThis) return FILE.test(String(site));
+	return site.getEnclosingLineNumber() === 1 && site.getEnclosingColumnNumber() === 1;
+}
 
 const isOfSkein = (place: string): boolean => place.startsWith(SKEIN.href) || place.startsWith(fileURLToPath(SKEIN));

@@ -55,6 +55,7 @@ const own = new Set<string>();
 /** The files of F1, each with the import that was to overwrite it. */
 const kept = new Map<string, Import>();
 const warned = new Set<string>();
+let runStart = 0;
 
 /** Decides a call. Returns true to leave it out. */
 type Guard = (args: unknown[], during: Import) => boolean;
@@ -76,7 +77,8 @@ const GUARDS: Readonly<Record<string, Guard>> = {
 	rename: ([source, file], during) => warnOfLoss("renames", source, during) || warnOfLoss("replaces", file, during),
 };
 
-export function protectWrittenFiles(): void {
+export function protectWrittenFiles(processStart: number): void {
+	runStart = processStart;
 	endPreloadGuard();
 	const fs = process.getBuiltinModule("node:fs");
 	for (const [name, guard] of Object.entries(GUARDS)) {
@@ -244,7 +246,7 @@ function pathOf(file: unknown): string | undefined {
 
 function statIfWritten(path: string): Stats | undefined {
 	const stats = attempt(() => statSync(path));
-	return stats !== undefined && stats.mtimeMs >= performance.timeOrigin ? stats : undefined;
+	return stats !== undefined && stats.mtimeMs >= runStart ? stats : undefined;
 }
 
 const hasEntries = (path: string): boolean => attempt(() => readdirSync(path).length > 0) === true;
