@@ -1,4 +1,4 @@
-/** The recipes of docs/FRAMEWORKS.md as projects. Each server answers `/` with what a function and an actor have returned. */
+/** The recipes of docs/FRAMEWORKS.md as projects. Each server answers `/` with what a function and an actor have returned, and leaves a workflow open. */
 
 export interface FrameworkProject {
 	readonly packages: readonly string[];
@@ -17,7 +17,8 @@ const jobs = (directory: string, identity?: (name: string) => string | undefined
 	[`${directory}/times.ts`]: "export const times = (a: number, b: number): number => a * b;",
 	[`${directory}/jobs.ts`]: `import { isMainThread } from "node:worker_threads";
 import ms from "ms";
-import { actor, actorOf, actorState, distributed, spawnFn } from "skein";
+import { actor, actorOf, actorState, distributed, Runtime, spawnFn } from "skein";
+import { durable, sleep, step } from "skein/durable";
 import { times } from "./times";
 
 export const square = distributed(${identity?.("square") ?? "{}"}, (n: number) => ms(times(n, n)) + (isMainThread ? "" : " in a thread"));
@@ -29,7 +30,15 @@ export class Visits {
 	}
 }
 actor(Visits, ${identity?.("Visits") ?? "{}"});
-export const answer = async () => (await spawnFn(square, 7)) + ", visit " + (await actorOf(Visits, "home").add());
+export const sell = distributed(${(identity?.("sell") ?? "{}").replace("{", "{ idempotent: true,")}, async () => {
+	while (!(await step("check", () => process.env.RESTARTED))) await sleep("1s");
+	await step("print", () => console.log("resumed"));
+});
+export const start = () => Runtime.current().warmUp(sell, Visits);
+export async function answer() {
+	await durable({ retries: 1 }).spawnFn(sell);
+	return (await spawnFn(square, 7)) + ", visit " + (await actorOf(Visits, "home").add());
+}
 `,
 });
 
@@ -43,6 +52,9 @@ const svelteKit = (kit: number, adapter: number): FrameworkProject => ({
 	],
 	files: {
 		...jobs("src/lib/server"),
+		"src/hooks.server.ts": `import { building } from "$app/${kit === 2 ? "environment" : "env"}";
+import { start } from "./lib/server/jobs";
+export const init = () => (building ? undefined : start());`,
 		"src/app.html": "<html><head>%sveltekit.head%</head><body><div>%sveltekit.body%</div></body></html>",
 		"src/routes/+server.ts": `import { answer } from "../lib/server/jobs";
 export const GET = async () => new Response(await answer());`,
@@ -60,6 +72,7 @@ export const FRAMEWORKS: Readonly<Record<string, FrameworkProject>> = {
 		packages: ["nitropack@2"],
 		files: {
 			...jobs("server"),
+			"server/plugins/skein.ts": 'import { start } from "../jobs"; export default defineNitroPlugin(start);',
 			"server/routes/index.ts": `import { spawnFn } from "skein";
 import { answer } from "../jobs";
 export default defineEventHandler(async () => {
@@ -76,6 +89,9 @@ export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig
 		packages: ["next@16", "react@19", "react-dom@19"],
 		files: {
 			...jobs("lib", (name) => `{ id: "shop/${name}", module: process.cwd() + "/lib/jobs.ts" }`),
+			"instrumentation.js": `export async function register() {
+	if (process.env.NEXT_RUNTIME === "nodejs") await (await import("./lib/jobs.ts")).start();
+}`,
 			"app/route.js": `import { answer } from "../lib/jobs.ts";
 export const GET = async () => new Response(await answer());`,
 			"next.config.mjs": 'export default { output: "standalone", serverExternalPackages: ["skein"] };',
@@ -99,7 +115,7 @@ export const GET = async () => new Response(await answer());`,
 			...jobs("src", (name) => (name === "Visits" ? '{ id: "shop/Visits", module: __filename }' : undefined)),
 			"src/main.ts": `import { Controller, Get, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { answer } from "./jobs";
+import { answer, start } from "./jobs";
 
 @Controller()
 class Home {
@@ -110,7 +126,8 @@ class Home {
 }
 @Module({ controllers: [Home] })
 class App {}
-NestFactory.create(App, { logger: false })
+start()
+	.then(() => NestFactory.create(App, { logger: false }))
 	.then((app) => app.listen(process.env.PORT!, "127.0.0.1"))
 	.then(() => console.log("Listening"));`,
 			"tsconfig.json": JSON.stringify({

@@ -13,7 +13,7 @@ import { ANSWER, FRAMEWORKS, type FrameworkProject } from "./framework-projects.
 const NO_TELEMETRY = { NEXT_TELEMETRY_DISABLED: "1", DO_NOT_TRACK: "1", NO_UPDATE_NOTIFIER: "1", CI: "1" };
 
 it.for(Object.entries(FRAMEWORKS))(
-	"a server that %s has built runs from its output alone",
+	"a server that %s has built runs from its output alone, and resumes a workflow without a request",
 	{ timeout: 1_200_000 },
 	async ([, framework], context) => {
 		if (Number.parseInt(process.versions.node, 10) < 22) context.skip("needs Node 22");
@@ -23,10 +23,11 @@ it.for(Object.entries(FRAMEWORKS))(
 		onTestFinished(() => rmSync(cwd, { recursive: true }));
 		await build(framework, cwd);
 		const PORT = await freePort();
+		const env = { ...NO_TELEMETRY, PORT, HOST: "127.0.0.1", HOSTNAME: "127.0.0.1", SKEIN_POOL_THREADS: "1" };
 		let answer: Promise<string> | undefined;
 		const { stderr } = await runCommand(process.execPath, [framework.output[1]], {
 			cwd,
-			env: { ...NO_TELEMETRY, PORT, HOST: "127.0.0.1", HOSTNAME: "127.0.0.1", SKEIN_POOL_THREADS: "1" },
+			env,
 			onOutput(output, server) {
 				if (!/Listening|Ready/.test(output)) return;
 				answer ??= fetch(`http://127.0.0.1:${PORT}`)
@@ -35,6 +36,12 @@ it.for(Object.entries(FRAMEWORKS))(
 			},
 		});
 		expect({ answer: await answer, stderr }).toEqual({ answer: ANSWER, stderr: "" });
+		const restarted = await runCommand(process.execPath, [framework.output[1]], {
+			cwd,
+			env: { ...env, RESTARTED: "1" },
+			onOutput: (output, server) => void (output.includes("resumed") && server.kill("SIGKILL")),
+		});
+		expect(restarted.stdout, restarted.stderr).toContain("resumed");
 	},
 );
 

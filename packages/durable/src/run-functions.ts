@@ -31,7 +31,8 @@ export class RunFunctions {
 
 	/** Returns the reason if no connected node has the function, or if it no longer fits the stored arguments. */
 	find({ function: id, contract = "", calls = [] }: RunHead): RegisteredFunction | string {
-		if (!this.has(id)) return `no node has the function ${id}; if it was renamed, add the old id to its aliases`;
+		if (!this.has(id))
+			return `no node has the function ${id}; import its module when the program starts, or if it was renamed, add the old id to its aliases`;
 		const entry = findFunctionById(id) ?? learnFunction({ id, contract, calls });
 		if (matchContract({ contract, calls }, entry) !== "incompatible") return entry;
 		const problem = `the types of ${id} have changed since some of its runs were stored; those runs wait for a node with the earlier types`;

@@ -49,7 +49,7 @@ console.log(run.id, await run.result());`),
 	);
 	expect((await project.skein("durable", "retry", "17")).code).toBe(0);
 	expect((await project.skein("run", "other.ts")).stdout).toBe(
-		"[ 1, 'own' ]\nno node has the function shop/sell; if it was renamed, add the old id to its aliases\n",
+		"[ 1, 'own' ]\nno node has the function shop/sell; import its module when the program starts, or if it was renamed, add the old id to its aliases\n",
 	);
 	expect((await project.skein("run", "alias.ts")).stdout).toBe(`${id} [ 1, 'yes' ]\n`);
 });
