@@ -37,7 +37,7 @@ it("three copies of an executable form a cluster with a secret and a seed", { ti
 		return runCommand(...command, { ...options, env, onStart: (child) => children.push(child) });
 	};
 	for (const [at, name] of ["a", "b"].entries()) {
-		const args = ["skein", "node", "--name", name, "--transport", "tcp://0.0.0.0:7420"];
+		const args = ["skein", "node", "--name", name];
 		const first = await new Promise(
 			(onOutput) => void start(at, args, { onOutput }).then(({ stderr }) => onOutput(stderr)),
 		);

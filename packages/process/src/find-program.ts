@@ -15,7 +15,7 @@ import { entersOwnMount, isInOwnMount } from "./own-mounts.js";
 export function findProgram(program: string, cwd: string): string | undefined {
 	const found = candidatesFor(program, cwd).find(canRun);
 	// Node itself always exists, even if no PATH leads to it.
-	return found ?? (program === "node" ? process.execPath : undefined);
+	return found ?? (program === "node" ? resolve(process.execPath) : undefined);
 }
 
 /**

@@ -50,7 +50,10 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 	const writes = order.cwd === undefined ? undefined : cwd;
 	const own = await programGpus(gpus);
 	const sandbox = { node, writes, gpus: own.files };
-	const inner = order.sandbox === true ? sandboxCommand([file, args], sandbox) : ([file, args] as const);
+	// An executable stands for Node.js only by that spelling of its path.
+	const isNode = [process.execPath, "node"].includes(program) && file === resolve(process.execPath);
+	const command = [isNode ? process.execPath : file, args] as const;
+	const inner = order.sandbox === true ? sandboxCommand(command, sandbox) : command;
 	const [started, given] = limits.command(...inner);
 	try {
 		return await pipes.spawn(hasInput, (stdio) =>

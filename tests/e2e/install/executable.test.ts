@@ -1,24 +1,39 @@
 // Tests one file that `skein build --executable` has written. tests/release has a cluster of such files.
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+	chmodSync,
+	closeSync,
+	existsSync,
+	mkdirSync,
+	mkdtempSync,
+	openSync,
+	readdirSync,
+	readFileSync,
+	rmSync,
+	utimesSync,
+	writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { buildExecutable } from "../../support/build-executable.js";
 import { runCommand } from "../../support/run-command.js";
+import { userProject } from "../../support/user-project.js";
 
 const FILES = {
 	"skein.config.ts":
-		'export default { pool: { threads: 1 }, node: { name: "packed" }, actors: { store: "file:./states" } };',
+		'export default { pool: { threads: 1 }, node: { name: "packed" }, processes: { allow: ["node"] }, actors: { store: "file:./states" } };',
 	"src/word.txt": "hello",
 	"src/child.cjs": 'console.log("child", process.argv[2], require.main === module);',
-	"src/app.ts": `import { fork } from "node:child_process";
-import { readFileSync } from "node:fs";
+	"src/app.ts": `import { execFileSync, fork } from "node:child_process";
+import { readFileSync, realpathSync } from "node:fs";
 import { actor, actorOf, actorState, currentTask, distributed, spawnFn } from "skein";
 import { durable, step } from "skein/durable";
+import { spawnProcess } from "skein/process";
 
 const word = new URL("./word.txt", import.meta.url);
 const read = distributed(() => readFileSync(word, "utf8") + " from " + currentTask().node);
 const flow = distributed({ idempotent: true }, async (n: number) => step("add", () => n + 1));
+const asNode = distributed(() => String(execFileSync(process.execPath, ["other.cjs"], { env: { SKEIN_UNPACK_DIR: "." } })));
 @actor()
 class Visits {
 	count = actorState(0);
@@ -29,7 +44,12 @@ class Visits {
 }
 if (process.argv[2] === "where") console.log(word.pathname);
 else if (process.argv[2] === "fork") fork(new URL("./child.cjs", import.meta.url), ["a"]);
-else console.log(await spawnFn(read), await actorOf(Visits, "a").add(), await (await durable().spawnFn(flow, 1)).result());
+else if (process.argv[2] === "other.cjs") console.log("program");
+else if (process.argv[2] === "children") {
+	execFileSync(realpathSync(process.execPath), ["other.cjs"], { stdio: "inherit" });
+	process.stdout.write(await spawnFn(asNode));
+	for await (const chunk of spawnProcess("node", ["other.cjs"], { env: { SKEIN_UNPACK_DIR: "." } }).stdout) process.stdout.write(chunk);
+} else console.log(await spawnFn(read), await actorOf(Visits, "a").add(), await (await durable().spawnFn(flow, 1)).result());
 `,
 };
 
@@ -64,4 +84,28 @@ it("an executable refuses a directory that others can write to (X2)", async () =
 
 it("fork() in an executable runs the script, and not the program again (X3)", async () => {
 	expect(await tool(["fork"])).toMatchObject({ code: 0, stdout: "child a true\n" });
+});
+
+it("a descendant gets the program by the executable's path, and Node.js by process.execPath (X3)", async () => {
+	writeFileSync(join(cwd, "other.cjs"), 'console.log("script");');
+	expect(await tool(["children"])).toMatchObject({ code: 0, stdout: "program\nscript\nscript\n" });
+});
+
+it("an executable removes the files of builds that are no longer used (X4)", async () => {
+	const builds = ["a", "b", "c"].map((digit) => join(cwd, `skein-executables-${process.geteuid!()}`, digit.repeat(24)));
+	const [unused, running] = builds as [string, string, recent: string];
+	for (const build of builds) mkdirSync(join(build, "app"), { recursive: true, mode: 0o700 });
+	for (const build of [unused, running]) utimesSync(build, 0, 0);
+	const held = openSync(running, "r");
+	expect(await tool(["skein", "--version"]).finally(() => closeSync(held))).toMatchObject({ code: 0, stderr: "" });
+	expect(builds.map(existsSync)).toEqual([false, true, true]);
+});
+
+it("a cancelled build leaves no files", async () => {
+	using project = userProject({ "app.ts": "" });
+	const injector = join(project.folder, "node_modules/postject/dist");
+	mkdirSync(injector, { recursive: true });
+	writeFileSync(join(injector, "cli.js"), "process.kill(process.ppid); process.stdin.resume();");
+	expect(await project.skein("build", "--executable", "app.ts", "--out", "out/tool")).toMatchObject({ code: 143 });
+	expect(readdirSync(join(project.folder, "out"))).toEqual([]);
 });

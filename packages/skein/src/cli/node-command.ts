@@ -2,7 +2,7 @@
 import "../internal/services.js";
 import "../internal/control.js";
 import { spawn } from "node:child_process";
-import { type Clock, KeepAlive, parseDuration, platform, realClock } from "@skein/kernel";
+import { type Clock, findExecutable, KeepAlive, parseDuration, platform, realClock } from "@skein/kernel";
 import { recordSources, takeOrders } from "@skein/macros";
 import { threadsNeedTime } from "@skein/pool";
 import { forwardLogs, outliveOutput } from "@skein/pool/thread";
@@ -12,6 +12,7 @@ import { configFromFlags, type LoadOptions, loadConfig, mergeConfig, type Resolv
 import { writeNodeLog } from "@skein/runtime/seam";
 import { adoptProgram } from "./adopt-program.js";
 import { findStopGrace } from "./cluster-file.js";
+import { withDefaultTransport } from "./deploy/default-transport.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { hasTerminal, LOCAL_GRACE_MS, stopRequested } from "./stop-requested.js";
@@ -61,7 +62,8 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	// Threads import built modules without the loader, so the record would be incomplete.
 	if (built.length === 0) recordSources();
 	if (programArgs === undefined) warnOfProgramReads(config.node.name, { files, functions });
-	const offered = { ...config, program: files, built, programArgs };
+	const listening = findExecutable() === undefined ? config : await withDefaultTransport(config);
+	const offered = { ...listening, program: files, built, programArgs };
 	const runtime =
 		flags.faults === undefined
 			? new Runtime(offered)

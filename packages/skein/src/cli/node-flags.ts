@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { findExecutable } from "@skein/kernel";
 import { noFile, UsageError } from "./parse-flags.js";
 
 export interface NodeFlags {
@@ -74,7 +75,8 @@ function helpOf(flag: "--help" | "--v8-options"): string {
 /** `value` if the next argument belongs to the flag. Undefined if it is not a flag of Node.js or V8. */
 function kindOf(flag: string): "switch" | "value" | undefined {
 	const name = flag.replaceAll("_", "-");
-	if (NOT_A_RUN.test(name)) return undefined;
+	// An executable takes flags of Node.js only from NODE_OPTIONS.
+	if (NOT_A_RUN.test(name) || findExecutable() !== undefined) return undefined;
 	// An example of a line: `  --loader, --experimental-loader=...   use the specified module`.
 	for (const [, names = "", takesValue] of helpOf("--help").matchAll(/^ {2}((?:-[\w.-]+(?:, )?)+)(=)?/gm)) {
 		if (names.split(", ").includes(name)) return takesValue === undefined ? "switch" : "value";

@@ -6,6 +6,9 @@
  *     need no lock, and a start repairs what a crash, a full disk or a cleaner has left.
  * X2  code runs only from a directory that no other user can write to.
  * X3  a process that is started through `process.execPath` runs the script that it is given, and not the program again.
+ *     By any other path the executable is the program, also for its own descendants.
+ * X4  a start removes the builds that nobody has used for a day. A process touches its directory every hour, which other
+ *     containers see, and holds it open, which protects it while the process is suspended or after the clock has jumped.
  */
 
 type ArchiveIndex = import("./archive-index.js").ArchiveIndex;
@@ -19,17 +22,24 @@ const { pathToFileURL } = require("node:url") as typeof import("node:url");
 const { setEnvironmentData } = require("node:worker_threads") as typeof import("node:worker_threads");
 const { crc32, gunzipSync } = require("node:zlib") as typeof import("node:zlib");
 
+const TOUCH_INTERVAL_MS = 3_600_000;
+const MAX_UNUSED_MS = 24 * TOUCH_INTERVAL_MS;
+/** `process.execPath`. A child finds this spelling in its `argv0`, whatever its environment is, and `dirname` still works. */
+const AS_NODE = `${dirname(process.execPath)}/././${basename(process.execPath)}`;
+
 const index = JSON.parse(sea.getAsset("index", "utf8")) as ArchiveIndex;
 
 void start(unpack());
 
 async function start(root: string): Promise<void> {
+	removeUnused(dirname(root));
 	const skein = join(root, index.skein);
 	const entries = index.entries.map((entry) => join(root, entry));
 	const config = index.config && join(root, index.config);
-	setEnvironmentData("skein.executable", { project: join(root, index.project), entries, config });
+	setEnvironmentData("skein.executable", { project: join(root, index.project), entries, config, execPath: AS_NODE });
 	const { imports, argv } = chooseScript(process.argv.slice(2), entries[0]!, skein);
 	process.env.SKEIN_EXECUTABLE = process.execPath;
+	process.execPath = AS_NODE;
 	process.argv.splice(1, process.argv.length, ...argv);
 	// In this script, `import()` does not load files.
 	const { importModule } = createRequire(process.execPath)(join(skein, "dist/internal/import-module.js"));
@@ -45,12 +55,17 @@ function chooseScript(args: string[], program: string, skein: string): { imports
 		return { imports: [], argv: [join(skein, "bin/skein.js"), ...given] };
 	}
 	const imports = [pathToFileURL(join(skein, "dist/register.js")).href];
-	const isChild = process.env.SKEIN_EXECUTABLE === process.argv0 || first.includes(index.hash);
-	if (!isChild) return { imports, argv: [program, ...args] };
+	if (!standsForNode(first)) return { imports, argv: [program, ...args] };
 	while (args[0] === "--import") imports.push(args.splice(0, 2)[1]!);
 	if (args[0] === undefined || args[0].startsWith("-"))
 		fail(`as process.execPath, this executable takes a script, not "${args[0] ?? ""}"; put flags into NODE_OPTIONS`);
 	return { imports: args[0].startsWith(`${skein}/`) ? [] : imports, argv: [resolve(args[0]), ...args.slice(1)] };
+}
+
+function standsForNode(first: string): boolean {
+	// Some libraries normalize `process.execPath`, and the program's own workers have the plain path.
+	const isForked = process.send !== undefined && process.env.SKEIN_EXECUTABLE === process.argv0;
+	return process.argv0 === AS_NODE || isForked || (first.includes(index.hash) && /\.[cm]?[jt]sx?$/.test(first));
 }
 
 /** Returns the real directory of the files. */
@@ -59,6 +74,7 @@ function unpack(): string {
 	for (const parent of cacheDirectories()) {
 		try {
 			const root = join(openPrivate(parent), index.hash);
+			hold(root);
 			writeMissing(root);
 			return root;
 		} catch (error) {
@@ -94,6 +110,56 @@ function openPrivate(directory: string): string {
 	return fs.realpathSync(directory);
 }
 
+function hold(root: string): void {
+	fs.mkdirSync(root, { recursive: true, mode: 0o700 });
+	const directory = fs.openSync(root, "r");
+	const touch = (): void => {
+		try {
+			fs.futimesSync(directory, new Date(), new Date());
+		} catch (error) {
+			// An image may contain the unpacked files, which nobody can remove then.
+			if (codeOf(error) !== "EROFS") warn(`cannot mark ${root} as used: ${(error as Error).message}`);
+		}
+	};
+	touch();
+	setInterval(touch, TOUCH_INTERVAL_MS).unref();
+}
+
+function removeUnused(cache: string): void {
+	const isOld = (path: string): boolean => Date.now() - fs.lstatSync(path).mtimeMs > MAX_UNUSED_MS;
+	let held: ReadonlySet<string> | undefined;
+	for (const name of fs.readdirSync(cache)) {
+		const path = join(cache, name);
+		try {
+			if (name === index.hash || !/^[\da-f]{24}(?:\.removed)*$/.test(name) || !isOld(path)) continue;
+			held ??= listOpenNames();
+			if (held.has(name) || !isOld(path)) continue;
+			// If that build starts now, it unpacks into a new directory.
+			fs.renameSync(path, `${path}.removed`);
+			fs.rmSync(`${path}.removed`, { recursive: true, force: true });
+		} catch (error) {
+			// ENOENT: another start has removed it, or there is no /proc to show that it is unused.
+			if (!["ENOENT", "EROFS"].includes(codeOf(error))) warn(`cannot remove ${path}: ${(error as Error).message}`);
+		}
+	}
+}
+
+/** The last names of all that this user's processes have open. */
+function listOpenNames(): ReadonlySet<string> {
+	const ifVisible = (read: () => string[]): string[] => {
+		try {
+			return read();
+		} catch (error) {
+			if (["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(codeOf(error))) return [];
+			throw error;
+		}
+	};
+	const list = (directory: string) => fs.readdirSync(directory).map((name) => join(directory, name));
+	const processes = list("/proc").filter((path) => /\/\d+$/.test(path));
+	const links = processes.flatMap((path) => ifVisible(() => list(join(path, "fd"))));
+	return new Set(links.flatMap((link) => ifVisible(() => [basename(fs.readlinkSync(link))])));
+}
+
 function writeMissing(root: string): void {
 	const contents = Buffer.from(sea.getRawAsset("contents") as ArrayBuffer);
 	const find = (path: string) => fs.lstatSync(join(root, path), { throwIfNoEntry: false });
@@ -101,7 +167,7 @@ function writeMissing(root: string): void {
 		const path = join(root, file.path);
 		if (find(file.path) !== undefined) {
 			if (crc32(fs.readFileSync(path)) === file.checksum) continue;
-			fs.writeSync(2, `skein: restoring ${path}, which has changed; store no data next to the program's modules\n`);
+			warn(`restoring ${path}, which has changed; store no data next to the program's modules`);
 		}
 		const data = gunzipSync(contents.subarray(file.start, file.end));
 		const mode = file.isExecutable ? 0o500 : 0o400;
@@ -121,6 +187,14 @@ function replace(path: string, create: (temporary: string) => void): void {
 	} finally {
 		fs.rmSync(temporary, { force: true });
 	}
+}
+
+function codeOf(error: unknown): string {
+	return (error as NodeJS.ErrnoException).code ?? "";
+}
+
+function warn(message: string): void {
+	fs.writeSync(2, `skein: ${message}\n`);
 }
 
 function fail(message: string): never {

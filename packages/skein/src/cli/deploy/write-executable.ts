@@ -2,9 +2,10 @@
  * `skein build --executable` writes a single executable application of Node.js. Its script is `start-executable.cts`, and its assets
  * are the program's files and their index.
  */
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import { constants } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { crc32, gzipSync } from "node:zlib";
 import { errorMessage, platform } from "@skein/kernel";
@@ -18,6 +19,7 @@ import { type Deployment, type DeploymentOptions, planDeployment } from "./plan-
 
 /** The tool that Node.js documents for this. */
 const INJECTOR = "postject@1.0.0-alpha.6";
+const BLOB = "blob";
 const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 /** What Node.js itself needs, and so every machine must have. */
 const SYSTEM_LIBRARY = /^(?:lib(?:c|m|dl|rt|util|resolv|pthread|gcc_s|stdc\+\+|atomic)\.|ld-|\/)/;
@@ -37,9 +39,13 @@ export async function writeExecutable(options: DeploymentOptions): Promise<numbe
 		printError(`skein: ${relative("", file)} loads a module by a computed name; add such files with --include`);
 	const addons = [...plan.files].filter((file) => file.endsWith(".node"));
 	for (const addon of addons) warnOfLibraries(addon, plan.files);
+	const cancel = new AbortController();
+	for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
+		process.once(name, () => cancel.abort(128 + constants.signals[name]));
 	try {
-		write(plan, out);
+		await write(plan, out, cancel.signal);
 	} catch (cause) {
+		if (cancel.signal.aborted) return cancel.signal.reason as number;
 		throw new UsageError(`${options.out} was not written: ${errorMessage(cause)}`, { cause });
 	}
 	// The program's code may name a key or a database, which nobody should hand out unawares.
@@ -79,7 +85,7 @@ function warnOfLibraries(addon: string, files: ReadonlySet<string>): void {
 }
 
 /** `out` is replaced in one step, so a failed build leaves it as it was, and a running copy is not disturbed. */
-function write(plan: Deployment, out: string): void {
+async function write(plan: Deployment, out: string, signal: AbortSignal): Promise<void> {
 	fs.mkdirSync(dirname(out), { recursive: true });
 	const work = fs.mkdtempSync(join(dirname(out), ".skein-build-"));
 	try {
@@ -88,7 +94,8 @@ function write(plan: Deployment, out: string): void {
 		const file = join(work, "executable");
 		fs.copyFileSync(process.execPath, file);
 		fs.chmodSync(file, 0o755);
-		runNode(work, [injector, file, "NODE_SEA_BLOB", writeBlob(work, index, contents), "--sentinel-fuse", FUSE]);
+		await runNode(work, ["--experimental-sea-config", writeInputs(work, index, contents)], signal);
+		await runNode(work, [injector, file, "NODE_SEA_BLOB", BLOB, "--sentinel-fuse", FUSE], signal);
 		fs.renameSync(file, out);
 	} finally {
 		fs.rmSync(work, { recursive: true, force: true });
@@ -129,19 +136,24 @@ function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; conte
 	return { index: { ...listed, hash }, contents };
 }
 
-function writeBlob(work: string, index: ArchiveIndex, contents: Buffer): string {
+/** Returns the name of the configuration. */
+function writeInputs(work: string, index: ArchiveIndex, contents: Buffer): string {
 	const assets = { index: "index", contents: "contents" };
-	const config = { main: "start.cjs", output: "blob", disableExperimentalSEAWarning: true, assets };
+	const config = { main: "start.cjs", output: BLOB, disableExperimentalSEAWarning: true, assets };
 	fs.copyFileSync(new URL("./start-executable.cjs", import.meta.url), join(work, config.main));
 	fs.writeFileSync(join(work, assets.index), JSON.stringify(index));
 	fs.writeFileSync(join(work, assets.contents), contents);
 	fs.writeFileSync(join(work, "sea.json"), JSON.stringify(config));
-	runNode(work, ["--experimental-sea-config", "sea.json"]);
-	return config.output;
+	return "sea.json";
 }
 
 /** The output is shown only after a failure, because postject prints warnings for every valid Node.js. */
-function runNode(cwd: string, args: readonly string[]): void {
-	const ended = spawnSync(process.execPath, args, { cwd, encoding: "utf8", timeout: TOOL_TIMEOUT_MS });
-	if (ended.status !== 0) throw ended.error ?? new Error(`${ended.stdout}${ended.stderr}${ended.signal ?? ""}`.trim());
+async function runNode(cwd: string, args: readonly string[], signal: AbortSignal): Promise<void> {
+	const child = spawn(process.execPath, args, { cwd, signal, killSignal: "SIGKILL", timeout: TOOL_TIMEOUT_MS });
+	let output = "";
+	for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
+	child.on("error", ({ message }) => (output += message));
+	// After an abort, too, the directory may be removed only when the child has ended.
+	await new Promise((closed) => child.on("close", closed));
+	if (child.exitCode !== 0) throw new Error(`${output}${child.signalCode ?? ""}`.trim());
 }
