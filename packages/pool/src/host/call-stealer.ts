@@ -57,7 +57,9 @@ export class CallStealer {
 			const isOpen = mayKeep && isUnneeded && channel.quota === NO_QUOTA && channels.includes(channel);
 			Atomics.store(slots.words, SLOT_WORD.open, Number(isOpen));
 			// The thread sends them itself, unless it is blocked.
-			if (!isOpen && channel.hasNestedWork) this.#take(channel, slots, 1, 0);
+			if (isOpen || !channel.hasNestedWork) continue;
+			Atomics.add(slots.words, SLOT_WORD.recalls, 1);
+			this.#take(channel, slots, 1, 0);
 		}
 	}
 
@@ -82,9 +84,11 @@ export class CallStealer {
 		const { owner, clock } = this.#options;
 		const queued = slots.list();
 		// A call must not overtake what its thread has sent before, such as the definition of its function, or a message.
-		if (channel.hasUnreadFrames) return queued.length > atLeast;
+		if (Atomics.load(slots.words, SLOT_WORD.sending) === 1 || channel.hasUnreadFrames) return queued.length > atLeast;
 		for (const one of queued.slice(0, Math.max(atLeast, Math.ceil(share * queued.length)))) {
 			const { frame, deadline = 0 } = slots.take(one) ?? {};
+			// The thread may have begun to send them itself.
+			if (frame === undefined && atLeast === 0) break;
 			if (frame === undefined) continue;
 			if (deadline !== 0) setFrameRemaining(frame.view, 0, remainingUntil(deadline, clock.now()));
 			owner.onUpcall(channel, frame);

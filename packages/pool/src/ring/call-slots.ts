@@ -10,8 +10,10 @@
  * BUSY    thread      1: it has queued calls, or runs one
  * USED    thread      how many slots it has ever used
  * ROOT    thread      0, or 1 + the id of the call with which the nested task is aborted that has not reached its first await
+ * SENDING thread      1: a call is on its way from its slot to the ring
  * OPEN    node        1: calls may stay in the thread
  * WAKE    node        1: the node must be woken when BUSY becomes 0
+ * RECALLS node        how often it has begun to take all calls
  * ```
  */
 import { copyBytes, copySmall, type Frame, frameIn, frameLength } from "@skein/kernel";
@@ -20,7 +22,7 @@ import { copyBytes, copySmall, type Frame, frameIn, frameLength } from "@skein/k
 const SLOTS = 8_192;
 const SLOT_BYTES = 256;
 
-export const SLOT_WORD = { wanted: 0, busy: 1, used: 2, open: 3, wake: 4, root: 5 } as const;
+export const SLOT_WORD = { wanted: 0, busy: 1, used: 2, open: 3, wake: 4, root: 5, recalls: 6, sending: 7 } as const;
 
 const TICKETS_AT = 64;
 const DEADLINES_AT = TICKETS_AT + 4 * SLOTS;

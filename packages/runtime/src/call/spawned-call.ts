@@ -189,7 +189,8 @@ export class SpawnedCall extends OutgoingCall {
 			this.#finish(isAborted ? "cancelled" : "threw", error);
 		} else if (failure.kind === "lost") {
 			const ran = failure.mayHaveRun ? "it may have run" : "it did not run";
-			const message = `${what} was lost on node ${this.node ?? "?"}, ${ran}: ${failure.error.message}`;
+			const node = this.node ?? this.to?.node;
+			const message = `${what} was lost${node === undefined ? "" : ` on node ${node}`}, ${ran}: ${failure.error.message}`;
 			const error = new JoinError("SKEIN_TASK_LOST", message, {
 				taskId,
 				mayHaveRun: failure.mayHaveRun,

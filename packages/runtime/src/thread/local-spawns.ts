@@ -62,6 +62,7 @@ export class LocalSpawns implements Delivery {
 		const isOfRun = parent.fence !== undefined || parent.isForRun === true;
 		const mayStay =
 			args !== undefined && !isOfRun && this.#qualifies(record.call, frame) && siblings.relayed === 0 && this.#isOpen;
+		const recalls = this.#words[SLOT_WORD.recalls]!;
 		const slot = mayStay ? this.#host.slots.put(frame, record.call.deadline) : -1;
 		if (slot < 0) {
 			if (siblings.relayed === 0) relayAll(siblings);
@@ -69,7 +70,7 @@ export class LocalSpawns implements Delivery {
 			return false;
 		}
 		const plain = arePlain(record.call, args!, 0) ? args : undefined;
-		this.#order.push(siblings, new QueuedSpawn(this.#host, record, { slot, siblings, plain }));
+		this.#order.push(siblings, new QueuedSpawn(this.#host, record, { slot, recalls, siblings, plain }));
 		record.attach(parent);
 		if (!this.#isBusy) {
 			this.#setBusy(true);

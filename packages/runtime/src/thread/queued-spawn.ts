@@ -9,6 +9,8 @@ export interface SpawnHost extends DirectHost, SpawnPort {}
 
 interface QueuePlace {
 	readonly slot: number;
+	/** The word `recalls` before the call got its slot. */
+	readonly recalls: number;
 	readonly siblings: Siblings<QueuedSpawn>;
 	/** The arguments, if the task can get them without decoding the frame. */
 	readonly plain: readonly unknown[] | undefined;
@@ -24,24 +26,32 @@ export class QueuedSpawn extends DirectCall {
 	readonly #host: SpawnHost;
 	readonly #siblings: Siblings<QueuedSpawn>;
 	readonly #frame: Frame;
+	readonly #recalls: number;
 	/** -1 once the call has left it. */
 	#slot: number;
 
-	constructor(host: SpawnHost, record: TaskCall, { slot, siblings, plain }: QueuePlace) {
+	constructor(host: SpawnHost, record: TaskCall, { slot, recalls, siblings, plain }: QueuePlace) {
 		const frame = host.slots.frameAt(slot);
 		super(host, record, record.call.entry, plain ?? frame);
 		this.record = record;
 		this.#host = host;
 		this.#frame = frame;
+		this.#recalls = recalls;
 		this.#slot = slot;
 		this.#siblings = siblings;
 	}
 
 	/** Starts the call, unless it has left the queue. */
 	override deliver(): void {
+		if (this.#slot < 0) return;
 		const slot = this.#claim();
-		if (slot < 0) return;
 		const { caller, slots } = this.#host;
+		if (slot < 0) {
+			if (slots.words[SLOT_WORD.recalls] === this.#recalls) return;
+			// The node did not take it for an idle thread, so it may come back here. Later calls must not overtake it.
+			this.record.countIn(this.#siblings);
+			return void relayAll(this.#siblings);
+		}
 		setFrameOrigin(this.#frame.view, this.#frame.start, caller.origin);
 		const { parent } = this.record;
 		if (parent?.isOver === false) this.#root = parent.direct instanceof QueuedSpawn ? parent.direct.#root : parent.root;
@@ -65,11 +75,16 @@ export class QueuedSpawn extends DirectCall {
 	}
 
 	relayAlone(): void {
+		if (this.#slot < 0) return;
+		const { slots, sender } = this.#host;
+		Atomics.store(slots.words, SLOT_WORD.sending, 1);
 		const slot = this.#claim();
-		if (slot < 0) return;
-		this.#host.sender.send(this.#frame);
-		this.#host.slots.free(slot);
+		if (slot >= 0) sender.send(this.#frame);
+		Atomics.store(slots.words, SLOT_WORD.sending, 0);
+		// Either way the node has it now.
 		this.record.countIn(this.#siblings);
+		if (slot < 0) return;
+		slots.free(slot);
 		this.leave();
 	}
 
