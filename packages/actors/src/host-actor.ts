@@ -140,12 +140,12 @@ export class HostedSessions extends Map<string, HostedSession> {
 			} else if (!this.#isAbandoned) this.discarded = sumUnsaved([this.discarded, lost]);
 		};
 		this.#isMoving ||= mode === "moving";
-		if (mode === "moving")
+		if (mode !== "short")
 			for (const session of [...this.#withTellsLeft.values(), ...this.values()])
 				this.#sending.set(session.key, session);
 		await Promise.allSettled([...this].map(leave));
-		if (mode !== "moving") return;
-		// The last tells that the actors have sent may still be waiting for an actor that moves.
+		if (mode === "short") return;
+		// The last tells that the actors have sent may still be waiting for an actor that moves, or to be counted as dead letters.
 		const flush = async (session: HostedSession): Promise<void> => {
 			if ((await session.ask(["flush"])) === true) this.#sending.delete(session.key);
 		};

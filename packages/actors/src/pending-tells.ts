@@ -11,14 +11,14 @@ import { countSentTell } from "./identity/sent-tells.js";
 
 const POLL_MS = 10;
 
-/** By the clocks of their nodes, because simulated nodes share a thread. */
-const pending = new WeakMap<Clock, { count: number }>();
+/** By the clocks of their nodes, because simulated nodes share a thread. `dropped` are those whose count is on its way to the node. */
+const pending = new WeakMap<Clock, { count: number; dropped: number }>();
 
 /** A tell to an actor that has ended is ordinary, so it is only counted. */
-function drop({ id, entry }: RemoteActor, method: string, error: unknown): void {
+function drop({ id, entry }: RemoteActor, method: string, error: unknown): Promise<unknown> {
 	const actor = describeActor({ id, name: findFunction(entry)?.id ?? id });
 	const line = `${actor}: ${method}: the tell was dropped: ${errorMessage(error)}`;
-	void callHere()
+	return callHere()
 		.spawnFn(countDeadLetter, isSkeinError(error, "SKEIN_ACTOR_GONE") ? undefined : line)
 		.outcome();
 }
@@ -31,15 +31,17 @@ export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: st
 	}
 	countSentTell(sent, to.id);
 	recordOwnTell(to.id, sent);
-	const here = pending.get(task.clock) ?? pending.set(task.clock, { count: 0 }).get(task.clock)!;
+	const here = pending.get(task.clock) ?? pending.set(task.clock, { count: 0, dropped: 0 }).get(task.clock)!;
 	here.count += 1;
 	const onEnd = (): void => {
 		here.count -= 1;
 	};
-	sent.then(onEnd, (error: unknown) => {
+	sent.then(onEnd, async (error: unknown) => {
 		onEnd();
+		here.dropped += 1;
 		// An aborted task could not report it.
-		task.detached(() => drop(to, method, error));
+		await task.detached(() => drop(to, method, error));
+		here.dropped -= 1;
 	});
 }
 
@@ -49,8 +51,8 @@ export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: st
  */
 export async function flushTells(task: RunningTask): Promise<boolean> {
 	const { clock } = task;
-	const here = pending.get(clock) ?? { count: 0 };
-	while (here.count > 0 && !task.aborted) await wait(clock, POLL_MS);
+	const here = pending.get(clock) ?? { count: 0, dropped: 0 };
+	while (here.count + here.dropped > 0 && !task.aborted) await wait(clock, POLL_MS);
 	return here.count === 0;
 }
 

@@ -151,6 +151,14 @@ it.each([true, false])("tells to a busy actor outlive the thread of their sender
 	expect(threads[0]).not.toBe(threads[1]);
 });
 
+it.each([true, false])("a shutdown counts each tell that it drops, with direct: %s", async (direct) => {
+	const runtime = await createRuntime({ pool: { threads: 2, direct } });
+	const [a, b] = [runtime.place().spawnActor(Receiver), runtime.place().spawnActor(Receiver)];
+	await Promise.all(upTo(25).flatMap(() => [a.bounce(b), b.bounce(a)]));
+	await runtime.shutdown({ grace: "1m" });
+	expect(runtime.metrics().deadLetters).toBe(50);
+});
+
 it.each(["spin", "waitNatively"] as const)(
 	"a direct message that blocks its thread beyond its timeout ends the thread: %s",
 	async (how) => {
