@@ -38,6 +38,8 @@ export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: st
 	};
 	sent.then(onEnd, async (error: unknown) => {
 		onEnd();
+		// `abandonTells` has counted it.
+		if (pending.get(task.clock) !== here) return;
 		here.dropped += 1;
 		// An aborted task could not report it.
 		await task.detached(() => drop(to, method, error));
