@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { decodeText, SkeinError } from "@skein/kernel";
-import { functionsInSource, type Manifest, type ManifestFunction } from "@skein/macros/types";
+import { functionsInSource, type Manifest, type ManifestFunction, sourceHash } from "@skein/macros/types";
 
 export interface TypedFunction {
 	readonly id: string;
@@ -53,17 +53,20 @@ export function findManifestTypes(
 	functions: readonly TypedFunction[],
 ): readonly ManifestFunction[] | undefined {
 	for (const file of new Set(entries.flatMap(manifestsAbove))) {
-		const { functions: described } = JSON.parse(decodeText(readFileSync(file))) as Manifest;
-		if (isCurrent(file, described, functions)) return described;
+		const manifest = JSON.parse(decodeText(readFileSync(file))) as Manifest;
+		if (isCurrent(file, manifest, functions)) return manifest.functions;
 	}
 	return undefined;
 }
 
 /** Reads types from the syntax alone. This is fast and needs no compiler, but infers nothing. */
 export function readAnnotatedTypes(functions: readonly TypedFunction[]): readonly ManifestFunction[] {
-	const files = new Set(functions.map(({ module }) => fileURLToPath(module.split("?", 1)[0]!)));
-	return [...files].flatMap((file) => functionsInSource(file, decodeText(readFileSync(file))));
+	return filesOf(functions).flatMap((file) => functionsInSource(file, decodeText(readFileSync(file))));
 }
+
+const filesOf = (functions: readonly TypedFunction[]): string[] => [
+	...new Set(functions.map(({ module }) => fileURLToPath(module.split("?", 1)[0]!))),
+];
 
 /** Whether the annotations give the types of all parameters. */
 export const isComplete = ({ types }: ManifestFunction): boolean => !/\bunknown\b/.test(types?.parameters ?? "unknown");
@@ -79,14 +82,18 @@ function manifestsAbove(entry: string): string[] {
 }
 
 /**
- * Whether the manifest has the types of all functions, and no TypeScript source is newer than it. Compiled files count
- * as current, whatever their modification times.
+ * Whether the manifest has the types of all functions, and was built from their TypeScript sources. Compiled files count
+ * as current. A copy changes modification times, so they decide only for a manifest without hashes.
  */
-function isCurrent(file: string, described: readonly ManifestFunction[], functions: readonly TypedFunction[]): boolean {
+function isCurrent(
+	file: string,
+	{ functions: described, sources }: Manifest,
+	functions: readonly TypedFunction[],
+): boolean {
 	const typed = new Set(described.filter(({ types }) => types !== undefined).map(({ id }) => id));
-	const builtAt = statSync(file).mtimeMs;
-	return functions.every(({ id, module }) => {
-		const source = fileURLToPath(module.split("?")[0]!);
-		return typed.has(id) && (!/\.[cm]?tsx?$/.test(source) || statSync(source).mtimeMs <= builtAt);
-	});
+	const isBuilt = (source: string): boolean =>
+		!/\.[cm]?tsx?$/.test(source) ||
+		(sources?.includes(sourceHash(decodeText(readFileSync(source)))) ??
+			statSync(source).mtimeMs <= statSync(file).mtimeMs);
+	return functions.every(({ id }) => typed.has(id)) && filesOf(functions).every(isBuilt);
 }

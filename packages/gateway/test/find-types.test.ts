@@ -3,7 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { findTypes } from "@skein/gateway";
+import { sourceHash } from "@skein/macros/types";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { findManifestTypes } from "../src/find-types.js";
 
 let folder: string;
 let entry: string;
@@ -38,4 +40,15 @@ it("the types of a build are taken as long as no source was edited since", async
 it("a manifest of an earlier build, which does not say them, is passed over", async () => {
 	writeFileSync(join(folder, "skein.manifest.json"), '{ "version": 1, "functions": [{ "id": "my-app/f" }] }');
 	expect(await typesOf()).toEqual({ parameters: "[string]", result: "number" });
+});
+
+it("a manifest with hashes follows the text of the sources, whatever their times", () => {
+	const manifest = { version: 1, functions: [{ id: "my-app/f", types }], sources: [sourceHash("built\n")] };
+	writeFileSync(join(folder, "skein.manifest.json"), JSON.stringify(manifest));
+	const isUsed = (text: string, seconds: number): boolean => {
+		writeFileSync(entry, text);
+		utimesSync(entry, seconds, seconds);
+		return findManifestTypes([entry], [{ id: "my-app/f", module: pathToFileURL(entry).href }]) !== undefined;
+	};
+	expect([isUsed("built\r\n", Date.now() / 1_000 + 60), isUsed("edited\n", 1)]).toEqual([true, false]);
 });

@@ -1,4 +1,5 @@
 /** The contents of `skein.manifest.json`: the distributed functions of a build, for tools that cannot read TypeScript. */
+import { hash } from "node:crypto";
 import { relative } from "node:path";
 import { withSlashes } from "@skein/kernel";
 import type { ProjectFunction } from "../project/describe-project.js";
@@ -29,7 +30,12 @@ export interface ManifestFunction {
 export interface Manifest {
 	readonly version: 1;
 	readonly functions: readonly ManifestFunction[];
+	/** The `sourceHash` of each file that declares functions. Builds before 0.4.0 left this out. */
+	readonly sources?: readonly string[];
 }
+
+/** It ignores line endings and a byte order mark, which a checkout may change. */
+export const sourceHash = (text: string): string => hash("sha256", text.replace(/^\uFEFF|\r/g, ""), "hex").slice(0, 16);
 
 export function manifestOf(functions: readonly ProjectFunction[], folder: string): Manifest {
 	const listed = functions.map(

@@ -2,7 +2,15 @@
 
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { groupBy, isInside, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
+import {
+	decodeText,
+	groupBy,
+	isInside,
+	retryWhileOpenSync,
+	SkeinError,
+	withoutStack,
+	withSlashes,
+} from "@skein/kernel";
 import { wireName } from "../contract/contract-of.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { shareCodecs } from "../emit/shared-codecs.js";
@@ -10,7 +18,7 @@ import { generateCodec, generateMethodCodec } from "../generate/generate-codec.j
 import { createIdIndex } from "../id-index.js";
 import { compatibleContracts } from "../lock/compare-lock.js";
 import type { Lock } from "../lock/lock.js";
-import { manifestOf } from "../manifest/manifest.js";
+import { manifestOf, sourceHash } from "../manifest/manifest.js";
 import { transformForCompiler } from "../transform-source.js";
 import type { EmittedFile, SourceOf, TypeEngine } from "../types/type-engine.js";
 import type { ProjectFile, ProjectFunction } from "./describe-project.js";
@@ -43,7 +51,10 @@ export function buildProject({ engine, config, described, lock, ...input }: Buil
 		return transformForCompiler(one.scanned, input, isScript(engine, one));
 	};
 	const emitted = engine.emit(textOf, shared.files);
-	const manifest = `${JSON.stringify(manifestOf(functions, folder), null, "\t")}\n`;
+	const sources = [...new Set(functions.map(({ file }) => file))]
+		.map((file) => sourceHash(decodeText(readFileSync(file))))
+		.sort();
+	const manifest = `${JSON.stringify({ ...manifestOf(functions, folder), sources }, null, "\t")}\n`;
 	const output = emitted.length === 0 ? folder : commonFolder(emitted.map(({ path }) => path));
 	return [...emitted, { path: join(output, "skein.manifest.json"), text: manifest }];
 }

@@ -1,5 +1,6 @@
 import { buildProject, generateAllTypes, generateTypes } from "@skein/macros/project";
 import { expect, it } from "vitest";
+import { sourceHash } from "../../src/manifest/manifest.js";
 import { TSCONFIG, type TypeProject, typeProject } from "../type-project.js";
 
 const JOBS = `import { distributed } from "skein";
@@ -32,6 +33,7 @@ it("declarations come from the user's own text, also in a project that only chec
 	await using project = typeProject({ "src/jobs.ts": tagged }, config);
 	const files = build(project);
 	expect(Object.keys(files).sort()).toEqual(["jobs.d.ts", "jobs.js", "jobs.js.map", "skein.manifest.json"]);
+	expect(JSON.parse(files["skein.manifest.json"]!).sources).toEqual([sourceHash(tagged)]);
 	expect(files["jobs.d.ts"]).toContain("export default function (n: number): number;");
 	expect(project.engine.problems()).toEqual([]);
 });
