@@ -7,6 +7,7 @@ import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
 import { DeadLetters } from "./dead-letters.js";
 import { NodeEvents } from "./events/node-events.js";
+import { SavedNumbering } from "./events/saved-numbering.js";
 import "./home-calls.js";
 import "./host-actor.js";
 import { HostedSessions } from "./host-actor.js";
@@ -52,6 +53,10 @@ export class ActorService implements NodeService {
 	#metrics: ActorMetrics | undefined;
 	#topics: Topics | undefined;
 	#events: NodeEvents | undefined;
+	readonly #numbering = new SavedNumbering(
+		() => this.#runtime!,
+		() => this.store(),
+	);
 	#home: ActorHome | undefined;
 	#identities: Identities | undefined;
 	readonly #settings: NonNullable<ServiceSettings["actors"]>;
@@ -94,7 +99,7 @@ export class ActorService implements NodeService {
 	}
 
 	get events(): NodeEvents {
-		this.#events ??= new NodeEvents(this.#runtime!, (id) => this.#identities?.hosts(id) === true);
+		this.#events ??= new NodeEvents(this.#runtime!, (id) => this.#identities?.hosts(id) === true, this.#numbering);
 		return this.#events;
 	}
 
@@ -164,6 +169,7 @@ export class ActorService implements NodeService {
 	}
 
 	countSave(save: Promise<number | undefined>): Promise<number | undefined> {
+		this.#numbering.noteSave();
 		return this.#metrics!.countSave(save);
 	}
 
@@ -232,6 +238,7 @@ export class ActorService implements NodeService {
 		this.#waker?.close();
 		this.#home?.close();
 		this.#topics?.close();
+		if (!this.#identities?.count) await this.#events?.logs.save();
 		await (await this.#store?.catch(() => undefined))?.states.close();
 	}
 }

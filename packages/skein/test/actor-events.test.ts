@@ -177,6 +177,53 @@ it("the crash of another node is no gap, and a listener that was cut off catches
 	await expect(listen(cluster, undefined, stopped)).rejects.toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
 });
 
+it("a listener that was away learns of a crash that may have taken an activation of its idle actor", async () => {
+	await using cluster = await start(3);
+	const node = await cluster.room.say();
+	const first = await listen(cluster);
+	first.close();
+	await cluster.advance("90s");
+	cluster.kill(node === "node-1" ? "node-2" : "node-1");
+	await cluster.advance("40s");
+	const second = await listen(cluster, first.position);
+	expect([second.missed, (await listen(cluster, second.position)).missed]).toEqual([1, 0]);
+});
+
+it("a listener that was away learns of a node that came and went, perhaps with the first log", async () => {
+	await using cluster = await start(2);
+	const crash = () => Promise.all([cluster.kill("node-2"), cluster.advance("40s")]);
+	await crash();
+	const first = await listen(cluster);
+	first.close();
+	await Promise.all([cluster.restart("node-2"), cluster.advance("10s")]);
+	await crash();
+	expect((await listen(cluster, first.position)).missed).toBe(1);
+});
+
+it.each(["30s", 0] as const)(
+	"a lone node continues its numbers after a stop with grace %s, but not after a crash",
+	async (grace) => {
+		await using cluster = await start(1);
+		const restart = async () => {
+			await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace }), cluster.advance("5s")]);
+			await Promise.all([cluster.restart("node-1"), cluster.advance("10s")]);
+		};
+		const listenAtNode = (after?: string) => listen(cluster, after, cluster.runtimeOf("node-1"));
+		await cluster.program.run(() => actorOf(Room, "other").say());
+		const beforeFirst = await listenAtNode();
+		await restart();
+		const [local, remote] = [await listenAtNode(beforeFirst.position), await listen(cluster)];
+		await Promise.all([cluster.room.say(), cluster.advance("1s")]);
+		await restart();
+		const resumed = await listenAtNode(local.position);
+		await Promise.all([cluster.room.say(), cluster.advance("1s")]);
+		expect([local, remote, resumed]).toMatchObject([[1], [1, 2], [2]].map((values) => ({ values, missed: 0 })));
+		cluster.kill("node-1");
+		await Promise.all([cluster.restart("node-1"), cluster.advance("10s")]);
+		expect((await listenAtNode(local.position)).missed).toBe(1);
+	},
+);
+
 it("an event of an update that fails is withdrawn and counted", async () => {
 	await using cluster = await start(1);
 	const seen = await listen(cluster);

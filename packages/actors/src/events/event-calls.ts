@@ -14,6 +14,8 @@ export interface FeedUpdate {
 	readonly slice?: LogSlice | undefined;
 	/** True if `slice` is all that the node has. The first update of a followed actor is a snapshot. */
 	readonly isSnapshot?: boolean;
+	/** In a snapshot. It changes whenever a whole log may have been lost. */
+	readonly epoch?: string;
 	/** True if the node has given the log away, so that there may be later events. */
 	readonly isCopy?: boolean;
 }

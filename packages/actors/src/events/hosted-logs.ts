@@ -4,6 +4,7 @@
  * L1  only one node appends to a series. A node stops appending before it gives a log away, and never gives it away twice.
  * L2  a log stays after its actor has ended, until the actor broadcasts on another node or this one stops.
  * L3  if the log of an actor is not found, a new series starts. So a number in a series never stands for two events.
+ * L4  a node that crashes may have had events for which it had not fetched the log. So the logs of actors that may have been there get a gap.
  */
 import { hash } from "node:crypto";
 import { realDate, wait } from "@skein/kernel";
@@ -12,21 +13,28 @@ import { NodeNames } from "../identity/node-names.js";
 import { MAX_BATCH_BYTES } from "../topics/subscriptions.js";
 import { adoptEventLogs, EVENT_FEED, type NamedLog, type TakenLog, takeEventLog } from "./event-calls.js";
 import { ENTRY_OVERHEAD, EventLog, LogBudget, type LogEntry, type LogSlice, sizeOf } from "./event-log.js";
+import type { SavedNumbering } from "./saved-numbering.js";
 
 const MAX_LOGS = 100_000;
 /** How long a node that does not respond delays the first event of an activation, or a stop. */
 export const PEER_TIMEOUT_MS = 5_000;
 /** A node still shows a log that it has given away for this long, so that a new listener finds it while it is in transit. */
 const COPY_RETENTION_MS = 10_000;
+/** How much earlier or later than this node another one may notice a crash, and activate the actors again. */
+const DETECTION_SKEW_MS = 5_000;
 
 export interface HostedLogsOptions {
 	/** Called with new events. Without them, a log has arrived from another node. */
 	readonly onChange: (id: string, slice?: LogSlice) => void;
-	/** Whether the actor is active here or has listeners. Its log is then not evicted. */
-	readonly isInUse: (id: string) => boolean;
+	readonly onEpoch: () => void;
+	readonly isActive: (id: string) => boolean;
+	readonly isFollowed: (id: string) => boolean;
+	readonly numbering: Pick<SavedNumbering, "take" | "save">;
 }
 
 export class HostedLogs {
+	/** Changes whenever a whole log may have been lost. While it stays, an actor without a log has never broadcast. */
+	epoch: string;
 	readonly #runtime: Runtime;
 	readonly #nodes: NodeNames;
 	readonly #options: HostedLogsOptions;
@@ -35,6 +43,11 @@ export class HostedLogs {
 	readonly #copies = new Map<string, EventLog>();
 	/** The events that wait while their log is looked for. */
 	readonly #pending = new Map<string, { readonly batches: (readonly LogEntry[])[]; readonly done: Promise<void> }>();
+	/** When the actor of an existing log last became active here. */
+	readonly #resumedAt = new WeakMap<EventLog, number>();
+	#crashedAt = Number.NEGATIVE_INFINITY;
+	#restored: Promise<void> | undefined;
+	#isLast = false;
 	#evictAt = MAX_LOGS;
 	#lastSeries = 0;
 	#transfer: Promise<unknown> | undefined;
@@ -43,6 +56,30 @@ export class HostedLogs {
 		this.#runtime = runtime;
 		this.#nodes = new NodeNames(runtime, EVENT_FEED);
 		this.#options = options;
+		this.epoch = this.#createSeries();
+		void this.#watchNodes();
+	}
+
+	/** Resolves when the node has what the last one to stop has left. */
+	restore(): Promise<void> {
+		const { epoch } = this;
+		this.#restored ??= this.#within(this.#options.numbering.take()).then((saved) => {
+			for (const [id, series, last] of saved?.logs ?? []) this.#receive(id, { series, first: last + 1, entries: [] });
+			if (this.epoch === epoch && this.#others().length === 0) this.epoch = saved?.epoch ?? epoch;
+		});
+		return this.#restored;
+	}
+
+	/** Called at a stop, after all actors have ended. */
+	async save(): Promise<void> {
+		if (this.#restored === undefined || this.#pending.size > 0 || !this.#isLast) return;
+		const logs = Array.from(this.#logs, ([id, { series, last }]) => [id, series, last] as const);
+		await this.#within(this.#options.numbering.save({ epoch: this.#transfer ? undefined : this.epoch, logs }));
+	}
+
+	noteActivation(id: string): void {
+		const log = this.#logs.get(id);
+		if (log !== undefined) this.#resumedAt.set(log, this.#runtime.clock.now());
 	}
 
 	has(id: string): boolean {
@@ -73,7 +110,7 @@ export class HostedLogs {
 	}
 
 	async give(id: string): Promise<TakenLog> {
-		if (!this.has(id)) await this.#transfer;
+		if (!this.has(id)) await Promise.all([this.#transfer, this.#restored]);
 		if (this.has(id)) return this.#release(id);
 		return this.#copies.has(id) ? "moved" : undefined;
 	}
@@ -96,6 +133,38 @@ export class HostedLogs {
 		}
 	}
 
+	async #watchNodes(): Promise<void> {
+		const list = () => new Map(this.#others().map((node) => [node, this.#nodes.nameOf(node)]));
+		let known = list();
+		for await (const { kind } of this.#runtime.events()) {
+			if (kind === "moved" || kind === "replaced") continue;
+			const before = known;
+			known = list();
+			const gone = [...before].filter(([node]) => !known.has(node));
+			if (gone.length === 0 && known.size === before.size) continue;
+			this.#startEpoch();
+			const left = this.#runtime.cluster().nodes.flatMap(({ name, state }) => (state === "left" ? [name] : []));
+			if (gone.some(([, name]) => !left.includes(name!))) this.#onCrash();
+		}
+		// The shutdown begins. At its end there are no links, and every node seems to be the last.
+		this.#isLast = !this.#nodes.hasOthers;
+	}
+
+	#onCrash(): void {
+		this.#crashedAt = this.#runtime.clock.now();
+		for (const [id, log] of this.#logs)
+			if (!this.#options.isActive(id) || this.#isRecent(this.#resumedAt.get(log))) void this.append(id, [undefined]);
+	}
+
+	#isRecent(time = Number.NEGATIVE_INFINITY): boolean {
+		return this.#runtime.clock.now() - time < DETECTION_SKEW_MS;
+	}
+
+	#startEpoch(): void {
+		this.epoch = this.#createSeries();
+		this.#options.onEpoch();
+	}
+
 	async #transferTo(node: string): Promise<boolean> {
 		const logs: NamedLog[] = [];
 		let bytes = 0;
@@ -113,10 +182,13 @@ export class HostedLogs {
 	}
 
 	async #acquire(id: string): Promise<void> {
+		await this.restore();
 		const mayHaveMoved = await this.#askOthers(id);
 		if (mayHaveMoved && !this.has(id)) await this.#askOthers(id);
-		if (!this.has(id)) this.#add(id, this.#createSeries());
 		const { batches } = this.#pending.get(id)!;
+		this.noteActivation(id);
+		if (!this.has(id)) this.#add(id, this.#createSeries());
+		else if (this.#isRecent(this.#crashedAt)) batches.unshift([undefined]);
 		this.#pending.delete(id);
 		for (const entries of batches) void this.append(id, entries);
 	}
@@ -155,9 +227,10 @@ export class HostedLogs {
 	#evict(): void {
 		for (const [id, log] of this.#logs) {
 			if (this.#logs.size <= 0.9 * MAX_LOGS) break;
-			if (!this.#options.isInUse(id) && this.#logs.delete(id)) log.clear();
+			if (!this.#options.isActive(id) && !this.#options.isFollowed(id) && this.#logs.delete(id)) log.clear();
 		}
 		this.#evictAt = this.#logs.size + 0.1 * MAX_LOGS;
+		this.#startEpoch();
 	}
 
 	#release(id: string): LogSlice {

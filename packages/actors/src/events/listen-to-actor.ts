@@ -39,7 +39,6 @@ const DISCOVERY_POLL_MS = 50;
 const BACKGROUND = { background: true };
 /** The errors that a retry would only repeat. */
 const REFUSALS = /^SKEIN_(ACCESS_DENIED|CODEC_\w+)$/;
-const CLOSED = /^SKEIN_(RUNTIME_CLOSED|TASK_CANCELLED)$/;
 
 const byRuntime = new WeakMap<Runtime, FollowedActors>();
 
@@ -81,10 +80,10 @@ class FollowedActors implements MirrorContext {
 	readonly #actors = new Map<string, Followed>();
 	/** By the instances of their nodes. Undefined while a feed waits to be opened again. */
 	readonly #feeds = new Map<string, FeedReader | undefined>();
+	readonly #epochs = new Map<string, string>();
 	readonly #discovered: Promise<void>;
 	#lastFeed = 0;
 	#hasWarned = false;
-	#isStopping = false;
 	/** Why the runtime is closed, or has failed to start. */
 	#closed: unknown;
 
@@ -145,8 +144,9 @@ class FollowedActors implements MirrorContext {
 		const events = this.#runtime.events();
 		this.#connect();
 		for await (const { kind } of events) if (kind !== "moved" && kind !== "replaced") this.#connect();
+		// The shutdown has begun, so this only waits for it. Its caller gets its error.
+		void Promise.allSettled([this.#runtime.shutdown()]).then(() => this.#close());
 		// The runtime has no events during its grace period, in which tasks still listen.
-		this.#isStopping = true;
 		for (; this.#closed === undefined; this.#connect()) await wait(this.clock, RECONNECT_DELAY_MS);
 	}
 
@@ -162,7 +162,13 @@ class FollowedActors implements MirrorContext {
 		const present = new Set(this.#runtime.nodes().map(({ instance = "" }) => instance));
 		for (const [node, feed] of this.#feeds) if (!present.has(node)) feed?.close();
 		for (const node of members) if (!this.#feeds.has(node)) void this.#read(node);
-		const series = `0-${hash("sha256", [...this.#feeds.keys()].sort().join(), "hex").slice(0, 12)}`;
+		for (const node of this.#epochs.keys()) if (!this.#feeds.has(node)) this.#epochs.delete(node);
+		this.#updateEmptySeries();
+	}
+
+	#updateEmptySeries(): void {
+		const epochs = Array.from(this.#feeds.keys(), (node) => this.#epochs.get(node) ?? node);
+		const series = `0-${hash("sha256", epochs.sort().join(), "hex").slice(0, 12)}`;
 		if (series === this.emptySeries) return;
 		this.emptySeries = series;
 		for (const { mirror } of this.#actors.values()) mirror.refreshPosition();
@@ -178,7 +184,6 @@ class FollowedActors implements MirrorContext {
 		for (const id of this.#actors.keys()) feed.follow(id);
 		const error = await feed.closed;
 		this.#feeds.set(node, undefined);
-		if (this.#isStopping && isSkeinError(error) && CLOSED.test(error.code)) return this.#close();
 		if (isSkeinError(error, "SKEIN_NODE_OVERLOADED") && !this.#hasWarned) {
 			this.#hasWarned = true;
 			process.emitWarning(`events of actors are delayed: ${error.message}`, { type: "SkeinWarning", code: error.code });
@@ -202,6 +207,10 @@ class FollowedActors implements MirrorContext {
 
 	#receive(node: string, update: FeedUpdate): void {
 		this.#actors.get(update.id)?.mirror.receive(node, update);
+		if (update.epoch !== undefined && update.epoch !== this.#epochs.get(node)) {
+			this.#epochs.set(node, update.epoch);
+			this.#updateEmptySeries();
+		}
 		if (update.isSnapshot === true) this.#startIfComplete(update.id);
 	}
 

@@ -23,7 +23,7 @@ export interface Listener {
 export interface MirrorContext {
 	readonly clock: Clock;
 	readonly budget: LogBudget;
-	/** Stands for the series of an actor that has no log. It sorts first, and changes with the nodes, because one may have left with a log. */
+	/** Stands for the series of an actor that has no log. It sorts first, and changes with the nodes and their epochs. */
 	readonly emptySeries: string;
 }
 

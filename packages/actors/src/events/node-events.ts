@@ -6,20 +6,31 @@ import type { FeedBatch, FeedChange, FeedUpdate } from "./event-calls.js";
 import { EventFeed } from "./event-feed.js";
 import { HostedLogs, PEER_TIMEOUT_MS } from "./hosted-logs.js";
 import { readEvents } from "./read-events.js";
+import type { SavedNumbering } from "./saved-numbering.js";
 
 export class NodeEvents {
 	readonly logs: HostedLogs;
 	readonly #runtime: Runtime;
 	readonly #hosts: (id: string) => boolean;
 	readonly #feeds = new Map<string, EventFeed>();
+	#marked: Promise<void> = Promise.resolve();
 
 	/** @param hosts whether the actor is active or activating on this node */
-	constructor(runtime: Runtime, hosts: (id: string) => boolean) {
+	constructor(runtime: Runtime, hosts: (id: string) => boolean, numbering: SavedNumbering) {
 		this.#runtime = runtime;
 		this.#hosts = hosts;
 		this.logs = new HostedLogs(runtime, {
 			onChange: (id, slice) => this.#send(slice ? { id, slice, isActive: this.#isActive(id) } : this.#snapshotOf(id)),
-			isInUse: (id) => hosts(id) || this.#isFollowed(id),
+			onEpoch: () => {
+				// Any snapshot has the epoch.
+				for (const feed of this.#feeds.values()) {
+					const [id] = feed.followed;
+					if (id !== undefined) void this.#sendSnapshot(feed, id);
+				}
+			},
+			isActive: hosts,
+			isFollowed: (id) => this.#isFollowed(id),
+			numbering,
 		});
 	}
 
@@ -28,7 +39,10 @@ export class NodeEvents {
 	 * @param isLost true if its thread has died, perhaps with events
 	 */
 	onActorChange(id: string, isLost: boolean): void {
+		this.logs.noteActivation(id);
 		if (isLost && (this.logs.has(id) || this.#isFollowed(id))) void this.logs.append(id, [undefined]);
+		// A listener may be reconnecting. Each of these asks all nodes for a log, so they take turns.
+		else if (isLost) this.#marked = this.#marked.then(() => this.logs.append(id, [undefined]));
 		else this.#send({ id, isActive: this.#isActive(id) });
 	}
 
@@ -50,8 +64,7 @@ export class NodeEvents {
 		for (const id of unfollow) feed.followed.delete(id);
 		for (const id of follow) {
 			feed.followed.add(id);
-			// Events that wait for their numbers are older than the listener, so they belong into the snapshot.
-			void Promise.resolve(this.logs.findPending(id)).then(() => feed.sendSnapshot(id));
+			void this.#sendSnapshot(feed, id);
 		}
 		if (hasFlushed) feed.onFlushed?.();
 	}
@@ -66,12 +79,18 @@ export class NodeEvents {
 		await Promise.all([this.logs.handOver(), Promise.race([flushed, wait(this.#runtime.clock, PEER_TIMEOUT_MS)])]);
 	}
 
+	/** Events that wait for their numbers are older than the listener, so they belong into the snapshot. */
+	async #sendSnapshot(feed: EventFeed, id: string): Promise<void> {
+		await Promise.all([this.logs.restore(), this.logs.findPending(id)]);
+		feed.sendSnapshot(id);
+	}
+
 	#send(update: FeedUpdate): void {
 		for (const feed of this.#feeds.values()) if (feed.followed.has(update.id)) feed.send(update);
 	}
 
 	#snapshotOf(id: string): FeedUpdate {
-		return { id, isActive: this.#isActive(id), isSnapshot: true, ...this.logs.snapshot(id) };
+		return { id, isActive: this.#isActive(id), isSnapshot: true, epoch: this.logs.epoch, ...this.logs.snapshot(id) };
 	}
 
 	#isActive(id: string): boolean {
