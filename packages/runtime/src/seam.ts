@@ -26,6 +26,7 @@ export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores, warnOf
 export { type AddressFinder, LateAddress, type Receiver, type ThreadOfNode } from "./call/address.js";
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
 export { noteDefinition } from "./config/extensions.js";
+export { awaitInGrace } from "./engine/drain-within.js";
 export { fetchInside } from "./kept/fetch-inside.js";
 export type { Shared } from "./kept/object-store.js";
 export {

@@ -1,7 +1,7 @@
 // Tests real actors and runs over plain HTTP: through `skein gateway`, and through the servers of examples/servers.
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, symlinkSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { connect } from "skein/client";
@@ -14,6 +14,8 @@ import { userProject } from "../../support/user-project.js";
 
 const ROOM = `import { actor, currentActor, currentClient, distributed } from "skein";
 import { currentRun, currentStep, durable, step, waitFor } from "skein/durable";
+import { existsSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 
 export const answer = distributed({ idempotent: true }, async (): Promise<void> => {
 	await currentRun().setState({ at: new Date(0) });
@@ -31,6 +33,11 @@ export class Room {
 	async *count(to: number): AsyncGenerator<number, string> {
 		for (let at = 1; at <= to; at += 1) yield at;
 		return "done";
+	}
+	async hold(): Promise<string> {
+		this.say("holding");
+		while (!existsSync("released")) await setTimeout(10);
+		return "finished";
 	}
 	async ask(key: string): Promise<string> {
 		return (await durable({ key }).spawnFn(answer)).id;
@@ -71,7 +78,7 @@ async function start(files: Record<string, string>, ...args: string[]) {
 		project[Symbol.dispose]();
 	});
 	const [line] = await Promise.race([once(createInterface(child.stdout!), "line"), closed]);
-	return { child, closed, origin: /http:\S+/.exec(line)![0] };
+	return { child, closed, folder: project.folder, origin: /(?:http|tcp):[\w/.:]+/.exec(line)![0] };
 }
 
 it("the command serves methods, generators, events and runs, and ends their streams when it stops", async () => {
@@ -107,6 +114,24 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	expect((await endless).slice(-1_000)).toContain("event: error");
 	for (const one of open) expect(await one.text()).not.toMatch(/event: (?:end|error)/);
 	expect(await closed).toEqual([0, null]);
+});
+
+it("the command finishes a call on another node when it stops", async () => {
+	const files = { "room.ts": ROOM };
+	const node = await start(files, "node", "--entry", "room.ts", "--transport", "tcp://127.0.0.1:0", "--insecure");
+	const { origin, child, closed } = await start(
+		files,
+		...["gateway", "--entry", "room.ts", "--http", "127.0.0.1:0", "--expose-actor", "my-app/Room#hold"],
+		...["--threads", "0", "--seed", node.origin, "--insecure", "--grace", "5m"],
+	);
+	const room = `${origin}/actors/my-app/Room/lobby`;
+	const [started, stopped] = [await get(`${room}/events`), await get(`${room}/events`)];
+	const held = post(`${room}/hold`);
+	await firstEvent(started);
+	child.kill();
+	await stopped.text();
+	writeFileSync(join(node.folder, "released"), "");
+	expect([await (await held).json(), await closed]).toEqual(["finished", [0, null]]);
 });
 
 it("the command refuses actors on a public address without authentication", async () => {

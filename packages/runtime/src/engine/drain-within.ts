@@ -21,10 +21,22 @@ const CLEAN_UP = 5_000;
 /** How many milliseconds a drained node waits for a moment without calls, in which it closes its links. */
 const LAST_REPLIES_MS = 1_000;
 
+interface Owner {
+	readonly clock: Clock;
+}
+
+const awaited = new WeakMap<Owner, Promise<unknown>>();
+
+/** Makes the grace period of a runtime also wait for work that is not a task of its node, such as a gateway's calls to other nodes. */
+export function awaitInGrace(runtime: Owner, work: Promise<unknown>): void {
+	awaited.set(runtime, Promise.allSettled([awaited.get(runtime), work]));
+}
+
 /** Resolves with false if data was lost. */
-export async function closeEngine(engine: Engine, grace: number, clock: Clock): Promise<boolean> {
+export async function closeEngine(engine: Engine, grace: number, owner: Owner): Promise<boolean> {
+	const { clock } = owner;
 	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
-	const isDrained = await drainWithin(engine, grace, clock);
+	const isDrained = await drainWithin(engine, grace, owner);
 	const losses = await engine.losses();
 	for (const loss of losses) {
 		const message = `node ${engine.node.description.name} is shutting down, and ${loss}`;
@@ -37,9 +49,11 @@ export async function closeEngine(engine: Engine, grace: number, clock: Clock): 
 }
 
 /** Resolves with true if everything has finished within the grace period. */
-async function drainWithin(engine: Engine, grace: number, clock: Clock): Promise<boolean> {
+async function drainWithin(engine: Engine, grace: number, owner: Owner): Promise<boolean> {
+	const { clock } = owner;
 	let isDrained = false;
-	const drained = engine.drain().then(() => {
+	const drained = engine.drain().then(async () => {
+		if (awaited.has(owner)) await awaited.get(owner);
 		isDrained = true;
 	});
 	const { name } = engine.node.description;

@@ -14,6 +14,7 @@ import {
 	mergeConfig,
 	type ResolvedConfig,
 } from "@skein/runtime/config";
+import { awaitInGrace } from "@skein/runtime/seam";
 import { gatewayBackend } from "../internal/gateway-backend.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
@@ -109,7 +110,9 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		const told = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
 		const areAllAborted = told === "aborted" && server === undefined && rpc === undefined;
 		const grace = told === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
-		await Promise.all([server?.close(grace), rpc?.close(grace), runtime.shutdown({ grace })]);
+		const closed = Promise.all([server?.close(grace), rpc?.close(grace)]);
+		awaitInGrace(runtime, closed);
+		await Promise.all([closed, runtime.shutdown({ grace })]);
 	} finally {
 		// An agent that is still connected would keep the process alive.
 		input?.destroy();
