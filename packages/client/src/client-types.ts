@@ -75,7 +75,10 @@ export interface EventStream<E> extends AsyncIterableIterator<E> {
 export interface RunClient {
 	/** Returns the latest value of `currentRun().setState()`, or undefined if there is none. */
 	state<S = unknown>(): Promise<S | undefined>;
-	/** The items of `currentRun().write()` until the run has ended. After a reconnection, the stream continues where it was. */
+	/**
+	 * The items of `currentRun().write()` until the run has ended. After a reconnection, the stream continues where it was.
+	 * @throws SKEIN_GATEWAY_RUN after the last item, if the run has failed or was cancelled
+	 */
 	stream<V = unknown>(options?: {
 		/** The first offset. Default 0. */
 		readonly from?: number;

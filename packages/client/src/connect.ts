@@ -36,7 +36,8 @@ export function connect(url: string | URL = "/", options: ConnectOptions = {}): 
 				get: (target: object, name) =>
 					typeof name !== "string" || name in target || name === "then" || name === "toJSON"
 						? target[name as never]
-						: (...args: unknown[]) => invoke(requests, args, (id, wire) => ["method", id, actor, key, name, wire]),
+						: (...args: unknown[]) =>
+								invoke(requests, args, (id, wire) => ["method", id, actor, key, name, wire], `${actor} ${key}`),
 			}) as never,
 		events: (actor, key, given = {}) => listen(requests, [actor, key], given) as never,
 		run: (run) => ({
@@ -50,7 +51,12 @@ export function connect(url: string | URL = "/", options: ConnectOptions = {}): 
 }
 
 /** Only the gateway knows whether a method is a generator, so the result is both a promise and an async iterator. */
-function invoke(requests: Requests, args: unknown[], message: (id: number, args: unknown) => ClientRequest): never {
+function invoke(
+	requests: Requests,
+	args: unknown[],
+	message: (id: number, args: unknown) => ClientRequest,
+	target?: string,
+): never {
 	let handle: RequestHandle | undefined;
 	let isStream = false;
 	let read = 0;
@@ -67,6 +73,7 @@ function invoke(requests: Requests, args: unknown[], message: (id: number, args:
 			const wire = toWire(args);
 			handle = requests.add({
 				message: (id) => message(id, wire),
+				target,
 				fail,
 				receive([kind, , json]) {
 					const value = fromWire(json);

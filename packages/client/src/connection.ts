@@ -31,10 +31,13 @@ export function openConnection(
 	let socket: InstanceType<Sockets["WebSocket"]> | undefined;
 	let isClosed = false;
 	let silentMs = 0;
+	let sincePongMs = 0;
+	let text = "";
 	/** Zero during a handshake. */
 	let timeoutMs = 0;
 	const watchdog = setInterval(() => {
 		silentMs += TICK_MS;
+		sincePongMs += TICK_MS;
 		if (silentMs > (timeoutMs || HANDSHAKE_TIMEOUT_MS)) close(new Error("timed out"));
 	}, TICK_MS);
 	const close = (cause?: unknown): void => {
@@ -60,10 +63,20 @@ export function openConnection(
 	const receive = ({ data }: { data: unknown }): void => {
 		if (isClosed) return;
 		try {
-			const message = JSON.parse(data as string) as GatewayMessage;
+			const [prefix] = data as string;
+			text += prefix === "[" ? data : (data as string).slice(1);
+			const message: GatewayMessage | [] = prefix === "+" ? [] : JSON.parse(text);
 			if (message[0] === "welcome") timeoutMs = 2 * message[1];
-			if (message[0] === "ping") send('["pong"]');
+			// No `welcome` follows, and the calls in flight may take longer than a handshake.
+			if (message[0] === "closing") timeoutMs ||= 3 * HANDSHAKE_TIMEOUT_MS;
+			// On a slow link, the `ping` waits behind other data.
+			if (message[0] === "ping" || (timeoutMs && sincePongMs > timeoutMs / 2)) {
+				sincePongMs = 0;
+				send('["pong"]');
+			}
 			if (timeoutMs) silentMs = 0;
+			if (!message[0]) return;
+			text = "";
 			onMessage(message);
 		} catch (error) {
 			close(error);

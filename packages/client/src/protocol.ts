@@ -5,6 +5,7 @@
  * W1  the client sends `hello`, and no request until `welcome`. So it knows which calls cannot have run.
  * W2  a request ends with one `result` or `error`, unless the client cancels it.
  * W3  the gateway keeps nothing after a connection. The client has the positions from which it resumes.
+ * W4  the gateway sends a long message in parts, because a page sees only whole WebSocket messages. Each part has the prefix `+`, and the last one `.`.
  */
 import type { Problem } from "./client-error.js";
 

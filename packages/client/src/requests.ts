@@ -4,6 +4,7 @@
  * R1  requests are sent in the order in which they were made.
  * R2  a call is sent again only if the gateway has said that it did not start.
  * R3  an established subscription is retried until it succeeds or is refused for good.
+ * R4  a gateway that shuts down keeps only its calls and streams. A call waits for those of its actor there, which may not have started.
  */
 import { type ClientError, disconnected, errorOf, type Problem } from "./client-error.js";
 import type { ConnectOptions } from "./client-types.js";
@@ -13,6 +14,8 @@ import { type ClientMessage, type ClientRequest, type GatewayMessage, MAX_IN_FLI
 export interface Request {
 	/** True for a subscription, which may be repeated. */
 	readonly resumes?: boolean;
+	/** The actor of a call. */
+	readonly target?: string | undefined;
 	/** Called each time the request is sent. */
 	message(id: number): ClientRequest;
 	receive(message: GatewayMessage): void;
@@ -24,8 +27,18 @@ export interface RequestHandle {
 	cancel(): void;
 }
 
+interface Link extends Connection {
+	readonly sent: Map<number, Entry>;
+	/** The requests without a response so far. */
+	readonly inFlight: Set<Entry>;
+	lastId: number;
+	selected: number;
+}
+
 interface Entry extends Request {
-	/** Its number among the requests of the current connection, from 1. Zero if it has not been sent there. */
+	/** Where it has been sent. */
+	link?: Link | undefined;
+	/** Its number among the requests there, from 1. Zero if it has not been sent. */
 	id: number;
 	failures: number;
 	isEstablished?: boolean;
@@ -37,21 +50,20 @@ interface Entry extends Request {
 /** With jitter, so that the clients of a restarted gateway do not return together. */
 const backoff = (failures: number): number => Math.min(5_000, 100 * 2 ** failures) * (0.5 + Math.random() / 2);
 
+const send = ({ link }: Entry, ...message: ClientMessage): void => link?.send(JSON.stringify(message));
+
 export class Requests {
 	isClosed = false;
 	readonly #url: string;
 	readonly #options: ConnectOptions;
 	readonly #all = new Set<Entry>();
 	#unsent = new Set<Entry>();
-	readonly #sent = new Map<number, Entry>();
-	/** The ids without a response so far. */
-	readonly #inFlight = new Set<number>();
-	#connection: Connection | undefined;
+	/** The connections to gateways that shut down. */
+	readonly #closing = new Set<Link>();
+	#link: Link | undefined;
 	#status = "closed";
 	/** Zero while no request may be sent. */
 	#maxMessage = 0;
-	#lastId = 0;
-	#selected = 0;
 	#failures = 0;
 	#cause: unknown;
 	#timer: ReturnType<typeof setTimeout> | undefined;
@@ -63,15 +75,14 @@ export class Requests {
 
 	add(request: Request): RequestHandle {
 		const entry: Entry = { id: 0, failures: 0, ...request };
-		const send = (...message: ClientMessage) => entry.id && this.#connection?.send(JSON.stringify(message));
 		this.#all.add(entry);
 		this.#enqueue(entry);
 		if (this.isClosed) this.close();
 		else if (this.#status === "closed") this.#connect();
 		return {
-			credit: (items) => send("credit", entry.id, items),
+			credit: (items) => send(entry, "credit", entry.id, items),
 			cancel: () => {
-				send("cancel", entry.id);
+				send(entry, "cancel", entry.id);
 				this.#remove(entry);
 				this.#flush();
 			},
@@ -84,7 +95,7 @@ export class Requests {
 		const name = reason?.name ?? "SkeinError";
 		for (const entry of this.#all)
 			this.#remove(entry, { ...disconnected("the client is closed", entry.id > 0, false), name }, reason);
-		this.#connection?.close();
+		for (const link of [this.#link, ...this.#closing]) link?.close();
 		clearTimeout(this.#timer);
 		this.#setStatus("closed");
 	}
@@ -97,24 +108,35 @@ export class Requests {
 	#connect(): void {
 		this.#setStatus(this.#all.size ? "connecting" : "closed");
 		if (!this.#all.size) return;
-		this.#connection = openConnection(this.#url, this.#options, {
-			onMessage: (message) => this.#receive(message),
+		const connection = openConnection(this.#url, this.#options, {
+			onMessage: (message) => this.#receive(link, message),
 			onClose: (cause) => {
-				this.#cause = cause;
-				this.#maxMessage = this.#lastId = 0;
-				for (const entry of this.#all) {
-					if (entry.id && !entry.resumes) this.#remove(entry, disconnected("the connection was lost", true), cause);
-					else this.#enqueue(entry);
+				for (const entry of link.sent.values())
+					if (!entry.resumes) this.#remove(entry, disconnected("the connection was lost", true), cause);
+				if (!this.#closing.delete(link)) {
+					this.#cause = cause;
+					this.#reconnect();
 				}
-				this.#setStatus(this.#all.size ? "connecting" : "closed");
-				if (this.#all.size) this.#timer = setTimeout(() => this.#connect(), backoff(this.#failures++));
+				for (const entry of link.sent.values()) this.#enqueue(entry);
+				this.#flush();
 			},
 		});
+		const link: Link = { ...connection, sent: new Map(), inFlight: new Set(), lastId: 0, selected: 0 };
+		this.#link = link;
+	}
+
+	#reconnect(): void {
+		this.#maxMessage = 0;
+		// This starts their connect timeouts.
+		for (const entry of this.#unsent) this.#enqueue(entry);
+		this.#setStatus(this.#all.size ? "connecting" : "closed");
+		if (this.#all.size) this.#timer = setTimeout(() => this.#connect(), backoff(this.#failures++));
 	}
 
 	#detach(entry: Entry): void {
-		this.#sent.delete(entry.id);
-		this.#inFlight.delete(entry.id);
+		entry.link?.sent.delete(entry.id);
+		entry.link?.inFlight.delete(entry);
+		entry.link = undefined;
 		entry.id = 0;
 	}
 
@@ -134,16 +156,19 @@ export class Requests {
 		// Timers overflow at 2^31 ms.
 		if (this.#maxMessage || entry.isEstablished || connectTimeout >= 2 ** 31) return;
 		entry.timer ??= setTimeout(() => {
-			const why = `cannot connect to ${this.#url}; check the address and gateway.origins`;
+			const why = `cannot connect to ${this.#url}; check the address, gateway.origins and the server's upgrade listeners`;
 			this.#remove(entry, disconnected(why, false), this.#cause);
 		}, connectTimeout);
 	}
 
 	#flush(): void {
 		const max = this.#maxMessage;
+		const link = this.#link!;
+		const busy = [...this.#closing].flatMap(({ inFlight }) => [...inFlight].map(({ target }) => target));
 		for (const entry of this.#unsent) {
-			if (!max || this.#inFlight.size >= MAX_IN_FLIGHT) return;
-			const text = JSON.stringify(entry.message(this.#lastId + 1));
+			if (!max || link.inFlight.size >= MAX_IN_FLIGHT) return;
+			if (entry.target && busy.includes(entry.target)) continue;
+			const text = JSON.stringify(entry.message(link.lastId + 1));
 			// The gateway would close the connection, with all other calls. A character has at most 3 bytes.
 			if (text.length * 3 > max && new TextEncoder().encode(text).length > max) {
 				this.#remove(entry, {
@@ -152,18 +177,24 @@ export class Requests {
 				});
 				continue;
 			}
-			entry.id = ++this.#lastId;
+			entry.id = ++link.lastId;
+			entry.link = link;
 			this.#unsent.delete(entry);
-			this.#sent.set(entry.id, entry);
-			this.#inFlight.add(entry.id);
-			this.#connection!.send(text);
+			link.sent.set(entry.id, entry);
+			link.inFlight.add(entry);
+			link.send(text);
 		}
 	}
 
-	#receive(message: GatewayMessage): void {
+	#receive(link: Link, message: GatewayMessage): void {
 		switch (message[0]) {
 			case "welcome":
 				this.#maxMessage = message[2];
+				for (const entry of this.#all)
+					if (entry.resumes && entry.link !== link) {
+						send(entry, "cancel", entry.id);
+						this.#detach(entry);
+					}
 				this.#unsent = new Set([...this.#all].filter(({ id }) => !id));
 				for (const entry of this.#unsent) {
 					clearTimeout(entry.timer);
@@ -173,34 +204,36 @@ export class Requests {
 				break;
 			case "refused":
 				if (!message[1].retryable)
-					for (const entry of this.#all) this.#remove(entry, { ...message[1], mayHaveRun: entry.id > 0 });
-				this.#connection!.close(errorOf(message[1]));
+					for (const entry of this.#all)
+						if ((entry.link ?? this.#link) === link) this.#remove(entry, { ...message[1], mayHaveRun: entry.id > 0 });
+				link.close(errorOf(message[1]));
 				break;
 			case "ping":
 				// Only a connection that has lasted resets the backoff.
-				this.#failures = 0;
+				if (!this.#closing.has(link)) this.#failures = 0;
 				break;
 			case "closing":
-				this.#maxMessage = this.#failures = 0;
-				for (const entry of this.#all) if (entry.id > message[1]) this.#enqueue(entry);
+				this.#closing.add(link);
+				this.#failures = 0;
+				this.#reconnect();
+				for (const entry of link.sent.values()) if (entry.id > message[1]) this.#enqueue(entry);
 				break;
 			case "select":
-				this.#selected = message[1];
+				link.selected = message[1];
 				break;
 			default:
-				this.#respond(message[0] === "events" ? this.#selected : message[1], message);
+				this.#respond(link.sent.get(message[0] === "events" ? link.selected : message[1]), message);
 		}
 		this.#flush();
 	}
 
-	#respond(id: number, message: GatewayMessage): void {
-		const entry = this.#sent.get(id);
+	#respond(entry: Entry | undefined, message: GatewayMessage): void {
 		if (!entry) return;
 		if (message[0] === "error") {
 			this.#retryOrFail(entry, message[2]);
 			return;
 		}
-		this.#inFlight.delete(id);
+		entry.link!.inFlight.delete(entry);
 		entry.isEstablished = true;
 		entry.wasRefused = false;
 		if (message[0] !== "stream") entry.failures = 0;
@@ -212,7 +245,7 @@ export class Requests {
 		const isRefusal = (problem.status === 401 || problem.status === 403) && !problem.mayHaveRun;
 		if (isRefusal && !entry.wasRefused && typeof this.#options.token === "function") {
 			entry.wasRefused = true;
-			if (this.#maxMessage) this.#connection!.authenticate();
+			if (this.#maxMessage) this.#link!.authenticate();
 			this.#maxMessage = 0;
 			this.#enqueue(entry);
 		} else if (entry.resumes && entry.isEstablished && (problem.retryable || problem.status! >= 503)) {

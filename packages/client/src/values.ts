@@ -56,6 +56,10 @@ function writeObject(value: object, child: (value: unknown, step: string | numbe
 		return "$" in value ? { $, v } : Object.fromEntries(v);
 	}
 	if ($ === "Date") return { $, v: `${+value}` };
+	if ($ === "Error") {
+		const { name, message, code } = value as Error & { code?: unknown };
+		return { $, v: [name, message, code].map(child) };
+	}
 	if ($ === "URL") return { $, v: `${value}` };
 	if ($ === "Map" || $ === "Set") return { $, v: Array.from(value as Set<unknown>, child) };
 	if (!BINARY.test($)) return undefined;
@@ -82,6 +86,7 @@ export function fromWire(json: unknown): unknown {
 	if ($ === "undefined") return undefined;
 	if (Array.isArray(v)) {
 		if ($ === "Object") return Object.fromEntries(v);
+		if ($ === "Error") return Object.assign(new Error(v[1]), { name: `${v[0]}` }, v[2] && { code: v[2] });
 		if ($ === "Map") return new Map(v);
 		if ($ === "Set") return new Set(v);
 	} else if (typeof v === "string") {

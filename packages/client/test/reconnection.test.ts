@@ -108,6 +108,17 @@ it("answers heartbeats, and leaves a connection that is silent", async () => {
 	expect(await lost).toMatchObject({ mayHaveRun: true });
 });
 
+it("stays connected, and says so, while the parts of a long message arrive slowly", async () => {
+	const result = open().call("a");
+	const socket = await accept();
+	for (const data of ['+["result",1,"', "+.", "++", '.["]']) {
+		await vi.advanceTimersByTimeAsync(20_000);
+		socket.onmessage({ data });
+		expect(socket.sent.pop()).toEqual(["pong"]);
+	}
+	expect(await result).toBe(".+[");
+});
+
 it("sends the calls that a closing gateway has ignored to the next one, in order", async () => {
 	const { call } = open();
 	const [first] = [call("a"), call("b")];
@@ -115,6 +126,27 @@ it("sends the calls that a closing gateway has ignored to the next one, in order
 	void call("c");
 	await drop();
 	expect([await first, callsOn(await accept())]).toEqual(["done", ["b", "c"]]);
+});
+
+it("uses the next gateway while a closing one finishes a slow call, and keeps the order for its actor", async () => {
+	const { client, call } = open();
+	const room = client.actor("Room", "a");
+	const [slow, events] = [room.slow(), client.events("Room", "a")];
+	const old = await accept();
+	old.reply(["select", 2], ["events", "p0", 0, []], ["closing", 2], ["events", "p1", 0, ["one"]]);
+	const [next, other] = [room.next(), call("other")];
+	await vi.advanceTimersByTimeAsync(100);
+	const fresh = await accept();
+	await vi.advanceTimersByTimeAsync(20_000);
+	expect(fresh.sent.slice(1)).toEqual([
+		["listen", 1, "Room", "a", "p1"],
+		["function", 2, "other", []],
+	]);
+	old.reply(["events", "p2", 0, ["two"]], ["result", 1, "slow"]);
+	old.onclose();
+	fresh.reply(["select", 1], ["events", "p3", 0, ["two", "three"]], ["result", 2, "other"], ["result", 3, "next"]);
+	expect([await slow, await next, await other, sockets.length]).toEqual(["slow", "next", "other", 2]);
+	for (const value of ["one", "two", "three"]) expect((await events.next()).value).toBe(value);
 });
 
 it("retries refused calls once with a fresh token, in order", async () => {

@@ -25,6 +25,8 @@ export interface ClientsOptions extends ExposeOptions, ProgramTypes {
 	readonly settings: GatewaySettings;
 	/** Whether only clients on loopback may call functions if there are no keys. Default false. */
 	readonly onlyLoopback?: boolean;
+	/** Whether WebSockets may call no functions if there are no keys. Default false. */
+	readonly onlyHttp?: boolean;
 }
 
 export class Clients {
@@ -33,9 +35,11 @@ export class Clients {
 	/** Stands in for `unrestricted` if a client has to be on loopback, and is not. */
 	readonly #foreign: Client | undefined;
 	readonly #byKey: ReadonlyMap<string, Client> | undefined;
+	readonly #onlyHttp: boolean;
 
 	constructor(options: ClientsOptions) {
 		const { keys, serve, actors, runs, expose } = options.settings;
+		this.#onlyHttp = keys === undefined && options.onlyHttp === true;
 		const servedPattern = patternOf(serve);
 		const functions = exposeFunctions(options);
 		const responses = new ResponseCache(options.settings);
@@ -77,6 +81,20 @@ export class Clients {
 	/** @throws SKEIN_GATEWAY_ACCESS */
 	ofRequest(request: Parameters<typeof isLoopback>[0], key = bearerOf(request.headers.authorization)): Client {
 		return this.#foreign === undefined || isLoopback(request) ? this.findByKey(key) : this.#foreign;
+	}
+
+	/** @throws SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_FOREIGN */
+	ofSocket(request: Parameters<typeof isLoopback>[0], key = ""): Client {
+		if (!this.#onlyHttp) return this.ofRequest(request, key);
+		throw new SkeinError(
+			"SKEIN_GATEWAY_FOREIGN",
+			'`insecure: true` serves functions only over HTTP, because WebSockets bypass the middleware of the server; use gateway.keys or `insecure: "all"`',
+		);
+	}
+
+	/** Undefined if this is not an API key. */
+	nameOfKey(secret = ""): string | undefined {
+		return this.#byKey?.get(digestOf(secret))?.name;
 	}
 
 	/** @throws SKEIN_GATEWAY_ACCESS */

@@ -4,9 +4,11 @@
  *
  * S1  `authorize` decides if there is one, and otherwise the API keys do. With neither, the client must be on loopback.
  * S2  nothing is sent to an actor before that decision, and no decision outlives its session.
+ * S3  limits count only by what has been verified: an identity, an API key or an address.
  */
 import { createHmac, randomBytes } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import { inspect } from "node:util";
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import type { GatewayRequest, GatewaySettings } from "@skein/runtime/config";
 import { inTrace } from "@skein/runtime/seam";
@@ -14,6 +16,7 @@ import { createIdentify, type Identify, isLoopback } from "./authorize.js";
 import type { ActorListener, ActorSubscription, ActorTarget, Backend, RunItem } from "./backend.js";
 import { bearerOf, type Client, type Clients } from "./clients.js";
 import { type Callable, type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
+import { CallLimits } from "./http/call-limits.js";
 import { writeJson } from "./json/write-json.js";
 import { TimedCall } from "./timed-call.js";
 
@@ -25,11 +28,17 @@ export interface Credentials {
 	readonly request: Pick<IncomingMessage, "socket" | "headers"> | undefined;
 }
 
-export interface Session {
-	/** Whom the limits count. It reveals no credentials. */
+/** Whom the limits count. */
+export interface Account {
+	/** It reveals no credentials. */
 	readonly name: string;
 	/** False if the name is an address or an API key, which many users may share. */
 	readonly isUser: boolean;
+}
+
+export interface Session {
+	/** The name of the API key, or the address. */
+	readonly name: string;
 	/** Only the API keys decide about functions. @throws SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_UNKNOWN, SKEIN_GATEWAY_TYPES */
 	fn(id: string): ExposedFunction | Promise<ExposedFunction>;
 	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_ACTOR_KEY, SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE */
@@ -39,7 +48,7 @@ export interface Session {
 }
 
 /** Access to one actor. Its calls arrive in the order in which they are made. */
-export interface Grant {
+export interface Grant extends Account {
 	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_GATEWAY_TYPES */
 	method(name: string): Callable;
 	/** @throws SKEIN_GATEWAY_UNKNOWN */
@@ -48,7 +57,7 @@ export interface Grant {
 	scope(): Pick<Client, "name" | "responses">;
 }
 
-export interface RunGrant {
+export interface RunGrant extends Account {
 	status(): Promise<string>;
 	state(): Promise<unknown>;
 	stream(from: number, signal: AbortSignal): AsyncIterable<RunItem>;
@@ -62,15 +71,20 @@ interface Caller {
 	readonly isForeign: boolean;
 }
 
+const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, sorted: true };
+
 export class Sessions {
 	readonly #clients: Clients;
 	readonly #backend: Backend;
 	readonly #identify: Identify | undefined;
 	readonly #hasKeys: boolean;
 	readonly #timeoutMs: number;
+	/** HTTP requests that await their decision. They take no slots from admitted clients. */
+	readonly #undecided: CallLimits;
 	readonly #salt = randomBytes(16);
 
-	constructor(clients: Clients, backend: Backend, { authorize, keys, timeout }: GatewaySettings) {
+	constructor(clients: Clients, backend: Backend, { authorize, keys, timeout, maxCalls }: GatewaySettings) {
+		this.#undecided = new CallLimits({ maxCalls, callsPerSecond: 0, isFair: true });
 		this.#clients = clients;
 		this.#backend = backend;
 		this.#identify = authorize && createIdentify(authorize, timeout);
@@ -80,7 +94,16 @@ export class Sessions {
 
 	/** @throws as `open` */
 	ofRequest(request: IncomingMessage): Session {
-		return this.open({ token: bearerOf(request.headers.authorization), request });
+		const session = this.open({ token: bearerOf(request.headers.authorization), request });
+		const limited = async <T>(decide: () => Promise<T>): Promise<T> => {
+			this.#undecided.enter(session.name);
+			return decide().finally(() => this.#undecided.leave(session.name));
+		};
+		return {
+			...session,
+			actor: (actor, key) => limited(() => session.actor(actor, key)),
+			run: (id) => limited(() => session.run(id)),
+		};
 	}
 
 	/** @throws SKEIN_GATEWAY_ACCESS */
@@ -89,14 +112,11 @@ export class Sessions {
 		const client = needsKey ? this.#clients.findByKey(key) : this.#clients.unrestricted;
 		const isForeign = needsKey && !this.#hasKeys && !isLoopback(request);
 		const asked = { token: token ?? key, headers: request?.headers ?? {} };
-		const secret = this.#identify && (asked.token ?? asked.headers.cookie);
-		const address = request?.socket.remoteAddress ?? "";
-		const name = secret === undefined ? client.name || address : `client ${this.#digest(secret).slice(0, 12)}`;
+		const name = this.#clients.nameOfKey(key) ?? request?.socket.remoteAddress ?? "";
 		const caller = { client, name, asked, isForeign };
 		return {
 			name,
-			isUser: secret !== undefined,
-			fn: (id) => (request === undefined ? client : this.#clients.ofRequest(request, key ?? "")).functions.find(id),
+			fn: (id) => (request === undefined ? client : this.#clients.ofSocket(request, key)).functions.find(id),
 			actor: (actor, key) => this.#grantActor(caller, { actor, key }),
 			run: (id) => this.#grantRun(caller, id),
 		};
@@ -109,6 +129,7 @@ export class Sessions {
 		const served = this.#backend.actors.open({ actor, key });
 		await Promise.all([client.actors.ready, served.ready]);
 		return {
+			...this.#accountOf(identity, name),
 			method: (method) => ({
 				...client.actors.method(actor, method),
 				call: (args, { trace }) => {
@@ -126,25 +147,33 @@ export class Sessions {
 			},
 			// The identity survives the renewal of a token, but `true` does not tell clients apart.
 			scope: () => ({
-				name: this.#digest(writeJson([key, identity === true ? name : identity], false)),
+				name: this.#digest(
+					writeJson([key, identity === true ? (asked.token ?? asked.headers.cookie ?? name) : identity], false),
+				),
 				responses: client.responses,
 			}),
 		};
 	}
 
-	async #grantRun({ client, asked, isForeign }: Caller, run: string): Promise<RunGrant> {
+	async #grantRun({ client, name, asked, isForeign }: Caller, run: string): Promise<RunGrant> {
 		if (isForeign) throw onlyLoopback();
 		const { runs } = this.#backend;
 		const found = await runs.functionOf(run).catch((error: unknown) => {
 			throw isSkeinError(error, "SKEIN_DURABLE_UNKNOWN") ? unknownRun(run) : error;
 		});
 		if (!client.mayRead(found.function)) throw unknownRun(run);
-		await this.#identify?.(asked, { actor: found.function, key: found.key, run });
+		const identity = await this.#identify?.(asked, { actor: found.function, key: found.key, run });
 		return {
+			...this.#accountOf(identity, name),
 			status: () => runs.status(run),
 			state: () => runs.state(run),
 			stream: (from, signal) => runs.stream(run, from, signal),
 		};
+	}
+
+	#accountOf(identity: unknown, name: string): Account {
+		if (this.#identify === undefined || identity === true) return { name, isUser: false };
+		return { name: `client ${this.#digest(inspect(identity, WHOLE)).slice(0, 12)}`, isUser: true };
 	}
 
 	#digest(secret: string): string {

@@ -2,8 +2,10 @@
 import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";
 import { buffer, json, text } from "node:stream/consumers";
+import { connect as connectClient } from "@skein/client";
+import { realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createIdentify, isLoopback } from "../src/authorize.js";
 import { bearer, fakeGateway, ROOM } from "./fake-gateway.js";
 
@@ -120,6 +122,28 @@ describe("access", () => {
 	});
 });
 
+describe("limits", () => {
+	it.each([{ user: "ann" }, true])("do not start again with another token of the identity %o", async (identity) => {
+		using _ = vi.spyOn(realClock, "now").mockReturnValue(0);
+		const { say } = await fakeGateway({ authorize: () => identity, callsPerSecond: 1 });
+		expect([(await say(bearer("one"))).status, (await say(bearer("two"))).status]).toEqual([200, 429]);
+	});
+
+	it("leave a part of maxCalls to other clients", async () => {
+		const { say, call } = await fakeGateway({ ...byToken, maxCalls: 5 });
+		const finishers: ((value: never) => void)[] = [];
+		const slow = [1, 2, 3, 4].map(() => {
+			call.mockReturnValueOnce(new Promise((resolve) => finishers.push(resolve)));
+			return say(bearer("ann"));
+		});
+		await expect.poll(() => call.mock.calls.length).toBe(4);
+		expect([(await say(bearer("ann"))).status, (await say(bearer("tom"))).status]).toEqual([429, 200]);
+		for (const finish of finishers) finish(0 as never);
+		await Promise.all(slow);
+		expect((await say(bearer("ann"))).status).toBe(200);
+	});
+});
+
 describe("events", () => {
 	it("have ids, report gaps, and end when the gateway closes", async () => {
 		using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
@@ -133,7 +157,7 @@ describe("events", () => {
 		listener!.onBatch({ events, missed: 2, position: "p4" });
 		await gateway.close();
 		expect((await received).trim().split("\n\n")).toEqual([
-			"id: p0",
+			"id: p0\nevent: position\ndata: null",
 			"event: dropped\ndata: 2",
 			'id: p3\ndata: ["a\\n\\nb","1"]',
 			"id: p4\nevent: dropped\ndata: 1",
@@ -201,6 +225,22 @@ describe("in the program's server", () => {
 		expect((await say({}, "lobby", '["ü"]')).body.args).toEqual(["ü"]);
 		const { body } = await say({}, "lobby", "[9007199254740993]");
 		expect(body).toMatchObject(parse === json ? { status: 400 } : { args: ["9007199254740993"] });
+	});
+
+	it("keeps functions that rely on middleware from WebSockets", async () => {
+		const { port } = await fakeGateway({}, undefined, { onlyHttp: true });
+		const client = connectClient(`http://127.0.0.1:${port}/api`);
+		onTestFinished(client.close);
+		await expect(client.call("app/f")).rejects.toMatchObject({ status: 403 });
+	});
+
+	it("shares the upgrades with another gateway", async () => {
+		const { server, port, say } = await fakeGateway();
+		server.on("upgrade", (await fakeGateway({}, undefined, { prefix: "/other" })).gateway.upgrade);
+		expect((await say({ connection: "upgrade", upgrade: "h2c" })).status).toBe(200);
+		const client = connectClient(`http://127.0.0.1:${port}/api`);
+		onTestFinished(client.close);
+		expect(await client.actor("app/Room", "a").say("hi")).toMatchObject({ args: ["hi"] });
 	});
 
 	it("refuses a body that middleware has consumed", async () => {

@@ -26,7 +26,7 @@ describe("the limits of a gateway", () => {
 		const limits = new CallLimits({ maxCalls: 1, callsPerSecond: 0 });
 		limits.enter("a");
 		expect(() => limits.enter("b")).toThrow(/1 calls are in flight/);
-		limits.leave();
+		limits.leave("a");
 		limits.enter("b");
 	});
 });

@@ -44,12 +44,13 @@ function fakeBackend() {
 export async function fakeGateway(
 	written: SkeinConfig["gateway"] = {},
 	before?: (request: IncomingMessage) => unknown,
+	{ onlyHttp = false, prefix = "/api" } = {},
 ) {
 	const settings = resolveConfig({ gateway: { actors: { "app/Room": ["say"] }, ...written } }, "test").gateway!;
 	const program = { known: [], types: Promise.resolve([]), methodTypes: Promise.resolve(METHODS) };
 	const { backend, ...fakes } = fakeBackend();
-	const clients = new Clients({ ...program, settings, onlyLoopback: true, runtime: undefined as never });
-	const gateway = embedGateway({ clients, settings, backend, prefix: "/api" });
+	const clients = new Clients({ ...program, settings, onlyLoopback: !onlyHttp, onlyHttp, runtime: undefined as never });
+	const gateway = embedGateway({ clients, settings, backend, prefix });
 	const server = createServer(async (incoming, response) => {
 		await before?.(incoming);
 		gateway.middleware(incoming, response, () => response.end('"of the program"'));
@@ -66,7 +67,7 @@ export async function fakeGateway(
 		return { status: response.statusCode, body: JSON.parse(await text(response)) };
 	};
 	const say = (headers = {}, key = "lobby", body = '["hi"]') => ask(`${ROOM}/${key}/say`, headers, body);
-	return { ...fakes, gateway, server, open, ask, say };
+	return { ...fakes, gateway, server, port, open, ask, say };
 }
 
 export const bearer = (token: string) => ({ authorization: `Bearer ${token}` });

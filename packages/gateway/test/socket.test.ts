@@ -37,7 +37,7 @@ async function serve(settings: Partial<ConnectionOptions["settings"]> = {}) {
 	async function* stream(offset: number) {
 		yield { offset, value: 1n };
 	}
-	const stored = async () => ({ stream, state: async () => new Date(1) });
+	const stored = async (id: string) => ({ stream, status: async () => id, state: async () => new Date(1) });
 	const open = ({ token }: Credentials) => ({ actor: () => authorize(token), run: stored }) as unknown as Session;
 	const clock = createVirtualClock();
 	const limits = new CallLimits({ maxCalls: 100, callsPerSecond: 0 });
@@ -62,6 +62,7 @@ async function serve(settings: Partial<ConnectionOptions["settings"]> = {}) {
 		vi.restoreAllMocks();
 	});
 	const broadcast = (...events: { value: unknown }[]): void => {
+		for (const event of events) Object.assign(event, { position: "p" });
 		const batch = { events, missed: 0, position: "p1" } as unknown as EventBatch;
 		for (const listener of listeners) listener.onBatch(batch);
 	};
@@ -89,7 +90,10 @@ async function dial(url: string, hello = '["hello",1,null,null]') {
 	onTestFinished(() => socket.terminate());
 	await once(socket, "open");
 	const messages = on(socket, "message");
-	const read = async (): Promise<string> => String((await messages.next()).value[0]);
+	const read = async (): Promise<string> => {
+		const text = String((await messages.next()).value[0]);
+		return text.replace(/^[+.]/, "") + (text[0] === "+" ? await read() : "");
+	};
 	const ask = (message: string): Promise<string> => {
 		socket.send(message);
 		return read();
@@ -129,6 +133,7 @@ it("checks rich arguments against their types", async () => {
 	const args = [new Date(1), new Map([[1n, new Set(["a"])]]), new Uint8Array([1]), { at: new Date(2) }];
 	const type = "[string | Date, Map<bigint, Set<string>>, Float32Array | Uint8Array, unknown]";
 	expect(await room[type](...args)).toStrictEqual(args);
+	expect(await room["[{ a?: number }]"]({ a: undefined })).toStrictEqual([{ a: undefined }]);
 	const wrong = { "[{ a?: number }]": new Date(), "[Set<string>]": new Set([1]), "[Date]": new Date(Number.NaN) };
 	for (const [name, value] of Object.entries(wrong))
 		await expect(room[name](value)).rejects.toMatchObject({ status: 422, mayHaveRun: false });
@@ -156,10 +161,37 @@ it("pulls a generator as it is read, and frees its slot when the reader leaves",
 });
 
 it("serves the state and the stream of a run", async () => {
-	const run = (await serve()).client.run("r");
+	const run = (await serve()).client.run("completed");
 	const items = [await run.state()];
 	for await (const item of run.stream({ from: 3 })) items.push(item);
 	expect(items).toEqual([new Date(1), { offset: 3, value: 1n }]);
+});
+
+it.each(["failed", "cancelled"])("throws after the last item of a run with the status %s", async (status) => {
+	const items = (await serve()).client.run(status).stream();
+	await items.next();
+	await expect(items.next()).rejects.toMatchObject({ code: "SKEIN_GATEWAY_RUN", retryable: false });
+});
+
+it("sends errors as values, and takes none for another type", async () => {
+	const { room } = await serve();
+	const error = Object.assign(new RangeError("too far"), { code: "FAR", secret: 1 });
+	const [copy] = await room["[unknown]"](error);
+	expect([copy.message, { ...copy }]).toEqual(["too far", { name: "RangeError", code: "FAR" }]);
+	await expect(room["[{ name: string }]"](error)).rejects.toMatchObject({ status: 422 });
+});
+
+it("sends a large batch as several messages in small parts, and splits no character", async () => {
+	const { url, client, broadcast } = await serve();
+	const { socket, ask, read } = await dial(url);
+	const events = client.events("Room", "a");
+	await Promise.all([ask('["listen",1,"Room","a",null]'), read(), events.ready]);
+	const values = ["€😀".repeat(30_000), "last"];
+	broadcast(...values.map((value) => ({ value })));
+	expect((await once(socket, "message"))[0].length).toBeLessThan(17_000);
+	expect([(await events.next()).value, (await events.next()).value]).toEqual(values);
+	await read();
+	expect(await read()).toBe('["events","p1",0,["last"]]');
 });
 
 it("encodes an event once, and counts one that cannot be sent as dropped", async () => {

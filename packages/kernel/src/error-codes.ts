@@ -96,6 +96,7 @@ export const errorCodes = {
 	SKEIN_GATEWAY_METHOD: final("the HTTP method is not allowed for this path"),
 	SKEIN_GATEWAY_PROTOCOL: final("a WebSocket message is malformed, or its protocol version is unknown"),
 	SKEIN_GATEWAY_RATE: again("the client exceeded the gateway's limit on its rate or its subscriptions"),
+	SKEIN_GATEWAY_RUN: final("the workflow run whose stream a client reads has failed or was cancelled"),
 	SKEIN_GATEWAY_SIZE: final("the request body exceeds the gateway's size limit"),
 	SKEIN_GATEWAY_TYPES: final("the function's types are unknown, so its arguments cannot be validated"),
 	SKEIN_GATEWAY_UNKNOWN: final("the gateway exposes no function, actor class or method with that id"),

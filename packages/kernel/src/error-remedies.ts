@@ -98,6 +98,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_GATEWAY_METHOD: "The `allow` header of the response lists the methods.",
 	SKEIN_GATEWAY_PROTOCOL: "Use `skein/client` of the gateway's release, or of an earlier one.",
 	SKEIN_GATEWAY_RATE: "Wait as long as `retry-after` says, or raise the limit that the message names.",
+	SKEIN_GATEWAY_RUN: "Treat the items so far as incomplete. `skein durable` shows the error of the run.",
 	SKEIN_GATEWAY_SIZE: "Send less, or raise `gateway.maxBody` or `gateway.maxMessage`.",
 	SKEIN_GATEWAY_TYPES: "Run `skein build`, or install `ts-morph` where the gateway runs.",
 	SKEIN_GATEWAY_UNKNOWN: "Check the id. The gateway exposes only what `gateway.expose` and `gateway.actors` list.",

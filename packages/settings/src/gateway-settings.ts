@@ -133,7 +133,7 @@ export const gatewayTable = {
 	maxMessage: bytes({ default: "1Mi", least: 1 }),
 	/** A client that falls this many bytes behind its events is disconnected. Default 4 MiB. */
 	maxUnread: bytes({ default: "4Mi", least: 1 }),
-	/** The maximum number of subscriptions and streams of one WebSocket, and of one token over HTTP. Default 100. */
+	/** The maximum number of subscriptions and streams of one WebSocket, and of one identity over HTTP. Default 100. */
 	maxSubscriptions: whole({ default: 100 }),
 	/** The maximum number of WebSockets, and that of HTTP streams from actors and runs. Default 50,000. */
 	maxConnections: whole({ default: 50_000 }),
@@ -143,7 +143,7 @@ export const gatewayTable = {
 	timeout: duration({ default: "60s" }),
 	/** The maximum number of calls in flight. Default 1,000. */
 	maxCalls: whole({ default: 1_000 }),
-	/** The rate limit for each client, which is a key, a token or an address, in calls per second. Default 0, which means no limit. */
+	/** The rate limit for each client, which is a key, an identity or an address, in calls per second. Default 0, which means no limit. */
 	callsPerSecond: whole({ default: 0 }),
 	/**
 	 * Whether the gRPC service `Functions` rejects a message that omits a required number, as `FunctionsV2` does. Otherwise

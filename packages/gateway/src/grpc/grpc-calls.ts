@@ -161,11 +161,12 @@ export class GrpcCalls {
 		}
 		const client = this.#clientOf(call);
 		const context = readCallContext(call.metadata.getMap(), remainingTime(call));
-		this.#limits.enter(client.name || call.getPeer().replace(/:\d+$/, ""));
+		const caller = client.name || call.getPeer().replace(/:\d+$/, "");
+		this.#limits.enter(caller);
 		try {
 			return await run({ client, peer: peerOf(call), cancelled, context, path: call.getPath(), bytes });
 		} finally {
-			this.#limits.leave();
+			this.#limits.leave(caller);
 		}
 	}
 

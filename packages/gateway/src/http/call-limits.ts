@@ -3,6 +3,14 @@ import { type Clock, realClock } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
 import { HttpError } from "./problems.js";
 
+interface Limits extends Pick<GatewaySettings, "maxCalls" | "callsPerSecond"> {
+	/** Whether each client must leave a part of `maxCalls` to the others. */
+	readonly isFair?: boolean;
+}
+
+/** A client gets at most this part of the slots that the others do not use. */
+const MAX_SHARE = 0.8;
+
 interface TokenBucket {
 	tokens: number;
 	updatedAt: number;
@@ -12,12 +20,13 @@ interface TokenBucket {
 const MAX_CLIENTS = 100_000;
 
 export class CallLimits {
-	readonly #settings: Pick<GatewaySettings, "maxCalls" | "callsPerSecond">;
+	readonly #settings: Limits;
 	readonly #clock: Clock;
 	readonly #buckets = new Map<string, TokenBucket>();
+	readonly #inFlightOf = new Map<string, number>();
 	#inFlight = 0;
 
-	constructor(settings: Pick<GatewaySettings, "maxCalls" | "callsPerSecond">, clock: Clock = realClock) {
+	constructor(settings: Limits, clock: Clock = realClock) {
 		this.#settings = settings;
 		this.#clock = clock;
 	}
@@ -40,11 +49,26 @@ export class CallLimits {
 				`${maxCalls} calls are in flight through this gateway, which is the limit (gateway.maxCalls)`,
 				limitHeaders("running", `q=${maxCalls};qu="concurrent-requests"`),
 			);
+		if (this.#settings.isFair) this.#takeShare(client);
 		this.#inFlight += 1;
 	}
 
-	leave(): void {
+	leave(client: string): void {
 		this.#inFlight -= 1;
+		const own = this.#inFlightOf.get(client) ?? 0;
+		if (own > 1) this.#inFlightOf.set(client, own - 1);
+		else this.#inFlightOf.delete(client);
+	}
+
+	#takeShare(client: string): void {
+		const own = this.#inFlightOf.get(client) ?? 0;
+		if (own >= MAX_SHARE * (this.#settings.maxCalls - this.#inFlight + own))
+			throw new HttpError(
+				"SKEIN_GATEWAY_RATE",
+				`${client} has ${own} calls in flight, and must leave the rest of gateway.maxCalls to other clients`,
+				limitHeaders("running", `q=${own};qu="concurrent-requests"`),
+			);
+		this.#inFlightOf.set(client, own + 1);
 	}
 
 	/** A bucket holds at most one second's worth of tokens. */

@@ -15,6 +15,7 @@ export interface Gateway extends AsyncDisposable {
 	/**
 	 * The listener for the server's `upgrade` event, which accepts the WebSocket of `skein/client`. It returns false for
 	 * other upgrades and leaves them to the other listeners. If there are none, they become ordinary requests.
+	 * An upgrade does not pass the server's middleware, so a login there does not protect it.
 	 */
 	upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
 	/**
@@ -28,6 +29,9 @@ export interface Gateway extends AsyncDisposable {
 
 const OWN_PATH =
 	/^\/(?:call\/|actors\/[^/]+\/[^/]*\/|runs\/[^/]+\/(?:state$|stream$|signals\/)|errors\/SKEIN_|mcp$|openapi\.json$)/;
+
+/** The `upgrade` listeners of all gateways, and the requests that one of them has taken. A server may have several. */
+const [ownListeners, taken] = [new WeakSet<object>(), new WeakSet<IncomingMessage>()];
 
 export function embedGateway(options: GatewayOptions): Gateway {
 	const { prefix } = options;
@@ -47,10 +51,14 @@ export function embedGateway(options: GatewayOptions): Gateway {
 	const upgrade: Gateway["upgrade"] = (request, socket, head) => {
 		const isOwn = isSocketRequest(findPath(request), request);
 		const listeners = serverOf(request)?.listeners("upgrade");
-		if (isOwn) gateway.upgrade(request, socket, head);
-		else if (listeners?.length === 1 && listeners[0] === upgrade) ignoreUpgrade(request, socket, head);
+		if (isOwn) {
+			taken.add(request);
+			gateway.upgrade(request, socket, head);
+		} else if (!taken.has(request) && listeners?.at(-1) === upgrade && listeners.every((one) => ownListeners.has(one)))
+			ignoreUpgrade(request, socket, head);
 		return isOwn;
 	};
+	ownListeners.add(upgrade);
 	const close: Gateway["close"] = async ({ grace = "10s" } = {}) => {
 		closed ??= gateway.close(parseDuration(grace, "grace"));
 		await closed;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { realClock, SkeinError } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
-import type { Session } from "../sessions.js";
+import type { Account } from "../sessions.js";
 import { problemOf } from "./problems.js";
 
 type Limits = Pick<GatewaySettings, "maxConnections" | "maxSubscriptions">;
@@ -23,7 +23,7 @@ export class EventStreams {
 	 * Counts a response until it closes. The signal fires then, or when the gateway closes.
 	 * @throws SKEIN_GATEWAY_RATE, SKEIN_OVERLOADED, SKEIN_GATEWAY_CLOSED
 	 */
-	add({ name, isUser }: Session, response: ServerResponse): AbortSignal {
+	add({ name, isUser }: Account, response: ServerResponse): AbortSignal {
 		const { maxConnections, maxSubscriptions } = this.#limits;
 		// Nobody reads the error if the client has left.
 		if (this.#isClosed || response.destroyed) throw gatewayClosed();

@@ -37,14 +37,13 @@ export async function handleActor(
 	const [actor, key, name] = parsePath(options.path);
 	const isListener = name === "events" && request.method === "GET";
 	if (!isListener) requireMethod(request, "POST");
-	const session = sessions.ofRequest(request);
+	const grant = await sessions.ofRequest(request).actor(actor, key);
 	// A stream is not awaited here, so that it counts as a subscription and no longer as a call.
-	limits.enter(session.name);
+	limits.enter(grant.name);
 	try {
-		const grant = await session.actor(actor, key);
 		if (isListener) {
 			const after = request.headers["last-event-id"]?.toString() || undefined;
-			return sendBroadcasts(grant, response, { ...options, after, ended: streams.add(session, response) });
+			return sendBroadcasts(grant, response, { ...options, after, ended: streams.add(grant, response) });
 		}
 		const fn = grant.method(name);
 		const context = readCallContext(request.headers);
@@ -52,9 +51,9 @@ export async function handleActor(
 		const body = await readBody(request, settings[limit], limit);
 		const call = { fn, body, context, headers, scope: grant.scope, outlivesClient: true };
 		if (fn.result.kind !== "stream") return await respondToCall(request, response, call);
-		return respondToCall(request, response, { ...call, fn: abortedBy(fn, streams.add(session, response)) });
+		return respondToCall(request, response, { ...call, fn: abortedBy(fn, streams.add(grant, response)) });
 	} finally {
-		limits.leave();
+		limits.leave(grant.name);
 	}
 }
 
@@ -111,8 +110,8 @@ function encodeOnce(batch: EventBatch): Buffer {
 	let bytes = encoded.get(batch);
 	if (bytes === undefined) {
 		const { events, missed, position } = batch;
-		// An id without data sets the client's position, and is not an event.
-		const last = events.at(-1)?.position === position ? "" : `id: ${position}\n\n`;
+		// Some clients ignore an id without data.
+		const last = events.at(-1)?.position === position ? "" : `id: ${position}\nevent: position\ndata: null\n\n`;
 		bytes = Buffer.from(`${missed > 0 ? dropped(missed) : ""}${events.map(encodeEvent).join("")}${last}`);
 		encoded.set(batch, bytes);
 	}

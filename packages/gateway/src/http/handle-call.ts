@@ -33,7 +33,8 @@ export async function handleCall(
 	response: ServerResponse,
 	{ id, client, settings, limits, headers }: CallRequest,
 ): Promise<void> {
-	limits.enter(client.name || (request.socket.remoteAddress ?? ""));
+	const caller = client.name || (request.socket.remoteAddress ?? "");
+	limits.enter(caller);
 	try {
 		const context = readCallContext(request.headers);
 		const found = client.functions.find(id);
@@ -42,7 +43,7 @@ export async function handleCall(
 		const fn = found instanceof Promise ? await found : found;
 		await respondToCall(request, response, { fn, body, context, headers, scope: () => client, outlivesClient: false });
 	} finally {
-		limits.leave();
+		limits.leave(caller);
 	}
 }
 

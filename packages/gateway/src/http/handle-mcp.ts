@@ -29,7 +29,8 @@ export async function handleMcp(
 	response: ServerResponse,
 	{ client, server, sessions, limits, settings, headers }: McpHttpRequest,
 ): Promise<void> {
-	limits.enter(client || (request.socket.remoteAddress ?? ""));
+	const caller = client || (request.socket.remoteAddress ?? "");
+	limits.enter(caller);
 	let abandoned: Timer | undefined;
 	try {
 		const text = decodeText(await readBody(request, settings.maxBody), request.headers["content-type"]);
@@ -65,7 +66,7 @@ export async function handleMcp(
 			endWith(response.writeHead(reply.status, { ...responseHeaders, "content-type": "application/json" }), reply.text);
 	} finally {
 		abandoned?.cancel();
-		limits.leave();
+		limits.leave(caller);
 	}
 }
 

@@ -18,21 +18,20 @@ export async function handleRun(
 ): Promise<void> {
 	requireMethod(request, "GET");
 	const [, id = "", part] = RUN_PATH.exec(path)!;
-	const session = sessions.ofRequest(request);
-	limits.enter(session.name);
+	const run = await sessions.ofRequest(request).run(id);
+	limits.enter(run.name);
 	try {
-		const run = await session.run(id);
 		if (part === "state") {
 			const state = writeJson(await run.state(), false);
 			return endWith(response.writeHead(200, { ...headers, "content-type": "application/json" }), state);
 		}
 		const from = firstOffset(request);
-		const ended = streams.add(session, response);
+		const ended = streams.add(run, response);
 		startEvents(response, headers);
 		// This is not awaited, so that it counts as a subscription and no longer as a call.
 		return sendItems(run, response, { from, ended });
 	} finally {
-		limits.leave();
+		limits.leave(run.name);
 	}
 }
 

@@ -33,7 +33,8 @@ export async function handleSignal(
 	const secret = searchParams.get("secret");
 	// Requests with a secret are rate-limited too, which slows down guessing.
 	const client = secret === null ? clients.ofRequest(request) : undefined;
-	limits.enter(client?.name || (request.socket.remoteAddress ?? ""));
+	const caller = client?.name || (request.socket.remoteAddress ?? "");
+	limits.enter(caller);
 	try {
 		const maySignal = client === undefined ? runs.hasLink(run, signal, secret!) : mayCall(client, runs, run);
 		if (!(await maySignal)) throw unknownRun(run);
@@ -41,7 +42,7 @@ export async function handleSignal(
 		await runs.signal(run, signal, value);
 		response.writeHead(204, headers).end();
 	} finally {
-		limits.leave();
+		limits.leave(caller);
 	}
 }
 

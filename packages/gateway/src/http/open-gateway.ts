@@ -33,7 +33,11 @@ export interface OpenGateway {
 
 export function openGateway(options: GatewayOptions): OpenGateway {
 	const { clients, backend, settings } = options;
-	const limits = new CallLimits(settings);
+	// A gateway with only functions often has one client, which may use all of `maxCalls`.
+	const limits = new CallLimits({
+		...settings,
+		isFair: Object.keys(settings.actors).length + settings.runs.length > 0,
+	});
 	const sessions = new Sessions(clients, backend, settings);
 	const streams = new EventStreams(settings);
 	const sockets = new SocketServer({ sessions, limits, settings });

@@ -206,7 +206,7 @@ function readObject({ members, index }: ObjectModel, enclosing: Enclosing, name:
 		for (const key of Object.keys(json)) {
 			const value = readPart(readers.get(key) ?? readOther ?? rejectUnknown(key), json[key], key, state);
 			if (value === MISMATCH) return MISMATCH;
-			if (value !== undefined) setOwn(object, key, value);
+			if (value !== undefined || json[key] === undefined) setOwn(object, key, value);
 		}
 		for (const key of required) {
 			if (Object.hasOwn(object, key)) continue;

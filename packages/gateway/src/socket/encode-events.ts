@@ -1,27 +1,36 @@
 /** Encodes a batch of events once, however many clients listen: they all get the same batch. */
-import { type GatewayMessage, toWire } from "@skein/client/protocol";
+import { toWire } from "@skein/client/protocol";
 import { errorMessage } from "@skein/kernel";
 import type { EventBatch } from "../backend.js";
 
-const encodedBatches = new WeakMap<EventBatch, Buffer>();
+/** A client that loses its connection during a long replay keeps the messages that it has. */
+const MESSAGE_LENGTH = 65_536;
+
+const encodedBatches = new WeakMap<EventBatch, readonly Buffer[]>();
 const warnedClasses = new Set<string>();
 
 /** An event that cannot be sent counts as missed, with one warning for each class. */
-export function encodeEvents(batch: EventBatch, actor: string): Buffer {
+export function encodeEvents(batch: EventBatch, actor: string): readonly Buffer[] {
 	const known = encodedBatches.get(batch);
 	if (known !== undefined) return known;
-	const values: unknown[] = [];
+	const encoded: Buffer[] = [];
+	let open = { values: "", missed: batch.missed };
+	const end = (position: string): void => {
+		encoded.push(Buffer.from(`["events",${JSON.stringify(position)},${open.missed},[${open.values}]]`));
+		open = { values: "", missed: 0 };
+	};
 	for (const event of batch.events) {
 		try {
-			values.push(toWire(event.value));
+			open.values += `${open.values && ","}${JSON.stringify(toWire(event.value))}`;
+			if (open.values.length >= MESSAGE_LENGTH && event !== batch.events.at(-1)) end(event.position);
 		} catch (error) {
+			open.missed += 1;
 			if (!warnedClasses.has(actor))
 				process.emitWarning(`clients miss an event of ${actor}: ${errorMessage(error)}`, "SkeinWarning");
 			warnedClasses.add(actor);
 		}
 	}
-	const missed = batch.missed + batch.events.length - values.length;
-	const encoded = Buffer.from(JSON.stringify(["events", batch.position, missed, values] satisfies GatewayMessage));
+	end(batch.position);
 	encodedBatches.set(batch, encoded);
 	return encoded;
 }

@@ -14,6 +14,7 @@ import { problemOf } from "../http/problems.js";
 import type { Grant } from "../sessions.js";
 import { encodeEvents } from "./encode-events.js";
 import { checkFields, decodeArguments, violation } from "./read-message.js";
+import { readRun } from "./read-run.js";
 import type { SocketAccess } from "./socket-access.js";
 import type { SocketWriter } from "./socket-writer.js";
 
@@ -105,47 +106,52 @@ export class SocketRequests {
 		const { session } = this.#access;
 		switch (message[0]) {
 			case "method": {
-				const fn = (await this.#access.actor(message[2], message[3])).method(message[4]);
-				return this.#respond(request, () => this.#call(request, fn, fn.read(decodeArguments(message[5]), length)));
+				const grant = await this.#access.actor(message[2], message[3]);
+				const fn = grant.method(message[4]);
+				return this.#respond(request, grant.name, () =>
+					this.#call(request, fn, fn.read(decodeArguments(message[5]), length)),
+				);
 			}
 			case "function": {
 				const fn = await session.fn(message[2]);
 				request.isAbortable = true;
-				return this.#respond(request, () => this.#call(request, fn, fn.read(decodeArguments(message[3]), length)));
+				return this.#respond(request, session.name, () =>
+					this.#call(request, fn, fn.read(decodeArguments(message[3]), length)),
+				);
 			}
 			case "listen": {
 				const [, , actor, key, after] = message;
 				const grant = await this.#access.actor(actor, key);
 				if (after === null) return this.#listen(request, grant, { actor });
 				this.#replayed = Promise.resolve(this.#replayed)
-					.then(() => this.#writer.drained())
+					.then(() => this.#writer.drained(false))
 					.then(() => this.#listen(request, grant, { actor, after }));
 				return this.#replayed;
 			}
 			case "run-state":
-				return this.#respond(request, async () => (await session.run(message[2])).state());
-			case "run-stream":
-				return this.#respond(request, async () => {
-					const run = await session.run(message[2]);
-					if (request.hasEnded) return;
+			case "run-stream": {
+				const run = await session.run(message[2]);
+				if (message[0] === "run-state") return this.#respond(request, run.name, () => run.state());
+				return this.#respond(request, run.name, () => {
 					this.#subscribe(request);
 					const reading = new AbortController();
 					request.stop = () => reading.abort();
-					void this.#sendStream(request, run.stream(message[3], reading.signal)[Symbol.asyncIterator]());
+					void this.#sendStream(request, readRun(run, message[3], reading.signal));
 				});
+			}
 		}
 	}
 
 	/** Runs `work` within `maxCalls` and `callsPerSecond`, and sends its result unless it has started a stream. */
-	async #respond(request: OpenRequest, work: () => unknown): Promise<void> {
+	async #respond(request: OpenRequest, client: string, work: () => unknown): Promise<void> {
 		if (request.hasEnded) return;
-		this.#options.limits.enter(this.#access.session.name);
+		this.#options.limits.enter(client);
 		let result: unknown;
 		try {
 			result = await work();
 			this.hasServed = true;
 		} finally {
-			this.#options.limits.leave();
+			this.#options.limits.leave(client);
 		}
 		if (!request.isSubscription) await this.#send(request, "result", result);
 	}

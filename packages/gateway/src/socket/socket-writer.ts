@@ -8,6 +8,9 @@ import { afterMicrotasks } from "@skein/kernel";
 import type { WebSocket } from "ws";
 
 const TEXT = { binary: false };
+const TEXT_START = { binary: false, fin: false };
+/** A link of 1 KB/s passes this before the client takes it for silent. */
+const MAX_PART_BYTES = 16_384;
 const MAX_STALLED_HEARTBEATS = 3;
 
 export class SocketWriter {
@@ -21,6 +24,7 @@ export class SocketWriter {
 	#burst = 0;
 	#selected = 0;
 	#stalledHeartbeats = 0;
+	#holdsResult = false;
 	#drained: Promise<void> | undefined;
 
 	constructor(webSocket: WebSocket, stream: Duplex, maxUnread: number) {
@@ -34,21 +38,26 @@ export class SocketWriter {
 		this.#write(Buffer.from(JSON.stringify(message)));
 	}
 
-	/** @param events an encoded `events` message, which other clients get too */
-	sendEvents(id: number, events: Buffer): void {
+	/** @param events encoded `events` messages, which other clients get too */
+	sendEvents(id: number, events: readonly Buffer[]): void {
 		if (id !== this.#selected) this.send("select", id);
 		this.#selected = id;
-		this.#write(events);
+		for (const message of events) this.#write(message);
 	}
 
-	/** Resolves when the socket takes more bytes, or has closed. Undefined if there is no need to wait. */
-	drained(): Promise<void> | undefined {
+	/**
+	 * Resolves when the socket takes more bytes, or has closed. Undefined if there is no need to wait.
+	 * @param holdsResult false if the wait takes no memory, and may last as long as the client is alive
+	 */
+	drained(holdsResult = true): Promise<void> | undefined {
 		if (!this.#stream.writableNeedDrain) return undefined;
+		this.#holdsResult ||= holdsResult;
 		this.#drained ??= new Promise((resolve) => {
 			const done = (): void => {
 				this.#stream.off("drain", done).off("close", done);
 				this.#drained = undefined;
 				this.#stalledHeartbeats = 0;
+				this.#holdsResult = false;
 				resolve();
 			};
 			this.#stream.on("drain", done).on("close", done);
@@ -56,9 +65,9 @@ export class SocketWriter {
 		return this.#drained;
 	}
 
-	/** Call it at each heartbeat. True if something has been waiting for the socket for too many of them. */
+	/** Call it at each heartbeat. True if a result has been waiting for the socket for too many of them. */
 	checkStalled(): boolean {
-		if (this.#drained !== undefined) this.#stalledHeartbeats += 1;
+		if (this.#holdsResult) this.#stalledHeartbeats += 1;
 		return this.#stalledHeartbeats > MAX_STALLED_HEARTBEATS;
 	}
 
@@ -69,7 +78,18 @@ export class SocketWriter {
 			this.#stream.cork();
 			if (SocketWriter.#corked.push(this) === 1) afterMicrotasks(SocketWriter.#flushAll);
 		}
-		this.#webSocket.send(data, TEXT);
+		if (data.length > MAX_PART_BYTES) this.#writeParts(data);
+		else this.#webSocket.send(data, TEXT);
+	}
+
+	#writeParts(data: Buffer): void {
+		for (let start = 0, end = 0; start < data.length; start = end) {
+			end = start + MAX_PART_BYTES;
+			// Each part must be valid UTF-8.
+			while (end < data.length && (data[end]! & 0xc0) === 0x80) end -= 1;
+			this.#webSocket.send(end < data.length ? "+" : ".", TEXT_START);
+			this.#webSocket.send(data.subarray(start, end), TEXT);
+		}
 	}
 
 	static #flushAll(): void {

@@ -10,8 +10,11 @@ import { isInternalFunction } from "@skein/runtime/seam";
 export interface GatewayOptions extends Omit<NonNullable<SkeinConfig["gateway"]>, "serve" | "strictNumbers"> {
 	/** The path under which the gateway's routes are, such as `"/api"`. Default: none. */
 	readonly prefix?: string;
-	/** Lets other machines call the exposed functions although there are no `keys`. Default false. */
-	readonly insecure?: boolean;
+	/**
+	 * Lets other machines call the exposed functions although there are no `keys`. With `true`, they are served only over HTTP.
+	 * `"all"` adds WebSockets, which bypass the middleware of the server. Default false.
+	 */
+	readonly insecure?: boolean | "all";
 	/**
 	 * Modules with exposed classes and functions that the program does not import, relative to the working directory.
 	 * Default: `entry` of the configuration.
@@ -48,7 +51,13 @@ export async function createGateway(options: GatewayOptions = {}): Promise<Gatew
 	const warn = (message: string): void => process.emitWarning(message, "SkeinWarning");
 	const program = readProgram(await findProgram(config.entry), settings, warn);
 	await runtime.ready;
-	const clients = new Clients({ ...program, runtime, settings, onlyLoopback: insecure !== true });
+	const clients = new Clients({
+		...program,
+		runtime,
+		settings,
+		onlyLoopback: insecure !== true && insecure !== "all",
+		onlyHttp: insecure === true,
+	});
 	return embedGateway({ clients, settings, backend: gatewayBackend(runtime), prefix: prefix.replace(/\/$/, "") });
 }
 
