@@ -175,6 +175,16 @@ describe("events", () => {
 		expect((await open(EVENTS, bearer("a"))).statusCode).toBe(200);
 	});
 
+	it("let an EventSource reconnect again after an outage, but not after a refusal", async () => {
+		const { open, gateway } = await fakeGateway(byToken);
+		const headers = { accept: "text/event-stream", "last-event-id": "p0" };
+		expect((await open(EVENTS, headers)).statusCode).toBe(401);
+		await gateway.close();
+		const response = await open(EVENTS, headers);
+		expect([response.statusCode, (await open(EVENTS)).statusCode]).toEqual([200, 503]);
+		expect(await text(response)).toMatch(/^event: error\n.*SKEIN_GATEWAY_CLOSED/);
+	});
+
 	it("are not subscribed for a pipelined request before its turn", async () => {
 		const { server, listeners, gateway } = await fakeGateway();
 		const socket = connect((server.address() as AddressInfo).port, "127.0.0.1");

@@ -87,7 +87,9 @@ function readOne({ type }: MessageField, part: Uint8Array, context: DecodeContex
 	const { buffer, byteOffset, length } = part;
 	if (typeof type !== "string") {
 		const values = readFields(type, part, context);
-		return Object.fromEntries(type.fields.map(({ member }, at) => [member, values[at]]));
+		return Object.fromEntries(
+			type.fields.map(({ member }, at) => [member, values[at]]).filter(([, value]) => value !== undefined),
+		);
 	}
 	if (type === VALUE) return readValue(part);
 	if (type === "double") return new DataView(buffer, byteOffset).getFloat64(0, true);

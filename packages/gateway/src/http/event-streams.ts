@@ -1,6 +1,6 @@
 /** Counts the open subscriptions of HTTP clients, writes their server-sent events, and ends them at shutdown. */
 import { once } from "node:events";
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { realClock, SkeinError } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
 import type { Account } from "../sessions.js";
@@ -94,3 +94,11 @@ export async function writeEvent(response: ServerResponse, event: string, signal
 }
 
 export const errorEvent = (error: unknown): string => `event: error\ndata: ${JSON.stringify(problemOf(error))}\n\n`;
+
+/** Whether an `EventSource` that resumes has met a passing failure. It retries after an `error` event, but never after an error status. */
+export function shouldReconnect({ method, headers }: IncomingMessage, path: string, error: unknown): boolean {
+	if (method !== "GET" || headers.accept !== STREAM_HEADERS["content-type"]) return false;
+	const { status } = problemOf(error);
+	// A run's stream needs no id to resume. A new listener of an actor would take status 200 for its subscription.
+	return (status === 429 || status >= 503) && Boolean(headers["last-event-id"] || path.endsWith("/stream"));
+}

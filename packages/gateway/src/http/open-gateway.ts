@@ -16,7 +16,7 @@ import { closeServer } from "../close-server.js";
 import { Sessions } from "../sessions.js";
 import { SocketServer } from "../socket/socket-server.js";
 import { CallLimits } from "./call-limits.js";
-import { EventStreams, gatewayClosed } from "./event-streams.js";
+import { EventStreams, errorEvent, gatewayClosed, shouldReconnect, startEvents } from "./event-streams.js";
 import { sendProblem } from "./problems.js";
 import { createRouter, type GatewayOptions } from "./routes.js";
 import { refuseUpgrade } from "./upgrades.js";
@@ -70,7 +70,11 @@ export function openGateway(options: GatewayOptions): OpenGateway {
 				accept?.();
 				await route(request, response, { path, headers });
 			} catch (error) {
-				sendProblem(error, request, response, headers);
+				if (response.headersSent || !shouldReconnect(request, path, error))
+					return sendProblem(error, request, response, headers);
+				response.shouldKeepAlive = false;
+				startEvents(response, headers);
+				response.end(errorEvent(error));
 			}
 		},
 		upgrade(request, socket, head) {
