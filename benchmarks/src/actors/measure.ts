@@ -7,7 +7,7 @@ import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-c
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { isNoisy } from "../harness/markdown.js";
-import { pasteBlock } from "../harness/paste-block.js";
+import { pasteTable } from "../harness/paste-table.js";
 import { versionOf } from "../harness/peer-versions.js";
 import type { PeerFigure, Row } from "../harness/report.js";
 import { runSubject } from "../harness/run-subject.js";
@@ -66,7 +66,7 @@ if (flags.who.includes("skein") && flags.who.length > 1) {
 	const block = toBlock();
 	console.log(block);
 	if (flags.docs !== undefined)
-		writeFileSync(flags.docs, pasteBlock(readFileSync(flags.docs, "utf8"), block, "messages"));
+		writeFileSync(flags.docs, pasteTable(readFileSync(flags.docs, "utf8"), block, "messages"));
 }
 
 function installedVersion(who: string): string {

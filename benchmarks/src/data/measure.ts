@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
-import { pasteBlock } from "../harness/paste-block.js";
+import { pasteTable } from "../harness/paste-table.js";
 import { versionOf } from "../harness/peer-versions.js";
 import type { Outcome } from "./orders.js";
 import { writeOrders } from "./write-orders.js";
@@ -50,7 +50,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-bench-data-"));
 try {
 	const block = toBlock(measure());
 	console.log(block);
-	if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "datasets"));
+	if (docs !== undefined) writeFileSync(docs, pasteTable(readFileSync(docs, "utf8"), block, "datasets"));
 } finally {
 	rmSync(directory, { recursive: true });
 }

@@ -1,13 +1,12 @@
 /** Measures long workflows beside 0.3.0, and prints a table: `npm run bench:long-runs`. Each figure has a new process and a new directory. */
 import { execFileSync } from "node:child_process";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
-import { pasteBlock } from "../harness/paste-block.js";
 import { readPartFlags } from "../harness/read-part-flags.js";
 
 interface Side {
@@ -39,10 +38,10 @@ const PARTS: Readonly<Record<string, readonly [title: string, ...sides: Side[]]>
 const USAGE = `usage: npm run bench:long-runs -- [options]
   --only part   ${Object.keys(PARTS).join(", ")}; several allowed
   --quick       one round
-  --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history
-  --docs file   put the table between the long-runs markers of a Markdown file`;
+  --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history`;
 
 const { only, quick, earlier, docs } = readPartFlags(Object.keys(PARTS), USAGE);
+if (docs !== undefined) throw new Error("--docs is not supported: this table has no peers, and is only printed");
 const ROUNDS = quick ? 1 : 3;
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
@@ -78,4 +77,3 @@ const block = [
 	"",
 ].join("\n");
 console.log(block);
-if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "long-runs"));

@@ -12,7 +12,7 @@ import { buildFolder, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
-import { pasteBlock } from "../harness/paste-block.js";
+import { pasteTable } from "../harness/paste-table.js";
 import { versionOf } from "../harness/peer-versions.js";
 import { readPartFlags } from "../harness/read-part-flags.js";
 import { missingQueuePeers, queuePeerVersion } from "../peers/installed.js";
@@ -118,7 +118,7 @@ function lineOf({ load, ours, theirs }: Row, turns: ReadonlyMap<string, readonly
 	const [figure, unit] = load === LONE ? [({ p50Micros }: Turn) => p50Micros, "µs" as const] : [rateOf, "/s" as const];
 	const cells = [ours, best].flatMap((who) => {
 		const cpu = middle(who, ({ cpuMicros, calls }) => cpuMicros / calls);
-		return [who.name, `${formatFigure(middle(who, figure), unit)} (${formatFigure(cpu, "µs")})`];
+		return [who.name, formatFigure(middle(who, figure), unit), formatFigure(cpu, "µs")];
 	});
 	const ratio = median(of(ours).map((turn, round) => figure(turn) / figure(of(best)[round]!)));
 	const spread = ROUNDS > 1 ? ` ${formatSpread(ratio)}` : "";
@@ -133,11 +133,11 @@ for (const part of only) {
 	const missing = rows.flatMap(({ theirs }) => theirs).find((who) => who.missing !== undefined)?.missing;
 	try {
 		const turns = missing === undefined ? await takeTurns(rows) : undefined;
-		if (turns === undefined) lines.push(`| ${part} | skipped: ${missing} | | | | |`);
+		if (turns === undefined) lines.push(`| ${part} | skipped: ${missing} | | | | | | |`);
 		else lines.push(...rows.map((row) => lineOf(row, turns)));
 	} catch (error) {
 		console.error(error);
-		lines.push(`| ${part} | failed: ${String(error).split("\n")[0]} | | | | |`);
+		lines.push(`| ${part} | failed: ${String(error).split("\n")[0]} | | | | | | |`);
 		process.exitCode = 1;
 	}
 }
@@ -153,13 +153,13 @@ const block = [
 	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, ${versions.join(", ")}. ` +
 		(quick ? "**A quick run: its figures mean little.**" : `Medians of ${ROUNDS} rounds of ${ROUND_MS} ms.`),
 	"",
-	"| what | who | figure (CPU time per run) | against | figure (CPU time per run) | ratio (least–most) |",
-	"|---|---|---|---|---|---|",
+	"| what | who | figure | CPU time per run | against | its figure | its CPU time | ratio (least–most) |",
+	"|---|---|---|---|---|---|---|---|",
 	...lines,
 	"",
 ].join("\n");
 console.log(block);
 if (docs !== undefined && process.exitCode !== 1)
-	writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "durable"));
+	writeFileSync(docs, pasteTable(readFileSync(docs, "utf8"), block, "durable"));
 // A server whose contestant has failed to start is still running.
 process.exit();

@@ -12,7 +12,7 @@ type Table = Pick<Report, "failures" | "skipped"> & { readonly rows: readonly Sh
 
 export function toMarkdown(report: Report): string {
 	const legend =
-		"Ratio: Skein's figure divided by the peer's, round by round. For throughput more is better, for µs less is better." +
+		"Ratio: Skein's figure divided by the peer's: the median (least–most) of the rounds. For throughput more is better, for µs less is better." +
 		(report.rows.some(isNoisy) ? " † More than a third of the turns of this row stayed noisy: take it as a hint." : "");
 	const missing = ["Not measured:", "", ...report.notMeasured.map((line) => `- ${line}`)];
 	return `${[describeRun(report), "", tableOf(report), "", legend, "", ...missing].join("\n")}\n`;
@@ -28,8 +28,8 @@ export function describeRun(report: Report): string {
 			`${machine.system}, Node ${machine.node}; ${Object.entries(peers)
 				.map(([name, version]) => `${name} ${version}`)
 				.join(", ")}.`,
-		`${settings.rounds} interleaved rounds of ${settings.roundMs} ms each, every contestant in a process of its own, after a round ` +
-			`that does not count (four with one call in flight, 24 of CPU tasks); medians, and (least–most) of the rounds. One-in-flight rows ${pinned ? "run pinned to one core, but where it says otherwise" : "ran unpinned: this machine has no taskset"}. ` +
+		`${settings.rounds} interleaved rounds of ${settings.roundMs} ms after a warm-up, each contestant in its own process. ` +
+			`One-in-flight rows ${pinned ? "are pinned to one core, unless they say otherwise" : "ran unpinned: this machine has no taskset"}. ` +
 			`${repeated} turns were repeated because other processes took more than 6 % of the machine; ${noisy} stayed noisy.` +
 			(settings.quick ? " **A quick run: short rounds, for orientation only.**" : ""),
 	].join("\n");

@@ -2,6 +2,7 @@
 import { titleOf } from "./format-figure.js";
 import { describeRun, type ShownRow, tableOf } from "./markdown.js";
 import { pasteBlock } from "./paste-block.js";
+import { pasteTable, type TableName } from "./paste-table.js";
 import type { Report, Row } from "./report.js";
 
 /** The title of a row, and the beginnings of the names of the peers to show. Without names, all peers are shown. */
@@ -10,7 +11,7 @@ type Choice = readonly [title: string, ...peers: string[]];
 const ADD = "`spawnFn(add, 1, 2)`";
 
 /** The tables by the names of their markers. Each library that is faster than Skein at something must appear with that row. */
-const TABLES: Readonly<Record<string, readonly Choice[]>> = {
+const TABLES: Partial<Record<TableName, readonly Choice[]>> = {
 	calls: [
 		[`local ${ADD}, one thread, 1,000 in flight`, "piscina,", "workerpool"],
 		[`local ${ADD}, one thread, 1 in flight, p50`, "piscina,", "workerpool"],
@@ -21,7 +22,6 @@ const TABLES: Readonly<Record<string, readonly Choice[]>> = {
 		["64 MB `ArrayBuffer`, `transfer()`, one thread, 1 in flight, p50", "`postMessage`, transfer"],
 		["codec, object of about 1 KB, encode and decode, one thread", "msgpackr"],
 		["codec, `Float64Array(100,000)`, encode and decode, one thread", "msgpackr", "`v8", "`structuredClone"],
-		["calls to one actor, one thread, 1,000 in flight"],
 	],
 	starts: [
 		["cold start of a thread, 10,000 functions registered, 1 in flight, p50"],
@@ -42,7 +42,7 @@ export function pastePage(page: string, report: Report): string {
 		const rows = choices
 			.filter(([title]) => ![...failures, ...skipped].some((one) => one.title === title))
 			.map((choice) => pick(report.rows, choice));
-		pasted = pasteBlock(pasted, `${tableOf({ rows, failures, skipped })}\n`, name);
+		pasted = pasteTable(pasted, `${tableOf({ rows, failures, skipped })}\n`, name as TableName);
 	}
 	return pasted;
 }
@@ -55,5 +55,6 @@ function pick(rows: readonly Row[], [title, ...peers]: Choice): ShownRow {
 		if (peer === undefined) throw new Error(`the page compares "${title}" with ${start}, but this run does not`);
 		return peer;
 	});
-	return peers.length === 0 ? row : { ...row, shown };
+	const { p99: _, ...ours } = row.ours;
+	return { ...row, ours, shown: peers.length === 0 ? row.against : shown };
 }

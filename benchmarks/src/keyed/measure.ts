@@ -8,7 +8,7 @@ import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-c
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
-import { pasteBlock } from "../harness/paste-block.js";
+import { pasteTable } from "../harness/paste-table.js";
 import { readPartFlags } from "../harness/read-part-flags.js";
 import type { Scenarios } from "./scenarios.js";
 
@@ -48,7 +48,7 @@ const block = [
 	"",
 ].join("\n");
 console.log(block);
-if (docs !== undefined) writeFileSync(docs, pasteBlock(readFileSync(docs, "utf8"), block, "keyed"));
+if (docs !== undefined) writeFileSync(docs, pasteTable(readFileSync(docs, "utf8"), block, "keyed"));
 
 async function drain(): Promise<string[]> {
 	const actors = 100_000 * scale;

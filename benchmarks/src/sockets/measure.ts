@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
-import { pasteBlock } from "../harness/paste-block.js";
+import { pasteTable } from "../harness/paste-table.js";
 import { type Contender, startPlain, startSkein } from "./contenders.js";
 
 const { values: flags } = parseArgs({
@@ -30,13 +30,13 @@ const block = [
 	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}.` +
 		(flags.quick ? " **A quick run: its figures mean little.**" : ""),
 	"",
-	"| what | Skein | plain `ws` | comparison (least–most) |",
+	"| what | Skein | plain `ws` | against `ws` (least–most) |",
 	"|---|---|---|---|",
 	...lines,
 	"",
 ].join("\n");
 console.log(block);
-if (flags.docs !== undefined) writeFileSync(flags.docs, pasteBlock(readFileSync(flags.docs, "utf8"), block, "sockets"));
+if (flags.docs !== undefined) writeFileSync(flags.docs, pasteTable(readFileSync(flags.docs, "utf8"), block, "sockets"));
 
 async function speeds(): Promise<string[]> {
 	const both = [await startSkein(), await startPlain()];
