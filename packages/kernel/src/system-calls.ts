@@ -5,6 +5,10 @@ import { platform } from "./platform.js";
 export interface SystemCalls {
 	/** Makes a C library function callable, from its declaration. */
 	readonly declare: ReturnType<typeof import("koffi").load>["func"];
+	addressOf(memory: ArrayBufferLike): number;
+	mmap(at: number, byteLength: number, access: number, flags: number, file: number, from: number): number;
+	munmap(at: number, byteLength: number): number;
+	madvise(at: number, byteLength: number, advice: number): number;
 	/**
 	 * Maps a file into memory, which is unmapped when nobody can reach it any more. Returns undefined if the kernel refuses it.
 	 * @param flags of `mmap`
@@ -19,6 +23,11 @@ export interface SystemCalls {
 		at?: number,
 	): { readonly memory: ArrayBuffer; readonly start: bigint } | undefined;
 }
+
+/** Advice to use huge pages from now on. */
+export const MADV_HUGEPAGE = 14;
+/** Advice to merge the existing pages into huge ones. It needs Linux 6.1. */
+export const MADV_COLLAPSE = 25;
 
 const READ_AND_WRITE = 3;
 
@@ -49,13 +58,19 @@ function load(): SystemCalls | undefined {
 	}
 	// Null is the program itself, which has these functions, whichever C library it uses.
 	const c = koffi.load(null);
-	const mmap = c.func("void *mmap(intptr_t, size_t, int, int, int, int64_t)");
-	const munmap = c.func("int munmap(void *, size_t)");
+	const mmap = c.func("intptr_t mmap(intptr_t, size_t, int, int, int, int64_t)");
+	const munmap = c.func("int munmap(intptr_t, size_t)");
+	// It copies nothing here, and returns its first argument.
+	const memmove = c.func("intptr_t memmove(void *, intptr_t, size_t)");
 	const unused = new FinalizationRegistry<readonly [bigint, number]>(([start, bytes]) => void munmap(start, bytes));
 	return {
 		declare: c.func.bind(c) as SystemCalls["declare"],
+		addressOf: (memory) => Number(memmove(new Uint8Array(memory, 0, 1), 0, 0)),
+		mmap,
+		munmap,
+		madvise: c.func("int madvise(intptr_t, size_t, int)"),
 		map(file, byteLength, flags, from = 0, at = 0) {
-			const start = BigInt.asIntN(64, mmap(at, byteLength, READ_AND_WRITE, flags, file, from));
+			const start = BigInt(mmap(at, byteLength, READ_AND_WRITE, flags, file, from));
 			if (start === -1n) return undefined;
 			const memory = koffi.view(start, byteLength);
 			unused.register(memory, [start, byteLength]);

@@ -6,7 +6,7 @@
  * H2  a huge page of a file is mapped as one only if its address and its position in the file are multiples of its size.
  */
 import { writeSync } from "node:fs";
-import { findSystemCalls, lazySystemCalls } from "@skein/kernel";
+import { findSystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "@skein/kernel";
 
 /** Bytes in memory that the threads of a process share. */
 export interface SharedView {
@@ -33,7 +33,7 @@ export function mapPrivately(file: number, from: number, byteLength: number): Ar
 export function mapAsShared(file: number, from: number, byteLength: number): SharedView | undefined {
 	const memory = sharedViews < MAX_SHARED_VIEWS ? reserveShared(byteLength + HUGE_PAGE) : undefined;
 	if (memory === undefined) return undefined;
-	const { addressOf, mmap } = findCalls()!;
+	const { addressOf, mmap } = findSystemCalls()!;
 	const first = addressOf(memory);
 	const at = alignedLike(from, first);
 	if (mmap(at, byteLength, READ_AND_WRITE, PRIVATE_WITHOUT_RESERVE | FIXED, file, from) !== at) return undefined;
@@ -52,7 +52,7 @@ export interface WritableView extends SharedView {
 export function mapForWriting(file: number, from: number, byteLength: number): WritableView | undefined {
 	const view = mapAsShared(file, from, byteLength);
 	if (view === undefined) return undefined;
-	const { addressOf, mmap } = findCalls()!;
+	const { addressOf, mmap } = findSystemCalls()!;
 	const remap = (flags: number): boolean =>
 		mmap(addressOf(view.memory) + view.start, byteLength, READ_AND_WRITE, flags | FIXED, file, from) !== FAILED;
 	return remap(SHARED) ? { ...view, makePrivate: () => remap(PRIVATE_WITHOUT_RESERVE) } : undefined;
@@ -62,22 +62,22 @@ export function mapForWriting(file: number, from: number, byteLength: number): W
 export function useHugePages(file: number, before: number, byteLength: number): void {
 	const [start, end] = [roundDown(before), roundDown(byteLength)];
 	if (end <= start || byteLength < MIN_HUGE_PAGE_BYTES) return;
-	const { mmap, munmap, madvise } = findCalls()!;
+	const { mmap, munmap, madvise } = findSystemCalls()!;
 	// The kernel creates a huge page only where the file has a small one.
 	for (let at = start + HUGE_PAGE; at <= end; at += HUGE_PAGE) writeSync(file, "\0", at - 1);
 	const at = mmap(findFreeAddress(start, end - start), end - start, READ_AND_WRITE, SHARED, file, start);
 	if (at === FAILED) return;
-	madvise(at, end - start, MAKE_HUGE_NOW);
+	madvise(at, end - start, MADV_COLLAPSE);
 	munmap(at, end - start);
 }
 
 /** For memory that nobody has written to yet. It does nothing without `koffi`. */
 export function askForHugePages(memory: SharedArrayBuffer): void {
-	const calls = memory.byteLength < MIN_HUGE_PAGE_BYTES ? undefined : findCalls();
+	const calls = memory.byteLength < MIN_HUGE_PAGE_BYTES ? undefined : findSystemCalls();
 	if (calls === undefined) return;
 	const start = calls.addressOf(memory);
 	const first = alignedLike(0, start);
-	calls.madvise(first, roundDown(start + memory.byteLength) - first, MAKE_HUGE_WHEN_USED);
+	calls.madvise(first, roundDown(start + memory.byteLength) - first, MADV_HUGEPAGE);
 }
 
 const HUGE_PAGE = 2 * 1024 * 1024;
@@ -87,8 +87,6 @@ const WEBASSEMBLY_PAGE = 65_536;
 const [NO_ACCESS, READ_AND_WRITE] = [0, 3];
 const [SHARED, PRIVATE_WITHOUT_RESERVE, FIXED, WITHOUT_FILE] = [0x1, 0x4002, 0x10, 0x20];
 const FAILED = -1;
-/** Commands for `madvise`. The second one needs Linux 6.1. */
-const [MAKE_HUGE_WHEN_USED, MAKE_HUGE_NOW] = [14, 25];
 
 /** V8 takes up to 10 GiB of address space for each WebAssembly memory, and the program needs some too. */
 const MAX_SHARED_VIEWS = 1024;
@@ -115,7 +113,7 @@ function reserveShared(byteLength: number): SharedArrayBuffer | undefined {
 /** Returns a free address for the bytes from `from` on (H2), or 0. If another thread takes it first, the kernel chooses another one. */
 function findFreeAddress(from: number, byteLength: number): number {
 	if (byteLength < HUGE_PAGE) return 0;
-	const { mmap, munmap } = findCalls()!;
+	const { mmap, munmap } = findSystemCalls()!;
 	const free = mmap(0, byteLength + HUGE_PAGE, NO_ACCESS, PRIVATE_WITHOUT_RESERVE | WITHOUT_FILE, -1, 0);
 	if (free === FAILED) return 0;
 	munmap(free, byteLength + HUGE_PAGE);
@@ -127,21 +125,3 @@ const roundDown = (position: number): number => position - (position % HUGE_PAGE
 /** The first address from `least` on that has the same offset in a huge page as `position`. */
 const alignedLike = (position: number, least: number): number =>
 	least + ((((position - least) % HUGE_PAGE) + HUGE_PAGE) % HUGE_PAGE);
-
-interface Calls {
-	addressOf(memory: SharedArrayBuffer): number;
-	mmap(at: number, byteLength: number, access: number, flags: number, file: number, from: number): number;
-	munmap(at: number, byteLength: number): number;
-	madvise(at: number, byteLength: number, command: number): number;
-}
-
-const findCalls = lazySystemCalls((system): Calls => {
-	// It copies nothing here, and returns its first argument.
-	const memmove = system.declare("intptr_t memmove(void *, intptr_t, size_t)");
-	return {
-		addressOf: (memory) => Number(memmove(new Uint8Array(memory, 0, 1), 0, 0)),
-		mmap: system.declare("intptr_t mmap(intptr_t, size_t, int, int, int, int64_t)"),
-		munmap: system.declare("int munmap(intptr_t, size_t)"),
-		madvise: system.declare("int madvise(intptr_t, size_t, int)"),
-	};
-});

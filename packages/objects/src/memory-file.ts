@@ -8,8 +8,8 @@
  * F3  these files take at most half of a process's file descriptors.
  */
 import { randomUUID } from "node:crypto";
-import { closeSync, constants, fstatSync, ftruncateSync, openSync, readlinkSync, readSync, writeSync } from "node:fs";
-import { lazySystemCalls, realClock, type Timer } from "@skein/kernel";
+import { closeSync, constants, fstatSync, ftruncateSync, openSync, readSync, writeSync } from "node:fs";
+import { descriptorPath, lazySystemCalls, openSharedFile, realClock, type Timer } from "@skein/kernel";
 import { mapAsShared, mapPrivately, type SharedView, useHugePages } from "./map-memory.js";
 
 /** How others of this machine find the memory. */
@@ -122,18 +122,13 @@ export class OpenMemoryFile {
 	/** Undefined if this process cannot open it, or if it does not exist any more. */
 	static open({ process: owner, file, id, byteLength }: MemoryFile): OpenMemoryFile | undefined {
 		if (findLibrary() === undefined) return undefined;
-		let opened: number | undefined;
-		try {
-			const path = `/proc/${Number(owner)}/fd/${Number(file)}`;
-			if (!readlinkSync(path).startsWith(`/memfd:${NAME} `)) return undefined;
-			opened = openSync(path, constants.O_RDONLY);
-			if (hasId(opened, id, 0) && (owner === process.pid || opened < findLibrary()!.tooMany))
-				return new OpenMemoryFile({ process: process.pid, file: opened, id, byteLength });
-		} catch {
-			// The process has ended, or belongs to somebody else.
-		}
-		if (opened !== undefined) closeSync(opened);
-		return undefined;
+		const opened = openSharedFile(descriptorPath(owner, file), {
+			flags: constants.O_RDONLY,
+			name: `/memfd:${NAME} `,
+			accepts: (found) => hasId(found, id, 0) && (owner === process.pid || found < findLibrary()!.tooMany),
+		});
+		if (opened === undefined) return undefined;
+		return new OpenMemoryFile({ process: process.pid, file: opened, id, byteLength });
 	}
 
 	/** Returns the file with another size, in place of this object. Nobody else may know of it yet. */

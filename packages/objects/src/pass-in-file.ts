@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { type FileHandle, open, readlink, statfs, unlink } from "node:fs/promises";
-import { platform } from "@skein/kernel";
+import { descriptorPath, platform } from "@skein/kernel";
 import { readWhole, writeWhole } from "./byte-parts.js";
 
 const FOLDER = "/dev/shm";
@@ -66,7 +66,7 @@ export async function readFileOf(owner: Neighbour, { file: number, id }: PassedF
 	const check = async (path: string): Promise<void> => {
 		if ((await readlink(path)) !== `${pathOf(id)} (deleted)`) throw new Error(`${path} is not the object's file`);
 	};
-	const path = `/proc/${Number(owner.process)}/fd/${Number(number)}`;
+	const path = descriptorPath(owner.process, number);
 	await check(path);
 	const file = await open(path, "r");
 	try {

@@ -5,7 +5,14 @@
  * creator's descriptors, together with a pipe that wakes the creator's event loop.
  */
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, unlinkSync, writeSync } from "node:fs";
-import { lazySystemCalls } from "@skein/kernel";
+import {
+	descriptorPath,
+	findSystemCalls,
+	lazySystemCalls,
+	MADV_COLLAPSE,
+	MADV_HUGEPAGE,
+	openSharedFile,
+} from "@skein/kernel";
 
 /** How another process finds the file. */
 export interface MappedFile {
@@ -73,22 +80,23 @@ export function createMapping(bytes: number, form: LayoutVersion): OwnMapping | 
 export function openMapping({ process: owner, memory, bell, bytes, identity }: MappedFile): OtherMapping | undefined {
 	const library = findLibrary();
 	if (library === undefined) return undefined;
-	const pathOf = (file: number): string => `/proc/${Number(owner)}/fd/${Number(file)}`;
-	let file: number | undefined;
+	const accepts = (found: number): boolean => {
+		const { ino, size } = fstatSync(found);
+		return size === bytes && LAYOUT_VERSIONS.some((form) => identityOf(ino, form) === identity);
+	};
+	const file = openSharedFile(descriptorPath(owner, memory), { flags: constants.O_RDWR, accepts });
+	if (file === undefined) return undefined;
 	try {
-		file = openSync(pathOf(memory), "r+");
-		const { ino, size } = fstatSync(file);
-		const isKnown = size === bytes && LAYOUT_VERSIONS.some((form) => identityOf(ino, form) === identity);
-		const mapped = isKnown ? library.map(file, bytes) : undefined;
+		const mapped = library.map(file, bytes);
 		if (mapped === undefined) return undefined;
-		const ringing = openSync(pathOf(bell), constants.O_WRONLY | constants.O_NONBLOCK);
+		const ringing = openSync(descriptorPath(owner, bell), constants.O_WRONLY | constants.O_NONBLOCK);
 		unused.register(mapped.memory, ringing);
 		return { ...mapped, ring: () => ringOnce(ringing) };
 	} catch {
-		// In another container, or without permission, the channel goes over its socket.
+		// The channel goes over its socket.
 		return undefined;
 	} finally {
-		if (file !== undefined) closeSync(file);
+		closeSync(file);
 	}
 }
 
@@ -118,8 +126,6 @@ interface Mapped {
 interface Library {
 	/** Returns undefined if the file system has too little space. */
 	map(file: number, bytes: number): Mapped | undefined;
-	/** Requests 2 MB pages, also for memory that is already in use. The kernel may refuse. */
-	useHugePages(memory: Uint8Array): void;
 	/** Returns the read end and the write end. */
 	pipe(): readonly [number, number];
 }
@@ -131,15 +137,12 @@ const PIPE_FLAGS = 0o2004000;
 const FUTEX: Readonly<Partial<Record<NodeJS.Architecture, number>>> = { x64: 202, arm64: 98 };
 const [WAIT, WAKE] = [0, 1];
 const ALL = 2 ** 31 - 1;
-/** `madvise` flags: use huge pages from now on, and collapse existing pages into them. */
-const [HUGE, COLLAPSE] = [14, 25];
 /** 50 ms, as a `timespec`. A thread cannot be terminated during a futex wait, so it wakes up periodically. */
 const FUTEX_TIMEOUT = new BigInt64Array([0n, 50_000_000n]);
 
 const findLibrary = lazySystemCalls((system): Library | undefined => {
 	const futex = FUTEX[process.arch];
 	if (futex === undefined) return undefined;
-	const advise = system.declare("int madvise(void *, size_t, int)");
 	const allocate = system.declare("int posix_fallocate(int, int64_t, int64_t)");
 	const pipe2 = system.declare("int pipe2(void *, int)");
 	const call = system.declare("long syscall(long, uint64_t, int, int, void *, void *, int)");
@@ -158,9 +161,6 @@ const findLibrary = lazySystemCalls((system): Library | undefined => {
 				},
 			};
 		},
-		useHugePages(memory) {
-			for (const advice of [HUGE, COLLAPSE]) advise(memory, memory.length, advice);
-		},
 		pipe() {
 			const ends = new Int32Array(2);
 			if (pipe2(ends, PIPE_FLAGS) !== 0) throw new Error("the operating system could not create a pipe");
@@ -170,4 +170,8 @@ const findLibrary = lazySystemCalls((system): Library | undefined => {
 });
 
 /** Asks the kernel for huge pages. Nothing happens if it has none, or if `koffi` is not installed. */
-export const useHugePages = (memory: ArrayBufferLike): void => findLibrary()?.useHugePages(new Uint8Array(memory));
+export function useHugePages(memory: ArrayBufferLike): void {
+	const system = findSystemCalls();
+	for (const advice of [MADV_HUGEPAGE, MADV_COLLAPSE])
+		system?.madvise(system.addressOf(memory), memory.byteLength, advice);
+}
