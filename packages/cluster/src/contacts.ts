@@ -1,9 +1,9 @@
 /**
- * Dials nodes of which other nodes have told.
+ * Dials nodes learned through gossip.
  *
  * G2  If both nodes can be dialled, the later one dials. If there is no link after some time, the earlier one dials,
  *     too.
- * G3  The program is told once about each node that cannot be reached, however often other nodes tell of it.
+ * G3  The program is warned once about each node that cannot be reached, however often other nodes report it.
  */
 import type { Clock, Link, MemberNews, Random, Timer } from "@skein/kernel";
 import type { Fate } from "./cluster-table.js";
@@ -13,7 +13,7 @@ import { Seed } from "./seed.js";
 /** The milliseconds that a new node has to dial this one before this one dials it. */
 const DIAL_DELAY_MS = 1_000;
 const MAX_CONTACTS = 10_000;
-/** The maximum number of unreachable nodes of which the program is told. */
+/** The maximum number of unreachable nodes that the program is warned about. */
 const MAX_REPORTED_UNREACHABLE = 1_000;
 
 export interface ContactsOptions {
@@ -29,7 +29,7 @@ export interface ContactsOptions {
 	readonly onMet?: () => void;
 	/** The address at which others dial this node. The result is empty if it does not listen. */
 	readonly address?: () => string;
-	/** Whether an address that the peer has told can lead to the same node from here. Default: yes. */
+	/** Whether an address that the peer has reported can lead to the same node from here. Default: yes. */
 	readonly mayDial?: (address: string, peer: Member) => boolean;
 	readonly dial: (uri: string) => Promise<Link>;
 	readonly onLink: (link: Link) => void;
@@ -92,7 +92,7 @@ export class Contacts {
 		this.#contacts.set(member.address, contact);
 	}
 
-	/** Whether it makes sense to dial a node of which the peer has told. */
+	/** Whether it makes sense to dial a node that the peer has reported. */
 	mayDial(update: MemberNews, peer: Member): boolean {
 		const { mayDial = () => true, address = () => "" } = this.#options;
 		if (mayDial(update.address, peer)) return true;
@@ -106,10 +106,10 @@ export class Contacts {
 		return this.#meetings > 0;
 	}
 
-	/** @param told settles when the dialled peers have said which nodes they know */
-	async meetAll(told: Promise<void>): Promise<void> {
+	/** @param introduced settles when the dialled peers have said which nodes they know */
+	async meetAll(introduced: Promise<void>): Promise<void> {
 		this.#meetings += 1;
-		await told;
+		await introduced;
 		await this.tried();
 		this.#meetings -= 1;
 		if (this.#meetings === 0) this.#options.onMet?.();
@@ -151,7 +151,7 @@ export class Contacts {
  */
 const MAX_BACKOFF_MS = 600_000;
 const MAX_ATTEMPTS = 100;
-/** After this many attempts, which take about ten seconds, the program is told that the node cannot be reached. */
+/** After this many attempts, which take about ten seconds, the program is warned that the node cannot be reached. */
 const ATTEMPTS_BEFORE_REPORT = 8;
 /** Each call for the node resets the backoff and its count of failures. Frequent calls delay the report by at most this long. */
 const MAX_REPORT_DELAY_MS = 10_000;
@@ -169,7 +169,7 @@ interface ContactOptions {
 }
 
 /**
- * Dials a node of which other nodes have told. While the node cannot be reached, the backoff grows. If a link to it was
+ * Dials a node learned through gossip. While the node cannot be reached, the backoff grows. If a link to it was
  * lost, it is dialled again. This ends when the node closes its link on purpose, when it has another link, or when
  * another node answers at its address.
  */

@@ -98,7 +98,7 @@ class GossipMembership implements Membership {
 			links: this.#links,
 			roster: this.#gossip.roster,
 			onUpdate: (kind, member) => {
-				this.#tell(kind, member);
+				this.#emitEvent(kind, member);
 				this.#view = undefined;
 			},
 			onGone: (member, kind) => this.#forget(member, kind),
@@ -117,7 +117,7 @@ class GossipMembership implements Membership {
 			onLink: (link) => {
 				onLink(link);
 				const member = this.#table.findInstance(link.peer.instance);
-				if (member !== undefined) this.#tell("met", member);
+				if (member !== undefined) this.#emitEvent("met", member);
 			},
 			onAttempt: () => options.onChange(),
 			onRefused,
@@ -189,7 +189,7 @@ class GossipMembership implements Membership {
 			return;
 		}
 		peer.hear(message);
-		if (message.kind === "description") this.#tell("changed", peer);
+		if (message.kind === "description") this.#emitEvent("changed", peer);
 		this.#options.onChange(peer);
 	}
 
@@ -199,7 +199,7 @@ class GossipMembership implements Membership {
 	}
 
 	busy(peer: Member, busy: boolean): void {
-		if (peer.busy !== busy) this.#tell(busy ? "suspected" : "changed", peer);
+		if (peer.busy !== busy) this.#emitEvent(busy ? "suspected" : "changed", peer);
 		peer.busy = busy;
 		this.#options.onChange(peer);
 	}
@@ -232,8 +232,8 @@ class GossipMembership implements Membership {
 		this.#known.met(peer);
 		this.#options.onLink(link, peer);
 		this.#gossip.sendInitialState(link, peer);
-		if (known === undefined) this.#tell("joined", peer);
-		else if (wasSilent && !peer.busy) this.#tell("changed", peer);
+		if (known === undefined) this.#emitEvent("joined", peer);
+		else if (wasSilent && !peer.busy) this.#emitEvent("changed", peer);
 		this.#changed();
 	}
 
@@ -270,11 +270,11 @@ class GossipMembership implements Membership {
 		if (this.#table.findInstance(gone.instance) !== gone) return;
 		this.#table.remove(gone);
 		this.#known.gone(gone, kind);
-		this.#tell(kind, gone);
+		this.#emitEvent(kind, gone);
 		this.#view = undefined;
 	}
 
-	#tell(kind: ClusterEvent["kind"], member: Member): void {
+	#emitEvent(kind: ClusterEvent["kind"], member: Member): void {
 		this.#options.onEvent?.({ kind, node: member.name }, member);
 	}
 

@@ -4,7 +4,7 @@
  *
  * X1  A node asks one of its peers about twice a minute, however many nodes there are, and sends only a number.
  * X2  If that peer knows something else, each of the two tells the other all that it knows.
- * X3  Some differences stay, such as a node that only one of the two can dial. They are not told again over the same
+ * X3  Some differences stay, such as a node that only one of the two can dial. They are not sent again over the same
  *     link.
  */
 import { type Clock, hashText, type Link, type MemberNews, type Random, type Timer } from "@skein/kernel";
@@ -25,8 +25,8 @@ interface ExchangeOptions {
 
 export class Exchange {
 	readonly #options: ExchangeOptions;
-	/** The numbers of both sides when this node last told all that it knows. */
-	readonly #told = new WeakMap<Link, string>();
+	/** The numbers of both sides when this node last sent all that it knows. */
+	readonly #lastSent = new WeakMap<Link, string>();
 	#timer: Timer | undefined;
 
 	constructor(options: ExchangeOptions) {
@@ -46,8 +46,8 @@ export class Exchange {
 	receive(link: Link, digest: number, isRequest: boolean): void {
 		const own = this.#digest();
 		const both = `${own} ${digest}`;
-		if (own === digest || this.#told.get(link) === both) return;
-		this.#told.set(link, both);
+		if (own === digest || this.#lastSent.get(link) === both) return;
+		this.#lastSent.set(link, both);
 		this.#options.tellAll(link, isRequest ? own : undefined);
 	}
 

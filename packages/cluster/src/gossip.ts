@@ -2,11 +2,11 @@
  * Makes nodes known to each other. Each node tells its peers which nodes it knows, and what has changed about them. So
  * one address is enough to find all nodes. The roster decides what is new, and which nodes live.
  *
- * G1  A node with a new link is first told about all other nodes. Later updates are collected and sent in rounds. What a node
+ * G1  A node with a new link first receives the list of all other nodes. Later updates are collected and sent in rounds. What a node
  *     has missed all the same it gets by an `Exchange`.
  * G4  A program that nobody can dial tells no node about others. It may call nodes of two clusters, and these must stay
  *     separate.
- * G5  Nodes older than 0.2.0 are told only about nodes that live, because they want a link to each node that they
+ * G5  Nodes older than 0.2.0 receive only live nodes, because they want a link to each node that they
  *     know.
  */
 import { type Clock, type Link, MAX_MEMBERS, MAX_NAME, type MemberNews, type Random, type Timer } from "@skein/kernel";
@@ -35,7 +35,7 @@ export interface GossipOptions {
 	/** This is called when something about a node has changed. */
 	readonly onUpdate: (update: MemberNews) => void;
 	/**
-	 * This is called when others have told of a node that lives and has no link. `isAtOnce` is true if that node will not
+	 * This is called when others have reported a live node that has no link. `isAtOnce` is true if that node will not
 	 * dial.
 	 */
 	readonly onDiscovered: (update: MemberNews, isAtOnce: boolean) => void;
@@ -52,7 +52,7 @@ export class Gossip {
 	readonly #options: GossipOptions;
 	readonly #exchange: Exchange;
 	readonly #lostLinks = new LostLinks();
-	/** The peers that this node has dialled, and that have not yet told which nodes they know. */
+	/** The peers that this node has dialled, and that have not yet reported which nodes they know. */
 	readonly #expected = new Map<Member, { readonly come: Promise<void>; readonly resolve: () => void }>();
 	/** The updates for the next round, by instance. */
 	#fresh = new Map<string, { readonly update: MemberNews; readonly by: Member | undefined }>();
@@ -67,7 +67,7 @@ export class Gossip {
 		this.#options = options;
 		this.roster = new Roster(options.instance ?? "", (update) => this.#noteUpdate(update));
 		const living = (): readonly MemberNews[] => this.roster.living();
-		const tellAll = (link: Link, digest?: number): void => this.#tell(link, living(), true, digest);
+		const tellAll = (link: Link, digest?: number): void => this.#sendUpdates(link, living(), true, digest);
 		this.#exchange = new Exchange({ ...options, living, tellAll });
 	}
 
@@ -90,7 +90,7 @@ export class Gossip {
 		if (hello.tellsMembers !== true || this.isProgram) return;
 		this.#introduce();
 		const others = this.roster.living().filter(({ instance }) => instance !== hello.instance);
-		this.#tell(link, others, true);
+		this.#sendUpdates(link, others, true);
 	}
 
 	/** This is called when the last link of a peer has ended. With an error, the peer was lost. */
@@ -113,14 +113,14 @@ export class Gossip {
 		const isAtOnce = this.#expected.has(peer) || address() === "";
 		const answers: MemberNews[] = [];
 		const living: string[] = [];
-		for (const told of members) {
-			if (told.instance !== instance && told.address === address()) continue;
-			const linked = findPeer(told.instance);
-			if (told.instance !== instance && linked === undefined && !mayDial(told, peer)) continue;
-			const answer = this.#learn(told, peer);
+		for (const reported of members) {
+			if (reported.instance !== instance && reported.address === address()) continue;
+			const linked = findPeer(reported.instance);
+			if (reported.instance !== instance && linked === undefined && !mayDial(reported, peer)) continue;
+			const answer = this.#learn(reported, peer);
 			if (answer !== undefined) answers.push(answer);
 			if (linked !== undefined) this.#vouchFor(linked);
-			else living.push(told.instance);
+			else living.push(reported.instance);
 		}
 		// This comes last, because whether a link to a node is wanted depends on the number of nodes.
 		for (const one of living) {
@@ -129,7 +129,7 @@ export class Gossip {
 		}
 		const { link } = peer.connection;
 		if (peer.dialsLate && link !== undefined && !this.isProgram) {
-			if (answers.length > 0) this.#tell(link, answers);
+			if (answers.length > 0) this.#sendUpdates(link, answers);
 			if (digest !== undefined) this.#exchange.receive(link, digest, members.length === 0);
 		}
 		// A full message is followed by a further one.
@@ -160,7 +160,7 @@ export class Gossip {
 		this.#soon();
 	}
 
-	/** Resolves when all peers that this node has dialled have told which nodes they know. */
+	/** Resolves when all peers that this node has dialled have reported which nodes they know. */
 	async met(): Promise<void> {
 		await Promise.all([...this.#expected.values()].map(({ come }) => come));
 	}
@@ -207,9 +207,9 @@ export class Gossip {
 		this.#expected.delete(peer);
 	}
 
-	#learn(told: MemberNews, by?: Member): MemberNews | undefined {
+	#learn(reported: MemberNews, by?: Member): MemberNews | undefined {
 		this.#speaker = by;
-		const answer = this.roster.learn(told, this.#options.clock.now());
+		const answer = this.roster.learn(reported, this.#options.clock.now());
 		this.#speaker = undefined;
 		return answer;
 	}
@@ -223,14 +223,14 @@ export class Gossip {
 
 	#noteUpdate(update: MemberNews): void {
 		const isOwn = update.instance === this.#options.instance;
-		// What this node says of itself is an answer, also for the peer that has told it of a suspicion.
+		// What this node says of itself is an answer, also for the peer that has reported a suspicion.
 		this.#fresh.set(update.instance, { update, by: isOwn ? undefined : this.#speaker });
 		if (!isOwn) this.#options.onUpdate(update);
 		this.#soon();
 	}
 
 	#soon(): void {
-		// With only two nodes, nobody needs gossip. A new node is told about all others anyway.
+		// With only two nodes, nobody needs gossip. A new node learns of all others anyway.
 		if (this.#isClosed || this.roster.size + this.#options.peers().length < 3) this.#fresh.clear();
 		else {
 			this.#round ??= this.#options.clock.schedule(GOSSIP_INTERVAL_MS, () => this.#spread());
@@ -272,7 +272,7 @@ export class Gossip {
 				({ update, by }) => by?.instance !== instance && (update.instance !== instance || update.status === "suspect"),
 			);
 			if (wanted.length > 0)
-				this.#tell(
+				this.#sendUpdates(
 					link,
 					wanted.map(({ update }) => update),
 				);
@@ -280,8 +280,8 @@ export class Gossip {
 		this.#options.onRound();
 	}
 
-	/** A peer older than 0.2.0 is told only about nodes that live. It knows this node from its hello. */
-	#tell(link: Link, updates: readonly MemberNews[], isInitial = false, digest?: number): void {
+	/** A peer older than 0.2.0 receives only live nodes. It knows this node from its hello. */
+	#sendUpdates(link: Link, updates: readonly MemberNews[], isInitial = false, digest?: number): void {
 		if (link.peer.dialsLate === true) tell(link, updates, isInitial, digest);
 		else {
 			const living = updates.filter(
@@ -313,13 +313,13 @@ export class Gossip {
  * if there are no updates.
  */
 function tell(link: Link, updates: readonly MemberNews[], isInitial: boolean, digest?: number): void {
-	const room = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;
+	const maxLength = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;
 	let members: MemberNews[] = [];
 	let length = 0;
 	for (const one of updates) {
 		const more = lengthOf(one);
-		if (one.address.length > MAX_NAME || more > room) continue;
-		if (members.length === MAX_MEMBERS || length + more > room) {
+		if (one.address.length > MAX_NAME || more > maxLength) continue;
+		if (members.length === MAX_MEMBERS || length + more > maxLength) {
 			link.control({ kind: "members", members });
 			members = [];
 			length = 0;

@@ -22,9 +22,9 @@ export class GroupLedger {
 		this.#forgetIfEmpty(entry);
 	}
 
-	receive(told: readonly CallGroup[]): void {
+	receive(reported: readonly CallGroup[]): void {
 		for (const entry of this.#entries.values()) entry.others = 0;
-		for (const group of told) {
+		for (const group of reported) {
 			const entry = this.#entry(group);
 			entry.others = Math.max(0, group.count - entry.own);
 		}
@@ -60,8 +60,14 @@ export class GroupLedger {
 
 /** A property with its default value gives the same key as an absent one. */
 function keyOf({ function: id, labels, tenant, priority, preemptible, amounts, gpus, avoids }: CallGroup): string {
-	const told = [id, sorted(labels), tenant || undefined, priority || undefined, avoids?.length ? avoids : undefined];
-	return JSON.stringify(preemptible === true ? [...told, sorted(amounts), gpus] : told);
+	const keyParts = [
+		id,
+		sorted(labels),
+		tenant || undefined,
+		priority || undefined,
+		avoids?.length ? avoids : undefined,
+	];
+	return JSON.stringify(preemptible === true ? [...keyParts, sorted(amounts), gpus] : keyParts);
 }
 
 function sorted(record: Readonly<Record<string, unknown>> | undefined): [string, unknown][] | undefined {

@@ -65,7 +65,7 @@ export class LinksWanted {
 			const isMissing = update.instance !== instance && !linked.has(update.instance);
 			if (isMissing && this.wants(update) && !contacts.has(update)) contacts.meet(update, true);
 		}
-		if (areMany) this.#timer ??= this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#look());
+		if (areMany) this.#timer ??= this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#reconcile());
 	}
 
 	dialled(link: Link, peer: Member): void {
@@ -86,7 +86,7 @@ export class LinksWanted {
 		return this.#neighbours;
 	}
 
-	#look(): void {
+	#reconcile(): void {
 		this.#timer = undefined;
 		if (!this.areMany) return;
 		for (const [link, one] of this.#dialled) {
@@ -96,7 +96,7 @@ export class LinksWanted {
 			if (isUnused && one.peer.dialsLate && !this.#near().has(one.peer.instance))
 				this.#options.onUnused(link, one.peer);
 		}
-		this.#timer = this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#look());
+		this.#timer = this.#options.clock.schedule(IDLE_CHECK_INTERVAL_MS, () => this.#reconcile());
 	}
 }
 

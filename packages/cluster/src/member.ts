@@ -23,7 +23,7 @@ import {
 } from "@skein/kernel";
 import { GroupLedger } from "./group-ledger.js";
 
-/** What a call holds on a node until it is answered, and what other nodes are told about it. */
+/** What a call holds on a node until it is answered, and what other nodes learn about it. */
 export interface Booking {
 	readonly amounts?: ResourceAmounts | undefined;
 	/** The indexes of the chosen devices. */

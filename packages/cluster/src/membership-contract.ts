@@ -67,7 +67,7 @@ export interface Membership {
 	/** The seeds that have no link now, and the networks if there is no link at all, each with the reason. */
 	missing(): readonly { readonly uri: string; readonly error: unknown }[];
 	/**
-	 * Whether there is a node of which a dialled peer has told, or will tell, and which was not tried yet. `onChange` is called
+	 * Whether there is a node that a dialled peer has reported, or will report, and which was not tried yet. `onChange` is called
 	 * when this is over.
 	 */
 	readonly isMeeting: boolean;

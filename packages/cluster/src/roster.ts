@@ -93,7 +93,7 @@ export class Roster {
 		if (update !== undefined) this.learn({ ...update, status: "suspect", from: this.#instance }, now);
 	}
 
-	/** Applies an update from another node. If this node knows better, it returns what the sender must be told. */
+	/** Applies an update from another node. If this node knows better, it returns the correction for the sender. */
 	learn(received: MemberNews, now: number): MemberNews | undefined {
 		if (received.instance === this.#instance) {
 			this.#contradict(received, now);

@@ -282,7 +282,7 @@ function restarted(before: RunHead, entry: RegisteredFunction | string): RunHead
 const isUnknownSection = (error: unknown): boolean =>
 	isSkeinError(error, "SKEIN_LINK_FRAME") && error.message.includes("is mandatory");
 
-/** A node that stops or makes room has ended the attempt. */
+/** A node that stops or frees capacity has ended the attempt. */
 const wasEvicted = (failure: unknown): boolean =>
 	isSkeinError(failure, "SKEIN_TASK_LOST") && isSkeinError(failure.cause, "SKEIN_TASK_EVICTED");
 

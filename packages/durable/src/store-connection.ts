@@ -76,7 +76,7 @@ export class StoreConnection implements StoreAccess {
 					reject(isFinal ? error : unreachable(error));
 					return;
 				}
-				if (clock.now() - since > SILENCE) this.#tell(error);
+				if (clock.now() - since > SILENCE) this.#report(error);
 				void wait(clock, reconnectBackoff(failures++, MAX_DELAY_MS, random)).then(send);
 			};
 			const send = (): void => {
@@ -130,7 +130,7 @@ export class StoreConnection implements StoreAccess {
 	}
 
 	/** Reports each outage once, however many requests wait for its end. */
-	#tell(error: unknown): void {
+	#report(error: unknown): void {
 		const { message, code } = unreachable(error);
 		this.#outage = message;
 		if (this.#hasWarned) return;

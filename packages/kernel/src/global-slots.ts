@@ -41,7 +41,7 @@ interface Flags {
 	"skein.blocking-task": () => unknown;
 	/** A function was found by its name, so worker threads need the loader. */
 	"skein.found-names": true;
-	/** What `skein run` has told this process alone. */
+	/** What `skein run` has passed to this process alone. */
 	"skein.orders": string;
 	/** Tasks run in the calling thread, for tests and debuggers. */
 	"skein.ownThread": true;

@@ -30,7 +30,7 @@ export interface MeshView {
 const MAX_REMEMBERED_NEIGHBOURS = 50;
 
 export class MeshNode {
-	readonly #room: number;
+	readonly #capacity: number;
 	readonly #given = new BoundedMap<string, number>(MAX_REMEMBERED_NEIGHBOURS);
 	#energy = 0;
 	#done = 0;
@@ -41,16 +41,16 @@ export class MeshNode {
 	readonly #onWait: () => void;
 
 	/**
-	 * @param room how many pieces may be in flight on its threads; with 0 it only gives work away
+	 * @param capacity how many pieces may be in flight on its threads; with 0 it only gives work away
 	 * @param onWait called when pieces wait, and none did before
 	 */
-	constructor(room: number, onWait = (): void => undefined) {
-		this.#room = room;
+	constructor(capacity: number, onWait = (): void => undefined) {
+		this.#capacity = capacity;
 		this.#onWait = onWait;
 	}
 
 	get hasThreads(): boolean {
-		return this.#room > 0;
+		return this.#capacity > 0;
 	}
 
 	/** How many pieces of all jobs are here and not done. */
@@ -88,7 +88,7 @@ export class MeshNode {
 
 	/** Whether a piece could begin on a thread of this node. */
 	get hasCapacity(): boolean {
-		return this.#running < this.#room;
+		return this.#running < this.#capacity;
 	}
 
 	/** The batches that have pieces which wait, the oldest first. */

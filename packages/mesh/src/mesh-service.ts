@@ -50,8 +50,8 @@ export class MeshService implements NodeService {
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
 		this.#settledAt = realClock.now() + SETTLING;
-		const room = (runtime.nodes()[0]?.threads ?? 0) * PIECES_PER_THREAD;
-		this.node = new MeshNode(room, () => this.#flow.start(this.node));
+		const capacity = (runtime.nodes()[0]?.threads ?? 0) * PIECES_PER_THREAD;
+		this.node = new MeshNode(capacity, () => this.#flow.start(this.node));
 	}
 
 	/** How many pieces this node has not done. The result is undefined if it takes none. */

@@ -39,7 +39,7 @@ export class Neighbours {
 	get names(): readonly string[] {
 		const now = this.#clock.now();
 		const isFull = this.#chosen.length + this.#known.length === MAX_NEIGHBOURS + KNOWN;
-		if (now >= (isFull ? this.#reviewAt : this.#lookAt)) this.#look(now);
+		if (now >= (isFull ? this.#reviewAt : this.#lookAt)) this.#refresh(now);
 		while (this.#chosen.length < MAX_NEIGHBOURS && this.#known.length > 0) this.#chosen.push(this.#known.pop()!);
 		return this.#chosen;
 	}
@@ -55,7 +55,7 @@ export class Neighbours {
 		this.#times.delete(name);
 	}
 
-	#look(now: number): void {
+	#refresh(now: number): void {
 		const isDue = now >= this.#reviewAt;
 		this.#lookAt = now + SCAN_INTERVAL_MS;
 		const [, ...others] = this.#nodes();

@@ -167,14 +167,14 @@ interface Kept {
  */
 export class KnownData {
 	readonly #clock: Clock;
-	readonly #most: number;
+	readonly #maxSize: number;
 	readonly #values = new Map<string, Kept>();
 	#size = 0;
 	#timer: Timer | undefined;
 
 	constructor(clock: Clock, most = MAX_CACHE_BYTES) {
 		this.#clock = clock;
-		this.#most = most;
+		this.#maxSize = most;
 	}
 
 	/** How many bytes the values have together. */
@@ -184,13 +184,13 @@ export class KnownData {
 
 	/** @param energy how many more times the piece with this value may be passed on */
 	keep(name: string, bytes: Uint8Array, energy: number): void {
-		if (this.find(name) !== undefined || bytes.length > this.#most) return;
+		if (this.find(name) !== undefined || bytes.length > this.#maxSize) return;
 		// What arrives may be a part of a larger message, which would stay in memory with it.
 		const own = bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 		const stay = RETENTION_MS * (1 + Math.min(energy, MAX_STEPS));
 		this.#values.set(name, { bytes: own, stay, until: this.#clock.now() + stay });
 		this.#size += bytes.length;
-		if (this.#size > this.#most) this.#makeRoom();
+		if (this.#size > this.#maxSize) this.#evict();
 		this.#timer ??= this.#clock.schedule(RETENTION_MS, () => this.#dropOld());
 	}
 
@@ -212,10 +212,10 @@ export class KnownData {
 	}
 
 	/** Drops the values whose time ends first. A part of the capacity stays free, so that this is seldom needed. */
-	#makeRoom(): void {
+	#evict(): void {
 		const byEnd = [...this.#values].sort(([, one], [, other]) => one.until - other.until);
 		for (const [name] of byEnd) {
-			if (this.#size <= 0.75 * this.#most) return;
+			if (this.#size <= 0.75 * this.#maxSize) return;
 			this.#drop(name);
 		}
 	}

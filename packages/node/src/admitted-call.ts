@@ -187,9 +187,9 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		if (this.answered) return;
 		this.answered = true;
 		if (!this.#hasTimedOut) {
-			const told = this.#verdict === undefined ? frame : judge(this.#verdict, frame);
-			setFrameCall(told.view, told.start, this.call);
-			this.sink.reply(told);
+			const outgoing = this.#verdict === undefined ? frame : judge(this.#verdict, frame);
+			setFrameCall(outgoing.view, outgoing.start, this.call);
+			this.sink.reply(outgoing);
 		}
 		this.owner?.finished(this);
 	}

@@ -35,7 +35,7 @@ export class CallTally {
 	}
 
 	add(target: number, claim: CallClaim | undefined): void {
-		if (claim !== undefined && affectsPlacement(claim)) this.#addTold(target, claim);
+		if (claim !== undefined && affectsPlacement(claim)) this.#addToGroup(target, claim);
 		else this.#plain[target] = (this.#plain[target] ?? 0) + 1;
 	}
 
@@ -55,18 +55,18 @@ export class CallTally {
 
 	/** Returns a new list. */
 	groups(): readonly CallGroup[] {
-		const told: CallGroup[] = [...this.#groups.values()].map(({ group, count }) => ({ ...group, count }));
+		const reported: CallGroup[] = [...this.#groups.values()].map(({ group, count }) => ({ ...group, count }));
 		for (let target = 0; target < this.#plain.length; target += 1) {
 			const count = this.#plain[target] ?? 0;
 			const id = count > 0 ? this.#functionOf(target) : undefined;
-			if (id !== undefined) told.push({ function: id, count });
+			if (id !== undefined) reported.push({ function: id, count });
 		}
-		let bytes = this.#groupBytes + GROUP_OVERHEAD_BYTES * told.length;
-		for (let i = this.#groups.size; i < told.length; i += 1) bytes += told[i]!.function!.length;
-		return told.length <= MAX_GROUPS && bytes <= MAX_REPORT_BYTES ? told : cut(told);
+		let bytes = this.#groupBytes + GROUP_OVERHEAD_BYTES * reported.length;
+		for (let i = this.#groups.size; i < reported.length; i += 1) bytes += reported[i]!.function!.length;
+		return reported.length <= MAX_GROUPS && bytes <= MAX_REPORT_BYTES ? reported : cut(reported);
 	}
 
-	#addTold(target: number, claim: CallClaim): void {
+	#addToGroup(target: number, claim: CallClaim): void {
 		const key = keyOf(target, claim);
 		const known = this.#groups.get(key);
 		if (known !== undefined) known.count += 1;

@@ -80,7 +80,7 @@ export class KeptOutput implements ProcessOutput {
 		this.#goOn();
 	}
 
-	/** Resolves when there is room for more. */
+	/** Resolves when there is buffer space for more. */
 	async add(bytes: Uint8Array): Promise<void> {
 		const piece = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 		const reader = this.#readers.shift();

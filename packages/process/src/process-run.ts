@@ -72,7 +72,7 @@ export interface ProcessLimits {
 	readonly processes: "all" | "group";
 }
 
-/** A node is told this about a program. */
+/** The description of a program that a node receives. */
 export interface ProgramOrder {
 	/** Chosen by the caller, who later uses it to name the program. */
 	readonly id: string;

@@ -38,19 +38,19 @@ drop() {
 	done
 }
 groups=" "
-rooms=" "
+cgroups=" "
 while read -r word what; do
 	case $word in
 		start) groups="$groups$what " ;;
 		end) groups="\${groups%% $what *} \${groups#* $what }" ;;
 		sweep) sweep "$1/$what" ;;
-		room) rooms="$rooms$what " ;;
-		drop) rooms="\${rooms%% $what *} \${rooms#* $what }"; drop "$what" ;;
+		cgroup) cgroups="$cgroups$what " ;;
+		drop) cgroups="\${cgroups%% $what *} \${cgroups#* $what }"; drop "$what" ;;
 	esac
 done
 for group in $groups; do kill -KILL "-$group"; done
 sweep "$1/"
-for room in $rooms; do drop "$room"; done
+for cgroup in $cgroups; do drop "$cgroup"; done
 `;
 
 export class Reaper {
@@ -65,32 +65,32 @@ export class Reaper {
 	open(id: string): string {
 		if (this.#shell === undefined && !platform.isWindows) {
 			this.#shell = this.#start();
-			for (const [group, rooms] of this.#groups) this.#tell(group, rooms);
+			for (const [group, cgroups] of this.#groups) this.#register(group, cgroups);
 		}
 		return `${this.#node}/${id}`;
 	}
 
 	/**
 	 * @param group the process group, by the id of its leading program
-	 * @param rooms the directories of its control groups
+	 * @param cgroups the directories of its control groups
 	 */
-	add(group: number, rooms: readonly string[]): void {
-		this.#groups.set(group, rooms);
-		this.#tell(group, rooms);
+	add(group: number, cgroups: readonly string[]): void {
+		this.#groups.set(group, cgroups);
+		this.#register(group, cgroups);
 	}
 
 	/**
 	 * This is called when the program and its group have ended. Processes that are left in its control groups are killed.
 	 */
 	remove(group: number): void {
-		for (const room of this.#groups.get(group) ?? []) this.#say(`drop ${room}`);
+		for (const cgroup of this.#groups.get(group) ?? []) this.#send(`drop ${cgroup}`);
 		this.#groups.delete(group);
-		this.#say(`end ${group}`);
+		this.#send(`end ${group}`);
 	}
 
 	/** Kills every process that the program has started, wherever it is. */
 	sweep(id: string): void {
-		if (platform.isLinux) this.#say(`sweep ${id}`);
+		if (platform.isLinux) this.#send(`sweep ${id}`);
 	}
 
 	async close(): Promise<void> {
@@ -101,12 +101,12 @@ export class Reaper {
 		await gone;
 	}
 
-	#tell(group: number, rooms: readonly string[]): void {
-		this.#say(`start ${group}`);
-		for (const room of rooms) this.#say(`room ${room}`);
+	#register(group: number, cgroups: readonly string[]): void {
+		this.#send(`start ${group}`);
+		for (const cgroup of cgroups) this.#send(`cgroup ${cgroup}`);
 	}
 
-	#say(line: string): void {
+	#send(line: string): void {
 		this.#shell?.stdin?.write(`${line}\n`);
 	}
 

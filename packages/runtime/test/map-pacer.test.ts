@@ -15,7 +15,7 @@ const sizesOf = (pacer: MapPacer, itemMs: number, chunks: number): number[] =>
 /** How many calls of one item it allows in flight. */
 function windowOf(pacer: MapPacer, areWaiting = false): number {
 	let calls = 0;
-	while (pacer.room({ calls, waiting: areWaiting ? calls : 0, items: calls }) > 0) calls += 1;
+	while (pacer.freeCapacity({ calls, waiting: areWaiting ? calls : 0, items: calls }) > 0) calls += 1;
 	return calls;
 }
 
@@ -36,7 +36,7 @@ it("starts the last items a few at a time if items wait, because they may comput
 	pacer.usedThread(0.01);
 	const unstarted = (left: number): number => {
 		let count = 0;
-		while (pacer.room({ calls: 500 + count, waiting: 500, items: 500 + count }, left) > 0) count += 1;
+		while (pacer.freeCapacity({ calls: 500 + count, waiting: 500, items: 500 + count }, left) > 0) count += 1;
 		return count;
 	};
 	expect([10_000, 320, 20].map(unstarted)).toEqual([128, 20, 4]);
@@ -57,7 +57,7 @@ it("returns to the size that could share a call after one slow chunk", () => {
 
 it("sends few chunks of an array while they are much too small", () => {
 	const pacer = pacerOf();
-	const allowsFifth = (left?: number): boolean => pacer.room({ calls: 4, waiting: 0, items: 4 }, left) > 0;
+	const allowsFifth = (left?: number): boolean => pacer.freeCapacity({ calls: 4, waiting: 0, items: 4 }, left) > 0;
 	sizesOf(pacer, 0.001, 2);
 	expect([allowsFifth(50_000), allowsFifth()]).toEqual([false, true]);
 	sizesOf(pacer, 0.001, 2);

@@ -43,8 +43,8 @@ export function deviceAt(node: NodeView, position: number): GpuDevice {
  * are given out first. The node's resource ledger corrects this guess.
  */
 export function freeShare(node: NodeView, position: number): number {
-	const told = node.gpuFree;
-	if (told !== undefined) return told[position] ?? 0;
+	const reported = node.gpuFree;
+	if (reported !== undefined) return reported[position] ?? 0;
 	const held = deviceCount(node) - amountOf(node.free, "gpu") - position;
 	return held <= 0 ? 1 : Math.max(0, 1 - held);
 }

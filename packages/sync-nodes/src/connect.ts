@@ -12,15 +12,15 @@ export async function giveFrom(source: Source, to: AddressedSpawns, id: string):
 	const gate = new Gate();
 	const call = to.spawnFn(giveValues, id, gate.let(source));
 	const { progress } = call;
-	const follow = (told: unknown): void => {
-		gate.set(told as Permission);
+	const follow = (permission: unknown): void => {
+		gate.set(permission as Permission);
 		if (gate.isClosed) source.close();
 	};
 	follow(await firstOf(call, progress));
 	// If the pipe is lost, nobody wants more values.
 	call.then(undefined, () => undefined);
 	void (async () => {
-		for await (const told of progress) follow(told);
+		for await (const permission of progress) follow(permission);
 		follow({ allowed: 0, isClosed: true });
 	})();
 }
@@ -29,12 +29,12 @@ export async function giveFrom(source: Source, to: AddressedSpawns, id: string):
 export async function takeInto(sink: Sink, from: AddressedSpawns, id: string): Promise<void> {
 	const here = pipesHere.get(id);
 	if (here !== undefined) return here.takeInto(sink);
-	const [room, told] = watch(sink.window);
-	const stream = from.spawnStream(takeValues, id, asStream(told));
+	const [credit, creditUpdates] = watch(sink.window);
+	const stream = from.spawnStream(takeValues, id, asStream(creditUpdates));
 	const { progress } = stream;
 	await firstOf(stream.outcome(), progress);
-	void sink.closed.then(() => room.close());
-	void pour(stream, sink, (total) => room.sendReplace(total)).then(() => room.close());
+	void sink.closed.then(() => credit.close());
+	void pour(stream, sink, (total) => credit.sendReplace(total)).then(() => credit.close());
 	void (async () => {
 		for await (const _ of progress) sink.drop();
 	})();

@@ -69,7 +69,7 @@ const BUFFER_CAPACITY = 64;
  *
  * P1  values arrive in order. If the giver dies, an error comes after those that have arrived.
  * P2  the taker says how many values it has capacity for, in total, and the giver sends no more.
- * P3  when the taker wants no more, the giver is told. What it has accepted by then still arrives.
+ * P3  when the taker wants no more, the giver is notified. What it has accepted by then still arrives.
  * P4  the end of the function that has one of the ends closes that end: what it has sent arrives, what it has not read
  *     is dropped.
  */

@@ -116,7 +116,7 @@ function isSmall(value: unknown, depth: number): boolean {
 /** The maximum number of values in a batch. */
 const MAX_BATCH = 2_048;
 
-/** What a giver is told. Each message replaces the one before. */
+/** A flow-control message for the sender. Each message replaces the one before. */
 export interface Permission {
 	/** How many values it may send, in total. */
 	readonly allowed: number;
@@ -154,20 +154,20 @@ export class Gate {
 
 /**
  * Puts what arrives from another thread into its place here.
- * @param allow is told how many values there is capacity for, in total, whenever half of the window was used
+ * @param allow receives how many values there is capacity for, in total, whenever half of the window was used
  */
 export async function pour(batches: AsyncIterable<Batch>, sink: Sink, allow: (total: number) => void): Promise<void> {
 	const { window } = sink;
 	let taken = 0;
-	let told = 0;
+	let acknowledged = 0;
 	try {
 		for await (const batch of batches) {
 			for (const value of batch) {
 				const later = sink.push(value);
 				if (later !== undefined) await later;
 				taken += 1;
-				if (taken - told < window / 2) continue;
-				told = taken;
+				if (taken - acknowledged < window / 2) continue;
+				acknowledged = taken;
 				allow(taken + window);
 			}
 		}

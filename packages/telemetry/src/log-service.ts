@@ -112,14 +112,14 @@ class LogBuffer {
 	}
 
 	/** @returns a function that stops it */
-	follow(told: (line: string) => void): () => void {
-		this.#followers.add(told);
-		return () => this.#followers.delete(told);
+	follow(listener: (line: string) => void): () => void {
+		this.#followers.add(listener);
+		return () => this.#followers.delete(listener);
 	}
 
 	readonly add = (line: string): void => {
 		this.#lines.push(line);
 		if (this.#lines.length > KEPT) this.#lines.shift();
-		for (const told of this.#followers) told(line);
+		for (const listener of this.#followers) listener(line);
 	};
 }

@@ -81,8 +81,8 @@ export async function serveControl(
 			return change === undefined ? "call" : answered(change(asked));
 		}
 		if (method !== "GET" && method !== "HEAD") return [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
-		const told = await machines.answer(path);
-		if (told !== undefined) return told;
+		const ofMachine = await machines.answer(path);
+		if (ofMachine !== undefined) return ofMachine;
 		if (path === "/" && token.matches(asked.get("token") ?? ""))
 			return [303, "The dashboard is at /", { location: "/", "set-cookie": token.setCookie }];
 		if (!token.isIn(headers)) return [401, UNKNOWN];

@@ -47,7 +47,7 @@ export class Incoming {
 		return this.#delivered;
 	}
 
-	/** Whether so much was delivered that the peer must be told at once. */
+	/** Whether so much was delivered that the peer needs an acknowledgement at once. */
 	get isDue(): boolean {
 		return this.#unconfirmed >= WINDOW / 4;
 	}

@@ -21,7 +21,7 @@ import {
 	isLoopback,
 	type NatsAddress,
 	parseAddress,
-	sayDistrust,
+	reportDistrust,
 	type TransportOptions,
 	type Trust,
 	tryOffers,
@@ -53,7 +53,7 @@ export function createNatsTransport(options: NatsTransportOptions = {}): Transpo
 	const stream = createStreamTransport({
 		scheme: "nats",
 		clock,
-		observer: sayDistrust(observer),
+		observer: reportDistrust(observer),
 		hangUpHint: trust === undefined ? WANTS_TRUST : undefined,
 		async connect(uri, signal) {
 			const address = parseAddress(uri, "nats");

@@ -51,8 +51,8 @@ export class Search {
 
 	/** Announces this node and asks the others to answer. */
 	announce(): void {
-		this.#say(this.#options.all, true);
-		this.#sayAgainLater();
+		this.#announce(this.#options.all, true);
+		this.#scheduleAnnouncement();
 	}
 
 	/** Resolves when the other nodes have had time to answer. */
@@ -65,16 +65,16 @@ export class Search {
 		for (const unsubscribe of this.#unsubscribe) unsubscribe();
 	}
 
-	#sayAgainLater(): void {
+	#scheduleAnnouncement(): void {
 		const { clock, random, all } = this.#options;
 		this.#timer?.cancel();
 		this.#timer = clock.schedule(INTERVAL * (0.5 + random.next()), () => {
-			this.#say(all, false);
-			this.#sayAgainLater();
+			this.#announce(all, false);
+			this.#scheduleAnnouncement();
 		});
 	}
 
-	#say(subject: string, asks: boolean): void {
+	#announce(subject: string, asks: boolean): void {
 		const { session, own, name } = this.#options;
 		session.publish(subject, createTextMessage({ type: MessageType.here, flag: asks }, name), own);
 	}
@@ -85,7 +85,7 @@ export class Search {
 		if (message?.type !== MessageType.here || reply === undefined || reply === own) return;
 		const other = textIn(message);
 		const asks = message.flag && !isAnswer;
-		if (asks && name !== "") this.#say(reply, false);
+		if (asks && name !== "") this.#announce(reply, false);
 		else if (NAME.test(other) && (isAnswer || name < other)) onFound(other);
 	}
 }

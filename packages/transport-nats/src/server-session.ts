@@ -1,6 +1,6 @@
 /**
  * A connection to a NATS server that is opened again when it is lost. Subscriptions are then restored, and the owner
- * is told when the connection is lost and when it is back. Messages that cannot be published are not kept here, because
+ * is notified when the connection is lost and when it is back. Messages that cannot be published are not kept here, because
  * the streams keep them.
  *
  * V1 `onUp` and `onDown` alternate. Between `onDown` and `onUp` nothing is published, and nothing arrives.

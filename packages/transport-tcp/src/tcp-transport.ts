@@ -13,8 +13,8 @@ import {
 	isLoopback,
 	listenServer,
 	parseAddress,
+	reportDistrust,
 	type StreamListenOptions,
-	sayDistrust,
 	type TransportOptions,
 	type Trust,
 	tryOffers,
@@ -37,7 +37,7 @@ export interface TcpTransportOptions extends TransportOptions {
 export function createTcpTransport({ trust, ...options }: TcpTransportOptions = {}): Transport {
 	return createStreamTransport({
 		...options,
-		observer: sayDistrust(options.observer),
+		observer: reportDistrust(options.observer),
 		scheme: "tcp",
 		hangUpHint: trust === undefined ? WANTS_TRUST : undefined,
 		async connect(uri, signal) {

@@ -8,7 +8,7 @@ import { createSocketStream } from "./socket/socket-stream.js";
 import { connectSocket, readInOrder, trustedStream } from "./socket/sockets.js";
 import { createStreamTransport, type StreamListenOptions } from "./stream-transport.js";
 import type { TransportOptions } from "./transport-options.js";
-import { sayDistrust, WANTS_TRUST } from "./trust/refusals.js";
+import { reportDistrust, WANTS_TRUST } from "./trust/refusals.js";
 import type { Trust } from "./trust/trust.js";
 import { tryOffers } from "./trust/trust.js";
 
@@ -23,7 +23,7 @@ export function createAddedTransport(
 ): Transport {
 	return createStreamTransport({
 		...options,
-		observer: sayDistrust(options.observer),
+		observer: reportDistrust(options.observer),
 		scheme: kind.scheme,
 		hangUpHint: trust === undefined ? WANTS_TRUST : undefined,
 		async connect(uri, signal) {

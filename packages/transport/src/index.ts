@@ -26,7 +26,7 @@ export { defaultLinkLimits } from "./transport-options.js";
 export type { CertificateOptions } from "./trust/certificate-files.js";
 export { createTrust, type TrustOptions } from "./trust/create-trust.js";
 export { encryptAccepted, encryptDialled } from "./trust/encrypted-stream.js";
-export { sayDistrust, WANTS_TRUST } from "./trust/refusals.js";
+export { reportDistrust, WANTS_TRUST } from "./trust/refusals.js";
 export { SECRET_IDENTITY } from "./trust/secret-trust.js";
 export type { SharedSecret, Trust } from "./trust/trust.js";
 export { tryOffers } from "./trust/trust.js";

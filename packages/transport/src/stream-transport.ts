@@ -157,8 +157,8 @@ function createLink({ setup, clock = realClock, observer }: Dialler, { stream, p
 	const onRead = observer?.onRead?.bind(observer);
 	const { limits, askPeer } = setup;
 	const { identity } = stream;
-	const told = { ...(askPeer && { askPeer }), ...(onWrite && { onWrite }), ...(onRead && { onRead }) };
-	return createStreamLink({ stream, peer, identity, limits, clock, ...told }, rest);
+	const hooks = { ...(askPeer && { askPeer }), ...(onWrite && { onWrite }), ...(onRead && { onRead }) };
+	return createStreamLink({ stream, peer, identity, limits, clock, ...hooks }, rest);
 }
 
 /** The hello must promise exactly what the reader accepts. */

@@ -61,9 +61,9 @@ export class EndedRuns {
 				resolve(undefined);
 			};
 		});
-		if (this.#waits.size > MANY) this.#stop ??= this.#source.subscribeToEnds((ended, end) => this.#tell(ended, end));
+		if (this.#waits.size > MANY) this.#stop ??= this.#source.subscribeToEnds((ended, end) => this.#notify(ended, end));
 		const watch = this.#stop === undefined ? this.#source.watchNext(id, timeout) : undefined;
-		watch?.first.then((end) => end && this.#tell(id, end)).catch((error: unknown) => this.#fail(id, error));
+		watch?.first.then((end) => end && this.#notify(id, end)).catch((error: unknown) => this.#fail(id, error));
 		const timer = clock.schedule(timeout, give);
 		signal?.addEventListener("abort", give, { once: true });
 		if (!this.#unended.delete(id)) {
@@ -93,7 +93,7 @@ export class EndedRuns {
 			if (!this.#waits.has(id)) continue;
 			try {
 				const found = await this.#source.find(id);
-				if (found !== undefined) this.#tell(id, found.bytes);
+				if (found !== undefined) this.#notify(id, found.bytes);
 			} catch (error) {
 				this.#fail(id, error);
 			}
@@ -101,7 +101,7 @@ export class EndedRuns {
 		this.#lookups -= 1;
 	}
 
-	#tell(id: string, end: Uint8Array): void {
+	#notify(id: string, end: Uint8Array): void {
 		this.#unseen.delete(id);
 		this.#unended.delete(id);
 		for (const { resolve } of this.#waits.get(id) ?? []) resolve(end);

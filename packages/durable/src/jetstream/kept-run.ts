@@ -85,7 +85,7 @@ export const keptRun = {
 	/** Whether `keep` is needed for a run without a journal. */
 	isLong: (args: Uint8Array): boolean => args.length > SHORT,
 
-	/** Undefined if a release before 0.3.0 has run it, or if the store had no room. */
+	/** Undefined if a release before 0.3.0 has run it, or if the store was full. */
 	async find(queue: RunQueue, id: string): Promise<KeptRun | undefined> {
 		const stored = await queue.find("begun", id);
 		const record = stored && readRecord<BegunHead>(stored.bytes);

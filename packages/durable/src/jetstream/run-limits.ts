@@ -28,7 +28,7 @@ export interface Refusal {
 }
 
 const NOTHING = new Uint8Array();
-/** A full group is looked at again after this many milliseconds, in case nobody told that a run has ended. */
+/** A full group is polled again after this many milliseconds, in case the notification of a run's end was lost. */
 export const LOOK_AGAIN = 5_000;
 
 export const runLimits = {

@@ -95,12 +95,12 @@ export class RunTaker implements Claims {
 
 	poll(): void {
 		const now = realDate();
-		while (this.#coming.ranked < MAX_REQUESTS && this.#room("ranked") > 0) {
+		while (this.#coming.ranked < MAX_REQUESTS && this.#capacity("ranked") > 0) {
 			const run = this.#ready.take(now, this.#lowestPriority(now));
 			if (run === undefined) break;
 			this.#expect("ranked", () => this.#claim(run));
 		}
-		this.#request(Math.min(MAX_REQUESTS, this.#room("plain")));
+		this.#request(Math.min(MAX_REQUESTS, this.#capacity("plain")));
 		this.#timer?.cancel();
 		if (this.#ready.isEmpty || this.#stopping.signal.aborted) return;
 		this.#timer = this.#clock.schedule(Math.min(CHECK_AGAIN, this.#ready.nextTime(now) - now), () => this.poll());
@@ -132,14 +132,14 @@ export class RunTaker implements Claims {
 	}
 
 	/** How many more runs of a queue may be on their way. */
-	#room(queueKind: QueueKind): number {
+	#capacity(queueKind: QueueKind): number {
 		const { plain, ranked } = this.#coming;
 		return Math.min(this.#free(queueKind) - this.#coming[queueKind], this.#options.node.free() - plain - ranked);
 	}
 
 	/** Runs below it leave the next slot to a plain run (R2, R4). */
 	#lowestPriority(now: number): number {
-		if (this.#reservedUntil > now && this.#room("plain") === 1) return 1;
+		if (this.#reservedUntil > now && this.#capacity("plain") === 1) return 1;
 		return this.#busyUntil > now ? 0 : Number.NEGATIVE_INFINITY;
 	}
 
@@ -244,7 +244,7 @@ export class RunTaker implements Claims {
 		const { use } = this.#options;
 		const { signal } = this.#stopping;
 		const { id, sequence, rank } = run;
-		const hasLastSlot = this.#coming.plain === 0 && this.#free("plain") > 0 && this.#room("plain") <= 0;
+		const hasLastSlot = this.#coming.plain === 0 && this.#free("plain") > 0 && this.#capacity("plain") <= 0;
 		const yields = rank.priority < 0 || (rank.priority === 0 && this.#isPlainNext && hasLastSlot);
 		if (yields && (await use((queue) => queue.deliveries(), signal)).waiting > 0) {
 			if (rank.priority < 0) this.#busyUntil = realDate() + CHECK_AGAIN;

@@ -49,7 +49,7 @@ export const storedJournal = {
 				head: { as, ...head },
 				body,
 			} = readRecord<EntryHead>(bytes);
-			// Without a group, a name is that of a step, and a number that of a sleep whose end is told.
+			// Without a group, a name is that of a step, and a number that of a sleep whose end is reported.
 			const group = head.group ?? (typeof head.name === "string" ? "step" : "time");
 			return { ...head, group: as?.[0] ?? group, name: as?.[1] ?? head.name, number: sequence, since, bytes: body };
 		});

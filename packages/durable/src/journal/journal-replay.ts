@@ -113,15 +113,15 @@ export class JournalReplayer {
 			}
 			// Runs whose code has changed must not keep others from their slots.
 			if (asked.length > 0 && !isShown) this.#options.waits();
-			await new Promise<void>((told) => {
+			await new Promise<void>((resume) => {
 				const timer = clock.schedule(isShown ? SECOND_OF_REPLAY : SECOND, () => {
 					seconds += 1;
-					told();
+					resume();
 				});
 				this.tell = () => {
 					timer.cancel();
 					this.blocking = undefined;
-					told();
+					resume();
 				};
 			});
 			await turn();

@@ -2,7 +2,7 @@
 import type { Clock, Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 
-/** For each thread. The one that has waited longest makes room. */
+/** For each thread. The one that has waited longest is evicted. */
 const MAX_RESIDENTS = 1_000;
 
 export interface Resident {

@@ -98,7 +98,7 @@ export class Listener {
 		client.on("notification", ({ payload = "" }) => this.#receive(payload));
 		try {
 			// A pooler gives its connection to the server to other clients. They must not get notifications for ever, so LISTEN
-			// stays only if the server has the process id that the connection was told at its start.
+			// stays only if the server has the process id that the connection received at its start.
 			const [rows] = await sendAll(client, [{ text: "SELECT pg_backend_pid() AS pid" }]);
 			if (rows![0]!.pid !== client.processID) return this.#drop(client, RETRY);
 			// Without the timeout, a frozen process would fill the server's queue of notifications.

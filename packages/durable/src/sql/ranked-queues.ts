@@ -97,16 +97,16 @@ async function admit(
 	wanted: number,
 ): Promise<{ readonly count: number; readonly due: number }> {
 	const { tx, now } = rows;
-	let room = Number.POSITIVE_INFINITY;
+	let freeSlots = Number.POSITIVE_INFINITY;
 	if (concurrency !== undefined) {
 		const counted = "SELECT count(*) FROM skein.runs WHERE queue LIKE ? AND state";
 		const [slots] = await tx.all<{ taken: number }>(
 			`SELECT (${counted} = ${STATE.running}) + (${counted} = ${STATE.cancelled} AND due > ? AND owner <> '') AS taken`,
 			...[`${key} %`, `${key} %`, Math.floor(now - STOPPING_MS)],
 		);
-		room = Math.max(0, concurrency - slots!.taken);
+		freeSlots = Math.max(0, concurrency - slots!.taken);
 	}
-	let count = Math.min(wanted, room);
+	let count = Math.min(wanted, freeSlots);
 	if (rate !== undefined) {
 		const [stored] = await tx.all<{ starts: string }>("SELECT starts FROM skein.limits WHERE limit_key = ?", key);
 		const starts = (JSON.parse(stored?.starts ?? "[]") as number[]).filter((at) => at >= now - per);
@@ -120,5 +120,5 @@ async function admit(
 			);
 		if (starts.length >= rate) return { count, due: Math.floor(starts.at(-rate)! + per) + 1 };
 	}
-	return { count, due: count < room ? now : now + LOOK_AGAIN };
+	return { count, due: count < freeSlots ? now : now + LOOK_AGAIN };
 }

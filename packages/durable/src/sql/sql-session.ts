@@ -50,7 +50,7 @@ export class SqlSession {
 		this.#writes = new RequestBatches((requests) => this.#exchange(requests), options);
 		this.#reads = new RequestBatches((requests) => link.read(requests));
 		this.#scans = new RequestBatches((requests) => link.read(requests));
-		link.onHints((hints) => this.#tell(hints));
+		link.onHints((hints) => this.#notify(hints));
 	}
 
 	/** @param bytes the size of the values, roughly */
@@ -143,11 +143,11 @@ export class SqlSession {
 			throw error;
 		}
 		this.claimer?.accept(outcome, exchange);
-		if (outcome.hints.changed.length > 0) this.#tell({ ...outcome.hints, hasWork: false });
+		if (outcome.hints.changed.length > 0) this.#notify({ ...outcome.hints, hasWork: false });
 		return outcome.answers;
 	}
 
-	#tell(hints: ChangeHints): void {
+	#notify(hints: ChangeHints): void {
 		for (const listener of this.#listeners) listener(hints);
 	}
 }

@@ -34,7 +34,7 @@ const port = parentPort!;
 const options = workerData as ThreadData;
 const post = (message: ThreadMessage): void => port.postMessage(message);
 
-function tellError(number: number, error: unknown): void {
+function replyWithError(number: number, error: unknown): void {
 	const { code, message } = storeError(error);
 	post({ number, error: { code, message } });
 }
@@ -96,7 +96,7 @@ function serve(): void {
 	}
 
 	receiveRequests((asked: ThreadRequest | "close") => {
-		if (asked !== "close") return void answer(asked).catch((error: unknown) => tellError(asked.number, error));
+		if (asked !== "close") return void answer(asked).catch((error: unknown) => replyWithError(asked.number, error));
 		// The last process that closes the file deletes its log, and requests may still follow.
 		checkLog = () => undefined;
 		doorbell.close();
@@ -110,6 +110,6 @@ function serve(): void {
 try {
 	serve();
 } catch (error) {
-	tellError(0, error);
+	replyWithError(0, error);
 	port.close();
 }

@@ -30,7 +30,7 @@ const FUNCTIONS = {
 } as const;
 
 type Library = { readonly [K in keyof typeof FUNCTIONS]: (...args: unknown[]) => number };
-type Question = "count" | "minor" | "isSliced" | "mostSlices" | "gpuInstance" | "computeInstance";
+type Query = "count" | "minor" | "isSliced" | "mostSlices" | "gpuInstance" | "computeInstance";
 
 const TEXT_BYTES = 96;
 /** The structure of `nvmlDeviceGetPciInfo_v3`: an old text, five numbers, and the place on the bus as text. */
@@ -81,9 +81,9 @@ async function open(): Promise<Library | undefined> {
 	}
 }
 
-function numberOf(library: Library, question: Question, ...of: readonly bigint[]): number | undefined {
+function numberOf(library: Library, query: Query, ...of: readonly bigint[]): number | undefined {
 	const [answer, second] = [new Uint32Array(1), new Uint32Array(1)];
-	const found = question === "isSliced" ? library.isSliced(...of, answer, second) : library[question](...of, answer);
+	const found = query === "isSliced" ? library.isSliced(...of, answer, second) : library[query](...of, answer);
 	return found === 0 ? answer[0]! : undefined;
 }
 

@@ -36,7 +36,7 @@ export class GangCalls {
 	readonly #kept: KeptFrames;
 	readonly #owner: GangOwner;
 	readonly #gangs = new Set<Gang>();
-	readonly #asked = new Map<number, { gang: Gang; room: Reservation }>();
+	readonly #asked = new Map<number, { gang: Gang; reserved: Reservation }>();
 	#ids = 0;
 	#waking = false;
 
@@ -90,15 +90,15 @@ export class GangCalls {
 
 	onReserved(link: Link, id: number, reason: string): void {
 		const asked = this.#asked.get(id);
-		if (asked === undefined || asked.room.link !== link) return;
-		this.#answered(asked.gang, asked.room, reason);
+		if (asked === undefined || asked.reserved.link !== link) return;
+		this.#answered(asked.gang, asked.reserved, reason);
 	}
 
 	/** What was reserved on that node is lost with the link. This also affects a gang that is asking another node by now. */
 	onLinkLost(link: Link): void {
 		for (const gang of [...this.#gangs]) {
-			const lost = gang.rooms.flat().filter((room) => room.link === link && room.state !== "wanted");
-			for (const room of lost) this.#holdsNothing(room);
+			const lost = gang.rooms.flat().filter((reserved) => reserved.link === link && reserved.state !== "wanted");
+			for (const reserved of lost) this.#holdsNothing(reserved);
 			if (lost.length > 0) this.#letGo(gang);
 		}
 	}
@@ -149,7 +149,7 @@ export class GangCalls {
 		const byNode = new Map<string, Reservation[]>();
 		for (const [at, { node, gpus }] of placements.entries()) {
 			this.#ids = (this.#ids % 0xffff_fffe) + 1;
-			const room: Reservation = {
+			const reserved: Reservation = {
 				id: this.#ids,
 				call: gang.members[at]!,
 				node,
@@ -157,64 +157,64 @@ export class GangCalls {
 				link: undefined,
 				state: "wanted",
 			};
-			byNode.set(node, [...(byNode.get(node) ?? []), room]);
+			byNode.set(node, [...(byNode.get(node) ?? []), reserved]);
 		}
-		gang.rooms = [...byNode].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, rooms]) => rooms);
+		gang.rooms = [...byNode].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, reservations]) => reservations);
 		this.#askNext(gang);
 	}
 
 	/** Asks the first node that was not asked yet. If there is none, sends all members. */
 	#askNext(gang: Gang): void {
-		const next = gang.rooms.find((rooms) => rooms.some(({ state }) => state === "wanted"));
+		const next = gang.rooms.find((reservations) => reservations.some(({ state }) => state === "wanted"));
 		if (next === undefined) this.#send(gang);
 		else if (next[0]!.node === this.#options.node.description.name) this.#askHere(gang, next);
 		else this.#askThere(gang, next);
 	}
 
-	#askHere(gang: Gang, rooms: readonly Reservation[]): void {
-		for (const room of rooms) {
-			const claim = claimToReserve(room.call.plan.amounts, room.gpus);
-			const refusal = this.#options.node.reserve(this.#owner.sink, room.id, claim);
+	#askHere(gang: Gang, reservations: readonly Reservation[]): void {
+		for (const reserved of reservations) {
+			const claim = claimToReserve(reserved.call.plan.amounts, reserved.gpus);
+			const refusal = this.#options.node.reserve(this.#owner.sink, reserved.id, claim);
 			if (refusal !== undefined) {
 				this.#letGo(gang);
 				return;
 			}
-			room.state = "held";
+			reserved.state = "held";
 		}
 		this.#askNext(gang);
 	}
 
-	#askThere(gang: Gang, rooms: readonly Reservation[]): void {
-		const peer: Member | undefined = this.#options.peer(rooms[0]!.node);
+	#askThere(gang: Gang, reservations: readonly Reservation[]): void {
+		const peer: Member | undefined = this.#options.peer(reservations[0]!.node);
 		const link = peer?.connection.link;
 		if (link === undefined) {
 			if (peer !== undefined) void this.#options.connect(peer);
 			this.#letGo(gang);
 			return;
 		}
-		for (const room of rooms) {
-			room.state = "asked";
-			room.link = link;
-			this.#asked.set(room.id, { gang, room });
-			const { amounts = {} } = room.call.plan;
-			link.control({ kind: "reserve", id: room.id, amounts, gpus: room.gpus });
+		for (const reserved of reservations) {
+			reserved.state = "asked";
+			reserved.link = link;
+			this.#asked.set(reserved.id, { gang, reserved });
+			const { amounts = {} } = reserved.call.plan;
+			link.control({ kind: "reserve", id: reserved.id, amounts, gpus: reserved.gpus });
 		}
 	}
 
-	#answered(gang: Gang, room: Reservation, reason: string): void {
+	#answered(gang: Gang, reserved: Reservation, reason: string): void {
 		if (reason !== "") {
-			this.#holdsNothing(room);
+			this.#holdsNothing(reserved);
 			this.#letGo(gang);
 			return;
 		}
-		this.#asked.delete(room.id);
-		room.state = "held";
+		this.#asked.delete(reserved.id);
+		reserved.state = "held";
 		if (!gang.rooms.flat().some(({ state }) => state === "asked")) this.#askNext(gang);
 	}
 
-	#holdsNothing(room: Reservation): void {
-		this.#asked.delete(room.id);
-		room.state = "wanted";
+	#holdsNothing(reserved: Reservation): void {
+		this.#asked.delete(reserved.id);
+		reserved.state = "wanted";
 	}
 
 	/** Called when a node lacked capacity. Everything is released while the gang waits for a change of the view, or for a short time. */
@@ -224,11 +224,11 @@ export class GangCalls {
 	}
 
 	#release(gang: Gang): void {
-		for (const room of gang.rooms.flat()) {
-			this.#asked.delete(room.id);
-			if (room.state === "wanted") continue;
-			if (room.link === undefined) this.#options.node.release(this.#owner.sink, room.id);
-			else room.link.control({ kind: "release", id: room.id });
+		for (const reserved of gang.rooms.flat()) {
+			this.#asked.delete(reserved.id);
+			if (reserved.state === "wanted") continue;
+			if (reserved.link === undefined) this.#options.node.release(this.#owner.sink, reserved.id);
+			else reserved.link.control({ kind: "release", id: reserved.id });
 		}
 		gang.rooms = [];
 	}

@@ -138,9 +138,9 @@ export class InDoubtCalls {
 
 	#ask(link: Link, lost: LostLink, name: string): void {
 		const { first, peer } = lost;
-		const questions = this.#options.questions!(name);
-		const read = questions.callsRead(first);
-		const unbegun = peer.offer(CALLS_UNSTARTED_ID) === undefined ? [] : questions.callsUnbegun(first);
+		const client = this.#options.questions!(name);
+		const read = client.callsRead(first);
+		const unbegun = peer.offer(CALLS_UNSTARTED_ID) === undefined ? [] : client.callsUnbegun(first);
 		lost.behind ??= [];
 		Promise.all([read, unbegun]).then(
 			([number, numbers]) => this.#settle(link, number, new Set(numbers)),

@@ -41,7 +41,10 @@ export function planMoves<Call>(
 	const mean = sum(all.map(demand)) / sum(all.map(({ threads }) => threads));
 	const targets = idle
 		.sort((one, other) => one.running / one.threads - other.running / other.threads)
-		.map((load) => ({ load, room: Math.min(MAX_BATCH, Math.ceil(Math.max(1, mean) * load.threads) - load.active) }));
+		.map((load) => ({
+			load,
+			capacity: Math.min(MAX_BATCH, Math.ceil(Math.max(1, mean) * load.threads) - load.active),
+		}));
 	const moves: { call: Call; to: string }[] = [];
 	for (const source of sources.sort((one, other) => other.active / other.threads - one.active / one.threads)) {
 		const aboveMean = Math.max(1, demand(source) - Math.floor(mean * source.threads));
@@ -49,12 +52,12 @@ export function planMoves<Call>(
 		// Two nodes whose threads are blocked after an await would otherwise pass their last call back and forth.
 		let open = targets.filter(({ load }) => source.active > source.threads || load.running < load.threads);
 		for (const call of queues.get(source.name)!) {
-			if (open.some(({ room }) => room === 0)) open = open.filter(({ room }) => room > 0);
+			if (open.some(({ capacity }) => capacity === 0)) open = open.filter(({ capacity }) => capacity > 0);
 			if (excess === 0 || open.length === 0) break;
 			const target = open.find(({ load }) => rules.accepts(call, load.name));
 			if (target === undefined) continue;
 			moves.push({ call, to: target.load.name });
-			target.room = rules.fills(call) ? 0 : target.room - 1;
+			target.capacity = rules.fills(call) ? 0 : target.capacity - 1;
 			excess -= 1;
 		}
 	}

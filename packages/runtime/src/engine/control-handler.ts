@@ -95,13 +95,13 @@ export class ControlHandler {
 				this.#described.delete(onDescribed);
 				resolve();
 			};
-			const questions = this.#clientFor(peer);
-			if (questions === undefined) {
+			const client = this.#clientFor(peer);
+			if (client === undefined) {
 				this.#described.add(onDescribed);
 				peer.connection.tell({ kind: "manage", change });
 			} else {
 				// The node sends its new description before it responds. The description alone may be due to another change.
-				questions.change(change, this.#options.name).then(() => onDescribed(name), reject);
+				client.change(change, this.#options.name).then(() => onDescribed(name), reject);
 			}
 		});
 	}
@@ -186,10 +186,10 @@ export class ControlHandler {
 					if (text !== "" || left === 0) over(text);
 				});
 				const answer = (text: unknown): void => this.#pending.get(request)?.(isText(text) ? text : "");
-				const questions = this.#clientFor(peer);
-				if (questions === undefined) peer.connection.tell({ kind: "explain", request, task, relayed });
+				const client = this.#clientFor(peer);
+				if (client === undefined) peer.connection.tell({ kind: "explain", request, task, relayed });
 				else
-					questions.explain(task, names, relayed).then(answer, (error: unknown) => {
+					client.explain(task, names, relayed).then(answer, (error: unknown) => {
 						if (isSkeinError(error, "SKEIN_ACCESS_DENIED")) denial ??= error;
 						answer("");
 					});

@@ -16,14 +16,14 @@ export function mayDial(
 	{ listen, discovery }: Pick<ResolvedConfig, "listen" | "discovery">,
 ): boolean {
 	const address = parse(uri);
-	const toldAt = parse(linkAddress);
-	if (address === undefined || toldAt === undefined) return false;
-	if (address.scheme === "memory") return toldAt.scheme === "memory";
+	const sender = parse(linkAddress);
+	if (address === undefined || sender === undefined) return false;
+	if (address.scheme === "memory") return sender.scheme === "memory";
 	if (address.scheme === "nats") {
 		const own = [...discovery.static, ...(listen === undefined ? [] : [listen])].map(parse);
 		return own.some((one) => one?.scheme === "nats" && `${one.servers}` === `${address.servers}`);
 	}
-	return !isOfMachine(address) || isOfMachine(toldAt);
+	return !isOfMachine(address) || isOfMachine(sender);
 }
 
 interface Addresses {

@@ -46,7 +46,7 @@ export class CallInputs {
 	values: SentValues | undefined;
 	args: SentArguments | undefined;
 	#tries = 0;
-	/** What the task is told about lost objects, by their ids (I2). */
+	/** What the task learns about lost objects, by their ids (I2). */
 	#answers: Map<string, LostAnswer> | undefined;
 
 	/** Called each time the call is sent with shared values. */

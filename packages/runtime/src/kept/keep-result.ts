@@ -2,7 +2,7 @@
 import { AbortMode, bareFrame, FrameKind } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 
-/** A call that no thread has yet is told by the pool. Services have no threads: their results always go to the caller. */
+/** The pool notifies a call that no thread has yet. Services have no threads: their results always go to the caller. */
 export function keepResult(node: Pick<Node, "stream">, call: AdmittedCall): void {
 	if (call.isServed) return;
 	call.isKept = true;

@@ -38,7 +38,7 @@ export interface EndedItems {
 export interface ChunksOwner {
 	ended(items: EndedItems): void;
 	handedBack(range: ItemRange): void;
-	/** Called when there may be room for further chunks. */
+	/** Called when there may be capacity for further chunks. */
 	changed(): void;
 }
 

@@ -85,7 +85,7 @@ export class MapPacer {
 	 * How many more items may be in flight.
 	 * @param left how many items have not been sent, if that is known
 	 */
-	room(inFlight: InFlight, left = Number.POSITIVE_INFINITY): number {
+	freeCapacity(inFlight: InFlight, left = Number.POSITIVE_INFINITY): number {
 		const { calls, waiting, items } = inFlight;
 		const perThread = Math.min(Math.ceil(WORK_PER_THREAD_MS / (this.#callMs ?? Infinity)), MAX_CALLS_PER_THREAD);
 		// The time in a queue counts against a timeout, so an item does not queue behind one that may use up much of it.

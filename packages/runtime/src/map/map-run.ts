@@ -156,10 +156,10 @@ export class MapRun {
 		const { source, pacer } = this;
 		const handedBack = this.#queue.at(-1)?.items.length ?? 0;
 		const left = source.total === undefined ? undefined : source.total - this.pulled + handedBack;
-		const room = pacer.room(this.#chunks, left);
-		if (room <= 0) return undefined;
+		const freeCapacity = pacer.freeCapacity(this.#chunks, left);
+		if (freeCapacity <= 0) return undefined;
 		const queued = this.#queue.at(-1);
-		const size = Math.min(pacer.chunkSize(left), room);
+		const size = Math.min(pacer.chunkSize(left), freeCapacity);
 		if (queued !== undefined) {
 			const allowed = this.#owner.startLimit() - queued.from;
 			if (allowed <= 0) return undefined;
@@ -179,7 +179,7 @@ export class MapRun {
 		const range = { from: this.pulled, items: batch.items, copies: batch.copies, attempts: 0 };
 		this.pulled += range.items.length;
 		// A batch that was pulled for a larger chunk is sent whole if there is capacity, so that it is not encoded again.
-		return this.#takeFirst(range, pacer.allowsChunks ? room : 1);
+		return this.#takeFirst(range, pacer.allowsChunks ? freeCapacity : 1);
 	}
 
 	/** If there is none, the isolation ends, and this gives the next chunk. */

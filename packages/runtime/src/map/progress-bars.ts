@@ -76,9 +76,9 @@ class BarScreen {
 		const shown = this.maps.size > height ? Math.max(1, height - 1) : height;
 		const lines = [...this.maps].slice(0, shown).map((map) => formatBar(map.read(), width));
 		if (shown < height) lines.push(`and ${this.maps.size - shown} more maps`.slice(0, width));
-		const makeRoom = `${INDEX.repeat(lines.length)}\x1b[${lines.length}A`;
+		const scroll = `${INDEX.repeat(lines.length)}\x1b[${lines.length}A`;
 		this.#isDrawn = false;
-		writeToTerminal(`${ERASE_BELOW}${makeRoom}${ENTER}\r\n${lines.join("\r\n")}${LEAVE}`);
+		writeToTerminal(`${ERASE_BELOW}${scroll}${ENTER}\r\n${lines.join("\r\n")}${LEAVE}`);
 		this.#isDrawn = true;
 		this.#timer = realClock.schedule(FRAME_MS, this.draw);
 	};

@@ -35,11 +35,11 @@ export function findTrace({ bytes, view, start }: Frame): Uint8Array | undefined
 	return frameSections(view, start) === 0 ? undefined : findSection(bytes, view, start, SectionTag.traceContext);
 }
 
-function onEnd(call: AdmittedCall, told: (status: string) => void): void {
+function onEnd(call: AdmittedCall, listener: (status: string) => void): void {
 	const onReply = call.onReply.bind(call);
 	call.onReply = (reply) => {
 		const kind = frameKind(reply.view, reply.start);
-		told(
+		listener(
 			kind === FrameKind.ok || isSuspension(reply)
 				? "ok"
 				: kind === FrameKind.threw

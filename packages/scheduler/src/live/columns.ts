@@ -41,7 +41,7 @@ export class SelectionColumn implements ChangeReader {
 		this.selected = new Uint8Array(size);
 		this.#limited = new Uint8Array(size);
 		this.raws = plan.scaled.map(({ steady }) => new Float64Array(steady ? size : 0));
-		for (let position = 0; position < state.nodes.length; position += 1) this.#look(position);
+		for (let position = 0; position < state.nodes.length; position += 1) this.#evaluate(position);
 	}
 
 	/** Returns false if the column must be created again. */
@@ -50,14 +50,14 @@ export class SelectionColumn implements ChangeReader {
 	}
 
 	read(position: number, _at: number, steady: boolean): void {
-		if (!steady) this.#look(position);
+		if (!steady) this.#evaluate(position);
 	}
 
 	offers(position: number, id: string | undefined): boolean {
 		return id === undefined || this.#limited[position] === 0 || offers(this.#state.nodes[position]!, id);
 	}
 
-	#look(position: number): void {
+	#evaluate(position: number): void {
 		const node = this.#state.nodes[position];
 		const suits = node !== undefined && this.#plan.suits(node);
 		this.suits[position] = suits ? 1 : 0;
@@ -74,14 +74,14 @@ export class SelectionColumn implements ChangeReader {
 }
 
 /**
- * Whether each node has room for a call, and the score that the node gets by itself. It follows the nodes' changes and
+ * Whether each node has capacity for a call, and the score that the node gets by itself. It follows the nodes' changes and
  * serves all plans that need the same resources in the same way.
  */
 export class ScoreColumn implements ChangeReader {
 	/** For each node, but valid only if it has capacity. NaN if a score threw an error. */
 	readonly scores: Float64Array;
 	/** For each node, 1 if it has capacity. */
-	readonly room: Uint8Array;
+	readonly fits: Uint8Array;
 	/** For each node, the version in which its score last rose, or in which it last gained or lost capacity. */
 	readonly rose: Float64Array;
 	readonly #plan: Plan;
@@ -93,9 +93,9 @@ export class ScoreColumn implements ChangeReader {
 		this.#state = state;
 		this.#follower = new ChangeFollower(state, size);
 		this.scores = new Float64Array(size);
-		this.room = new Uint8Array(size);
+		this.fits = new Uint8Array(size);
 		this.rose = new Float64Array(size);
-		for (let position = 0; position < state.nodes.length; position += 1) this.#look(position);
+		for (let position = 0; position < state.nodes.length; position += 1) this.#evaluate(position);
 	}
 
 	/** Returns false if the column must be created again. */
@@ -104,17 +104,17 @@ export class ScoreColumn implements ChangeReader {
 	}
 
 	read(position: number, _at: number, _steady: boolean, last: boolean): void {
-		if (last) this.#look(position);
+		if (last) this.#evaluate(position);
 	}
 
-	#look(position: number): void {
+	#evaluate(position: number): void {
 		const node = this.#state.nodes[position];
-		const room = node !== undefined && this.#plan.hasCapacity(node);
-		const had = this.room[position] === 1;
+		const fits = node !== undefined && this.#plan.hasCapacity(node);
+		const had = this.fits[position] === 1;
 		const before = this.scores[position]!;
-		this.room[position] = room ? 1 : 0;
-		if (room) this.scores[position] = this.#rate(node);
-		if (room !== had || !(this.scores[position]! <= before)) this.rose[position] = this.#follower.version;
+		this.fits[position] = fits ? 1 : 0;
+		if (fits) this.scores[position] = this.#rate(node);
+		if (fits !== had || !(this.scores[position]! <= before)) this.rose[position] = this.#follower.version;
 	}
 
 	/**

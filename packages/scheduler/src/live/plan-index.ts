@@ -64,7 +64,7 @@ export class PlanIndex implements ChangeReader {
 		this.#kinds = kindsOf(this.terms);
 		this.#function = plan.prepared.request.function;
 		this.#lacks = new Uint8Array(size);
-		this.#lookAtAll();
+		this.#scanAll();
 		this.isShared = this.#lacking === 0 && !this.terms.some(({ fine }) => fine);
 		const { score, selection } = columns;
 		this.ranking = this.isShared
@@ -115,7 +115,7 @@ export class PlanIndex implements ChangeReader {
 	}
 
 	/** Treats every node as new. */
-	#lookAtAll(): void {
+	#scanAll(): void {
 		const { nodes } = this.#state;
 		const { selection } = this.#columns;
 		if (selection.limits === 0 && this.#kinds.every(({ terms }) => terms.length === 1)) {

@@ -146,7 +146,7 @@ export class Ranking implements HeapOrder, ChangeReader {
 	/** Moves a node that suits the plans to the group where it now belongs. */
 	#settle(position: number, moved: boolean): void {
 		const group = this.#groups[position];
-		if (this.#sources.score.room[position] === 0) {
+		if (this.#sources.score.fits[position] === 0) {
 			if (group !== undefined) this.#leave(group, position);
 			return;
 		}

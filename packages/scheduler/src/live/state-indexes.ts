@@ -53,7 +53,7 @@ const MAX_INDEXES = 128;
 class StateIndexes {
 	readonly #state: LiveState;
 	/** The number of nodes that columns and indexes have room for. */
-	#room: number;
+	#capacity: number;
 	/** The value is undefined while the plan was requested only once. */
 	readonly #indexes = new Map<Plan, PlanIndex | undefined>();
 	readonly #scores = new Map<Plan["alike"], ScoreColumn>();
@@ -64,7 +64,7 @@ class StateIndexes {
 
 	constructor(state: LiveState) {
 		this.#state = state;
-		this.#room = capacityFor(state);
+		this.#capacity = capacityFor(state);
 	}
 
 	/**
@@ -73,8 +73,8 @@ class StateIndexes {
 	 * an index.
 	 */
 	find(plan: Plan): PlanIndex | undefined {
-		if (this.#state.nodes.length > this.#room) {
-			this.#room = capacityFor(this.#state);
+		if (this.#state.nodes.length > this.#capacity) {
+			this.#capacity = capacityFor(this.#state);
 			this.#indexes.clear();
 			this.#scores.clear();
 			this.#selections.clear();
@@ -103,7 +103,7 @@ class StateIndexes {
 	#selectionOf(plan: Plan): SelectionColumn {
 		const known = this.#selections.get(plan.selection);
 		if (known?.catchUp()) return known;
-		const column = new SelectionColumn(plan, this.#state, this.#room);
+		const column = new SelectionColumn(plan, this.#state, this.#capacity);
 		this.#selections.set(plan.selection, column);
 		return column;
 	}
@@ -111,7 +111,7 @@ class StateIndexes {
 	#scoresOf(plan: Plan): ScoreColumn {
 		const known = this.#scores.get(plan.alike);
 		if (known?.catchUp()) return known;
-		const column = new ScoreColumn(plan, this.#state, this.#room);
+		const column = new ScoreColumn(plan, this.#state, this.#capacity);
 		this.#scores.set(plan.alike, column);
 		return column;
 	}
@@ -124,7 +124,7 @@ class StateIndexes {
 		}
 		let column = this.#domains.get(key);
 		if (column === undefined) {
-			column = new DomainColumn(key, this.#state, this.#room);
+			column = new DomainColumn(key, this.#state, this.#capacity);
 			this.#domains.set(key, column);
 		}
 		return column;

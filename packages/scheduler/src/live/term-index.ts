@@ -103,7 +103,7 @@ export class DomainColumn implements ChangeReader, Marks {
 		this.#state = state;
 		this.#follower = new ChangeFollower(state, size, true);
 		this.domains = new Int32Array(size).fill(-1);
-		for (let position = 0; position < state.nodes.length; position += 1) this.#look(position);
+		for (let position = 0; position < state.nodes.length; position += 1) this.#evaluate(position);
 		this.fine = this.#shared === 0 && this.#members.length > 0;
 	}
 
@@ -117,10 +117,10 @@ export class DomainColumn implements ChangeReader, Marks {
 	}
 
 	read(position: number, _at: number, steady: boolean): void {
-		if (!steady) this.#look(position);
+		if (!steady) this.#evaluate(position);
 	}
 
-	#look(position: number): void {
+	#evaluate(position: number): void {
 		const before = this.domains[position]!;
 		if (before !== -1) this.#count(before, -1);
 		const node = this.#state.nodes[position];

@@ -30,15 +30,15 @@ export class Chooser {
 		if (state === undefined) {
 			const [node] = nodes;
 			const hasRules = plan.custom || plan.ownTopology !== undefined || node?.calls !== undefined;
-			if (nodes.length !== 1 || hasRules) return this.#lookAtAll(plan, nodes);
+			if (nodes.length !== 1 || hasRules) return this.#scanAll(plan, nodes);
 			// Most programs have no other node, so there is nothing to compare.
 			return plan.accepts(node!) ? ONLY : undefined;
 		}
 		const answer = this.#indexes.use(plan, state, searchGroups);
-		return answer === undefined ? this.#lookAtAll(plan, nodes) : answer.found;
+		return answer === undefined ? this.#scanAll(plan, nodes) : answer.found;
 	}
 
-	#lookAtAll(plan: Plan, nodes: readonly NodeView[]): Readonly<Choice> | undefined {
+	#scanAll(plan: Plan, nodes: readonly NodeView[]): Readonly<Choice> | undefined {
 		const board = this.#spare ?? new ScoreBoard();
 		this.#spare = undefined;
 		const slot = pickSlot(plan, nodes, board);

@@ -85,17 +85,17 @@ function fillBoard({ accepts }: Plan, nodes: readonly NodeView[], board: ScoreBo
 	board.clear(nodes.length);
 	const { fitting } = board;
 	let count = 0;
-	let told = false;
+	let isReported = false;
 	for (let index = 0; index < nodes.length; index += 1) {
 		const node = nodes[index]!;
-		if (node.calls !== undefined) told = true;
+		if (node.calls !== undefined) isReported = true;
 		if (!accepts(node)) continue;
 		if (tally !== undefined && !passesRules(tally.topology, tally.tallies, tally.read(node))) continue;
 		fitting[count] = index;
 		count += 1;
 	}
 	board.count = count;
-	return told;
+	return isReported;
 }
 
 function addScaled(rating: ScaledRating, nodes: readonly NodeView[], board: ScoreBoard): void {

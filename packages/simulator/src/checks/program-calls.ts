@@ -30,7 +30,7 @@ export class ProgramCalls {
 	/** The names of the tasks that are messages of actors, such as `Cart.add`, by their ids. */
 	readonly names = new Map<string, string>();
 	/** Requests to services whose responses have not been awaited. */
-	readonly #unasked = new Set<Initiator & { readonly method: string }>();
+	readonly #unawaited = new Set<Initiator & { readonly method: string }>();
 	#runWaits = 0;
 	#moment = 0;
 
@@ -74,13 +74,13 @@ export class ProgramCalls {
 
 	/** Returns a promise of the same response, which records whether it is awaited. */
 	asked<T>(method: string, answer: Promise<T>): Promise<T> {
-		const question = { ...currentInitiator(), method };
-		this.#unasked.add(question);
+		const request = { ...currentInitiator(), method };
+		this.#unawaited.add(request);
 		answer.catch(() => undefined);
 		// `await` and `then` both read this.
 		return Object.defineProperty(answer, "constructor", {
 			get: () => {
-				this.#unasked.delete(question);
+				this.#unawaited.delete(request);
 				return Promise;
 			},
 		});
@@ -88,9 +88,9 @@ export class ProgramCalls {
 
 	/** Says what nobody has awaited. Undefined if there is nothing. */
 	findUnawaited(): string | undefined {
-		const question = [...this.#unasked].find(isAlive);
-		if (question !== undefined)
-			return `${this.nameOf(question)} calls ${question.method} and does not await it. Await it, or add .catch(…) if its outcome does not matter`;
+		const request = [...this.#unawaited].find(isAlive);
+		if (request !== undefined)
+			return `${this.nameOf(request)} calls ${request.method} and does not await it. Await it, or add .catch(…) if its outcome does not matter`;
 		const failed = this.all.find(
 			({ call, ...doer }) =>
 				call.status === "threw" && !call.awaited && !call.detached && !isSkeinError(call.value) && isAlive(doer),

@@ -119,10 +119,10 @@ export class RunLog {
 		// The node that has claimed a run may be lost while another one runs its step.
 		const isWasted = (step: Action): boolean =>
 			cut.size === 0 && step.name.startsWith("step ") && !step.isStored && isRepeated(step);
-		const told = all
+		const shown = all
 			.slice(-MAX_LINES)
 			.map((event) => textOf(event) + (isAction(event) && isWasted(event) ? "; its result is not stored" : ""));
-		return all.length > MAX_LINES ? [`(${all.length - MAX_LINES} earlier events)`, ...told] : told;
+		return all.length > MAX_LINES ? [`(${all.length - MAX_LINES} earlier events)`, ...shown] : shown;
 	}
 
 	#inFlight(): readonly Action[] {

@@ -93,7 +93,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	if (flags.quiet !== true) say("info", status);
 	process.send?.({ ready: runtime.address });
 	alive.hold();
-	const told = await stop;
+	const cause = await stop;
 	// Keyed actors get the whole grace period to handle their tells and save their states.
 	const hasActors = (runtime.metrics().services.actors?.active ?? 0) > 0;
 	// `skein run` and `skein cluster` then wait longer before they kill the node. Running calls must not use up that time.
@@ -102,13 +102,13 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const isLocal = programArgs !== undefined || flags.faults !== undefined;
 	if (isLocal && process.connected) process.send?.({ needsTime, grace: callGrace }, () => undefined);
 	const notified = manager.stopping();
-	const why = told === "disconnect" ? "its parent process exited" : `it received ${told}`;
+	const why = cause === "disconnect" ? "its parent process exited" : `it received ${cause}`;
 	writeNodeLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
 	const { deadLetters } = runtime;
 	// If the process that started this one has ended, nobody waits for the running calls.
-	await runtime.shutdown({ grace: told === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
+	await runtime.shutdown({ grace: cause === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
 	await notified;
 	if (chaosGrace !== undefined) return EXIT_RESTART;
 	const dropped = runtime.deadLetters - deadLetters;

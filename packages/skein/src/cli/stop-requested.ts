@@ -11,7 +11,7 @@ export const stopRequested = ({ ignoresConsole = false } = {}): Promise<string> 
 	new Promise((stop) => {
 		if (ignoresConsole) process.on("SIGINT", () => undefined);
 		else process.once("SIGINT", () => stop("SIGINT"));
-		for (const told of ["SIGTERM", "disconnect"]) process.once(told, () => stop(told));
+		for (const event of ["SIGTERM", "disconnect"]) process.once(event, () => stop(event));
 		void npmEnds().then(() => stop("SIGTERM"));
 	});
 

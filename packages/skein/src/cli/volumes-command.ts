@@ -35,7 +35,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 	const socket = String(flags.socket ?? SOCKETS[kind]).replace(/^unix:\/\//, "");
 	const folder = String(flags.folder ?? "/var/lib/skein/docker");
 	const stop = new MountStop();
-	const told = stopRequested();
+	const signalled = stopRequested();
 	let isStopping = false;
 	followGlobalAgent();
 	await askCluster(flags, ({ runtime }) =>
@@ -51,7 +51,7 @@ export async function volumesCommand(args: string[]): Promise<number> {
 			});
 			const health = typeof flags.health === "string" ? await serveHealth(runtime, flags.health) : undefined;
 			print(`volumes are served at ${socket}${health ? `\nhealth: ${health.origin}` : ""}`);
-			await Promise.race([stop.requested(), told]);
+			await Promise.race([stop.requested(), signalled]);
 			isStopping = true;
 			await health?.close();
 		}),

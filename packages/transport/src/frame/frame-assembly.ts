@@ -79,7 +79,7 @@ class Assembly implements FrameAssembly {
 			this.readHeader();
 		}
 		const wanted = Math.min(this.length - this.size, chunk.length - at);
-		this.makeRoom(this.size + wanted);
+		this.grow(this.size + wanted);
 		return this.copy(chunk, at, wanted);
 	}
 
@@ -105,11 +105,11 @@ class Assembly implements FrameAssembly {
 	}
 
 	/** The full memory has exactly the length of the frame, so a complete frame need not be cut. */
-	private makeRoom(needed: number): void {
+	private grow(needed: number): void {
 		if (needed <= this.bytes.length) return;
 		const least = needed <= FIRST_CAPACITY_BYTES ? FIRST_CAPACITY_BYTES : SECOND_CAPACITY_BYTES;
-		const room = Math.min(this.length, Math.max(least, needed, this.bytes.length * GROWTH));
-		const larger = Buffer.allocUnsafe(room);
+		const capacity = Math.min(this.length, Math.max(least, needed, this.bytes.length * GROWTH));
+		const larger = Buffer.allocUnsafe(capacity);
 		larger.set(this.bytes.subarray(0, this.size));
 		this.bytes = larger;
 	}

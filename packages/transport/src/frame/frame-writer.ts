@@ -86,7 +86,7 @@ class Writer implements FrameWriter {
 	private bufferView: DataView = viewOf(this.buffer);
 	/** The memory of the last frames. It is kept because it is usually one buffer that is used again. */
 	private source: Frame = frameIn(new Uint8Array());
-	/** The part `room[cut, used)` is not in `chunks` yet. */
+	/** The part `[cut, used)` of the buffer is not in `chunks` yet. */
 	private cut = 0;
 	private used = 0;
 	private chunks: Uint8Array[] = [];

@@ -81,7 +81,7 @@ export class HandshakeQueue {
 		const next = this.#waiting.pop()?.handshake;
 		if (next === undefined) return;
 		this.#due = this.#clock.now() + this.#interval;
-		this.#makeRoom();
+		this.#evict();
 		this.#begun.add(next);
 		next.start();
 	}
@@ -98,7 +98,7 @@ export class HandshakeQueue {
 	 * A real node finishes its handshake in milliseconds. So of many handshakes in progress, the oldest is the least
 	 * likely to belong to one.
 	 */
-	#makeRoom(): void {
+	#evict(): void {
 		for (const oldest of this.#begun) {
 			if (this.#begun.size < this.#limit) return;
 			oldest.drop(`${this.#limit} newer handshakes were in progress`);

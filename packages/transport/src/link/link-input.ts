@@ -77,10 +77,10 @@ export class BulkReceiver {
 
 /** Allocates room for this many bytes. @throws SKEIN_LINK_FRAME if this process does not have enough memory */
 function grown({ bytes, length, size }: Assembly, needed: number): Uint8Array {
-	let room = length;
-	while (room > Math.max(needed, GROWTH * size)) room = Math.max(needed, Math.floor(room / GROWTH));
+	let capacity = length;
+	while (capacity > Math.max(needed, GROWTH * size)) capacity = Math.max(needed, Math.floor(capacity / GROWTH));
 	try {
-		const larger = Buffer.allocUnsafeSlow(room);
+		const larger = Buffer.allocUnsafeSlow(capacity);
 		larger.set(bytes.subarray(0, size));
 		return larger;
 	} catch (cause) {

@@ -27,7 +27,7 @@ const QUIET = 100;
 interface LinkOutputOptions {
 	readonly stream: ByteStream;
 	readonly highWaterMark: number;
-	/** This is called when whoever was told to wait may go on. */
+	/** This is called when backpressure ends. */
 	onAllSent(): void;
 	readonly clock: Clock;
 	onWrite?(bytes: number): void;
@@ -40,7 +40,7 @@ export class LinkOutput {
 	#lastSent: number;
 	readonly #writer: FrameWriter;
 	readonly #bulk: BulkSender;
-	/** Whether somebody was told to wait. */
+	/** Whether a sender is under backpressure. */
 	#holdsBack = false;
 	/** It is true while one of the link's own frames is being added. */
 	#isOwn = false;
@@ -73,7 +73,7 @@ export class LinkOutput {
 		return false;
 	}
 
-	/** Adds one of the link's own frames. Nobody is told to wait for these. */
+	/** Adds one of the link's own frames. These cause no backpressure. */
 	append(frame: Uint8Array): void {
 		this.#isOwn = true;
 		this.#writer.append(frame, 0, frame.length);

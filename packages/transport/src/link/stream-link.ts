@@ -276,7 +276,7 @@ class StreamLink implements Link {
 		this.stream.destroy();
 	}
 
-	/** Ends an open link at once. The peer is told if it still reads. */
+	/** Ends an open link at once. The peer is notified if it still reads. */
 	private fail(error: Error): void {
 		if (this.phase !== "open") return;
 		this.retire({ error });

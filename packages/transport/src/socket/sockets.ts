@@ -53,7 +53,7 @@ export function connectSocket({ uri, options, signal, trust }: SocketTarget): Pr
 			try {
 				stream.identity = trust?.identify(socket as TLSSocket, "host" in options ? options.host : undefined);
 			} catch (error) {
-				turnAway(socket as TLSSocket, (error as Distrust).told);
+				turnAway(socket as TLSSocket, (error as Distrust).messageForPeer);
 				reject(createUnreachableError(uri, error as Distrust));
 				return;
 			}

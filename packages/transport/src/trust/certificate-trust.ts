@@ -83,12 +83,12 @@ export class CertificateTrust implements Trust {
 	async ready(): Promise<void> {
 		if (this.#files.context === undefined) await this.#files.read(refuse);
 		// If the files are watched, they were checked a moment ago.
-		else if (!this.#isWatched) await this.#look();
+		else if (!this.#isWatched) await this.#poll();
 	}
 
 	async renew({ tls = {} }: TrustChange): Promise<void> {
 		this.#files.revoked.use(tls.revoked ?? []);
-		await this.#look();
+		await this.#poll();
 	}
 
 	ends(): number | undefined {
@@ -111,7 +111,7 @@ export class CertificateTrust implements Trust {
 				identity = this.identify(socket);
 			} catch (error) {
 				this.#refusals.tell((error as Distrust).message, socket.remoteAddress);
-				turnAway(socket, (error as Distrust).told);
+				turnAway(socket, (error as Distrust).messageForPeer);
 				return;
 			}
 			onSocket(socket, identity);
@@ -162,11 +162,11 @@ export class CertificateTrust implements Trust {
 		this.#clock.schedule(POLL_INTERVAL_MS, () => {
 			this.#isWatched = false;
 			if (this.#servers.size + this.#links.size === 0) return;
-			void this.#look().finally(() => this.#watch());
+			void this.#poll().finally(() => this.#watch());
 		});
 	}
 
-	async #look(): Promise<void> {
+	async #poll(): Promise<void> {
 		try {
 			if (await this.#files.read((problem) => this.#refusals.warn(problem, problem, "SKEIN_CONFIG_LOAD"))) {
 				for (const server of this.#servers) server.setSecureContext({ ...PROTOCOL, ...this.#files.texts });

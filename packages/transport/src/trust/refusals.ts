@@ -41,7 +41,7 @@ export const WANTS_TRUST =
  * Makes a listener also print on the error output when a handshake failed because only one side encrypts, or because
  * one side does not trust the other.
  */
-export function sayDistrust(observer: TransportObserver | undefined): TransportObserver {
+export function reportDistrust(observer: TransportObserver | undefined): TransportObserver {
 	const refusals = new Refusals(undefined);
 	const onWrite = observer?.onWrite?.bind(observer);
 	const onRead = observer?.onRead?.bind(observer);
@@ -65,11 +65,11 @@ export function sayDistrust(observer: TransportObserver | undefined): TransportO
 const LINGER_MS = 1_000;
 
 /** Tells an untrusted peer the reason, in the same form as a refused handshake. */
-export function turnAway(socket: TLSSocket, told: string): void {
+export function turnAway(socket: TLSSocket, messageForPeer: string): void {
 	socket.on("error", () => undefined);
 	socket.setTimeout(LINGER_MS, () => socket.destroy());
 	// What the peer has sent must be read and dropped. Otherwise the kernel would close the connection without sending
 	// the reason.
 	socket.resume();
-	socket.end(encodeFrame(FrameKind.reject, MAGIC, encodeReject(told, PROTOCOL_VERSION)));
+	socket.end(encodeFrame(FrameKind.reject, MAGIC, encodeReject(messageForPeer, PROTOCOL_VERSION)));
 }

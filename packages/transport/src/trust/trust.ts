@@ -58,15 +58,15 @@ export interface TrustOffer {
 export type OnTrusted = (socket: TLSSocket, identity: string) => void;
 
 /**
- * The reason why an encrypted peer gets no link. The message is about the peer, and `told` is the text that the peer
+ * The reason why an encrypted peer gets no link. The message is about the peer, and `messageForPeer` is the text that the peer
  * gets.
  */
 export class Distrust extends Error {
-	readonly told: string;
+	readonly messageForPeer: string;
 
-	constructor(message: string, told: string) {
+	constructor(message: string, messageForPeer: string) {
 		super(message);
-		this.told = told;
+		this.messageForPeer = messageForPeer;
 	}
 }
 
