@@ -65,3 +65,28 @@ await spawnFn(save);`,
 	expect(readFileSync(join(project.folder, "out.csv"), "utf8")).toBe("header;row");
 	expect(["streamed", "whole"].map((name) => statSync(join(project.folder, name)).size)).toEqual([3e7, 3e7]);
 });
+
+it("under Bun, the console loses nothing that does not fit into a pipe", async () => {
+	using project = userProject({
+		"app.ts": `import { distributed, spawnFn } from "skein";
+const say = distributed(() => console.log("x".repeat(4_999_999)));
+await spawnFn(say);
+say();`,
+	});
+	expect((await runApp(project.folder)).stdout.length).toBe(10_000_000);
+});
+
+it.for(['transport: "tcp://127.0.0.1:0"', 'discovery: { static: ["tcp://127.0.0.1:" + server.address().port] }'])(
+	"under Bun, a secret is refused with the reason (%s)",
+	async (setting) => {
+		using project = userProject({
+			"app.ts": `import { createServer } from "node:net";
+import { createRuntime } from "skein";
+const server = createServer().unref();
+await new Promise((listening) => server.listen(0, "127.0.0.1", listening));
+const runtime = await createRuntime({ secret: "a secret of two machines", ${setting} });
+console.error(runtime.missing()[0].error.message);`,
+		});
+		expect((await runApp(project.folder)).stderr).toContain("which Bun lacks");
+	},
+);

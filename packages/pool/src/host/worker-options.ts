@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from "node:url";
 import type { ResourceLimits } from "node:worker_threads";
+import { keepBunConsoleBlocking } from "../bun-console.js";
 import type { ProcessInfo } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
 
@@ -84,6 +85,7 @@ function stackLimit(): ResourceLimits {
 }
 
 export function describeProcess(): ProcessInfo {
+	keepBunConsoleBlocking();
 	const sizeOf = ({ isTTY, columns, rows }: NodeJS.WriteStream) => (isTTY ? { columns, rows } : undefined);
 	const isEval = process.execArgv.some((flag) => /^(?:-e|-p|-pe|--eval|--print)(?:=|$)/.test(flag));
 	const isReplaced = Object.getPrototypeOf(process.env) === Object.prototype;

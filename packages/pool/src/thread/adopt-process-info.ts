@@ -1,6 +1,7 @@
 /** Makes a worker thread look like the program's main thread to the code that it loads: its arguments and its terminal. */
 import { fileURLToPath } from "node:url";
-import { findExecutable } from "@skein/kernel";
+import { findExecutable, platform } from "@skein/kernel";
+import { keepBunConsoleBlocking } from "../bun-console.js";
 import type { LaneOpening, TerminalSize } from "../channel-messages.js";
 import { COMMANDER } from "../command-copy.js";
 import { adoptCommands } from "./adopt-commands.js";
@@ -29,6 +30,7 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 	}
 	if ("Bun" in globalThis) adaptToBun();
 	if (surroundings?.variables !== undefined) adoptVariables(surroundings.variables);
+	if (platform.isWindows) ignoreCaseOfVariables();
 	if (logs === "json") return;
 	if (surroundings?.stdout !== undefined) actAsTerminal("stdout", surroundings.stdout);
 	if (surroundings?.stderr !== undefined) actAsTerminal("stderr", surroundings.stderr);
@@ -36,6 +38,7 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 
 function adaptToBun(): void {
 	process.exit = refuseExit;
+	keepBunConsoleBlocking();
 	// Bun's `syncBuiltinESMExports` does nothing. Named imports get the wrapped functions only if the module is linked again.
 	const { cache } = process.getBuiltinModule("node:module").createRequire(import.meta.url);
 	for (const name of ["fs", "fs/promises", "child_process"]) delete cache[`node:${name}`];
@@ -49,6 +52,24 @@ function refuseExit(code?: unknown): never {
 function adoptVariables(variables: ReadonlyMap<string, string>): void {
 	for (const name of Object.keys(process.env)) if (!variables.has(name)) delete process.env[name];
 	for (const [name, value] of variables) process.env[name] = value;
+}
+
+/**
+ * On Windows, the main thread finds `Path` as `PATH`, but a thread's copy is case-sensitive. Names that it lacks are looked up
+ * in its prototype. So `process.env` stays the object that Node.js and `import { env }` know, and can still be cloned.
+ */
+function ignoreCaseOfVariables(): void {
+	const { env } = process;
+	const find = (name: string | symbol): string | undefined =>
+		typeof name === "string" ? Object.keys(env).find((own) => own.toUpperCase() === name.toUpperCase()) : undefined;
+	const lookup: ProxyHandler<object> = {
+		has: (target, name) => name in target || find(name) !== undefined,
+		get(target, name, receiver) {
+			const own = find(name);
+			return own === undefined ? Reflect.get(target, name, receiver) : env[own];
+		},
+	};
+	Object.setPrototypeOf(env, new Proxy(Object.getPrototypeOf(env), lookup));
 }
 
 function watchCommonJs(commands: LaneOpening["commands"]): void {
