@@ -57,6 +57,7 @@ it("a program runs from the files that @vercel/nft finds, which include no compi
 		processCwd: project.folder,
 		ignore,
 	});
+	expect([...fileList].filter((path) => path.startsWith("proc/"))).toEqual([]);
 	for (const file of [...fileList].map((path) => `/${path}`)) {
 		mkdirSync(dirname(copy + file), { recursive: true });
 		if (lstatSync(file).isSymbolicLink()) symlinkSync(copy + resolve(dirname(file), readlinkSync(file)), copy + file);

@@ -31,7 +31,7 @@ export class Visits {
 }
 actor(Visits, ${identity?.("Visits") ?? "{}"});
 export const sell = distributed(${(identity?.("sell") ?? "{}").replace("{", "{ idempotent: true,")}, async () => {
-	while (!(await step("check", () => process.env.RESTARTED))) await sleep("1s");
+	for (let n = 0; !(await step("check " + n, () => process.env.RESTARTED)); n++) await sleep("1s");
 	await step("print", () => console.log("resumed"));
 });
 export const start = () => Runtime.current().warmUp(sell, Visits);
@@ -92,8 +92,22 @@ export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig
 			"instrumentation.js": `export async function register() {
 	if (process.env.NEXT_RUNTIME === "nodejs") await (await import("./lib/jobs.ts")).start();
 }`,
-			"app/route.js": `import { answer } from "../lib/jobs.ts";
-export const GET = async () => new Response(await answer());`,
+			"lib/money.js": `import { distributed, sendable } from "skein";
+export const Money = (globalThis.shopMoney ??= class Money {});
+export const NoStock = (globalThis.shopNoStock ??= class NoStock extends Error {});
+sendable(Money, { id: "shop/Money" });
+sendable(NoStock, { id: "shop/NoStock" });
+export const buy = distributed({ id: "shop/buy", module: process.cwd() + "/lib/money.js" }, (money) => {
+	if (money instanceof Money) throw new NoStock();
+});`,
+			"app/route.js": `import { spawnFn } from "skein";
+import { answer } from "../lib/jobs.ts";
+import { buy, Money, NoStock } from "../lib/money.js";
+export async function GET() {
+	const error = await spawnFn(buy, new Money()).catch((error) => error);
+	return new Response(error instanceof NoStock ? await answer() : String(error));
+}`,
+			"lib/times.ts": 'import "./money.js"; export const times = (a: number, b: number): number => a * b;',
 			"next.config.mjs": 'export default { output: "standalone", serverExternalPackages: ["skein"] };',
 		},
 		build: ["next build", "skein build --standalone lib/jobs.ts --out .next/standalone"],

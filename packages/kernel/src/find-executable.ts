@@ -3,6 +3,8 @@ import { getEnvironmentData } from "node:worker_threads";
 
 /** The paths of its unpacked files. These never change, and each build has other paths. */
 export interface Executable {
+	/** The directory of all of them. */
+	readonly root: string;
 	/** Stands for the directory in which it was built. */
 	readonly project: string;
 	readonly entries: readonly string[];

@@ -2,8 +2,8 @@
  * Finds file systems that several machines can use at once. SQLite's write-ahead log needs memory that all its users share,
  * so a second machine would corrupt a database there.
  */
-import { readFileSync, realpathSync, statfsSync } from "node:fs";
-import { platform } from "./platform.js";
+import { realpathSync, statfsSync } from "node:fs";
+import { platform, readProc } from "./platform.js";
 
 /** Network file systems, by the numbers that Linux gives them. Their locks and shared memory do not hold between machines. */
 const REMOTE = new Map([
@@ -42,7 +42,7 @@ export function findSharedType(
 	try {
 		const path = resolve(file);
 		if (platform.isWindows) return path.startsWith("\\\\") ? "a network drive" : undefined;
-		if (platform.isLinux) return sharedTypeIn(readFileSync("/proc/self/mounts", "utf8"), path);
+		if (platform.isLinux) return sharedTypeIn(readProc("self/mounts") ?? "", path);
 		const { execFileSync } = process.getBuiltinModule("node:child_process");
 		return sharedTypeIn(execFileSync("/sbin/mount", { encoding: "utf8", timeout: 2_000 }), path);
 	} catch {

@@ -15,8 +15,10 @@ function collect(project: Readonly<Record<string, string>>): string[] {
 		if (text.startsWith("-> ")) symlinkSync(join(root, text.slice(3)), join(root, name));
 		else writeFileSync(join(root, name), text);
 	}
-	const { files, links } = collectProgram([join(root, "app.ts")]);
-	const names = [...files, ...links.keys()].map((path) => relative(root, path));
+	const { files, links, omitted } = collectProgram([join(root, "app.ts")]);
+	const names = [...files, ...links.keys(), ...[...omitted.keys()].map((path) => `${path} is omitted`)].map((path) =>
+		relative(root, path),
+	);
 	return names.filter((name) => name in project || !(name in usual)).sort();
 }
 
@@ -32,6 +34,19 @@ it.for<[string, Record<string, string>, Record<string, string>]>([
 			"own.node": "",
 		},
 		{ ".env": "", "app.test.ts": "" },
+	],
+	[
+		"modules that are only resolved, and files below another name for the module's directory",
+		{
+			"app.ts": `require.resolve("./a.cjs"); import.meta.resolve("./b.js"); transport({ target: "./c.js" });
+const here = path.dirname(fileURLToPath(import.meta.url)); path.join(here, "pages", "ä.html"); read(\`\${here}/d.txt\`);`,
+			"a.cjs": "",
+			"b.ts": "",
+			"c.js": "",
+			"d.txt": "",
+			"pages/ä.html": "",
+		},
+		{ "pages/other.html": "" },
 	],
 	[
 		"whole packages, with the links of pnpm",
@@ -80,4 +95,17 @@ it("a missing import or addon is named, unless only its types are used or it is 
 	expect(() => collect({ "app.ts": 'import { a } from "gone"; a();' })).toThrow('app.ts imports "gone"');
 	expect(() => collect({ "app.ts": 'require("./fast.node");' })).toThrow("the native addon ./fast.node");
 	expect(collect({ "app.ts": 'import { A } from "gone"; let a: A; import("optional");' })).toEqual(["app.ts"]);
+});
+
+it("reports the directories that the code names and of which files are left out", () => {
+	const code = `import "./plugins/a.js"; import "./whole/a.js"; list(import.meta.dirname + "/plugins"); join(__dirname, "whole");
+join(__dirname, ".."); new URL(\`./locales/\${name}.json\`, import.meta.url);`;
+	const found = collect({
+		"app.ts": code,
+		"plugins/a.js": "",
+		"plugins/b.js": "",
+		"whole/a.js": "",
+		"locales/de.json": "",
+	});
+	expect(found).toEqual(["app.ts", "locales is omitted", "plugins is omitted", "plugins/a.js", "whole/a.js"]);
 });

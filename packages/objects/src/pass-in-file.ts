@@ -3,9 +3,9 @@
  * file in `/dev/shm`, and the other one reads it from there straight into its own memory.
  */
 import { randomUUID } from "node:crypto";
-import { readFileSync, readlinkSync } from "node:fs";
+import { readlinkSync } from "node:fs";
 import { type FileHandle, open, readlink, statfs, unlink } from "node:fs/promises";
-import { descriptorPath, platform } from "@skein/kernel";
+import { descriptorPath, platform, readProc } from "@skein/kernel";
 import { readWhole, writeWhole } from "./byte-parts.js";
 
 const FOLDER = "/dev/shm";
@@ -32,7 +32,8 @@ let self: Neighbour | null | undefined;
 export function describeSelf(): Neighbour | undefined {
 	if (self === undefined && platform.isLinux) {
 		try {
-			const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+			const boot = readProc("sys/kernel/random/boot_id")?.trim();
+			if (boot === undefined) return undefined;
 			self = { machine: `${boot} ${readlinkSync("/proc/self/ns/pid")} ${process.getuid!()}`, process: process.pid };
 		} catch {
 			self = null;

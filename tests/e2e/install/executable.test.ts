@@ -2,6 +2,7 @@
 import {
 	chmodSync,
 	closeSync,
+	cpSync,
 	existsSync,
 	mkdirSync,
 	mkdtempSync,
@@ -92,13 +93,21 @@ it("a descendant gets the program by the executable's path, and Node.js by proce
 });
 
 it("an executable removes the files of builds that are no longer used (X4)", async () => {
-	const builds = ["a", "b", "c"].map((digit) => join(cwd, `skein-executables-${process.geteuid!()}`, digit.repeat(24)));
-	const [unused, running] = builds as [string, string, recent: string];
+	const builds = ["a", "b", "c", "d"].map((digit) =>
+		join(cwd, `skein-executables-${process.geteuid!()}`, digit.repeat(24)),
+	);
+	const [unused, running, withData] = builds as [string, string, string, recent: string];
 	for (const build of builds) mkdirSync(join(build, "app"), { recursive: true, mode: 0o700 });
-	for (const build of [unused, running]) utimesSync(build, 0, 0);
+	// What a real run has left must not count as the program's data.
+	cpSync((await tool(["where"])).stdout.split("/app/")[0]!, unused, { recursive: true, verbatimSymlinks: true });
+	writeFileSync(join(withData, "app/shop.db"), "");
+	for (const build of [unused, running, withData]) utimesSync(build, 0, 0);
 	const held = openSync(running, "r");
-	expect(await tool(["skein", "--version"]).finally(() => closeSync(held))).toMatchObject({ code: 0, stderr: "" });
-	expect(builds.map(existsSync)).toEqual([false, true, true]);
+	expect(await tool(["skein", "--version"]).finally(() => closeSync(held))).toMatchObject({
+		code: 0,
+		stderr: expect.stringMatching(/^.*has stored .*shop.db.*\n$/),
+	});
+	expect(builds.map(existsSync)).toEqual([false, true, true, true]);
 });
 
 it("a cancelled build leaves no files", async () => {
@@ -108,4 +117,13 @@ it("a cancelled build leaves no files", async () => {
 	writeFileSync(join(injector, "cli.js"), "process.kill(process.ppid); process.stdin.resume();");
 	expect(await project.skein("build", "--executable", "app.ts", "--out", "out/tool")).toMatchObject({ code: 143 });
 	expect(readdirSync(join(project.folder, "out"))).toEqual([]);
+});
+
+it("an executable refuses a store among its unpacked files", async () => {
+	const store = `file:${join((await tool(["where"])).stdout, "../runs")}`;
+	const refused = await runCommand(join(cwd, "tool"), [], {
+		cwd,
+		env: { SKEIN_UNPACK_DIR: cwd, SKEIN_DURABLE_STORE: store },
+	});
+	expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("durable.store must be outside") });
 });

@@ -5,13 +5,14 @@
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
-import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
+import { decodeText, isInside, SkeinError, withoutStack } from "@skein/kernel";
 import { compilerOptionsFor, configFilesOf } from "../project/compiler-options.js";
 import { isTypeScript, isUserFile } from "../project/nearest-package.js";
 import { type FoundImport, importsOf } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import { COMPUTED_IMPORT } from "../reach/runs-as-built.js";
 import { dependenciesOf, FileSet, findPackage, readPackage } from "./file-set.js";
+import { findNamedPaths } from "./named-paths.js";
 
 export interface CollectedProgram {
 	/** Real paths. */
@@ -22,12 +23,15 @@ export interface CollectedProgram {
 	readonly skein: string;
 	/** The program's modules that load something by a computed name. */
 	readonly computing: readonly string[];
+	/** The directories that a module names and of which files are left out, each with that module. They may hold data or secrets. */
+	readonly omitted: ReadonlyMap<string, string>;
 }
 
 const PACKAGE_NAME = /^(?:@[^/]+\/)?[^./#@][^/]*/;
 const STRING = /(["'`])([\w@./ -]+)\1/g;
-const NAMED_FILE = /\bnew URL\(\s*(["'`])([^"'`$\n]+)\1,\s*import\.meta\.url/g;
-const JOINED_FILE = /\b(?:__dirname|import\.meta\.dirname)(?:\s*[,+]\s*(["'`])[^"'`$\n]+\1)+/g;
+/** A module that is named and not imported: that of a worker, or a transport of pino. */
+const RESOLVED =
+	/\b(?:(require)\.resolve\(|import\.meta\.resolve\(|target:(?=\s*["'`]\.\.?\/))\s*["'`]([^"'`$\n]+)["'`]/g;
 const ADDON_PATH = /^\.\.?\/.+\.node$/;
 /** Where webpack, rspack and esbuild put the code for threads. */
 const FUNCTIONS_FILE = /(?:^|\/)skein-functions\.[cm]js$/;
@@ -55,6 +59,7 @@ class ProgramWalk {
 	readonly #computing: string[] = [];
 	/** The addons that each module names. One of them is enough, because a loader names one for each system. */
 	readonly #addons = new Map<string, readonly string[]>();
+	readonly #directories = new Map<string, string>();
 	readonly #resolve = createImportResolver();
 	/** For each directory with modules, the dependencies of its package. */
 	readonly #declared = new Map<string, readonly string[]>();
@@ -77,7 +82,8 @@ class ProgramWalk {
 					file,
 					`loads the native addon ${addons[0]}, which is missing; build it, or add it with --include`,
 				);
-		return { files: this.#set.files, links: this.#set.links, computing: this.#computing };
+		const omitted = new Map([...this.#directories].filter(([directory]) => !this.#set.covers(directory)));
+		return { files: this.#set.files, links: this.#set.links, computing: this.#computing, omitted };
 	}
 
 	#read(file: string): void {
@@ -86,10 +92,11 @@ class ProgramWalk {
 		const declared = this.#addSettings(directory);
 		this.#set.add(`${file}.map`);
 		for (const one of importsOf(file, code)) this.#addImport(file, code, one);
+		for (const [, isRequire, specifier] of code.matchAll(RESOLVED))
+			this.#addImport(file, code, { specifier: specifier!, kind: isRequire ? "require" : "import", isOnDemand: true });
 		const strings = stringsIn(code);
 		this.#addNamed(file, [
-			...[...code.matchAll(NAMED_FILE)].map((match) => match[2]!),
-			...[...code.matchAll(JOINED_FILE)].map(([call]) => join(...stringsIn(call))),
+			...findNamedPaths(code),
 			...strings.filter((one) => ADDON_PATH.test(one) || FUNCTIONS_FILE.test(one)),
 		]);
 		// Libraries load plugins by their names, as pino does with `target: "pino-pretty"`.
@@ -101,12 +108,19 @@ class ProgramWalk {
 	}
 
 	#addNamed(file: string, names: readonly string[]): void {
-		for (const path of names.map((name) => join(dirname(file), name)).filter(isFile)) this.add(path);
+		for (const path of names.map((name) => resolve(join(dirname(file), name))).filter(existsSync)) {
+			if (isFile(path)) this.add(path);
+			else if (statSync(path).isDirectory() && !isInside(file, path)) this.#directories.set(path, file);
+		}
 		const addons = names.filter((name) => name.endsWith(".node"));
 		if (addons.length > 0) this.#addons.set(file, addons);
 	}
 
-	#addImport(file: string, code: string, { specifier, kind, isOnDemand }: FoundImport): void {
+	#addImport(
+		file: string,
+		code: string,
+		{ specifier, kind, isOnDemand }: Pick<FoundImport, "specifier" | "kind" | "isOnDemand">,
+	): void {
 		if (isBuiltin(specifier) || /^(?:node|data):/.test(specifier)) return;
 		const path = specifier.replace(/\?.*/, "");
 		const name = PACKAGE_NAME.exec(path)?.[0];

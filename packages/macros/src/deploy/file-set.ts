@@ -51,6 +51,17 @@ export class FileSet {
 		return readdirSync(real).flatMap((name) => (UNUSED.test(name) ? [] : this.add(join(real, name))));
 	}
 
+	/** Whether it has all that `add` would find in a directory. */
+	covers(directory: string): boolean {
+		const real = realpathSync(directory);
+		if (this.#directories.has(real)) return true;
+		return readdirSync(real, { withFileTypes: true }).every((entry) => {
+			const path = join(real, entry.name);
+			if (UNUSED.test(entry.name)) return true;
+			return entry.isDirectory() ? this.covers(path) : this.files.has(path) || this.links.has(path);
+		});
+	}
+
 	/**
 	 * Adds a whole package and all that it depends on. No analysis of its code would find every addon and data file.
 	 * @param declared the program's own dependencies. Other optional peers are tools of the developer, such as compilers.

@@ -1,8 +1,9 @@
 /** Turns what a user wrote into what the runtime uses. The table of settings checks and parses, and this adds what depends on several. */
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
-import { findMachine, SkeinError } from "@skein/kernel";
-import { checkShape, invalid, resolveCapabilities, type Values, valuesOf } from "@skein/settings";
+import { basename } from "node:path";
+import { findExecutable, findMachine, SkeinError } from "@skein/kernel";
+import { checkShape, invalid, resolveCapabilities, settingsOf, type Values, valueAt, valuesOf } from "@skein/settings";
 import { leavesMachine } from "../engine/may-dial.js";
 import { inFull } from "./merge-config.js";
 import { clusterTable, logTable, ownTable, settings } from "./own-settings.js";
@@ -17,6 +18,7 @@ import type { SkeinConfig } from "./skein-config.js";
 export function resolveConfig(given: SkeinConfig, source: string): ResolvedConfig {
 	const config = inFull(given);
 	checkShape(config, settings, source);
+	refuseUnpackedStores(config, source);
 	const values = valuesOf({ ...ownTable, cluster: clusterTable }, config, source);
 	const {
 		transport: listen,
@@ -68,6 +70,18 @@ export function resolveConfig(given: SkeinConfig, source: string): ResolvedConfi
 		streams: { items: streamItems, bytes: streamBytes },
 		maxStreams,
 	};
+}
+
+/** In an executable, `import.meta.dirname` leads into a cache that belongs to one build. */
+function refuseUnpackedStores(config: SkeinConfig, source: string): void {
+	const root = findExecutable()?.root;
+	if (root === undefined) return;
+	for (const [path] of settingsOf(settings)) {
+		const store = path.at(-1) === "store" ? valueAt(config, path) : undefined;
+		const wants = `outside of the executable's unpacked files, where the next build would not find it; use a relative path such as "file:./data"`;
+		if (typeof store === "string" && store.includes(basename(root)))
+			throw invalid(source, path.join("."), wants, store);
+	}
 }
 
 function logsOf({ logs }: SkeinConfig, source: string): Pick<ResolvedConfig, "logs" | "log"> {

@@ -1,11 +1,14 @@
 /** Decides which files `skein build --executable` and `--standalone` take along, and where they are in the copy. */
 import { existsSync, statSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
-import { isInside } from "@skein/kernel";
+import { isInside, withSlashes } from "@skein/kernel";
 import { type CollectedProgram, collectProgram } from "@skein/macros/deploy";
 import { CONFIG_FILES, loadConfig } from "@skein/runtime/config";
 import { entryFile } from "../offer-entries.js";
 import { noFile, UsageError } from "../parse-flags.js";
+import { print, printError } from "../terminal.js";
+
+const CODE = /\/node_modules\/|\.(?:[cm]?[jt]sx?|map|node)$|\/(?:package|tsconfig[^/]*|skein\.manifest)\.json$/;
 
 /** Paths as the command line has them. */
 export interface DeploymentOptions {
@@ -19,6 +22,8 @@ export interface Deployment extends CollectedProgram {
 	/** The program, and then the other entries of its nodes. */
 	readonly entries: readonly string[];
 	readonly config: string | undefined;
+	/** The program's own files that are not code. */
+	readonly data: ReadonlySet<string>;
 	/** The path in the copy, which has the layout of the innermost directory that contains all files. */
 	placeOf(path: string): string;
 }
@@ -46,5 +51,23 @@ export async function planDeployment(options: DeploymentOptions): Promise<Deploy
 			root = dirname(root);
 		}
 	}
-	return { ...collected, entries, config, placeOf: (path) => relative(root, path) };
+	const data = new Set([...collected.files].filter((file) => !CODE.test(withSlashes(file))));
+	return { ...collected, data, entries, config, placeOf: (path) => relative(root, path) };
+}
+
+/** Prints what the user may not expect to be left out or included. */
+export function reportContents(plan: Deployment, options: DeploymentOptions): void {
+	for (const file of options.included.length === 0 ? plan.computing : [])
+		printError(`skein: ${relative("", file)} loads a module by a computed name; add such files with --include`);
+	for (const [directory, file] of plan.omitted) {
+		const name = relative("", directory);
+		printError(
+			`skein: ${relative("", file)} names the directory ${name}; if it reads files there, add --include ${name}`,
+		);
+	}
+	// The program's code may name a key or a database, which nobody should hand out unawares.
+	const data = [...plan.data].map(
+		(file) => options.included.find((one) => isInside(file, resolve(one))) ?? relative("", file),
+	);
+	if (data.length > 0) print(`data files: ${[...new Set(data)].join(", ")}`);
 }

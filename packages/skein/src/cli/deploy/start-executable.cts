@@ -9,6 +9,7 @@
  *     By any other path the executable is the program, also for its own descendants.
  * X4  a start removes the builds that nobody has used for a day. A process touches its directory every hour, which other
  *     containers see, and holds it open, which protects it while the process is suspended or after the clock has jumped.
+ *     A build stays if the program has stored files in it.
  */
 
 type ArchiveIndex = import("./archive-index.js").ArchiveIndex;
@@ -36,7 +37,13 @@ async function start(root: string): Promise<void> {
 	const skein = join(root, index.skein);
 	const entries = index.entries.map((entry) => join(root, entry));
 	const config = index.config && join(root, index.config);
-	setEnvironmentData("skein.executable", { project: join(root, index.project), entries, config, execPath: AS_NODE });
+	setEnvironmentData("skein.executable", {
+		root,
+		project: join(root, index.project),
+		entries,
+		config,
+		execPath: AS_NODE,
+	});
 	const { imports, argv } = chooseScript(process.argv.slice(2), entries[0]!, skein);
 	process.env.SKEIN_EXECUTABLE = process.execPath;
 	process.execPath = AS_NODE;
@@ -133,7 +140,13 @@ function removeUnused(cache: string): void {
 		try {
 			if (name === index.hash || !/^[\da-f]{24}(?:\.removed)*$/.test(name) || !isOld(path)) continue;
 			held ??= listOpenNames();
-			if (held.has(name) || !isOld(path)) continue;
+			if (held.has(name)) continue;
+			const stored = findStored(path);
+			if (stored !== undefined) {
+				warn(`an earlier build has stored ${stored}; move what you need, and delete ${path}`);
+				fs.utimesSync(path, new Date(), new Date());
+			}
+			if (!isOld(path)) continue;
 			// If that build starts now, it unpacks into a new directory.
 			fs.renameSync(path, `${path}.removed`);
 			fs.rmSync(`${path}.removed`, { recursive: true, force: true });
@@ -142,6 +155,17 @@ function removeUnused(cache: string): void {
 			if (!["ENOENT", "EROFS"].includes(codeOf(error))) warn(`cannot remove ${path}: ${(error as Error).message}`);
 		}
 	}
+}
+
+/** Unpacked files are read-only, so a writable one is the program's. */
+function findStored(path: string): string | undefined {
+	const stats = fs.lstatSync(path);
+	if (stats.isFile()) return (stats.mode & 0o200) === 0 ? undefined : path;
+	if (!stats.isDirectory() || basename(path) === ".cache") return undefined;
+	return fs
+		.readdirSync(path)
+		.map((name) => findStored(join(path, name)))
+		.find(Boolean);
 }
 
 /** The last names of all that this user's processes have open. */

@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { constants } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { crc32, gzipSync } from "node:zlib";
 import { errorMessage, platform } from "@skein/kernel";
 import { knownFunctions, warnOfSkippedStatements } from "@skein/macros";
@@ -15,7 +16,7 @@ import { UsageError } from "../parse-flags.js";
 import { print, printError } from "../terminal.js";
 import { installTool } from "../with-tool.js";
 import type { ArchiveIndex } from "./archive-index.js";
-import { type Deployment, type DeploymentOptions, planDeployment } from "./plan-deployment.js";
+import { type Deployment, type DeploymentOptions, planDeployment, reportContents } from "./plan-deployment.js";
 
 /** The tool that Node.js documents for this. */
 const INJECTOR = "postject@1.0.0-alpha.6";
@@ -23,7 +24,8 @@ const BLOB = "blob";
 const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 /** What Node.js itself needs, and so every machine must have. */
 const SYSTEM_LIBRARY = /^(?:lib(?:c|m|dl|rt|util|resolv|pthread|gcc_s|stdc\+\+|atomic)\.|ld-|\/)/;
-const CODE = /\/node_modules\/|\.(?:[cm]?[jt]sx?|map|node)$|\/(?:package|tsconfig[^/]*|skein\.manifest)\.json$/;
+const TOO_LARGE =
+	"postject aborted, as it does if the program is too large for its memory; ship large data files separately, or use --standalone";
 const TOOL_TIMEOUT_MS = 900_000;
 
 export async function writeExecutable(options: DeploymentOptions): Promise<number> {
@@ -35,8 +37,6 @@ export async function writeExecutable(options: DeploymentOptions): Promise<numbe
 	const { functions, problems } = knownFunctions(plan.entries);
 	if (problems[0] !== undefined) throw problems[0];
 	warnOfSkippedStatements(plan.entries[0]!);
-	for (const file of options.included.length === 0 ? plan.computing : [])
-		printError(`skein: ${relative("", file)} loads a module by a computed name; add such files with --include`);
 	const addons = [...plan.files].filter((file) => file.endsWith(".node"));
 	for (const addon of addons) warnOfLibraries(addon, plan.files);
 	const cancel = new AbortController();
@@ -48,9 +48,7 @@ export async function writeExecutable(options: DeploymentOptions): Promise<numbe
 		if (cancel.signal.aborted) return cancel.signal.reason as number;
 		throw new UsageError(`${options.out} was not written: ${errorMessage(cause)}`, { cause });
 	}
-	// The program's code may name a key or a database, which nobody should hand out unawares.
-	const data = [...plan.files].filter((file) => !CODE.test(file)).map((file) => relative("", file));
-	if (data.length > 0) print(`data files: ${data.join(", ")}`);
+	reportContents(plan, options);
 	const size = Math.ceil(fs.statSync(out).size / 1e6);
 	const config = plan.config === undefined ? "" : `, ${basename(plan.config)}`;
 	print(
@@ -97,6 +95,11 @@ async function write(plan: Deployment, out: string, signal: AbortSignal): Promis
 		await runNode(work, ["--experimental-sea-config", writeInputs(work, index, contents)], signal);
 		await runNode(work, [injector, file, "NODE_SEA_BLOB", BLOB, "--sentinel-fuse", FUSE], signal);
 		fs.renameSync(file, out);
+	} catch (cause) {
+		if (errorMessage(cause).includes("Aborted(")) throw new Error(TOO_LARGE, { cause });
+		// The tools do not say why they could not write.
+		const { blocks, bavail } = fs.statfsSync(work);
+		throw blocks > 0 && bavail === 0 ? new Error("the disk is full", { cause }) : cause;
 	} finally {
 		fs.rmSync(work, { recursive: true, force: true });
 	}
@@ -155,5 +158,5 @@ async function runNode(cwd: string, args: readonly string[], signal: AbortSignal
 	child.on("error", ({ message }) => (output += message));
 	// After an abort, too, the directory may be removed only when the child has ended.
 	await new Promise((closed) => child.on("close", closed));
-	if (child.exitCode !== 0) throw new Error(`${output}${child.signalCode ?? ""}`.trim());
+	if (child.exitCode !== 0) throw new Error(`${stripVTControlCharacters(output)}${child.signalCode ?? ""}`.trim());
 }
