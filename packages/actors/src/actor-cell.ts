@@ -24,8 +24,8 @@ import { awaitNextActivation, dispose } from "./dispose-actor.js";
 import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
-import { fenceSender } from "./identity/sender-fences.js";
 import { classLimits } from "./message-limits.js";
+import { fenceSender } from "./sender-fences.js";
 import { type ActorMethod, type Birth, Turn } from "./turn.js";
 
 export type { ActorMethod };

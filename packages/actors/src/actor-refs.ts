@@ -32,11 +32,13 @@ import {
 	type MessageHead,
 } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
+import { BusyRef } from "./busy-refs.js";
 import { cellsOn } from "./describe-cells.js";
 import type { ActorAddress } from "./home-actor.js";
 import { endedAgo, findActor } from "./home-calls.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
 import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
+import { createMethods, REMOTE } from "./method-proxy.js";
 
 const WATCH = {};
 /** Limits how long a lost call waits for the home to report whether the actor had ended. */
@@ -70,6 +72,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	/** The methods that `tell` returns, from its first use on. */
 	tellMethods: object | undefined;
 	protected by: Placer | undefined;
+	#busy: BusyRef<RemoteActor> | undefined;
 	#calls: AddressedSpawns | undefined;
 	#others: AddressedSpawns | undefined;
 	#tells: AddressedSpawns | undefined;
@@ -127,7 +130,21 @@ export class RemoteActor implements AddressFinder, Receiver {
 
 	/** The reference through which the current caller has to send its next message to keep the order. */
 	senderFor(_method?: string): RemoteActor {
-		return this;
+		if (this.limits?.restarts !== true) return this;
+		const { sender } = this.busy;
+		// Only references that come from the spawner have the limits of its `place()`.
+		const isAlike =
+			sender.limits!.timeout === this.limits.timeout && sender.limits!.runTimeout === this.limits.runTimeout;
+		return isAlike ? sender : this;
+	}
+
+	countCall(change: 1 | -1): void {
+		if (this.limits?.restarts === true) this.busy.count(change);
+	}
+
+	protected get busy(): BusyRef<RemoteActor> {
+		this.#busy ??= new BusyRef<RemoteActor>(this, this.caller);
+		return this.#busy;
 	}
 
 	/** Makes calls with the timeout of ordinary methods. */
@@ -178,7 +195,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 		return this.home === undefined ? callHere(this.by) : callAt({ node: this.home }, WATCH, this.by);
 	}
 
-	/** Resolves when all calls that were sent there before have arrived, or have been refused. A thread responds in order. */
+	/** Resolves when all calls that were sent there before have arrived, or have been refused. The address names its receiver, so no direct message overtakes this one. */
 	async reached(address: CallAddress): Promise<void> {
 		await callAt(address, WATCH, this.by).spawnFn(this.entry, ["holds", this.id]).outcome();
 	}
@@ -193,6 +210,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 		const isGone = isSkeinError(error, "SKEIN_ACTOR_GONE");
 		const left = isGone ? (error.details.generation as number | undefined) : this.generation;
 		// Further calls may be on their way back from there, and no new one may overtake them.
+		if (isGone) this.#busy?.pauseAll(address, () => error);
 		const refused = isGone ? this.reached(address) : undefined;
 		const [found] = await Promise.all([
 			callAt({ node: this.home! }, WATCH, this.by).spawnFn(findActor, this.id, left),
@@ -224,9 +242,6 @@ export class RemoteActor implements AddressFinder, Receiver {
 		return this.#endQuery;
 	}
 }
-
-/** Reads the `RemoteActor` through the proxy. A `WeakMap` would make short-lived references expensive to collect. */
-const REMOTE = Symbol("skein.remote");
 
 /** This class distinguishes a reference from plain data when it is sent. */
 class Reference {
@@ -271,34 +286,6 @@ function withChain(head: MessageHead, kind: "call" | "stream", id: string, metho
 
 const chainOf = ({ cell, number, chain }: ActorTurn): CallChain =>
 	chain === undefined ? [[cell.id, cell.name, number]] : [...chain, [cell.id, cell.name, number]];
-
-/** Programs probe any object for these members. A reference does not have them, because it is neither a promise nor convertible to JSON. */
-const NO_METHODS: ReadonlySet<string | symbol> = new Set(["then", "constructor", "toJSON"]);
-
-/** Returns an object that has every method. Each method is created on first access. */
-export const createMethods = (of: object, make: MakeMethod): object => new Proxy(of, new Methods(make));
-
-type MakeMethod = (method: string) => (...args: unknown[]) => unknown;
-
-/** This is a class because each reference has one, and closures would take more memory. */
-class Methods implements ProxyHandler<object> {
-	readonly #make: MakeMethod;
-	#made: Record<string, unknown> | undefined = undefined;
-
-	constructor(make: MakeMethod) {
-		this.#make = make;
-	}
-
-	get(own: object, name: string | symbol): unknown {
-		if (this.#made !== undefined && Object.hasOwn(this.#made, name)) return this.#made[name as string];
-		if (name === REMOTE || Object.hasOwn(own, name)) return Reflect.get(own, name);
-		if (typeof name !== "string" || NO_METHODS.has(name)) return undefined;
-		this.#made ??= {};
-		const method = this.#make(name);
-		this.#made[name] = method;
-		return method;
-	}
-}
 
 export const findRemote = (value: unknown): RemoteActor | undefined =>
 	value instanceof Reference ? value[REMOTE] : undefined;

@@ -6,7 +6,7 @@ import type { ActorRef } from "./actor-refs.js";
 import { createRef, RemoteActor } from "./actor-refs.js";
 import { IdentityActor } from "./identity/actor-of.js";
 import { identityOf } from "./identity/identity.js";
-import { callLimits } from "./message-limits.js";
+import { callLimits, withRestarts } from "./message-limits.js";
 import { hostsOfActors, type ListedActor, type PageRequest, pageOfActors } from "./page-of-actors.js";
 import { streamsOf } from "./stream-methods.js";
 
@@ -36,7 +36,10 @@ export async function* actorsOf<C extends ActorClass>(of: C): AsyncGenerator<Liv
 			const page = await pageAt(node, { entry, after });
 			for (const { id, waiting, ...address } of page) {
 				const key = identityOf(id)?.key;
-				const remote = key === undefined ? new RemoteActor({ id, ...options }) : new IdentityActor({ id, ...options });
+				const remote =
+					key === undefined
+						? new RemoteActor({ id, ...options, limits: withRestarts(options.limits) })
+						: new IdentityActor({ id, ...options });
 				if (key === undefined) remote.settle({ node, ...address });
 				yield { key, node, waiting, ref: createRef(remote) };
 			}

@@ -9,7 +9,7 @@ import { ActorTimer } from "./actor-timer.js";
 import { broadcast } from "./events/broadcast.js";
 import { IdentityActor } from "./identity/actor-of.js";
 import { identityOf } from "./identity/identity.js";
-import { callLimits } from "./message-limits.js";
+import { callLimits, withRestarts } from "./message-limits.js";
 import {
 	type RemindArguments,
 	type Reminder,
@@ -94,7 +94,7 @@ export function currentActor<T = unknown>(): CurrentActor<T> {
 			const { id, of, node, generation, stay } = cell;
 			const options = { id, entry: requireActor(of).entry, streams: streamsOf(of), limits: callLimits(of) };
 			if (identityOf(id) !== undefined) return createRef<T>(new IdentityActor(options));
-			const remote = new RemoteActor(options);
+			const remote = new RemoteActor({ ...options, limits: withRestarts(options.limits, cell.isReplaceable) });
 			remote.settle({ node, key: stay.key, home: stay.home, generation });
 			return createRef<T>(remote);
 		},

@@ -61,7 +61,12 @@ export interface CallLimits {
 	readonly stopGrace?: number;
 	/** The names of the methods that run concurrently with other messages. */
 	readonly reentrant?: readonly string[];
+	/** Set for a spawned actor that may get another instance. It takes more work to keep the order of its messages. */
+	readonly restarts?: true;
 }
+
+export const withRestarts = (limits: CallLimits | undefined, restarts = true): CallLimits | undefined =>
+	restarts ? { ...limits, restarts } : limits;
 
 const known = new WeakMap<ActorClass, ClassLimits>();
 

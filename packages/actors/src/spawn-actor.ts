@@ -7,10 +7,11 @@ import { addPlaceVerb, findCurrentTask, place, wordsOf } from "@skein/runtime/se
 import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
-import { type ActorRef, createMethods, createRef, RemoteActor, remoteOf, type ToldActor } from "./actor-refs.js";
+import { type ActorRef, createRef, RemoteActor, remoteOf, type ToldActor } from "./actor-refs.js";
 import { awaitEnd, type EndMode, endActor } from "./home-calls.js";
 import { recordOwnEnd } from "./identity/early-crashes.js";
-import { callLimits } from "./message-limits.js";
+import { callLimits, withRestarts } from "./message-limits.js";
+import { createMethods } from "./method-proxy.js";
 import { outliveAbort } from "./outlive-abort.js";
 import { trackTell } from "./pending-tells.js";
 import { flushSpawns, requestSpawn } from "./spawn-requests.js";
@@ -61,7 +62,7 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 	const { restart } = options as ActorOptions;
 	const id = nextId();
 	const words = wordsOf(where);
-	const limits = callLimits(of, words);
+	const limits = withRestarts(callLimits(of, words), restart !== undefined);
 	const remote = new RemoteActor({ id, entry, streams: streamsOf(of), limits, by: where });
 	const thread = Object.keys(words).length === 0 ? findCurrentTask()?.thread : undefined;
 	const request = { id, entry: name, module: findFunction(entry)?.module, words, restart, thread };

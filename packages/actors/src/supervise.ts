@@ -7,7 +7,7 @@ import type { ActorRef } from "./actor-refs.js";
 import { createRef, RemoteActor } from "./actor-refs.js";
 import type { ActorAddress } from "./home-actor.js";
 import { findActor, superviseActors } from "./home-calls.js";
-import { callLimits } from "./message-limits.js";
+import { callLimits, withRestarts } from "./message-limits.js";
 import { RestartBudget, type RestartRule } from "./restart-budget.js";
 import { nextId } from "./spawn-actor.js";
 import { streamsOf } from "./stream-methods.js";
@@ -97,7 +97,7 @@ export function supervise<const C extends Children>(
 			id,
 			entry: requireActor(of).entry,
 			streams: streamsOf(of),
-			limits: callLimits(of),
+			limits: withRestarts(callLimits(of)),
 			by,
 		});
 		const find = (): JoinHandle<ActorAddress> => callHere(by).spawnFn(findActor, id);

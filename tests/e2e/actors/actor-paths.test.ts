@@ -2,7 +2,7 @@
 import { actorOf, createRuntime, type Runtime, tell } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { userProject } from "../../support/user-project.js";
-import { Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
+import { Flaky, Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 
@@ -53,6 +53,15 @@ describe.each([
 	it("follow a keyed actor through its activations, once and in order", async () => {
 		const sender = await runtime.run(() => senderFor(actorOf(Journal, path)));
 		expect(await sender.write(path, 3_000)).toEqual(upTo(3_000));
+	});
+
+	it("follow a spawned actor through its restarts in order, also with a new copy of the reference each time", async () => {
+		const seen = new Int32Array(new SharedArrayBuffer(4 * 2_000));
+		const to = runtime.place().spawnActor(Flaky, seen);
+		const sender = await senderFor(to);
+		for (const round of upTo(100)) await sender.forward(to, 10 * round);
+		await expect.poll(() => seen[0], { timeout: 60_000 }).toBe(1_000);
+		expect([...seen.subarray(1, 1_001)].map(Math.abs)).toEqual(upTo(1_000));
 	});
 
 	it.each([8, 100_000])("copy arguments and results of %i bytes, or transfer them", async (size) => {

@@ -3,7 +3,6 @@ import { isSkeinError, SkeinError } from "@skein/kernel";
 import { type ActorClass, findActorClass, findFunction, requireActor } from "@skein/registry";
 import { type AddressedSpawns, type CallAddress, callHere, findCurrentTask, place } from "@skein/runtime/seam";
 import { actorGone } from "../actor-call.js";
-import { ActorTurn } from "../actor-cell.js";
 import type { ActorRef } from "../actor-refs.js";
 import { createRef, RemoteActor, type RemoteOptions } from "../actor-refs.js";
 import { cellsOn } from "../describe-cells.js";
@@ -54,26 +53,13 @@ export function actorOf<C extends IdentityClass>(of: C, key: string): ActorRef<I
 	return createRef(new IdentityActor({ id: idOf({ entry, key }), ...options }));
 }
 
-/** The references that have messages in flight: by the placer of their thread, by the id of their actor, and by their caller. */
-const busyRefs = new WeakMap<object, Map<string, Map<object, IdentityActor>>>();
-/** True while a reference makes the others of its thread locate the actor again. */
-let isPausing = false;
-
-/**
- * A reference to a keyed actor. It finds the actor by its id, so it stays valid forever.
- *
- * Each reference keeps its own messages in order, also when the actor moves. While it has some in flight, the caller's other references to
- * that actor send through it, so that `actorOf(…)` can be written again for each message.
- */
+/** A reference to a keyed actor. It finds the actor by its id, so it stays valid forever. */
 export class IdentityActor extends RemoteActor {
-	#inFlight = 0;
 	/** True while the messages in flight are sent again to an address that they did not reach. */
 	#assumesRestart = false;
 	readonly #budget = new ActivationBudget();
 	/** The node that lacks a method, and from which the actor could not move. */
 	#stuckOn: string | undefined;
-	/** The key under which this is in `busyRefs`. */
-	#busyFor: object | undefined;
 	/** The methods that were sent through this reference. */
 	readonly #methods: string[] = [];
 	/** The methods that other nodes have, and the node of the actor does not. */
@@ -91,31 +77,16 @@ export class IdentityActor extends RemoteActor {
 	}
 
 	override senderFor(method?: string): RemoteActor {
-		const sender = (this.#inFlight > 0 ? undefined : this.#busyRefs()?.get(this.#findCaller())) ?? this;
+		const sender = this.busy.sender as IdentityActor;
 		if (method !== undefined) sender.#need(method);
 		return sender;
 	}
 
-	countCall(change: 1 | -1): void {
-		this.#inFlight += change;
-		if (this.#inFlight === 0) this.#assumesRestart = false;
-		if (change === -1) this.#budget.onMessageEnd(this.#inFlight === 0 || this.address.address !== undefined);
-		if (this.#inFlight === 1 && change === 1) {
-			if (!busyRefs.has(this.caller)) busyRefs.set(this.caller, new Map());
-			const refs = this.#busyRefs() ?? new Map<object, IdentityActor>();
-			const caller = this.#findCaller();
-			this.#busyFor = refs.has(caller) ? this : caller;
-			busyRefs.get(this.caller)!.set(this.id, refs.set(this.#busyFor, this));
-		} else if (this.#inFlight === 0 && this.#busyFor !== undefined) {
-			const refs = this.#busyRefs()!;
-			refs.delete(this.#busyFor);
-			if (refs.size === 0) busyRefs.get(this.caller)!.delete(this.id);
-			this.#busyFor = undefined;
-		}
-	}
-
-	#busyRefs(): Map<object, IdentityActor> | undefined {
-		return busyRefs.get(this.caller)?.get(this.id);
+	override countCall(change: 1 | -1): void {
+		this.busy.count(change);
+		const isIdle = this.busy.inFlight === 0;
+		if (isIdle) this.#assumesRestart = false;
+		if (change === -1) this.#budget.onMessageEnd(isIdle || this.address.address !== undefined);
 	}
 
 	/** If the node of the actor lacks the method, the actor moves before the message is sent. So no later message overtakes it. */
@@ -124,12 +95,6 @@ export class IdentityActor extends RemoteActor {
 		const { address } = this.address;
 		if (this.#lacks?.includes(method) === true && address !== undefined && !(address instanceof Error))
 			this.address.isLeft(address, LACKS_METHOD, false);
-	}
-
-	/** A caller is an actor, a task, or else the main thread of a runtime. */
-	#findCaller(): object {
-		const task = findCurrentTask();
-		return task?.heir instanceof ActorTurn ? task.heir.cell : (task ?? this.caller);
 	}
 
 	/** Stopping or watching an actor does not activate it. */
@@ -157,24 +122,9 @@ export class IdentityActor extends RemoteActor {
 		return found;
 	}
 
-	/**
-	 * Resolves when the messages in flight have arrived or were refused. This lifts the fence for the whole sending thread, so its other
-	 * references must not send there either before they know what became of their messages.
-	 */
+	/** Resolves when the messages in flight have arrived or were refused. */
 	#flush(left: CallAddress, error: unknown): Promise<void> {
-		if (!isPausing) {
-			isPausing = true;
-			const refusal = crashErrorOf(error) === undefined ? undefined : error;
-			try {
-				for (const { address: late } of [...(this.#busyRefs()?.values() ?? [])]) {
-					const { address } = late;
-					if (!(address instanceof Error) && address?.node === left.node && address.key === left.key)
-						late.isLeft(address, refusal ?? actorGone(this.id), false);
-				}
-			} finally {
-				isPausing = false;
-			}
-		}
+		this.busy.pauseAll(left, () => (crashErrorOf(error) === undefined ? actorGone(this.id) : error));
 		return this.reached(left);
 	}
 
@@ -217,7 +167,7 @@ export class IdentityActor extends RemoteActor {
 		const cell = task?.thread === undefined ? undefined : cellsOn(task).get(this.id);
 		if (cell === undefined || !cell.isOpen || !cell.hasHandledMessage || doubts.has(cell)) return undefined;
 		// The oldest reference is the one that may have begun its lookup before the actor was here.
-		const [oldest] = this.#busyRefs()?.values() ?? [];
+		const [oldest] = this.busy.all?.values() ?? [];
 		if (oldest !== undefined && oldest.address.open === undefined) return undefined;
 		return { node: cell.node, key: cell.stay.key, home: cell.stay.home, generation: cell.generation };
 	}

@@ -26,7 +26,7 @@ export function callAt(
 	by?: object,
 ): AddressedSpawns {
 	const spawns = (by && findSpawns(by)) ?? currentSpawner();
-	return spawns.at(to instanceof LateAddress ? to : new Address(to), options);
+	return spawns.at(to instanceof LateAddress || to instanceof Address ? to : new Address(to), options);
 }
 
 /**

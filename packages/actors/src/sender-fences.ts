@@ -1,5 +1,5 @@
 /**
- * Prevents a message from overtaking an earlier one that this thread has refused, when another caller activates the key here again meanwhile.
+ * Prevents a message from overtaking an earlier one that this thread has refused, when the next instance starts here meanwhile.
  *
  * After a refusal the thread refuses all messages of that sender for that actor, until the sender asks whether the thread `holds` the actor.
  * It asks that after its last message in flight, and then sends the refused ones again in order. A fence that the sender does not know of, for
@@ -7,7 +7,6 @@
  */
 import type { Clock } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
-import { identityOf } from "./identity.js";
 
 /** A sender that has crashed never lifts its fences. No message is in flight for this long. */
 const FENCE_TIMEOUT_MS = 60_000;
@@ -20,7 +19,6 @@ const keyOf = ({ id }: RunningTask, actor: string): string => `${id.slice(0, id.
 
 /** @param message the task of the message that is refused */
 export function fenceSender(message: RunningTask, actor: string): void {
-	if (identityOf(actor) === undefined) return;
 	const { clock } = message;
 	const here = fences.get(clock) ?? start(clock);
 	here.set(keyOf(message, actor), clock.now());

@@ -1,0 +1,32 @@
+/** The proxy behind references and `tell`. */
+
+/** Reads the `RemoteActor` through the proxy. A `WeakMap` would make short-lived references expensive to collect. */
+export const REMOTE: unique symbol = Symbol("skein.remote");
+
+/** Programs probe any object for these members. A reference does not have them, because it is neither a promise nor convertible to JSON. */
+const NO_METHODS: ReadonlySet<string | symbol> = new Set(["then", "constructor", "toJSON"]);
+
+/** Returns an object that has every method. Each method is created on first access. */
+export const createMethods = (of: object, make: MakeMethod): object => new Proxy(of, new Methods(make));
+
+type MakeMethod = (method: string) => (...args: unknown[]) => unknown;
+
+/** This is a class because each reference has one, and closures would take more memory. */
+class Methods implements ProxyHandler<object> {
+	readonly #make: MakeMethod;
+	#made: Record<string, unknown> | undefined = undefined;
+
+	constructor(make: MakeMethod) {
+		this.#make = make;
+	}
+
+	get(own: object, name: string | symbol): unknown {
+		if (this.#made !== undefined && Object.hasOwn(this.#made, name)) return this.#made[name as string];
+		if (name === REMOTE || Object.hasOwn(own, name)) return Reflect.get(own, name);
+		if (typeof name !== "string" || NO_METHODS.has(name)) return undefined;
+		this.#made ??= {};
+		const method = this.#make(name);
+		this.#made[name] = method;
+		return method;
+	}
+}
