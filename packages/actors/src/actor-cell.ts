@@ -251,7 +251,7 @@ export class ActorCell {
 
 	/** Returns the error for a message that does not start. Its caller waits until the home knows of the end of this instance. */
 	gone(message?: RunningTask): SkeinError {
-		if (message !== undefined) fenceSender(message, this.id);
+		if (message !== undefined && this.isReplaceable) fenceSender(message, this.id);
 		return refusalBy(this);
 	}
 

@@ -25,8 +25,6 @@ export interface HomeInstancesOptions {
 	onEnd(actor: HomeActor, end: ActorEnd): void;
 }
 
-/** A thread that does not respond within this time is unresponsive. */
-const UNRESPONSIVE_AFTER_MS = 5_000;
 /** How many nodes or threads may disappear before an actor is created there. */
 const MAX_ATTEMPTS = 3;
 /** For how many actors that start in one turn of the event loop the scheduler chooses a node. The others go to the same nodes. */
@@ -126,9 +124,7 @@ export class HomeInstances {
 	abandon(actor: HomeActor): void {
 		const { session } = actor;
 		if (session === undefined) return;
-		const timer = this.#options.clock.schedule(UNRESPONSIVE_AFTER_MS, () => void ignoreFailure(session.endThread()));
-		void ignoreFailure(session.ask(entryOf(actor).fn, ["kill", actor.request.id])).then(() => {
-			timer.cancel();
+		void session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock).then(() => {
 			if (actor.isOver) this.#detach(actor);
 		});
 	}

@@ -2,12 +2,16 @@
  * The home's side of a session with one thread. A single long-lived stream reports the exits of all its actors there, and the loss of the
  * thread.
  */
+import type { Clock } from "@skein/kernel";
 import type { AnyFunction, RegisteredFunction } from "@skein/registry";
 import type { Placer } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import type { ActorEntry, ActorExit, Unsaved } from "./actor-call.js";
 import { endThread, hostActors } from "./host-actor.js";
 import { MakeBatches } from "./make-batches.js";
+
+/** At this interval, a thread that has not responded to a kill is checked. */
+const UNRESPONSIVE_AFTER_MS = 5_000;
 
 export interface HomeSessionOptions {
 	readonly id: string;
@@ -78,10 +82,18 @@ export class HomeSession<A> {
 		return (await this.ask(this.#options.entry.fn, ["unsaved", this.id])) as Unsaved | undefined;
 	}
 
-	/** Ends the thread, with all that runs there. */
-	async endThread(): Promise<void> {
+	/** Resolves when the instance has ended, or its thread. That is ended, with all that runs there, if it is blocked. */
+	kill(entry: AnyFunction, actor: string, clock: Clock): Promise<void> {
 		const { node, by } = this.#options;
-		await callAt({ node }, {}, by).spawnFn(endThread, this.id);
+		const ask = async (): Promise<void> => callAt({ node }, {}, by).spawnFn(endThread, this.id);
+		const check = (): void => {
+			timer = clock.schedule(UNRESPONSIVE_AFTER_MS, check);
+			// If this fails, the next check asks again.
+			ask().catch(() => undefined);
+		};
+		const killed = this.#calls.spawnFn(entry as ActorEntry, ["kill", actor]);
+		let timer = clock.schedule(UNRESPONSIVE_AFTER_MS, check);
+		return killed.outcome().then(() => timer.cancel());
 	}
 
 	close(): void {

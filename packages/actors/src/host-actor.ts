@@ -7,6 +7,8 @@ import {
 	currentCaller,
 	currentService,
 	currentTask,
+	currentThreads,
+	findCurrentTask,
 	type NodeService,
 } from "@skein/runtime/seam";
 import {
@@ -93,10 +95,23 @@ async function* exitsOf(
 	}
 }
 
-/** Terminates a thread that is blocked. */
-export const endThread = distributed({ id: "skein/actors/end-thread", ...service }, (session: string): void => {
-	currentService<Host>().hosted.get(session)?.endThread();
-});
+/** A thread counts as blocked if its event loop does not turn for this long. */
+const BLOCKED_MS = 2_000;
+
+/** Terminates a thread if it is blocked. One that works off a backlog is spared. */
+export const endThread = distributed(
+	{ id: "skein/actors/end-thread", ...service },
+	async (name: string): Promise<void> => {
+		const session = currentService<Host>().hosted.get(name);
+		if (session === undefined) return;
+		const threads = currentThreads();
+		const thread = threads[session.key % threads.length];
+		const before = thread?.ring.heartbeat;
+		thread?.nudge();
+		await wait(findCurrentTask()!.clock, BLOCKED_MS);
+		if (thread?.ring.heartbeat === before) session.endThread();
+	},
+);
 
 export interface HostedSession {
 	/** The number of the thread. */

@@ -118,8 +118,16 @@ export function killActor(ref: ActorRef<unknown>): void {
 	if (!refuseActivation(remote.id)) end(remote, "kill").catch(() => undefined);
 }
 
+/** True for what is left of an instance that has ended. It must not stop the next one. */
+const isReplaced = ({ heir }: { readonly heir: unknown }): boolean =>
+	heir instanceof ActorTurn && heir.cell.outcome !== undefined;
+
 /** Asks the home to end the actor. If the home is gone, so is the actor. */
 async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<void> {
+	const task = findCurrentTask();
+	// The `finally` of an aborted task must be able to stop the actors that it has spawned.
+	if (task?.aborted === true && task.fence === undefined && !isReplaced(task))
+		return task.detached(() => end(remote, how, drain));
 	flushSpawns();
 	recordOwnEnd(remote.id, how === "kill" ? "killed" : "stopped");
 	// The messages that were sent before have to reach it first. A restarting actor ends without a new instance.

@@ -30,7 +30,10 @@ export class ThreadChoice {
 	 * The keys of the threads of this node for the actors that one of them spawns now. Undefined if that one gets no calls with a key.
 	 * @param threads by their keys
 	 */
-	near(origin: number, threads: readonly (ThreadState | undefined)[]): ReadonlySet<number> | undefined {
+	near(
+		origin: number,
+		threads: readonly (Pick<ThreadState, "origin" | "isIdle"> | undefined)[],
+	): ReadonlySet<number> | undefined {
 		const own = threads.findIndex((thread) => thread?.origin === origin);
 		if (own < 0) return undefined;
 		const now = this.#clock.now();

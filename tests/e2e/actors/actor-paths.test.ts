@@ -1,5 +1,5 @@
 // Tests that messages between actors keep their promises on each path: through the node, inside a thread, and through a ring.
-import { actorOf, createRuntime, type Runtime, tell } from "skein";
+import { actorOf, createRuntime, killActor, type Runtime, tell } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { userProject } from "../../support/user-project.js";
 import { Flaky, Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
@@ -106,6 +106,15 @@ describe.each([
 		await to.release();
 	});
 
+	it("can stop an actor after an abort", async () => {
+		const { to, sender } = await pair();
+		const call = sender.stopWhenAborted(to);
+		await call.progress.next();
+		call.abort();
+		await call.outcome();
+		await expect(to.list()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+	});
+
 	it("time out, also in a loop with checkpoints", async () => {
 		const { to, sender } = await pair("200ms");
 		expect(await sender.spin(to, true)).toBe("SKEIN_TASK_DEADLINE");
@@ -166,6 +175,15 @@ it.each([true, false])("a shutdown counts each tell that it drops, with direct: 
 	await Promise.all(upTo(25).flatMap(() => [a.bounce(b), b.bounce(a)]));
 	await runtime.shutdown({ grace: "1m" });
 	expect(runtime.metrics().deadLetters).toBe(50);
+});
+
+it("a kill behind a backlog of short messages spares the other actors of the thread", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	const [busy, other] = [runtime.place().spawnActor(Receiver), runtime.place().spawnActor(Receiver)];
+	await Promise.all([busy.thread(), other.add(42)]);
+	for (const _ of upTo(400)) tell(busy).blockFor(20);
+	killActor(busy);
+	expect(await other.list()).toEqual([42]);
 });
 
 it.each(["spin", "waitNatively"] as const)(

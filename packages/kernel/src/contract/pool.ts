@@ -143,6 +143,9 @@ export interface ThreadState {
 	readonly origin: number;
 	/** True if no call is known to compute there, or to wait for it. */
 	readonly isIdle: boolean;
+	/** `heartbeat` changes when the event loop of the thread has turned after `nudge`. */
+	readonly ring: { readonly heartbeat: number };
+	nudge(): void;
 }
 
 export interface Pool {

@@ -17,6 +17,7 @@
  * OWN   reader      the number that the operating system has given the reading thread, or 0
  * LOADS reader      0, or 1 + the index of the function whose module it imports: a thread that ends during an import cannot report it
  * REQUIRE both      whether the reading thread is inside `require()`, and whether it is about to be terminated (`require-guard.ts`)
+ * TURNS reader      how often it has begun to read
  * WATCHAFTER reader 0, or after how many milliseconds of being blocked one of its direct tasks may be overdue
  * OVERDUEAT reader  0, or when the direct task that has not reached its first await is overdue, in seconds of the process
  * CLOSED both       1: a ring between two worker threads takes no more frames (`peer-ring.ts`)
@@ -35,6 +36,7 @@ export const WORD = {
 	left: 5,
 	own: 6,
 	require: 7,
+	turns: 8,
 	watchAfter: 12,
 	closed: 13,
 	overdueAt: 14,

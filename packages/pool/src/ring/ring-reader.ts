@@ -59,6 +59,7 @@ export class RingReader {
 	}
 
 	wake(): void {
+		this.memory.words[WORD.turns]! += 1;
 		Atomics.store(this.memory.words, WORD.sleep, 0);
 	}
 

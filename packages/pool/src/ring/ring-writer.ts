@@ -103,10 +103,11 @@ export class RingWriter {
 		return frameCall(memory.view, this.offsetOf(position)) === call;
 	}
 
-	/** Changes when the reader has read something, or has slept again. */
+	/** Changes when the reader has read something, has begun another turn, or has slept again. */
 	get heartbeat(): number {
 		const { words } = this.memory;
-		return (Atomics.load(words, WORD.sleep) & 0xf_ffff) * 2 ** 31 + Atomics.load(words, WORD.head);
+		const turns = 2 * Atomics.load(words, WORD.turns) + Math.sign(Atomics.load(words, WORD.sleep));
+		return (turns & 0xf_ffff) * 2 ** 31 + Atomics.load(words, WORD.head);
 	}
 
 	/** The number of the reader's abandoned tasks: their calls have settled, but their functions still run. */
