@@ -4,7 +4,7 @@
  * Each reference keeps its own messages in order. While it has some in flight, the caller's other references to that actor send through it.
  * So `actorOf(…)` can be written again for each message, and a reference can be an argument of each one.
  */
-import { type CallAddress, findCurrentTask, type LateAddress } from "@skein/runtime/seam";
+import { type CallAddress, findCurrentTask, findSpawns, type LateAddress } from "@skein/runtime/seam";
 import { ActorTurn } from "./actor-cell.js";
 
 interface Ref {
@@ -12,7 +12,7 @@ interface Ref {
 	readonly address: LateAddress;
 }
 
-/** The references that have messages in flight: by the placer of their thread, by the id of their actor, and by their caller. */
+/** The references that have messages in flight: by the spawner of their thread, by the id of their actor, and by their caller. */
 const busyRefs = new WeakMap<object, Map<string, Map<object, Ref>>>();
 /** True while a reference makes the others of its thread locate the actor again. */
 let isPausing = false;
@@ -20,18 +20,19 @@ let isPausing = false;
 export class BusyRef<R extends Ref> {
 	inFlight = 0;
 	readonly #ref: R;
-	readonly #placer: object;
+	readonly #spawner: object;
 	/** The key under which the reference is in `busyRefs`. */
 	#busyFor: object | undefined;
 
 	constructor(ref: R, placer: object) {
 		this.#ref = ref;
-		this.#placer = placer;
+		// All placers of a thread have the same one, whatever their options.
+		this.#spawner = findSpawns(placer) ?? placer;
 	}
 
 	/** All references of the thread to this actor that have messages in flight, the oldest first. */
 	get all(): Map<object, R> | undefined {
-		return busyRefs.get(this.#placer)?.get(this.#ref.id) as Map<object, R> | undefined;
+		return busyRefs.get(this.#spawner)?.get(this.#ref.id) as Map<object, R> | undefined;
 	}
 
 	/** The reference through which the current caller has to send its next message. */
@@ -42,15 +43,15 @@ export class BusyRef<R extends Ref> {
 	count(change: 1 | -1): void {
 		this.inFlight += change;
 		if (this.inFlight === 1 && change === 1) {
-			if (!busyRefs.has(this.#placer)) busyRefs.set(this.#placer, new Map());
+			if (!busyRefs.has(this.#spawner)) busyRefs.set(this.#spawner, new Map());
 			const refs = this.all ?? new Map<object, R>();
 			const caller = this.#findCaller();
 			this.#busyFor = refs.has(caller) ? this : caller;
-			busyRefs.get(this.#placer)!.set(this.#ref.id, refs.set(this.#busyFor, this.#ref));
+			busyRefs.get(this.#spawner)!.set(this.#ref.id, refs.set(this.#busyFor, this.#ref));
 		} else if (this.inFlight === 0 && this.#busyFor !== undefined) {
 			const refs = this.all!;
 			refs.delete(this.#busyFor);
-			if (refs.size === 0) busyRefs.get(this.#placer)!.delete(this.#ref.id);
+			if (refs.size === 0) busyRefs.get(this.#spawner)!.delete(this.#ref.id);
 			this.#busyFor = undefined;
 		}
 	}
@@ -76,6 +77,6 @@ export class BusyRef<R extends Ref> {
 	/** A caller is an actor, a task, or else the main thread of a runtime. */
 	#findCaller(): object {
 		const task = findCurrentTask();
-		return task?.heir instanceof ActorTurn ? task.heir.cell : (task ?? this.#placer);
+		return task?.heir instanceof ActorTurn ? task.heir.cell : (task ?? this.#spawner);
 	}
 }

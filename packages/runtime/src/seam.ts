@@ -49,10 +49,11 @@ export {
 	inBackground,
 	spawnFenced,
 } from "./place/for-capabilities.js";
-export type { Placer } from "./place/placer.js";
 export {
 	type AddressedSpawns,
+	findSpawns,
 	type GivesValue,
+	type Placer,
 	type PlacerOptions,
 	type Spawnable,
 	type Streamed,
