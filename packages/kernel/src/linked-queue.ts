@@ -17,6 +17,11 @@ export class LinkedQueue<T> implements Iterable<T> {
 		return this.#size;
 	}
 
+	/** The node of the first value, for `remove`. */
+	get head(): QueueNode<T> | undefined {
+		return this.#first;
+	}
+
 	get first(): T | undefined {
 		return this.#first?.value;
 	}

@@ -1,5 +1,5 @@
 /** The address of calls: one node, and perhaps one key on it. It is either known, or found when a call is made. */
-import { type CallAddress, type Clock, encodeAddress, isSkeinError, SkeinError } from "@skein/kernel";
+import { type CallAddress, type Clock, encodeAddress, isSkeinError, LinkedQueue, SkeinError } from "@skein/kernel";
 
 /**
  * The address of calls: one node, and perhaps one key on it. It also has the section for their frames, which is encoded
@@ -105,7 +105,7 @@ export class LateAddress {
 	readonly finder: AddressFinder | undefined;
 	#address: Address | Error | undefined;
 	/** While one call waits here, all later ones do, too. */
-	#waiting: Use[] = [];
+	readonly #waiting = new LinkedQueue<Use>();
 	/** Calls that are retried, with their original sequence numbers. */
 	#again: { readonly sequence: number; readonly use: Use }[] = [];
 	#onKnown: (() => void)[] = [];
@@ -117,7 +117,8 @@ export class LateAddress {
 
 	/** Calls `use` at once if the address is known and nobody waits for it. */
 	use(use: Use): void {
-		if (this.#waiting.push(use) === 1) this.#serve();
+		this.#waiting.push(use);
+		if (this.#waiting.size === 1) this.#serve();
 	}
 
 	/** Like `use`, for a call that is retried. It comes before all new calls, and in the order of `sequence`. */
@@ -136,7 +137,7 @@ export class LateAddress {
 
 	/** The address if a call may go there now. Undefined if it has to wait for its turn. */
 	get open(): Address | undefined {
-		return this.#waiting.length === 0 && this.#address instanceof Address ? this.#address : undefined;
+		return this.#waiting.size === 0 && this.#address instanceof Address ? this.#address : undefined;
 	}
 
 	/** Resolves when the address is known, or when it is certain that there will be none. It waits for no calls. */
@@ -183,30 +184,35 @@ export class LateAddress {
 	/** Waiting calls fail, and later ones use the old address again. */
 	#keep(address: Address, error: Error): void {
 		this.#order();
-		for (const use of this.#waiting.splice(0)) use(error);
+		const failed = [...this.#waiting];
+		this.#waiting.clear();
+		for (const use of failed) use(error);
 		this.#address = address;
 		this.#serve();
 		for (const resolve of this.#onKnown.splice(0)) resolve();
 	}
 
 	#order(): void {
-		const again = this.#again.splice(0).sort((a, b) => a.sequence - b.sequence);
-		this.#waiting = again.map(({ use }) => use).concat(this.#waiting);
+		for (const { use } of this.#again
+			.splice(0)
+			.sort((a, b) => a.sequence - b.sequence)
+			.reverse())
+			this.#waiting.unshift(use);
 	}
 
 	/** The one that is served stays in the list, so that calls which are made meanwhile come after those that wait. */
 	#serve(): void {
 		if (this.#isServing) return;
 		this.#isServing = true;
-		while (this.#address !== undefined && this.#waiting.length > 0) {
-			const use = this.#waiting[0]!;
-			const late = use(this.#address);
+		while (this.#address !== undefined && this.#waiting.size > 0) {
+			const first = this.#waiting.head!;
+			const late = first.value(this.#address);
 			if (late !== undefined) {
 				const goOn = (): void => this.#serve();
 				late.then(goOn, goOn);
 				break;
 			}
-			this.#waiting.splice(this.#waiting.indexOf(use), 1);
+			this.#waiting.remove(first);
 		}
 		this.#isServing = false;
 	}
