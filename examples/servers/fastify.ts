@@ -5,7 +5,8 @@ import "./poll.ts";
 
 const gateway = await createGateway({ prefix: "/api", actors: { "polls/Poll": ["vote"] } });
 
-const app = Fastify();
+// This also limits `preClose`, and the gateway waits up to 15 s for calls in flight.
+const app = Fastify({ pluginTimeout: 20_000 });
 app.addHook("onRequest", async (request, reply) => {
 	if (gateway.handle(request.raw, reply.raw)) reply.hijack();
 });

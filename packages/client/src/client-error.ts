@@ -4,7 +4,7 @@
 export interface Problem {
 	readonly detail: string;
 	readonly name?: string;
-	readonly code?: string;
+	readonly code?: string | number;
 	readonly status?: number;
 	readonly retryable?: boolean;
 	readonly pointer?: string;
@@ -14,7 +14,7 @@ export interface Problem {
 /** A failed call, stream or subscription. If a method has thrown an error, this one has its `name`, `message` and `code`. */
 export class ClientError extends Error {
 	/** One of Skein's codes, such as `SKEIN_GATEWAY_DISCONNECTED`, or the code of the method's own error. */
-	declare readonly code?: string;
+	declare readonly code?: string | number;
 	/** The status that the error has over HTTP. Absent unless the gateway has sent the error. */
 	declare readonly status?: number;
 	/** A JSON Pointer to the invalid argument. */

@@ -47,6 +47,9 @@ interface Entry extends Request {
 	timer?: ReturnType<typeof setTimeout> | undefined;
 }
 
+/** How many closing connections may turn a request away. */
+const MAX_ATTEMPTS = 5;
+
 /** With jitter, so that the clients of a restarted gateway do not return together. */
 const backoff = (failures: number): number => Math.min(5_000, 100 * 2 ** failures) * (0.5 + Math.random() / 2);
 
@@ -161,6 +164,11 @@ export class Requests {
 		}, connectTimeout);
 	}
 
+	#resend(entry: Entry): void {
+		if (entry.isEstablished || ++entry.failures < MAX_ATTEMPTS) this.#enqueue(entry);
+		else this.#remove(entry, disconnected("the gateway keeps closing the connection", false));
+	}
+
 	#flush(): void {
 		const max = this.#maxMessage;
 		const link = this.#link!;
@@ -216,7 +224,7 @@ export class Requests {
 				this.#closing.add(link);
 				this.#failures = 0;
 				this.#reconnect();
-				for (const entry of link.sent.values()) if (entry.id > message[1]) this.#enqueue(entry);
+				for (const entry of link.sent.values()) if (entry.id > message[1]) this.#resend(entry);
 				break;
 			case "select":
 				link.selected = message[1];

@@ -68,6 +68,17 @@ it("rejects a call in flight with 'may have run', and does not repeat it", async
 	expect(callsOn(await accept())).toEqual(["b"]);
 });
 
+it("gives up on a call that one connection after another closes on", async () => {
+	const settled = vi.fn();
+	void open().call("a").then(settled);
+	for (let attempt = 0; attempt < 5; attempt += 1) {
+		expect(settled).not.toHaveBeenCalled();
+		(await accept()).reply(["closing", 0]);
+		await drop();
+	}
+	expect(settled.mock.calls).toMatchObject([[{ code: "SKEIN_GATEWAY_DISCONNECTED", mayHaveRun: false }]]);
+});
+
 it("gives up on calls and new subscriptions that get no connection", async () => {
 	const { client, call } = open();
 	const [waiting, events] = [call("a"), client.events("Room", "a")];

@@ -1,5 +1,6 @@
 // Tests who may use actors and runs over HTTP and MCP, their server-sent events, and the gateway in a program's server.
 import { once } from "node:events";
+import { ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { buffer, json, text } from "node:stream/consumers";
 import { connect as connectClient } from "@skein/client";
@@ -251,6 +252,30 @@ describe("in the program's server", () => {
 		const client = connectClient(`http://127.0.0.1:${port}/api`);
 		onTestFinished(client.close);
 		expect(await client.actor("app/Room", "a").say("hi")).toMatchObject({ args: ["hi"] });
+	});
+
+	it("takes offers of HTTP/2 for its routes before another WebSocket server", async () => {
+		const { server, gateway, say } = await fakeGateway();
+		server.removeAllListeners("upgrade").on("upgrade", (...args) => gateway.upgrade(...args) || args[1].destroy());
+		expect((await say({ connection: "upgrade", upgrade: "h2c" })).body.args).toEqual(["hi"]);
+	});
+
+	it.each([{}, { "transfer-encoding": "chunked" }])("refuses an upgrade that has lost its body (%j)", async (more) => {
+		const { server, gateway, say } = await fakeGateway();
+		server.on("upgrade", (request) => {
+			const response = new ServerResponse(request);
+			response.assignSocket(request.socket);
+			gateway.handle(
+				request,
+				response.on("finish", () => request.socket.destroySoon()),
+			);
+		});
+		expect((await say({ connection: "upgrade", upgrade: "h2c", ...more })).body.detail).toContain("`upgrade` header");
+	});
+
+	it("refuses a body of which middleware has read a part", async () => {
+		const { say } = await fakeGateway({}, (request) => once(request, "readable").then(() => request.read(1)));
+		expect((await say({}, "lobby", ' ["hi"]')).body.detail).toContain("only 6 of");
 	});
 
 	it("refuses a body that middleware has consumed", async () => {

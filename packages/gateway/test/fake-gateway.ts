@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, request } from "node:http";
 import type { AddressInfo } from "node:net";
+import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { ManifestFunction } from "@skein/macros/types";
 import type { SkeinConfig } from "@skein/runtime";
@@ -13,21 +14,27 @@ import { embedGateway } from "../src/http/embed-gateway.js";
 
 export const ROOM = "/api/actors/app/Room";
 
-const METHODS = ["say", "clear"].map((name) => ({
+const METHODS = ["say", "clear", "visit"].map((name) => ({
 	id: `app/Room#${name}`,
 	parameters: { names: ["key"] },
 	documentation: "",
 	type: "",
-	types: { parameters: "[string | bigint]", result: "unknown" },
+	types: { parameters: "[string | bigint]", result: name === "visit" ? "AsyncGenerator<string>" : "unknown" },
 })) as unknown as ManifestFunction[];
 
 function fakeBackend() {
 	const listeners = new Set<ActorListener>();
 	const call = vi.fn(async (key: string, args: unknown, identity: unknown) => ({ key, args, identity }));
+	/** It yields nothing, and throws when it is aborted. */
+	const stream = vi.fn(() => {
+		const items = new PassThrough();
+		return Object.assign(items, { abort: () => items.destroy() });
+	});
 	const backend = {
 		actors: {
 			open: ({ key }: { key: string }) => ({
 				call: (_: string, args: unknown, client: { identity: unknown }) => call(key, args, client.identity),
+				stream,
 			}),
 			listen(listener: ActorListener) {
 				listeners.add(listener);
@@ -37,7 +44,7 @@ function fakeBackend() {
 		},
 		runs: { functionOf: async (run: string) => ({ function: `app/${run}`, key: "17" }), state: async () => "packed" },
 	} as unknown as Backend;
-	return { backend, listeners, call };
+	return { backend, listeners, call, stream };
 }
 
 /** @param before the program's middleware */

@@ -245,7 +245,8 @@ it("holds back results and replays for a congested client, and does not drop it"
 
 it("drops clients that send no hello, or do not answer heartbeats", async () => {
 	const { url, clock, sockets } = await serve();
-	const [, , alive] = [await dial(url, ""), await dial(url), await dial(url)];
+	const [, silent, alive] = [await dial(url, ""), await dial(url), await dial(url)];
+	silent.socket.pause();
 	for (const isSilentDropped of [false, false, true]) {
 		clock.advance(15_000);
 		expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, isSilentDropped, false]);
@@ -269,6 +270,42 @@ it.each([
 		await read();
 	}
 	expect(await ask('["method",2,"Room","a","[]",[]]')).toBe(last);
+});
+
+it("keeps a page whose script is blocked, while its browser responds to ping frames", async () => {
+	const { url, clock, sockets } = await serve();
+	const { socket, read, ask } = await dial(url);
+	const pinged = vi.fn();
+	socket.on("ping", pinged);
+	const ponged = once(sockets[0]!, "data");
+	clock.advance(30_000);
+	await Promise.all([read(), read()]);
+	expect(pinged).toHaveBeenCalled();
+	await ponged;
+	clock.advance(15_000);
+	await read();
+	expect(await ask('["method",1,"Room","a","[]",[]]')).toBe('["result",1,[]]');
+});
+
+it.each([
+	[2_000, '["result",1,[]]'],
+	[1, '["closing",0]'],
+])("waits for a first call only while it makes progress: %i bytes for each heartbeat", async (bytes, last) => {
+	const { url, clock, sockets } = await serve({ maxMessage: 10_000 });
+	const { socket, ask, read } = await dial(url);
+	for (let heartbeats = 0; heartbeats < 4; heartbeats += 1) {
+		socket.send(" ".repeat(bytes), { fin: false });
+		await once(sockets[0]!, "data");
+		clock.advance(15_000);
+		await read();
+	}
+	expect(await ask('["method",1,"Room","a","[]",[]]')).toBe(last);
+});
+
+it("keeps the numeric code of a method's error", async () => {
+	const { room, run } = await serve();
+	run.mockRejectedValueOnce(Object.assign(new Error("duplicate"), { code: 11_000 }));
+	await expect(room["[]"]()).rejects.toMatchObject({ code: 11_000 });
 });
 
 it("closes a connection after many refusals", async () => {

@@ -1,5 +1,7 @@
 // Tests `broadcast`, `eventsOf` and the listeners of a gateway through moves and crashes, in simulated time.
 import { listenToActor, openActor } from "@skein/actors/served";
+import { realmFunctions } from "@skein/registry";
+import { callAt } from "@skein/runtime/seam";
 import { expect, it } from "vitest";
 import {
 	actor,
@@ -198,6 +200,23 @@ it("a listener that was away learns of a node that came and went, perhaps with t
 	await Promise.all([cluster.restart("node-2"), cluster.advance("10s")]);
 	await crash();
 	expect((await listen(cluster, first.position)).missed).toBe(1);
+});
+
+it("a listener that was away learns that the log of its idle actor was evicted", async () => {
+	await using cluster = await start(1);
+	const beforeFirst = await listen(cluster);
+	beforeFirst.close();
+	await cluster.room.say();
+	const beforeSecond = await listen(cluster);
+	beforeSecond.close();
+	await Promise.all([cluster.room.say(), cluster.advance("90s")]);
+	// This is much cheaper than as many actors.
+	const adopt = realmFunctions.findById("skein/actors/adopt-event-logs")!.fn as (logs: unknown) => boolean;
+	const slice = { series: "1-000000000000", first: 1, entries: [] };
+	const logs = range(1, 100_000).map((key) => [`${LOBBY.actor}\n${key}`, slice]);
+	await callAt({ node: "node-1" }, {}, cluster.runtimeOf("node-1")!.place()).spawnFn(adopt, logs);
+	for (const { position } of [beforeFirst, beforeSecond])
+		expect(await listen(cluster, position)).toMatchObject({ values: [], missed: 1 });
 });
 
 it.each(["30s", 0] as const)(

@@ -39,6 +39,9 @@ export class Room {
 		while (!existsSync("released")) await setTimeout(10);
 		return "finished";
 	}
+	die(): void {
+		process.exit(1);
+	}
 	async ask(key: string): Promise<string> {
 		return (await durable({ key }).spawnFn(answer)).id;
 	}
@@ -53,12 +56,15 @@ const post = (url: string, ...args: unknown[]): Promise<Response> =>
 const get = (url: string, after = ""): Promise<Response> =>
 	fetch(url, { headers: { ...HEADERS, "last-event-id": after } });
 
-/** Reads the first event that has data, and disconnects. */
-async function firstEvent(response: Response): Promise<{ id: string; data: unknown }> {
+/** Reads the first event that matches, and disconnects. */
+async function firstEvent(
+	response: Response,
+	pattern = /id: (.*)\ndata: (.*)\n\n/,
+): Promise<{ id: string; data: unknown }> {
 	let text = "";
 	for await (const piece of response.body!.pipeThrough(new TextDecoderStream())) {
 		text += piece;
-		const [, id, data] = /id: (.*)\ndata: (.*)\n\n/.exec(text) ?? [];
+		const [, id, data] = pattern.exec(text) ?? [];
 		if (id !== undefined) return { id, data: JSON.parse(data!) };
 	}
 	throw new Error(`there is no event in ${text}`);
@@ -86,7 +92,7 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	const { origin, child, closed } = await start(
 		{ "room.ts": ROOM, "skein.config.mjs": config },
 		...["gateway", "--entry", "room.ts", "--http", "127.0.0.1:0", "--expose-runs", "my-app/answer"],
-		...["--expose-actor", "my-app/Room#say", "--expose-actor", "my-app/Room#count,my-app/Room#ask"],
+		...["--expose-actor", "my-app/Room#say,my-app/Room#die", "--expose-actor", "my-app/Room#count,my-app/Room#ask"],
 	);
 	const room = `${origin}/actors/my-app/Room/lobby`;
 	const events = await get(`${room}/events`);
@@ -96,6 +102,13 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	expect([data, (await firstEvent(await get(`${room}/events`, id))).data]).toEqual(["ann: one", "ann: two"]);
 	expect(await (await post(`${room}/count`, 1)).text()).toBe('data: 1\n\nevent: end\ndata: "done"\n\n');
 	expect((await post(`${origin}/actors/my-app/Room/${"k".repeat(1_025)}/say`, "")).status).toBe(400);
+
+	// A thread may die with events. Listeners that were away learn of it, whether or not their actor had a log.
+	const quiet = `${origin}/actors/my-app/Room/quiet`;
+	const beforeFirst = await firstEvent(await get(`${quiet}/events`), /id: (.*)\nevent: position\ndata: (.*)\n/);
+	await post(`${quiet}/die`);
+	for (const resumed of [await get(`${room}/events`, id), await get(`${quiet}/events`, beforeFirst.id)])
+		expect((await firstEvent(resumed, /event: (dropped)\ndata: (.*)\n/)).data).toBe(1);
 
 	const ask = async (key: string) => `${origin}/runs/${await (await post(`${room}/ask`, key)).json()}`;
 	const run = await ask("short");

@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import { type Duration, parseDuration } from "@skein/kernel";
 import { openGateway } from "./open-gateway.js";
 import { type GatewayOptions, pathOf } from "./routes.js";
-import { ignoreUpgrade, isSocketRequest, serverOf } from "./upgrades.js";
+import { ignoreUpgrade, isSocketRequest, serverOf, wantsWebSocket } from "./upgrades.js";
 
 /** What `createGateway` returns. Its functions can be passed as listeners without `bind`. */
 export interface Gateway extends AsyncDisposable {
@@ -13,8 +13,9 @@ export interface Gateway extends AsyncDisposable {
 	/** `handle` as middleware for Express, Connect and Vite. It also works after a body parser. */
 	middleware(request: IncomingMessage, response: ServerResponse, next: () => void): void;
 	/**
-	 * The listener for the server's `upgrade` event, which accepts the WebSocket of `skein/client`. It returns false for
-	 * other upgrades and leaves them to the other listeners. If there are none, they become ordinary requests.
+	 * The listener for the server's `upgrade` event, which accepts the WebSocket of `skein/client`, and requests for the
+	 * gateway's routes that offer HTTP/2. It returns false for other upgrades and leaves them to the other listeners.
+	 * If there are none, they become ordinary requests.
 	 * An upgrade does not pass the server's middleware, so a login there does not protect it.
 	 */
 	upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
@@ -49,14 +50,17 @@ export function embedGateway(options: GatewayOptions): Gateway {
 		return true;
 	};
 	const upgrade: Gateway["upgrade"] = (request, socket, head) => {
-		const isOwn = isSocketRequest(findPath(request), request);
-		const listeners = serverOf(request)?.listeners("upgrade");
-		if (isOwn) {
+		if (taken.has(request)) return false;
+		const path = findPath(request) ?? "";
+		const listeners = serverOf(request)?.listeners("upgrade") ?? [];
+		// A second listener would respond to it too.
+		const isOffer = OWN_PATH.test(path) && !wantsWebSocket(request) && listeners.length === 1;
+		if (isSocketRequest(path, request) || isOffer) {
 			taken.add(request);
-			gateway.upgrade(request, socket, head);
-		} else if (!taken.has(request) && listeners?.at(-1) === upgrade && listeners.every((one) => ownListeners.has(one)))
+			(isOffer ? ignoreUpgrade : gateway.upgrade)(request, socket, head);
+		} else if (listeners.at(-1) === upgrade && listeners.every((one) => ownListeners.has(one)))
 			ignoreUpgrade(request, socket, head);
-		return isOwn;
+		return taken.has(request);
 	};
 	ownListeners.add(upgrade);
 	const close: Gateway["close"] = async ({ grace = "10s" } = {}) => {

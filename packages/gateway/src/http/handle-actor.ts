@@ -58,7 +58,7 @@ export async function handleActor(
 }
 
 /** A generator may be endless, so a shutdown does not wait for it. */
-const abortedBy = (fn: Callable, ended: AbortSignal): Callable => ({
+export const abortedBy = (fn: Callable, ended: AbortSignal): Callable => ({
 	...fn,
 	stream(args, context) {
 		const stream = fn.stream(args, context);

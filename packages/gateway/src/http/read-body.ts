@@ -14,6 +14,11 @@ const utf8 = new TextDecoder("utf-8", { fatal: true });
  */
 export async function readBody(request: IncomingMessage, maxBytes: number, setting = "maxBody"): Promise<Buffer> {
 	checkHeaders(request, maxBytes, setting);
+	if (hasLostBody(request))
+		throw new SkeinError(
+			"SKEIN_GATEWAY_BODY",
+			"the server has dropped the body; send this request without an `upgrade` header",
+		);
 	if (request.readableEnded) {
 		const body = parsedBody(request);
 		if (body.length > maxBytes) throw tooLarge(maxBytes, setting);
@@ -21,8 +26,18 @@ export async function readBody(request: IncomingMessage, maxBytes: number, setti
 	}
 	if (request.destroyed) throw new SkeinError("SKEIN_GATEWAY_BODY", "the client has disconnected");
 	const chunks = await collect(request, maxBytes, setting);
-	return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+	const body = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+	if (body.length < Number(request.headers["content-length"]))
+		throw new SkeinError(
+			"SKEIN_GATEWAY_BODY",
+			`the server's middleware has left only ${body.length} of the body's bytes. The server must mount the gateway before it`,
+		);
+	return body;
 }
+
+/** Node.js does not parse the body of an upgrade, which a WebSocket plugin may still route like any request. */
+const hasLostBody = ({ upgrade, headers }: IncomingMessage & { upgrade?: boolean }): boolean =>
+	upgrade === true && (Number(headers["content-length"]) > 0 || "transfer-encoding" in headers);
 
 /** Avoids `for await`: leaving that loop closes the connection, so the client could not read the error. */
 function collect(request: IncomingMessage, maxBytes: number, setting: string): Promise<Buffer[]> {
@@ -51,7 +66,7 @@ export function checkHeaders({ headers }: IncomingMessage, maxBytes: number, set
 		throw new SkeinError("SKEIN_GATEWAY_ENCODING", `the body is compressed (${encoding}); send it uncompressed`);
 }
 
-const tooLarge = (maxBytes: number, setting: string): SkeinError =>
+export const tooLarge = (maxBytes: number, setting: string): SkeinError =>
 	new SkeinError("SKEIN_GATEWAY_SIZE", `the body exceeds the limit of ${maxBytes} bytes (gateway.${setting})`);
 
 /**

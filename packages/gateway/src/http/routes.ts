@@ -56,7 +56,7 @@ export function createRouter(
 			const client = clients.ofRequest(request);
 			const server = mcpServers.get(client) ?? new McpServer(client);
 			mcpServers.set(client, server);
-			await handleMcp(request, response, { client: client.name, server, sessions, limits, settings, headers });
+			await handleMcp(request, response, { client: client.name, server, sessions, streams, limits, settings, headers });
 		} else {
 			requireMethod(request, "GET", "HEAD");
 			const { type, text } = await documentAt(path, request, options);

@@ -4,8 +4,10 @@ import type { Duplex } from "node:stream";
 import { SkeinError } from "@skein/kernel";
 import { problemResponse } from "./problems.js";
 
-export const isSocketRequest = (path: string | undefined, { headers }: IncomingMessage): boolean =>
-	path === "/socket" && headers.upgrade?.toLowerCase() === "websocket";
+export const wantsWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === "websocket";
+
+export const isSocketRequest = (path: string | undefined, request: IncomingMessage): boolean =>
+	path === "/socket" && wantsWebSocket(request);
 
 export function refuseUpgrade(socket: Duplex, error: unknown): void {
 	const { status, headers, body } = problemResponse(error);

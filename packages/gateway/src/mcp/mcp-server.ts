@@ -7,8 +7,7 @@ import { listenForAbort, SKEIN_VERSION } from "@skein/kernel";
 import { type RequestHeaders, readCallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
 import { LongInteger, parseJson } from "../json/parse-json.js";
-import type { Session } from "../sessions.js";
-import { callTool, type Progress, type Tool, toolsOf } from "./tools.js";
+import { callTool, type OpenMethod, type Progress, type Tool, toolsOf } from "./tools.js";
 import {
 	CODES,
 	checkVersion,
@@ -38,8 +37,7 @@ export interface Agent {
 	readonly isGarbled?: boolean;
 	/** Sends a notification before the response. */
 	notify(text: string): void;
-	/** For the call of an actor. */
-	openSession(): Session;
+	readonly openMethod: OpenMethod;
 }
 
 export interface McpResponse {
@@ -132,7 +130,7 @@ export class McpServer {
 	async #call(
 		tool: Tool,
 		{ params, meta }: McpRequest,
-		{ signal, headers, notify, openSession }: Agent,
+		{ signal, headers, notify, openMethod }: Agent,
 	): Promise<object> {
 		const { progressToken, traceparent, tracestate } = meta;
 		let isDone = false;
@@ -144,7 +142,7 @@ export class McpServer {
 			const context = readCallContext({ ...headers, ...(traceparent !== undefined && { traceparent, tracestate }) });
 			const toolCall = {
 				client: this.#client,
-				openSession,
+				openMethod,
 				context,
 				signal,
 				onProgress: progressToken === undefined ? undefined : notifyProgress,

@@ -13,6 +13,7 @@ import { type Clock, platform, realClock, splitLines, untilAborted } from "@skei
 import type { Client } from "../clients.js";
 import type { Sessions } from "../sessions.js";
 import { MAX_UNREAD_BYTES, McpServer } from "./mcp-server.js";
+import type { OpenMethod } from "./tools.js";
 
 const DRAIN_TIMEOUT_MS = 8_000;
 /** How long the agent has to read the last responses once the gateway has stopped. */
@@ -34,8 +35,11 @@ export async function serveAgent(
 	const notify = (text: string): void => {
 		if (output.writableLength < MAX_UNREAD_BYTES) output.write(`${text}\n`);
 	};
-	const openSession = () => sessions.open({ request: undefined });
-	const agent = { name: "", signal: ended.signal, headers: undefined, notify, openSession };
+	const openMethod: OpenMethod = async ({ actor, name }, key) => {
+		const grant = await sessions.open({ request: undefined }).actor(actor, key);
+		return { fn: grant.method(name), scope: grant.scope };
+	};
+	const agent = { name: "", signal: ended.signal, headers: undefined, notify, openMethod };
 	// `closeAgentOutput` reports the error.
 	output.on("error", () => ended.abort());
 	const responses = new Set<Promise<void>>();

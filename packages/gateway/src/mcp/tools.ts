@@ -7,10 +7,10 @@ import { type JsonSchema, jsonSchema } from "@skein/macros/types";
 import type { CallContext } from "../call-context.js";
 import type { Client } from "../clients.js";
 import type { ExposedMethod } from "../exposed-actors.js";
-import type { ExposedFunction, Signature } from "../exposed-functions.js";
+import type { Callable, ExposedFunction, Signature } from "../exposed-functions.js";
 import { resultOnce } from "../http/response-cache.js";
 import { writeJson } from "../json/write-json.js";
-import type { Session } from "../sessions.js";
+import type { Grant } from "../sessions.js";
 
 export interface Tool {
 	readonly fn: ExposedFunction | ExposedMethod;
@@ -125,9 +125,12 @@ export interface Progress {
 	readonly message?: string;
 }
 
+/** Rejects if the agent may not call the method of the actor with that key, or has reached a limit. */
+export type OpenMethod = (method: ExposedMethod, key: string) => Promise<{ fn: Callable; scope: Grant["scope"] }>;
+
 export interface ToolCall {
 	readonly client: Client;
-	readonly openSession: () => Session;
+	readonly openMethod: OpenMethod;
 	readonly context: CallContext;
 	/** Aborts when the agent cancels the request or disconnects. */
 	readonly signal: AbortSignal;
@@ -177,13 +180,12 @@ export async function callTool(tool: Tool, input: unknown, toolCall: ToolCall): 
 	return [write(await handle)];
 }
 
-async function admit({ fn, toArguments }: Tool, input: unknown, { client, openSession }: ToolCall) {
+async function admit({ fn, toArguments }: Tool, input: unknown, { client, openMethod }: ToolCall) {
 	if (!("actor" in fn)) return { fn, json: toArguments(input), scope: () => client };
 	const [key, ...json] = toArguments(input);
 	if (typeof key !== "string")
 		throw new SkeinError("SKEIN_CONTRACT_VIOLATION", `${fn.id}: the key of the actor must be a string`);
-	const grant = await openSession().actor(fn.actor, key);
-	return { fn: grant.method(fn.name), json, scope: grant.scope };
+	return { ...(await openMethod(fn, key)), json };
 }
 
 /**

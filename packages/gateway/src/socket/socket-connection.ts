@@ -36,6 +36,8 @@ const MAX_MISSED_HEARTBEATS = 2;
 /** `authorize` is asked only for requests, so without these a stranger could keep a connection, or try tokens on it for ever. */
 const MAX_UNSERVED_HEARTBEATS = 4;
 const MAX_REFUSALS = 250;
+/** A client that sends this much between two heartbeats may be uploading its first call. */
+const MIN_UPLOAD_BYTES = 1_024;
 /** How long a client has to read its last messages and to confirm the close. */
 const CLOSE_TIMEOUT_MS = 4_000;
 /** Close codes of RFC 6455. */
@@ -144,16 +146,22 @@ export class SocketConnection {
 	/** Any byte is a sign of life, because a `pong` may be queued after a long upload. */
 	#heartbeat(): void {
 		const { socket, webSocket } = this.#upgraded;
-		const isAlive = socket.bytesRead > this.#bytesRead || webSocket.isPaused;
+		const received = socket.bytesRead - this.#bytesRead;
+		const isAlive = received > 0 || webSocket.isPaused;
 		this.#bytesRead = socket.bytesRead;
 		this.#missedHeartbeats = isAlive ? 0 : this.#missedHeartbeats + 1;
 		if (this.#state === "new" || this.#missedHeartbeats >= MAX_MISSED_HEARTBEATS || this.#writer.checkStalled()) {
 			this.terminate();
 			return;
 		}
+		// A browser responds to this even while a dialog or a debugger blocks the page's script.
+		if (!isAlive) webSocket.ping();
 		this.#writer.send("ping");
 		this.#timer = this.#options.clock.schedule(HEARTBEAT_MS, () => this.#heartbeat());
-		if (!this.#requests.hasServed && ++this.#unservedHeartbeats >= MAX_UNSERVED_HEARTBEATS) this.drain();
+		// A call is sent twice if its token has expired.
+		const isUploading = received >= MIN_UPLOAD_BYTES && socket.bytesRead < 2 * this.#options.settings.maxMessage;
+		if (!this.#requests.hasServed && !isUploading && ++this.#unservedHeartbeats >= MAX_UNSERVED_HEARTBEATS)
+			this.drain();
 	}
 
 	#close(code: number): void {

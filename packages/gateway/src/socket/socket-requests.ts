@@ -233,8 +233,11 @@ export class SocketRequests {
 
 	#fail(request: OpenRequest, error: unknown): void {
 		if (isSkeinError(error, "SKEIN_GATEWAY_ACCESS")) this.refusals += 1;
-		if (!request.hasEnded)
-			this.#writer.send("error", request.id, { ...problemOf(error), mayHaveRun: request.hasStarted === true });
+		if (request.hasEnded) return;
+		// Over HTTP, a code is always a string.
+		const { code } = Object(error);
+		const problem = { ...problemOf(error), ...(Number.isFinite(code) && { code }) };
+		this.#writer.send("error", request.id, { ...problem, mayHaveRun: request.hasStarted === true });
 		this.#end(request);
 	}
 
