@@ -33,12 +33,13 @@ export function openConnection(
 	let silentMs = 0;
 	let sincePongMs = 0;
 	let text = "";
-	/** Zero during a handshake. */
+	/** Zero during the first handshake. */
 	let timeoutMs = 0;
+	let awaitsToken = false;
 	const watchdog = setInterval(() => {
 		silentMs += TICK_MS;
 		sincePongMs += TICK_MS;
-		if (silentMs > (timeoutMs || HANDSHAKE_TIMEOUT_MS)) close(new Error("timed out"));
+		if (silentMs > ((!awaitsToken && timeoutMs) || HANDSHAKE_TIMEOUT_MS)) close(new Error("timed out"));
 	}, TICK_MS);
 	const close = (cause?: unknown): void => {
 		if (isClosed) return;
@@ -52,9 +53,11 @@ export function openConnection(
 		if (socket?.readyState === 1) socket.send(text);
 	};
 	const authenticate = async (): Promise<void> => {
-		silentMs = timeoutMs = 0;
+		silentMs = 0;
+		awaitsToken = true;
 		try {
 			const current = typeof token === "function" ? await token() : token;
+			awaitsToken = false;
 			send(JSON.stringify(["hello", PROTOCOL_VERSION, current ?? null, key ?? null] satisfies ClientMessage));
 		} catch (error) {
 			close(error);
@@ -67,14 +70,12 @@ export function openConnection(
 			text += prefix === "[" ? data : (data as string).slice(1);
 			const message: GatewayMessage | [] = prefix === "+" ? [] : JSON.parse(text);
 			if (message[0] === "welcome") timeoutMs = 2 * message[1];
-			// No `welcome` follows, and the calls in flight may take longer than a handshake.
-			if (message[0] === "closing") timeoutMs ||= 3 * HANDSHAKE_TIMEOUT_MS;
 			// On a slow link, the `ping` waits behind other data.
 			if (message[0] === "ping" || (timeoutMs && sincePongMs > timeoutMs / 2)) {
 				sincePongMs = 0;
 				send('["pong"]');
 			}
-			if (timeoutMs) silentMs = 0;
+			if (timeoutMs && !awaitsToken) silentMs = 0;
 			if (!message[0]) return;
 			text = "";
 			onMessage(message);

@@ -130,9 +130,9 @@ export class Requests {
 
 	#reconnect(): void {
 		this.#maxMessage = 0;
+		this.#setStatus(this.#all.size ? "connecting" : "closed");
 		// This starts their connect timeouts.
 		for (const entry of this.#unsent) this.#enqueue(entry);
-		this.#setStatus(this.#all.size ? "connecting" : "closed");
 		if (this.#all.size) this.#timer = setTimeout(() => this.#connect(), backoff(this.#failures++));
 	}
 
@@ -157,7 +157,7 @@ export class Requests {
 		this.#unsent.add(entry);
 		this.#flush();
 		// Timers overflow at 2^31 ms.
-		if (this.#maxMessage || entry.isEstablished || connectTimeout >= 2 ** 31) return;
+		if (this.#status === "open" || entry.isEstablished || connectTimeout >= 2 ** 31) return;
 		entry.timer ??= setTimeout(() => {
 			const why = `cannot connect to ${this.#url}; check the address, gateway.origins and the server's upgrade listeners`;
 			this.#remove(entry, disconnected(why, false), this.#cause);

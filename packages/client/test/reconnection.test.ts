@@ -173,6 +173,26 @@ it("retries refused calls once with a fresh token, in order", async () => {
 	expect([tokens, callsOn(socket)]).toEqual([2, ["a", "b", "a", "b", "c"]]);
 });
 
+it.each([
+	["waits for its welcome during a slow transfer", "t", ["slow", "again"]],
+	[
+		"gives up on a token function that hangs",
+		new Promise(() => undefined),
+		[{ mayHaveRun: true }, { mayHaveRun: false }],
+	],
+])("a renewal of the token %s", async (_, fresh, outcomes) => {
+	const { call } = open({ token: vi.fn().mockReturnValueOnce("old").mockReturnValue(fresh) });
+	const calls = Promise.all([call("a"), call("b")]);
+	const socket = await accept();
+	socket.reply(["error", 2, REFUSED]);
+	for (const data of ['+["result",', "+1,", '+"slow"', ".]"]) {
+		await vi.advanceTimersByTimeAsync(10_000);
+		socket.onmessage({ data });
+	}
+	socket.reply(WELCOME, ["result", 3, "again"]);
+	expect(await calls).toMatchObject(outcomes);
+});
+
 it("does not retry a method that has thrown a 401 itself", async () => {
 	const thrown = open({ token: () => "t" }).call("a");
 	(await accept()).reply(["error", 1, { ...REFUSED, mayHaveRun: true }]);

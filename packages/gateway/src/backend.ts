@@ -60,8 +60,8 @@ export interface RunItem {
 
 /** The workflow runs in the program's store. */
 export interface StoredRuns {
-	/** The id of the run's function, and the run's key. @throws SKEIN_DURABLE_UNKNOWN */
-	functionOf(run: string): Promise<{ readonly function: string; readonly key: string }>;
+	/** The run's function, its key, and the id by which it is read. @throws SKEIN_DURABLE_UNKNOWN */
+	functionOf(run: string): Promise<{ readonly id: string; readonly function: string; readonly key: string }>;
 	/** Whether the run has created a link with this secret. */
 	hasLink(run: string, signal: string, secret: string): Promise<boolean>;
 	/** @throws SKEIN_DURABLE_UNKNOWN, also if the run has ended */

@@ -165,9 +165,9 @@ export class Sessions {
 		const identity = await this.#identify?.(asked, { actor: found.function, key: found.key, run });
 		return {
 			...this.#accountOf(identity, name),
-			status: () => runs.status(run),
-			state: () => runs.state(run),
-			stream: (from, signal) => runs.stream(run, from, signal),
+			status: () => runs.status(found.id),
+			state: () => runs.state(found.id),
+			stream: (from, signal) => runs.stream(found.id, from, signal),
 		};
 	}
 

@@ -42,7 +42,11 @@ function fakeBackend() {
 				return { ready, close: () => listeners.delete(listener) };
 			},
 		},
-		runs: { functionOf: async (run: string) => ({ function: `app/${run}`, key: "17" }), state: async () => "packed" },
+		runs: {
+			functionOf: async (run: string) => ({ id: "stored", function: `app/${run}`, key: "17" }),
+			// A run of a transaction has another id in the store than in its handle.
+			state: async (id: string) => id === "stored" && "packed",
+		},
 	} as unknown as Backend;
 	return { backend, listeners, call, stream };
 }

@@ -243,6 +243,42 @@ it("holds back results and replays for a congested client, and does not drop it"
 	expect(starts.sort()).toEqual(['["result",2', '["result",3', '["select",4']);
 });
 
+it("pauses a busy subscription that holds up a replay, and resumes it after that", async () => {
+	const { url, sockets, listen, listeners, broadcast } = await serve({ maxUnread: 200_000, maxSubscriptions: 2 });
+	const { socket, ask } = await dial(url);
+	await ask('["listen",1,"Room","busy",null]');
+	sockets[0]!.cork();
+	broadcast({ value: "x".repeat(70_000) });
+	socket.send('["listen",2,"Room","chat","chat"]');
+	await once(sockets[0]!, "data");
+	for (let events = 0; events < 10; events += 1) {
+		await new Promise(setImmediate);
+		broadcast({ value: "x".repeat(30_000) });
+	}
+	expect(sockets[0]!.destroyed).toBe(false);
+	sockets[0]!.uncork();
+	await expect.poll(() => listeners.size).toBe(2);
+	expect(listen.mock.calls.map(([{ after }]) => after)).toEqual([undefined, "chat", "p1"]);
+});
+
+it.each([
+	['["run-stream",2,"completed",0]', false],
+	['["run-state",2,"completed"]', true],
+])("drops a live client for a result that waits a minute, but not for a stream: %s", async (message, isDropped) => {
+	const { url, sockets, broadcast, clock } = await serve();
+	const { socket, ask } = await dial(url);
+	await ask('["listen",1,"Room","a",null]');
+	sockets[0]!.cork();
+	broadcast({ value: "x".repeat(70_000) });
+	for (const sent of [message, ...Array(3).fill('["pong"]')]) {
+		socket.send(sent);
+		await once(sockets[0]!, "data");
+		await new Promise(setImmediate);
+		clock.advance(15_000);
+	}
+	expect(sockets[0]!.destroyed).toBe(isDropped);
+});
+
 it("drops clients that send no hello, or do not answer heartbeats", async () => {
 	const { url, clock, sockets } = await serve();
 	const [, silent, alive] = [await dial(url, ""), await dial(url), await dial(url)];

@@ -4,6 +4,7 @@
  * S1  an error says `mayHaveRun: false` only if the call never started.
  * S2  a cancel or a disconnect stops streams, subscriptions and functions. A message to an actor is not taken back.
  * S3  results, items and replays wait for the network. Only live events cannot, and may get a client dropped.
+ * S4  live events do not starve those. Their subscription is paused instead, and resumes with a replay.
  */
 import { type ClientRequest, MAX_IN_FLIGHT, STREAM_WINDOW, toWire } from "@skein/client/protocol";
 import { isSkeinError, SkeinError } from "@skein/kernel";
@@ -122,11 +123,9 @@ export class SocketRequests {
 			case "listen": {
 				const [, , actor, key, after] = message;
 				const grant = await this.#access.actor(actor, key);
-				if (after === null) return this.#listen(request, grant, { actor });
-				this.#replayed = Promise.resolve(this.#replayed)
-					.then(() => this.#writer.drained(false))
-					.then(() => this.#listen(request, grant, { actor, after }));
-				return this.#replayed;
+				return after === null
+					? this.#listen(request, grant, { actor })
+					: this.#replay(request, grant, { actor, after });
 			}
 			case "run-state":
 			case "run-stream": {
@@ -188,6 +187,13 @@ export class SocketRequests {
 		}
 	}
 
+	#replay(request: OpenRequest, grant: Grant, from: { actor: string; after: string }): Promise<void> {
+		this.#replayed = Promise.resolve(this.#replayed)
+			.then(() => this.#writer.drained(false))
+			.then(() => this.#listen(request, grant, from));
+		return this.#replayed;
+	}
+
 	/** Resolves when the missed events have been written, or the subscription has failed. */
 	async #listen(
 		request: OpenRequest,
@@ -196,10 +202,16 @@ export class SocketRequests {
 	): Promise<void> {
 		if (request.hasEnded) return;
 		try {
-			this.#subscribe(request);
+			if (!request.isSubscription) this.#subscribe(request);
+			let isLive = false;
 			const listener = grant.listen({
 				after,
-				onBatch: (batch) => this.#writer.sendEvents(request.id, encodeEvents(batch, actor)),
+				onBatch: (batch) => {
+					this.#writer.sendEvents(request.id, encodeEvents(batch, actor));
+					if (!isLive || !this.#writer.isStarving) return;
+					listener.close();
+					void this.#replay(request, grant, { actor, after: batch.position });
+				},
 				onError: (error) => this.#fail(request, error),
 			});
 			request.stop = () => listener.close();
@@ -207,6 +219,7 @@ export class SocketRequests {
 				request.wake = resolve;
 				listener.ready.then(resolve, reject);
 			});
+			isLive = true;
 		} catch (error) {
 			this.#fail(request, error);
 		}
@@ -225,7 +238,9 @@ export class SocketRequests {
 	}
 
 	async #send(request: OpenRequest, kind: "result" | "item", value: unknown): Promise<void> {
-		while (!request.hasEnded && this.#writer.drained() !== undefined) await this.#writer.drained();
+		// A stream holds one item, as when it waits for credit. After a disconnect, a run's would only stall at the same place.
+		while (!request.hasEnded && this.#writer.drained(false) !== undefined)
+			await this.#writer.drained(!request.isSubscription);
 		if (request.hasEnded) return;
 		this.#writer.send(kind, request.id, toWire(value));
 		if (kind === "result") this.#end(request);

@@ -47,7 +47,7 @@ export class SocketWriter {
 
 	/**
 	 * Resolves when the socket takes more bytes, or has closed. Undefined if there is no need to wait.
-	 * @param holdsResult false if the wait takes no memory, and may last as long as the client is alive
+	 * @param holdsResult false if the wait may last as long as the client is alive
 	 */
 	drained(holdsResult = true): Promise<void> | undefined {
 		if (!this.#stream.writableNeedDrain) return undefined;
@@ -63,6 +63,12 @@ export class SocketWriter {
 			this.#stream.on("drain", done).on("close", done);
 		});
 		return this.#drained;
+	}
+
+	/** Whether something waits for the socket while live events pile up in it. */
+	get isStarving(): boolean {
+		if (this.#drained === undefined) return false;
+		return (this.#before ?? this.#stream.writableLength) - this.#burst > this.#maxUnread / 4;
 	}
 
 	/** Call it at each heartbeat. True if a result has been waiting for the socket for too many of them. */

@@ -33,6 +33,9 @@ import { keepResult } from "../kept/keep-result.js";
 import type { CallHosts } from "./call-hosts.js";
 import { HeldCalls } from "./held-calls.js";
 
+/** Reserved beyond `maxStreams`, so that a program's streams cannot shut out those of services, such as the events of actors. */
+const SERVICE_STREAMS = 64;
+
 export interface RouterOptions {
 	readonly node: Node;
 	readonly dispatcher: Dispatcher;
@@ -267,7 +270,7 @@ export class LinkRouter implements ReplySink {
 				asked.thread = findPreferredThread(frame);
 				asked.isServed = entry.service !== undefined;
 			}
-			const refusal = this.#admitStreams(frame, call) ?? this.#options.node.submit(asked, frame);
+			const refusal = this.#admitStreams(frame, asked) ?? this.#options.node.submit(asked, frame);
 			if (refusal === undefined) return;
 			this.#streamed.delete(call);
 			this.#refused(call, refusal);
@@ -281,10 +284,10 @@ export class LinkRouter implements ReplySink {
 		this.#answer(call, FrameKind.refused, error);
 	}
 
-	#admitStreams({ bytes, view, start }: Frame, call: number): SkeinError | undefined {
+	#admitStreams({ bytes, view, start }: Frame, { call, isServed }: AdmittedCall): SkeinError | undefined {
 		if (frameSections(view, start) === 0 || findStreams(bytes, view, start) === undefined) return undefined;
-		if (this.#streamed.size >= this.#options.maxStreams) {
-			const message = `${this.#streamed.size} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link`;
+		if (this.#streamed.size >= this.#options.maxStreams + (isServed ? SERVICE_STREAMS : 0)) {
+			const message = `${this.#streamed.size} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link (limits.maxStreams)`;
 			return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 		}
 		this.#streamed.add(call);
