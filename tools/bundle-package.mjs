@@ -119,7 +119,9 @@ async function bundle() {
  */
 async function bundleClient() {
 	const build = await rolldown({ input: built("skein/dist/client.js"), platform: "neutral", external: "#web-socket" });
-	await build.write({ file: join(dist, "client.js"), comments: false });
+	// Names and lines stay, for stack traces.
+	const minify = { compress: { target: "es2022" }, mangle: false, codegen: { removeWhitespace: false } };
+	await build.write({ file: join(dist, "client.js"), comments: false, minify });
 	await build.close();
 }
 

@@ -243,18 +243,6 @@ it.each(["30s", 0] as const)(
 	},
 );
 
-it("events arrive although generators have all the streams of the link", async () => {
-	await using cluster = createTestCluster({ nodes: 1, config: { limits: { maxStreams: 1 } } });
-	await cluster.advance("5s");
-	const served = openActor(cluster.program.place(), LOBBY);
-	for await (const _ of served.stream("watch", [], { identity: "ann" })) {
-		const seen = await listen(cluster);
-		await Promise.all([served.call("say", [], { identity: "bob" }), cluster.advance("1s")]);
-		expect(seen.values).toEqual([1]);
-		break;
-	}
-});
-
 it("an event of an update that fails is withdrawn and counted", async () => {
 	await using cluster = await start(1);
 	const seen = await listen(cluster);

@@ -129,15 +129,16 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	expect(await closed).toEqual([0, null]);
 });
 
-it("the command finishes a call on another node when it stops", async () => {
-	const files = { "room.ts": ROOM };
+it("the command gets events from a node that takes no more generators, and finishes a call there when it stops", async () => {
+	const files = { "room.ts": ROOM, "skein.config.mjs": "export default { limits: { maxStreams: 0 } };" };
 	const node = await start(files, "node", "--entry", "room.ts", "--transport", "tcp://127.0.0.1:0", "--insecure");
 	const { origin, child, closed } = await start(
 		files,
 		...["gateway", "--entry", "room.ts", "--http", "127.0.0.1:0", "--expose-actor", "my-app/Room#hold"],
-		...["--threads", "0", "--seed", node.origin, "--insecure", "--grace", "5m"],
+		...["--threads", "0", "--seed", node.origin, "--insecure", "--grace", "5m", "--expose-actor", "my-app/Room#count"],
 	);
 	const room = `${origin}/actors/my-app/Room/lobby`;
+	expect(await (await post(`${room}/count`, 1)).text()).toContain("limits.maxStreams");
 	const [started, stopped] = [await get(`${room}/events`), await get(`${room}/events`)];
 	const held = post(`${room}/hold`);
 	await firstEvent(started);

@@ -286,12 +286,10 @@ export class LinkRouter implements ReplySink {
 
 	#admitStreams({ bytes, view, start }: Frame, { call, isServed }: AdmittedCall): SkeinError | undefined {
 		if (frameSections(view, start) === 0 || findStreams(bytes, view, start) === undefined) return undefined;
-		if (this.#streamed.size >= this.#options.maxStreams + (isServed ? SERVICE_STREAMS : 0)) {
-			const message = `${this.#streamed.size} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link (limits.maxStreams)`;
-			return new SkeinError("SKEIN_NODE_OVERLOADED", message);
-		}
-		this.#streamed.add(call);
-		return undefined;
+		const max = this.#options.maxStreams + (isServed ? SERVICE_STREAMS : 0);
+		if (this.#streamed.size < max) return void this.#streamed.add(call);
+		const message = `${this.#streamed.size} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link (limits.maxStreams)`;
+		return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 	}
 
 	#answer(call: number, kind: typeof FrameKind.refused | typeof FrameKind.threw, error: SkeinError): void {
