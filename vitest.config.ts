@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { ownNetwork } from "./tests/support/own-network.js";
 import { testProjects } from "./tools/test-projects.mjs";
 
 // By its path, because the name leads to the root of this repository from here, and not to the installed package.
@@ -26,7 +27,6 @@ const everyProject = {
 		NODE_EXTRA_CA_CERTS: "",
 		REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? "",
 	},
-	pool: "forks",
 	testTimeout: 120_000,
 	hookTimeout: 120_000,
 	// The default is a second, which a busy machine passes.
@@ -60,7 +60,14 @@ export default defineConfig({
 		projects: testProjects.map(({ name, include, exclude = [], shared = false }) => ({
 			// What is tested here are programs, which have threads.
 			plugins: [skein({ threads: true })],
-			test: { ...everyProject, name, include, isolate: !shared, exclude: ["**/node_modules/**", ...exclude] },
+			test: {
+				...everyProject,
+				name,
+				pool: name === ownNetwork.name ? ownNetwork : "forks",
+				include,
+				isolate: !shared,
+				exclude: ["**/node_modules/**", ...exclude],
+			},
 		})),
 	},
 });

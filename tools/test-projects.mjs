@@ -36,6 +36,13 @@ const FURTHER = [
 const LOADER = "packages/macros/test/loader/**/*.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
+/** Tests that listen on all interfaces, or try to. Whatever its directory, each runs in a network namespace of its own. */
+const OWN_NETWORK = [
+	"packages/channels/test/{datagrams,slow-and-lost-readers}.test.ts",
+	"packages/transport-nats/test/slow/access.test.ts",
+	"packages/transport-tcp/test/{certificates,secret-links,tcp-transport}.test.ts",
+	"tests/e2e/{cluster/certificates,operations/command,workflows/durable-folder}.test.ts",
+];
 
 /** @param {string} directory below `tests`; its last part names the project */
 const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`tests/${directory}/**/*.test.ts`] });
@@ -43,7 +50,7 @@ const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`
 const UNIT = /** @type {const} */ ({ quick: true, node: "own", last: true });
 
 /** @type {readonly TestProject[]} */
-export const testProjects = [
+const BY_DIRECTORY = [
 	{
 		...UNIT,
 		name: "packages",
@@ -86,6 +93,12 @@ export const testProjects = [
 	under("upgrade"),
 	{ name: "windows", include: ["tests/windows/*.test.ts"] },
 	{ name: "windows-slow", include: ["tests/windows/slow/*.test.ts"], release: true },
+];
+
+/** @type {readonly TestProject[]} */
+export const testProjects = [
+	...BY_DIRECTORY.map((project) => ({ ...project, exclude: [...(project.exclude ?? []), ...OWN_NETWORK] })),
+	{ name: "own-network", include: OWN_NETWORK },
 ];
 
 /**

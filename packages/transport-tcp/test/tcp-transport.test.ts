@@ -34,8 +34,8 @@ describe("a listener that other machines could reach", () => {
 		const listener = await listen("tcp://0.0.0.0:0", true);
 		expect(warn.mock.calls.join()).toMatch(/is open to anyone who can reach it/);
 		warn.mockRestore();
-		expect(listener.address).toMatch(/^tcp:\/\/[\d.]+:\d+$/);
-		expect(listener.address).not.toMatch(/0\.0\.0\.0/);
+		// The address of this file's network namespace.
+		expect(listener.address).toMatch(/^tcp:\/\/10\.78\.0\.1:\d+$/);
 		await (await dial(listener.address)).close();
 		await listener.close();
 	});
