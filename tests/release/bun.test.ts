@@ -90,3 +90,46 @@ console.error(runtime.missing()[0].error.message);`,
 		expect((await runApp(project.folder)).stderr).toContain("which Bun lacks");
 	},
 );
+
+it("under Bun, a thread does not repeat Bun.write", async () => {
+	using project = userProject({
+		"jobs.ts": `import { write } from "bun";
+import { distributed } from "skein";
+await Bun.write("a", "header;");
+await write(Bun.file("b"), "header;");
+await Bun.file("c").write("header;");
+export const save = distributed(() => Bun.write("d", "header;row"));`,
+		"app.ts": `import { appendFileSync } from "node:fs";
+import { spawnFn } from "skein";
+import { save } from "./jobs.js";
+for (const name of "abc") appendFileSync(name, "row");
+await spawnFn(save);`,
+	});
+	expect(await runApp(project.folder)).toMatchObject({ code: 0, stderr: "" });
+	for (const name of "abcd") expect(readFileSync(join(project.folder, name), "utf8"), name).toBe("header;row");
+});
+
+it("under Bun, a call leaves a pipe blocking", async () => {
+	using project = userProject({
+		"app.ts": `import { constants, readFileSync } from "node:fs";
+import { distributed, spawnFn } from "skein";
+const say = distributed(() => process.stdout.write("flag "));
+await spawnFn(say);
+console.log(parseInt(readFileSync("/proc/self/fdinfo/1", "utf8").split("flags:")[1], 8) & constants.O_NONBLOCK);`,
+	});
+	const line = "bun --no-install --preload skein/register app.ts 2>&1 | cat";
+	expect((await runCommand("sh", ["-c", line], { cwd: project.folder, env })).stdout).toBe("flag 0\n");
+});
+
+it("under Bun, spawnProcess passes input and output, and enforces a timeout", async () => {
+	using project = userProject({
+		"skein.config.json": '{ "processes": { "allow": ["cat", "sleep"] } }',
+		"app.ts": `import { text } from "node:stream/consumers";
+import { spawnProcess } from "skein/process";
+console.log((await text(spawnProcess("cat", [], { stdin: "x".repeat(2e6) }).stdout)).length);
+const run = spawnProcess("sleep", ["200"], { timeout: "100ms" });
+await run;
+console.log(run.status);`,
+	});
+	expect(await runApp(project.folder)).toMatchObject({ code: 0, stdout: "2000000\ntimeout\n" });
+});

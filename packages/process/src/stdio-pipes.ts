@@ -36,7 +36,8 @@ export class StdioPipes {
 	/** Resolves with undefined where sockets have to do. */
 	async #take(hasInput: boolean): Promise<number[] | undefined> {
 		while (this.#spare.length === 0) {
-			if (!platform.isLinux || this.#isClosed) return undefined;
+			// Bun does not let the streams of a child be replaced.
+			if (!platform.isLinux || "Bun" in globalThis || this.#isClosed) return undefined;
 			this.#refilling ??= this.#refill();
 			if (!(await this.#refilling)) return undefined;
 		}

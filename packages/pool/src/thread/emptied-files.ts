@@ -26,6 +26,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { realClock } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
+import { wrapBunWrites } from "./bun-writes.js";
 import { findCallingPlace, findTopLevelFiles } from "./calling-place.js";
 import { findOwningValues } from "./local-values.js";
 import { wrap } from "./pending-writes.js";
@@ -94,6 +95,11 @@ export function protectWrittenFiles(processStart: number): void {
 			return typeof callback === "function" && isLeftOut(args) ? process.nextTick(callback, null) : call(args);
 		});
 	}
+	wrapBunWrites((write, file, data) => {
+		const during = findImport() ?? findImportOfTask();
+		const getData = () => toBytes(data, undefined);
+		return during !== undefined && keeps(file, getData, during) ? Promise.resolve(getData()?.length ?? 0) : write();
+	});
 	guardOpening(fs);
 	watchDescriptors();
 	process.getBuiltinModule("node:module").syncBuiltinESMExports();

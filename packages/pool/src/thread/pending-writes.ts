@@ -13,6 +13,7 @@ import { subscribe } from "node:diagnostics_channel";
 import type { Duplex, Writable } from "node:stream";
 import { realClock } from "@skein/kernel";
 import { describeWrite, LOST_WRITE } from "../disposal.js";
+import { wrapBunWrites } from "./bun-writes.js";
 import { findCallingPlace } from "./calling-place.js";
 
 const POLL_MS = 5;
@@ -37,16 +38,17 @@ export function countWrites(pending: Int32Array): void {
 		if (typeof error === "object" && error !== null) failures.set(error, pending);
 		if (Atomics.add(pending, 0, change) + change === 0) Atomics.notify(pending, 0);
 	};
+	const countPromise = (result: Promise<unknown>): Promise<unknown> => {
+		count(1);
+		result.catch((error) => count(0, error));
+		// The code that awaits this may start the next write.
+		return result.finally(() => setImmediate(count, -1));
+	};
 	for (const name of ["writeFile", "appendFile", "copyFile"]) {
 		wrap(fs, name, (call, args) => countCallback(count, call, args));
-		wrap(fs.promises, name, (call, args) => {
-			const result = call(args) as Promise<unknown>;
-			count(1);
-			result.catch((error) => count(0, error));
-			// The code that awaits this may start the next write.
-			return result.finally(() => setImmediate(count, -1));
-		});
+		wrap(fs.promises, name, (call, args) => countPromise(call(args) as Promise<unknown>));
 	}
+	wrapBunWrites((write) => countPromise(write()));
 	for (const name of ["open", "write"]) wrap(fs, name, (call, args) => countCallback(count, call, args));
 	const countStream = createStreamCounter(count, (stream) => describeWrite(pending, stream && inputs.get(stream)));
 	countStream(fs.WriteStream.prototype);

@@ -3,7 +3,7 @@
  * pipe any more. It ends neither a task nor a process.
  */
 import { writeSync } from "node:fs";
-import type { Writable } from "node:stream";
+import { Writable } from "node:stream";
 
 interface Piece {
 	readonly chunk: string | Uint8Array;
@@ -52,6 +52,8 @@ export function printAtOnce(
 			}
 			done();
 		};
+		// Reading Bun's own stream would make a pipe non-blocking, for the whole process and its children.
+		if ("Bun" in globalThis) Reflect.set(process, output, new Writable());
 		Object.assign(process[output], { _writev: write, fd: descriptor }, STAYS_OPEN);
 	}
 }
