@@ -204,6 +204,7 @@ export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export { allowThreadOutput, isExitOnly, listenForAbort, markExitOnly, onProcessEvent } from "./listeners.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
+export { mainScript } from "./main-script.js";
 export { descriptorPath, openSharedFile } from "./open-shared-file.js";
 export { beginSoon, type Database, inOneCommit, openSqlite, openSqliteInMemory } from "./open-sqlite.js";
 export { checkOptions, checkOptionValues } from "./option/check-options.js";

@@ -9,7 +9,7 @@ import { createRequire } from "node:module";
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isMainThread } from "node:worker_threads";
-import { isSkeinError } from "@skein/kernel";
+import { isSkeinError, mainScript } from "@skein/kernel";
 import type * as Names from "@skein/macros/names";
 import { SLICE_QUERY } from "@skein/macros/slice-query";
 import { type NameFinder, nameFunctions } from "@skein/registry";
@@ -44,7 +44,7 @@ export function nameOffered(): void {
  * statements. For a program, this is the file that it was started with. For a node, these are its entries.
  * Returns URLs.
  */
-export function programFiles(entries: readonly string[] = [process.argv[1] ?? ""]): ReadonlySet<string> {
+export function programFiles(entries: readonly string[] = [mainScript() ?? ""]): ReadonlySet<string> {
 	return new Set(isMainThread ? entries.flatMap(realUrl) : []);
 }
 

@@ -5,7 +5,7 @@ import { hostname } from "node:os";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { getEnvironmentData, isMainThread, setEnvironmentData } from "node:worker_threads";
-import { findExecutable, lazyImport } from "@skein/kernel";
+import { findExecutable, lazyImport, mainScript } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
 import { callHere, distributed } from "@skein/runtime/seam";
 import type { CodeHash, Refusal, Task } from "./task.js";
@@ -15,7 +15,7 @@ export const PROCESS_ID = `${hostname()} ${process.pid}`;
 
 const LATE = "skein.data.late";
 const isLateThread = getEnvironmentData(LATE) === true;
-const isSwapped = trackDirectoryOf(isMainThread ? process.argv[1] : undefined);
+const isSwapped = trackDirectoryOf(isMainThread ? mainScript() : undefined);
 const macros = lazyImport(() => import("@skein/macros"));
 /** The files may change while a process runs, but the code that it has loaded does not. */
 const hashes = new Map<string, CodeHash>();

@@ -2,11 +2,13 @@
  * The CommonJS variables for one TypeScript file that runs as an ES module in a CommonJS package. The file imports this
  * module as `script-scope.js?of=URL`, so each file has its own copy.
  */
+
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
+import { mainScript } from "@skein/kernel";
 
 const file = fileURLToPath(new URL(import.meta.url).searchParams.get("of") ?? import.meta.url);
 const folder = dirname(file);
@@ -22,7 +24,7 @@ const scriptModule = {
 };
 
 /** With this, `if (require.main === module)` is true in the file with which Node was started. */
-if (isMainThread && isProgram(process.argv[1])) Object.assign(scriptRequire, { main: scriptModule });
+if (isMainThread && isProgram(mainScript())) Object.assign(scriptRequire, { main: scriptModule });
 
 function isProgram(started: string | undefined): boolean {
 	try {

@@ -4,7 +4,7 @@
  */
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { type CallSpan, callTracing, encodeSection, SectionTag } from "@skein/kernel";
+import { type CallSpan, callTracing, encodeSection, mainScript, SectionTag } from "@skein/kernel";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { type OpenTelemetry, OtelTracer } from "./otel-tracer.js";
 
@@ -17,7 +17,7 @@ const REGISTERED = Symbol.for("opentelemetry.js.api.1");
  */
 export function openTracing(): void {
 	if (callTracing.tracer !== undefined || !(REGISTERED in globalThis)) return;
-	const api = findApi([join(process.cwd(), "program.js"), process.argv[1]]);
+	const api = findApi([join(process.cwd(), "program.js"), mainScript()]);
 	if (api !== undefined) callTracing.tracer = new OtelTracer(api);
 	else {
 		const message = `calls are not traced: OpenTelemetry is in use, but @opentelemetry/api is not installed in ${process.cwd()}`;

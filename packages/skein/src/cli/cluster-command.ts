@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { closeSync, createReadStream, fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { text } from "node:stream/consumers";
-import { KeepAlive, parseDuration, realClock, realRandom, wait } from "@skein/kernel";
+import { KeepAlive, mainScript, parseDuration, realClock, realRandom, wait } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
 import { loadConfig } from "@skein/runtime/config";
 import { parseValue } from "../internal/parse-value.js";
@@ -90,7 +90,7 @@ async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 	const entry = flags.entry === undefined ? [] : ["--entry", resolve(flags.entry as string)];
 	mkdirSync(dirname(clusterLog()), { recursive: true });
 	const log = openSync(clusterLog(), "w");
-	const keeper = fork(process.argv[1]!, ["cluster", "keep", "--nodes", String(nodes), ...entry], {
+	const keeper = fork(mainScript()!, ["cluster", "keep", "--nodes", String(nodes), ...entry], {
 		stdio: ["ignore", log, log, "ipc"],
 		detached: true,
 	});

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { fstatSync } from "node:fs";
 import type { Socket } from "node:net";
 import { constants } from "node:os";
-import { platform, realClock, wait } from "@skein/kernel";
+import { mainScript, platform, realClock, wait } from "@skein/kernel";
 import { outliveOutput } from "@skein/pool/thread";
 import { exitIfUnread, relayOutput } from "./standard-output.js";
 
@@ -21,7 +21,7 @@ type Start = (output: number | "pipe") => ChildProcess;
 export async function respondOnOwnPipe(args: readonly string[]): Promise<number> {
 	const flags = ["--answers-to", "3", ...(isPipe(0) ? ["--requests-from", "4"] : [])];
 	const start: Start = (output) =>
-		spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args, ...flags], {
+		spawn(process.execPath, [...process.execArgv, mainScript()!, ...args, ...flags], {
 			// The output of that process goes to our standard error, and its responses go to our standard output.
 			// The IPC channel tells it if this process is killed.
 			stdio: isPipe(0) ? ["ignore", output, output, 1, 0, "ipc"] : ["inherit", output, output, 1, "ipc"],
