@@ -91,7 +91,7 @@ export function asWriteError(error: unknown, where: string): SkeinError {
 	if (mayBeOpen(error) && (error as NodeJS.ErrnoException).syscall === "rename")
 		return fileError(
 			"EBUSY",
-			`${where}: Windows cannot replace a file that is open or protected; close it in other programs`,
+			`${(error as { dest?: string }).dest ?? where}: Windows cannot replace a file that is open or protected; close it in other programs`,
 		);
 	const [errno, what] = WRITE_MESSAGES[String((error as NodeJS.ErrnoException).code)] ?? [];
 	return errno === undefined ? asFileError(error, where) : fileError(errno, `${where}: ${what}`);
