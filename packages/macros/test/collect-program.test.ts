@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { collectProgram } from "../src/deploy/collect-program.js";
 
 /** A text that begins with "-> " makes a link. Returns the files and links that `app.ts` needs. */
@@ -47,6 +47,16 @@ const here = path.dirname(fileURLToPath(import.meta.url)); path.join(here, "page
 			"pages/ä.html": "",
 		},
 		{ "pages/other.html": "" },
+	],
+	[
+		"the client that Prisma has generated",
+		{
+			"app.ts": 'import "@prisma/client";',
+			"node_modules/@prisma/client/package.json": '{ "name": "@prisma/client" }',
+			"node_modules/@prisma/client/index.js": "",
+			"node_modules/.prisma/client/index.js": "",
+		},
+		{},
 	],
 	[
 		"whole packages, with the links of pnpm",
@@ -108,4 +118,11 @@ join(__dirname, ".."); new URL(\`./locales/\${name}.json\`, import.meta.url);`;
 		"locales/de.json": "",
 	});
 	expect(found).toEqual(["app.ts", "locales is omitted", "plugins is omitted", "plugins/a.js", "whole/a.js"]);
+});
+
+it("imports are resolved with the conditions of the process", () => {
+	vi.stubEnv("NODE_OPTIONS", "--conditions=production");
+	onTestFinished(() => void vi.unstubAllEnvs());
+	const manifest = JSON.stringify({ name: "app", imports: { "#db": { production: "./p.js", default: "./d.js" } } });
+	expect(collect({ "package.json": manifest, "app.ts": 'import "#db";', "p.js": "", "d.js": "" })).toContain("p.js");
 });

@@ -58,8 +58,11 @@ const cwd = mkdtempSync(join(tmpdir(), "skein-executable-"));
 const tool = (args: string[], SKEIN_UNPACK_DIR = cwd) =>
 	runCommand(join(cwd, "tool"), args, { cwd, env: { PATH: "", SKEIN_UNPACK_DIR } });
 
+/** The path of an unpacked file. */
+let word: string;
 beforeAll(async () => {
 	expect(await buildExecutable(FILES, join(cwd, "tool"))).toContain("data files: src/word.txt\n");
+	word = (await tool(["where"])).stdout.trim();
 }, 600_000);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
@@ -68,12 +71,12 @@ it("an executable runs a function, an actor and a workflow, and stores data in i
 	expect(existsSync(join(cwd, "states"))).toBe(true);
 });
 
-it("an executable restores a damaged file when it starts (X1)", async () => {
-	const file = (await tool(["where"])).stdout.trim();
-	chmodSync(file, 0o600);
-	writeFileSync(file, "\0\0\0\0\0");
-	expect((await tool(["skein", "--version"])).stdout).toMatch(/^\d+\.\d+/);
-	expect(readFileSync(file, "utf8")).toBe("hello");
+it("an executable restores a changed file when it starts, and saves what was in it (X1)", async () => {
+	chmodSync(word, 0o600);
+	writeFileSync(word, "other");
+	const { code, stderr } = await tool(["skein", "--version"]);
+	const saved = /saved as (.*?);/.exec(stderr)![1]!;
+	expect([code, readFileSync(word, "utf8"), readFileSync(saved, "utf8")]).toEqual([0, "hello", "other"]);
 });
 
 it("an executable refuses a directory that others can write to (X2)", async () => {
@@ -93,21 +96,27 @@ it("a descendant gets the program by the executable's path, and Node.js by proce
 });
 
 it("an executable removes the files of builds that are no longer used (X4)", async () => {
-	const builds = ["a", "b", "c", "d"].map((digit) =>
-		join(cwd, `skein-executables-${process.geteuid!()}`, digit.repeat(24)),
-	);
-	const [unused, running, withData] = builds as [string, string, string, recent: string];
-	for (const build of builds) mkdirSync(join(build, "app"), { recursive: true, mode: 0o700 });
+	const builds = [..."abcde"].map((digit) => join(cwd, `skein-executables-${process.geteuid!()}`, digit.repeat(24)));
+	const [unused, running, withNew, withChanged] = builds as [string, string, string, string, recent: string];
+	for (const build of builds) mkdirSync(build, { mode: 0o700 });
 	// What a real run has left must not count as the program's data.
-	cpSync((await tool(["where"])).stdout.split("/app/")[0]!, unused, { recursive: true, verbatimSymlinks: true });
-	writeFileSync(join(withData, "app/shop.db"), "");
-	for (const build of [unused, running, withData]) utimesSync(build, 0, 0);
+	const own = word.split("/app/")[0]!;
+	cpSync(own, unused, { recursive: true, verbatimSymlinks: true, filter: (path) => path !== join(own, "changed") });
+	// Root writes to read-only files, too.
+	for (const [build, name] of [
+		[withNew, "shop.db"],
+		[withChanged, "package.json"],
+	] as const) {
+		writeFileSync(join(build, name), "live", { mode: 0o400 });
+		cpSync(join(own, "checksums.json"), join(build, "checksums.json"));
+	}
+	for (const build of builds.slice(0, -1)) utimesSync(build, 0, 0);
 	const held = openSync(running, "r");
 	expect(await tool(["skein", "--version"]).finally(() => closeSync(held))).toMatchObject({
 		code: 0,
-		stderr: expect.stringMatching(/^.*has stored .*shop.db.*\n$/),
+		stderr: expect.stringMatching(/^.*has stored .*shop.db.*\n.*has stored .*package.json.*\n$/),
 	});
-	expect(builds.map(existsSync)).toEqual([false, true, true, true]);
+	expect(builds.map(existsSync)).toEqual([false, true, true, true, true]);
 });
 
 it("a cancelled build leaves no files", async () => {
@@ -120,7 +129,7 @@ it("a cancelled build leaves no files", async () => {
 });
 
 it("an executable refuses a store among its unpacked files", async () => {
-	const store = `file:${join((await tool(["where"])).stdout, "../runs")}`;
+	const store = `file:${join(word, "../runs")}`;
 	const refused = await runCommand(join(cwd, "tool"), [], {
 		cwd,
 		env: { SKEIN_UNPACK_DIR: cwd, SKEIN_DURABLE_STORE: store },

@@ -77,7 +77,9 @@ export class FileSet {
 		const peers = Object.keys({ ...peerDependencies, ...peerDependenciesMeta }).filter(
 			(name) => peerDependenciesMeta?.[name]?.optional !== true || declared.has(name),
 		);
-		for (const name of [...dependenciesOf(manifest), ...peers]) {
+		// Prisma generates its client there, and no manifest lists it.
+		const generated = manifest.name === "@prisma/client" ? [".prisma"] : [];
+		for (const name of [...dependenciesOf(manifest), ...peers, ...generated]) {
 			const found = findPackage(name, directory);
 			if (found !== undefined) this.addPackage(found, declared);
 		}

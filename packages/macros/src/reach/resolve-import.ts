@@ -22,9 +22,15 @@ const WRITTEN_AS = {
 	".cjs": [".cts", ".cjs"],
 };
 
+/** Those of `node --conditions`. Without them, the loader would take another file in place of a missing one. */
+function ownConditions(): string[] {
+	const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join(" ");
+	return [...flags.matchAll(/(?:^| )(?:-C|--conditions)[= ]+"?([^\s"]+)/g)].map(([, name]) => name!);
+}
+
 const optionsFor = (kind: ImportKind): NapiResolveOptions => ({
 	tsconfig: "auto",
-	conditionNames: ["node", kind, "module-sync"],
+	conditionNames: ["node", kind, "module-sync", ...ownConditions()],
 	extensions: [".ts", ".tsx", ".js", ".jsx", ".mts", ".cts", ".mjs", ".cjs", ".json"],
 	extensionAlias: WRITTEN_AS,
 	builtinModules: true,

@@ -9,7 +9,7 @@
  *     By any other path the executable is the program, also for its own descendants.
  * X4  a start removes the builds that nobody has used for a day. A process touches its directory every hour, which other
  *     containers see, and holds it open, which protects it while the process is suspended or after the clock has jumped.
- *     A build stays if the program has stored files in it.
+ *     A build stays if the program has stored or changed files in it.
  */
 
 type ArchiveIndex = import("./archive-index.js").ArchiveIndex;
@@ -25,6 +25,8 @@ const { crc32, gunzipSync } = require("node:zlib") as typeof import("node:zlib")
 
 const TOUCH_INTERVAL_MS = 3_600_000;
 const MAX_UNUSED_MS = 24 * TOUCH_INTERVAL_MS;
+/** The caches of compilers, and the temporary files of a start that was killed. */
+const DISPOSABLE = /\/node_modules\/\.cache$|\/\.skein-[\da-f-]{36}$/;
 /** `process.execPath`. A child finds this spelling in its `argv0`, whatever its environment is, and `dirname` still works. */
 const AS_NODE = `${dirname(process.execPath)}/././${basename(process.execPath)}`;
 
@@ -141,7 +143,7 @@ function removeUnused(cache: string): void {
 			if (name === index.hash || !/^[\da-f]{24}(?:\.removed)*$/.test(name) || !isOld(path)) continue;
 			held ??= listOpenNames();
 			if (held.has(name)) continue;
-			const stored = findStored(path);
+			const stored = name.endsWith(".removed") ? undefined : findStored(path);
 			if (stored !== undefined) {
 				warn(`an earlier build has stored ${stored}; move what you need, and delete ${path}`);
 				fs.utimesSync(path, new Date(), new Date());
@@ -157,15 +159,21 @@ function removeUnused(cache: string): void {
 	}
 }
 
-/** Unpacked files are read-only, so a writable one is the program's. */
-function findStored(path: string): string | undefined {
-	const stats = fs.lstatSync(path);
-	if (stats.isFile()) return (stats.mode & 0o200) === 0 ? undefined : path;
-	if (!stats.isDirectory() || basename(path) === ".cache") return undefined;
-	return fs
-		.readdirSync(path)
-		.map((name) => findStored(join(path, name)))
-		.find(Boolean);
+/** Returns a file that the build has not unpacked, or that has changed. Modes do not show that, because root ignores them. */
+function findStored(root: string): string | undefined {
+	const list = join(root, "checksums.json");
+	const { version, checksums } = fs.existsSync(list) ? JSON.parse(fs.readFileSync(list, "utf8")) : ({} as never);
+	const names = fs.readdirSync(root);
+	// The array grows during the loop.
+	for (const name of names) {
+		const path = join(root, name);
+		if (path === list || DISPOSABLE.test(path)) continue;
+		const stats = fs.lstatSync(path);
+		if (stats.isDirectory()) for (const child of fs.readdirSync(path)) names.push(join(name, child));
+		if (!stats.isFile()) continue;
+		if (version !== 1 || checksums[name] === undefined || checksums[name] !== crc32(fs.readFileSync(path))) return path;
+	}
+	return undefined;
 }
 
 /** The last names of all that this user's processes have open. */
@@ -190,8 +198,14 @@ function writeMissing(root: string): void {
 	for (const file of index.files) {
 		const path = join(root, file.path);
 		if (find(file.path) !== undefined) {
-			if (crc32(fs.readFileSync(path)) === file.checksum) continue;
-			warn(`restoring ${path}, which has changed; store no data next to the program's modules`);
+			const found = fs.readFileSync(path);
+			if (crc32(found) === file.checksum) continue;
+			// A crash leaves empty files. Anything else may be the program's data.
+			if (found.length > 0) {
+				const saved = join(root, "changed", `${crc32(found)}-${basename(path)}`);
+				replace(saved, (temporary) => fs.writeFileSync(temporary, found));
+				warn(`restoring ${path}, whose changes are saved as ${saved}; store no data next to the program's modules`);
+			}
 		}
 		const data = gunzipSync(contents.subarray(file.start, file.end));
 		const mode = file.isExecutable ? 0o500 : 0o400;
@@ -204,7 +218,7 @@ function writeMissing(root: string): void {
 function replace(path: string, create: (temporary: string) => void): void {
 	fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
 	// Containers that share the directory may have equal process ids.
-	const temporary = join(dirname(path), `.${crypto.randomUUID()}`);
+	const temporary = join(dirname(path), `.skein-${crypto.randomUUID()}`);
 	try {
 		create(temporary);
 		fs.renameSync(temporary, path);

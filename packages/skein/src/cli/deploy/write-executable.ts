@@ -125,6 +125,10 @@ function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; conte
 	// These end the search for settings, which would go on in the directories above the unpacked files.
 	add("package.json", Buffer.from('{ "name": "app" }'), false);
 	add("tsconfig.json", Buffer.from("{}"), false);
+	// With these, a later build finds out whether the program has stored data. They are unpacked first.
+	const checksums = Object.fromEntries(files.map(({ path, checksum }) => [path, checksum]));
+	add("checksums.json", Buffer.from(JSON.stringify({ version: 1, checksums })), false);
+	files.unshift(files.pop()!);
 	const inArchive = (path: string): string => join("app", placeOf(path));
 	const listed = {
 		files,

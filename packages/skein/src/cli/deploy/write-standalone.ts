@@ -2,20 +2,37 @@
  * `skein build --standalone` copies a program into a directory that needs nothing but Node.js. It keeps what a framework has written there.
  *
  * D1  it removes what the last build has copied and this one does not need. An old nested package would hide a new one.
- * D2  it neither replaces nor removes a data file that has changed in the directory, such as a database.
+ * D2  it removes nothing that has changed in the directory, and of that it replaces only code. A data directory counts
+ *     as a whole, because it may be one database.
+ * D3  it refuses to remove another program, or a file of one that runs.
  */
-import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { errorMessage, isInside, withSlashes } from "@skein/kernel";
 import { UsageError } from "../parse-flags.js";
 import { print, printError } from "../terminal.js";
+import {
+	ABSENT,
+	createChangeFinder,
+	fingerprintOf,
+	mergeRecords,
+	RECORD,
+	readRecord,
+	replace,
+	writeRecord,
+} from "./build-record.js";
+import { findUse } from "./find-use.js";
 import { type Deployment, type DeploymentOptions, planDeployment, reportContents } from "./plan-deployment.js";
 
-const RECORD = ".skein-standalone.json";
-/** The copied paths. A data file has the hash of what was copied, and code and links have "". */
-type Copied = Map<string, string>;
-type Contents = Pick<Deployment, "files" | "links" | "data" | "placeOf">;
+const CODE = /\.(?:[cm]?[jt]sx?|map|node)$|(?:^|\/)package\.json$/;
+type Contents = Pick<Deployment, "files" | "links" | "data" | "dataDirectories" | "entries" | "config" | "placeOf">;
+
+interface Outcome {
+	/** The files and data directories that were not replaced or removed. */
+	readonly changed: string[];
+	/** A process that runs the last build. */
+	readonly pid: string | undefined;
+}
 
 export async function writeStandalone(options: DeploymentOptions): Promise<number> {
 	const plan = await planDeployment(options);
@@ -23,82 +40,95 @@ export async function writeStandalone(options: DeploymentOptions): Promise<numbe
 	const source = [...plan.files].find((file) => isInside(file, out));
 	if (source !== undefined)
 		throw new UsageError(`--out ${options.out} contains ${source}, which is a part of the program; choose another`);
-	let changed: readonly string[];
+	let outcome: Outcome;
 	try {
-		changed = copyProgram(plan, out);
+		outcome = copyProgram(plan, out);
 	} catch (cause) {
+		if (cause instanceof UsageError) throw cause;
 		throw new UsageError(`${options.out} is incomplete: ${errorMessage(cause)}`, { cause });
 	}
 	reportContents(plan, options);
-	for (const name of changed)
+	for (const name of outcome.changed)
 		printError(
-			`skein: ${join(options.out, name)} has changed there, and was not replaced; to replace it, delete it and build again`,
+			`skein: ${join(options.out, name)} has changed there or is in use, and was left as it is; if you do not need it, delete it and build again`,
 		);
-	print(`${join(options.out, plan.placeOf(plan.entries[0]!))}: ${plan.files.size - changed.length} files copied`);
+	if (outcome.pid !== undefined)
+		printError(`skein: process ${outcome.pid} runs from ${options.out}; restart it, or it will mix old and new code`);
+	print(`${join(options.out, plan.placeOf(plan.entries[0]!))}: ${plan.files.size} files`);
 	return 0;
 }
 
-/** Returns the data files that it has not replaced. */
-export function copyProgram({ files, links, data, placeOf }: Contents, out: string): string[] {
+export function copyProgram(contents: Contents, out: string): Outcome {
+	const { files, links, data, entries, config, placeOf } = contents;
 	fs.mkdirSync(out, { recursive: true });
 	const root = fs.realpathSync(out);
 	const nameOf = (path: string): string => withSlashes(placeOf(path));
+	const targets = new Map([...links].map(([link, target]) => [link, relative(dirname(link), target) || "."]));
+	const copied = new Map<string, readonly string[]>([...files].map((file) => [nameOf(file), [fingerprintOf(file)]]));
+	for (const [link, target] of targets) copied.set(nameOf(link), [`-> ${target}`]);
+	const next = { program: nameOf(entries[0]!), dataDirectories: contents.dataDirectories.map(nameOf), copied };
 	const last = readRecord(root);
-	const next: Copied = new Map(
-		[...files, ...links.keys()].map((path) => [nameOf(path), data.has(path) ? hashOf(path) : ""]),
+	const both = mergeRecords(last, next);
+	const { pid, written } = findUse(root);
+	const findChange = createChangeFinder(root, both, written);
+	const changed = new Set<string>();
+	const stays = (name: string): boolean => {
+		const change = findChange(name);
+		if (change !== undefined) changed.add(change);
+		return change !== undefined;
+	};
+	const unused = [...last.copied.keys()].filter(
+		(name) => !copied.has(name) && isPresent(join(root, name), root) && !stays(name),
 	);
-	const hasChanged = (name: string): boolean => {
-		const [path, hashes] = [join(root, name), [last.get(name), next.get(name)]];
-		if (!hashes.some(Boolean) || !fs.existsSync(path) || !fs.lstatSync(path).isFile()) return false;
-		// The newest changes of an SQLite database are in its log.
-		return fs.existsSync(`${path}-wal`) || !hashes.includes(hashOf(path));
-	};
-	const changed = [...next.keys()].filter(hasChanged);
-	const unused = [...last.keys()].filter((name) => !next.has(name) && !hasChanged(name));
+	checkRemoval(unused, { out, pid, program: last.program });
+	writeRecord(root, both);
 	for (const name of unused) remove(join(root, name), root);
-	// If the copy fails, the next build must know the new paths and the old hashes.
-	writeRecord(root, new Map([...next].map(([name, hash]) => [name, last.get(name) ?? hash])));
-	const clear = (path: string): string => {
-		const place = join(root, placeOf(path));
-		fs.mkdirSync(dirname(place), { recursive: true });
-		unlink(place);
-		return place;
-	};
-	for (const file of files) if (!changed.includes(nameOf(file))) fs.copyFileSync(file, clear(file));
-	for (const [link, target] of links) fs.symlinkSync(relative(dirname(link), target) || ".", clear(link));
+	for (const path of [...files, ...links.keys()]) {
+		const name = nameOf(path);
+		const isData = data.has(path) || path === config || (last.copied.has(name) && !CODE.test(name));
+		if (isData && stays(name)) copied.set(name, last.copied.get(name) ?? [ABSENT]);
+		else copy(path, join(root, name), { fingerprint: copied.get(name)![0]!, target: targets.get(path) });
+	}
 	writeRecord(root, next);
-	return changed;
+	return { changed: [...changed], pid };
 }
 
-function unlink(path: string): void {
-	// Through a link, such as one to the project's node_modules, this would remove the original.
-	if (fs.realpathSync(dirname(path)) !== dirname(path))
-		throw new Error(`${dirname(path)} is reached through a link; remove the link`);
-	if (fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(path);
+function checkRemoval(
+	unused: readonly string[],
+	{ out, pid, program }: Record<"out" | "pid" | "program", string | undefined>,
+): void {
+	if (program !== undefined && unused.includes(program))
+		throw new UsageError(
+			`${out} has the program ${program}, which this build would remove; add it with --entry, delete that file, or choose another directory`,
+		);
+	if (pid !== undefined && unused.length > 0)
+		throw new UsageError(
+			`process ${pid} runs from ${out} and may need ${unused[0]}, which this build would remove; stop it, or choose another directory`,
+		);
+}
+
+function copy(source: string, place: string, wanted: { fingerprint: string; target: string | undefined }): void {
+	fs.mkdirSync(dirname(place), { recursive: true });
+	// Through a link, such as one to the project's node_modules, this would replace the original.
+	if (fs.realpathSync(dirname(place)) !== dirname(place))
+		throw new Error(`${dirname(place)} is reached through a link; remove the link`);
+	const found = fingerprintOf(place);
+	if (found === wanted.fingerprint && fs.lstatSync(place).mode === fs.lstatSync(source).mode) return;
+	if (wanted.target === undefined) replace(place, (temporary) => fs.copyFileSync(source, temporary));
+	else {
+		if (found !== ABSENT) fs.unlinkSync(place);
+		fs.symlinkSync(wanted.target, place);
+	}
+}
+
+/** What is reached through a link does not count, because it is not the copy. */
+function isPresent(path: string, root: string): boolean {
+	if (!isInside(dirname(path), root)) throw new Error(`${RECORD} names ${path}, which is outside of the directory`);
+	return fingerprintOf(path) !== ABSENT && fs.realpathSync(dirname(path)) === dirname(path);
 }
 
 /** Also removes the directories that become empty, because even an empty one hides a package. */
 function remove(path: string, root: string): void {
-	if (!isInside(dirname(path), root)) throw new Error(`${RECORD} names ${path}, which is outside of the directory`);
-	if (!fs.existsSync(dirname(path))) return;
-	unlink(path);
+	fs.unlinkSync(path);
 	for (let at = dirname(path); at !== root && fs.readdirSync(at).length === 0; at = dirname(at)) fs.rmdirSync(at);
-}
-
-const hashOf = (file: string): string => createHash("sha256").update(fs.readFileSync(file)).digest("hex");
-
-function readRecord(root: string): Copied {
-	if (!fs.existsSync(join(root, RECORD))) return new Map();
-	const { version, copied } = JSON.parse(fs.readFileSync(join(root, RECORD), "utf8")) as {
-		version: number;
-		copied: [string, string][];
-	};
-	if (version !== 1) throw new Error(`a later Skein has written its ${RECORD}; build into an empty directory`);
-	return new Map(copied);
-}
-
-function writeRecord(root: string, copied: Copied): void {
-	const file = join(root, RECORD);
-	fs.writeFileSync(`${file}.new`, JSON.stringify({ version: 1, copied: [...copied] }));
-	fs.renameSync(`${file}.new`, file);
 }
