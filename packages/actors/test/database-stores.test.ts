@@ -194,7 +194,7 @@ it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replac
 	await dropped;
 	clock.advance(RESPONSE_TIMEOUT);
 	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
-	expect(await failure).toMatch(/is not responding: (?:no response within 20 s|Query read timeout)/);
+	expect(await failure).toMatch(/no response within 20 s|read timeout/);
 	expect(await textIn(store, "silent")).toEqual(["one", revision]);
 	await store.close();
 });

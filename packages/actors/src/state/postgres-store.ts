@@ -3,7 +3,7 @@ import { nextTurn, type StateStore, type StateWrite } from "@skein/kernel";
 import { unreachable } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 
-type Pool = Pick<PostgresPool<Row>, "query" | "end">;
+type Pool = PostgresPool<Row>;
 interface Row {
 	readonly name: string;
 	readonly revision: string;
@@ -46,14 +46,14 @@ const MAX_LOADS = 32;
 
 /** The revisions of all states are counted together, so that a state which was deleted and created again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
-	const pool = await openPool(address);
+	const pool = await createPool<Row>(address, "actors.store");
 	try {
 		// A user who may not create tables can still use one that exists.
 		const { rows } = await pool.query("SELECT 1 WHERE to_regclass('skein_states') IS NOT NULL");
 		if (rows.length === 0) await pool.query(CREATE);
 	} catch (error) {
 		await pool.end();
-		throw error;
+		throw error instanceof Error && "severity" in error ? error : unreachable(address, error);
 	}
 	const revisionOf = async (text: string, values: readonly unknown[]): Promise<number | undefined> => {
 		const [row] = (await pool.query(text, values)).rows;
@@ -98,19 +98,6 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 		},
 		close: () => pool.end(),
 	};
-}
-
-/** The SQLSTATEs of lost connections, of too many, and of a server that stops or starts. */
-const OUTAGES = /^(?:08|53300|57P0[1-3])/;
-
-/** In an outage, its queries fail with SKEIN_TRANSPORT_UNREACHABLE, as the requests of other stores do. */
-async function openPool(address: string): Promise<Pool> {
-	const pool = await createPool<Row>(address, "actors.store");
-	const fail = (error: unknown): never => {
-		const { severity, code } = Object(error);
-		throw severity === undefined || OUTAGES.test(code) ? unreachable(address, error) : error;
-	};
-	return { query: (text, values) => pool.query(text, values).catch(fail), end: () => pool.end() };
 }
 
 /** Returns a function that finds a row. The loads of one turn share queries, and none joins a query that was sent already. */
