@@ -14,6 +14,7 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { Client } from "../src/clients.js";
 import { CallLimits } from "../src/http/call-limits.js";
+import { EventStreams } from "../src/http/event-streams.js";
 import { handleMcp } from "../src/http/handle-mcp.js";
 import { sendProblem } from "../src/http/problems.js";
 import { McpServer } from "../src/mcp/mcp-server.js";
@@ -48,6 +49,7 @@ async function listen(client: Client) {
 		limits,
 		settings: { maxBody: 100, timeout: 600_000 },
 		headers: {},
+		streams: new EventStreams({ maxConnections: 10, maxSubscriptions: 10 }),
 	};
 	const server = createServer((incoming, response) => {
 		handleMcp(incoming, response, options).catch((error) => sendProblem(error, incoming, response, {}));
