@@ -47,7 +47,7 @@ async function listen(client: Client) {
 		server: new McpServer(client),
 		sessions,
 		limits,
-		settings: { maxBody: 100, timeout: 600_000 },
+		settings: { maxBody: 100, maxMessage: 100, timeout: 600_000 },
 		headers: {},
 		streams: new EventStreams({ maxConnections: 10, maxSubscriptions: 10 }),
 	};
