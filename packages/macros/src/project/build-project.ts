@@ -2,15 +2,7 @@
 
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import {
-	decodeText,
-	groupBy,
-	isInside,
-	retryWhileOpenSync,
-	SkeinError,
-	withoutStack,
-	withSlashes,
-} from "@skein/kernel";
+import { groupBy, isInside, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { wireName } from "../contract/contract-of.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { shareCodecs } from "../emit/shared-codecs.js";
@@ -51,9 +43,7 @@ export function buildProject({ engine, config, described, lock, ...input }: Buil
 		return transformForCompiler(one.scanned, input, isScript(engine, one));
 	};
 	const emitted = engine.emit(textOf, shared.files);
-	const sources = [...new Set(functions.map(({ file }) => file))]
-		.map((file) => sourceHash(decodeText(readFileSync(file))))
-		.sort();
+	const sources = [...new Set(functions.map(({ file }) => file))].map((file) => sourceHash(engine.read(file))).sort();
 	const manifest = `${JSON.stringify({ ...manifestOf(functions, folder), sources }, null, "\t")}\n`;
 	const output = emitted.length === 0 ? folder : commonFolder(emitted.map(({ path }) => path));
 	return [...emitted, { path: join(output, "skein.manifest.json"), text: manifest }];
