@@ -3,6 +3,7 @@
  * order, and kills the node that begins first.
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -29,6 +30,7 @@ const startNode = (name: string): ChildProcess =>
 		stdio: ["ignore", "pipe", "inherit"],
 	});
 const nodes = { east: startNode("east"), west: startNode("west") };
+const exits = Object.values(nodes).map((node) => once(node, "exit"));
 
 const runtime = await createRuntime({ durable: { store, lease: "2s" }, pool: { threads: 0 } });
 await runtime.run(async () => {
@@ -54,4 +56,5 @@ await runtime.run(async () => {
 
 await runtime.shutdown();
 for (const node of Object.values(nodes)) node.kill();
+await Promise.all(exits);
 rmSync(store.slice("file:".length), { recursive: true });
