@@ -26,7 +26,7 @@ export class BusyRef<R extends Ref> {
 
 	constructor(ref: R, placer: object) {
 		this.#ref = ref;
-		// All placers of a thread have the same one, whatever their options.
+		// All placers of a thread have the same one, except for those with a signal.
 		this.#spawner = findSpawns(placer) ?? placer;
 	}
 
