@@ -12,7 +12,7 @@ import { ROOT } from "../../support/install-skein.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 
-const ROOM = `import { actor, currentActor, currentClient, distributed } from "skein";
+const ROOM = `import { actor, actorOf, currentActor, currentClient, distributed } from "skein";
 import { currentRun, currentStep, durable, step, waitFor } from "skein/durable";
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -37,6 +37,7 @@ export class Room {
 	async hold(): Promise<string> {
 		this.say("holding");
 		while (!existsSync("released")) await setTimeout(10);
+		await actorOf(Room, "inactive").say("released");
 		return "finished";
 	}
 	die(): void {
@@ -89,10 +90,11 @@ async function start(files: Record<string, string>, ...args: string[]) {
 
 it("the command serves methods, generators, events and runs, and ends their streams when it stops", async () => {
 	const config = "export default { gateway: { authorize: ({ token }) => token } };";
-	const { origin, child, closed } = await start(
+	const { origin, child, closed, folder } = await start(
 		{ "room.ts": ROOM, "skein.config.mjs": config },
 		...["gateway", "--entry", "room.ts", "--http", "127.0.0.1:0", "--expose-runs", "my-app/answer"],
 		...["--expose-actor", "my-app/Room#say,my-app/Room#die", "--expose-actor", "my-app/Room#count,my-app/Room#ask"],
+		...["--expose-actor", "my-app/Room#hold", "--grace", "5m"],
 	);
 	const room = `${origin}/actors/my-app/Room/lobby`;
 	const events = await get(`${room}/events`);
@@ -122,11 +124,16 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	expect([(await get(`${run}/stream`, "x")).status, (await get(`${origin}/runs/x/stream`)).status]).toEqual([400, 404]);
 
 	const open = [await get(`${await ask("open")}/stream`), await get(`${room}/events`)];
+	const started = await get(`${quiet}/events`);
+	const held = post(`${quiet}/hold`);
+	await firstEvent(started);
 	const endless = (await post(`${room}/count`, 1e15)).text();
 	child.kill();
 	expect((await endless).slice(-1_000)).toContain("event: error");
 	for (const one of open) expect(await one.text()).not.toMatch(/event: (?:end|error)/);
-	expect(await closed).toEqual([0, null]);
+	// An accepted call can still activate an actor.
+	writeFileSync(join(folder, "released"), "");
+	expect([await (await held).json(), await closed]).toEqual(["finished", [0, null]]);
 });
 
 it("the command gets events from a node that takes no more generators, and finishes a call there when it stops", async () => {

@@ -3,7 +3,7 @@ import "../internal/services.js";
 import "../internal/control.js";
 import { Socket } from "node:net";
 import type * as Grpc from "@grpc/grpc-js";
-import { KeepAlive, parseDuration, SkeinError } from "@skein/kernel";
+import { KeepAlive, parseDuration, SkeinError, wait } from "@skein/kernel";
 import { type HttpAddress, parseHttpAddress } from "@skein/kernel/http";
 import { outliveOutput } from "@skein/pool/thread";
 import { Runtime } from "@skein/runtime";
@@ -112,7 +112,9 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		const grace = told === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
 		const closed = Promise.all([server?.close(grace), rpc?.close(grace)]);
 		awaitInGrace(runtime, closed);
-		await Promise.all([closed, runtime.shutdown({ grace })]);
+		// A node that shuts down activates no actors, which the accepted calls may still need.
+		const spentMs = Object.keys(settings.actors).length > 0 ? await waitUpTo(runtime, closed, grace / 2) : 0;
+		await Promise.all([closed, runtime.shutdown({ grace: grace - spentMs })]);
 	} finally {
 		// An agent that is still connected would keep the process alive.
 		input?.destroy();
@@ -123,6 +125,13 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	}
 	if (output !== undefined) exitIfUnread([process.stdout, process.stderr]);
 	return isWhole ? 0 : 1;
+}
+
+/** Resolves with the milliseconds that it has waited. */
+async function waitUpTo({ clock }: Runtime, work: Promise<unknown>, maxMs: number): Promise<number> {
+	const start = clock.now();
+	await Promise.race([work, wait(clock, maxMs)]);
+	return Math.floor(Math.min(clock.now() - start, maxMs));
 }
 
 /** gRPC needs a library that not every program has. @throws UsageError */
