@@ -190,11 +190,12 @@ it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replac
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 	onTestFinished(() => void vi.useRealTimers());
 	const dropped = proxy.silence();
-	const failure = store.load("silent").catch(String);
+	const failure = store.load("silent").catch((error) => error);
 	await dropped;
 	clock.advance(RESPONSE_TIMEOUT);
 	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
-	expect(await failure).toMatch(/no response within 20 s|read timeout/);
+	expect(String(await failure)).toMatch(/no response within 20 s|read timeout/);
+	expect(await failure).toHaveProperty(kind === "Redis" ? "retryable" : "isActorStoreOutage", true);
 	expect(await textIn(store, "silent")).toEqual(["one", revision]);
 	await store.close();
 });

@@ -18,7 +18,7 @@ import { bearerOf, type Client, type Clients } from "./clients.js";
 import { type Callable, type ExposedFunction, refuseStreamKey } from "./exposed-functions.js";
 import { CallLimits } from "./http/call-limits.js";
 import { writeJson } from "./json/write-json.js";
-import { TimedCall } from "./timed-call.js";
+import { MethodCall, methodStream } from "./method-call.js";
 
 export interface Credentials {
 	readonly token?: string | undefined;
@@ -134,11 +134,11 @@ export class Sessions {
 				...client.actors.method(actor, method),
 				call: (args, { trace }) => {
 					const handle = inTrace(trace, () => served.call(method, args, { identity }));
-					return this.#timeoutMs === 0 ? handle : new TimedCall(handle, `${actor}#${method}`, this.#timeoutMs);
+					return new MethodCall(handle, `${actor}#${method}`, this.#timeoutMs);
 				},
 				stream: (args, context) => {
 					refuseStreamKey(`${actor}#${method}`, context.key);
-					return inTrace(context.trace, () => served.stream(method, args, { identity }));
+					return methodStream(inTrace(context.trace, () => served.stream(method, args, { identity })));
 				},
 			}),
 			listen: (listener) => {

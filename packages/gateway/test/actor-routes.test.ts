@@ -58,6 +58,13 @@ describe("access", () => {
 		await expect(identity).rejects.toMatchObject({ code: "SKEIN_GATEWAY_AUTHORIZE", retryable: true });
 	});
 
+	it("makes an outage of the store retryable, and hides the driver's message", async () => {
+		const { say, call } = await fakeGateway();
+		call.mockRejectedValueOnce(Object.assign(new Error("connect ECONNREFUSED"), { isActorStoreOutage: true }));
+		const body = { retryable: true, detail: "the actor store is not responding; try again later" };
+		expect(await say()).toMatchObject({ status: 503, body });
+	});
+
 	it("aborts a method after gateway.timeout, and frees its slot", async () => {
 		const { say, call } = await fakeGateway({ timeout: 1, maxCalls: 1 });
 		const abort = vi.fn();

@@ -3,7 +3,7 @@ import { nextTurn, type StateStore, type StateWrite } from "@skein/kernel";
 import { unreachable } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 
-type Pool = PostgresPool<Row>;
+type Pool = Pick<PostgresPool<Row>, "query" | "end">;
 interface Row {
 	readonly name: string;
 	readonly revision: string;
@@ -46,7 +46,7 @@ const MAX_LOADS = 32;
 
 /** The revisions of all states are counted together, so that a state which was deleted and created again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
-	const pool = await createPool<Row>(address, "actors.store");
+	const pool = await openPool(address);
 	try {
 		// A user who may not create tables can still use one that exists.
 		const { rows } = await pool.query("SELECT 1 WHERE to_regclass('skein_states') IS NOT NULL");
@@ -98,6 +98,19 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 		},
 		close: () => pool.end(),
 	};
+}
+
+/** The SQLSTATEs of lost connections, of too many, and of a server that stops or starts. */
+const OUTAGES = /^(?:08|53300|57P0[1-3])/;
+
+/** Programs may check the driver's errors, so those of an outage only get a hidden field, which the gateway reads. */
+async function openPool(address: string): Promise<Pool> {
+	const pool = await createPool<Row>(address, "actors.store");
+	const fail = (error: Error & { severity?: string; code?: string }): never => {
+		const isOutage = error.severity === undefined || OUTAGES.test(error.code ?? "");
+		throw isOutage ? Object.defineProperty(error, "isActorStoreOutage", { value: true }) : error;
+	};
+	return { query: (text, values) => pool.query(text, values).catch(fail), end: () => pool.end() };
 }
 
 /** Returns a function that finds a row. The loads of one turn share queries, and none joins a query that was sent already. */
