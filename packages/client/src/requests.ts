@@ -258,6 +258,8 @@ export class Requests {
 			this.#enqueue(entry);
 		} else if (entry.resumes && entry.isEstablished && (problem.retryable || problem.status! >= 503)) {
 			this.#detach(entry);
+			// The token may expire again during a long outage.
+			entry.wasRefused = false;
 			entry.timer = setTimeout(() => this.#enqueue(entry), backoff(entry.failures++));
 		} else this.#remove(entry, problem);
 	}

@@ -86,7 +86,7 @@ export function fromWire(json: unknown): unknown {
 	if ($ === "undefined") return undefined;
 	if (Array.isArray(v)) {
 		if ($ === "Object") return Object.fromEntries(v);
-		if ($ === "Error") return Object.assign(new Error(v[1]), { name: `${v[0]}` }, v[2] && { code: v[2] });
+		if ($ === "Error") return Object.assign(new Error(v[1]), { name: `${v[0]}` }, v[2] !== undefined && { code: v[2] });
 		if ($ === "Map") return new Map(v);
 		if ($ === "Set") return new Set(v);
 	} else if (typeof v === "string") {

@@ -193,6 +193,17 @@ it.each([
 	expect(await calls).toMatchObject(outcomes);
 });
 
+it("renews a token each time that it expires during an outage", async () => {
+	open({ token: () => "t" })
+		.client.run("r")
+		.stream();
+	const socket = await accept();
+	socket.reply(["stream", 1], ["error", 1, REFUSED], WELCOME, ["error", 2, { detail: "down", status: 503 }]);
+	await vi.advanceTimersToNextTimerAsync();
+	socket.reply(["error", 3, REFUSED], WELCOME);
+	expect(socket.sent.at(-1)).toEqual(["run-stream", 4, "r", 0]);
+});
+
 it("does not retry a method that has thrown a 401 itself", async () => {
 	const thrown = open({ token: () => "t" }).call("a");
 	(await accept()).reply(["error", 1, { ...REFUSED, mayHaveRun: true }]);
