@@ -31,6 +31,8 @@ export interface Signature {
 	 * @throws SKEIN_CONTRACT_VIOLATION
 	 */
 	read(json: unknown, length: number, buffers?: readonly Uint8Array[]): unknown[];
+	/** As `read`, for values that have their types already. They are converted only if they do not match as they are. */
+	readDecoded(values: unknown, length: number): unknown[];
 }
 
 export type CallHandle = PromiseLike<unknown> & Pick<JoinHandle<unknown>, "abort" | "outcome" | "node" | "progress">;
@@ -118,6 +120,12 @@ export function signatureOf({ id, parameters, documentation, type, types }: Mani
 	if (parameterTypes?.kind !== "tuple" || result === undefined)
 		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the manifest does not contain the types of ${id}; rebuild it`);
 	const readArguments = compileReader(parameterTypes);
+	const read: Signature["read"] = (json, length, buffers) => {
+		const state = new ReadState(length, buffers);
+		const args = readArguments(json, state);
+		if (args === MISMATCH) throw state.error(id, parameters.names);
+		return args as unknown[];
+	};
 	return {
 		id,
 		names: parameters.names,
@@ -126,11 +134,10 @@ export function signatureOf({ id, parameters, documentation, type, types }: Mani
 		isPlain: isPlainJson(result.kind === "stream" ? result.item : result),
 		documentation,
 		type,
-		read: (json, length, buffers) => {
-			const state = new ReadState(length, buffers);
-			const args = readArguments(json, state);
-			if (args === MISMATCH) throw state.error(id, parameters.names);
-			return args as unknown[];
+		read,
+		readDecoded: (values, length) => {
+			const args = readArguments(values, new ReadState(length, [], false));
+			return args === MISMATCH ? read(values, length) : (args as unknown[]);
 		},
 	};
 }

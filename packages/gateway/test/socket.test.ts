@@ -139,6 +139,22 @@ it("checks rich arguments against their types", async () => {
 		await expect(room[name](value)).rejects.toMatchObject({ status: 422, mayHaveRun: false });
 });
 
+it.each([
+	["[[bigint] | [number]]", [1]],
+	["[{ at: Date } | { at: string }]", { at: "2024-05-01" }],
+	["[[Uint8Array] | [string]]", ["word"]],
+	["[[Map<string, number>] | [{ a: number }]]", [{ a: 1 }]],
+	["[Error]", Object.assign(new Error("failed"), { name: "RangeError", code: 0 })],
+])("does not convert an argument that matches %s as it is", async (type, value) => {
+	expect(await (await serve()).room[type](value)).toEqual([value]);
+});
+
+it("reports a thrown object that has no string form", async () => {
+	const { room, run } = await serve();
+	run.mockRejectedValueOnce(Object.create(null));
+	await expect(room["[]"]()).rejects.toMatchObject({ status: 500 });
+});
+
 it("fails only the call that is too large, has a wrong key, or returns what cannot be sent", async () => {
 	const { client, room, run, sockets } = await serve();
 	await expect(room["[string]"]("€".repeat(400))).rejects.toMatchObject({ code: "SKEIN_GATEWAY_SIZE" });
@@ -243,23 +259,67 @@ it("holds back results and replays for a congested client, and does not drop it"
 	expect(starts.sort()).toEqual(['["result",2', '["result",3', '["select",4']);
 });
 
-it("pauses a busy subscription that holds up a replay, and resumes it after that", async () => {
-	const { url, sockets, listen, listeners, broadcast } = await serve({ maxUnread: 200_000, maxSubscriptions: 2 });
-	const { socket, ask } = await dial(url);
-	await ask('["listen",1,"Room","busy",null]');
-	sockets[0]!.cork();
-	broadcast({ value: "x".repeat(70_000) });
-	socket.send('["listen",2,"Room","chat","chat"]');
+it("leaves a backlog out of the network's buffers, so that a result can overtake it", async () => {
+	const { url, sockets, broadcast } = await serve();
+	const { socket, ask, read } = await dial(url);
+	await Promise.all([ask('["listen",1,"Room","a",null]'), read()]);
+	socket.pause();
+	broadcast(...Array.from({ length: 5 }, () => ({ value: "x".repeat(70_000) })));
+	socket.send('["run-state",2,"completed"]');
 	await once(sockets[0]!, "data");
-	for (let events = 0; events < 10; events += 1) {
-		await new Promise(setImmediate);
-		broadcast({ value: "x".repeat(30_000) });
-	}
-	expect(sockets[0]!.destroyed).toBe(false);
-	sockets[0]!.uncork();
-	await expect.poll(() => listeners.size).toBe(2);
-	expect(listen.mock.calls.map(([{ after }]) => after)).toEqual([undefined, "chat", "p1"]);
+	socket.resume();
+	const messages = Array.from({ length: 6 }, () => "");
+	for (const at of messages.keys()) messages[at] = JSON.parse(await read())[0];
+	expect(messages.slice(3)).toEqual(["events", "events", "events"]);
 });
+
+it("sends a quiet subscription and a stream before the backlog of a busy one, and loses nothing", async () => {
+	const { url, sockets, listeners, broadcast } = await serve({ maxUnread: 4_000_000 });
+	const { socket, ask, read } = await dial(url);
+	await Promise.all([ask('["listen",1,"Room","busy",null]'), read()]);
+	await Promise.all([ask('["listen",2,"Room","quiet",null]'), read()]);
+	const [, quiet] = listeners;
+	listeners.delete(quiet!);
+	sockets[0]!.cork();
+	const values = Array.from({ length: 10 }, (_, at) => `${at}`.repeat(70_000));
+	broadcast(...values.map((value) => ({ value })));
+	quiet!.onBatch({ events: [], missed: 0, position: "quiet" });
+	socket.send('["method",3,"Room","busy","count",[]]');
+	await once(sockets[0]!, "data");
+	await new Promise(setImmediate);
+	sockets[0]!.uncork();
+	const received: unknown[] = [];
+	const others: string[] = [];
+	while (received.length < values.length) {
+		const text = await read();
+		if (text.length > 1_000) received.push(...JSON.parse(text)[3]);
+		else if (received.length <= 3) others.push(text);
+	}
+	expect(others).toEqual(expect.arrayContaining(['["events","quiet",0,[]]', '["item",3,63]']));
+	expect(received).toEqual(values);
+});
+
+it.each([true, false])(
+	"pauses a subscription that is far behind, or drops a client that has no other: %s",
+	async (hasOther) => {
+		const { url, sockets, listen, listeners, broadcast } = await serve({ maxUnread: 100_000, maxSubscriptions: 2 });
+		const { socket, ask } = await dial(url);
+		await ask('["listen",1,"Room","busy",null]');
+		sockets[0]!.cork();
+		broadcast({ value: "x".repeat(70_000) });
+		socket.send(hasOther ? '["listen",2,"Room","chat","chat"]' : '["pong"]');
+		await once(sockets[0]!, "data");
+		for (let events = 0; events < 10; events += 1) {
+			await new Promise(setImmediate);
+			broadcast({ value: "x".repeat(30_000) });
+		}
+		expect(sockets[0]!.destroyed).toBe(!hasOther);
+		if (!hasOther) return;
+		sockets[0]!.uncork();
+		await expect.poll(() => listeners.size).toBe(2);
+		expect(listen.mock.calls.map(([{ after }]) => after)).toEqual([undefined, "chat", "p1"]);
+	},
+);
 
 it.each([
 	['["run-stream",2,"completed",0]', false],

@@ -131,10 +131,19 @@ export function problemOf(error: unknown): Problem {
 		type: "about:blank",
 		title: STATUS_CODES[httpStatus] ?? "Error",
 		status: httpStatus,
-		detail: typeof message === "string" ? message : String(error),
+		detail: typeof message === "string" ? message : describeThrown(error),
 		...(typeof name === "string" ? { name } : {}),
 		...(typeof code === "string" ? { code } : {}),
 	};
+}
+
+function describeThrown(value: unknown): string {
+	try {
+		return String(value);
+	} catch {
+		// It has no prototype, or a field named `toString`.
+		return "the call threw an object without a message";
+	}
 }
 
 /** @throws SKEIN_GATEWAY_METHOD */

@@ -10,7 +10,7 @@
 import { nearestName } from "@skein/kernel";
 import { displayText, type ObjectModel, type TupleModel, type TypeModel, templatePattern } from "@skein/macros/types";
 import { LongInteger, MAX_DIGITS, readBigint, withNumber } from "./parse-json.js";
-import { isBuiltIn, numbersOf, readBuiltIn } from "./read-built-in.js";
+import { isBuiltIn, isConverted, numbersOf, readBuiltIn } from "./read-built-in.js";
 import { MISMATCH, type Mismatch, type ReadState } from "./read-state.js";
 import { findBuffer } from "./write-json.js";
 
@@ -88,7 +88,9 @@ function nameOf(type: TypeModel): string {
 
 function readPart(read: Reader, json: unknown, step: string | number, state: ReadState): unknown {
 	state.path.push(step);
-	const value = state.takeStep() ? read(json, state) : state.rejectWith("the value is too complex to validate");
+	let value = state.takeStep() ? read(json, state) : state.rejectWith("the value is too complex to validate");
+	if (!state.mayConvert && value !== MISMATCH && isConverted(json, value))
+		value = state.rejectWith("the value has another type");
 	state.path.pop();
 	return value;
 }

@@ -6,7 +6,13 @@ import { findBuffer } from "./write-json.js";
 
 /** Whether the value is a date, a map or the like already, and not its form in JSON. */
 export const isBuiltIn = (value: unknown): boolean =>
-	typeof value === "object" && value !== null && (Symbol.toStringTag in value || value instanceof Date);
+	typeof value === "object" &&
+	value !== null &&
+	(Symbol.toStringTag in value || value instanceof Date || value instanceof Error);
+
+/** Whether reading has made a value of another type. */
+export const isConverted = (json: unknown, value: unknown): boolean =>
+	typeof json !== typeof value || isBuiltIn(json) !== isBuiltIn(value);
 
 export function readBuiltIn(name: BuiltInName, json: unknown, state: ReadState): unknown {
 	const { expected, read } = builtInForms[name];

@@ -24,11 +24,14 @@ export class ReadState {
 	/** The mismatch to report. */
 	mismatch: Mismatch | undefined;
 	readonly buffers: readonly Uint8Array[];
+	/** Whether a value may become one of another type, as a string becomes a date. */
+	readonly mayConvert: boolean;
 	/** How many more values may be read. This bounds backtracking over unions in recursive types. */
 	#budget: number;
 
 	/** @param length the length of the JSON string, without out-of-band buffers */
-	constructor(length: number, buffers: readonly Uint8Array[] = []) {
+	constructor(length: number, buffers: readonly Uint8Array[] = [], mayConvert = true) {
+		this.mayConvert = mayConvert;
 		this.buffers = buffers;
 		this.#budget = 10_000 + 50 * length;
 	}

@@ -62,11 +62,11 @@ export class SocketConnection {
 		const { webSocket, socket } = upgraded;
 		this.#upgraded = upgraded;
 		this.#options = options;
-		this.#writer = new SocketWriter(webSocket, socket, options.settings.maxUnread);
+		this.#writer = new SocketWriter(webSocket, socket, options.settings.maxUnread, options.clock);
 		this.#requests = new SocketRequests(this.#writer, this.#access, options);
 		this.#timer = options.clock.schedule(HEARTBEAT_MS, () => this.#heartbeat());
 		const throttle = (): void => this.#throttle();
-		webSocket.on("ping", throttle).on("pong", throttle);
+		webSocket.on("ping", throttle).on("pong", (payload) => this.#writer.window.acknowledge(payload) || throttle());
 		webSocket.on("message", (data) => this.#receive(String(data)));
 		// A frame is invalid or too large. `ws` has sent the client the matching close code.
 		webSocket.on("error", () => this.#close(POLICY_VIOLATION));
@@ -157,6 +157,8 @@ export class SocketConnection {
 		// A browser responds to this even while a dialog or a debugger blocks the page's script.
 		if (!isAlive) webSocket.ping();
 		this.#writer.send("ping");
+		// This frees what cancelled requests still hold.
+		this.#writer.window.wake();
 		this.#timer = this.#options.clock.schedule(HEARTBEAT_MS, () => this.#heartbeat());
 		// A call is sent twice if its token has expired.
 		const isUploading = received >= MIN_UPLOAD_BYTES && socket.bytesRead < 2 * this.#options.settings.maxMessage;

@@ -3,8 +3,8 @@
  *
  * S1  an error says `mayHaveRun: false` only if the call never started.
  * S2  a cancel or a disconnect stops streams, subscriptions and functions. A message to an actor is not taken back.
- * S3  results, items and replays wait for the network. Only live events cannot, and may get a client dropped.
- * S4  live events do not starve those. Their subscription is paused instead, and resumes with a replay.
+ * S3  results, items and the events of each subscription take turns on a slow link.
+ * S4  a subscription that is too far behind is paused, and resumes with a replay. A client that has no other request is dropped.
  */
 import { type ClientRequest, MAX_IN_FLIGHT, STREAM_WINDOW, toWire } from "@skein/client/protocol";
 import { isSkeinError, SkeinError } from "@skein/kernel";
@@ -14,14 +14,15 @@ import type { CallLimits } from "../http/call-limits.js";
 import { problemOf } from "../http/problems.js";
 import type { Grant } from "../sessions.js";
 import { encodeEvents } from "./encode-events.js";
+import { EventQueues } from "./event-queues.js";
 import { checkFields, decodeArguments, violation } from "./read-message.js";
 import { readRun } from "./read-run.js";
 import type { SocketAccess } from "./socket-access.js";
-import type { SocketWriter } from "./socket-writer.js";
+import { encodeMessage, type SocketWriter } from "./socket-writer.js";
 
 interface RequestOptions {
 	readonly limits: CallLimits;
-	readonly settings: { readonly maxSubscriptions: number };
+	readonly settings: { readonly maxSubscriptions: number; readonly maxUnread: number };
 }
 
 interface OpenRequest {
@@ -32,9 +33,13 @@ interface OpenRequest {
 	isAbortable?: boolean;
 	/** How many more items the client takes. */
 	credit: number;
+	/** How many more bytes a stream may write before it waits for its next turn. */
+	allowance: number;
 	/** Ends a wait for credit, or for the start of a subscription. */
 	wake?(): void;
 	stop?(): void;
+	/** Set while a subscription receives events. */
+	pause?: (() => void) | undefined;
 }
 
 /** A client does not count the requests that it has cancelled, which may still be at work here. */
@@ -46,13 +51,14 @@ export class SocketRequests {
 	/** How many requests had credentials that were refused. */
 	refusals = 0;
 	readonly #writer: SocketWriter;
+	readonly #events: EventQueues;
 	readonly #access: SocketAccess;
 	readonly #options: RequestOptions;
 	readonly #open = new Map<number, OpenRequest>();
 	#subscriptions = 0;
 	/** Calls, and other requests until they are admitted. */
 	#busy = 0;
-	/** Replays are sent one by one. Together they could get a client dropped at each reconnection. */
+	/** Replays are sent one by one. Together they could exceed `maxUnread` many times over. */
 	#replayed: Promise<void> | undefined;
 	#onIdle: (() => void) | undefined;
 
@@ -60,11 +66,14 @@ export class SocketRequests {
 		this.#writer = writer;
 		this.#access = access;
 		this.#options = options;
+		this.#events = new EventQueues(writer, options.settings.maxUnread, (id) =>
+			this.#open.size > 1 ? this.#open.get(id)?.pause?.() : writer.terminate(),
+		);
 	}
 
 	/** @throws SKEIN_GATEWAY_PROTOCOL */
 	start(message: ClientRequest, length: number): void {
-		const request: OpenRequest = { id: message[1], credit: STREAM_WINDOW };
+		const request: OpenRequest = { id: message[1], credit: STREAM_WINDOW, allowance: 0 };
 		if (this.#open.has(request.id)) throw violation(`the request id ${request.id} is in use`);
 		this.#open.set(request.id, request);
 		this.#busy += 1;
@@ -110,14 +119,14 @@ export class SocketRequests {
 				const grant = await this.#access.actor(message[2], message[3]);
 				const fn = grant.method(message[4]);
 				return this.#respond(request, grant.name, () =>
-					this.#call(request, fn, fn.read(decodeArguments(message[5]), length)),
+					this.#call(request, fn, fn.readDecoded(decodeArguments(message[5]), length)),
 				);
 			}
 			case "function": {
 				const fn = await session.fn(message[2]);
 				request.isAbortable = true;
 				return this.#respond(request, session.name, () =>
-					this.#call(request, fn, fn.read(decodeArguments(message[3]), length)),
+					this.#call(request, fn, fn.readDecoded(decodeArguments(message[3]), length)),
 				);
 			}
 			case "listen": {
@@ -135,7 +144,7 @@ export class SocketRequests {
 					this.#subscribe(request);
 					const reading = new AbortController();
 					request.stop = () => reading.abort();
-					void this.#sendStream(request, readRun(run, message[3], reading.signal));
+					void this.#sendStream(request, readRun(run, message[3], reading.signal), (wire) => wire);
 				});
 			}
 		}
@@ -152,7 +161,7 @@ export class SocketRequests {
 		} finally {
 			this.#options.limits.leave(client);
 		}
-		if (!request.isSubscription) await this.#send(request, "result", result);
+		if (!request.isSubscription) await this.#send(request, "result", toWire(result));
 	}
 
 	#call(request: OpenRequest, fn: Callable, args: unknown[]): unknown {
@@ -170,12 +179,12 @@ export class SocketRequests {
 		return handle;
 	}
 
-	async #sendStream(request: OpenRequest, items: AsyncIterator<unknown>): Promise<void> {
+	async #sendStream(request: OpenRequest, items: AsyncIterator<unknown>, encode = toWire): Promise<void> {
 		this.#writer.send("stream", request.id);
 		try {
 			while (!request.hasEnded) {
 				const { done, value } = await items.next();
-				await this.#send(request, done ? "result" : "item", value);
+				await this.#send(request, done ? "result" : "item", (done ? toWire : encode)(value));
 				request.credit -= 1;
 				while (request.credit <= 0 && !request.hasEnded)
 					await new Promise<void>((resolve) => {
@@ -189,12 +198,12 @@ export class SocketRequests {
 
 	#replay(request: OpenRequest, grant: Grant, from: { actor: string; after: string }): Promise<void> {
 		this.#replayed = Promise.resolve(this.#replayed)
-			.then(() => this.#writer.drained(false))
+			.then(() => this.#events.awaitCapacity())
 			.then(() => this.#listen(request, grant, from));
 		return this.#replayed;
 	}
 
-	/** Resolves when the missed events have been written, or the subscription has failed. */
+	/** Resolves when the missed events have been queued, or the subscription has failed. */
 	async #listen(
 		request: OpenRequest,
 		grant: Grant,
@@ -203,14 +212,15 @@ export class SocketRequests {
 		if (request.hasEnded) return;
 		try {
 			if (!request.isSubscription) this.#subscribe(request);
-			let isLive = false;
+			let position = after;
 			const listener = grant.listen({
 				after,
 				onBatch: (batch) => {
-					this.#writer.sendEvents(request.id, encodeEvents(batch, actor));
-					if (!isLive || !this.#writer.isStarving) return;
-					listener.close();
-					void this.#replay(request, grant, { actor, after: batch.position });
+					const messages = encodeEvents(batch, actor);
+					// The confirmation of a new subscription has no events, and need not wait.
+					if (position === undefined) this.#writer.sendEvents(request.id, messages[0]!);
+					else this.#events.send(request.id, messages);
+					position = batch.position;
 				},
 				onError: (error) => this.#fail(request, error),
 			});
@@ -219,7 +229,11 @@ export class SocketRequests {
 				request.wake = resolve;
 				listener.ready.then(resolve, reject);
 			});
-			isLive = true;
+			request.pause = () => {
+				request.pause = undefined;
+				listener.close();
+				this.#events.afterEmpty(request.id, () => void this.#replay(request, grant, { actor, after: position! }));
+			};
 		} catch (error) {
 			this.#fail(request, error);
 		}
@@ -237,13 +251,19 @@ export class SocketRequests {
 		request.isSubscription = true;
 	}
 
-	async #send(request: OpenRequest, kind: "result" | "item", value: unknown): Promise<void> {
-		// A stream holds one item, as when it waits for credit. After a disconnect, a run's would only stall at the same place.
-		while (!request.hasEnded && this.#writer.drained(false) !== undefined)
-			await this.#writer.drained(!request.isSubscription);
+	async #send(request: OpenRequest, kind: "result" | "item", wire: unknown): Promise<void> {
+		const message = encodeMessage([kind, request.id, wire]);
+		request.allowance -= message.length;
+		if (!request.isSubscription) while (!request.hasEnded && this.#writer.isFull) await this.#writer.drained();
+		else if (request.allowance < 0) {
+			// A stream holds one item, as when it waits for credit. After a disconnect, a run's would only stall at the same place.
+			while (!request.hasEnded && this.#writer.isCongested) await this.#writer.nextTurn();
+			request.allowance = this.#options.settings.maxUnread / this.#options.settings.maxSubscriptions / 2;
+		}
 		if (request.hasEnded) return;
-		this.#writer.send(kind, request.id, toWire(value));
+		this.#writer.write(message);
 		if (kind === "result") this.#end(request);
+		else this.#writer.window.add(message.length);
 	}
 
 	#fail(request: OpenRequest, error: unknown): void {
@@ -260,6 +280,7 @@ export class SocketRequests {
 		if (request.hasEnded) return;
 		request.hasEnded = true;
 		this.#open.delete(request.id);
+		this.#events.discard(request.id);
 		if (request.isSubscription) this.#subscriptions -= 1;
 		request.stop?.();
 		request.wake?.();

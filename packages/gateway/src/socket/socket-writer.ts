@@ -4,8 +4,9 @@
  */
 import type { Duplex } from "node:stream";
 import type { GatewayMessage } from "@skein/client/protocol";
-import { afterMicrotasks } from "@skein/kernel";
+import { afterMicrotasks, type Clock } from "@skein/kernel";
 import type { WebSocket } from "ws";
+import { SendWindow } from "./send-window.js";
 
 const TEXT = { binary: false };
 const TEXT_START = { binary: false, fin: false };
@@ -13,8 +14,13 @@ const TEXT_START = { binary: false, fin: false };
 const MAX_PART_BYTES = 16_384;
 const MAX_STALLED_HEARTBEATS = 3;
 
+/** A stream would count a string's characters, and not its bytes. */
+export const encodeMessage = (message: GatewayMessage): Buffer => Buffer.from(JSON.stringify(message));
+
 export class SocketWriter {
 	static #corked: SocketWriter[] = [];
+	/** Counts only events and items. Results do not wait for it, because a long upload delays its acknowledgements. */
+	readonly window: SendWindow;
 	readonly #webSocket: WebSocket;
 	readonly #stream: Duplex;
 	readonly #maxUnread: number;
@@ -27,22 +33,37 @@ export class SocketWriter {
 	#holdsResult = false;
 	#drained: Promise<void> | undefined;
 
-	constructor(webSocket: WebSocket, stream: Duplex, maxUnread: number) {
+	constructor(webSocket: WebSocket, stream: Duplex, maxUnread: number, clock: Clock) {
+		this.window = new SendWindow(webSocket, clock);
 		this.#webSocket = webSocket;
 		this.#stream = stream;
 		this.#maxUnread = maxUnread;
 	}
 
-	send(...message: GatewayMessage): void {
-		// A stream would count a string's characters, and not its bytes.
-		this.#write(Buffer.from(JSON.stringify(message)));
+	/** Whether results should wait for `drained`. */
+	get isFull(): boolean {
+		return this.#stream.writableNeedDrain;
 	}
 
-	/** @param events encoded `events` messages, which other clients get too */
-	sendEvents(id: number, events: readonly Buffer[]): void {
+	/** Whether events and items should wait for `nextTurn`. */
+	get isCongested(): boolean {
+		return this.isFull || this.window.isFull;
+	}
+
+	nextTurn(): Promise<void> {
+		return this.drained(false) ?? this.window.changed();
+	}
+
+	send(...message: GatewayMessage): void {
+		this.write(encodeMessage(message));
+	}
+
+	/** @param events an encoded `events` message, which other clients get too */
+	sendEvents(id: number, events: Buffer): void {
 		if (id !== this.#selected) this.send("select", id);
 		this.#selected = id;
-		for (const message of events) this.#write(message);
+		this.write(events);
+		this.window.add(events.length);
 	}
 
 	/**
@@ -50,7 +71,7 @@ export class SocketWriter {
 	 * @param holdsResult false if the wait may last as long as the client is alive
 	 */
 	drained(holdsResult = true): Promise<void> | undefined {
-		if (!this.#stream.writableNeedDrain) return undefined;
+		if (!this.isFull) return undefined;
 		this.#holdsResult ||= holdsResult;
 		this.#drained ??= new Promise((resolve) => {
 			const done = (): void => {
@@ -65,10 +86,8 @@ export class SocketWriter {
 		return this.#drained;
 	}
 
-	/** Whether something waits for the socket while live events pile up in it. */
-	get isStarving(): boolean {
-		if (this.#drained === undefined) return false;
-		return (this.#before ?? this.#stream.writableLength) - this.#burst > this.#maxUnread / 4;
+	terminate(): void {
+		this.#webSocket.terminate();
 	}
 
 	/** Call it at each heartbeat. True if a result has been waiting for the socket for too many of them. */
@@ -77,7 +96,7 @@ export class SocketWriter {
 		return this.#stalledHeartbeats > MAX_STALLED_HEARTBEATS;
 	}
 
-	#write(data: Buffer): void {
+	write(data: Buffer): void {
 		if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
 		if (this.#before === undefined) {
 			this.#before = this.#stream.writableLength;
