@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { FrameKind, isSkeinError } from "@skein/kernel";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { startPool } from "./fixtures/start-pool.js";
 
 describe("a thread", () => {
@@ -22,6 +22,14 @@ describe("a thread", () => {
 		await new Promise(setImmediate);
 		tell(["--dry-run"]);
 		expect((await reply).value).toEqual(["--dry-run"]);
+	});
+
+	it("that dies in a preloaded module is tried again, and at last the calls learn why (H2)", async () => {
+		vi.stubEnv("NODE_OPTIONS", "--require /nowhere/preload.cjs");
+		onTestFinished(() => void vi.unstubAllEnvs());
+		await using pool = startPool(2);
+		const { value } = await pool.call("add", 1, 2).reply;
+		expect((value as Error).message).toContain("/nowhere/preload.cjs");
 	});
 
 	it.each([

@@ -27,6 +27,9 @@ import { describeProcess, withWorkerOptions } from "./worker-options.js";
 /** How long `close` waits for terminated threads. Native code may hold one for any time. */
 const CLOSE_TIMEOUT_MS = 2_000;
 
+/** Piscina shows this property of a task to the load balancer. */
+const QUEUE_OPTIONS = Symbol.for("Piscina.queueOptions");
+
 const outputLocks = new Int32Array(new SharedArrayBuffer(8));
 
 export interface ThreadHostOptions {
@@ -132,6 +135,8 @@ function startThreads<L extends HostedChannel>(
 	/** Channels whose threads were already replaced. */
 	const replaced = new Set<HostedChannel>();
 	const disposals = new Map<HostedChannel, ThreadDisposal>();
+	/** The tasks of piscina that wait for a thread. */
+	const queued = new Set<AbortController>();
 	const piscina = startPiscina(args, {
 		filename: fileURLToPath(new URL("../thread/start-thread.cjs", import.meta.url)),
 		// A thread may load the loader before its channel opens, and the loader needs these values, too.
@@ -147,16 +152,26 @@ function startThreads<L extends HostedChannel>(
 		atomics: "disabled",
 		recordTiming: false,
 		...(options.resourceLimits === undefined ? {} : { resourceLimits: options.resourceLimits }),
-		loadBalancer: (_task, workers) => {
+		loadBalancer: (task, workers) => {
 			const fresh = workers.find((worker) => worker.id > 0 && !openedIds.has(worker.id));
-			if (fresh !== undefined) openedIds.add(fresh.id);
-			return fresh ?? null;
+			if (fresh === undefined) return null;
+			openedIds.add(fresh.id);
+			queued.delete(Reflect.get(task, QUEUE_OPTIONS));
+			return fresh;
 		},
 	});
 	// Piscina reports here when a thread dies without a piscina task. The channel's own exit listener handles it.
 	piscina.on("error", (error: Error) => {
 		lastError = error;
 	});
+	// Piscina does not replace a thread that dies before it is ready, and would leave its task in the queue forever.
+	const failOrphans = (): void => {
+		if (closing || piscina.threads.length >= piscina.options.maxThreads) return;
+		const starting = piscina.threads.filter(({ threadId }) => !openedIds.has(threadId));
+		for (const task of [...queued].slice(starting.length))
+			task.abort(lastError ?? new Error("the thread exited while starting"));
+	};
+	piscina.on("workerDestroy", () => queueMicrotask(failOrphans));
 
 	const openWorkerChannel = (): void => {
 		const channel = owner.createChannel();
@@ -191,14 +206,17 @@ function startThreads<L extends HostedChannel>(
 			disposal: disposal.end,
 		};
 		const transferList = [opening.port, disposal.end.port, ...(program === undefined ? [] : [program.input])];
-		piscina.run(opening, { transferList }).then(
+		const task = new AbortController();
+		queued.add(task);
+		piscina.run({ ...opening, [QUEUE_OPTIONS]: task }, { transferList, signal: task.signal }).then(
 			(threadId: number) => {
 				failures = 0;
 				watch(threadId, channel, ended);
 			},
 			(error: Error) => {
 				failures += 1;
-				ended(error);
+				queued.delete(task);
+				ended(task.signal.reason ?? error);
 			},
 		);
 	};
