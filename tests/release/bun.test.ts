@@ -109,6 +109,29 @@ await spawnFn(save);`,
 	for (const name of "abcd") expect(readFileSync(join(project.folder, name), "utf8"), name).toBe("header;row");
 });
 
+it("under Bun, a thread appends through a FileSink, and warns of a repeated removal or shell command", async () => {
+	using project = userProject({
+		"jobs.ts": `import { $ } from "bun";
+import { distributed } from "skein";
+const sink = Bun.file("a").writer();
+sink.write("header;");
+await sink.flush();
+if (await Bun.file("b").exists()) await Bun.file("b").delete();
+$.nothrow();
+await $\`echo header > c\`;
+await $\`echo harmless 2>&1\`.text();
+export const save = distributed(async () => void [sink.write("task"), await sink.end(), await $\`echo > d\`]);`,
+		"app.ts": `import { appendFileSync } from "node:fs";
+import { spawnFn } from "skein";
+import { save } from "./jobs.js";
+for (const name of "ab") appendFileSync(name, "row;");
+await spawnFn(save);`,
+	});
+	const { code, stderr } = await runApp(project.folder);
+	expect([code, project.lines("a")], stderr).toEqual([0, ["header;row;task"]]);
+	expect(stderr.match(/(?<=jobs\.ts:\d+:\d+ )\w+/g), stderr).toEqual(["removes", "repeats", "opens"]);
+});
+
 it("under Bun, a call leaves a pipe blocking", async () => {
 	using project = userProject({
 		"app.ts": `import { constants, readFileSync } from "node:fs";

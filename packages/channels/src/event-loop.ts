@@ -1,5 +1,5 @@
 /** How channels use their thread's event loop: they yield to it, keep it alive, and linger before the process exits. */
-import { KeepAlive, nextTurn, onProcessEvent, realClock, wait } from "@skein/kernel";
+import { emitWarningNow, KeepAlive, nextTurn, onProcessEvent, realClock, wait } from "@skein/kernel";
 
 /** How long other work may have to wait. */
 const MAX_TURN_MS = 5;
@@ -122,8 +122,7 @@ export function warnIfUnread(countUnread: () => number): () => void {
 		removeListener();
 		if (countUnread() === 0) return;
 		const message = `nobody has read the ${countUnread()} messages of a closed channel, and they may be lost when this program ends; start to read earlier, or close it later`;
-		// At the exit, `emitWarning` would wait for a tick that never comes.
-		process.emit("warning", Object.assign(new Error(message), { name: "SkeinWarning" }));
+		emitWarningNow(message);
 	};
 	const removeListener = onProcessEvent("exit", check);
 	return check;

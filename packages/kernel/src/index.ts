@@ -202,7 +202,14 @@ export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
 export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
-export { allowThreadOutput, isExitOnly, listenForAbort, markExitOnly, onProcessEvent } from "./listeners.js";
+export {
+	allowThreadOutput,
+	emitWarningNow,
+	isExitOnly,
+	listenForAbort,
+	markExitOnly,
+	onProcessEvent,
+} from "./listeners.js";
 export { isBelow, LOG_CHANNEL, LOG_LEVELS, type LogLevel, type LogLine } from "./log-line.js";
 export { mainScript } from "./main-script.js";
 export { descriptorPath, openSharedFile } from "./open-shared-file.js";

@@ -20,6 +20,15 @@ export function onProcessEvent<T>(event: string, listener: (value: T) => void): 
 	};
 }
 
+/** `process.emitWarning` waits for the next tick, which an ending thread or process does not have. */
+export function emitWarningNow(message: string, fields: { code?: string; detail?: string | undefined } = {}): void {
+	process.emit("warning", Object.assign(new Error(message), { name: "SkeinWarning", ...fields }));
+	// Bun has no listener that prints warnings.
+	if (!("Bun" in globalThis) || process.listenerCount("warning") > 0) return;
+	const { code, detail } = fields;
+	process.stderr.write(`${code ? `[${code}] ` : ""}SkeinWarning: ${message}\n${detail ? `${detail}\n` : ""}`);
+}
+
 const EXITS_ONLY = Symbol.for("skein.exitsOnly");
 
 /** Marks a signal listener of Skein that lets the signal end the process, so that it does not count as the program's handler. */

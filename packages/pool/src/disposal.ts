@@ -1,6 +1,6 @@
 /** Disposes of the values of `threadLocal` when the program ends, in this thread and in the worker threads that it has started. */
 import type { MessagePort } from "node:worker_threads";
-import { globalSlot, KeepAlive, realClock } from "@skein/kernel";
+import { emitWarningNow, globalSlot, KeepAlive, realClock } from "@skein/kernel";
 
 /** For all values of one thread together. */
 export const DISPOSE_TIMEOUT_MS = 5_000;
@@ -87,8 +87,5 @@ export async function within(milliseconds: number, work: Promise<unknown>): Prom
 export const warnOfDisposal = (message: string, detail?: string): void =>
 	warnAtOnce("SKEIN_THREAD_LOCAL_DISPOSE", message, detail);
 
-/** `process.emitWarning` waits for the next tick, which an ending thread does not have. */
-export function warnAtOnce(code: string, message: string, detail?: string): void {
-	const fields = { name: "SkeinWarning", code, detail };
-	process.emit("warning", Object.assign(new Error(message), fields));
-}
+export const warnAtOnce = (code: string, message: string, detail?: string): void =>
+	emitWarningNow(message, { code, detail });

@@ -13,6 +13,7 @@ import { type FileHandle, mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import {
 	type Clock,
+	emitWarningNow,
 	errorMessage,
 	keepAliveUntil,
 	LogAppender,
@@ -235,9 +236,7 @@ export class LogFile {
 			writeFileSync(descriptor, rest);
 			closeSync(descriptor);
 		} catch (error) {
-			// `emitWarning` would wait for a tick that never comes.
-			const warning = new Error(`cannot write the log file ${this.#path}: ${errorMessage(error)}`);
-			if (!this.#isFailing) process.emit("warning", Object.assign(warning, { name: "SkeinWarning" }));
+			if (!this.#isFailing) emitWarningNow(`cannot write the log file ${this.#path}: ${errorMessage(error)}`);
 		}
 	}
 }

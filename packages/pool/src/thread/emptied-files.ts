@@ -26,13 +26,14 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { realClock } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
-import { wrapBunWrites } from "./bun-writes.js";
+import { guardBunFiles, wrapBunWrites } from "./bun-writes.js";
 import { findCallingPlace, findTopLevelFiles } from "./calling-place.js";
 import { findOwningValues } from "./local-values.js";
 import { wrap } from "./pending-writes.js";
 import {
 	adoptDescriptor,
 	adoptStream,
+	divert,
 	type ReopenedFile,
 	toBytes,
 	type Writer,
@@ -95,14 +96,38 @@ export function protectWrittenFiles(processStart: number): void {
 			return typeof callback === "function" && isLeftOut(args) ? process.nextTick(callback, null) : call(args);
 		});
 	}
+	guardBun();
+	guardOpening(fs);
+	watchDescriptors();
+	process.getBuiltinModule("node:module").syncBuiltinESMExports();
+}
+
+function guardBun(): void {
 	wrapBunWrites((write, file, data) => {
 		const during = findImport() ?? findImportOfTask();
 		const getData = () => toBytes(data, undefined);
 		return during !== undefined && keeps(file, getData, during) ? Promise.resolve(getData()?.length ?? 0) : write();
 	});
-	guardOpening(fs);
-	watchDescriptors();
-	process.getBuiltinModule("node:module").syncBuiltinESMExports();
+	guardBunFiles({
+		open(path) {
+			const file = reopen(path, "w");
+			return (
+				file && {
+					path: file.path,
+					divert: (data) => divert(file, "write", [data instanceof ArrayBuffer ? Buffer.from(data) : data]),
+				}
+			);
+		},
+		onRemove(file) {
+			const during = findImport() ?? findImportOfTask();
+			if (during !== undefined) warnOfLoss("removes", file, during);
+		},
+		onShellWrite() {
+			const during = findImport() ?? findImportOfTask();
+			if (during !== undefined && during.end === undefined)
+				warn(findCallingPlace(), `repeats a shell command that may change files, because ${REASON}. ${ADVICE}`);
+		},
+	});
 }
 
 /** Takes over from `guard-preloads.cts`, if that was loaded. */

@@ -68,7 +68,7 @@ export function watchDescriptors(): void {
 }
 
 /** Returns the number of bytes, or undefined if the write is to be appended. */
-function divert(file: ReopenedFile, name: string, args: unknown[]): number | undefined {
+export function divert(file: ReopenedFile, name: string, args: unknown[]): number | undefined {
 	const { bytes, position } = readWrite(name, args);
 	if (bytes === undefined) return undefined;
 	if (file.writer() === "import") return bytes.length;
