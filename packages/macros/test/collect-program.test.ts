@@ -59,6 +59,16 @@ const here = path.dirname(fileURLToPath(import.meta.url)); path.join(here, "page
 		{},
 	],
 	[
+		"the modules that a package has bundled, and the compiler's libraries",
+		{
+			"app.ts": 'import "@s/a";',
+			"node_modules/@s/a/index.js": "",
+			"node_modules/@s/a/dist/node_modules/tslib/tslib.js": "",
+			"node_modules/@s/a/lib.es5.d.ts": "",
+		},
+		{ "node_modules/@s/a/node_modules/unused/index.js": "", "node_modules/@s/a/index.d.ts": "" },
+	],
+	[
 		"whole packages, with the links of pnpm",
 		{
 			"app.ts": 'import "a";',

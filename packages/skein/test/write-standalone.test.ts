@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
+	copyFileSync,
 	existsSync,
 	mkdirSync,
 	mkdtempSync,
@@ -15,11 +16,14 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { planDeployment, reportContents } from "../src/cli/deploy/plan-deployment.js";
+import { type Deployment, planDeployment } from "../src/cli/deploy/plan-deployment.js";
 import { copyProgram } from "../src/cli/deploy/write-standalone.js";
-import { printError } from "../src/cli/terminal.js";
 
 vi.mock("../src/cli/terminal.js");
+vi.mock("node:fs", async (original) => {
+	const fs = await original<typeof import("node:fs")>();
+	return { ...fs, copyFileSync: vi.fn(fs.copyFileSync) };
+});
 
 let root: string;
 beforeEach(() => {
@@ -38,7 +42,14 @@ function build(names: readonly string[], content: string, program = "app.js"): s
 	const data = new Set(files.filter((file) => !/\.js$|node_modules/.test(file)));
 	const starts = { dataDirectories: [join(root, "db")], entries: [files[0]!], config: join(root, "skein.config.js") };
 	return copyProgram(
-		{ ...starts, files: new Set(files), links: new Map(), data, placeOf: (path) => relative(root, path) },
+		{
+			...starts,
+			emptyDirectories: [],
+			files: new Set(files),
+			links: new Map(),
+			data,
+			placeOf: (path) => relative(root, path),
+		},
 		out(),
 	).changed;
 }
@@ -129,26 +140,93 @@ it.for<[string, () => void]>([
 	expect([build(["db/a"], "4"), read()]).toEqual([[], ["a4"]]);
 });
 
-it("a plan has the data directories, and warns of a database whose log is left out", async () => {
-	build(["node_modules/skein/package.json", "lib/a.js", "lib/db/deep/a", "rates.db", "rates.db-wal"], "{}");
-	const included = ["lib", "rates.db"].map((name) => join(root, name));
-	const options = { program: join(root, "app.js"), entries: [], included, out: out() };
-	const plan = await planDeployment(options);
-	expect(plan.dataDirectories).toEqual([join(root, "lib/db")]);
-	reportContents(plan, options);
-	expect(printError).toHaveBeenCalledWith(expect.stringContaining("rates.db-wal"));
+it.for<[string, typeof copyFileSync]>([
+	["ENOSPC", () => writeFileSync("/dev/full", "2")],
+	["has changed during the build", (_, copy) => writeFileSync(copy, "torn")],
+])("a build that cannot copy a file leaves the last one whole: %s (D4)", ([message, copy]) => {
+	build(["old.js"], "1");
+	const before = readdirSync(out());
+	vi.mocked(copyFileSync)
+		.mockImplementationOnce((_, file) => writeFileSync(file, "2"))
+		.mockImplementationOnce(copy);
+	expect(() => build(["new.js"], "2")).toThrow(message);
+	expect([readdirSync(out()), readFileSync(out("app.js"), "utf8")]).toEqual([before, "1"]);
 });
 
-it("a plan leaves out the stores in an included directory", async () => {
-	const config = JSON.stringify({ actors: { store: "file:./data/state" }, durable: { store: "file:./data/runs" } });
-	build(["node_modules/skein/package.json", "data/rates.csv", "data/state/1", "data/runs/1"], "{}");
-	writeFileSync(join(root, "skein.config.json"), config);
+it("a build is refused while another one runs, and cleans up after a killed one (D4)", async () => {
+	mkdirSync(out(".skein-staging-a"), { recursive: true });
+	const child = spawn("sh", ["-c", "exec 3>out/.skein-staging-a/lock; echo; read line"], { cwd: root });
+	onTestFinished(() => void child.kill());
+	await once(child.stdout, "data");
+	expect(() => build([], "1")).toThrow("another build");
+	child.kill();
+	await once(child, "exit");
+	build([], "1");
+	expect(readdirSync(out())).toEqual([".skein-standalone.json", "app.js"]);
+});
+
+it("a build replaces a file with a directory", () => {
+	build(["page"], "1");
+	rmSync(join(root, "page"));
+	expect([build(["page/index.html"], "2"), readdirSync(out("page"))]).toEqual([[], ["index.html"]]);
+});
+
+const DATABASE = "SQLite format 3\0";
+
+/** A name that ends with a slash is a directory, and a content that begins with "-> " is a link. */
+function plan(files: Readonly<Record<string, string>>, ...included: string[]): Promise<Deployment> {
+	for (const [name, text] of Object.entries({ "app.js": "", "node_modules/skein/package.json": "{}", ...files })) {
+		mkdirSync(dirname(join(root, `${name}x`)), { recursive: true });
+		if (text.startsWith("-> ")) symlinkSync(text.slice(3), join(root, name));
+		else if (!name.endsWith("/")) writeFileSync(join(root, name), text);
+	}
 	const cwd = process.cwd();
 	process.chdir(root);
-	const options = { program: "app.js", entries: [], included: ["data"], out: out() };
-	const { files, dataDirectories } = await planDeployment(options).finally(() => process.chdir(cwd));
-	expect([[...files].filter((file) => file.includes("/data/")), dataDirectories]).toEqual([
-		[join(root, "data/rates.csv")],
-		[],
-	]);
+	return planDeployment({ program: "app.js", entries: [], included, out: out() }).finally(() => process.chdir(cwd));
+}
+
+const dataOf = ({ data, links, placeOf }: Deployment): string[] => [...data, ...links.keys()].map(placeOf);
+const withStore = (store: string) => ({ "skein.config.mjs": `export default { actors: { store: "${store}" } };` });
+
+it("a plan has the data directories, also with a map that is no source map", async () => {
+	const { dataDirectories } = await plan({ "lib/a.js": "", "lib/db/deep/pages.map": "" }, "lib");
+	expect(dataDirectories).toEqual([join(root, "lib/db")]);
+});
+
+it("a build creates the empty directories that are included", async () => {
+	copyProgram(await plan({ "uploads/": "", "db/a": "", "db/locks/": "" }, "uploads", "db"), out());
+	expect([out("uploads"), out("db/locks")].map(existsSync)).toEqual([true, true]);
+});
+
+it.for(["-wal", "-journal"])("a plan refuses a database with changes in its %s file", async (end) => {
+	for (const included of ["db", "db/a"])
+		await expect(plan({ "db/a": DATABASE, [`db/a${end}`]: "7" }, included)).rejects.toThrow(`without a${end}`);
+	const finished = { "db/a-wal": "", "db/a-journal": "\0\0", "db/a-shm": "1" };
+	expect(dataOf(await plan(finished, "db"))).toEqual(["db/a"]);
+});
+
+it.for<[string, () => Record<string, string>]>([
+	["a directory", () => ({ ...withStore("file:./data/s"), "data/s/1": "" })],
+	["runs", () => ({ "skein.config.mjs": 'export default { durable: { store: "file:data/s" } };', "data/s/1": "" })],
+	["SQLite", () => ({ ...withStore("sqlite:data/s"), "data/s": DATABASE, "data/s-wal": "7" })],
+	["a URL", () => ({ ...withStore(`sqlite://${root}/data/s%20t`), "data/s t": DATABASE })],
+	["one that does not exist yet", () => withStore("sqlite:data/s")],
+	["a link", () => ({ ...withStore("file:link/s"), link: "-> data", "data/s/1": "" })],
+	["the default of another working directory", () => ({ "data/.skein/state/1": "" })],
+	[
+		"a variable",
+		() => {
+			vi.stubEnv("SKEIN_ACTORS_STORE", "file:data/s");
+			onTestFinished(() => void vi.unstubAllEnvs());
+			return { "data/s/1": "" };
+		},
+	],
+])("a plan leaves out a store in an included directory: %s", async ([, prepare]) => {
+	const planned = await plan({ "data/rates.csv": "", ...prepare() }, "data");
+	expect([dataOf(planned), planned.dataDirectories]).toEqual([["data/rates.csv"], []]);
+});
+
+it("a plan leaves out a store that the code names", async () => {
+	const files = { ...withStore("sqlite:s.db"), "s.db": DATABASE, "app.js": 'new URL("./s.db", import.meta.url);' };
+	expect(dataOf(await plan(files))).toEqual([]);
 });

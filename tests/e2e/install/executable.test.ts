@@ -73,9 +73,14 @@ it("an executable runs a function, an actor and a workflow, and stores data in i
 
 it("an executable restores a changed file when it starts, and saves what was in it (X1)", async () => {
 	chmodSync(word, 0o600);
-	writeFileSync(word, "other");
+	writeFileSync(word, "oth");
+	writeFileSync(`${word}-wal`, "log");
+	const running = openSync(word, "a");
 	const { code, stderr } = await tool(["skein", "--version"]);
 	const saved = /saved as (.*?);/.exec(stderr)![1]!;
+	writeFileSync(running, "er");
+	closeSync(running);
+	expect([`${word}-wal`, `${saved}-wal`].map(existsSync)).toEqual([false, true]);
 	expect([code, readFileSync(word, "utf8"), readFileSync(saved, "utf8")]).toEqual([0, "hello", "other"]);
 });
 

@@ -19,6 +19,8 @@ export interface CollectedProgram {
 	readonly files: ReadonlySet<string>;
 	/** The real target of each symbolic link. */
 	readonly links: ReadonlyMap<string, string>;
+	/** The real directories that are included whole, with those below them. */
+	readonly directories: ReadonlySet<string>;
 	/** The real directory of the installed Skein. */
 	readonly skein: string;
 	/** The program's modules that load something by a computed name. */
@@ -83,7 +85,8 @@ class ProgramWalk {
 					`loads the native addon ${addons[0]}, which is missing; build it, or add it with --include`,
 				);
 		const omitted = new Map([...this.#directories].filter(([directory]) => !this.#set.covers(directory)));
-		return { files: this.#set.files, links: this.#set.links, computing: this.#computing, omitted };
+		const { files, links, directories } = this.#set;
+		return { files, links, directories, computing: this.#computing, omitted };
 	}
 
 	#read(file: string): void {

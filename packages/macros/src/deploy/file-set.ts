@@ -1,7 +1,7 @@
 /** A set of files and installed packages, with the symbolic links that lead to them. In a copy of it, imports resolve as they do here. */
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { decodeText } from "@skein/kernel";
+import { decodeText, withSlashes } from "@skein/kernel";
 
 type Names = Readonly<Record<string, unknown>>;
 
@@ -16,15 +16,24 @@ export interface PackageManifest {
 
 /** The parts of Skein's package that run. */
 const SKEIN_PARTS = ["package.json", "LICENSE", "bin", "dist"];
-/** Declarations and nested packages, which are added only if something depends on them. */
-const UNUSED = /\.d\.[cm]?ts(?:\.map)?$|^(?:node_modules|\.git)$/;
+const INSIDE_PACKAGE = /\/node_modules\/(?!.*\/node_modules\/)(?:@[^/]+\/)?[^@/][^/]*\//;
+/** The compiler reads its `lib.*.d.ts` when it runs. */
+const UNUSED = /^(?!lib\.).*\.d\.[cm]?ts(?:\.map)?$|^\.git$/;
+
+/**
+ * Nested packages are added only if something depends on them. But a package may publish a `dist/node_modules`, which
+ * no manifest lists.
+ */
+const isUnused = (directory: string, name: string): boolean =>
+	name === "node_modules" ? !INSIDE_PACKAGE.test(withSlashes(directory)) : UNUSED.test(name);
 
 export class FileSet {
 	/** Real paths. */
 	readonly files = new Set<string>();
 	/** The real target of each link. */
 	readonly links = new Map<string, string>();
-	readonly #directories = new Set<string>();
+	/** The real directories that were added whole. */
+	readonly directories = new Set<string>();
 	readonly #packages = new Set<string>();
 
 	/** Adds the links in a path that exists, and returns the real path. */
@@ -46,18 +55,20 @@ export class FileSet {
 			this.files.add(real);
 			return [real];
 		}
-		if (!found.isDirectory() || this.#directories.has(real)) return [];
-		this.#directories.add(real);
-		return readdirSync(real).flatMap((name) => (UNUSED.test(name) ? [] : this.add(join(real, name))));
+		if (!found.isDirectory() || this.directories.has(real)) return [];
+		this.directories.add(real);
+		return readdirSync(real).flatMap((name) => (isUnused(real, name) ? [] : this.add(join(real, name))));
 	}
 
 	/** Whether it has all that `add` would find in a directory. */
 	covers(directory: string): boolean {
 		const real = realpathSync(directory);
-		if (this.#directories.has(real)) return true;
-		return readdirSync(real, { withFileTypes: true }).every((entry) => {
+		if (this.directories.has(real)) return true;
+		const entries = readdirSync(real, { withFileTypes: true });
+		if (entries.length === 0) return false;
+		return entries.every((entry) => {
 			const path = join(real, entry.name);
-			if (UNUSED.test(entry.name)) return true;
+			if (isUnused(real, entry.name)) return true;
 			return entry.isDirectory() ? this.covers(path) : this.files.has(path) || this.links.has(path);
 		});
 	}

@@ -9,6 +9,7 @@ export interface ArchiveIndex {
 	readonly config: string | undefined;
 	/** The directory of Skein's package. */
 	readonly skein: string;
+	readonly emptyDirectories: readonly string[];
 	readonly links: readonly { readonly path: string; readonly target: string }[];
 	readonly files: readonly {
 		readonly path: string;

@@ -2,12 +2,11 @@
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
+import { databaseParts } from "./file-kinds.js";
 
 export const RECORD = ".skein-standalone.json";
 /** The fingerprint of a path that does not exist. */
 export const ABSENT = "";
-/** The files of an SQLite database are valid only together. */
-const DATABASE_PARTS = ["", "-wal", "-shm", "-journal"];
 
 /** Its paths are relative, with slashes. */
 export interface BuildRecord {
@@ -49,7 +48,7 @@ export function createChangeFinder(
 	{ copied, dataDirectories }: BuildRecord,
 	written: ReadonlySet<string>,
 ): (name: string) => string | undefined {
-	const find = (name: string) => fs.lstatSync(join(root, name), { throwIfNoEntry: false });
+	const find = (name: string) => findEntry(join(root, name));
 	const list = (name: string): string[] => {
 		if (!find(name)?.isDirectory()) return find(name) === undefined ? [] : [name];
 		return fs.readdirSync(join(root, name)).flatMap((child) => list(`${name}/${child}`));
@@ -63,13 +62,22 @@ export function createChangeFinder(
 	});
 	return (name) => {
 		const directory = changed.find((one) => name.startsWith(`${one}/`));
-		const parts = DATABASE_PARTS.map((end) => name.replace(/-(?:wal|shm|journal)$/, "") + end);
-		return directory ?? (parts.filter(find).some(differs) ? name : undefined);
+		return directory ?? (databaseParts(name).filter(find).some(differs) ? name : undefined);
 	};
 }
 
+/** The last build may have a file where this one has a directory. */
+function findEntry(path: string): fs.Stats | undefined {
+	try {
+		return fs.lstatSync(path, { throwIfNoEntry: false });
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code === "ENOTDIR") return undefined;
+		throw error;
+	}
+}
+
 export function fingerprintOf(path: string): string {
-	const stats = fs.lstatSync(path, { throwIfNoEntry: false });
+	const stats = findEntry(path);
 	if (stats === undefined) return ABSENT;
 	if (stats.isSymbolicLink()) return `-> ${fs.readlinkSync(path)}`;
 	if (!stats.isFile()) return "other";

@@ -1,15 +1,16 @@
 /** Decides which files `skein build --executable` and `--standalone` take along, and where they are in the copy. */
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { isInside, withSlashes } from "@skein/kernel";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { isInside, storePath } from "@skein/kernel";
 import { type CollectedProgram, collectProgram } from "@skein/macros/deploy";
 import { CONFIG_FILES, loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { entryFile } from "../offer-entries.js";
 import { noFile, UsageError } from "../parse-flags.js";
 import { print, printError } from "../terminal.js";
+import { databaseParts, findPendingLog, isCode, isDatabase, isInstalled } from "./file-kinds.js";
 
-const CODE = /\/node_modules\/|\.(?:[cm]?[jt]sx?|map|node)$|\/(?:package|tsconfig[^/]*|skein\.manifest)\.json$/;
+/** An address without a server. */
+const LOCAL_STORE = /^(?!memory:|postgres|redis|nats:)[\w+.-]+:(?!\/\/(?!\/|localhost\/))(.+)/;
 
 /** Paths as the command line has them. */
 export interface DeploymentOptions {
@@ -19,7 +20,7 @@ export interface DeploymentOptions {
 	readonly out: string;
 }
 
-export interface Deployment extends CollectedProgram {
+export interface Deployment extends Omit<CollectedProgram, "directories"> {
 	/** The program, and then the other entries of its nodes. */
 	readonly entries: readonly string[];
 	readonly config: string | undefined;
@@ -27,6 +28,8 @@ export interface Deployment extends CollectedProgram {
 	readonly data: ReadonlySet<string>;
 	/** The outermost included directories that have no code. */
 	readonly dataDirectories: readonly string[];
+	/** A program may write into these, and some databases do not open without them. */
+	readonly emptyDirectories: readonly string[];
 	/** The path in the copy, which has the layout of the innermost directory that contains all files. */
 	placeOf(path: string): string;
 }
@@ -34,61 +37,94 @@ export interface Deployment extends CollectedProgram {
 /** @throws UsageError, SKEIN_MACRO_PROJECT, and the errors of the configuration */
 export async function planDeployment(options: DeploymentOptions): Promise<Deployment> {
 	const [config] = CONFIG_FILES.filter((name) => existsSync(name)).map((name) => resolve(name));
-	const needsConfig = config !== undefined && (options.entries.length === 0 || options.included.length > 0);
-	const settings = needsConfig ? await loadConfig({ file: config, withMacro: true }) : undefined;
-	const others = options.entries.length === 0 ? (settings?.entry ?? []) : options.entries;
+	let loading: Promise<ResolvedConfig> | undefined;
+	// Only on demand, because a configuration may need variables that the build lacks.
+	const loadSettings = (): Promise<ResolvedConfig> => (loading ??= loadConfig({ file: config, withMacro: true }));
+	const others = config !== undefined && options.entries.length === 0 ? (await loadSettings()).entry : options.entries;
 	const entries = [...new Set([options.program, ...others].map(entryFile))];
 	for (const file of entries) if (!statSync(file).isFile()) throw new UsageError(`${file} is not a file`);
 	const included = options.included.map((path) => resolve(path));
 	for (const path of included) {
 		if (!existsSync(path)) throw noFile(path);
-		if (isInside(resolve(options.out), path))
+		if (isInside(toRealPath(options.out), toRealPath(path)))
 			throw new UsageError(
 				`--out ${options.out} is inside ${path}, so the next build would include it; choose another`,
 			);
 	}
 	const collected = collectProgram(entries, config === undefined ? included : [config, ...included]);
-	let root = dirname(entries[0]!);
-	for (const path of [...collected.files, ...[...collected.links].flat()]) {
-		while (!isInside(path, root)) {
-			if (root === dirname(root)) throw new UsageError(`${path} must be on the same drive as the program`);
-			root = dirname(root);
-		}
-	}
-	const stores = storesOf(settings).filter((store) => included.some((path) => isInside(store, path)));
+	const isData = (file: string): boolean => !isCode(file) && !isInstalled(file);
+	const databases = [...collected.files].filter((file) => isData(file) && isDatabase(file));
+	const stores = included.length + databases.length > 0 ? findStores(await loadSettings(), collected) : [];
 	for (const store of stores.filter(existsSync))
 		printError(`skein: ${relative("", store)} is a store of this machine, and is left out`);
-	const isCode = (file: string): boolean => CODE.test(withSlashes(file));
-	const files = [...collected.files].filter((file) => isCode(file) || !stores.some((store) => isInside(file, store)));
-	const data = new Set(files.filter((file) => !isCode(file)));
+	const leftOut = [...stores.flatMap(databaseParts), ...databases.flatMap((file) => databaseParts(file).slice(1))];
+	const isShipped = (path: string): boolean => !isData(path) || !leftOut.some((one) => isInside(path, one));
+	for (const database of databases.filter(isShipped)) checkDatabase(database);
+	const files = [...collected.files].filter(isShipped);
+	const links = [...collected.links].filter(([, to]) => isShipped(to) || files.some((file) => isInside(file, to)));
+	const directories = [...collected.directories].filter((path) => !isInstalled(path) && isShipped(path));
+	const root = findRoot(dirname(entries[0]!), [...files, ...links.flat(), ...directories]);
 	// What a store writes must not hold back the files around it.
-	const code = [...files.filter(isCode), ...stores];
+	const code = [...files.filter((file) => !isData(file)), ...stores];
 	const dataDirectories = included
 		.filter((path) => statSync(path).isDirectory())
 		.flatMap((path) => findWithoutCode(realpathSync(path), code));
+	const filled = new Set([...files, ...directories].map(dirname));
 	return {
 		...collected,
 		files: new Set(files),
-		data,
-		dataDirectories,
+		links: new Map(links),
+		data: new Set(files.filter(isData)),
+		dataDirectories: dataDirectories.filter(isShipped),
+		emptyDirectories: directories.filter((path) => !filled.has(path)),
 		entries,
 		config,
 		placeOf: (path) => relative(root, path),
 	};
 }
 
-/** The directories in which Skein stores states, runs and objects. */
-function storesOf(settings: ResolvedConfig | undefined): string[] {
-	const { actors, durable, objects } = (settings ?? {}) as Record<string, Record<string, unknown> | undefined>;
-	const addresses = [actors?.store, durable?.store].map(String).filter((store) => store.startsWith("file:"));
-	const paths = addresses.map((store) =>
-		store.startsWith("file://") ? fileURLToPath(store) : store.slice("file:".length),
+/** The real paths at which Skein stores states, runs and objects among the collected files, now or later. */
+function findStores(settings: object, { files, directories }: CollectedProgram): string[] {
+	const { actors, durable, objects } = settings as Record<string, Record<string, unknown> | undefined>;
+	// An added kind of store may name a path, too.
+	const addresses = [actors?.store, durable?.store].flatMap((store) => LOCAL_STORE.exec(String(store))?.[1] ?? []);
+	const defaults = [".skein", ...[...directories].filter((path) => basename(path) === ".skein")];
+	const paths = [...defaults, ...addresses.map((path) => storePath(`file:${path}`)), objects?.folder];
+	const stores = paths.filter((path) => typeof path === "string").map(toRealPath);
+	return [...new Set(stores)].filter(
+		(store) => files.has(store) || [...directories].some((one) => isInside(store, one)),
 	);
-	return [".skein", ...paths, objects?.folder].filter((path) => typeof path === "string").map((path) => resolve(path));
+}
+
+/** The path need not exist. */
+export function toRealPath(given: string): string {
+	const path = resolve(given);
+	if (existsSync(path)) return realpathSync(path);
+	return dirname(path) === path ? path : join(toRealPath(dirname(path)), basename(path));
+}
+
+/** A copy with the log would not do: a writer may change one file after the other was read. */
+function checkDatabase(file: string): void {
+	const [name, log] = [relative("", file), findPendingLog(file)];
+	if (log !== undefined)
+		throw new UsageError(
+			`the database ${name} is incomplete without ${basename(log)}; stop its writers, run sqlite3 "${name}" "PRAGMA wal_checkpoint(TRUNCATE)", and build again`,
+		);
+}
+
+function findRoot(start: string, paths: readonly string[]): string {
+	let root = start;
+	for (const path of paths) {
+		while (!isInside(path, root)) {
+			if (root === dirname(root)) throw new UsageError(`${path} must be on the same drive as the program`);
+			root = dirname(root);
+		}
+	}
+	return root;
 }
 
 function findWithoutCode(directory: string, code: readonly string[]): string[] {
-	if (/\/node_modules(?:\/|$)/.test(withSlashes(directory))) return [];
+	if (isInstalled(directory)) return [];
 	const inside = code.filter((file) => isInside(file, directory));
 	if (inside.length === 0) return [directory];
 	const children = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory());
@@ -105,11 +141,6 @@ export function reportContents(plan: Deployment, options: DeploymentOptions): vo
 			`skein: ${relative("", file)} names the directory ${name}; if it reads files there, add --include ${name}`,
 		);
 	}
-	for (const log of [...plan.data].flatMap((file) => [`${file}-wal`, `${file}-journal`]))
-		if (!plan.files.has(log) && existsSync(log) && statSync(log).size > 0)
-			printError(
-				`skein: the copy of a database lacks the changes in ${relative("", log)}; stop its writers, query it once with sqlite3, and build again`,
-			);
 	// The program's code may name a key or a database, which nobody should hand out unawares.
 	const data = [...plan.data].map(
 		(file) => options.included.find((one) => isInside(file, resolve(one))) ?? relative("", file),

@@ -201,11 +201,7 @@ function writeMissing(root: string): void {
 			const found = fs.readFileSync(path);
 			if (crc32(found) === file.checksum) continue;
 			// A crash leaves empty files. Anything else may be the program's data.
-			if (found.length > 0) {
-				const saved = join(root, "changed", `${crc32(found)}-${basename(path)}`);
-				replace(saved, (temporary) => fs.writeFileSync(temporary, found));
-				warn(`restoring ${path}, whose changes are saved as ${saved}; store no data next to the program's modules`);
-			}
+			if (found.length > 0) saveChanged(path, root);
 		}
 		const data = gunzipSync(contents.subarray(file.start, file.end));
 		const mode = file.isExecutable ? 0o500 : 0o400;
@@ -213,6 +209,21 @@ function writeMissing(root: string): void {
 	}
 	for (const { path, target } of index.links)
 		if (find(path) === undefined) replace(join(root, path), (temporary) => fs.symlinkSync(target, temporary));
+	for (const path of index.emptyDirectories) fs.mkdirSync(join(root, path), { recursive: true, mode: 0o700 });
+}
+
+/** A link also gets what a running copy writes later. The logs of a database must go along, or they would corrupt the restored one. */
+function saveChanged(path: string, root: string): void {
+	const saved = join(root, "changed", `${crypto.randomUUID()}-${basename(path)}`);
+	replace(saved, (temporary) => fs.linkSync(path, temporary));
+	for (const end of ["-wal", "-shm", "-journal"]) {
+		try {
+			fs.renameSync(path + end, saved + end);
+		} catch (error) {
+			if (codeOf(error) !== "ENOENT") throw error;
+		}
+	}
+	warn(`restoring ${path}, whose changes are saved as ${saved}; store no data next to the program's modules`);
 }
 
 function replace(path: string, create: (temporary: string) => void): void {

@@ -133,6 +133,7 @@ function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; conte
 	const listed = {
 		files,
 		links: [...plan.links].map(([link, to]) => ({ path: inArchive(link), target: relative(dirname(link), to) || "." })),
+		emptyDirectories: plan.emptyDirectories.map(inArchive),
 		project: inArchive(process.cwd()),
 		entries: plan.entries.map(inArchive),
 		config: plan.config && inArchive(plan.config),

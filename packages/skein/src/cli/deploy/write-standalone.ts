@@ -5,9 +5,11 @@
  * D2  it removes nothing that has changed in the directory, and of that it replaces only code. A data directory counts
  *     as a whole, because it may be one database.
  * D3  it refuses to remove another program, or a file of one that runs.
+ * D4  it copies into a staging directory first, so a full disk leaves the last build whole. It holds a file there open,
+ *     by which a concurrent build is refused.
  */
 import * as fs from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { errorMessage, isInside, withSlashes } from "@skein/kernel";
 import { UsageError } from "../parse-flags.js";
 import { print, printError } from "../terminal.js";
@@ -21,11 +23,18 @@ import {
 	replace,
 	writeRecord,
 } from "./build-record.js";
-import { findUse } from "./find-use.js";
-import { type Deployment, type DeploymentOptions, planDeployment, reportContents } from "./plan-deployment.js";
+import { isCode } from "./file-kinds.js";
+import { findUse, type Use } from "./find-use.js";
+import {
+	type Deployment,
+	type DeploymentOptions,
+	planDeployment,
+	reportContents,
+	toRealPath,
+} from "./plan-deployment.js";
 
-const CODE = /\.(?:[cm]?[jt]sx?|map|node)$|(?:^|\/)package\.json$/;
-type Contents = Pick<Deployment, "files" | "links" | "data" | "dataDirectories" | "entries" | "config" | "placeOf">;
+const STAGING = ".skein-staging-";
+type Contents = Omit<Deployment, "skein" | "computing" | "omitted">;
 
 interface Outcome {
 	/** The files and data directories that were not replaced or removed. */
@@ -36,7 +45,7 @@ interface Outcome {
 
 export async function writeStandalone(options: DeploymentOptions): Promise<number> {
 	const plan = await planDeployment(options);
-	const out = fs.existsSync(options.out) ? fs.realpathSync(options.out) : resolve(options.out);
+	const out = toRealPath(options.out);
 	const source = [...plan.files].find((file) => isInside(file, out));
 	if (source !== undefined)
 		throw new UsageError(`--out ${options.out} contains ${source}, which is a part of the program; choose another`);
@@ -59,9 +68,31 @@ export async function writeStandalone(options: DeploymentOptions): Promise<numbe
 }
 
 export function copyProgram(contents: Contents, out: string): Outcome {
-	const { files, links, data, entries, config, placeOf } = contents;
 	fs.mkdirSync(out, { recursive: true });
 	const root = fs.realpathSync(out);
+	const staging = fs.mkdtempSync(join(root, STAGING));
+	const lock = fs.openSync(join(staging, "lock"), "w");
+	try {
+		const use = findUse(root);
+		for (const name of fs.readdirSync(root)) {
+			if (!name.startsWith(STAGING) || join(root, name) === staging) continue;
+			if (use.written.has(join(root, name, "lock")))
+				throw new UsageError(`another build is writing to ${out}; wait until it has ended`);
+			fs.rmSync(join(root, name), { recursive: true, force: true });
+		}
+		return replaceBuild(contents, { out, root, staging }, use);
+	} finally {
+		fs.closeSync(lock);
+		fs.rmSync(staging, { recursive: true, force: true });
+	}
+}
+
+function replaceBuild(
+	contents: Contents,
+	{ out, root, staging }: Record<"out" | "root" | "staging", string>,
+	{ pid, written }: Use,
+): Outcome {
+	const { files, links, data, entries, config, placeOf } = contents;
 	const nameOf = (path: string): string => withSlashes(placeOf(path));
 	const targets = new Map([...links].map(([link, target]) => [link, relative(dirname(link), target) || "."]));
 	const copied = new Map<string, readonly string[]>([...files].map((file) => [nameOf(file), [fingerprintOf(file)]]));
@@ -69,7 +100,6 @@ export function copyProgram(contents: Contents, out: string): Outcome {
 	const next = { program: nameOf(entries[0]!), dataDirectories: contents.dataDirectories.map(nameOf), copied };
 	const last = readRecord(root);
 	const both = mergeRecords(last, next);
-	const { pid, written } = findUse(root);
 	const findChange = createChangeFinder(root, both, written);
 	const changed = new Set<string>();
 	const stays = (name: string): boolean => {
@@ -81,14 +111,27 @@ export function copyProgram(contents: Contents, out: string): Outcome {
 		(name) => !copied.has(name) && isPresent(join(root, name), root) && !stays(name),
 	);
 	checkRemoval(unused, { out, pid, program: last.program });
-	writeRecord(root, both);
+	const staged = new Map<string, string>();
+	try {
+		for (const path of [...files, ...links.keys()]) {
+			const fingerprint = copied.get(nameOf(path))![0]!;
+			if (isCurrent(path, join(root, nameOf(path)), fingerprint)) continue;
+			staged.set(path, join(staging, String(staged.size)));
+			if (!links.has(path)) stage(path, staged.get(path)!, fingerprint);
+		}
+		writeRecord(root, both);
+	} catch (cause) {
+		throw new UsageError(`${out} was left as it is: ${errorMessage(cause)}`, { cause });
+	}
 	for (const name of unused) remove(join(root, name), root);
 	for (const path of [...files, ...links.keys()]) {
 		const name = nameOf(path);
-		const isData = data.has(path) || path === config || (last.copied.has(name) && !CODE.test(name));
+		const isData = data.has(path) || path === config || (last.copied.has(name) && !isCode(name));
 		if (isData && stays(name)) copied.set(name, last.copied.get(name) ?? [ABSENT]);
-		else copy(path, join(root, name), { fingerprint: copied.get(name)![0]!, target: targets.get(path) });
+		else if (staged.has(path)) install(staged.get(path)!, join(root, name), targets.get(path));
 	}
+	for (const name of contents.emptyDirectories.map(nameOf))
+		if (fingerprintOf(join(root, name)) === ABSENT && !stays(name)) fs.mkdirSync(join(root, name), { recursive: true });
 	writeRecord(root, next);
 	return { changed: [...changed], pid };
 }
@@ -107,17 +150,34 @@ function checkRemoval(
 		);
 }
 
-function copy(source: string, place: string, wanted: { fingerprint: string; target: string | undefined }): void {
-	fs.mkdirSync(dirname(place), { recursive: true });
+const isCurrent = (source: string, place: string, fingerprint: string): boolean =>
+	toRealPath(dirname(place)) === dirname(place) &&
+	fingerprintOf(place) === fingerprint &&
+	fs.lstatSync(place).mode === fs.lstatSync(source).mode;
+
+function stage(source: string, staged: string, fingerprint: string): void {
+	fs.copyFileSync(source, staged);
+	if (fingerprintOf(staged) !== fingerprint)
+		throw new Error(`${relative("", source)} has changed during the build; stop its writers, and build again`);
+}
+
+/** @param target set for a link */
+function install(staged: string, place: string, target: string | undefined): void {
 	// Through a link, such as one to the project's node_modules, this would replace the original.
-	if (fs.realpathSync(dirname(place)) !== dirname(place))
+	if (toRealPath(dirname(place)) !== dirname(place))
 		throw new Error(`${dirname(place)} is reached through a link; remove the link`);
-	const found = fingerprintOf(place);
-	if (found === wanted.fingerprint && fs.lstatSync(place).mode === fs.lstatSync(source).mode) return;
-	if (wanted.target === undefined) replace(place, (temporary) => fs.copyFileSync(source, temporary));
-	else {
-		if (found !== ABSENT) fs.unlinkSync(place);
-		fs.symlinkSync(wanted.target, place);
+	fs.mkdirSync(dirname(place), { recursive: true });
+	if (target !== undefined) {
+		if (fingerprintOf(place) !== ABSENT) fs.unlinkSync(place);
+		fs.symlinkSync(target, place);
+		return;
+	}
+	try {
+		fs.renameSync(staged, place);
+	} catch (error) {
+		// The directory is a volume.
+		if ((error as NodeJS.ErrnoException).code !== "EXDEV") throw error;
+		replace(place, (temporary) => fs.copyFileSync(staged, temporary));
 	}
 }
 
