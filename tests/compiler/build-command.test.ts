@@ -136,8 +136,9 @@ console.log(await spawnFn(twice, 21), await spawnFn(thrice, 14));`,
 		);
 		expect(skein(folder, "build")).toMatchObject({ status: 0, stderr: "" });
 		expect(node(folder, "built/app/main.js")).toMatchObject({ stdout: "42 42\n", stderr: "" });
-		const ids = JSON.parse(read(folder, "built/app/skein.manifest.json")).functions.map(({ id }: { id: string }) => id);
-		expect(ids).toEqual(["my-app/thrice", "my-app/twice"]);
+		const { functions, sources } = JSON.parse(read(folder, "built/app/skein.manifest.json"));
+		expect(functions.map(({ id }: { id: string }) => id)).toEqual(["my-app/thrice", "my-app/twice"]);
+		expect(sources).toHaveLength(2);
 		expect(existsSync(join(folder, "lib/jobs.js"))).toBe(false);
 	});
 

@@ -21,16 +21,15 @@ export interface BuildInput {
 	/** The path of the `tsconfig.json`. */
 	readonly config: string;
 	readonly described: readonly ProjectFile[];
-	/** What the manifest lists: the functions of the project and of those that it refers to. Default: only its own. */
-	readonly functions?: readonly ProjectFunction[];
+	/** The files of the projects that this one refers to. The manifest lists their functions, too. */
+	readonly referred?: readonly ProjectFile[];
 	readonly lock: Lock | undefined;
 }
 
 /** Returns all files to be written, the manifest last. It writes nothing itself, so a failed build leaves no files behind. */
-export function buildProject({ engine, config, described, lock, ...input }: BuildInput): EmittedFile[] {
+export function buildProject({ engine, config, described, lock, referred = [] }: BuildInput): EmittedFile[] {
 	const folder = dirname(config);
 	const own = described.flatMap((one) => one.functions);
-	const { functions = own } = input;
 	const types = generateAllTypes(own, lock);
 	const byFile = new Map(described.map((one) => [one.file, one]));
 	const index = createIdIndex();
@@ -43,7 +42,9 @@ export function buildProject({ engine, config, described, lock, ...input }: Buil
 		return transformForCompiler(one.scanned, input, isScript(engine, one));
 	};
 	const emitted = engine.emit(textOf, shared.files);
-	const sources = [...new Set(functions.map(({ file }) => file))].map((file) => sourceHash(engine.read(file))).sort();
+	const listed = [...referred, ...described].filter((one) => one.functions.length > 0);
+	const functions = listed.flatMap((one) => one.functions);
+	const sources = [...new Set(listed.map(({ scanned }) => sourceHash(scanned.module.code)))].sort();
 	const manifest = `${JSON.stringify({ ...manifestOf(functions, folder), sources }, null, "\t")}\n`;
 	const output = emitted.length === 0 ? folder : commonFolder(emitted.map(({ path }) => path));
 	return [...emitted, { path: join(output, "skein.manifest.json"), text: manifest }];

@@ -8,6 +8,8 @@ export interface OpenedProject {
 	readonly config: string;
 	readonly engine: TypeEngine;
 	readonly described: readonly ProjectFile[];
+	/** The files of the projects that it refers to, also indirectly. */
+	readonly referred: readonly ProjectFile[];
 	/** The functions of the project and of those that it refers to. */
 	readonly functions: readonly ProjectFunction[];
 }
@@ -28,9 +30,10 @@ export async function openProjects(project = "tsconfig.json"): Promise<[...Opene
 		const references = engine.references();
 		for (const one of references) if (!begun.has(one)) open(one);
 		const described = describeProject(engine);
-		const referred = references.flatMap((one) => opened.get(one)?.functions ?? []);
-		const functions = [...new Set([...referred, ...described.flatMap((one) => one.functions)])];
-		const made = { config, engine, described, functions };
+		const others = references.flatMap((one) => opened.get(one) ?? []);
+		const referred = [...new Set(others.flatMap((one) => [...one.referred, ...one.described]))];
+		const functions = [...referred, ...described].flatMap((one) => one.functions);
+		const made = { config, engine, described, referred, functions };
 		opened.set(config, made);
 		return made;
 	};
