@@ -1,12 +1,11 @@
 /** Handles the calls for the actors that live in this thread. */
 import { type Clock, errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
-import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { type ActorHead, actorGone, describeLastNode, type LateHead, type MessageHead } from "./actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
-import { countDeadLetter } from "./home-calls.js";
 import { activateInstance } from "./identity/activate-instance.js";
 import { findRecentCrash, isOwnMessage, refusalOf } from "./identity/early-crashes.js";
 import { evictIdle, findIdle } from "./identity/evict-idle.js";
@@ -17,7 +16,7 @@ import { withRevisionCheck } from "./identity/revision-check.js";
 import { pinThread, waitForTells } from "./identity/sent-tells.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits, classLimits } from "./message-limits.js";
-import { abandonTells, flushTells } from "./pending-tells.js";
+import { abandonTells, flushTells, reportDroppedTell } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { fenceSender, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks } from "./start-hooks.js";
@@ -75,7 +74,7 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 		case "flush":
 			return flushTells(task);
 		case "undelivered":
-			return { states: 0, tells: abandonTells(task) };
+			return abandonTells(task).then((tells) => ({ states: 0, tells }));
 		case "arrived":
 			return waitForTells(task, head[1]);
 		case "pin":
@@ -176,16 +175,13 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 		if (!isThenable(result)) return;
 		result.then(undefined, (error: unknown) => {
 			// The actor may have ended while the message waited.
-			if (isGone(error, head[1])) void callHere().spawnFn(countDeadLetter).outcome();
+			if (isGone(error, head[1])) reportDroppedTell(task);
 			else task.log(describeFailure(of, head, error));
 		});
 	} catch (error) {
 		// The caller looks for the actor elsewhere.
 		if (isGone(error, head[1])) throw error;
-		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL"))
-			void callHere()
-				.spawnFn(countDeadLetter, describeFailure(of, head, error))
-				.outcome();
+		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL")) reportDroppedTell(task, describeFailure(of, head, error));
 		else task.log(describeFailure(of, head, error));
 	}
 }
