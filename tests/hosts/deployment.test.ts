@@ -108,6 +108,11 @@ describe("the manifests for Kubernetes", () => {
 		expect(manifests.map(({ kind }) => kind).toSorted()).toEqual(Object.keys(KINDS).toSorted());
 	});
 
+	it("let the pod reap the orphaned child processes of tasks", () => {
+		const { spec } = manifests.find(({ kind }) => kind === "StatefulSet").spec.template;
+		expect(spec.shareProcessNamespace).toBe(true);
+	});
+
 	it("start three nodes that find each other, answer the probes and can be drained", async (context) => {
 		if (!canRun) context.skip("needs network namespaces, so root and iproute2");
 		const { spec } = manifests.find(({ kind }) => kind === "StatefulSet").spec.template;
@@ -160,6 +165,10 @@ listener.bind(sys.argv[1])
 print("listening", flush=True)
 while True: print(" ".join(listener.recv(4096).decode().split("\\n")), flush=True)
 `;
+
+it("the unit for systemd keeps the node running when a child process is killed for lack of memory", () => {
+	expect(read("skein.service")).toMatch(/^OOMPolicy=continue$/m);
+});
 
 it("the unit for systemd starts a node that says how it is, and reads its configuration again", async (context) => {
 	if (!canRun) context.skip("needs network namespaces, so root and iproute2");
