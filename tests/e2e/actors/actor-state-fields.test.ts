@@ -15,6 +15,8 @@ import {
 	NamelessOrder,
 	Order,
 	RenamedOrder,
+	TaggedOrder,
+	WarningLog,
 } from "../fixtures/orders.js";
 
 type Fault = "refuses" | "writes, and reports an error";
@@ -87,6 +89,23 @@ it("what a class with one state has saved stays with its field when others are a
 		expect(await actorOf(LaterOrder, "a").read()).toEqual([["pear"], 0, "none", 0]);
 		expect(await actorOf(AuditedOrder, "a").read()).toEqual([["pear"], [], 0]);
 		expect(await actorOf(LimitedOrder, "a").read()).toEqual([["pear"], 10]);
+	}));
+
+it("the only saved state goes to the first field if its own is gone, with one warning for each class", () =>
+	withStore(async () => {
+		const warnings = spawnActor(WarningLog);
+		await warnings.take();
+		await actorOf(EarlierOrder, "a").add("pear");
+		await actorOf(LaterOrder, "a").read();
+		expect(await warnings.take()).toEqual([]);
+		for (const key of ["a", "b"]) expect(await actorOf(TaggedOrder, key).read()).toEqual(["pear"]);
+		expect(await actorOf(LazyOrder, "a").add("plum")).toEqual(["pear", "plum"]);
+		// That record has no name.
+		await actorOf(EarlierOrder, "b").add("fig");
+		expect(await warnings.take()).toEqual([
+			expect.stringMatching(/TaggedOrder has no field items, so the field tags gets .* declare items again/),
+			expect.stringMatching(/LazyOrder has no field items, so its unnamed state gets /),
+		]);
 	}));
 
 it("what a class with one state has saved without a name belongs to the first field when there are more", () =>

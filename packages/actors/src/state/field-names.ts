@@ -28,6 +28,21 @@ export function warnOfRename({ name, of }: ActorCell, gone: string, empty: reado
 	);
 }
 
+const warnedOfHeir = new WeakSet<ActorClass>();
+
+/**
+ * The only value of a record goes to the first field, because its own is gone. That is right after a rename, and wrong after a removal.
+ * @param heir undefined if the state has no name
+ */
+export function warnOfHeir({ name, of }: ActorCell, gone: string, heir: string | undefined): void {
+	if (warnedOfHeir.has(of)) return;
+	warnedOfHeir.add(of);
+	process.emitWarning(
+		`${name} has no field ${gone}, so ${heir === undefined ? "its unnamed state" : `the field ${heir}`} gets the only saved state, which has that name. If you have renamed the field, this is right, and the next save of each actor drops the old name. If you have removed it, declare ${gone} again, and clear it in onStart`,
+		{ type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" },
+	);
+}
+
 export const nameIn = (instance: object, field: object): string | undefined =>
 	Object.entries(Object.getOwnPropertyDescriptors(instance)).find(([, { value }]) => value === field)?.[0];
 

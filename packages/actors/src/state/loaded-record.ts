@@ -3,7 +3,7 @@ import { SkeinError } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
 import { identityOf } from "../identity/identity.js";
 import { type CompactBytes, compact } from "./compact-bytes.js";
-import { findValue, knownNames } from "./field-names.js";
+import { findValue, knownNames, warnOfHeir } from "./field-names.js";
 import { unnamedError } from "./state-errors.js";
 import { readRecord, type SavedParts } from "./state-record.js";
 import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
@@ -73,6 +73,12 @@ export class LoadedRecord {
 	ownerOfOnly(names: readonly string[] | undefined): number {
 		const { field } = this.#parts;
 		return field === undefined || names === undefined ? 0 : Math.max(0, names.indexOf(field));
+	}
+
+	/** Warns if the record has only one value, and none of these fields has its name. */
+	checkOwner(names: readonly string[]): void {
+		const { field } = this.#parts;
+		if (field !== undefined && !names.includes(field)) warnOfHeir(this.#cell, field, names[0]);
 	}
 
 	/** Returns the values that have none of these names. */
