@@ -21,6 +21,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_ACTOR_STATE_CONFLICT: "Call the method again. It then starts from the saved state.",
 	SKEIN_ACTOR_STATE_FORMAT:
 		"Upgrade this node to the release that wrote the state. If the state is older than the program, convert it in `migrate`.",
+	SKEIN_ACTOR_STATE_UNCONFIRMED: "Check the state store, and call the method again. It has not run.",
 	SKEIN_ACTOR_STATE_UNSAVED: "Check the state store, or give the node a longer grace period with `--grace`.",
 	SKEIN_CHANNEL_BLOCKING:
 		"Use the asynchronous methods on the main thread, or move the work into a distributed function.",

@@ -1,8 +1,19 @@
 // Tests what must not slip in between a call and its effect, in simulated time and with a store whose answers are slow.
+import { ActorService } from "@skein/actors/service";
 import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { actor, actorLog, actorOf, actorState, currentActor, spawnActor, stopActor, tell } from "../src/index.js";
+import {
+	type ActorRef,
+	actor,
+	actorLog,
+	actorOf,
+	actorState,
+	currentActor,
+	spawnActor,
+	stopActor,
+	tell,
+} from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 /** For code on the nodes, whose time is simulated. */
@@ -14,6 +25,7 @@ const createStore = () => ({
 	isDown: false,
 	losesAnswer: false,
 	refusals: 0,
+	loadsLeft: Number.POSITIVE_INFINITY,
 });
 let store = createStore();
 beforeEach(() => {
@@ -28,6 +40,7 @@ vi.spyOn(stateStores, "find").mockReturnValue({
 	scheme: "memory",
 	open: () => ({
 		async load(name) {
+			if (store.loadsLeft-- === 0) store.isDown = true;
 			checkUp();
 			return store.states.get(name);
 		},
@@ -135,6 +148,12 @@ class Order {
 	async armFailure(isArmedAgain: boolean): Promise<void> {
 		await currentActor().remind("fail", 100, isArmedAgain);
 	}
+	async tellEnded(count: number): Promise<void> {
+		const other = spawnActor(Order, "other");
+		await other.notes();
+		await stopActor(other);
+		for (let sent = 0; sent < count; sent += 1) tell(other).note(sent);
+	}
 	async callEnded(): Promise<void> {
 		const other = spawnActor(Order, "other");
 		await other.notes();
@@ -144,6 +163,10 @@ class Order {
 }
 
 actor(Order, { id: "consistency/Order", module: import.meta.url });
+
+class StrictOrder extends Order {}
+
+actor(StrictOrder, { id: "consistency/StrictOrder", module: import.meta.url, staleReads: false });
 
 class Narrow {
 	async work(): Promise<void> {
@@ -217,6 +240,32 @@ describe("a message", () => {
 			expect(node.metrics().deadLetters).toBe(dropped);
 		});
 		expect(warnings()).toContain(`${dropped} of the tells and topic values on this node were dropped`);
+	});
+
+	it("is counted once if it is a dropped tell whose report is in flight when its node stops without grace", async () => {
+		const warnings = watchWarnings();
+		const count = ActorService.prototype.countDeadLetter;
+		const slow = vi.spyOn(ActorService.prototype, "countDeadLetter").mockImplementation(async function (
+			this: ActorService,
+			...args
+		) {
+			await sleep(1_000);
+			count.apply(this, args);
+		});
+		onTestFinished(() => slow.mockRestore());
+		await run(async (cluster) => {
+			const narrow = actorOf(Narrow, "ann");
+			await Promise.all([narrow.work(), actorOf(Order, "ann").notes()]);
+			// One runs, one waits in the mailbox, and the receiver drops three.
+			for (let sent = 0; sent < 5; sent += 1) tell(narrow).work();
+			await actorOf(Order, "ann").tellEnded(2);
+			await cluster.advance(100);
+			expect(slow).toHaveBeenCalledTimes(5);
+			const node = cluster.runtimeOf("node-1")!;
+			await Promise.all([node.shutdown({ grace: 0 }), cluster.advance("20s")]);
+			expect(node.metrics().deadLetters).toBe(6);
+		});
+		expect(warnings()).toContain("6 of the tells and topic values on this node were dropped");
 	});
 
 	it("is handled if it is a tell, and the grace period of its node is long enough", () =>
@@ -320,6 +369,69 @@ describe("a save", () => {
 		await run(() => actorOf(Order, "ann").push());
 		expect(warnings()).toContain("has mutated its argument and returned 1");
 	});
+});
+
+describe("an actor whose revision the store does not confirm", () => {
+	/** Leaves the actor with [1] in memory and in doubt, while the store has [1, 2] from another activation. */
+	async function outdate(cluster: TestCluster, of: typeof Order): Promise<ActorRef<Order>> {
+		const order = actorOf(of, "ann");
+		await order.add(1);
+		const earlier = new Map(store.states);
+		await order.add(2);
+		const later = store.states;
+		await stopActor(order);
+		store.states = earlier;
+		await order.read();
+		store.states = later;
+		// A save that fails while the store is down may have been written.
+		store.isDown = true;
+		await expect(order.add(3)).rejects.toThrow("the store is down");
+		await cluster.advance(100);
+		return order;
+	}
+
+	it("warns once a minute that it answers from memory, and checks before each message", async () => {
+		const warnings = watchWarnings();
+		await run(async (cluster) => {
+			const order = await outdate(cluster, Order);
+			for (const _ of [1, 2]) expect(await order.read()).toEqual([[1], 0]);
+			expect(warnings()).toMatch(
+				/^consistency\/Order "ann" .*may be outdated.*the store is down.*staleReads: false.*$/,
+			);
+			await cluster.advance("1m");
+			await order.read();
+			expect(warnings().split("\n")).toHaveLength(2);
+			store.isDown = false;
+			expect(await order.read()).toEqual([[1, 2], 0]);
+		});
+	});
+
+	it("fails its calls until the store is back if it has staleReads: false, and loses no tell", async () => {
+		watchWarnings();
+		await run(async (cluster) => {
+			const outdated = await outdate(cluster, StrictOrder);
+			await expect(outdated.read()).rejects.toMatchObject({
+				code: "SKEIN_ACTOR_STATE_UNCONFIRMED",
+				message: expect.stringContaining("the store is down"),
+			});
+			store.isDown = false;
+			expect(await outdated.read()).toEqual([[1, 2], 0]);
+
+			store.isDown = true;
+			await expect(outdated.add(3)).rejects.toThrow("the store is down");
+			tell(outdated).note("told");
+			await expect(outdated.note("called")).rejects.toMatchObject({ code: "SKEIN_ACTOR_STATE_UNCONFIRMED" });
+			store.isDown = false;
+			expect(await outdated.notes()).toEqual(["told"]);
+		});
+	});
+
+	it("does not answer if the store has shown another revision before it went down", () =>
+		run(async (cluster) => {
+			const order = await outdate(cluster, Order);
+			Object.assign(store, { isDown: false, loadsLeft: 1 });
+			await expect(order.read()).rejects.toThrow("the store is down");
+		}));
 });
 
 describe("clear()", () => {

@@ -1,11 +1,20 @@
 /**
  * Prevents an activation from responding from an outdated state when another one may have existed concurrently, as after a network partition.
  * While it is in doubt, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
+ * If the store does not respond, the doubt stays. The message then starts with a warning, or fails if the class has `staleReads: false`.
  */
+import { type Clock, errorMessage, SkeinError } from "@skein/kernel";
+import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
-import type { ActorCell, ActorMethod, ActorTurn } from "../actor-cell.js";
+import type { ActorOptions } from "../actor.js";
+import type { ActorMethod, ActorTurn } from "../actor-cell.js";
+import { describeActor } from "../cell-errors.js";
 import { fieldsOf } from "../state/saved-fields.js";
 import { type Doubt, doubts } from "./doubts.js";
+
+const WARNING_INTERVAL_MS = 60_000;
+/** When this thread has last warned of a class. By the clocks of the nodes, because simulated nodes share a thread. */
+const warnedAt = new WeakMap<Clock, Map<ActorClass, number>>();
 
 /** Returns the method for a message that arrives now. If the state is outdated, the activation ends and the caller finds the next one. */
 export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMethod {
@@ -14,12 +23,13 @@ export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMe
 	known.arrived += 1;
 	const number = known.arrived;
 	return async function (this: unknown, ...args: unknown[]) {
-		if (number > known.checked) await check(turn.cell, known);
+		if (number > known.checked) await check(turn, known);
 		return turn.task.aborted ? undefined : method.apply(this, args);
 	};
 }
 
-async function check(cell: ActorCell, known: Doubt): Promise<void> {
+async function check(turn: ActorTurn, known: Doubt): Promise<void> {
+	const { cell } = turn;
 	const task = findCurrentTask()!;
 	const [{ arrived }, isLast] = [known, task.clock.now() >= known.until];
 	const isCurrent = await fieldsOf(cell)?.isCurrent();
@@ -27,8 +37,27 @@ async function check(cell: ActorCell, known: Doubt): Promise<void> {
 		void cell.stop(false, task);
 		throw cell.gone(task);
 	}
-	// Without a response from the store the actor continues, and the next message asks again.
-	if (isCurrent === undefined) return;
+	if (isCurrent === undefined || (isCurrent !== true && task.aborted)) return;
+	if (isCurrent !== true) return onUnconfirmed(turn, isCurrent.error);
 	known.checked = Math.max(known.checked, arrived);
 	if (isLast && doubts.get(cell) === known) doubts.delete(cell);
+}
+
+function onUnconfirmed({ cell, task: { clock }, isTell }: ActorTurn, error: unknown): void {
+	const code = "SKEIN_ACTOR_STATE_UNCONFIRMED";
+	const what = `${describeActor(cell)} has a state that may be outdated, and the store did not confirm its revision (${errorMessage(error)})`;
+	const { staleReads = true } = requireActor(cell.of).options as ActorOptions;
+	// Nobody could retry a tell. It has no response, and the store refuses a save from an outdated state.
+	if (!staleReads && !isTell)
+		throw new SkeinError(code, `${what}. The method has not run; call it again when the store is back`, {
+			cause: error,
+		});
+	const warned = warnedAt.get(clock) ?? new Map<ActorClass, number>();
+	if (clock.now() < (warned.get(cell.of) ?? Number.NEGATIVE_INFINITY) + WARNING_INTERVAL_MS) return;
+	warnedAt.set(clock, warned.set(cell.of, clock.now()));
+	const remedy = staleReads ? ". To fail its calls instead, set @actor({ staleReads: false })" : "";
+	process.emitWarning(
+		`${what}. It handles ${staleReads ? "messages" : "tells"} from memory, and checks again before each one${remedy}`,
+		{ type: "SkeinWarning", code },
+	);
 }

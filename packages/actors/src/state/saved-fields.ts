@@ -1,7 +1,8 @@
 /**
  * The saved fields of one actor. They are written together, under their names, and writes are serialized.
  *
- * S1  a field has the value that was saved under its name. If no field has the name of a record's only value, that belongs to the first.
+ * S1  a field has the value that was saved under its name. If no field has the name of a record's only value, that belongs to the first,
+ *     with a warning if the value has a name.
  * S2  if `update` fails, all fields have the values that are in the store. What was to be saved with a change that was undone is refused, too.
  * S3  values of fields that the class does not have stay in the store until all is cleared, because nodes with another release of the program
  *     may need them.
@@ -109,6 +110,7 @@ export class SavedFields {
 		if (this.#refused !== undefined) throw refusalError(this.#refused);
 		if (this.#isConstructed) {
 			if (this.#fields.length > 0 || this.#loaded?.needsNames) throw unnamedError(this.#cell);
+			this.#loaded?.checkOwner([]);
 			this.#stored = [this.#loaded?.load(field.shape, 0, undefined)];
 			this.#loaded = undefined;
 		}
@@ -141,6 +143,7 @@ export class SavedFields {
 		const names = found as readonly string[];
 		this.#names = names;
 		if (this.#stored[0] !== undefined && loaded!.ownerOfOnly(names) > 0) throw new MisreadState(cell);
+		loaded?.checkOwner(names);
 		this.#stored = this.#fields.map(({ shape }, at) => this.#stored[at] ?? loaded?.load(shape, at, names));
 		for (const field of this.#fields) field.begin();
 		const others = loaded?.othersThan(names) ?? NO_OTHERS;
@@ -171,17 +174,22 @@ export class SavedFields {
 		if (this.#fields.some((field, at) => field.isChanged(this.find(at)))) await this.save();
 	}
 
-	/** Whether the store has the revision that this activation has last seen. Undefined if the store does not respond. */
-	async isCurrent(): Promise<boolean | undefined> {
-		const compare = async (): Promise<boolean | undefined> => {
-			const found = await callHere().spawnFn(loadState, nameOf(this.#identity)).outcome();
-			return found.status === "ok" ? (found.value?.revision ?? 0) === this.#revision : undefined;
+	/** Whether the store has the revision that this activation has last seen, or the error if the store does not respond. */
+	async isCurrent(): Promise<boolean | { readonly error: unknown }> {
+		const compare = async (): ReturnType<SavedFields["isCurrent"]> => {
+			try {
+				const found = await callHere().spawnFn(loadState, nameOf(this.#identity));
+				return (found?.revision ?? 0) === this.#revision;
+			} catch (error) {
+				return { error };
+			}
 		};
+		const before = this.#stored;
 		let isCurrent = await compare();
-		// The difference may come from a write of this activation, so it is confirmed between two writes.
+		// If this activation has written meanwhile, that may be the difference. Then it is confirmed between two writes.
 		if (isCurrent === false)
 			await this.#inTurn(async () => {
-				isCurrent = await compare();
+				if (this.#stored !== before) isCurrent = await compare();
 			});
 		return isCurrent;
 	}
