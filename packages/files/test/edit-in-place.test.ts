@@ -3,7 +3,8 @@ import * as fs from "node:fs";
 import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { platform } from "@skein/kernel";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { appliedPath } from "../src/source/local-drafts.js";
 import { LocalSource } from "../src/source/local-source.js";
 import { keepLateAppends } from "../src/source/local-writers.js";
@@ -51,6 +52,23 @@ it.each([
 	await store();
 	expect([await reader.readFile("utf8"), contents()]).toEqual([seen, [text]]);
 });
+
+it.runIf(detectsWriters).each([1, 2])(
+	"a file with %i names that is replaced where writers cannot be detected gets one warning",
+	async (names) => {
+		const { path, source, store } = await beginEdit("new");
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		await store();
+		expect(warn).not.toHaveBeenCalled();
+		using _ = vi.spyOn(platform, "isLinux", "get").mockReturnValue(false);
+		for (const text of ["a", "b"]) {
+			if (names === 2) fs.linkSync(path, `${path}.${text}`);
+			const ticket = await source.writing.beginDraft("file", (await source.stat("file")).version);
+			await source.writing.storeDraft("file", ticket, { index: 0, offset: 0, bytes: Buffer.from(text) });
+		}
+		expect(warn.mock.calls).toEqual([[expect.stringMatching(/^data\/file was replaced.*needs Linux/), "SkeinWarning"]]);
+	},
+);
 
 it("an edit removes setuid", async () => {
 	const { path, store } = await beginEdit("older", 0o4755);

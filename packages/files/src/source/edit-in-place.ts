@@ -56,7 +56,7 @@ export async function editInPlace(edit: Edit): Promise<Stats | undefined> {
 		return isDone ? withSize(before, size) : undefined;
 	}
 	if (from === untouched && !isUnchanged) return undefined;
-	const mustKeep = async () => from === begun || (await hasWriter(target)) === true;
+	const mustKeep = async () => from === begun || (await hasWriter(target));
 	const mayBeFollowed = size <= MAX_FOLLOWED_BYTES && before.nlink === 1n;
 	if (!mayBeFollowed && !(await mustKeep())) return undefined;
 	const isAppend = before.size <= size && (await haveSameStart(from, file, Number(before.size)));

@@ -7,22 +7,44 @@ import { fileError } from "../file-error.js";
 import { findState, ignoring, readExactly, type Stats } from "./local-paths.js";
 
 /** Linux refuses a read lease (F_SETLEASE) on a file that is open for writing. Node has no `fcntl`. */
-const LEASE_SCRIPT = "sysopen(F, $ARGV[0], 2048) or exit 1; fcntl(F, 1024, 0) or exit($! == 11 ? 11 : 1)";
+const LEASE_SCRIPT =
+	"sysopen(F, $ARGV[0], 2048) or print($!), exit 1; fcntl(F, 1024, 0) or $! == 11 ? exit 11 : (print($!), exit 1)";
+const LEASE_TIMEOUT_MS = 5_000;
 
-/** Undefined if that cannot be known: without Linux or Perl, or for another user's file. */
-export async function hasWriter(path: string): Promise<boolean | undefined> {
-	if (!platform.isLinux) return undefined;
-	const failure = await new Promise<{ readonly code?: unknown } | null>((resolve) =>
-		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: 5_000 }, resolve),
+/** Bounds the memory and the output of a node that can never detect writers. */
+const MAX_WARNINGS = 100;
+const warned = new Set<string>();
+
+/** False also if that cannot be known: without Linux or Perl, or for another user's file. */
+export const hasWriter = async (path: string): Promise<boolean> => (await detectWriter(path)) === true;
+
+/** Returns whether a program has the file open for writing, or the reason why that is unknown. */
+function detectWriter(path: string): Promise<boolean | string> {
+	if (!platform.isLinux) return Promise.resolve("detecting writers needs Linux");
+	return new Promise((resolve) => {
+		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: LEASE_TIMEOUT_MS }, (failure, said) => {
+			if (failure === null || failure.code === 11) resolve(failure !== null);
+			else if (failure.killed === true) resolve(`the check for writers timed out after ${LEASE_TIMEOUT_MS / 1000} s`);
+			else if (said === "") resolve(`/usr/bin/perl, which detects writers, failed (${failure.code ?? failure.signal})`);
+			else resolve(`a lease on the file was refused (${said}); it needs ownership or CAP_LEASE, and a local disk`);
+		});
+	});
+}
+
+function warnOfUnknownWriters(target: string, where: string, cause: string): void {
+	if (warned.has(target) || warned.size >= MAX_WARNINGS) return;
+	warned.add(target);
+	process.emitWarning(
+		`${where} was replaced without a check for programs that are writing it, because ${cause}. If one has it open, what it writes from now on is lost; make it reopen the file`,
+		"SkeinWarning",
 	);
-	return failure === null ? false : failure.code === 11 || undefined;
 }
 
 /** In WAL mode, SQLite coordinates through shared memory, so each side would discard the other's commits. @throws EBUSY */
 export async function refuseOpenDatabase(target: string, where: string): Promise<void> {
 	const memory = `${target.replace(/-(?:wal|shm)$/, "")}-shm`;
 	const found = await findState(memory).catch(ignoring("ENAMETOOLONG"));
-	if (found?.isFile() === true && (await hasWriter(memory)) === true)
+	if (found?.isFile() === true && (await hasWriter(memory)))
 		throw fileError("EBUSY", `${where} belongs to a SQLite database that is open in WAL mode at its source`);
 }
 
@@ -31,7 +53,7 @@ const CLOSE_DELAYS_MS = [10, 100, 1_000];
 
 /**
  * Runs `replace`, and then moves what programs have appended to the old file meanwhile to the new one. That changes its
- * version, so the next edit of the same working copy conflicts.
+ * version, so the next edit of the same working copy conflicts. Warns once for each file whose writers cannot be detected.
  *
  * @param replace must fail if the file has changed before it was called
  * @throws EIO if the old file was changed in another way, or is still open for writing
@@ -41,11 +63,23 @@ export async function keepLateAppends(target: string, where: string, replace: ()
 	if (platform.isWindows) return replace();
 	const flags = constants.O_NOFOLLOW | constants.O_NONBLOCK;
 	await using old = await fs.open(target, flags).catch(ignoring("ENOENT", "EACCES"));
-	if (old === undefined) return await replace();
-	const before = await old.stat();
+	const before = await old?.stat();
 	const stored = await replace();
+	if (old === undefined || before === undefined) {
+		warnOfUnknownWriters(target, where, "it could not be opened for reading");
+		return stored;
+	}
+	const isOpen = async (): Promise<boolean> => {
+		const found = await detectWriter(`/proc/${process.pid}/fd/${old.fd}`);
+		if (typeof found === "string") warnOfUnknownWriters(target, where, found);
+		return found === true;
+	};
 	// On NFS and FUSE, a replaced file may be gone although it is open.
-	if ((await old.stat().catch(ignoring("ESTALE", "ENOENT")))?.nlink !== 0) return stored;
+	if ((await old.stat().catch(ignoring("ESTALE", "ENOENT")))?.nlink !== 0) {
+		// Only for its warning: what is written to a file that still has a name, or is gone, cannot be moved.
+		await isOpen();
+		return stored;
+	}
 	let moved = before.size;
 	const moveRest = async (): Promise<void> => {
 		const rest = await readExactly(old, moved, Math.max(0, (await old.stat()).size - moved));
@@ -54,7 +88,6 @@ export async function keepLateAppends(target: string, where: string, replace: ()
 	};
 	// At once, so that lines rarely change their order.
 	await moveRest();
-	const isOpen = async () => (await hasWriter(`/proc/${process.pid}/fd/${old.fd}`)) === true;
 	const lost = () =>
 		fileError(
 			"EIO",
