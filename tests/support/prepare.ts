@@ -16,6 +16,7 @@ const PROGRAMS = {
 	"/usr/bin/gcc": "gcc",
 	"/usr/bin/prometheus": "prometheus",
 	"/usr/bin/redis-server": "redis-server",
+	"/usr/bin/rsync": "rsync",
 	"/usr/bin/sqlite3": "sqlite3",
 	"/usr/bin/strace": "strace",
 	"/usr/bin/systemd-notify": "systemd",

@@ -115,6 +115,30 @@ describe.each(["node", "store"])("in a mount of a %s", (kind) => {
 	});
 });
 
+describe("in a mount of a node's folder", () => {
+	it("rsync -a copies once", async (context) => {
+		if (!existsSync("/usr/bin/rsync")) context.skip("missing rsync: install it");
+		const tree = `mkdir -p synced/in/empty; cd synced; echo a > in/a; echo b > b; chmod 750 b in; ln -s in/a link
+			touch -h -d @1000000000.123456789 b link in/empty in .`;
+		const list = "find . -printf '%p %y %m %Ts %l\\n' | sort; cat b link";
+		const expected = await shell(`${tree}; ${list}`);
+		expect(await shell(`rsync -a synced node; cd data/synced; ${list}`), logged).toBe(expected);
+		expect(await shell("rsync -ai synced node"), logged).toBe("");
+	});
+
+	it("npm installs a package and its command", { timeout: 600_000 }, async () => {
+		const pack = `mkdir package; echo '{"name":"tool","version":"1.0.0","bin":"cli"}' > package/package.json
+			printf '#!/bin/sh\\necho ran\\n' > package/cli; tar -czf tool.tgz package`;
+		const flags = "--offline --no-audit --no-fund --no-update-notifier --loglevel=warn";
+		const install = `npm install ${flags} --cache '${place}/npm-cache' ../../tool.tgz > /dev/null`;
+		const line = `${pack}; mkdir node/app; cd node/app; echo {} > package.json; ${install}; node_modules/.bin/tool`;
+		expect(
+			await shell(`${line}; cd ../../data/app; node_modules/.bin/tool; LC_ALL=C ls -A . node_modules | xargs`),
+			logged,
+		).toBe("ran\nran\n.: node_modules package-lock.json package.json node_modules: .bin .package-lock.json tool\n");
+	});
+});
+
 describe("a file of a mount", () => {
 	it.each(["sh", "bash"])("is stored whenever %s or its child closes it", async (program) => {
 		const line = "exec 3> node/last; echo one >&3; /bin/echo two >&3; cat data/last node/last; echo three >&3";
@@ -361,9 +385,9 @@ it("a program that gets kill -9 ends although it has a file open in its own moun
 it("a program is refused what would block it on its own mount, with the cause", async () => {
 	const tool = "echo 'echo ran' > own/tool; chmod +x own/tool; ln -s at/tool link";
 	const program = `PATH=$PWD/at:$PATH '${process.execPath}' '${fixture("block-on-mount.mjs")}'`;
-	expect(await shell(`mkdir blocks; cd blocks; mkdir own own/folder at; ${tool}; ${program}; ls at`)).toMatch(
-		/^(?:EACCES\n){4}ran\n\S+ this program serves the mount.*\n$/,
-	);
+	expect(
+		await shell(`mkdir blocks; cd blocks; mkdir own own/folder at; ${tool}; ${program} 2> said; cat said; ls at`),
+	).toMatch(/^(?:EACCES\n){4}ran\n0\n\S+ this program serves the mount.*\n\S+ .* blocked in execSync.*\n$/);
 });
 
 it.each(["closed", "unread"])("a mount whose standard error is %s serves on, and ends at SIGTERM", async (name) => {

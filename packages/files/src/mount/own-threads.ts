@@ -15,24 +15,49 @@ export const currentThread = (): number =>
 
 const PING_INTERVAL_MS = 50;
 const MAX_PINGS = 40;
+/** A synchronous child that ends within this many pings is not reported. */
+const MAX_IDLE_PINGS = 20;
 const MAX_REMEMBERED_THREADS = 256;
 
 /**
- * Returns a test of whether a process is a child that the serving thread is still starting. That thread is blocked on a
- * pipe until the child has changed its directory and loaded its executable.
+ * What keeps the serving thread from a request:
+ *
+ * - `spawn`: the request is from a child that it is still starting. It is blocked on a pipe until the child has changed
+ *   its directory and loaded its executable.
+ * - `spawnSync`: it waits for a child to end. Only other processes' /proc entries would show whether the request is from
+ *   that child or its descendants.
+ */
+export type Blocker = "spawn" | "spawnSync";
+
+/**
+ * Returns a function that finds the blocker of a thread's first request, if there is one.
  *
  * @param ping returns whether the serving thread responds within that many milliseconds
  */
-export function createSpawnTest(server: number, ping: (timeout: number) => boolean): (thread: number) => boolean {
+export function createBlockerTest(
+	server: number,
+	ping: (timeout: number) => boolean,
+): (thread: number) => Blocker | undefined {
 	const running = new Set<number>();
+	const findBlocker = (thread: number): Blocker | undefined => {
+		const children = (): string => readTaskFile(server, "children");
+		let [busy, idle] = [0, 0];
+		while (busy < MAX_PINGS && children() !== "" && !ping(PING_INTERVAL_MS)) {
+			const waitsIn = readTaskFile(server, "wchan");
+			if (/pipe_(?:read|wait)/.test(waitsIn)) return ` ${children()}`.endsWith(` ${thread} `) ? "spawn" : undefined;
+			// A ping wakes the thread's event loop. So this is the separate loop of `spawnSync`.
+			if (/ep_poll|epoll_wait/.test(waitsIn)) idle += 1;
+			else busy += 1;
+			if (idle === MAX_IDLE_PINGS) return "spawnSync";
+		}
+		return undefined;
+	};
 	return (thread) => {
-		if (running.has(thread)) return false;
-		const isNewestChild = (): boolean => ` ${readTaskFile(server, "children")}`.endsWith(` ${thread} `);
-		for (let pings = 0; pings < MAX_PINGS && isNewestChild() && !ping(PING_INTERVAL_MS); pings += 1)
-			if (/pipe_(?:read|wait)/.test(readTaskFile(server, "wchan")) && isNewestChild()) return true;
+		if (running.has(thread)) return undefined;
+		const blocker = isOwnThread(thread) ? undefined : findBlocker(thread);
 		if (running.size >= MAX_REMEMBERED_THREADS) running.clear();
-		running.add(thread);
-		return false;
+		if (blocker !== "spawn") running.add(thread);
+		return blocker;
 	};
 }
 

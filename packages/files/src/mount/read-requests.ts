@@ -6,7 +6,7 @@ import { readSync, writeSync, writevSync } from "node:fs";
 import { constants } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import { initReply, MAX_WRITE_BYTES, numberAt, Op, Reader, readRequest, replyHeader } from "./fuse-protocol.js";
-import { createSpawnTest, isOwnThread } from "./own-threads.js";
+import { createBlockerTest, isOwnThread } from "./own-threads.js";
 
 /** The kernel rejects a read into a buffer that is too small for the largest possible request. */
 const BUFFER_BYTES = MAX_WRITE_BYTES + 8 * 1024;
@@ -18,6 +18,10 @@ const REFUSED =
 	"this program serves the mount, so its blocking calls there fail with EACCES, and it cannot start a child whose " +
 	"executable or directory is there, also through PATH; use asynchronous calls, `sh -c`, or `skein mount`";
 
+const STALLED =
+	"a process waits for this mount, but the program that serves it is blocked in execSync, execFileSync or spawnSync. " +
+	"If that child uses the mount, both wait forever; start it asynchronously, or use `skein mount`";
+
 const { folder, device, state, pong, server } = workerData as {
 	readonly folder: string;
 	readonly device: number;
@@ -27,12 +31,12 @@ const { folder, device, state, pong, server } = workerData as {
 	/** The thread that serves the mount. */
 	readonly server: number;
 };
-const isBeingSpawned = createSpawnTest(server, (timeout) => {
+const findBlocker = createBlockerTest(server, (timeout) => {
 	Atomics.store(pong, 0, 0);
 	parentPort?.postMessage("ping");
 	return Atomics.wait(pong, 0, 0, timeout) !== "timed-out" || Atomics.load(state, 0) !== Reader.serving;
 });
-let hasExplained = false;
+const explained = new Set<string>();
 const buffer = new Uint8Array(BUFFER_BYTES);
 try {
 	for (let length = readNext(); length > 0 && handle(buffer.slice(0, length)); ) length = readNext();
@@ -57,26 +61,29 @@ function handle(request: Uint8Array<ArrayBuffer>): boolean {
 	// So the main thread cannot reply then. The handles of this process have odd numbers.
 	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwnThread(thread)) reply(id, 0);
 	else if (wouldDeadlock(op, thread)) {
-		explainRefusal();
+		explainOnce(REFUSED);
 		// After EACCES, a search of PATH continues with the next directory.
 		reply(id, constants.errno.EACCES);
 	} else parentPort?.postMessage(request, [request.buffer]);
 	return true;
 }
 
-/** Whether the serving thread is blocked until this request has its reply. */
+/** Whether the serving thread is blocked until this request has its reply. Prints the cause if it only may be. */
 function wouldDeadlock(op: number, thread: number): boolean {
 	if (BACKGROUND_OPS.includes(op)) return false;
-	return thread === server || (op !== Op.read && op !== Op.write && isBeingSpawned(thread));
+	if (thread === server) return true;
+	const blocker = findBlocker(thread);
+	if (blocker === "spawnSync") explainOnce(STALLED);
+	return blocker === "spawn" && op !== Op.read && op !== Op.write;
 }
 
-/** Writes directly, because the error may end the program before its thread handles another message. */
-function explainRefusal(): void {
+/** Writes directly, because the program's main thread may never handle another message. */
+function explainOnce(cause: string): void {
 	try {
-		if (!hasExplained) writeSync(2, `${folder}: ${REFUSED}\n`);
-		hasExplained = true;
+		if (!explained.has(cause)) writeSync(2, `${folder}: ${cause}\n`);
+		explained.add(cause);
 	} catch {
-		// Standard error is full or closed. The call still gets its error.
+		// Standard error is full or closed. The request is handled all the same.
 	}
 }
 
