@@ -21,6 +21,7 @@ import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "s
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
 import {
 	blocking,
+	countedByReusedAsyncKey,
 	countedByReusedKey,
 	failingAt,
 	indexedFrom,
@@ -210,6 +211,16 @@ describe("shuffles", () => {
 	it("keep keys apart if the function reuses one array and date", async () => {
 		const groups = await countedByReusedKey(fromItems([1, 2, 3], { partitionSize: "1Ki" }), [new Date(0)]).toArray();
 		expect(groups).toEqual([1, 2, 3].map((time) => ({ key: [new Date(time)], value: 1 })));
+	});
+
+	it.each(["array", "date"] as const)("keep keys apart if an async function reuses one %s", async (reused) => {
+		const times = [...Array(40).keys()];
+		const groups = await countedByReusedAsyncKey(
+			fromItems(times, { partitionSize: "1Ki" }),
+			[new Date(0)],
+			reused,
+		).toArray();
+		expect(groups).toEqual(times.map((time) => ({ key: [new Date(time)], value: 1 })));
 	});
 });
 

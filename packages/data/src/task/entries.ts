@@ -5,7 +5,7 @@
 import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
 import { BATCH_VALUES, copierOf } from "./blocks.js";
-import { copyKey, identityOf, orderOf } from "./keys.js";
+import { copyKey, identityOf, mutablePartsOf, orderOf } from "./keys.js";
 import { bind } from "./load-functions.js";
 import { checkpointAt, mapRemaining, throwIfAborted } from "./steps.js";
 import type { Batches, Shuffle } from "./task.js";
@@ -55,8 +55,36 @@ function keysOf(rows: readonly unknown[], keyOf: AnyFunction): unknown[] | Promi
 	for (const row of rows) {
 		const key = keyOf(row);
 		keys.push(typeof key === "object" ? copyKey(key) : key);
-		if (isThenable(key)) return mapRemaining(rows, (next: unknown) => copyKey(keyOf(next)), keys);
+		if (isThenable(key)) return awaitKeys(rows, keyOf, keys);
 		checkpointAt(keys.length);
+	}
+	return keys;
+}
+
+/**
+ * Continues after the first promise, which is the last of `keys`. If two concurrent calls return the same date or array,
+ * one may have overwritten the other's key. So both are repeated, and the rest of the batch is done one row at a time.
+ */
+async function awaitKeys(rows: readonly unknown[], keyOf: AnyFunction, keys: unknown[]): Promise<unknown[]> {
+	const owners = new Map<object, number>();
+	const serial = new Set<number>();
+	const accept = (key: unknown, at: number): unknown => {
+		if (typeof key !== "object") return key;
+		for (const part of mutablePartsOf(key)) {
+			const owner = owners.get(part) ?? at;
+			if (owner === at) owners.set(part, at);
+			else serial.add(owner).add(at);
+		}
+		return copyKey(key);
+	};
+	const settle = (result: unknown, at: number) => Promise.resolve(result).then((key) => accept(key, at));
+	const first = keys.length - 1;
+	keys[first] = settle(keys[first], first);
+	const start = (at: number): unknown => (serial.size > 0 ? serial.add(at) : settle(keyOf(rows[at]), at));
+	await mapRemaining([...rows.keys()], start, keys);
+	for (const at of [...serial].sort((a, b) => a - b)) {
+		keys[at] = copyKey(await keyOf(rows[at]));
+		throwIfAborted();
 	}
 	return keys;
 }

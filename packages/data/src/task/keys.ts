@@ -52,6 +52,13 @@ export function copyKey(key: unknown): unknown {
 	return key instanceof Date ? new Date(key.getTime()) : key;
 }
 
+/** The dates and arrays of a key that its function could change later. */
+export function mutablePartsOf(key: unknown, parts: object[] = []): object[] {
+	if (key instanceof Date || (Array.isArray(key) && !Object.isFrozen(key))) parts.push(key);
+	if (Array.isArray(key)) for (const item of key) mutablePartsOf(item, parts);
+	return parts;
+}
+
 function textOf(key: unknown): string {
 	const rank = rankOf(key);
 	if (rank === RANK.array) return `[${Array.from(key as unknown[], textOf).join()}]`;
