@@ -88,14 +88,21 @@ export class OutputDirectory {
 		if (names.length > 0 && !(await this.isClaimed())) await this.#failIncomplete();
 	}
 
-	/** Fails if an earlier job has removed one of the parts. */
+	/** Fails if an earlier job has removed one of the parts. Removes those that its copies have added meanwhile. */
 	async markComplete(parts: readonly string[]): Promise<void> {
 		await this.remove([INCOMPLETE_MARKER]);
 		if (!this.hadWriter) return;
 		const found = await this.list();
-		if (parts.every((name) => found.has(name))) return;
-		await this.requireClaim();
-		await this.#failIncomplete();
+		if (!parts.every((name) => found.delete(name))) {
+			await this.requireClaim();
+			await this.#failIncomplete();
+		}
+		const added = [...found].filter((name) => PART.test(name));
+		if (added.length === 0) return;
+		await this.removeParts(added).catch(async (error: unknown) => {
+			if (await this.isClaimed()) await this.write(INCOMPLETE_MARKER);
+			throw error;
+		});
 	}
 
 	/** Removes what a killed job was writing: the drafts that nobody has changed since this job began. */
@@ -153,6 +160,11 @@ export class OutputDirectory {
 			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
 			throw error;
 		}
+		const part = moves.findLast(([, to]) => PART.test(to))?.[1];
+		if (part === undefined || (await this.isClaimed())) return;
+		throw this.#conflict(
+			`. This job was renaming parts up to ${part} meanwhile; in a bucket, run the other job again if it finished before this error and did not resume this one`,
+		);
 	}
 
 	/** A node on another machine writes a path to its own disk, where the user would not look for it. */
@@ -167,8 +179,8 @@ export class OutputDirectory {
 		);
 	}
 
-	#conflict(): SkeinError {
-		const problem = `another job has begun to write to ${this.address}, or the directory was removed`;
+	#conflict(detail = ""): SkeinError {
+		const problem = `another job has begun to write to ${this.address}, or the directory was removed${detail}`;
 		return new SkeinError("SKEIN_FILES_CONFLICT", `EBUSY: ${problem}`, { details: { errno: "EBUSY" } });
 	}
 

@@ -9,6 +9,8 @@
  * W5  a job takes over from earlier ones as late as it can: with all its parts, or with `resume` with the first.
  * W6  a job can stall between the check of its claim and the removal of parts. So it checks again afterwards, and the
  *     later job checks its parts after it has removed the marker. One of them then restores the marker.
+ * W7  in a bucket, a rename is a copy that can end after a takeover. The later job removes such parts in its last listing.
+ *     The earlier job only reports them: it cannot tell whether they came in time, or are those of a job that resumed it.
  */
 import { Readable } from "node:stream";
 import { forEachConcurrently } from "@skein/files";
