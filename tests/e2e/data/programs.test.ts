@@ -99,10 +99,11 @@ it("runs in threads that are replaced after each task, but not once the code was
 	expect(run).toMatchObject({ stdout: "[ 2 ]\n", stderr: expect.stringContaining("was edited, so it could mix") });
 });
 
-it("resumes a killed job after a new comment, but not after a change in a module that it uses", async () => {
+it("resumes a killed job after a new comment, but not after a change in a module that it uses, or in the lock file", async () => {
 	const double = "export const double = (n: number) => n * 2;";
 	using project = userProject({
 		"double.ts": double,
+		"package-lock.json": "{}",
 		"app.ts": `
 			import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 			import { fromItems, readLines } from "skein/data";
@@ -123,6 +124,9 @@ it("resumes a killed job after a new comment, but not after a change in a module
 	writeFileSync(join(project.folder, "double.ts"), `// Twice.\n${double}`);
 	expect(await run()).toMatchObject({ code: 0, stdout: "2,4,6,8,10,12\n" });
 	expect(project.lines("again")).not.toContain("1");
+	writeFileSync(join(project.folder, "package-lock.json"), '{ "packages": {} }');
+	expect((await run()).stderr).toContain("or the lock file");
+	writeFileSync(join(project.folder, "package-lock.json"), "{}");
 	writeFileSync(join(project.folder, "double.ts"), double.replace("2", "3"));
 	expect((await run()).stderr).toContain("the code, its captured variables or the options have changed");
 });

@@ -1,5 +1,9 @@
 /** The stored record that says which job has written the files of a directory. docs/COMPATIBILITY.md lists its format. */
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { classTable, hasReference, objectsIn } from "@skein/codec";
 import { openFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
@@ -14,9 +18,19 @@ import { functionsOfShuffle } from "../task/load-functions.js";
 export const RECORD_NAME = ".skein-dataset.json";
 export const RECORD_VERSION = 1;
 
+const LOCK_FILES = [
+	"package-lock.json",
+	"npm-shrinkwrap.json",
+	"pnpm-lock.yaml",
+	"yarn.lock",
+	"bun.lock",
+	"bun.lockb",
+	"deno.lock",
+];
+
 export interface ResumeRecord {
 	readonly version: number;
-	/** A hash of the steps, their functions and captured values, and the options of the reader and the writer. */
+	/** A hash of the steps, their functions, captured values and lock files, and the options of the reader and the writer. */
 	readonly code: string;
 	/** A hash of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
 	readonly inputs: string;
@@ -47,14 +61,31 @@ async function describePlan({ origin, steps, partitionBytes }: Plan): Promise<un
 	return parts;
 }
 
-async function describeFunction({ entry: { id, fullId = id, fn }, captured }: UserFunction): Promise<unknown[]> {
+async function describeFunction({
+	entry: { id, fullId = id, fn, module },
+	captured,
+}: UserFunction): Promise<unknown[]> {
 	const values = await Promise.all(captured.map((value) => (value instanceof SharedValue ? value.value() : value)));
 	if (hasReference(values))
 		throw invalid(
 			"resume",
 			`${id} captures a reference, such as an actor, a channel or a Blob, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
-	return [fullId, values, classesIn(values), Object.values(await hashUsedCode(fullId))[0] ?? String(fn)];
+	const code = Object.values(await hashUsedCode(fullId))[0] ?? String(fn);
+	return [fullId, values, classesIn(values), code, await hashLockFiles(module)];
+}
+
+/** The nearest lock files stand for the installed packages. Those that a package has published do not count. */
+async function hashLockFiles(module: string | undefined): Promise<string> {
+	if (!module?.startsWith("file:")) return "";
+	const start = fileURLToPath(module.replace(/\/node_modules\/.*/, "/node_modules"));
+	for (let directory = dirname(start); ; directory = dirname(directory)) {
+		const paths = LOCK_FILES.map((name) => join(directory, name)).filter((path) => existsSync(path));
+		if (paths.length === 0 && directory !== dirname(directory)) continue;
+		const hash = createHash("sha256");
+		for (const path of paths) hash.update(await readFile(path));
+		return hash.digest("hex");
+	}
 }
 
 /** A function can call the methods of sendable instances without naming their classes or base classes. */
@@ -86,6 +117,9 @@ export async function readRecord(directory: string, code: string): Promise<Resum
 	if (stored.version !== RECORD_VERSION)
 		throw cannotResume(directory, `${RECORD_NAME} has format ${stored.version}, but Skein reads ${RECORD_VERSION}`);
 	if (stored.code !== code)
-		throw cannotResume(directory, "the code, its captured variables or the options have changed");
+		throw cannotResume(
+			directory,
+			"the code, its captured variables or the options have changed, or the lock file of the installed packages has",
+		);
 	return stored;
 }
