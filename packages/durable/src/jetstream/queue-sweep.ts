@@ -18,6 +18,8 @@ import type { UseQueue } from "./taken-run.js";
 
 /** In milliseconds: how often missed wakes are repaired, and how often remains are removed. */
 const PERIODS = { wakes: 60_000, remains: 24 * 3_600_000 } as const;
+/** For this many milliseconds after a signal was taken, a repeated request is still recognised. */
+const REPEATS = 3_600_000;
 /** In nanoseconds. Releases before 0.4.0 let journals, signals and large arguments expire after this time. */
 const OLD_MAX_AGE = 400 * 24 * 3_600_000 * 1e6;
 const STREAM_NOT_FOUND = 10_059;
@@ -111,9 +113,12 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 		const stored = await queue.find("notes", id);
 		if (stored === undefined) continue;
 		const owner = readRecord<Partial<Notes["large"]>>(stored.bytes).head.run;
-		if (owner === undefined || (await canGoOn(queue, owner))) continue;
+		const age = realDate() - Date.parse(stored.since);
+		// These would pile up in a run that never ends.
+		const isNeeded = id.startsWith("taken-") ? age < REPEATS : owner === undefined || (await canGoOn(queue, owner));
+		if (owner === undefined || isNeeded) continue;
 		// A key names its run before that is stored, and after it has ended.
-		const isNew = realDate() - Date.parse(stored.since) < PERIODS.wakes;
+		const isNew = age < PERIODS.wakes;
 		if (id.startsWith("latest-") && (isNew || (await locateRun(queue, owner)) !== undefined)) continue;
 		await queue.remove("notes", stored);
 	}

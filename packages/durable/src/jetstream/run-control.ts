@@ -8,7 +8,7 @@ import { type BegunHead, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { withRequestId } from "./request-ids.js";
-import { runEnds } from "./run-ends.js";
+import { runEnds, wakeRun } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
 import type { RunQueue } from "./run-queue.js";
@@ -44,6 +44,10 @@ export const runControl = {
 		withRequestId(signal, async (request) => {
 			const run = await requireRun(queue, id);
 			if (run.head.cron !== undefined) return false;
+			if (request.isRepeated && signal.key === undefined && (await runSignals.hasRequest(queue, id, request.id))) {
+				await wakeRun(queue, id, ({ awaits }) => awaits !== "others");
+				return true;
+			}
 			// The signal itself may have let the run end.
 			if (!isOpen(run)) return request.isRepeated && runSignals.wasAdded(queue, id, request.id);
 			await runSignals.add(queue, run, signal, request.id);

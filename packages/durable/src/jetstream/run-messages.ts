@@ -15,13 +15,16 @@ interface SignalHead {
 	readonly name?: string;
 	/** The id of the note of its key. */
 	readonly keyNote?: string;
+	/** The id of the request that has stored a signal without a key. */
+	readonly request?: string;
 	readonly taken?: number;
 }
 
 export const runSignals = {
 	async add(queue: RunQueue, run: Located, { name, bytes, key }: NewSignal, messageId: string): Promise<void> {
 		const { id } = run;
-		if (key === undefined) await queue.put("signals", id, writeRecord({ name }, bytes), { messageId });
+		if (key === undefined)
+			await queue.put("signals", id, writeRecord({ name, request: messageId }, bytes), { messageId });
 		else if ((await runNotes.find(queue, "key", keyNoteOf(run, name, key))) === undefined) {
 			const keyNote = keyNoteOf(run, name, key);
 			await runLinks.add(queue, id, { signal: [name, key] });
@@ -37,14 +40,27 @@ export const runSignals = {
 	},
 
 	/**
+	 * Whether `add` has stored a signal without a key for this request. The server forgets the id of a message after two minutes, and that
+	 * of a deleted one at a restart. `take` writes the note before it deletes, so the note must be read last.
+	 */
+	async hasRequest(queue: RunQueue, run: string, request: string): Promise<boolean> {
+		const records = await queue.list("signals", Number.POSITIVE_INFINITY, { id: run });
+		if (records.some(({ bytes }) => readRecord<SignalHead>(bytes).head.request === request)) return true;
+		return (await runNotes.find(queue, "taken", request)) !== undefined;
+	},
+
+	/**
 	 * Called when the journal has the signal. Only the oldest record of a run is ever deleted, because NATS 2.9 can lose sight of the
 	 * others if they are deleted in another order.
 	 */
 	async take(queue: RunQueue, run: string, number: number): Promise<void> {
 		const [oldest] = await queue.list("signals", 1, { id: run });
 		if (oldest === undefined || oldest.sequence > number) return;
-		if (oldest.sequence === number) await queue.remove("signals", oldest);
-		else await queue.put("signals", run, writeRecord({ taken: number }, NOTHING));
+		if (oldest.sequence < number)
+			return void (await queue.put("signals", run, writeRecord({ taken: number }, NOTHING)));
+		const { request } = readRecord<SignalHead>(oldest.bytes).head;
+		if (request !== undefined) await runNotes.put(queue, "taken", request, { run });
+		await queue.remove("signals", oldest);
 	},
 
 	/** The signals that are later than `after`. Empty if there are none for a while. */

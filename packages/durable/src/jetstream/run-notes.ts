@@ -10,6 +10,8 @@ export interface Notes {
 	readonly end: StreamEnd;
 	/** By the hash of a signal's key: the number of the signal that counts. */
 	readonly key: { readonly run: string; readonly signal: number };
+	/** By the id of a request: the signal without a key that it has stored was taken and deleted. */
+	readonly taken: { readonly run: string };
 	/** By the id of a run: its journal has an entry in the object store. */
 	readonly large: { readonly run: string };
 	/** By the id of the first run of a key with `reuse` or `debounce`: its latest run. */

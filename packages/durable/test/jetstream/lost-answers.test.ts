@@ -1,5 +1,8 @@
 // Tests requests that are repeated because the server's acknowledgement was lost (rule S4).
+import { startNatsServer } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
+import { removeRemains } from "../../src/jetstream/queue-sweep.js";
+import { runSignals } from "../../src/jetstream/run-messages.js";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
 import type { StreamName } from "../../src/jetstream/streams.js";
 import { runId } from "../../src/run-records.js";
@@ -30,6 +33,23 @@ it("a signal without a key is stored once, and the next equal one is stored too"
 	expect(await store.signals(id, 0, NEVER)).toHaveLength(1);
 	await next.store.signal(id, signal);
 	expect(await store.signals(id, 0, NEVER)).toHaveLength(2);
+});
+
+it("a signal that the run has taken is not stored again after a restart of the server", async (context) => {
+	const nats = await startNatsServer();
+	if (nats.missing !== undefined) context.skip(nats.missing);
+	context.onTestFinished(() => nats.stop());
+	const { queue, store, add } = await openNats(context, { server: nats.uri });
+	const id = await add("order");
+	const signal = { name: "paid", bytes: NOTHING };
+	await loseAnswer(queue, "signals", () => store.signal(id, signal));
+	const [taken] = await runSignals.list(queue, id, 0);
+	await runSignals.take(queue, id, taken!.number);
+	await nats.kill().then(() => nats.restart());
+	const next = await openNats(context, { server: nats.uri });
+	await removeRemains(next.queue, NEVER);
+	expect(await next.store.signal(id, signal)).toBe(true);
+	expect(await runSignals.list(next.queue, id, 0)).toEqual([]);
 });
 
 it("a repeated signal to a run that has ended meanwhile says whether the run has got it", async (context) => {
