@@ -27,8 +27,10 @@ export function boundToRun(): Bind {
 /** The macro passes each callback through this that may be the job of a limiter. */
 function bindJob(job: () => unknown): () => unknown {
 	const bound = boundToRun()(job);
-	// Some libraries send the source text of a callback elsewhere.
-	return bound === job ? job : Object.assign(bound, { toString: () => String(job) });
+	if (bound === job) return job;
+	// Some libraries count the parameters of a callback, or send its source text elsewhere.
+	if (job.length > 0) Object.defineProperty(bound, "length", { value: job.length });
+	return Object.assign(bound, { toString: () => String(job) });
 }
 
 Object.defineProperty(globalThis, "__skein_job", { value: bindJob, configurable: true });

@@ -76,6 +76,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			for (const [index, run] of runs.entries())
 				expect((await run.journal()).map(({ name }) => name)).toEqual([
 					`charge ${names[index]}`,
+					`charge ${names[index]} again`,
 					"0",
 					`mail ${names[index]}`,
 				]);

@@ -3,7 +3,7 @@
  * in the async context of another run. Callbacks that look like such jobs are bound as a whole, because they may call helpers.
  */
 import type MagicString from "magic-string";
-import type { CallExpression, Expression } from "oxc-parser";
+import type { ArrowFunctionExpression, CallExpression, Expression } from "oxc-parser";
 import type { FoundFunction } from "../find/found-function.js";
 import { DURABLE, type ImportedNames, importedNames } from "../find/imported-names.js";
 import { findBinding } from "../scope/find-binding.js";
@@ -15,6 +15,8 @@ const BOUND: ReadonlySet<string> = new Set([
 	...["step", "sleep", "sleepUntil", "waitFor", "signalLink"],
 	...["currentRun", "patched", "continueAsNew", "durable", "durableRun"],
 ]);
+/** The methods with which p-queue, bottleneck and async-mutex take a job. */
+const QUEUEING: ReadonlySet<unknown> = new Set(["add", "schedule", "runExclusive"]);
 const FUNCTION = /Function(?:Expression|Declaration)$/;
 
 interface Uses {
@@ -49,7 +51,7 @@ export function findRunUses(
 		if (node.type === "CallExpression" && depth > 0 && node.start >= body!.start) {
 			const { callee, arguments: given } = node as CallExpression;
 			const name = nameOf(callee, imported, path);
-			if (name === undefined) jobs.push(...given.filter((one) => !lifted.has(one) && isJob(one)));
+			if (name === undefined) jobs.push(...given.filter((one) => !lifted.has(one) && isJob(one, callee)));
 			else if (depth > 1 && BOUND.has(name)) callees.push({ node: callee, name });
 		}
 		path.push(node);
@@ -60,8 +62,19 @@ export function findRunUses(
 	return body === undefined || callees.length + jobs.length === 0 ? undefined : { body, callees, jobs };
 }
 
-const isJob = (node: SyntaxNode): boolean =>
-	node.type === "ArrowFunctionExpression" && (field(node, "params") as unknown[]).length === 0 && hasCall(node);
+/** Most callbacks with parameters, such as those of `map`, are not jobs, and binding them would only cost time. */
+function isJob(node: SyntaxNode, called: Expression): boolean {
+	if (node.type !== "ArrowFunctionExpression" || !hasCall(node)) return false;
+	const [first] = (node as ArrowFunctionExpression).params;
+	if (first === undefined) return true;
+	const callee = unwrapExpression(called);
+	if (callee.type === "MemberExpression" && QUEUEING.has(field(callee.property, "name"))) return true;
+	// p-queue gives each job its options.
+	return (
+		first.type === "ObjectPattern" &&
+		first.properties.some((one) => one.type === "Property" && field(one.key, "name") === "signal")
+	);
+}
 
 function hasCall(node: SyntaxNode): boolean {
 	let found = node.type === "CallExpression";
