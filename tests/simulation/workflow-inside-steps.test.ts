@@ -1,6 +1,6 @@
 // Tests partial results, the streams of inner steps, races inside steps, and waits inside locks. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
-import { currentTask, distributed, place, spawnFn, spawnStream } from "skein";
+import { actor, actorOf, currentTask, distributed, place, spawnFn } from "skein";
 import {
 	currentRun,
 	currentStep,
@@ -19,6 +19,8 @@ let log: unknown[] = [];
 let warnings = "";
 let body: () => unknown;
 const workflow = distributed({ idempotent: true }, async () => body());
+/** A warning comes only once for each function. */
+const otherWorkflow = distributed({ idempotent: true }, async () => body());
 
 function check(
 	code: () => unknown,
@@ -26,8 +28,9 @@ function check(
 	{
 		cache = "warm",
 		nodes = 1,
+		fn = workflow,
 		...options
-	}: DurableOptions & { readonly cache?: "warm" | "cold"; readonly nodes?: number } = {},
+	}: DurableOptions & { readonly cache?: "warm" | "cold"; readonly nodes?: number; readonly fn?: typeof workflow } = {},
 ): Promise<void> {
 	return explore(
 		async ({ cluster }) => {
@@ -36,7 +39,7 @@ function check(
 			process.emitWarning = (message): void => {
 				warnings += message;
 			};
-			await test(await durable({ retries: 0, ...options }).spawnFn(workflow), cluster);
+			await test(await durable({ retries: 0, ...options }).spawnFn(fn), cluster);
 		},
 		{ faults: false, runs: 1, nodes, workflows: { cache } },
 	);
@@ -145,21 +148,79 @@ it.each([
 	),
 );
 
-const streams = distributed(async function* () {
+const streamsThere = distributed(async function* () {
+	callee = currentTask().node;
 	yield await copy(currentTask().signal);
 });
 
-it("a stream that ends after the signal of a shutdown causes a warning", () =>
+@actor()
+class Copier {
+	where(): string {
+		return currentTask().node;
+	}
+
+	copy(watches: boolean): Promise<string> {
+		callee = currentTask().node;
+		return watches ? copy(currentTask().signal) : pause(log.push("copy") && 3_000, "all");
+	}
+}
+
+type Place = ReturnType<typeof place>;
+
+async function readLast(from: Place): Promise<unknown> {
+	let last: unknown;
+	for await (last of from.spawnStream(streamsThere));
+	return last;
+}
+
+const asksActor = distributed(() => actorOf(Copier, "one").copy(true));
+
+const KINDS: [string, (at: Place) => unknown][] = [
+	["a stream", readLast],
+	["an item of a map", async (at) => (await at.spawnMap(copiesThere, [true]))[0]],
+	["a member of a gang", (at) => at.spawnGroup([[copiesThere, true]], "PACK")[0]],
+	["a method of an actor", () => actorOf(Copier, "one").copy(true)],
+	["a method that another function has called", () => spawnFn(asksActor)],
+];
+
+it.each(KINDS)("K3 a step runs again if %s returns early in a deploy", (_, call) =>
 	check(
-		() =>
-			step("copy", async () => {
-				for await (const part of spawnStream(streams)) log.push(part);
-			}),
-		async (_, cluster) => {
+		() => step("copy", () => call(place())),
+		async (run, cluster) => {
 			await logged("copy").then(() => cluster.deploy());
-			expect(warnings).toContain("throwIfAborted");
+			expect([await endOf(run), log, warnings]).toEqual(["all", ["copy", "copy"], ""]);
 		},
-	));
+	),
+);
+
+/** Calls a keyed actor that is not on the node of the caller. */
+async function askFarActor(watches: boolean): Promise<string> {
+	for (let key = 0; ; key += 1) {
+		const copier = actorOf(Copier, `${key}`);
+		if ((await copier.where()) !== currentTask().node) return copier.copy(watches);
+	}
+}
+
+it.each<[string, () => unknown, number, string]>([
+	...KINDS.slice(0, 3).map(([kind, call]): [string, () => unknown, number, string] => [
+		`runs again if ${kind} returns early`,
+		() => call(elsewhere()),
+		100,
+		"all, repeated",
+	]),
+	["runs again if a method returns early", () => askFarActor(true), 100, "all, repeated"],
+	["is not repeated if a method ignores its signal and finishes", () => askFarActor(false), 3_300, "all, once"],
+	["that has waited gets the error", () => sleep(1).then(() => readLast(elsewhere())), 100, "SKEIN_TASK_LOST, once"],
+])("R5 when only the node of its call stops, a step %s", (_, work, grace, end) =>
+	check(
+		() => step("copy", work),
+		async (run, cluster) => {
+			await logged("copy").then(() => cluster.runtimeOf(callee)!.shutdown({ grace }));
+			expect(`${await endOf(run)}, ${log.length === 1 ? "once" : "repeated"}`).toBe(end);
+		},
+		{ nodes: 3 },
+	),
+);
 
 /** What a reader has who follows the marks. */
 async function textOf(run: DurableRun): Promise<string> {
@@ -258,6 +319,34 @@ it.each([
 			expect([await endOf(run), log.filter(Array.isArray), warnings]).toEqual([2, [polls, polls], ""]);
 		},
 		{ cache: "cold" },
+	);
+});
+
+it.each<[string, boolean, boolean]>([
+	["a step that awaits the same promise gets it without a warning", true, true],
+	["a function that awaits the same promise gets it without a warning", false, true],
+	["a new waitFor in a step causes a warning", true, false],
+	["a new waitFor causes a warning", false, false],
+])("U4 if the last poll takes a signal without showing it, %s", (_, isInStep, keeps) => {
+	const poll = async (): Promise<unknown> => {
+		// A step that polls the wait itself gets the signal at once.
+		const wait = isInStep ? waitFor("go").then((value) => value) : waitFor("go");
+		for (const round of [0, 1]) {
+			await Promise.race([wait, false]);
+			await step(`work ${round}`, () => pause(500, log.push(round)));
+		}
+		return [keeps && (await wait), await waitFor("go", { timeout: "1s" }).catch(() => "none")];
+	};
+	return check(
+		() => (isInStep ? step("poll", poll) : poll()),
+		async (run) => {
+			await logged(0).then(() => run.signal("go", 7));
+			expect([await endOf(run), warnings]).toEqual([
+				[keeps && 7, "none"],
+				expect.stringMatching(keeps ? /^$/ : /last poll/),
+			]);
+		},
+		{ fn: isInStep ? workflow : otherWorkflow },
 	);
 });
 

@@ -43,6 +43,8 @@ export class StepAttempt implements CurrentStep {
 	abortedFor: SkeinError | undefined;
 	/** Set if a call of its body was in flight when it was aborted. */
 	declare hasAbortedCall: true | undefined;
+	/** Set if its body has asked for a step, a wait, a child or a send. */
+	declare usesJournal: true | undefined;
 	/** Called when it has ended, or its task was aborted. Then it may never end. */
 	declare onEnd: (() => void) | undefined;
 	readonly #options: AttemptOptions;
@@ -76,6 +78,10 @@ export class StepAttempt implements CurrentStep {
 	/** Whether its body, or that of a step around it, has read its signal. */
 	get hasTakenSignal(): boolean {
 		return this.#hasTakenSignal || this.#options.outer?.hasTakenSignal === true;
+	}
+
+	get hasMadeCall(): boolean {
+		return this.#calls !== undefined;
 	}
 
 	/** The names of the steps around it, the outermost first. */

@@ -17,8 +17,12 @@ export class FollowedPromise<Owner = unknown> {
 	isUsedInStep = false;
 	/** Whether its outcome is needed, whatever becomes of `users`. */
 	isNeeded = false;
-	/** Called when it is used. */
+	/** Whether it is needed because a race that was decided at once has asked for it. */
+	isPolled = false;
+	/** Called when it is used before it is settled. */
 	onUse: (() => void) | undefined;
+	/** Set while it has a signal that the code has not seen. Called when it is used. */
+	onSeen: (() => void) | undefined;
 	/** The next three serve `findTarget`. */
 	parent: FollowedPromise | undefined;
 	/** The one that was made before it in the same callback. */
@@ -46,6 +50,7 @@ export class FollowedPromise<Owner = unknown> {
 	/** @param user undefined if code that is not followed uses it */
 	use(user: FollowedPromise | undefined): void {
 		this.isUsed = true;
+		this.onSeen?.();
 		if (!this.isOpen) return;
 		if (user === undefined) this.isNeeded = true;
 		else if (this.users === undefined) this.users = [user];
@@ -71,11 +76,11 @@ export class FollowedPromise<Owner = unknown> {
 	}
 
 	/** The promises that its outcome would reach, if all ways end in decided races. Otherwise undefined. */
-	findLostBranch(): ReadonlySet<FollowedPromise> | undefined {
+	findLostBranch({ allowsPolls = false } = {}): ReadonlySet<FollowedPromise> | undefined {
 		const reached = new Set<FollowedPromise>([this]);
 		for (const promise of reached) {
 			const users = promise.users?.filter(({ isOpen }) => isOpen) ?? [];
-			if (promise.isNeeded || users.length === 0) return undefined;
+			if (promise.isNeeded || (promise.isPolled && !allowsPolls) || users.length === 0) return undefined;
 			for (const user of users) if (!user.isInDecidedRace) reached.add(user.findTarget());
 		}
 		return reached;

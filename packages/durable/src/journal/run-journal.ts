@@ -46,7 +46,7 @@ export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> 
 }
 
 type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & {
-	readonly step: { abandon(): void } | undefined;
+	readonly step: { usesJournal: true | undefined; abandon(): void } | undefined;
 };
 
 const WAITS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["sleep", "signal", "run"]);
@@ -156,8 +156,10 @@ export class RunJournal {
 		const begin = replay === undefined ? start : () => replay.asks(id);
 		const step = this.#options.findStep?.();
 		this.errors.asks(id, group !== "send" && !this.isOver);
-		if (step !== undefined) this.#inner.add(id);
-		else if (WAITS.has(group)) this.#asksToWait = true;
+		if (step !== undefined) {
+			this.#inner.add(id);
+			step.usesJournal = true;
+		} else if (WAITS.has(group)) this.#asksToWait = true;
 		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject, step }));
 		if (!this.replayer.serves(id, scope)) this.#begin(id, begin);
 		if (this.#phase === "suspended") this.#options.wake?.();

@@ -5,6 +5,8 @@
  * R2  a retry begins only after the store has accepted a write, so none begins after a cancel.
  * R3  a step inside a retried step runs again only if it has failed. It is not retried once the step around it has failed.
  * R4  a failed step that the function repeats is in a new round, and so has new waits and children.
+ * R5  a step whose call has stopped at the shutdown of another node runs again, and uses up no retry. That holds only for an attempt
+ *     without entries in the journal, because a second one would not get the same signals and children.
  */
 import { AsyncResource } from "node:async_hooks";
 import { realDate, SkeinError } from "@skein/kernel";
@@ -13,7 +15,7 @@ import { pauseAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
-import { warnOfLateCall } from "./run-warnings.js";
+import { StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
@@ -56,6 +58,7 @@ export class RunSteps {
 	readonly #options: StepsOptions;
 	readonly #steps = new Map<string, Named>();
 	readonly #attempts = new Set<StepAttempt>();
+	readonly #interruptions = new StepInterruptions();
 	#progress: Map<string | number, Progress> | undefined;
 	#repeats: Map<string, number> | undefined;
 	/** For the stored results of inner steps, the names of the steps around them. */
@@ -221,7 +224,10 @@ export class RunSteps {
 			if (attempt.isAbandoned) return undefined;
 			if (waits.isCancelling && outer === undefined) return void waits.holdCancelled({ group: "step", name });
 			const isCancelled = attempt.abortedFor?.code === "SKEIN_DURABLE_CANCELLED";
-			const pause = isCancelled || outer?.isOver === true ? undefined : pauseAfter(error, failures + 1, policy);
+			const mayRepeat = !isCancelled && outer?.isOver !== true;
+			if (mayRepeat && this.#interruptions.excuses(attempt, error))
+				return this.#note(name, [failures, round, realDate()]);
+			const pause = mayRepeat ? pauseAfter(error, failures + 1, policy) : undefined;
 			if (pause !== undefined) return this.#note(name, [failures + 1, round + 1, realDate() + pause]);
 			outcome = failure(isCancelled ? attempt.abortedFor : error);
 		}
@@ -240,10 +246,7 @@ export class RunSteps {
 		const { task } = this.#execution;
 		const { abortedFor, hasAbortedCall } = attempt;
 		if (abortedFor?.code === "SKEIN_DURABLE_CANCELLED" && (attempt.hasTakenSignal || hasAbortedCall)) throw abortedFor;
-		if (!task.isInterrupted) return;
-		if (attempt.hasTakenSignal || this.#sharesSignal) throw task.ownSignal.reason;
-		// The reply of an actor or a stream does not say whether its function has read its own signal.
-		if (hasAbortedCall && task.hasUncheckedCall && !task.aborted) warnOfLateCall(task, attempt.name);
+		if (task.isInterrupted && (attempt.hasTakenSignal || this.#sharesSignal)) throw task.ownSignal.reason;
 	}
 
 	#call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {

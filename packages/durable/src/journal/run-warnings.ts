@@ -44,6 +44,14 @@ export class RunWarnings {
 		);
 	}
 
+	pollHoldsSignal(signal: string): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			"polled",
+			`the run ${run} of ${task.function} waits for a new signal ${JSON.stringify(signal)}, although the last poll of an earlier waitFor() has taken one that the code has not seen; after the last poll, await the same promise`,
+		);
+	}
+
 	waitsAgain(step: string, signal: string): void {
 		const { task, run } = this.#execution;
 		this.#once(
@@ -98,12 +106,6 @@ export class RunWarnings {
 		warnOnce(kind, this.#execution.task, message);
 	}
 }
-
-/** It comes for each step, because each result may need a repair. */
-export const warnOfLateCall = (task: RunningTask, step: string): void =>
-	warn(
-		`a call of the step ${JSON.stringify(step)} in the run ${task.fence!.run} of ${task.function} was in flight when a shutdown fired the signals, and the step's result counts; if the called function returns early at its signal, that result is partial, so let it call signal.throwIfAborted()`,
-	);
 
 export const warnOfStall = (task: RunningTask, seconds: number): void =>
 	warnOnce(

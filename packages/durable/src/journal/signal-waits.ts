@@ -38,6 +38,8 @@ export class SignalWaits {
 	readonly #answered = new Set<string>();
 	/** The name of the wait that a step is using again at this moment. */
 	#polled: string | undefined;
+	/** By the name of the signal: the last wait whose poll has taken one without showing it. */
+	readonly #unseen = new Map<string, WaitUse>();
 	#unread: readonly Taken[] = [];
 
 	constructor(execution: Execution, times: StoredTimes, warnings: RunWarnings) {
@@ -58,9 +60,12 @@ export class SignalWaits {
 	}
 
 	ask(wait: Wait): Promise<unknown> {
+		if (this.#unseen.get(wait.signal)?.hasUnseenSignal) this.#warnings.pollHoldsSignal(wait.signal);
+		this.#unseen.delete(wait.signal);
 		if (wait.attempt !== undefined) return this.#askInStep(wait);
 		const outcome = this.#execution.journal.ask("signal", wait.name, () => this.#open(wait));
 		const note = (value: unknown): void => {
+			this.#noteSignal(wait);
 			if (wait.use.isIgnored) this.#unread = [...this.#unread.filter(isUnread), { ...wait, value }];
 		};
 		// The caller gets the error.
@@ -82,6 +87,7 @@ export class SignalWaits {
 				return answered;
 			};
 			const answer = (value: unknown): void => {
+				if (answered === undefined && this.#polled !== wait.name) this.#noteSignal(wait);
 				answered ??= Promise.resolve(value);
 				this.#answered.add(withoutRetry(wait.name));
 				resolve(value);
@@ -95,6 +101,11 @@ export class SignalWaits {
 			};
 			this.#execution.journal.ask("signal", wait.name, () => this.#open(wait, taken)).then(answer, reject);
 		});
+	}
+
+	#noteSignal({ signal, use }: Wait): void {
+		use.noteSignal();
+		if (use.hasUnseenSignal) this.#unseen.set(signal, use);
 	}
 
 	#open({ signal, name, time, use, attempt }: Wait, taken?: (bytes: Uint8Array) => void): void {

@@ -64,12 +64,14 @@ function settled(promise: Promise<unknown>): void {
 	const made = known.get(promise);
 	if (made === undefined) return;
 	made.settle();
-	forgetWait(made);
+	if (made.onSeen === undefined) forgetWait(made);
 }
 
-function forgetWait(made: Followed): void {
-	const waits = steps.get(made.owner)?.waits;
-	if (waits?.delete(made) && waits.size === 0) stopFollowing(made.owner);
+/** Does nothing for a wait outside of steps. */
+export function forgetWait(made: FollowedPromise): void {
+	const attempt = made.owner as Followed["owner"];
+	const waits = steps.get(attempt)?.waits;
+	if (waits?.delete(made) && waits.size === 0) stopFollowing(attempt);
 }
 
 function stopFollowing(attempt: StepAttempt | undefined): void {

@@ -4,12 +4,13 @@
  * U1  a wait has lost if its result only reaches races that are decided: directly, through `all`, or through one `then` without effects.
  * U2  what is not known counts as needed. So does a wait that the function polls, and one after which other code runs.
  * U3  a step that races a lost wait again gets a queued signal at once. It may be polling for the last time.
+ * U4  a poll may take a signal without showing it. A new wait for that name causes a warning, unless the code has used the old one again.
  */
 import { nextTurn } from "@skein/kernel";
 import type { FollowedPromise } from "./followed-promise.js";
 import { OwnWork } from "./own-work.js";
 import { OWN_THEN } from "./promise-origin.js";
-import { watchInStep } from "./step-races.js";
+import { forgetWait, watchInStep } from "./step-races.js";
 
 /** The parameters of an arrow function, and strings. */
 const HARMLESS = /^[^=]*=>|"[^"\n]*"|'[^'\n]*'/g;
@@ -27,6 +28,7 @@ export class WaitUse {
 	takeNow: (() => Promise<unknown> | undefined) | undefined;
 	#taken: Promise<unknown> | undefined;
 	#hasMissedSignal = false;
+	#isPolled = false;
 	/** The wait, and the results of its `then` with a callback that only makes a value. */
 	readonly #pure = new Set<FollowedPromise | undefined>();
 	#wait: FollowedPromise | undefined;
@@ -39,6 +41,7 @@ export class WaitUse {
 		const pure = this.#pure.add(wait);
 		const poll = (): Promise<unknown> | undefined => {
 			if (this.#hasMissedSignal) this.#taken ??= this.takeNow?.();
+			wait.onSeen?.();
 			return this.#taken;
 		};
 		const { [OWN_THEN]: value } = {
@@ -55,6 +58,24 @@ export class WaitUse {
 	/** True if the function is known never to have awaited it. */
 	get isIgnored(): boolean {
 		return this.#wait?.owner instanceof OwnWork && this.#wait.owner.isFollowed && !this.#wait.isUsed;
+	}
+
+	/** True if a poll has taken its signal, and the code has not used it since. */
+	get hasUnseenSignal(): boolean {
+		const wait = this.#wait;
+		return wait?.onSeen !== undefined && (!(wait.owner instanceof OwnWork) || wait.owner.isFollowed);
+	}
+
+	/** Called when it has got its signal, before its promise is settled. */
+	noteSignal(): void {
+		const wait = this.#wait!;
+		const reached = this.#isPolled ? wait.findLostBranch({ allowsPolls: true }) : undefined;
+		if (reached === undefined) return;
+		const seen = (): void => {
+			for (const promise of reached) promise.onSeen = undefined;
+			forgetWait(wait);
+		};
+		for (const promise of reached) promise.onSeen = seen;
 	}
 
 	/** Whether its result only reaches races that are decided, whatever code runs on the way. */
@@ -75,7 +96,8 @@ export class WaitUse {
 
 	#usedAgain(promise: FollowedPromise): void {
 		// A race that is decided at once only asks whether the wait is over.
-		promise.isNeeded ||= promise.users?.at(-1)?.isInDecidedRace === true;
+		promise.isPolled ||= promise.users?.at(-1)?.isInDecidedRace === true;
+		this.#isPolled ||= promise.isPolled;
 		OwnWork.outside(this.onChange);
 	}
 }

@@ -64,8 +64,6 @@ export class RunningTask implements CurrentTask {
 	declare hasInterruptedCall: true | undefined;
 	/** Called in the async context that has made that call. Returns true if the code there must not get the error. */
 	declare hidesInterruption: (() => boolean) | undefined;
-	/** Set if an attempt has made a call whose result counts even if it is partial. */
-	declare hasUncheckedCall: true | undefined;
 	/** Set when the function of an attempt, or of a call for a run, has read `signal`. */
 	declare isSignalTaken: true | undefined;
 	/** Set only if the call has a `runTimeout`. */

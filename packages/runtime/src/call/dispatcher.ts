@@ -5,7 +5,7 @@
  *     wait.
  * D2  a call that no node could ever take fails at once, unless the address of a further node is still being dialled.
  * D3  a lost call is retried only if its function allows it, and on another node if there is one. So is a call for a
- *     durable run that has stopped at the signal of a shutdown.
+ *     durable run that has stopped at the signal of a shutdown, unless it has streams, or belongs to a map or a gang.
  * D4  a reply counts only if it comes over the link of the current attempt.
  * D5  a link carries at most `window` calls in flight. Further calls wait in order, at most `maxPending` in
  *     all.
@@ -39,6 +39,7 @@ import type { CallFailure, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "./pending-calls.js";
 import { mayGoElsewhere } from "./placement-errors.js";
 import { Rebalancer } from "./rebalancer.js";
+import { repeatsForRun } from "./repeats-for-run.js";
 
 export class Dispatcher implements ReplySink {
 	readonly pending: PendingCalls;
@@ -257,7 +258,7 @@ export class Dispatcher implements ReplySink {
 		const from = call.node!;
 		this.links.leave(call);
 		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED");
-		const isInterrupted = evicted && call.extras.isForRun && !call.extras.detached && error.details.hasStopped === true;
+		const isInterrupted = evicted && error.details.hasStopped === true && repeatsForRun(call, this.frameOf(call));
 		// An attempt at a durable run must not start twice with one fencing token. Its queue makes the next attempt.
 		const mayRepeat = (call.plan.idempotent || isInterrupted) && call.plan.overrides?.fence === undefined;
 		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;

@@ -1,7 +1,7 @@
 /**
  * A call in flight that a durable run has made, directly or through other calls. It keeps the run from being
  * suspended. If the shutdown of this node interrupts it, the task that made it is interrupted, too. After the shutdown of another
- * node, the dispatcher retries the call.
+ * node, the dispatcher retries the call, or reports it as lost if it cannot run again on its own.
  */
 import { AsyncResource } from "node:async_hooks";
 import { FrameKind, waitWatch } from "@skein/kernel";
@@ -21,8 +21,7 @@ export class RunCall {
 		this.#call = call;
 		this.#parent = parent;
 		this.release = parent.fence && waitWatch.call?.(abort);
-		if (!parent.isOver && isRepeatable(call)) call.ownExtras().isForRun = true;
-		else parent.hasUncheckedCall = true;
+		if (!parent.isOver && !call.plan.background) call.ownExtras().isForRun = true;
 	}
 
 	/** Takes the kind of the reply. Returns false if the handle must stay pending, because the run is replayed. */
@@ -30,6 +29,8 @@ export class RunCall {
 		const parent = this.#parent;
 		if (kind === FrameKind.ok || kind === FrameKind.threw || !parent.isInterrupted) return true;
 		if (parent.aborted || parent.isOver || this.#call.abortAsked || !this.#call.extras.isForRun) return true;
+		// A message that has not reached its actor is sent to the actor's next address, and may still succeed.
+		if (kind !== FrameKind.cancelled && !isRepeatable(this.#call)) return true;
 		parent.hasInterruptedCall = true;
 		return !this.#context.runInAsyncScope(() => parent.hidesInterruption?.());
 	}
@@ -37,5 +38,4 @@ export class RunCall {
 
 /** Whether the call can run again on its own, and nobody has got a part of its outcome by then. */
 const isRepeatable = (call: OutgoingCall): boolean =>
-	call.to === undefined &&
-	!(call.plan.gang || call.plan.background || call instanceof StreamedCall || call instanceof ChunkCall);
+	call.to === undefined && !(call.plan.gang || call instanceof StreamedCall || call instanceof ChunkCall);
