@@ -1,8 +1,13 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { PassThrough, Readable, Writable } from "node:stream";
 import { createVirtualClock } from "@skein/testkit";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { completeWrites, exitIfUnread, relayOutput } from "../src/cli/standard-output.js";
 
 it("an output reports that its file did not take all bytes", async () => {
@@ -10,6 +15,21 @@ it("an output reports that its file did not take all bytes", async () => {
 	const stream = Object.assign(new Writable({ write: (_chunk, _encoding, done) => done() }), { fd: readOnly.fd });
 	completeWrites(stream);
 	await expect(once(stream.end("text"), "finish")).rejects.toThrow("EBADF");
+});
+
+it("links are still followed after an output was found to be a pipe, so that linked packages load", async () => {
+	const directory = realpathSync(mkdtempSync(join(tmpdir(), "skein-output-")));
+	onTestFinished(() => rmSync(directory, { recursive: true }));
+	execFileSync("mkfifo", [join(directory, "pipe")]);
+	const [file, link] = [join(directory, "file.js"), join(directory, "link.js")];
+	writeFileSync(file, "");
+	symlinkSync(file, link);
+	const { resolve } = createRequire(import.meta.url);
+	// The fault needs a directory that the module loader has seen.
+	resolve(file);
+	await using pipe = await open(join(directory, "pipe"), "r+");
+	completeWrites(Object.assign(new Writable(), { fd: pipe.fd }));
+	expect(resolve(link)).toBe(file);
 });
 
 it.each([0, 1])("a finished command is forced to exit only by unread output (%i bytes)", (bytes) => {

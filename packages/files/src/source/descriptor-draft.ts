@@ -12,7 +12,7 @@ const PART_BYTES = 1024 * 1024;
 /** Undefined unless the path leads to a descriptor of this process for a regular file. */
 export async function findDescriptorDraft(path: string, where: string): Promise<FileDraft | undefined> {
 	const fd = await findDescriptor(path);
-	if (fd === undefined || !fstatSync(fd).isFile()) return undefined;
+	if (fd === undefined || !fstatSync(fd, { bigint: true }).isFile()) return undefined;
 	// It blocks, which keeps the parts in order.
 	const write = async ({ bytes }: DraftPart): Promise<void> => {
 		try {

@@ -69,7 +69,8 @@ export async function serveAgent(
 
 /** Opens a file descriptor for responses. A file stream would fail with EAGAIN when a pipe is full (A1). */
 export function openAgentOutput(fd: number): Writable {
-	const stats = fstatSync(fd);
+	// Without `bigint`, the result for a pipe stops `realpathSync` of Node.js from following links.
+	const stats = fstatSync(fd, { bigint: true });
 	const isPipe = !platform.isWindows && (stats.isFIFO() || stats.isSocket());
 	return isPipe ? new Socket({ fd, readable: false }) : createWriteStream("", { fd, autoClose: false });
 }

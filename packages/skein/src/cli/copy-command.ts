@@ -1,5 +1,5 @@
 /** `skein cp` copies files between this machine, nodes, stores and web servers. */
-import { createReadStream, fstatSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { constants } from "node:os";
 import { resolve } from "node:path";
 import { addAbortSignal } from "node:stream";
@@ -9,6 +9,7 @@ import { JOIN_FLAGS } from "./ask-cluster.js";
 import { createProgressLine } from "./copy-progress.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
+import { statDescriptor } from "./standard-output.js";
 import { plainText, print, printError } from "./terminal.js";
 
 const COPY_FLAGS = {
@@ -33,7 +34,7 @@ export async function copyCommand(args: string[]): Promise<number> {
 	if (to === undefined || from.length === 0)
 		throw new UsageError(`${to === undefined ? "missing source" : "missing destination"}\n${COPY_USAGE}`);
 	if (positionals.includes("")) throw new UsageError("a path is empty; write . for the current directory");
-	if (from[0] === "-" && fstatSync(0).isDirectory())
+	if (from[0] === "-" && statDescriptor(0).isDirectory())
 		throw new UsageError("standard input is a directory; name it, and use --recursive");
 	if (to === "-") throw new UsageError("to print a file, use `skein cat`");
 	if (from.length > 1 && from.includes("-"))
@@ -73,7 +74,7 @@ export const SIGNAL_DELAY_MS = 100;
 
 async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgress) => void): AsyncGenerator<Buffer> {
 	// For a block device, `process.stdin` is an empty stream.
-	const input = fstatSync(0).isBlockDevice() ? createReadStream("", { fd: 0 }) : process.stdin;
+	const input = statDescriptor(0).isBlockDevice() ? createReadStream("", { fd: 0 }) : process.stdin;
 	let bytes = 0;
 	for await (const chunk of addAbortSignal(signal, input)) {
 		yield chunk;
@@ -81,7 +82,7 @@ async function* readInput(signal: AbortSignal, onProgress: (progress: CopyProgre
 		// The line would overwrite what the user types.
 		if (!process.stdin.isTTY) onProgress({ files: 0, totalFiles: 1, bytes, totalBytes: 0 });
 	}
-	if (fstatSync(0).isFile()) return;
+	if (statDescriptor(0).isFile()) return;
 	await keepAliveUntil(wait(realClock, SIGNAL_DELAY_MS));
 	// Timers run before pending signals are handled.
 	await new Promise<void>(nextTurn);

@@ -5,12 +5,11 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { fstatSync } from "node:fs";
 import type { Socket } from "node:net";
 import { constants } from "node:os";
 import { mainScript, platform, realClock, wait } from "@skein/kernel";
 import { outliveOutput } from "@skein/pool/thread";
-import { exitIfUnread, relayOutput } from "./standard-output.js";
+import { exitIfUnread, relayOutput, statDescriptor } from "./standard-output.js";
 
 /** A daemon that a task has started may keep the output open. */
 const LAST_OUTPUT_MS = 1_000;
@@ -29,7 +28,7 @@ export async function respondOnOwnPipe(args: readonly string[]): Promise<number>
 	if (!isPipe(2)) return exitCodeOf(start(2));
 	// An agent need not read standard error, so a task must not write to that pipe itself.
 	outliveOutput();
-	const child = fstatSync(2).isFIFO() ? await startWithPipe(start) : start("pipe");
+	const child = statDescriptor(2).isFIFO() ? await startWithPipe(start) : start("pipe");
 	const outputs = [child.stdout, child.stderr] as Socket[];
 	const relayed = Promise.all(outputs.map((output) => relayOutput(output, process.stderr)));
 	const code = await exitCodeOf(child);
@@ -40,7 +39,7 @@ export async function respondOnOwnPipe(args: readonly string[]): Promise<number>
 }
 
 function isPipe(descriptor: number): boolean {
-	const stats = platform.isWindows ? undefined : fstatSync(descriptor);
+	const stats = platform.isWindows ? undefined : statDescriptor(descriptor);
 	return stats !== undefined && (stats.isFIFO() || stats.isSocket());
 }
 

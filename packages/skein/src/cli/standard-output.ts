@@ -1,5 +1,5 @@
 /** Corrects how Node.js treats a standard output that is on a full disk, or that nobody reads. */
-import { existsSync, fstatSync, fsyncSync, statfsSync, writeFileSync } from "node:fs";
+import { type BigIntStats, existsSync, fstatSync, fsyncSync, statfsSync, writeFileSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import { type Clock, platform, realClock } from "@skein/kernel";
 
@@ -7,12 +7,18 @@ const UNREAD_TIMEOUT_MS = 1_000;
 const MAX_UNREAD_BYTES = 16 * 2 ** 20;
 
 /**
+ * For a descriptor that may be a pipe or a socket. After a plain `fstatSync` of one, `realpathSync` of Node.js stops following
+ * links, so imports miss the dependencies of a linked package. With `bigint`, the result goes to another buffer.
+ */
+export const statDescriptor = (descriptor: number): BigIntStats => fstatSync(descriptor, { bigint: true });
+
+/**
  * Node.js ignores a partial write to a file, and discards what is written to a block device. After this call the stream
  * writes everything, or reports the error.
  */
 export function completeWrites(stream: Writable & { readonly fd: number }): void {
 	if (platform.isWindows) return;
-	const output = fstatSync(stream.fd);
+	const output = statDescriptor(stream.fd);
 	if (!output.isFile() && !output.isBlockDevice()) return;
 	stream._write = (chunk: Buffer, _encoding, done) => {
 		try {
@@ -34,7 +40,7 @@ export function confirmWrites(stream: Writable & { readonly fd: number }): void 
 		if (
 			platform.isLinux &&
 			existsSync(path) &&
-			fstatSync(stream.fd).isFile() &&
+			statDescriptor(stream.fd).isFile() &&
 			DEFERRING_FILE_SYSTEMS.includes(statfsSync(path).type >>> 0)
 		)
 			fsyncSync(stream.fd);
