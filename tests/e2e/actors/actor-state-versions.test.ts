@@ -114,7 +114,7 @@ it("options that cannot work are rejected", () => {
 	expect(() => actorState(0, { migrate: () => 1 })).toThrow("migrate would never run");
 });
 
-/** Only node-3 has the second release. */
+/** Only node-3 has version 2 of the state. */
 @actor()
 class Mixed {
 	readonly account = actorState<Account>(

@@ -158,12 +158,26 @@ console.log(await spawnFn(count, args));`,
 });
 
 it("an installed package that acts on the arguments when it is imported gets a warning, and the advice works", async () => {
+	const changes = {
+		truncates: 'fs.truncateSync("loaded.txt", 1)',
+		copies: 'fs.cp("app.js", "copy.js", () => {})',
+		removes: 'fs.promises.rmdir("absent").catch(() => {})',
+		links: 'fs.symlink("app.js", "link.js", () => {})',
+		streams: 'fs.createWriteStream("stream.txt").end()',
+	};
+	const names = Object.keys(changes);
+	const packages = Object.entries(changes).map(([name, change]) => [
+		`node_modules/${name}/index.js`,
+		`const fs = require("fs"); if (process.argv[2] === "migrate") ${change};`,
+	]);
 	const app = (before: string): string => `import { distributed, spawnFn } from "skein";
 import { a } from "migrates"; import { b } from "starts"; import { c } from "parses"; import { d } from "logs";
-export const job = distributed(() => [a, b, c, d]);
+${names.map((name) => `import * as ${name} from "${name}";`).join(" ")}
+export const job = distributed(() => [a, b, c, d, ${names.map((name) => `typeof ${name}`)}]);
 ${before}
 await spawnFn(job);`;
 	using project = userProject({
+		...Object.fromEntries(packages),
 		"app.js": app(""),
 		"advised.js": app("process.argv.splice(2);"),
 		"node_modules/migrates/index.js": `if (process.argv[2] === "migrate") require("fs").appendFileSync("log.txt", "x"); exports.a = 1;`,
@@ -174,6 +188,7 @@ if (argv[2] === "migrate") execSync("true"); export const b = 1;`,
 		"node_modules/logs/index.js": 'require("fs").appendFileSync("loaded.txt", "x"); exports.d = 1;',
 	});
 	const { stderr } = await project.node("app.js", ...ARGS);
-	expect(stderr.match(/\w+(?=\/index\.js .* each time a worker thread imports it)/g)).toEqual(["migrates", "starts"]);
+	const warned = stderr.match(/\w+(?=\/index\.js .* each time a worker thread imports it)/g);
+	expect(warned).toEqual(["migrates", "starts", ...names]);
 	expect(await project.node("advised.js", ...ARGS)).toMatchObject({ code: 0, stderr: "" });
 });

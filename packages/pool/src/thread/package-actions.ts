@@ -10,6 +10,19 @@ import { wrap } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";
 
 const INSTALLED = /[\\/]node_modules[\\/]/;
+/** Each also has a synchronous form, and one in `fs.promises`. */
+const FILE_CHANGES = [
+	"writeFile",
+	"appendFile",
+	"truncate",
+	"copyFile",
+	"cp",
+	"rm",
+	"rmdir",
+	"unlink",
+	"rename",
+	"symlink",
+];
 
 /** The modules whose first action was examined. */
 const examined = new Set<string>();
@@ -25,10 +38,11 @@ export function watchPackageActions(): void {
 		}
 	};
 	const fs = process.getBuiltinModule("node:fs");
-	for (const name of ["writeFile", "appendFile", "copyFile", "rm", "unlink", "rename"]) {
+	for (const name of FILE_CHANGES) {
 		watch(fs, [name, `${name}Sync`], "changes a file");
 		watch(fs.promises, [name], "changes a file");
 	}
+	watch(fs, ["createWriteStream"], "changes a file");
 	watch(process.getBuiltinModule("node:child_process"), ["spawnSync", "execSync", "execFileSync"], "starts a process");
 	subscribe("child_process", () => check("starts a process"));
 	subscribe("net.client.socket", () => check("opens a connection"));
