@@ -1,5 +1,6 @@
 // Tests the ways in which one function is deployed: on each transport, behind the gateway, and built for plain Node.js.
 import { startNatsServer } from "@skein/testkit";
+import { connect } from "skein/client";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { startGateway } from "../../support/start-gateway.js";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
@@ -7,12 +8,21 @@ import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 const JOBS = `import { distributed } from "skein";
 export const double = distributed((value: number): number => value * 2);
 `;
+const ROOM = `import { actor, currentActor } from "skein";
+@actor()
+export class Room {
+	say(text: string): number {
+		currentActor().broadcast(text);
+		return text.length;
+	}
+}
+`;
 const APP = `import { spawnFn } from "skein";
 import { double } from "./jobs.js";
 console.log(await spawnFn(double, 21));
 `;
 const project = userProject({
-	"jobs.ts": JOBS,
+	"jobs.ts": JOBS + ROOM,
 	"src/jobs.ts": JOBS,
 	"src/app.ts": APP,
 	"tsconfig.json": JSON.stringify({ compilerOptions: COMPILER_OPTIONS, include: ["src"] }),
@@ -32,11 +42,19 @@ it("a call reaches a node over NATS", async (context) => {
 	expect(run).toMatchObject({ stdout: "42\n", code: 0 });
 });
 
-it("a client calls the function over HTTP", async () => {
-	await using gateway = await startGateway(project.folder);
+it("clients call the function over HTTP, and an actor with events over a WebSocket", async () => {
+	await using gateway = await startGateway(project.folder, { SKEIN_GATEWAY_ACTORS: "my-app/Room#say" });
 	const headers = { "content-type": "application/json" };
 	const response = await fetch(`${gateway.origin}/call/my-app/double`, { method: "POST", headers, body: "[21]" });
 	expect([response.status, await response.json()]).toEqual([200, 42]);
+
+	const client = connect(gateway.origin);
+	onTestFinished(() => client.close());
+	const events = client.events<string>("my-app/Room", "lobby");
+	await events.ready;
+	expect(await client.actor<{ say(text: string): number }>("my-app/Room", "lobby").say("hi")).toBe(2);
+	expect(await events[Symbol.asyncIterator]().next()).toEqual({ done: false, value: "hi" });
+	client.close();
 });
 
 it("the built program runs without a loader", async () => {

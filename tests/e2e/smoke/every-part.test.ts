@@ -18,6 +18,7 @@ it("each part works in an installed program", async () => {
 		"streams: 123",
 		"actors: 2",
 		"actors with saved state: pear",
+		"events of actors: plum",
 		"supervised actors: 1",
 		"shared objects: 6",
 		"processes: a program",
