@@ -35,13 +35,19 @@ export class Deployment implements AsyncDisposable {
 	readonly #subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
 	readonly #nodes = new Map<NodeName, { child: ChildProcess; side: Side }>();
 	readonly #children: ChildProcess[] = [];
+	readonly #releases: Record<Side, string>;
 	readonly #nats: string;
 	#isBuilt = false;
 
 	/** @param installed for each side, a project in which its release is installed */
-	constructor(installed: Record<Side, string>, nats: string) {
+	constructor(releases: Record<Side, string>, installed: Record<Side, string>, nats: string) {
+		this.#releases = releases;
 		this.#nats = nats;
 		writeFileSync(join(this.#root, "ledger"), "");
+		const served = { folder: join(this.#root, "served"), write: true };
+		mkdirSync(served.folder);
+		const config = { files: { served }, processes: { allow: ["head", "seq", "yes"] } };
+		writeFileSync(join(this.#root, "node.json"), JSON.stringify(config));
 		for (const [side, project] of Object.entries(installed)) {
 			const folder = join(this.#root, side);
 			cpSync(FIXTURES, join(folder, "src"), { recursive: true });
@@ -73,7 +79,7 @@ export class Deployment implements AsyncDisposable {
 			this.#module(`workloads/${file}`),
 		]);
 		const flags = ["--name", name, "--label", `side=${side}`, "--transport", this.#address(name), "--grace", GRACE];
-		const args = ["node", ...flags, ...entries, "--threads", "1"];
+		const args = ["node", ...flags, ...entries, "--threads", "1", "--config", join(this.#root, "node.json")];
 		const child = this.#fork(`${side} node ${name}`, side, CLI, { args });
 		this.#nodes.set(name, { child, side });
 		await reply(child, `node ${name}`);
@@ -89,7 +95,8 @@ export class Deployment implements AsyncDisposable {
 
 	/** Describes the nodes that run now. */
 	stage(id: string): Stage {
-		return { id, nodes: [...this.#nodes].map(([name, { side }]) => ({ name, side })) };
+		const nodes = [...this.#nodes].map(([name, { side }]) => ({ name, side, release: this.#releases[side] }));
+		return { id, nodes };
 	}
 
 	/** @param seeds the nodes whose addresses it is given. It learns of the others from them. */
@@ -140,6 +147,7 @@ export class Deployment implements AsyncDisposable {
 				NODE_OPTIONS: "",
 				UPGRADE_SIDE: side,
 				UPGRADE_LEDGER: join(this.#root, "ledger"),
+				UPGRADE_SERVED: join(this.#root, "served"),
 				SKEIN_SECRET: "the secret of the upgrade test",
 				SKEIN_DISCOVERY_STATIC: this.#addresses(NODES),
 				SKEIN_ACTORS_STORE: this.#nats,

@@ -60,7 +60,7 @@ async function deploy(context: TestContext): Promise<Deployment> {
 	const nats = await startNatsServer();
 	if (nats.missing !== undefined) context.skip(nats.missing);
 	context.onTestFinished(() => nats.stop());
-	const deployment = new Deployment(folders, nats.uri);
+	const deployment = new Deployment({ old: FROM, new: TO }, folders, nats.uri);
 	context.onTestFailed(() => console.error(deployment.output));
 	return deployment;
 }
