@@ -34,6 +34,8 @@ const FURTHER = [
 ];
 /** Tests of the module hooks, each of which starts programs. */
 const LOADER = "packages/macros/test/loader/**/*.test.ts";
+/** Only Node 20 runs the hooks in a thread, whose timing must not change what `explore()` does. */
+const EXPLORE_TWICE = "tests/simulation/explore-twice.test.ts";
 /** Tests of our own tools that start vitest or compilers. */
 const SLOW_HOUSE = "tests/house/slow/**/*.test.ts";
 /** Tests that listen on all interfaces, or try to. Whatever its directory, each runs in a network namespace of its own. */
@@ -61,6 +63,7 @@ const BY_DIRECTORY = [
 	{ ...UNIT, name: "packages-isolated", include: [ISOLATED], node: "both" },
 	{ name: "packages-further", include: FURTHER, exclude: [SLOW], last: true },
 	{ name: "packages-loader", include: [LOADER], node: "both" },
+	{ name: "explore-twice", include: [EXPLORE_TWICE], node: "own" },
 	{ name: "packages-slow", include: [SLOW], exclude: [LIBSQL] },
 	{ name: "packages-libsql", include: [LIBSQL], node: "own" },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
@@ -89,7 +92,7 @@ const BY_DIRECTORY = [
 	under("docs"),
 	under("hosts"),
 	under("peers"),
-	under("simulation"),
+	{ ...under("simulation"), exclude: [EXPLORE_TWICE] },
 	under("upgrade"),
 	{ name: "windows", include: ["tests/windows/*.test.ts"] },
 	{ name: "windows-slow", include: ["tests/windows/slow/*.test.ts"], release: true },
