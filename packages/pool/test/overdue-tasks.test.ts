@@ -87,8 +87,8 @@ class WorkerChannel implements OverdueChannel {
 	}
 	send(): void {}
 	poll(): void {}
-	hasStarted(): boolean {
-		return true;
+	hasStarted({ phase }: PoolCall): boolean {
+		return phase === "started";
 	}
 }
 
@@ -175,6 +175,22 @@ describe("a function that goes on although its call was answered", () => {
 		await pass(5);
 		expect(questions.length).toBeGreaterThan(0);
 		expect(ended).toEqual([]);
+	});
+
+	it.each([
+		["loses its thread if a call waits there", ["sent"], true],
+		["keeps its thread if no call waits", [], false],
+		["keeps its thread if another task has begun", ["sent", "started"], false],
+	])("and stays in native code %s", async (_, phases, isEnded) => {
+		const { channel, calls, ended, tasks, pass } = stage();
+		calls.push(...phases.map((phase, id) => ({ id, lane: channel, phase }) as unknown as PoolCall));
+		channel.ring.left = 1;
+		channel.isBlocked = true;
+		tasks.watch();
+		await pass(9);
+		expect(ended).toEqual([]);
+		await pass(5);
+		expect(ended.includes(channel)).toBe(isEnded);
 	});
 
 	it("is forgotten when it has ended", async () => {

@@ -12,6 +12,8 @@
  *     period, so that its other calls settle. That is not the default, because the native call may belong to a healthy task.
  *     Without it, a warning says why those calls wait.
  * O6  only the thread knows the deadlines of its direct calls. It is asked once it has been blocked for the shortest of their timeouts.
+ * O7  an abandoned task may enter native code after its call was answered. If no other task runs in that thread, and calls wait there,
+ *     the thread is ended after the same time as for a loop.
  */
 
 import {
@@ -176,7 +178,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 			if (channel.closed || channel.ring.heartbeat !== this.#heartbeats.get(channel)) continue;
 			channel.poll();
 			const task = tasks.get(channel.worker!.threadId);
-			const begun = this.#owner.calls().filter((call) => call.lane === channel && channel.hasStarted(call));
+			const sent = this.#owner.calls().filter((call) => call.lane === channel);
+			const begun = sent.filter((call) => channel.hasStarted(call));
 			const isOver = (call: PoolCall): boolean => (this.#stopping.get(call)?.due ?? Number.POSITIVE_INFINITY) <= now;
 			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.
 			const blocks = begun.find(({ id, phase }) =>
@@ -191,8 +194,9 @@ export class OverdueTasks<L extends OverdueChannel> {
 			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
 			const overdue = begun.filter(isOver);
 			const isHeld = this.#isHeldByNativeCode(channel, overdue);
+			const isAbandoned = begun.length === 0 && sent.length > 0 && this.#isHeldByAbandonedTask(channel);
 			const { overdueAt = Number.POSITIVE_INFINITY } = channel.ring;
-			if (task?.isOverdue ?? overdueAt <= now) this.#owner.end(channel, undefined);
+			if (isAbandoned || (task?.isOverdue ?? overdueAt <= now)) this.#owner.end(channel, undefined);
 			else if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(channel, blocks);
 			else {
 				if (isHeld) warnOfStall(stall, begun.length - overdue.length);
@@ -207,6 +211,14 @@ export class OverdueTasks<L extends OverdueChannel> {
 		if (unanswered < MIN_UNANSWERED) return false;
 		const blockedMs = this.#clock.now() - since;
 		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace);
+	}
+
+	/** O7. */
+	#isHeldByAbandonedTask(channel: L): boolean {
+		const { left, watchAfter = 0 } = channel.ring;
+		const { since, unanswered } = this.#stallOf(channel);
+		const isStalled = unanswered >= MIN_UNANSWERED && this.#clock.now() - since >= ABANDONED_GRACE_MS;
+		return isStalled && left > 0 && watchAfter === 0;
 	}
 
 	#stallOf(channel: L): Stall {
