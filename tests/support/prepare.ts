@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { findNatsServer, installDebianPackages, installFromCondaForge } from "@skein/testkit";
+import { findNatsServer, installDebianPackages, installFromCondaForge, unpackNatsServer } from "@skein/testkit";
 import type { TestProject } from "vitest/node";
 import { installOutside } from "./install-outside.js";
 import { hasPythonGrpc, PYTHON_PACKAGES } from "./python-grpc.js";
@@ -38,6 +38,8 @@ export async function setup(project: TestProject): Promise<void> {
 	installFromCondaForge("grpcurl");
 	installFromCondaForge("actionlint");
 	installFromCondaForge("duckdb", "duckdb-cli");
+	// One of these tests has a network namespace of its own, from which it could not download the server.
+	if (runs("packages/transport-nats/test/slow/")) unpackNatsServer();
 
 	if (runs("tests/e2e/") || runs("tests/upgrade/")) project.provide("installed", await installOutside());
 }
