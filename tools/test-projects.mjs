@@ -3,7 +3,7 @@
  * The vitest projects of this repository, and which command runs each. The directory of a test file decides its project.
  *
  * - `quick`: `npm test` runs it. `npm run test:all` runs the others, too.
- * - `release`: it runs only when it is named, as before a release. Then each project also runs on both versions of Node.
+ * - `release`: only `npm run test:release` runs it, each night and before a release, so that CI ends within 45 minutes.
  * - `node`: where `npm run test:all` runs it: on the Node that started the command ("own", which is 20 in CI), or on
  *   "both". The default is Node 24, whose processes start fastest. Node's versions differ most in how they load
  *   modules and in SQLite, so the projects about these also run on the own Node.
@@ -46,6 +46,21 @@ const OWN_NETWORK = [
 	"tests/e2e/{cluster/certificates,operations/command,workflows/durable-folder}.test.ts",
 ];
 
+/** Long tests of parts that shorter tests also cover: many inputs, large sizes, and the tools that find faults. */
+const LONG = [
+	"packages/channels/test/slow/ring-steps.test.ts",
+	"tests/bundlers/{libraries,watching}.test.ts",
+	"tests/compiler/{codec-agreement,rolling-change,shared-codecs,shared-results}.test.ts",
+	"tests/e2e/calls/stream-{memory,slow-reader}.test.ts",
+	"tests/e2e/channels/channels-{between-processes,in-browser}.test.ts",
+	"tests/e2e/gateway/python-client.test.ts",
+	"tests/e2e/mesh/mesh-{examples,takeover}.test.ts",
+	"tests/e2e/objects/{lost-results,remote-memory}.test.ts",
+	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
+	"tests/hosts/rolling-change.test.ts",
+	"tests/simulation/{declared-faults,event-hash,planted-mistakes}.test.ts",
+];
+
 /** @param {string} directory below `tests`; its last part names the project */
 const under = (directory) => ({ name: directory.replace(/.*\//, ""), include: [`tests/${directory}/**/*.test.ts`] });
 
@@ -67,7 +82,7 @@ const BY_DIRECTORY = [
 	{ name: "packages-slow", include: [SLOW], exclude: [LIBSQL] },
 	{ name: "packages-libsql", include: [LIBSQL], node: "own" },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
-	{ name: "house-slow", include: [SLOW_HOUSE] },
+	{ name: "house-slow", include: [SLOW_HOUSE], release: true },
 	{ ...under("e2e/smoke"), quick: true, node: "own" },
 	{ ...under("e2e/actors"), last: true },
 	{ ...under("e2e/testing"), node: "own" },
@@ -100,8 +115,9 @@ const BY_DIRECTORY = [
 
 /** @type {readonly TestProject[]} */
 export const testProjects = [
-	...BY_DIRECTORY.map((project) => ({ ...project, exclude: [...(project.exclude ?? []), ...OWN_NETWORK] })),
+	...BY_DIRECTORY.map((project) => ({ ...project, exclude: [...(project.exclude ?? []), ...OWN_NETWORK, ...LONG] })),
 	{ name: "own-network", include: OWN_NETWORK },
+	{ name: "long", include: LONG, release: true },
 ];
 
 /**

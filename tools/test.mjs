@@ -6,6 +6,7 @@
  *
  * - `--all` (`npm run test:all`) then runs the other projects, most of them on Node 24.
  * - `--others` leaves out what `npm test` runs.
+ * - `--release` (`npm run test:release`) runs only the projects that `--all` leaves out.
  * - `--tests-only` is for code that is already built and checked.
  * - `--strict` counts each skip as a failure unless allowed-skips.mjs lists it. CI uses it.
  * - Other arguments go to vitest: `npm test -- packages/codec`, `npm test -- --project=actors`.
@@ -25,7 +26,8 @@ const vitest = [path("../node_modules/vitest/vitest.mjs"), "run", "--reporter=de
 const totalsReporter = `--reporter=${path("totals-reporter.mjs")}`;
 const args = process.argv.slice(2);
 const has = (/** @type {string} */ flag) => args.includes(flag);
-const filters = args.filter((argument) => !["--tests-only", "--all", "--others", "--strict"].includes(argument));
+const OWN_FLAGS = ["--tests-only", "--all", "--others", "--release", "--strict"];
+const filters = args.filter((argument) => !OWN_FLAGS.includes(argument));
 
 const { passed, failures, skips } = await runSteps();
 const refused = has("--strict") ? skips.filter((skip) => !isAllowedSkip(skip)) : [];
@@ -46,10 +48,12 @@ async function runSteps() {
 		if (failures.length > 0) return { passed: 0, failures, skips: [] };
 	}
 	if (filters.length > 0) return runTests("tests", filters);
+	if (has("--release")) return runOnNode24(projectFlags(({ release }) => release));
 	const quick = projectFlags(({ quick }) => quick);
 	const others = projectFlags(({ quick, node }) => !quick && node !== undefined);
+	const onNode24 = projectFlags(({ node, release }) => node !== "own" && !release);
 	const runs = has("--others") ? [] : [await runTests("tests", quick)];
-	if (has("--all")) runs.push(await runTests("other tests", others), await runOnNode24());
+	if (has("--all")) runs.push(await runTests("other tests", others), await runOnNode24(onNode24));
 	return {
 		passed: runs.reduce((sum, { passed }) => sum + passed, 0),
 		failures: runs.flatMap(({ failures }) => failures),
@@ -79,8 +83,8 @@ function onlyFailed(name, code) {
 	return { passed: 0, failures: [{ name, reason: `it ended with exit code ${code}` }], skips: [] };
 }
 
-/** Programs that the tests start by name use Node 24, too. */
-async function runOnNode24() {
+/** Programs that the tests start by name use Node 24, too. @param {readonly string[]} projects */
+async function runOnNode24(projects) {
 	const directory = path("../.ci/node24");
 	console.log("Installing Node 24 from npm into .ci/node24");
 	const install = ["install", "--prefix", directory, "--no-save", `node-linux-${process.arch}@24`];
@@ -92,7 +96,6 @@ async function runOnNode24() {
 	const cache = join(directory, "compile-cache");
 	rmSync(cache, { recursive: true, force: true });
 	process.env.NODE_COMPILE_CACHE = cache;
-	const projects = projectFlags(({ node, release }) => node !== "own" && !release);
 	return runTests("tests on Node 24", projects, join(bin, "node"));
 }
 

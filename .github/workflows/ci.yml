@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
@@ -33,4 +35,7 @@ jobs:
         run: npm install --global "$(node --print 'require("./package.json").packageManager')"
       - name: Let root use the checkout
         run: git config --global --add safe.directory '*'
+      - run: npm ci && npm run test:release -- --strict
+        if: github.event_name == 'schedule'
       - run: .ci/run
+        if: github.event_name != 'schedule'

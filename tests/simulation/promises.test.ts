@@ -10,7 +10,7 @@ import { DURABLE_PROOFS } from "./promises/durable.js";
 import { KEYED_ACTOR_PROOFS } from "./promises/keyed-actors.js";
 import { type Program, stays } from "./promises/notes.js";
 
-const { SKEIN_TEST_EXPLORE_RUNS: runs = "10", SKEIN_TEST_EXPLORE_SEED: seed = "1" } = process.env;
+const { SKEIN_TEST_EXPLORE_RUNS: runs = "6", SKEIN_TEST_EXPLORE_SEED: seed = "1" } = process.env;
 /** If it is set, all programs share this time, and each makes its runs again and again with further seeds. */
 const SECONDS = Number(process.env.SKEIN_TEST_EXPLORE_SECONDS ?? 0);
 const PROGRESS_RUNS = 100;
