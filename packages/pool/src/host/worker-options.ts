@@ -20,6 +20,7 @@ export interface WorkerOptions {
 
 /** Node.js gives a thread a stack of this size. */
 const DEFAULT_STACK_MB = 4;
+const MAX_YOUNG_GENERATION_MB = 96;
 
 /** All long flags but the common ones that threads know. */
 const MAY_BE_UNKNOWN_FLAG = /^--(?!(?:import|require|eval|print|env-file|conditions|loader)$)/;
@@ -31,7 +32,7 @@ export function withWorkerOptions<T>(
 	limits: ResourceLimits | undefined,
 	start: (options: WorkerOptions) => T,
 ): T {
-	const options = { argv: [...args], resourceLimits: { ...stackLimit(), ...limits } };
+	const options = { argv: [...args], resourceLimits: { ...stackLimit(), ...youngGenerationLimit(), ...limits } };
 	if (!preloadsOwnFile()) return startWithFlags(options, start);
 	// Node.js preloads the modules of this variable first.
 	const guard = `--require ${JSON.stringify(fileURLToPath(new URL("../thread/guard-preloads.cjs", import.meta.url)))}`;
@@ -82,6 +83,16 @@ function stackLimit(): ResourceLimits {
 	const flag = process.execArgv.findLast((one) => /^--stack[-_]size=\d+$/.test(one));
 	const stackSizeMb = flag === undefined ? 0 : Math.ceil(Number(flag.split("=")[1]) / 1024) + 1;
 	return stackSizeMb > DEFAULT_STACK_MB ? { stackSizeMb } : {};
+}
+
+/**
+ * On a large machine, V8 13 doubles a young generation up to 192 MiB as a long job goes on, however little of it
+ * survives. A pool has one for each core. Elsewhere V8's own limit is lower, and stays.
+ */
+function youngGenerationLimit(): ResourceLimits {
+	if (Number.parseInt(process.versions.v8, 10) < 13 || process.versions.bun !== undefined) return {};
+	const isLarge = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit > 2 ** 31;
+	return isLarge ? { maxYoungGenerationSizeMb: MAX_YOUNG_GENERATION_MB } : {};
 }
 
 export function describeProcess(): ProcessInfo {
