@@ -387,7 +387,9 @@ it("a program is refused what would block it on its own mount, with the cause", 
 	const program = `PATH=$PWD/at:$PATH '${process.execPath}' '${fixture("block-on-mount.mjs")}'`;
 	expect(
 		await shell(`mkdir blocks; cd blocks; mkdir own own/folder at; ${tool}; ${program} 2> said; cat said; ls at`),
-	).toMatch(/^(?:EACCES\n){4}ran\n0\n\S+ this program serves the mount.*\n\S+ .* blocked in execSync.*\n$/);
+	).toMatch(
+		/^(?:EACCES\n){4}ran\n0\n1 2\necho ran\n\S+ this program serves the mount.*\n\S+ .* execSync.* after 30 s.*\n\S+ .* execSync.* after 2 s.*\n$/,
+	);
 });
 
 it.each(["closed", "unread"])("a mount whose standard error is %s serves on, and ends at SIGTERM", async (name) => {

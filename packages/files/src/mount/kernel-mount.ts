@@ -10,6 +10,8 @@ import { abortConnection, type MountRequest, mountDevice, run, startWatchdog, un
 import { currentThread } from "./own-threads.js";
 
 export interface KernelMountOptions extends MountRequest {
+	/** How many milliseconds a request waits while this thread runs a synchronous child. */
+	readonly timeout: number;
 	readonly receive: (request: Uint8Array) => void;
 	readonly log: (message: string) => void;
 }
@@ -34,12 +36,12 @@ const latest = new Map<string, number>();
 let startQueue: Promise<void> = Promise.resolve();
 
 /** @throws EACCES, EIO */
-export async function openKernelMount({ receive, log, ...request }: KernelMountOptions): Promise<KernelMount> {
+export async function openKernelMount({ receive, log, timeout, ...request }: KernelMountOptions): Promise<KernelMount> {
 	const { folder } = request;
 	const device = await mountDevice(request);
 	latest.set(folder, device);
 	const state = new Int32Array(new SharedArrayBuffer(4));
-	const reader = startReader({ device, state, folder }, receive);
+	const reader = startReader({ device, state, folder, timeout }, receive);
 	let isOpen = true;
 	let stopWatchdog: (() => void) | undefined;
 	const closeDevice = (): void => {
@@ -105,7 +107,7 @@ export async function openKernelMount({ receive, log, ...request }: KernelMountO
 }
 
 function startReader(
-	shared: { readonly device: number; readonly state: Int32Array; readonly folder: string },
+	shared: { readonly device: number; readonly state: Int32Array; readonly folder: string; readonly timeout: number },
 	receive: KernelMountOptions["receive"],
 ): Worker {
 	const pong = new Int32Array(new SharedArrayBuffer(4));

@@ -59,7 +59,8 @@ export interface Mount extends AsyncDisposable {
  * manifest. Linux only. Without root, it needs `fusermount3` and the package `koffi`.
  *
  * This program serves the mount while it runs, so blocking calls such as `readFileSync` fail there with EACCES. So does
- * starting a child whose executable or `cwd` is in the mount.
+ * starting a child whose executable or `cwd` is in the mount. A child of `execSync` that uses the mount gets EACCES after
+ * `timeout`.
  *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
  * @example await using view = await mount("skein://node-a/data", "/mnt/data");
@@ -120,7 +121,7 @@ async function serve(
 	const { allowOthers = false, isForOthers = false } = options;
 	const write = tree.writing !== undefined;
 	const receive = (request: Uint8Array): void => void mounted.receive(request);
-	const kernel = await openKernelMount({ name, write, folder, allowOthers, receive, log });
+	const kernel = await openKernelMount({ name, write, folder, allowOthers, timeout: tree.timeout, receive, log });
 	const closeSync = (): void => {
 		mounted.closeSync();
 		kernel.closeSync();

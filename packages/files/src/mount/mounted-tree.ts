@@ -32,6 +32,8 @@ export interface MountedTree {
 	list(path: string): Promise<FolderEntry[]>;
 	open(path: string, state: FileState): MountedFile;
 	readUncached(path: string, order: ReadOrder): Promise<Uint8Array>;
+	/** The idle timeout of a request, in milliseconds. */
+	readonly timeout: number;
 	/** The directory, if the source is `file:`. */
 	readonly localFolder: string | undefined;
 	/** Undefined for a read-only mount. */
@@ -96,6 +98,7 @@ export async function openTree(
 			const entries = await request((idleTimer) => source.list(path, idleTimer));
 			return entries.map((entry) => times.withTime(path === "" ? entry.name : `${path}/${entry.name}`, entry));
 		},
+		timeout: settings.timeout,
 		localFolder: /^file:(.*)/s.exec(source.nameOf(""))?.[1],
 		async readUncached(path, order) {
 			await settings.bandwidth?.take(order.length);

@@ -18,11 +18,7 @@ const REFUSED =
 	"this program serves the mount, so its blocking calls there fail with EACCES, and it cannot start a child whose " +
 	"executable or directory is there, also through PATH; use asynchronous calls, `sh -c`, or `skein mount`";
 
-const STALLED =
-	"a process waits for this mount, but the program that serves it is blocked in execSync, execFileSync or spawnSync. " +
-	"If that child uses the mount, both wait forever; start it asynchronously, or use `skein mount`";
-
-const { folder, device, state, pong, server } = workerData as {
+const { folder, device, state, pong, server, timeout } = workerData as {
 	readonly folder: string;
 	readonly device: number;
 	readonly state: Int32Array;
@@ -30,11 +26,22 @@ const { folder, device, state, pong, server } = workerData as {
 	readonly pong: Int32Array;
 	/** The thread that serves the mount. */
 	readonly server: number;
+	readonly timeout: number;
 };
-const findBlocker = createBlockerTest(server, (timeout) => {
-	Atomics.store(pong, 0, 0);
-	parentPort?.postMessage("ping");
-	return Atomics.wait(pong, 0, 0, timeout) !== "timed-out" || Atomics.load(state, 0) !== Reader.serving;
+
+const STALLED =
+	"a process waits for this mount, but the program that serves it is blocked in execSync, execFileSync or spawnSync. " +
+	`The process gets EACCES after ${timeout / 1000} s. If it is that child, start it asynchronously, or use \`skein mount\``;
+
+const findBlocker = createBlockerTest({
+	server,
+	timeout,
+	ping(within) {
+		Atomics.store(pong, 0, 0);
+		parentPort?.postMessage("ping");
+		return Atomics.wait(pong, 0, 0, within) !== "timed-out" || Atomics.load(state, 0) !== Reader.serving;
+	},
+	warn: () => explainOnce(STALLED),
 });
 const explained = new Set<string>();
 const buffer = new Uint8Array(BUFFER_BYTES);
@@ -60,21 +67,19 @@ function handle(request: Uint8Array<ArrayBuffer>): boolean {
 	// When this process spawns a child, the child closes its copies of all open files while the main thread waits for it.
 	// So the main thread cannot reply then. The handles of this process have odd numbers.
 	else if (op === Op.flush && numberAt(body, 0) % 2 === 1 && !isOwnThread(thread)) reply(id, 0);
-	else if (wouldDeadlock(op, thread)) {
-		explainOnce(REFUSED);
-		// After EACCES, a search of PATH continues with the next directory.
-		reply(id, constants.errno.EACCES);
-	} else parentPort?.postMessage(request, [request.buffer]);
+	// After EACCES, a search of PATH continues with the next directory.
+	else if (wouldDeadlock(op, thread)) reply(id, constants.errno.EACCES);
+	else parentPort?.postMessage(request, [request.buffer]);
 	return true;
 }
 
-/** Whether the serving thread is blocked until this request has its reply. Prints the cause if it only may be. */
+/** Whether the serving thread may be blocked until this request has its reply. Prints the cause. */
 function wouldDeadlock(op: number, thread: number): boolean {
 	if (BACKGROUND_OPS.includes(op)) return false;
-	if (thread === server) return true;
-	const blocker = findBlocker(thread);
-	if (blocker === "spawnSync") explainOnce(STALLED);
-	return blocker === "spawn" && op !== Op.read && op !== Op.write;
+	const blocker = thread === server ? "call" : findBlocker(thread);
+	if (blocker === undefined || (blocker === "spawn" && (op === Op.read || op === Op.write))) return false;
+	explainOnce(blocker === "spawnSync" ? STALLED : REFUSED);
+	return true;
 }
 
 /** Writes directly, because the program's main thread may never handle another message. */
