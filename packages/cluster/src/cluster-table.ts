@@ -6,7 +6,7 @@
  * T2  a node that is gone is kept for an hour, or until a node with its name is there again.
  * T3  programs are no part of the table, because nobody can dial them.
  */
-import { BoundedMap, type Clock, errorMessage, isClusterNode, isSkeinError, type MemberNews } from "@skein/kernel";
+import { BoundedMap, type Clock, errorMessage, isClusterNode, isSkeinError, type MemberUpdate } from "@skein/kernel";
 import type { Member } from "./member.js";
 
 /**
@@ -63,9 +63,9 @@ export interface TableSources {
 	readonly instance: string;
 	readonly members: { all(): readonly Member[] };
 	/** The nodes that live according to others. */
-	readonly roster: { living(): readonly MemberNews[] };
+	readonly roster: { living(): readonly MemberUpdate[] };
 	/** What became of the attempts to reach these nodes. */
-	readonly contacts: { fateOf(update: MemberNews): Fate | undefined };
+	readonly contacts: { fateOf(update: MemberUpdate): Fate | undefined };
 	readonly addresses: () => readonly KnownAddress[];
 	readonly clock: Clock;
 }

@@ -5,7 +5,7 @@
  *     too.
  * G3  The program is warned once about each node that cannot be reached, however often other nodes report it.
  */
-import type { Clock, Link, MemberNews, Random, Timer } from "@skein/kernel";
+import type { Clock, Link, MemberUpdate, Random, Timer } from "@skein/kernel";
 import type { Fate } from "./cluster-table.js";
 import type { Member } from "./member.js";
 import { Seed } from "./seed.js";
@@ -20,9 +20,9 @@ export interface ContactsOptions {
 	/** The members that have a link. */
 	readonly peers: () => readonly Member[];
 	/** This is called when a node does not answer. Returns whether others may reach it. */
-	readonly onSilent: (member: MemberNews) => boolean;
+	readonly onSilent: (member: MemberUpdate) => boolean;
 	/** This is called once for each address. */
-	readonly onUnreachable?: (member: MemberNews, error: unknown) => void;
+	readonly onUnreachable?: (member: MemberUpdate, error: unknown) => void;
 	/** This is called when a node, or this one, wants no link. */
 	readonly onRefused?: (name: string, reason: string) => void;
 	/** This is called when `isMeeting` becomes false. */
@@ -50,22 +50,22 @@ export class Contacts {
 	}
 
 	/** Whether this node dials the other one now, or will dial it. */
-	has({ address, instance }: MemberNews): boolean {
+	has({ address, instance }: MemberUpdate): boolean {
 		return this.#contacts.get(address)?.member.instance === instance;
 	}
 
 	/** Whether there is a link to the node, or to another one at its address. */
-	isLinked({ instance, address }: MemberNews): boolean {
+	isLinked({ instance, address }: MemberUpdate): boolean {
 		return this.#options.peers().some((peer) => peer.instance === instance || peer.address === address);
 	}
 
 	/** What became of the attempts to reach the node. The result is undefined if there were none. */
-	fateOf(member: MemberNews): Fate | undefined {
+	fateOf(member: MemberUpdate): Fate | undefined {
 		return this.has(member) ? this.#contacts.get(member.address)?.fate : undefined;
 	}
 
 	/** Opens a link to the node, either at once or after the time in which the node itself may dial. */
-	meet(member: MemberNews, isAtOnce: boolean): void {
+	meet(member: MemberUpdate, isAtOnce: boolean): void {
 		const known = this.#contacts.get(member.address);
 		if (known?.member.instance === member.instance) {
 			if (isAtOnce) known.hurry();
@@ -93,7 +93,7 @@ export class Contacts {
 	}
 
 	/** Whether it makes sense to dial a node that the peer has reported. */
-	mayDial(update: MemberNews, peer: Member): boolean {
+	mayDial(update: MemberUpdate, peer: Member): boolean {
 		const { mayDial = () => true, address = () => "" } = this.#options;
 		if (mayDial(update.address, peer)) return true;
 		// That node will not dial this one either.
@@ -116,20 +116,20 @@ export class Contacts {
 	}
 
 	/** Dials the node now. Resolves after the attempt. */
-	async reach(member: MemberNews): Promise<void> {
+	async reach(member: MemberUpdate): Promise<void> {
 		this.meet(member, true);
 		await this.#contacts.get(member.address)?.attempt;
 	}
 
 	/** This is called when the node will not come back. */
-	drop({ address, instance }: MemberNews): void {
+	drop({ address, instance }: MemberUpdate): void {
 		const contact = this.#contacts.get(address);
 		if (contact?.member.instance !== instance) return;
 		contact.close();
 		this.#contacts.delete(address);
 	}
 
-	warn(member: MemberNews, error: unknown): void {
+	warn(member: MemberUpdate, error: unknown): void {
 		if (this.#unreachable.has(member.address) || this.#unreachable.size >= MAX_REPORTED_UNREACHABLE) return;
 		this.#unreachable.add(member.address);
 		this.#options.onUnreachable?.(member, error);
@@ -159,9 +159,9 @@ const MAX_REPORT_DELAY_MS = 10_000;
 interface ContactOptions {
 	readonly dial: (uri: string) => Promise<Link>;
 	readonly onLink: (link: Link) => void;
-	readonly isLinked: (member: MemberNews) => boolean;
+	readonly isLinked: (member: MemberUpdate) => boolean;
 	/** This is called if many attempts have failed and there has never been a link. */
-	readonly onUnreachable: (member: MemberNews, error: unknown) => void;
+	readonly onUnreachable: (member: MemberUpdate, error: unknown) => void;
 	readonly onRefused?: (reason: string) => void;
 	readonly onOver: (contact: Contact) => void;
 	readonly clock: Clock;
@@ -174,7 +174,7 @@ interface ContactOptions {
  * another node answers at its address.
  */
 class Contact {
-	readonly member: MemberNews;
+	readonly member: MemberUpdate;
 	readonly #options: ContactOptions;
 	#timer: Timer | undefined;
 	#seed: Seed | undefined;
@@ -184,7 +184,7 @@ class Contact {
 	#reportAt = Number.POSITIVE_INFINITY;
 
 	/** @param delay the milliseconds before the first attempt */
-	constructor(member: MemberNews, delay: number, options: ContactOptions) {
+	constructor(member: MemberUpdate, delay: number, options: ContactOptions) {
 		this.member = member;
 		this.#options = options;
 		if (delay === 0) this.#begin();

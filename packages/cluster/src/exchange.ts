@@ -7,7 +7,7 @@
  * X3  Some differences stay, such as a node that only one of the two can dial. They are not sent again over the same
  *     link.
  */
-import { type Clock, hashText, type Link, type MemberNews, type Random, type Timer } from "@skein/kernel";
+import { type Clock, hashText, type Link, type MemberUpdate, type Random, type Timer } from "@skein/kernel";
 import type { Member } from "./member.js";
 
 /** The milliseconds between two exchanges, on average. */
@@ -18,7 +18,7 @@ interface ExchangeOptions {
 	readonly random: Random;
 	readonly peers: () => readonly Member[];
 	/** This node and all others that live. */
-	readonly living: () => readonly MemberNews[];
+	readonly living: () => readonly MemberUpdate[];
 	/** Tells the peer about all nodes that live. */
 	readonly tellAll: (link: Link, digest?: number) => void;
 }

@@ -9,7 +9,15 @@
  * G5  Nodes older than 0.2.0 receive only live nodes, because they want a link to each node that they
  *     know.
  */
-import { type Clock, type Link, MAX_MEMBERS, MAX_NAME, type MemberNews, type Random, type Timer } from "@skein/kernel";
+import {
+	type Clock,
+	type Link,
+	MAX_MEMBERS,
+	MAX_NAME,
+	type MemberUpdate,
+	type Random,
+	type Timer,
+} from "@skein/kernel";
 import { Exchange } from "./exchange.js";
 import { isSilence, LostLinks } from "./lost-links.js";
 import type { Member } from "./member.js";
@@ -26,21 +34,21 @@ export interface GossipOptions {
 	/** The address at which others dial this node. The result is empty if it does not listen. */
 	readonly address?: () => string;
 	/** The description of this node that others get. If absent, they get only its name. */
-	readonly describe?: () => Pick<MemberNews, "node" | "functions">;
+	readonly describe?: () => Pick<MemberUpdate, "node" | "functions">;
 	readonly self: { readonly name: string };
 	/** The members that have a link. */
 	readonly peers: () => readonly Member[];
 	/** Finds the member with this instance, if it has a link. */
 	readonly findPeer: (instance: string) => Member | undefined;
 	/** This is called when something about a node has changed. */
-	readonly onUpdate: (update: MemberNews) => void;
+	readonly onUpdate: (update: MemberUpdate) => void;
 	/**
 	 * This is called when others have reported a live node that has no link. `isAtOnce` is true if that node will not
 	 * dial.
 	 */
-	readonly onDiscovered: (update: MemberNews, isAtOnce: boolean) => void;
+	readonly onDiscovered: (update: MemberUpdate, isAtOnce: boolean) => void;
 	/** Whether the address, which the peer has sent, can lead to the same node from here. */
-	readonly mayDial: (update: MemberNews, peer: Member) => boolean;
+	readonly mayDial: (update: MemberUpdate, peer: Member) => boolean;
 	/** This is called after each round of gossip. */
 	readonly onRound: () => void;
 	readonly clock: Clock;
@@ -55,7 +63,7 @@ export class Gossip {
 	/** The peers that this node has dialled, and that have not yet reported which nodes they know. */
 	readonly #expected = new Map<Member, { readonly come: Promise<void>; readonly resolve: () => void }>();
 	/** The updates for the next round, by instance. */
-	#fresh = new Map<string, { readonly update: MemberNews; readonly by: Member | undefined }>();
+	#fresh = new Map<string, { readonly update: MemberUpdate; readonly by: Member | undefined }>();
 	/** The member whose message is being read. */
 	#speaker: Member | undefined;
 	#hasOwnUpdate = true;
@@ -66,7 +74,7 @@ export class Gossip {
 	constructor(options: GossipOptions) {
 		this.#options = options;
 		this.roster = new Roster(options.instance ?? "", (update) => this.#noteUpdate(update));
-		const living = (): readonly MemberNews[] => this.roster.living();
+		const living = (): readonly MemberUpdate[] => this.roster.living();
 		const tellAll = (link: Link, digest?: number): void => this.#sendUpdates(link, living(), true, digest);
 		this.#exchange = new Exchange({ ...options, living, tellAll });
 	}
@@ -106,12 +114,12 @@ export class Gossip {
 	}
 
 	/** @param digest see `Exchange` */
-	receive(peer: Member, members: readonly MemberNews[], digest?: number): void {
+	receive(peer: Member, members: readonly MemberUpdate[], digest?: number): void {
 		if (this.#isClosed) return;
 		const { instance, address = () => "", mayDial, findPeer, onDiscovered } = this.#options;
 		// Nobody dials a node that does not listen. A node older than 0.2.0 does not know that this one exists.
 		const isAtOnce = this.#expected.has(peer) || address() === "";
-		const answers: MemberNews[] = [];
+		const answers: MemberUpdate[] = [];
 		const living: string[] = [];
 		for (const reported of members) {
 			if (reported.instance !== instance && reported.address === address()) continue;
@@ -141,7 +149,7 @@ export class Gossip {
 	 * This is called when a node did not answer. Returns false if this node has learnt meanwhile that the other one has
 	 * ended.
 	 */
-	doubt({ instance }: MemberNews): boolean {
+	doubt({ instance }: MemberUpdate): boolean {
 		if (this.roster.find(instance) === undefined) return false;
 		if (!this.isProgram) this.suspect(instance);
 		return true;
@@ -207,7 +215,7 @@ export class Gossip {
 		this.#expected.delete(peer);
 	}
 
-	#learn(reported: MemberNews, by?: Member): MemberNews | undefined {
+	#learn(reported: MemberUpdate, by?: Member): MemberUpdate | undefined {
 		this.#speaker = by;
 		const answer = this.roster.learn(reported, this.#options.clock.now());
 		this.#speaker = undefined;
@@ -221,7 +229,7 @@ export class Gossip {
 		this.#learn({ instance, name, address, incarnation: status === "alive" ? incarnation : incarnation + 1 });
 	}
 
-	#noteUpdate(update: MemberNews): void {
+	#noteUpdate(update: MemberUpdate): void {
 		const isOwn = update.instance === this.#options.instance;
 		// What this node says of itself is an answer, also for the peer that has reported a suspicion.
 		this.#fresh.set(update.instance, { update, by: isOwn ? undefined : this.#speaker });
@@ -281,7 +289,7 @@ export class Gossip {
 	}
 
 	/** A peer older than 0.2.0 receives only live nodes. It knows this node from its hello. */
-	#sendUpdates(link: Link, updates: readonly MemberNews[], isInitial = false, digest?: number): void {
+	#sendUpdates(link: Link, updates: readonly MemberUpdate[], isInitial = false, digest?: number): void {
 		if (link.peer.dialsLate === true) tell(link, updates, isInitial, digest);
 		else {
 			const living = updates.filter(
@@ -312,9 +320,9 @@ export class Gossip {
  * Sends the updates in one message, or in several if the peer does not accept such a long frame. The first one of a link is also sent
  * if there are no updates.
  */
-function tell(link: Link, updates: readonly MemberNews[], isInitial: boolean, digest?: number): void {
+function tell(link: Link, updates: readonly MemberUpdate[], isInitial: boolean, digest?: number): void {
 	const maxLength = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;
-	let members: MemberNews[] = [];
+	let members: MemberUpdate[] = [];
 	let length = 0;
 	for (const one of updates) {
 		const more = lengthOf(one);
@@ -334,7 +342,7 @@ function tell(link: Link, updates: readonly MemberNews[], isInitial: boolean, di
 const lengths = new WeakMap<object, number>();
 
 /** The number of characters in the texts of the member, and some more for the rest of the message. */
-function lengthOf({ instance, name, address, node }: MemberNews): number {
+function lengthOf({ instance, name, address, node }: MemberUpdate): number {
 	let facts = 0;
 	if (node !== undefined) {
 		facts = lengths.get(node) ?? JSON.stringify(node).length;

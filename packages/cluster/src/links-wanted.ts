@@ -5,7 +5,7 @@
  * N1  If nobody uses a link, the side that dialled it closes it. The other side never does.
  * N2  Nodes older than 0.2.0 know only nodes that they have a link to. So every node keeps a link to them.
  */
-import type { Clock, Link, MemberNews, Timer } from "@skein/kernel";
+import type { Clock, Link, MemberUpdate, Timer } from "@skein/kernel";
 import type { Contacts } from "./contacts.js";
 import { mixedHash } from "./exchange.js";
 import type { Member } from "./member.js";
@@ -45,7 +45,7 @@ export class LinksWanted {
 		return this.#options.roster.size > MAX_FULL_MESH_PEERS;
 	}
 
-	wants({ instance, node }: MemberNews): boolean {
+	wants({ instance, node }: MemberUpdate): boolean {
 		return node === undefined || !this.areMany || this.#near().has(instance);
 	}
 

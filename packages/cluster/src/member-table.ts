@@ -6,7 +6,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { BoundedMap, type MemberNews, type OfferedFunction } from "@skein/kernel";
+import { BoundedMap, type MemberUpdate, type OfferedFunction } from "@skein/kernel";
 import type { LinksWanted } from "./links-wanted.js";
 import { type Fits, Member } from "./member.js";
 import type { ClusterEvent } from "./membership-contract.js";
@@ -87,7 +87,7 @@ export class GossipedMembers {
 	}
 
 	/** A node with a link reports about itself, so it is left out here. */
-	receive(update: MemberNews): void {
+	receive(update: MemberUpdate): void {
 		const { table, lists, fits, onUpdate, onGone } = this.#options;
 		const { status, node } = update;
 		const known = table.findInstance(update.instance);

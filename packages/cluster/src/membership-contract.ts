@@ -4,7 +4,7 @@ import type {
 	ClusterView,
 	ControlMessage,
 	Link,
-	MemberNews,
+	MemberUpdate,
 	NodeNews,
 	NodeView,
 	OfferedFunction,
@@ -22,7 +22,7 @@ export interface MembershipOptions
 	/** This node's own entry in the view, which changes. */
 	readonly self: NodeView;
 	/** What this node tells nodes that have no link to it. If absent, it wants a link to every node. */
-	readonly describe?: () => Pick<MemberNews, "node"> & { readonly functions: readonly OfferedFunction[] };
+	readonly describe?: () => Pick<MemberUpdate, "node"> & { readonly functions: readonly OfferedFunction[] };
 	readonly fits: Fits;
 	readonly seeds: readonly string[];
 	/** The servers on which it searches for further nodes. Default: none. */

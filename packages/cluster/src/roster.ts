@@ -9,7 +9,7 @@
  * R3  All nodes come to the same result, in whatever order the updates arrive.
  * R4  A node that was late itself, or that others suspect, takes longer to find others dead.
  */
-import type { MemberNews, MemberStatus } from "@skein/kernel";
+import type { MemberStatus, MemberUpdate } from "@skein/kernel";
 import { Suspicion, suspicionTimeout } from "./suspicion.js";
 
 /** The milliseconds that count as the time of one probe. */
@@ -30,16 +30,16 @@ const MAX_INCARNATION = 2 ** 32 - 1;
 const RANK: Readonly<Record<MemberStatus, number>> = { alive: 0, suspect: 1, dead: 2, left: 3 };
 
 interface Known {
-	readonly update: MemberNews;
+	readonly update: MemberUpdate;
 	/** The time at which this node learnt that the other one is gone. */
 	readonly goneAt?: number;
 }
 
 export class Roster {
 	readonly #instance: string;
-	readonly #onUpdate: (update: MemberNews) => void;
+	readonly #onUpdate: (update: MemberUpdate) => void;
 	/** What this node tells about itself. It is undefined until `say` was called. */
-	self: MemberNews | undefined;
+	self: MemberUpdate | undefined;
 	/** The other nodes, by instance. */
 	readonly #known = new Map<string, Known>();
 	readonly #suspicions = new Map<string, Suspicion>();
@@ -47,7 +47,7 @@ export class Roster {
 	#living = 0;
 
 	/** @param onUpdate called with everything that is new, also about this node itself */
-	constructor(instance: string, onUpdate: (update: MemberNews) => void) {
+	constructor(instance: string, onUpdate: (update: MemberUpdate) => void) {
 		this.#instance = instance;
 		this.#onUpdate = onUpdate;
 	}
@@ -65,25 +65,25 @@ export class Roster {
 	}
 
 	/** This node, if it has a description, and then all other nodes that live. */
-	living(): MemberNews[] {
+	living(): MemberUpdate[] {
 		const living = this.self === undefined ? [] : [this.self];
 		for (const { update, goneAt } of this.#known.values()) if (goneAt === undefined) living.push(update);
 		return living;
 	}
 
 	/** The latest update about a node that lives. */
-	find(instance: string): MemberNews | undefined {
+	find(instance: string): MemberUpdate | undefined {
 		const known = this.#known.get(instance);
 		return known?.goneAt === undefined ? known?.update : undefined;
 	}
 
 	/** The latest update about a node, whether it lives or not. */
-	last(instance: string): MemberNews | undefined {
+	last(instance: string): MemberUpdate | undefined {
 		return this.#known.get(instance)?.update;
 	}
 
 	/** This is called when the description of this node has changed. */
-	say(said: Omit<MemberNews, "instance" | "status" | "incarnation">): void {
+	say(said: Omit<MemberUpdate, "instance" | "status" | "incarnation">): void {
 		this.#raise({ ...said, instance: this.#instance }, this.self?.incarnation ?? 0);
 	}
 
@@ -94,7 +94,7 @@ export class Roster {
 	}
 
 	/** Applies an update from another node. If this node knows better, it returns the correction for the sender. */
-	learn(received: MemberNews, now: number): MemberNews | undefined {
+	learn(received: MemberUpdate, now: number): MemberUpdate | undefined {
 		if (received.instance === this.#instance) {
 			this.#contradict(received, now);
 			return undefined;
@@ -136,13 +136,13 @@ export class Roster {
 			if (goneAt + RETENTION_MS <= now) this.#known.delete(instance);
 	}
 
-	#take(received: MemberNews, before: Known | undefined, now: number): void {
+	#take(received: MemberUpdate, before: Known | undefined, now: number): void {
 		if (before === undefined && this.#known.size >= MAX_KNOWN_NODES) return;
 		const { instance, name, address, status = "alive", incarnation = 0, from } = received;
 		const isGone = status === "dead" || status === "left";
 		const facts = received.node ?? before?.update.node;
 		const functions = received.functions ?? before?.update.functions;
-		const update: MemberNews = {
+		const update: MemberUpdate = {
 			instance,
 			name,
 			address,
@@ -170,14 +170,14 @@ export class Roster {
 		});
 	}
 
-	#contradict({ status = "alive", incarnation = 0 }: MemberNews, now: number): void {
+	#contradict({ status = "alive", incarnation = 0 }: MemberUpdate, now: number): void {
 		const own = this.self;
 		if (own === undefined || status === "alive" || incarnation < (own.incarnation ?? 0)) return;
 		this.#health.doubt(now);
 		this.#raise(own, incarnation);
 	}
 
-	#raise(said: Omit<MemberNews, "status" | "incarnation">, above: number): void {
+	#raise(said: Omit<MemberUpdate, "status" | "incarnation">, above: number): void {
 		this.self = { ...said, status: "alive", incarnation: Math.min(MAX_INCARNATION, above + 1) };
 		this.#onUpdate(this.self);
 	}
@@ -186,7 +186,7 @@ export class Roster {
 /**
  * The higher incarnation number wins. With equal numbers, the worse status wins. A node that has left never comes back.
  */
-function isNewer(received: MemberNews, known: MemberNews): boolean {
+function isNewer(received: MemberUpdate, known: MemberUpdate): boolean {
 	if (known.status === "left") return false;
 	const ahead = (received.incarnation ?? 0) - (known.incarnation ?? 0);
 	if (ahead !== 0) return ahead > 0;

@@ -1,5 +1,5 @@
 import { createMembership, type Membership, type MembershipOptions } from "@skein/cluster";
-import { type Link, type MemberNews, type NodeView, SkeinError } from "@skein/kernel";
+import { type Link, type MemberUpdate, type NodeView, SkeinError } from "@skein/kernel";
 import { createVirtualClock, type VirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { type FakeLink, linkTo } from "./fake-link.js";
@@ -61,7 +61,7 @@ function setUp(options: Partial<MembershipOptions> = {}): Bench {
 }
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-const member = (name: string, instance = `${name}-first`): MemberNews => ({
+const member = (name: string, instance = `${name}-first`): MemberUpdate => ({
 	instance,
 	name,
 	address: `memory://${name}`,
@@ -69,7 +69,7 @@ const member = (name: string, instance = `${name}-first`): MemberNews => ({
 const talker = (name: string, over = {}): FakeLink => linkTo(name, { tellsMembers: true, ...over });
 const told = (link: FakeLink): string[][] =>
 	link.sent.flatMap((one) => (one.kind === "members" ? [one.members.map(({ name }) => name)] : []));
-const tell = (membership: Membership, from: string, ...members: MemberNews[]): void =>
+const tell = (membership: Membership, from: string, ...members: MemberUpdate[]): void =>
 	membership.hear(membership.find(from)!, { kind: "members", members });
 
 describe("a node with one address", () => {

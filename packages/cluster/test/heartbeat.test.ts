@@ -1,6 +1,6 @@
 import { createServer, type Server } from "node:net";
 import { probeHeartbeat, startHeartbeat } from "@skein/cluster";
-import { type PeerAnswer, realClock } from "@skein/kernel";
+import { type PeerLiveness, realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -28,7 +28,7 @@ function saying(words: string): Promise<number> {
 	});
 }
 
-const ask = (port: number, instance = "i"): Promise<PeerAnswer> =>
+const ask = (port: number, instance = "i"): Promise<PeerLiveness> =>
 	probeHeartbeat({ host: HOST, port, instance, clock: realClock });
 
 describe("the beat thread of a node", () => {

@@ -1,8 +1,8 @@
-import type { MemberNews } from "@skein/kernel";
+import type { MemberUpdate } from "@skein/kernel";
 import { describe, expect, it } from "vitest";
 import { Roster } from "../src/roster.js";
 
-const update = (instance: string, over: Partial<MemberNews> = {}): MemberNews => ({
+const update = (instance: string, over: Partial<MemberUpdate> = {}): MemberUpdate => ({
 	...{ instance, name: instance, address: `memory://${instance}`, status: "alive", incarnation: 1 },
 	...over,
 });
@@ -100,7 +100,7 @@ it("two nodes that hear the same in another order know the same (R3)", () => {
 		update("b", { status: "dead", incarnation: 2 }),
 		update("b", { incarnation: 3 }),
 	];
-	const known = (order: readonly MemberNews[]): unknown => {
+	const known = (order: readonly MemberUpdate[]): unknown => {
 		const { roster } = start();
 		for (const one of order) roster.learn(one, 0);
 		return roster.find("b");

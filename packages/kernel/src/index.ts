@@ -19,8 +19,8 @@ export { CUT_OFF, countThreads, isClusterNode, SINCE, UNSCHEDULABLE } from "./co
 export type {
 	ControlMessage,
 	Hello,
-	MemberNews,
 	MemberStatus,
+	MemberUpdate,
 	NodeChange,
 	NodeNews,
 	NodeQuestion,
@@ -50,7 +50,7 @@ export type {
 	FunctionSource,
 	Pool,
 	PoolCall,
-	PoolCallLane,
+	PoolCallChannel,
 	PoolCallPhase,
 	PoolOwner,
 	PoolStats,
@@ -67,7 +67,7 @@ export type {
 	LinkSetup,
 	Listener,
 	ListenOptions,
-	PeerAnswer,
+	PeerLiveness,
 	Transport,
 } from "./contract/transport.js";
 export { withoutLogin } from "./contract/transport.js";

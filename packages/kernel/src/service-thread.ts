@@ -24,20 +24,20 @@ function warningFlags(): string[] {
 /** The milliseconds within which a main loop answers if it is not busy. */
 const LOOP_TIMEOUT_MS = 250;
 
-type LoopAnswer = (loop: "busy" | "turns") => void;
+type OnLoopState = (loop: "busy" | "turns") => void;
 
 /**
  * For a service thread: returns a function that finds out whether the main thread's event loop is blocked. Concurrent
  * probes share one message, `undefined`, which the main thread must answer with any message.
  */
-export function createLoopProbe(main: MessagePort): (answer: LoopAnswer) => void {
-	const waiting = new Set<LoopAnswer>();
+export function createLoopProbe(main: MessagePort): (answer: OnLoopState) => void {
+	const waiting = new Set<OnLoopState>();
 	main.on("message", () => {
 		for (const settle of waiting) settle("turns");
 	});
 	return (answer) => {
 		const timeout = realClock.schedule(LOOP_TIMEOUT_MS, () => settle("busy"));
-		const settle: LoopAnswer = (loop) => {
+		const settle: OnLoopState = (loop) => {
 			waiting.delete(settle);
 			timeout.cancel();
 			answer(loop);

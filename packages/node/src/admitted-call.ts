@@ -10,7 +10,7 @@ import {
 	frameKind,
 	type Pool,
 	type PoolCall,
-	type PoolCallLane,
+	type PoolCallChannel,
 	type PoolCallPhase,
 	type SkeinError,
 	SLOT_MASK,
@@ -72,7 +72,7 @@ interface Verdict {
 export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	id = 0;
 	key: number | undefined = undefined;
-	lane: PoolCallLane | undefined = undefined;
+	lane: PoolCallChannel | undefined = undefined;
 	phase: PoolCallPhase = "new";
 	since = 0;
 	position = -1;

@@ -14,7 +14,7 @@ import {
 	LARGE_FRAME,
 	type Pool,
 	type PoolCall,
-	type PoolCallLane,
+	type PoolCallChannel,
 	type PoolCallPhase,
 	payloadStart,
 	RESULT_STREAM,
@@ -74,7 +74,7 @@ export class SimulatedCall implements PoolCall {
 		grant: (more) => this.lane?.send(creditFrame(TO_CALLEE.credit, this.id, RESULT_STREAM, more)),
 		dropped: () => undefined,
 	});
-	#channel: PoolCallLane | undefined;
+	#channel: PoolCallChannel | undefined;
 
 	constructor(number: number, task: Task) {
 		this.number = number;
@@ -86,11 +86,11 @@ export class SimulatedCall implements PoolCall {
 	}
 
 	/** The channel that has the call. */
-	get lane(): PoolCallLane | undefined {
+	get lane(): PoolCallChannel | undefined {
 		return this.#channel;
 	}
 
-	set lane(channel: PoolCallLane | undefined) {
+	set lane(channel: PoolCallChannel | undefined) {
 		this.#channel = channel;
 		if (channel !== undefined) this.channels.push(channel);
 	}

@@ -11,7 +11,7 @@
  * N3 Each message also confirms what has arrived. A side that sends nothing else confirms when a quarter of the window
  *    is unconfirmed.
  */
-import type { Clock, PeerAnswer, Timer } from "@skein/kernel";
+import type { Clock, PeerLiveness, Timer } from "@skein/kernel";
 import type { ByteStream, ByteStreamHandlers } from "@skein/transport";
 import { Incoming } from "./incoming.js";
 import {
@@ -45,7 +45,7 @@ export interface NatsStreamOptions {
 	/** Whether the server still has the connection of a peer. Undefined if it does not say. Never rejects. */
 	isConnected(connectionId: string): Promise<boolean | undefined>;
 	/** What the thread of a peer says that answers while its main loop is busy. Never rejects. */
-	askThread(there: string): Promise<PeerAnswer>;
+	askThread(there: string): Promise<PeerLiveness>;
 	/** Called once, before the last handler call. The stream expects no more messages. */
 	onGone(): void;
 	/** Called when it changes whether the stream keeps the process alive. */
@@ -71,7 +71,7 @@ export class NatsStream implements ByteStream {
 	/** The number after which a gap was reported last, so that each gap is reported only once. */
 	#gapReportedAt = -1;
 	#grace: Timer | undefined;
-	#askPeer: (() => Promise<PeerAnswer>) | undefined;
+	#askPeer: (() => Promise<PeerLiveness>) | undefined;
 
 	constructor(options: NatsStreamOptions) {
 		this.#options = options;
@@ -160,7 +160,7 @@ export class NatsStream implements ByteStream {
 		this.#options.onHold(on);
 	}
 
-	askBeforeLoss(askPeer: () => Promise<PeerAnswer>): void {
+	askBeforeLoss(askPeer: () => Promise<PeerLiveness>): void {
 		this.#askPeer = askPeer;
 	}
 
@@ -206,7 +206,7 @@ export class NatsStream implements ByteStream {
 		this.#grace ??= this.#options.clock.schedule(PEER_GRACE, () => void this.#endGrace(this.#grace));
 	}
 
-	askPeer(): Promise<PeerAnswer> {
+	askPeer(): Promise<PeerLiveness> {
 		void this.#checkConnection();
 		return this.#options.askThread(this.#there);
 	}

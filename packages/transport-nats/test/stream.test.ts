@@ -1,4 +1,4 @@
-import type { PeerAnswer } from "@skein/kernel";
+import type { PeerLiveness } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock, type SeededRandom } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { createStreamPair, type StreamPair } from "./support/stream-pair.js";
@@ -177,7 +177,7 @@ describe("a stream", () => {
 	it("gives a peer that lives more time, and none to one that is gone (W105)", async () => {
 		const clock = createVirtualClock();
 		const pair = createStreamPair({ clock });
-		const answers: PeerAnswer[] = ["busy", "turns", "gone"];
+		const answers: PeerLiveness[] = ["busy", "turns", "gone"];
 		pair.near.stream.askBeforeLoss(async () => answers.shift());
 		for (const closes of [0, 0, 1]) {
 			pair.near.stream.peerAway();

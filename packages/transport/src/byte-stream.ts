@@ -9,7 +9,7 @@
  *    following `onData` has returned.
  */
 
-import type { PeerAnswer } from "@skein/kernel";
+import type { PeerLiveness } from "@skein/kernel";
 
 export interface ByteStreamHandlers {
 	/** The bytes are valid only until this returns. */
@@ -48,10 +48,10 @@ export interface ByteStream {
 	 * Tells a stream through a server whom to ask about a peer that has no connection to the server. `askPeer` never
 	 * rejects. Other streams do not need this.
 	 */
-	askBeforeLoss?(askPeer: () => Promise<PeerAnswer>): void;
+	askBeforeLoss?(askPeer: () => Promise<PeerLiveness>): void;
 	/**
 	 * This is called with each ping to a peer that has not answered the one before, if nobody else can tell whether it
 	 * lives. A stream through a server then asks over the server. It never rejects. Other streams do not need this.
 	 */
-	askPeer?(): Promise<PeerAnswer>;
+	askPeer?(): Promise<PeerLiveness>;
 }

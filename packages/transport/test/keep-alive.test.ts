@@ -1,4 +1,4 @@
-import { FrameKind, type PeerAnswer } from "@skein/kernel";
+import { FrameKind, type PeerLiveness } from "@skein/kernel";
 import { describe, expect, it } from "vitest";
 import type { FakeStream } from "./support/fake-stream.js";
 import { callFrame, createLinked, frame, settle } from "./support/node.js";
@@ -113,7 +113,7 @@ describe("keep-alive", () => {
 
 describe("a peer that does not answer and has a thread that speaks for it", () => {
 	/** A link whose peer gets the answers in `words`, in order. The last one is repeated. */
-	async function createBusy(words: readonly PeerAnswer[], busyTimeout = 60_000) {
+	async function createBusy(words: readonly PeerLiveness[], busyTimeout = 60_000) {
 		const asked: number[] = [];
 		const heard: boolean[] = [];
 		const linked = await createLinked({
@@ -202,7 +202,7 @@ describe("a peer that does not answer and has a thread that speaks for it", () =
 	});
 
 	it("is not busy by an answer that comes after it was heard", async () => {
-		let answer = (_answer: PeerAnswer): void => undefined;
+		let answer = (_answer: PeerLiveness): void => undefined;
 		const { link, stream, clock } = await createLinked({
 			limits,
 			askPeer: () =>

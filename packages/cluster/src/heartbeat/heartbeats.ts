@@ -1,7 +1,7 @@
 /** A node starts the thread that sends its heartbeats here, and other nodes ask that thread whether the node lives. */
 
 import { createConnection } from "node:net";
-import { type Clock, type PeerAnswer, startServiceThread } from "@skein/kernel";
+import { type Clock, type PeerLiveness, startServiceThread } from "@skein/kernel";
 import { MAX_HEARTBEAT_BYTES, readHeartbeat } from "./heartbeat-line.js";
 
 export interface HeartbeatOptions {
@@ -46,7 +46,7 @@ export interface HeartbeatProbe {
  * Asks the heartbeat thread of a node that is silent.
  * The answer is `gone` if nobody listens on the port. It never rejects.
  */
-export function probeHeartbeat({ host, port, instance, clock }: HeartbeatProbe): Promise<PeerAnswer> {
+export function probeHeartbeat({ host, port, instance, clock }: HeartbeatProbe): Promise<PeerLiveness> {
 	return new Promise((resolve) => {
 		let received = "";
 		let isRefused = false;

@@ -47,7 +47,7 @@ export interface Hello {
 export type MemberStatus = "alive" | "suspect" | "dead" | "left";
 
 /** A membership update: a node as other nodes report it. */
-export interface MemberNews {
+export interface MemberUpdate {
 	readonly instance: string;
 	/** The name that the node gives itself. */
 	readonly name: string;
@@ -92,7 +92,7 @@ export type NodeNews =
 	 * Nodes that the sender knows, so that the receiver can dial them. With a digest of all nodes that the sender knows, it
 	 * asks a receiver that knows others to report them.
 	 */
-	| { readonly kind: "members"; readonly members: readonly MemberNews[]; readonly digest?: number };
+	| { readonly kind: "members"; readonly members: readonly MemberUpdate[]; readonly digest?: number };
 
 /** Requests that nodes older than 0.2.0 send each other. Newer nodes use calls instead. */
 export type NodeQuestion =
@@ -107,7 +107,7 @@ export type NodeQuestion =
 	| { readonly kind: "explained"; readonly request: number; readonly text: string };
 
 /** Messages about resources reserved for the members of a gang. */
-export type RoomMessage =
+export type ReservationMessage =
 	/**
 	 * Asks the receiver to reserve resources for a member of a gang, under a number that the member's CALL frame will
 	 * name.
@@ -123,4 +123,4 @@ export type RoomMessage =
 	| { readonly kind: "release"; readonly id: number };
 
 /** Each kind has exactly one handler. If a handler is missing, the code does not compile. */
-export type ControlMessage = NodeNews | NodeQuestion | RoomMessage;
+export type ControlMessage = NodeNews | NodeQuestion | ReservationMessage;

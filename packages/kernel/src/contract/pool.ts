@@ -38,7 +38,7 @@ export interface PoolCall {
 	/** How many tasks of this function may be in flight in one thread. Absent if nobody has set a number. */
 	tasks?: number | undefined;
 	/** The channel of the thread that has the call. Undefined if no thread has it. */
-	lane: PoolCallLane | undefined;
+	lane: PoolCallChannel | undefined;
 	phase: PoolCallPhase;
 	/** When the call entered the pool's queue, by the pool's clock. Says nothing about a call that is not there. */
 	since?: number;
@@ -72,7 +72,7 @@ export interface PoolCall {
 	expires?: number;
 }
 
-export interface PoolCallLane {
+export interface PoolCallChannel {
 	/** Sends a frame that belongs to the call to the thread that has it. The frame's `call` field is the call's `id`. */
 	send(frame: Frame): void;
 }

@@ -38,7 +38,7 @@ export interface LinkLimits {
  * What the heartbeat thread of a silent peer reports about its event loop. `gone`: the peer's process has ended. Undefined if there was no
  * response, or one from another node.
  */
-export type PeerAnswer = "busy" | "turns" | "gone" | undefined;
+export type PeerLiveness = "busy" | "turns" | "gone" | undefined;
 
 export interface LinkSetup {
 	/** Called once for each link, at the moment of the handshake. */
@@ -48,7 +48,7 @@ export interface LinkSetup {
 	 * Called when a peer does not answer a ping. It asks the peer's heartbeat thread whether the peer is alive and is
 	 * busy. It never rejects. If absent, every silent peer is treated alike.
 	 */
-	readonly askPeer?: (peer: Hello) => Promise<PeerAnswer>;
+	readonly askPeer?: (peer: Hello) => Promise<PeerLiveness>;
 	/** True if dials do not keep the process alive. By default they do until they are over. */
 	readonly inBackground?: boolean;
 }

@@ -22,7 +22,7 @@ import {
 	type Clock,
 	FrameKind,
 	type PoolCall,
-	type PoolCallLane,
+	type PoolCallChannel,
 	type Timer,
 } from "@skein/kernel";
 import type { AskThreads } from "./ask-threads.js";
@@ -52,7 +52,7 @@ interface Stall {
 	isReported?: boolean;
 }
 
-export interface OverdueChannel extends PoolCallLane {
+export interface OverdueChannel extends PoolCallChannel {
 	/** Undefined if the tasks run in this thread. */
 	readonly worker: { readonly threadId: number } | undefined;
 	readonly closed: boolean;

@@ -7,7 +7,7 @@
  * their main thread, so they are not pinged.
  */
 import { type Heartbeat, probeHeartbeat, startHeartbeat } from "@skein/cluster";
-import type { Clock, Hello, Link, PeerAnswer } from "@skein/kernel";
+import type { Clock, Hello, Link, PeerLiveness } from "@skein/kernel";
 import { isLoopback, parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import { isNatsHere } from "./may-dial.js";
@@ -44,7 +44,7 @@ export class Heartbeats {
 		});
 	}
 
-	async ask(peer: Hello): Promise<PeerAnswer> {
+	async ask(peer: Hello): Promise<PeerLiveness> {
 		const port = this.#options.portOf(peer);
 		if (port === undefined) return undefined;
 		const host = (peer.address === "" ? undefined : hostAt(peer.address)) ?? LOOPBACK;

@@ -11,13 +11,13 @@
  *    `idleTimeout` from the latest answer, and at most `busyTimeout` of silence.
  * K5 A peer whose process has ended is reported at once.
  */
-import type { Clock, LinkLimits, PeerAnswer, Timer } from "@skein/kernel";
+import type { Clock, LinkLimits, PeerLiveness, Timer } from "@skein/kernel";
 
 export interface KeepAliveOptions {
 	readonly clock: Clock;
 	readonly limits: Pick<LinkLimits, "pingInterval" | "idleTimeout" | "busyTimeout">;
 	/** It never rejects. The result is absent if nobody can answer this for the peer. */
-	readonly askPeer?: () => Promise<PeerAnswer>;
+	readonly askPeer?: () => Promise<PeerLiveness>;
 	onPing(): void;
 	/** The result is true if the peer's main loop is too busy to read its links. False once the peer responds again. */
 	onBusy(busy: boolean): void;

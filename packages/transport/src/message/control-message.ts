@@ -4,8 +4,8 @@ import {
 	errorMessage,
 	MAX_EXPLANATION,
 	MAX_MEMBERS,
-	type MemberNews,
 	type MemberStatus,
+	type MemberUpdate,
 	type NodeChange,
 	SkeinError,
 } from "@skein/kernel";
@@ -174,7 +174,7 @@ const STATUSES: Readonly<Record<MemberStatus, wire.MemberStatus>> = {
 	left: wire.MemberStatus.MEMBER_STATUS_LEFT,
 };
 
-const fromMember = ({ status, incarnation, node, functions, from, ...said }: MemberNews): wire.Member => ({
+const fromMember = ({ status, incarnation, node, functions, from, ...said }: MemberUpdate): wire.Member => ({
 	...said,
 	status: status === undefined ? wire.MemberStatus.MEMBER_STATUS_UNSPECIFIED : STATUSES[status],
 	incarnation: incarnation ?? 0,
@@ -183,7 +183,7 @@ const fromMember = ({ status, incarnation, node, functions, from, ...said }: Mem
 	from: from ?? "",
 });
 
-function toMember({ status, incarnation, node, functions, from, ...said }: wire.Member): MemberNews {
+function toMember({ status, incarnation, node, functions, from, ...said }: wire.Member): MemberUpdate {
 	const known = (Object.keys(STATUSES) as MemberStatus[]).find((name) => STATUSES[name] === status);
 	return {
 		instance: checkName(said.instance, "the instance of a member"),

@@ -1,6 +1,6 @@
 /** Turns a socket into a byte stream. The socket must allow half-open connections, because a link decides when to end. */
 import type { NetConnectOpts, Socket } from "node:net";
-import { copyBytes, type PeerAnswer } from "@skein/kernel";
+import { copyBytes, type PeerLiveness } from "@skein/kernel";
 import type { ByteStream, ByteStreamHandlers } from "../byte-stream.js";
 
 /** How the socket delivers what it reads: in memory that is used again for the next read, or in memory of the receiver. */
@@ -142,11 +142,11 @@ export class SocketStream implements ByteStream {
 		else this.socket.unref();
 	}
 
-	askBeforeLoss(askPeer: () => Promise<PeerAnswer>): void {
+	askBeforeLoss(askPeer: () => Promise<PeerLiveness>): void {
 		this.below?.askBeforeLoss?.(askPeer);
 	}
 
-	async askPeer(): Promise<PeerAnswer> {
+	async askPeer(): Promise<PeerLiveness> {
 		return this.below?.askPeer?.();
 	}
 }
