@@ -181,14 +181,14 @@ class GossipMembership implements Membership {
 		if (message.kind === "functions" || message.kind === "description") this.#gossip.restate();
 	}
 
-	hear(peer: Member, message: NodeNews): void {
+	receive(peer: Member, message: NodeNews): void {
 		if (message.kind === "members") {
 			this.#gossip.receive(peer, message.members, message.digest);
 			this.#gossiped.addOmitted();
 			this.#flush();
 			return;
 		}
-		peer.hear(message);
+		peer.receive(message);
 		if (message.kind === "description") this.#emitEvent("changed", peer);
 		this.#options.onChange(peer);
 	}

@@ -236,7 +236,7 @@ export class Member implements NodeView {
 		return this.#ledger.groups();
 	}
 
-	hear(message: Exclude<NodeNews, { kind: "members" }>): void {
+	receive(message: Exclude<NodeNews, { kind: "members" }>): void {
 		this.#touch();
 		if (message.kind === "state") {
 			this.#applyState(message.state);

@@ -23,8 +23,8 @@ it("a node tells what becomes of others, once for each", async () => {
 	const [a, spare, b] = [linkTo("a"), linkTo("a"), linkTo("b")];
 	for (const link of [a, spare, b]) membership.accept(link);
 	const peer = membership.find("a")!;
-	membership.hear(peer, { kind: "description", node: { ...a.peer.node, labels: { zone: "mars" } } });
-	membership.hear(peer, { kind: "state", state });
+	membership.receive(peer, { kind: "description", node: { ...a.peer.node, labels: { zone: "mars" } } });
+	membership.receive(peer, { kind: "state", state });
 	membership.busy(peer, true);
 	membership.busy(peer, true);
 	membership.busy(peer, false);

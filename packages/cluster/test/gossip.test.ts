@@ -70,7 +70,7 @@ const talker = (name: string, over = {}): FakeLink => linkTo(name, { tellsMember
 const told = (link: FakeLink): string[][] =>
 	link.sent.flatMap((one) => (one.kind === "members" ? [one.members.map(({ name }) => name)] : []));
 const tell = (membership: Membership, from: string, ...members: MemberUpdate[]): void =>
-	membership.hear(membership.find(from)!, { kind: "members", members });
+	membership.receive(membership.find(from)!, { kind: "members", members });
 
 describe("a node with one address", () => {
 	it("has met all that the node there knows when it has joined (W119)", async () => {

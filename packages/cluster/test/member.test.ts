@@ -14,8 +14,8 @@ const peer = (over: Parameters<typeof linkTo>[1] = {}, fits: Fits = () => true):
 describe("the functions of a peer", () => {
 	it("have the indexes of its own table, and later ones go on counting (W42)", () => {
 		const a = peer({ functions: offer("f", "g") });
-		a.hear({ kind: "functions", functions: offer("h") });
-		a.hear({ kind: "functions", functions: offer("i", "j") });
+		a.receive({ kind: "functions", functions: offer("h") });
+		a.receive({ kind: "functions", functions: offer("i", "j") });
 		expect(["f", "g", "h", "i", "j", "k"].map((id) => a.offer(id)?.index)).toEqual([0, 1, 2, 3, 4, undefined]);
 		expect([...a.functions!]).toEqual(["f", "g", "h", "i", "j"]);
 	});
@@ -29,7 +29,7 @@ describe("the functions of a peer", () => {
 		const a = peer({ functions: offer("f") });
 		const receive = (first: number, count: number): void => {
 			const ids = Array.from({ length: count }, (_, i) => `f${first + i}`);
-			a.hear({ kind: "functions", functions: offer(...ids) });
+			a.receive({ kind: "functions", functions: offer(...ids) });
 		};
 		receive(0, 99_998);
 		receive(99_998, 1);
@@ -100,7 +100,7 @@ describe("the load of a peer", () => {
 	it("does not count a call twice that this node sent and the peer reports", () => {
 		const a = peer();
 		for (let call = 0; call < 3; call += 1) a.count(1);
-		a.hear(state(5));
+		a.receive(state(5));
 		expect(a.running).toBe(5);
 		a.count(-1);
 		expect(a.running).toBe(4);
@@ -109,7 +109,7 @@ describe("the load of a peer", () => {
 	it("is never below what this node sent, when the report is older than that", () => {
 		const a = peer();
 		for (let call = 0; call < 3; call += 1) a.count(1);
-		a.hear(state(1));
+		a.receive(state(1));
 		expect(a.running).toBe(3);
 	});
 });
@@ -119,7 +119,7 @@ describe("what is free on a peer", () => {
 		const a = peer({ state: { free: { cpu: 4, gpu: 2 }, running: 0, draining: false } });
 		a.book({ amounts: { gpu: 1, licence: 1 } });
 		expect(a.free).toEqual({ cpu: 4, gpu: 1, licence: -1 });
-		a.hear({ kind: "state", state: { free: { cpu: 3, gpu: 2 }, running: 1, draining: false } });
+		a.receive({ kind: "state", state: { free: { cpu: 3, gpu: 2 }, running: 1, draining: false } });
 		expect(a.free).toEqual({ cpu: 3, gpu: 2 });
 	});
 
@@ -148,7 +148,7 @@ describe("the devices of a peer", () => {
 		a.book({ amounts: { gpu: 0.25 }, gpus: [4] });
 		expect([a.free.gpu, a.gpuFree]).toEqual([0.75, [0.75, 0]]);
 		const state = { free: { gpu: 2 }, running: 0, draining: false, gpuFree: [0.5, 1] };
-		a.hear({ kind: "state", state });
+		a.receive({ kind: "state", state });
 		expect(a.gpuFree).toEqual([0.5, 1]);
 	});
 
@@ -162,7 +162,7 @@ describe("the devices of a peer", () => {
 describe("the calls on a peer", () => {
 	const f = { function: "f", count: 1 };
 	const receive = (a: Member, count: number): void =>
-		a.hear({
+		a.receive({
 			kind: "state",
 			state: { free: {}, running: count, draining: false, calls: count === 0 ? [] : [{ ...f, count }] },
 		});
@@ -187,7 +187,7 @@ describe("the calls on a peer", () => {
 	it("are one group whether this node or the peer writes down what is at its default", () => {
 		const a = peer();
 		a.book({ group: { ...f, priority: 0, labels: { b: "1", a: "2" } } });
-		a.hear({
+		a.receive({
 			kind: "state",
 			state: { free: {}, running: 1, draining: false, calls: [{ ...f, labels: { a: "2", b: "1" } }] },
 		});
@@ -207,7 +207,7 @@ it("a peer whose labels and taints changed is seen so, and as a change", () => {
 	const before = a.version;
 	const taints = [{ key: "k", effect: "NoSchedule" as const }];
 	const node = { name: "a", labels: { zone: "z" }, taints, capacity: {}, threads: 9 };
-	a.hear({ kind: "description", node });
+	a.receive({ kind: "description", node });
 	expect([a.labels, a.taints]).toEqual([{ zone: "z" }, taints]);
 	expect(a.version).toBeGreaterThan(before);
 });

@@ -234,8 +234,8 @@ describe("a peer", () => {
 		const { membership } = setUp();
 		for (const link of [linkTo("a"), linkTo("a")]) membership.accept(link);
 		const peer = membership.find("a")!;
-		membership.hear(peer, { kind: "goodbye", reason: "over" });
-		membership.hear(peer, { kind: "state", state: { free: {}, running: 3, draining: false } });
+		membership.receive(peer, { kind: "goodbye", reason: "over" });
+		membership.receive(peer, { kind: "state", state: { free: {}, running: 3, draining: false } });
 		expect(peer).toMatchObject({ running: 3, draining: true });
 	});
 
@@ -244,9 +244,9 @@ describe("a peer", () => {
 		membership.accept(linkTo("a"));
 		const peer = membership.find("a")!;
 		events.length = 0;
-		membership.hear(peer, { kind: "state", state: { free: { cpu: 1 }, running: 3, draining: false } });
+		membership.receive(peer, { kind: "state", state: { free: { cpu: 1 }, running: 3, draining: false } });
 		expect(peer).toMatchObject({ free: { cpu: 1 }, running: 3, draining: false });
-		membership.hear(peer, { kind: "goodbye", reason: "over" });
+		membership.receive(peer, { kind: "goodbye", reason: "over" });
 		expect(peer).toMatchObject({ free: { cpu: 1 }, draining: true });
 		expect(events).toEqual(["news of a, view self a", "news of a, view self a"]);
 	});
@@ -255,7 +255,7 @@ describe("a peer", () => {
 		const { membership, events } = setUp();
 		membership.accept(linkTo("a"));
 		const peer = membership.find("a")!;
-		membership.hear(peer, { kind: "beat", port: 4_711 });
+		membership.receive(peer, { kind: "beat", port: 4_711 });
 		expect(peer).toMatchObject({ busy: false, beatPort: 4_711, draining: false });
 		events.length = 0;
 		membership.busy(peer, true);

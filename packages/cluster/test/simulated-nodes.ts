@@ -307,7 +307,7 @@ export class SimulatedNodes {
 			onFrames: () => undefined,
 			onControl: (message) => {
 				if (message.kind === "members" && this.deaf.includes(name)) return;
-				if (message.kind === "members" || message.kind === "description") membership?.hear(peer, message);
+				if (message.kind === "members" || message.kind === "description") membership?.receive(peer, message);
 			},
 			onAllSent: () => undefined,
 		});

@@ -24,7 +24,7 @@ function setUp(others: number) {
 	const answers: ControlMessage[] = [];
 	const asker = { connection: { tell: (message: ControlMessage) => void answers.push(message) } } as Member;
 	const ask = (request: number): boolean =>
-		controlHandler.hear(asker, { kind: "explain", request, task: "c2cvq-1", relayed: false });
+		controlHandler.receive(asker, { kind: "explain", request, task: "c2cvq-1", relayed: false });
 	return { clock, controlHandler, told, peers, answers, ask };
 }
 
@@ -50,9 +50,9 @@ it("hands on the first answer that is one, and hears late ones no more (W49)", a
 	const { controlHandler, told, peers, answers, ask } = setUp(2);
 	ask(7);
 	const [first, second] = told.map((message) => (message as { request: number }).request);
-	controlHandler.hear(peers[0]!, { kind: "explained", request: first!, text: "" });
-	controlHandler.hear(peers[1]!, { kind: "explained", request: second!, text: "{}" });
-	controlHandler.hear(peers[1]!, { kind: "explained", request: second!, text: "later" });
+	controlHandler.receive(peers[0]!, { kind: "explained", request: first!, text: "" });
+	controlHandler.receive(peers[1]!, { kind: "explained", request: second!, text: "{}" });
+	controlHandler.receive(peers[1]!, { kind: "explained", request: second!, text: "later" });
 	await turn();
 	expect(answers).toEqual([{ kind: "explained", request: 7, text: "{}" }]);
 });

@@ -33,7 +33,7 @@ function setCordoned(name: string, isCordoned: boolean): void {
 	const taints = isCordoned ? [{ key: "cordoned", effect: "NoSchedule" as const }] : [];
 	const description = { ...node(name).node.description, taints };
 	for (const { membership } of cluster.programs)
-		membership.hear(membership.find(name)!, { kind: "description", node: description });
+		membership.receive(membership.find(name)!, { kind: "description", node: description });
 }
 
 /** Node `a` gets all calls and begins the first one. Then `b` becomes available, and no time has passed. */
@@ -151,7 +151,7 @@ describe("a node that becomes idle", () => {
 	it("gets only calls that were not sent yet from a node that cannot give calls up (W273)", async () => {
 		await queueOnA(60);
 		const { membership } = cluster.program;
-		membership.hear(membership.find("a")!, { kind: "state", state: { free: {}, running: 50, draining: false } });
+		membership.receive(membership.find("a")!, { kind: "state", state: { free: {}, running: 50, draining: false } });
 		cluster.clock.advance(10);
 		expect(linkTo("a").other.isEmpty).toBe(true);
 		deliver();

@@ -40,7 +40,10 @@ it("a node that lives, and that one other takes for dead, is known to all again"
 	const far = membership.members().find(({ connection }) => connection.link === undefined)!;
 	const { instance, saidName: name, address } = far;
 	const [peer] = membership.peers();
-	membership.hear(peer!, { kind: "members", members: [{ instance, name, address, incarnation: 9, status: "dead" }] });
+	membership.receive(peer!, {
+		kind: "members",
+		members: [{ instance, name, address, incarnation: 9, status: "dead" }],
+	});
 	expect(knows(all, "node-7", far.name)).toBe(false);
 	await all.until(() => all.isAgreed(), 120_000);
 });
@@ -62,7 +65,7 @@ it("a node that nobody reaches is forgotten, whoever has told of it", async () =
 	const { membership } = all.of("node-7");
 	const node = { name: "ghost", labels: {}, taints: [], capacity: { cpu: 4 }, threads: 2 };
 	const ghost = { instance: "ffff", name: "ghost", address: "memory://ghost", incarnation: 3, node };
-	membership.hear(membership.peers()[0]!, { kind: "members", members: [ghost] });
+	membership.receive(membership.peers()[0]!, { kind: "members", members: [ghost] });
 	await all.until(() => all.names().every((name) => knows(all, name, "ghost")), 5_000);
 	await all.until(() => all.isAgreed(), 60_000);
 });

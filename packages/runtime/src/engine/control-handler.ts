@@ -53,7 +53,7 @@ export class ControlHandler {
 	}
 
 	/** Returns true if it has handled the message. */
-	hear(peer: Member, message: NodeNews | NodeQuestion): message is NodeQuestion {
+	receive(peer: Member, message: NodeNews | NodeQuestion): message is NodeQuestion {
 		if (message.kind === "manage") this.change(message.change, peer.name);
 		else if (message.kind === "explain") void this.#answer(peer, message);
 		else if (message.kind === "explained") this.#pending.get(message.request)?.(message.text);

@@ -98,8 +98,8 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		change,
 		onEvent: owner.onEvent,
 		onControl(peer, message) {
-			if (controlHandler.hear(peer, message)) return;
-			membership.hear(peer, message);
+			if (controlHandler.receive(peer, message)) return;
+			membership.receive(peer, message);
 			if (message.kind !== "description") return;
 			controlHandler.noteDescribed(peer.name);
 			// This may also help calls that wait for other nodes.
