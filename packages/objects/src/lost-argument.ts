@@ -6,7 +6,7 @@
  */
 import { ByteWriter, completeValue, decodeValue, encodeValue, readingFor, takeLate } from "@skein/codec";
 import { copyBytes, type Frame, findPayload, isSkeinError, listenForAbort, wait } from "@skein/kernel";
-import { findCurrentTask, type KeptOffer, type LostAnswer, type RunningTask } from "@skein/runtime/seam";
+import { findCurrentTask, type KeptOffer, type LostArgumentResponse, type RunningTask } from "@skein/runtime/seam";
 import type { ObjectAddress } from "./object-address.js";
 import { readObject } from "./read-object.js";
 
@@ -40,7 +40,7 @@ export function notifyCaller(task: RunningTask, notification: KeptOffer | string
 /** The pending requests of each task, oldest first (A1). */
 const requests = new WeakMap<RunningTask, ((answer: Frame) => void)[]>();
 
-function ask(task: RunningTask, id: string): Promise<LostAnswer> {
+function ask(task: RunningTask, id: string): Promise<LostArgumentResponse> {
 	const open = requests.get(task) ?? [];
 	requests.set(task, open);
 	task.answered = (frame) => open.shift()?.(frame);
@@ -58,9 +58,9 @@ function ask(task: RunningTask, id: string): Promise<LostAnswer> {
 }
 
 /** The value in it is read like an argument, so the task asks again if that is lost, too. */
-async function decodeAnswer(frame: Frame): Promise<LostAnswer> {
+async function decodeAnswer(frame: Frame): Promise<LostArgumentResponse> {
 	const { bytes, start, end } = findPayload(frame);
-	const answer = decodeValue(bytes, start, end) as LostAnswer;
+	const answer = decodeValue(bytes, start, end) as LostArgumentResponse;
 	const late = takeLate();
 	return late === undefined ? answer : completeValue(answer, late);
 }

@@ -31,7 +31,7 @@ export { fetchInside } from "./kept/fetch-inside.js";
 export type { Shared } from "./kept/object-store.js";
 export {
 	type KeptOffer,
-	type LostAnswer,
+	type LostArgumentResponse,
 	type ObjectStore,
 	openObjectStore,
 	provideObjectStore,

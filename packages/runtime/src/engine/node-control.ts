@@ -6,7 +6,7 @@ import { currentService } from "../service/current-service.js";
 import type { ServiceOf } from "../service/node-service.js";
 
 /** The part of the node that handles the requests. */
-export interface Answers {
+export interface ControlRequests {
 	/** @param by the name of the node that asks for it, as it says itself */
 	change(change: NodeChange, by?: string): void;
 	/**
@@ -33,9 +33,9 @@ export class NodeControl implements ServiceOf<never> {
 	];
 	readonly runsOn = "main";
 	readonly module: string = import.meta.url;
-	readonly answers: () => Answers;
+	readonly answers: () => ControlRequests;
 
-	constructor(answers: () => Answers) {
+	constructor(answers: () => ControlRequests) {
 		this.answers = answers;
 	}
 
@@ -44,7 +44,7 @@ export class NodeControl implements ServiceOf<never> {
 	async close(): Promise<void> {}
 }
 
-const answers = (): Answers => currentService<NodeControl>().answers();
+const answers = (): ControlRequests => currentService<NodeControl>().answers();
 
 const changeNode = distributed({ id: "$skein/changeNode", ...own }, (change: NodeChange, by?: string): void =>
 	answers().change(change, by),

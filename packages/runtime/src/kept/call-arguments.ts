@@ -35,7 +35,7 @@ import {
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { OutgoingCall } from "../call/outgoing-call.js";
-import type { LostAnswer } from "./object-store.js";
+import type { LostArgumentResponse } from "./object-store.js";
 import { findSent, SharedValue, withReferences } from "./shared-value.js";
 
 /** How often a call is retried for each of its shared values. A node may be unable to read them for other reasons. */
@@ -47,7 +47,7 @@ export class CallInputs {
 	args: SentArguments | undefined;
 	#tries = 0;
 	/** What the task learns about lost objects, by their ids (I2). */
-	#answers: Map<string, LostAnswer> | undefined;
+	#answers: Map<string, LostArgumentResponse> | undefined;
 
 	/** Called each time the call is sent with shared values. */
 	hold(call: OutgoingCall, values: SentValues, frame: Frame): void {
@@ -84,7 +84,7 @@ export class CallInputs {
 		return endFrame(TO_CALLEE.end, call.call, KEPT_STREAM, copyBytes(writer.bytes, 0, writer.position));
 	}
 
-	#findAnswer(id: string, call: OutgoingCall): LostAnswer {
+	#findAnswer(id: string, call: OutgoingCall): LostArgumentResponse {
 		const known = this.#answers?.get(id);
 		if (known !== undefined) return known;
 		const resources = this.values?.get(id)?.recipe?.resources;
@@ -93,7 +93,7 @@ export class CallInputs {
 		return waitsInPlace(call) && !isBlocked && this.#replace(id) ? this.#await(id) : ["fail"];
 	}
 
-	#await(id: string): LostAnswer {
+	#await(id: string): LostArgumentResponse {
 		this.#answers ??= new Map();
 		const value = this.values!.get(id)!;
 		value.ready().then(

@@ -14,7 +14,7 @@ export interface KeptOffer {
 }
 
 /** A caller's response to a task that cannot read a kept result among its arguments. */
-export type LostAnswer =
+export type LostArgumentResponse =
 	/** `wait`: it is being computed again, so the task asks again later · `fail`: the task fails with the error of reading it. */
 	readonly ["wait" | "fail"] | readonly ["value", value: unknown] | readonly ["error", error: unknown];
 
