@@ -2,7 +2,7 @@
 import { bytes, channel, type MessageType, matrix, struct, tensor, vector } from "@skein/channels";
 import { expect, it } from "vitest";
 import { openRing } from "../src/ring/create-ring.js";
-import { threadBell } from "../src/ring/gate.js";
+import { threadDoorbell } from "../src/ring/gate.js";
 import { allocateRing, openMemory, WORD } from "../src/ring/ring-memory.js";
 import { RingChannel } from "../src/ring-channel.js";
 
@@ -54,7 +54,7 @@ it("many messages at once cost one signal, however soon the other side sleeps ag
 		signals.push(at);
 		sleep();
 	};
-	const ring = openRing(openMemory(allocateRing(shape), shape, { ...threadBell, ring: signal }), 1);
+	const ring = openRing(openMemory(allocateRing(shape), shape, { ...threadDoorbell, ring: signal }), 1);
 	const numbers = new RingChannel({ address: "", of: vector("f64", 1), to: ring, from: ring, whenFull: "wait" });
 	sleep();
 	numbers.commitMany(await numbers.claimMany(8));

@@ -6,7 +6,7 @@ import type { Ring } from "../ring/ring.js";
 import { END, enterRing, openMemory, WORD } from "../ring/ring-memory.js";
 import { type Connection, handshake, type PeerOptions } from "../socket/connect.js";
 import { type MappedFile, type OtherMapping, openMapping } from "./map-file.js";
-import { isAlive, NUMBER_FOR_OTHERS, ProcessBell } from "./sharers.js";
+import { isAlive, NUMBER_FOR_OTHERS, ProcessDoorbell } from "./sharers.js";
 
 export interface SharerOptions extends PeerOptions {
 	readonly slots: number;
@@ -19,7 +19,7 @@ export class Sharer {
 	lost: SkeinError | undefined;
 	readonly #options: SharerOptions;
 	readonly #mapping: OtherMapping;
-	readonly #bell: ProcessBell;
+	readonly #bell: ProcessDoorbell;
 
 	/**
 	 * It can be used at once, also by a function that blocks its thread. Returns undefined if this process cannot
@@ -35,7 +35,7 @@ export class Sharer {
 		this.#options = options;
 		this.#mapping = mapping;
 		const { futex, ring: notify } = mapping;
-		this.#bell = new ProcessBell({ futex, notify, check: () => this.#check() });
+		this.#bell = new ProcessDoorbell({ futex, notify, check: () => this.#check() });
 		const memory = openMemory(mapping.memory, { slots, messageBytes: of.bytes }, this.#bell);
 		const number = file.process === process.pid ? threadId : NUMBER_FOR_OTHERS;
 		this.ring = openRing(memory, enterRing(memory, number));

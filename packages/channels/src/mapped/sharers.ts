@@ -3,7 +3,7 @@ import { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
 import { realClock, wait } from "@skein/kernel";
 import { openRing } from "../ring/create-ring.js";
-import type { Bell } from "../ring/gate.js";
+import type { Doorbell } from "../ring/gate.js";
 import type { Ring } from "../ring/ring.js";
 import {
 	bytesOfRing,
@@ -62,7 +62,7 @@ export class Sharers {
 	/** Called when another end asks to close the channel. */
 	onCloseWanted: () => void = () => undefined;
 	readonly #mapping: OwnMapping;
-	readonly #bell: ProcessBell;
+	readonly #bell: ProcessDoorbell;
 	readonly #pipe: Socket;
 	readonly #sockets = new Set<Socket>();
 	/** How many of these connections come from other processes. */
@@ -79,7 +79,7 @@ export class Sharers {
 
 	private constructor(mapping: OwnMapping, shape: RingShape) {
 		this.#mapping = mapping;
-		this.#bell = new ProcessBell({ futex: mapping.futex, notify: () => this.#notify() });
+		this.#bell = new ProcessDoorbell({ futex: mapping.futex, notify: () => this.#notify() });
 		this.#bell.isNotified = true;
 		const memory = openMemory(mapping.memory, shape, this.#bell);
 		this.ring = openRing(memory, enterRing(memory, threadId));
@@ -156,9 +156,9 @@ export class Sharers {
 }
 
 /** How often the memory is polled while this event loop gets no notifications. */
-const BELL_POLL_MS = 5;
+const DOORBELL_POLL_MS = 5;
 
-interface ProcessBellOptions {
+interface ProcessDoorbellOptions {
 	readonly futex: Futex;
 	/** Notifies the event loops of all other processes. */
 	readonly notify: () => void;
@@ -170,13 +170,13 @@ interface ProcessBellOptions {
  * Wakes threads across processes. Blocked threads wait on a futex. Event loops cannot, so they are notified through pipes and sockets, and
  * then check the ring.
  */
-export class ProcessBell implements Bell {
+export class ProcessDoorbell implements Doorbell {
 	/** Whether this event loop is notified of changes. */
 	isNotified = false;
-	readonly #options: ProcessBellOptions;
+	readonly #options: ProcessDoorbellOptions;
 	#sleepers: (() => void)[] = [];
 
-	constructor(options: ProcessBellOptions) {
+	constructor(options: ProcessDoorbellOptions) {
 		this.#options = options;
 	}
 
@@ -187,7 +187,7 @@ export class ProcessBell implements Bell {
 
 	sleepOnLoop(words: Int32Array, at: number, value: number): Promise<unknown> | undefined {
 		if (Atomics.load(words, at) !== value) return undefined;
-		if (!this.isNotified) return wait(realClock, BELL_POLL_MS).then(this.#options.check);
+		if (!this.isNotified) return wait(realClock, DOORBELL_POLL_MS).then(this.#options.check);
 		return new Promise<void>((resolve) => this.#sleepers.push(resolve));
 	}
 

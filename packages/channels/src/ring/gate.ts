@@ -16,10 +16,10 @@ export class Gate {
 	readonly #round: number;
 	readonly #asleep: number;
 	readonly #waits: number;
-	readonly #bell: Bell;
+	readonly #bell: Doorbell;
 
 	/** In new memory, where all words are zero, nobody sleeps. */
-	constructor(words: Int32Array, at: number, bell: Bell = threadBell) {
+	constructor(words: Int32Array, at: number, bell: Doorbell = threadDoorbell) {
 		this.#words = words;
 		this.#round = at;
 		this.#asleep = at + 1;
@@ -73,7 +73,7 @@ export class Gate {
 	}
 }
 
-export interface Bell {
+export interface Doorbell {
 	/** Blocks the thread while the word has this value. It may return early. */
 	sleep(words: Int32Array, at: number, value: number): void;
 	/** Like `sleep`, without blocking the event loop. Returns undefined if the word already has another value. */
@@ -92,7 +92,7 @@ interface WithWaitAsync {
 }
 
 /** For memory that threads of one process share. */
-export const threadBell: Bell = {
+export const threadDoorbell: Doorbell = {
 	sleep: (words, at, value) => void Atomics.wait(words, at, value),
 	sleepOnLoop(words, at, value) {
 		const waiting = (Atomics as unknown as WithWaitAsync).waitAsync(words, at, value);

@@ -30,7 +30,7 @@
  * each message, their records follow the slots.
  */
 import { allocateShared } from "../arithmetic/shared-memory.js";
-import { type Bell, threadBell } from "./gate.js";
+import { type Doorbell, threadDoorbell } from "./gate.js";
 
 /** Words that different threads write are in different cache lines, to avoid false sharing. */
 export const WORD = {
@@ -135,7 +135,7 @@ export function prepareRing<T extends ArrayBufferLike>(shared: T, shape: NewRing
 
 export interface RingMemory extends RingShape {
 	readonly shared: ArrayBufferLike;
-	readonly bell: Bell;
+	readonly bell: Doorbell;
 	readonly words: Int32Array;
 	readonly stride: number;
 	readonly parts: readonly Part[];
@@ -165,7 +165,7 @@ export const threadsIn = ({ words }: RingMemory): readonly number[] =>
 /** Must be called after everything that the thread held was released. */
 export const leaveRing = ({ words }: RingMemory, peer: number): void => void Atomics.store(words, WORD.peers + peer, 0);
 
-export function openMemory(shared: ArrayBufferLike, shape: RingShape, bell: Bell = threadBell): RingMemory {
+export function openMemory(shared: ArrayBufferLike, shape: RingShape, bell: Doorbell = threadDoorbell): RingMemory {
 	const { slots, messageBytes } = shape;
 	const words = new Int32Array(shared);
 	const fewest = words[WORD.fewest]!;
