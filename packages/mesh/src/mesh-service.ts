@@ -164,7 +164,7 @@ const levelHere = distributed(
 );
 
 /** For people who look at the mesh. */
-export const lookAtMesh = distributed(
+export const inspectMesh = distributed(
 	{ id: "$skein/mesh", ...origin },
 	(): MeshView => currentService<MeshService>().node.view,
 );

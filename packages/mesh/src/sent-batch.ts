@@ -154,7 +154,7 @@ const MAX_CACHE_BYTES = 64 * 1024 * 1024;
 const RETENTION_MS = 30_000;
 const MAX_STEPS = 9;
 
-interface Kept {
+interface CachedValue {
 	readonly bytes: Uint8Array;
 	readonly stay: number;
 	until: number;
@@ -168,7 +168,7 @@ interface Kept {
 export class KnownData {
 	readonly #clock: Clock;
 	readonly #maxSize: number;
-	readonly #values = new Map<string, Kept>();
+	readonly #values = new Map<string, CachedValue>();
 	#size = 0;
 	#timer: Timer | undefined;
 

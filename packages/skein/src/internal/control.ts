@@ -12,7 +12,7 @@ provideControl(
 			const lists = nodeQueries(runtime, {
 				"/actors": async () => (await import("@skein/actors/service")).listActors,
 				"/channels": async () => (await import("@skein/channels/service")).listChannels,
-				"/mesh": async () => (await import("@skein/mesh/service")).lookAtMesh,
+				"/mesh": async () => (await import("@skein/mesh/service")).inspectMesh,
 			});
 			const server = await serveControl(runtime, address, {
 				certificate,
