@@ -6,13 +6,13 @@ import { callAt, type GivesValue, type Spawnable } from "@skein/runtime/seam";
 /** A node that does not answer within this time is left out. */
 const RESPONSE_TIMEOUT = "2s";
 
-export interface Answer<T> {
+export interface NodeResponse<T> {
 	readonly node: string;
 	readonly answer: T;
 }
 
-export interface Answers<T> {
-	readonly answers: readonly Answer<T>[];
+export interface NodeResponses<T> {
+	readonly answers: readonly NodeResponse<T>[];
 	/** The names of the nodes that did not answer in time, or whose release does not support the request. */
 	readonly silent: readonly string[];
 	/** The errors of those whose access rules denied the request. */
@@ -25,7 +25,7 @@ export async function askEach<A extends unknown[], T>(
 	nodes: readonly { readonly name: string }[],
 	query: Spawnable<A, T> & GivesValue<T>,
 	...args: A
-): Promise<Answers<Awaited<T>>> {
+): Promise<NodeResponses<Awaited<T>>> {
 	const outcomes = await Promise.all(
 		nodes.map(async ({ name: node }) => {
 			const calls = callAt({ node }, { timeout: RESPONSE_TIMEOUT }, runtime.place());

@@ -67,22 +67,22 @@ function describeSelf({ draining, taints, running }: NodeView): OwnState {
 	return { skein: version(), running, ...(leaving !== undefined && { leaving }) };
 }
 
-export const lookAtFunction = distributed(
+export const inspectFunction = distributed(
 	{ id: "$skein/function", ...own },
 	(id: string): FunctionDetails | undefined => Runtime.current().insight?.function(id),
 );
 
 /** The function's metrics of the last day, if this node records them. */
-export const lookAtDay = distributed({ id: "$skein/day", ...own }, (id: string): readonly DayStep[] =>
+export const inspectDay = distributed({ id: "$skein/day", ...own }, (id: string): readonly DayStep[] =>
 	dayOf(Runtime.current(), id),
 );
 
-export const lookAtNodeDay = distributed({ id: "$skein/nodeDay", ...own }, (): readonly NodeStep[] =>
+export const inspectNodeDay = distributed({ id: "$skein/nodeDay", ...own }, (): readonly NodeStep[] =>
 	nodeDayOf(Runtime.current()),
 );
 
 /** Undefined if this program has not made the call, or does not remember it. */
-export const lookAtCall = distributed(
+export const inspectCall = distributed(
 	{ id: "$skein/call", ...own },
 	async (task: string): Promise<CallDetails | undefined> => {
 		const runtime = Runtime.current();
@@ -90,7 +90,7 @@ export const lookAtCall = distributed(
 		const { node } = details?.task ?? {};
 		if (details?.sentAs === undefined || node === undefined) return details;
 		// A node older than 0.3.0 does not say it, nor does one that this program may not ask.
-		const { answers } = await askEach(runtime, [{ name: node }], lookInside, ...details.sentAs);
+		const { answers } = await askEach(runtime, [{ name: node }], inspectInside, ...details.sentAs);
 		const inside = answers[0]?.answer;
 		return inside === undefined ? details : { ...details, inside };
 	},
@@ -102,6 +102,7 @@ export const stopCalls = distributed(
 	(id: string): number => Runtime.current().insight?.stop(id) ?? 0,
 );
 
-const lookInside = distributed({ id: "$skein/inside", ...own }, (first: string, call: number): InsideNode | undefined =>
-	Runtime.current().insight?.inside(first, call),
+const inspectInside = distributed(
+	{ id: "$skein/inside", ...own },
+	(first: string, call: number): InsideNode | undefined => Runtime.current().insight?.inside(first, call),
 );

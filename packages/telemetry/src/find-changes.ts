@@ -4,7 +4,7 @@
  */
 import { groupBy } from "@skein/kernel";
 import type { InsideNode, TaskView } from "@skein/runtime";
-import type { Answer } from "./ask-each.js";
+import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
 import { describeThreads } from "./find-problems.js";
 import { listOf, plural, timeInWords } from "./format-amounts.js";
@@ -18,7 +18,7 @@ export interface Change {
 	readonly program?: string;
 }
 
-type Reports = readonly Answer<Report>[];
+type Reports = readonly NodeResponse<Report>[];
 
 export function findChanges(reports: Reports): readonly Change[] {
 	const nodes = reports.filter(({ answer }) => answer.self !== undefined);
@@ -31,7 +31,7 @@ export function findChanges(reports: Reports): readonly Change[] {
 	];
 }
 
-function draining({ node, answer: { self, threads } }: Answer<Report>): Change[] {
+function draining({ node, answer: { self, threads } }: NodeResponse<Report>): Change[] {
 	if (self?.leaving === undefined) return [];
 	const what = self.leaving === "ends" ? "is shutting down" : "accepts no new calls";
 	const names = threads.running.map(({ function: name }) => name);

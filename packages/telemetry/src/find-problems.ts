@@ -4,7 +4,7 @@
  */
 import { groupBy } from "@skein/kernel";
 import type { FunctionState, KnownNode, ThreadsState } from "@skein/runtime";
-import type { Answer } from "./ask-each.js";
+import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
 import { listOf, plural, timeInWords } from "./format-amounts.js";
 
@@ -32,12 +32,12 @@ const MAX_NORMAL_WAIT_MS = 3_000;
 /** The error rate at which a function counts as failing. The rules in docs/ALERTS.md have the same. */
 const FAILING_RATE = 0.05;
 
-export function findProblems(reports: readonly Answer<Report>[]): readonly Problem[] {
+export function findProblems(reports: readonly NodeResponse<Report>[]): readonly Problem[] {
 	return [...nodesGone(reports), ...waitingForNodes(reports), ...waitingForThreads(reports), ...failing(reports)];
 }
 
 /** @returns the functions that fail or wait first, then the busiest */
-export function sumFunctions(reports: readonly Answer<Report>[]): readonly FunctionSum[] {
+export function sumFunctions(reports: readonly NodeResponse<Report>[]): readonly FunctionSum[] {
 	const sums = new Map<string, Omit<FunctionSum, "isFailing">>();
 	const empty = { open: 0, waiting: 0, ended: 0, failed: 0, endedNow: 0, failedNow: 0, ran: 0 };
 	const add = (name: string, more: Partial<typeof empty>): void => {
@@ -62,7 +62,7 @@ export function sumFunctions(reports: readonly Answer<Report>[]): readonly Funct
 }
 
 /** The sentence that is shown if there are no problems. */
-export function describeHealthy(reports: readonly Answer<Report>[]): string {
+export function describeHealthy(reports: readonly NodeResponse<Report>[]): string {
 	const functions = sumFunctions(reports);
 	const total = (key: "open" | "ended" | "failed"): number => functions.reduce((sum, one) => sum + one[key], 0);
 	const nodes = reports.filter(({ answer }) => answer.threads.threads > 0).length;
@@ -80,7 +80,7 @@ const isFailing = ({ ended, failed, endedNow, failedNow }: Omit<FunctionState, "
 	failed > ended * FAILING_RATE || failedNow > endedNow * FAILING_RATE;
 
 /** A node that answers is not lost, whatever others say. */
-function nodesGone(reports: readonly Answer<Report>[]): Problem[] {
+function nodesGone(reports: readonly NodeResponse<Report>[]): Problem[] {
 	const present = new Set(reports.map(({ node }) => node));
 	const seen = reports.flatMap(({ node: by, answer }) => answer.cluster.nodes.map((one) => ({ by, ...one })));
 	const lost = new Map<string, KnownNode>();
@@ -114,7 +114,7 @@ function nodesGone(reports: readonly Answer<Report>[]): Problem[] {
 	];
 }
 
-function waitingForNodes(reports: readonly Answer<Report>[]): Problem[] {
+function waitingForNodes(reports: readonly NodeResponse<Report>[]): Problem[] {
 	const groups = groupBy(
 		reports.flatMap(({ answer }) =>
 			answer.functions.flatMap(({ function: name, waiting }) => (waiting ? [{ name, ...waiting }] : [])),
@@ -137,7 +137,7 @@ function waitingForNodes(reports: readonly Answer<Report>[]): Problem[] {
 	});
 }
 
-function waitingForThreads(reports: readonly Answer<Report>[]): Problem[] {
+function waitingForThreads(reports: readonly NodeResponse<Report>[]): Problem[] {
 	const groups = groupBy(
 		reports.flatMap(({ node, answer }) =>
 			answer.threads.queued.map((one) => ({ ...one, node, threads: answer.threads })),
@@ -166,7 +166,7 @@ export function describeThreads(node: string, { threads, running }: ThreadsState
 	return names.length === 0 ? `${whose} starting.` : `${whose} busy with ${listOf(names)}.`;
 }
 
-function failing(reports: readonly Answer<Report>[]): Problem[] {
+function failing(reports: readonly NodeResponse<Report>[]): Problem[] {
 	const failures = groupBy(
 		reports.flatMap(({ answer }) =>
 			answer.functions.flatMap(({ function: name, failure }) => (failure ? [{ name, ...failure }] : [])),

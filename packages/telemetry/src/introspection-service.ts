@@ -9,7 +9,7 @@ import { Runtime } from "@skein/runtime";
 import { currentService, distributed, type NodeService, type Spawnable, serviceFunctions } from "@skein/runtime/seam";
 // The service answers these queries, too.
 import "./diagnostic-queries.js";
-import { type Answer, type Answers, askEach } from "./ask-each.js";
+import { askEach, type NodeResponse, type NodeResponses } from "./ask-each.js";
 
 /** What one runtime reports. */
 export interface TaskSnapshot extends TaskList {
@@ -32,7 +32,7 @@ export class IntrospectionService implements NodeService {
 }
 
 /** @param known the names of the nodes that the caller asks itself. If absent, this node asks no other node */
-const look = distributed(
+const inspectNode = distributed(
 	{ id: "$skein/look", module: import.meta.url, service: "sight" },
 	async (filter: TaskFilter, known?: readonly string[]): Promise<readonly TaskSnapshot[]> => {
 		const runtime = Runtime.current();
@@ -49,7 +49,7 @@ const look = distributed(
 	},
 );
 
-interface TaskSnapshots extends Omit<Answers<unknown>, "answers"> {
+interface TaskSnapshots extends Omit<NodeResponses<unknown>, "answers"> {
 	readonly snapshots: readonly TaskSnapshot[];
 }
 
@@ -59,7 +59,7 @@ async function inspectEach(
 	filter: TaskFilter,
 	known?: readonly string[],
 ): Promise<TaskSnapshots> {
-	const { answers, ...others } = await askEach(runtime, nodes, look, filter, known);
+	const { answers, ...others } = await askEach(runtime, nodes, inspectNode, filter, known);
 	return { ...others, snapshots: answers.flatMap(({ answer }) => answer) };
 }
 
@@ -100,7 +100,7 @@ const RELAYED: ReadonlySet<string> = new Set(
  */
 export const relay = distributed(
 	{ id: "$skein/relay", module: import.meta.url, service: "sight" },
-	async (query: string, known: readonly string[], ...args: unknown[]): Promise<readonly Answer<unknown>[]> => {
+	async (query: string, known: readonly string[], ...args: unknown[]): Promise<readonly NodeResponse<unknown>[]> => {
 		if (!RELAYED.has(query))
 			throw new SkeinError("SKEIN_ACCESS_DENIED", `a node does not forward the query ${query} to other nodes`);
 		const runtime = Runtime.current();
@@ -110,7 +110,11 @@ export const relay = distributed(
 );
 
 /** Asks all nodes that `runtime` can reach over one other node, without `runtime` itself. Programs are nodes, too. */
-export async function askAround<T>(runtime: Runtime, id: string, ...args: readonly unknown[]): Promise<Answers<T>> {
+export async function askAround<T>(
+	runtime: Runtime,
+	id: string,
+	...args: readonly unknown[]
+): Promise<NodeResponses<T>> {
 	const [, ...others] = runtime.nodes();
 	const known = runtime.nodes().map(({ name }) => name);
 	const [own, relayed] = await Promise.all([
@@ -119,16 +123,16 @@ export async function askAround<T>(runtime: Runtime, id: string, ...args: readon
 	]);
 	// Several nodes may have a link to the same program.
 	const behind = new Map(relayed.answers.flatMap(({ answer }) => answer).map((one) => [one.node, one]));
-	return { ...own, answers: [...own.answers, ...behind.values()] as Answer<T>[] };
+	return { ...own, answers: [...own.answers, ...behind.values()] as NodeResponse<T>[] };
 }
 
 /** Asks `runtime` itself, too. */
-export async function askAll<T>(runtime: Runtime, id: string, ...args: readonly unknown[]): Promise<Answers<T>> {
+export async function askAll<T>(runtime: Runtime, id: string, ...args: readonly unknown[]): Promise<NodeResponses<T>> {
 	const [own, others] = await Promise.all([
 		askEach(runtime, runtime.nodes().slice(0, 1), functionWithId(id), ...args),
 		askAround<T>(runtime, id, ...args),
 	]);
-	return { ...others, answers: [...(own.answers as Answer<T>[]), ...others.answers] };
+	return { ...others, answers: [...(own.answers as NodeResponse<T>[]), ...others.answers] };
 }
 
 /** A function of a service that other nodes have. Its module need not be loaded here. */

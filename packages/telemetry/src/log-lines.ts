@@ -73,7 +73,7 @@ export function forwardThreadLogs(node: string, opened: Promise<(line: ThreadLog
 	};
 }
 
-const SAID: Readonly<Record<string, readonly [level: LogLevel, what: string]>> = {
+const EVENT_LINES: Readonly<Record<string, readonly [level: LogLevel, what: string]>> = {
 	joined: ["info", "joined"],
 	changed: ["info", "changed"],
 	left: ["info", "left"],
@@ -96,7 +96,7 @@ export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, say:
 		if (view !== undefined && isClusterNode(view)) known.add(node);
 		if (!known.has(node) && kind !== "refused") continue;
 		if (kind === "left" || kind === "lost") known.delete(node);
-		const [level, what] = SAID[kind]!;
+		const [level, what] = EVENT_LINES[kind]!;
 		say(level, `node ${node} ${what}${reason === undefined ? "" : `: ${reason}`}`);
 	}
 }

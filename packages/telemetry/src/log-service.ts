@@ -99,7 +99,7 @@ export const readLogs = distributed(
 	},
 );
 
-const KEPT = 1_000;
+const MAX_LINES = 1_000;
 
 /** Retains the last lines of one node's log, and passes new lines to its followers. */
 class LogBuffer {
@@ -119,7 +119,7 @@ class LogBuffer {
 
 	readonly add = (line: string): void => {
 		this.#lines.push(line);
-		if (this.#lines.length > KEPT) this.#lines.shift();
+		if (this.#lines.length > MAX_LINES) this.#lines.shift();
 		for (const listener of this.#followers) listener(line);
 	};
 }

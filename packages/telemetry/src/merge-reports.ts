@@ -2,13 +2,13 @@
 
 import { groupBy } from "@skein/kernel";
 import type { EndedTask, FailureGroup, FunctionDetails, HistoryView, ListedMap, TaskView } from "@skein/runtime";
-import type { Answer } from "./ask-each.js";
+import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
 
 /** The maximum number of entries in each list. */
 const MAX_ROWS = 100;
 
-export function mergeSights(answers: readonly Answer<FunctionDetails | undefined>[]): FunctionDetails {
+export function mergeFunctionDetails(answers: readonly NodeResponse<FunctionDetails | undefined>[]): FunctionDetails {
 	const snapshots = answers.flatMap(({ answer }) => answer ?? []);
 	const history = snapshots
 		.flatMap((one) => one.history ?? [])
@@ -65,7 +65,7 @@ export interface ClusterMap extends ListedMap {
 const MAX_ENDED_MAPS = 10;
 
 /** The running maps, oldest first, and then those that ended last. */
-export function mergeMaps(reports: readonly Answer<Report>[]): readonly ClusterMap[] {
+export function mergeMaps(reports: readonly NodeResponse<Report>[]): readonly ClusterMap[] {
 	const maps = reports.flatMap(({ node, answer }) => (answer.maps ?? []).map((map) => ({ ...map, by: node })));
 	const running = maps.filter(({ state }) => state === "running").sort((one, other) => other.elapsed - one.elapsed);
 	const ended = maps.filter(({ state }) => state !== "running").sort((one, other) => one.endedAgo! - other.endedAgo!);
@@ -85,7 +85,7 @@ const MAX_FAILURES = 100;
  * Merges the programs' reports of failed calls, so that each distinct error is listed once, with the versions that have it.
  * @returns what has failed last comes first
  */
-export function mergeFailures(reports: readonly Answer<Report>[]): readonly Failure[] {
+export function mergeFailures(reports: readonly NodeResponse<Report>[]): readonly Failure[] {
 	const programs = new Map(reports.map(({ node, answer }) => [node, answer.program]));
 	const groups = groupBy(
 		reports.flatMap(({ answer }) => answer.failures),

@@ -4,12 +4,12 @@ import { callAt, type Spawnable } from "@skein/runtime/seam";
 import { askEach } from "./ask-each.js";
 import type { DayStep } from "./day-metrics.js";
 import { mergeDays } from "./day-metrics.js";
-import { lookAtNodeDay, type Report, stopCalls } from "./diagnostic-queries.js";
+import { inspectNodeDay, type Report, stopCalls } from "./diagnostic-queries.js";
 import { describeInside, findChanges } from "./find-changes.js";
 import { describeHealthy, findProblems, sumFunctions } from "./find-problems.js";
 import { askAll, inspectCluster, listLinks } from "./introspection-service.js";
 import { readLogs } from "./log-service.js";
-import { mergeFailures, mergeMaps, mergeSights, mergeTasks } from "./merge-reports.js";
+import { mergeFailures, mergeFunctionDetails, mergeMaps, mergeTasks } from "./merge-reports.js";
 
 /** A query or a change from a page. The response is sent as JSON. */
 export type QueryHandler = (asked: URLSearchParams) => Promise<unknown>;
@@ -36,7 +36,7 @@ export function nodeQueries(runtime: Runtime, lists: Readonly<Record<string, Nod
 		[
 			"/node-day",
 			async (asked) =>
-				(await askEach(runtime, [{ name: asked.get("node") ?? "" }], lookAtNodeDay)).answers[0]?.answer ?? [],
+				(await askEach(runtime, [{ name: asked.get("node") ?? "" }], inspectNodeDay)).answers[0]?.answer ?? [],
 		],
 		["/on", (asked) => tasksOn(runtime, asked.get("node") ?? "")],
 		["/call", (asked) => describeCall(runtime, asked.get("id") ?? "")],
@@ -68,7 +68,7 @@ export const nodeChanges = (runtime: Runtime): Map<string, QueryHandler> =>
 
 async function describeFunction(runtime: Runtime, id: string): Promise<object> {
 	const { answers } = await askAll<FunctionDetails | undefined>(runtime, "$skein/function", id);
-	return mergeSights(answers);
+	return mergeFunctionDetails(answers);
 }
 
 async function describeDay(runtime: Runtime, id: string): Promise<object> {

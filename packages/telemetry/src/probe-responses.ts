@@ -7,7 +7,7 @@ import type { HealthServer, ObservedRuntime } from "@skein/runtime";
 import { LoopDelay } from "./loop-delay.js";
 import { writeCallMetrics, writeMetrics } from "./write-metrics.js";
 
-export type Answer = readonly [status: number, body: string, headers?: Readonly<Record<string, string>>];
+export type ControlResponse = readonly [status: number, body: string, headers?: Readonly<Record<string, string>>];
 
 const METRICS = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
 const CUT_OFF =
@@ -32,7 +32,7 @@ export class ProbeResponses {
 	}
 
 	/** Undefined for any other path. */
-	async answer(path: string): Promise<Answer | undefined> {
+	async answer(path: string): Promise<ControlResponse | undefined> {
 		if (path === "/health") return [200, "ok"];
 		if (path === "/ready") return this.#readiness();
 		if (path !== "/metrics") return undefined;
@@ -44,7 +44,7 @@ export class ProbeResponses {
 		this.#delay.close();
 	}
 
-	#readiness(): Answer {
+	#readiness(): ControlResponse {
 		const [self] = this.#runtime.nodes();
 		if (self?.draining === true) return [503, "The node is not accepting new calls."];
 		if (self?.standing === "cut-off") return [503, CUT_OFF];

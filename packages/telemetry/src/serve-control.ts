@@ -15,7 +15,7 @@ import { AccessToken, createControlServer, noteAction } from "./control-access.j
 import { LiveView } from "./live-view.js";
 import type { QueryHandler } from "./node-queries.js";
 import { pageFiles } from "./page-files.js";
-import { type Answer, ProbeResponses } from "./probe-responses.js";
+import { type ControlResponse, ProbeResponses } from "./probe-responses.js";
 
 const JSON_TEXT = { "content-type": "application/json" };
 const CALL = "/call/";
@@ -68,7 +68,7 @@ export async function serveControl(
 	process.stderr.write(`skein: the dashboard is at ${dashboard}\n`);
 
 	/** Returns the answer, or the name of the part that answers the request itself. */
-	async function answerTo(request: IncomingMessage): Promise<Answer | "events" | "call"> {
+	async function answerTo(request: IncomingMessage): Promise<ControlResponse | "events" | "call"> {
 		const { headers, method, url = "" } = request;
 		const foreign = refuseForeign(headers, undefined, scheme);
 		if (foreign !== undefined) return [403, foreign];
@@ -96,7 +96,7 @@ export async function serveControl(
 		return file === undefined ? [404, "Not found."] : [200, file.text, { "content-type": file.type }];
 	}
 
-	async function describeFunctions(): Promise<Answer> {
+	async function describeFunctions(): Promise<ControlResponse> {
 		try {
 			return [200, await (await functions()).describe(), JSON_TEXT];
 		} catch (error) {
@@ -117,7 +117,7 @@ export async function serveControl(
 	};
 }
 
-async function answered(answer: Promise<unknown>): Promise<Answer> {
+async function answered(answer: Promise<unknown>): Promise<ControlResponse> {
 	try {
 		return json((await answer) ?? null);
 	} catch (error) {
@@ -125,14 +125,14 @@ async function answered(answer: Promise<unknown>): Promise<Answer> {
 	}
 }
 
-const json = (value: unknown): Answer => [200, JSON.stringify(value), JSON_TEXT];
+const json = (value: unknown): ControlResponse => [200, JSON.stringify(value), JSON_TEXT];
 
 function filterIn(asked: URLSearchParams): TaskFilter {
 	const said = ["function", "node", "status"].flatMap((name) => (asked.has(name) ? [[name, asked.get(name)]] : []));
 	return { most: 200, ...Object.fromEntries(said) };
 }
 
-function send(response: ServerResponse, [status, body, headers = {}]: Answer): void {
+function send(response: ServerResponse, [status, body, headers = {}]: ControlResponse): void {
 	response.writeHead(status, { ...pageHeaders, "content-type": "text/plain; charset=utf-8", ...headers });
 	response.end(headers["content-type"] === undefined ? `${body}\n` : body);
 }
