@@ -33,7 +33,7 @@ export interface Keepers {
 }
 
 /** What a node knows of named memory. */
-interface Answer {
+interface MemoryResponse {
 	/** The name that the node has for itself. */
 	readonly self: string;
 	/** When the memory was created, if the node itself has it. */
@@ -95,10 +95,13 @@ const takeTurn = distributed({ id: "skein/memory/turn", ...origin }, async (name
 	await left;
 });
 
-const askForMemory = distributed({ id: "skein/memory/ask", ...origin }, async (name: string): Promise<Answer> => {
-	const { kept, notes } = currentService<MemoryKeeper>();
-	return { self: currentTask().node, since: (await kept.find(name))?.since, noted: await notes.read(name) };
-});
+const askForMemory = distributed(
+	{ id: "skein/memory/ask", ...origin },
+	async (name: string): Promise<MemoryResponse> => {
+		const { kept, notes } = currentService<MemoryKeeper>();
+		return { self: currentTask().node, since: (await kept.find(name))?.since, noted: await notes.read(name) };
+	},
+);
 
 async function find(name: string, { nodes, exclude, silent: before }: Keepers): Promise<Sought> {
 	const silent = [...before];
