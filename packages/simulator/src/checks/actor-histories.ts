@@ -6,7 +6,7 @@ import { currentInitiator, type Initiator, isAlive, type ProgramCalls, shortName
 type Method = (...args: unknown[]) => unknown;
 
 /** An error is identified by its message. */
-export type Answer = { readonly value: unknown } | { readonly error: string };
+export type Reply = { readonly value: unknown } | { readonly error: string };
 
 export interface Operation {
 	readonly method: string;
@@ -15,7 +15,7 @@ export interface Operation {
 	readonly sent: number;
 	readonly answered: number;
 	/** Undefined if any response is acceptable. */
-	readonly answer: Answer | undefined;
+	readonly answer: Reply | undefined;
 }
 
 export interface History {
@@ -32,7 +32,7 @@ interface StartedMessage extends Initiator {
 	readonly args: readonly unknown[] | undefined;
 	readonly begun: number;
 	/** Set when it has ended, if the answer can be copied. */
-	answer?: Answer | undefined;
+	answer?: Reply | undefined;
 	/** The other messages that ran concurrently in its instance. */
 	readonly beside: StartedMessage[];
 }
@@ -112,7 +112,7 @@ export class ActorHistories {
 		for (const other of running) other.beside.push(one);
 		running.add(one);
 		if (this.#startedMessages.get(cell.id)?.push(one) === undefined) this.#startedMessages.set(cell.id, [one]);
-		const end = (answer: Answer | undefined): void => {
+		const end = (answer: Reply | undefined): void => {
 			running.delete(one);
 			one.answer = answer;
 			if (cell.timers > 0) this.#timed.add(cell.id);

@@ -7,7 +7,7 @@
  */
 import { inspect, isDeepStrictEqual } from "node:util";
 import { errorMessage, exploreWatch, isSkeinError } from "@skein/kernel";
-import { type Answer, copyOf, type History, type Operation } from "./actor-histories.js";
+import { copyOf, type History, type Operation, type Reply } from "./actor-histories.js";
 
 /** The search gives up after this many method calls. */
 const MAX_CALLS = 20_000;
@@ -43,9 +43,7 @@ export async function findViolation(history: History): Promise<string | undefine
 
 class Search {
 	/** The longest order that fits, and the first response after it that does not. */
-	furthest:
-		| { readonly order: readonly Operation[]; readonly operation: Operation; readonly answer: Answer }
-		| undefined;
+	furthest: { readonly order: readonly Operation[]; readonly operation: Operation; readonly answer: Reply } | undefined;
 	readonly #history: History;
 	#calls = 0;
 
@@ -72,9 +70,9 @@ class Search {
 	}
 
 	/** The responses of a new instance, in the order in which the messages started. */
-	async answers(): Promise<readonly Answer[]> {
+	async answers(): Promise<readonly Reply[]> {
 		const instance = this.make();
-		const answers: Answer[] = [];
+		const answers: Reply[] = [];
 		for (const operation of this.#history.operations) answers.push(await this.#ask(instance, operation));
 		return answers;
 	}
@@ -96,9 +94,9 @@ class Search {
 		return instance;
 	}
 
-	async #ask(instance: Instance, { method, args }: Operation): Promise<Answer> {
+	async #ask(instance: Instance, { method, args }: Operation): Promise<Reply> {
 		this.#calls += 1;
-		let answer: Answer | undefined;
+		let answer: Reply | undefined;
 		try {
 			if (this.#calls <= MAX_CALLS) answer = copyOf(await instance[method]!(...structuredClone(args)));
 		} catch (error) {
@@ -112,5 +110,5 @@ class Search {
 
 const show = (value: unknown): string => inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxArrayLength: 12 });
 const callOf = ({ method, args }: Operation): string => `${method}(${args.map(show).join(", ")})`;
-const endOf = (answer: Answer): string =>
+const endOf = (answer: Reply): string =>
 	"error" in answer ? `throws ${show(answer.error)}` : `returns ${show(answer.value)}`;
