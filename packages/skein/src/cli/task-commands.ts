@@ -3,7 +3,7 @@ import type { LogLine } from "@skein/kernel";
 import type { EndedTask, TaskFilter, TaskView } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
 import { inspectCluster, readLogs, type TaskSnapshot } from "@skein/telemetry/introspection";
-import { askCluster, CLUSTER_FLAGS, type ClusterAnswer } from "./ask-cluster.js";
+import { askCluster, CLUSTER_FLAGS, type ClusterResponse } from "./ask-cluster.js";
 import { type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes, writeTime } from "./printing.js";
 import { stopRequested } from "./stop-requested.js";
@@ -103,7 +103,7 @@ function printTasks(snapshots: readonly TaskSnapshot[], { most }: { most: number
 
 /** Reports the nodes that did not respond. Returns the exit code: 1 if no node was reached. */
 export function complain(
-	{ missing, nodes, silence }: ClusterAnswer,
+	{ missing, nodes, silence }: ClusterResponse,
 	{ silent, denials }: Pick<Awaited<ReturnType<typeof inspectCluster>>, "silent" | "denials">,
 ): number {
 	for (const reason of missing) printError(reason);
