@@ -18,7 +18,7 @@ export interface IncomingOptions {
 
 export type Arrival = "in order" | "repeated" | "behind a gap" | "over the window";
 
-interface Kept {
+interface BufferedMessage {
 	readonly bytes: Uint8Array;
 	readonly last: boolean;
 	readonly cost: number;
@@ -27,7 +27,7 @@ interface Kept {
 export class Incoming {
 	isPaused = true;
 	readonly #options: IncomingOptions;
-	#kept: Kept[] = [];
+	#kept: BufferedMessage[] = [];
 	#keptCost = 0;
 	#arrived = 0;
 	#delivered = 0;
@@ -88,7 +88,7 @@ export class Incoming {
 		this.#keptCost = 0;
 	}
 
-	#deliver({ bytes, last, cost }: Kept): void {
+	#deliver({ bytes, last, cost }: BufferedMessage): void {
 		this.#delivered += 1;
 		this.#unconfirmed += cost;
 		if (bytes.length > 0) this.#options.onData(bytes);
