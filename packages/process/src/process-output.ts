@@ -28,7 +28,7 @@ export interface ProcessOutput extends AsyncIterable<Buffer> {
 
 type Next = IteratorResult<Buffer, undefined>;
 
-export class KeptOutput implements ProcessOutput {
+export class BufferedOutput implements ProcessOutput {
 	dropped = 0;
 	/** Closes the output on the program's node, if it has the option `sigpipe` (O4). */
 	onUnwanted: (() => void) | undefined;

@@ -3,7 +3,7 @@ import { constants } from "node:os";
 import { callClock, type Explanation, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { Placer, StreamHandle } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
-import { KeptOutput } from "./process-output.js";
+import { BufferedOutput } from "./process-output.js";
 import type {
 	ProcessEnd,
 	ProcessLimits,
@@ -23,8 +23,8 @@ const OUTPUT_CUT =
 	"may lack its end, because its children did not finish in time after its exit; let it wait for them, or kill them";
 
 export class RemoteRun implements ProcessRun {
-	readonly stdout: KeptOutput;
-	readonly stderr = new KeptOutput(() => this.#watch());
+	readonly stdout: BufferedOutput;
+	readonly stderr = new BufferedOutput(() => this.#watch());
 	readonly #id: string;
 	readonly #call: StreamHandle<ProgramEvent, ProgramEnd>;
 	readonly #by: Placer;
@@ -41,7 +41,7 @@ export class RemoteRun implements ProcessRun {
 	#isWatched = false;
 
 	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramEvent, ProgramEnd>, by: Placer) {
-		this.stdout = new KeptOutput(() => this.#watch(), `the output of "${program}"`);
+		this.stdout = new BufferedOutput(() => this.#watch(), `the output of "${program}"`);
 		this.#id = id;
 		this.#call = call;
 		this.#by = by;

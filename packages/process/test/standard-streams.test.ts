@@ -8,7 +8,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { findProgram } from "../src/find-program.js";
 import { ProcessService } from "../src/index.js";
 import { OutputReader } from "../src/output-reader.js";
-import { KeptOutput } from "../src/process-output.js";
+import { BufferedOutput } from "../src/process-output.js";
 
 const start = () => createRuntime({ pool: { threads: 0 }, services: [new ProcessService(["sh"])] });
 
@@ -79,7 +79,7 @@ it("two programs and a loop each get the whole output (T1)", async () => {
 });
 
 it.each([0, 1])("an announced consumer loses nothing, with %i other readers", async (others) => {
-	const output = new KeptOutput(() => undefined, undefined, createVirtualClock());
+	const output = new BufferedOutput(() => undefined, undefined, createVirtualClock());
 	const onStarted = announceConsumer();
 	const texts = Array.from({ length: others }, () => text(output));
 	void output.add(new Uint8Array(2 ** 21)).then(() => output.end());
@@ -91,7 +91,7 @@ it.each([0, 1])("an announced consumer loses nothing, with %i other readers", as
 
 it("a reader that starts late causes a warning, and takes nothing from the first (T1)", async () => {
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-	const output = new KeptOutput(() => undefined);
+	const output = new BufferedOutput(() => undefined);
 	for (const chunk of "ab") await output.add(Buffer.from(chunk));
 	output.end();
 	const first = output[Symbol.asyncIterator]();
@@ -102,7 +102,7 @@ it("a reader that starts late causes a warning, and takes nothing from the first
 
 it("a reader waits for one that is far behind, but not forever (T2, T3)", async () => {
 	const clock = createVirtualClock();
-	const output = new KeptOutput(() => undefined, undefined, clock);
+	const output = new BufferedOutput(() => undefined, undefined, clock);
 	const [idle, busy] = [output[Symbol.asyncIterator](), output[Symbol.asyncIterator]()];
 	await Promise.all([busy.next(), output.add(new Uint8Array(2 ** 26 + 1))]);
 	output.end();
@@ -151,7 +151,7 @@ it("without it, a producer runs to its end, with a warning (O4)", async () => {
 it.each(["kill", Symbol.asyncDispose] as const)("%s ends a run whose reader has stopped (O5)", async (end) => {
 	await using runtime = await start();
 	const run = runtime.place().spawnProcess("sh", ["-c", "exec yes"]);
-	const add = vi.spyOn(run.stdout as KeptOutput, "add");
+	const add = vi.spyOn(run.stdout as BufferedOutput, "add");
 	await run.stdout[Symbol.asyncIterator]().next();
 	await expect.poll(() => add.mock.settledResults.at(-1)?.type).toBe("incomplete");
 	await run[end]();
@@ -159,7 +159,7 @@ it.each(["kill", Symbol.asyncDispose] as const)("%s ends a run whose reader has 
 });
 
 it("a second loop that follows at once loses nothing", async () => {
-	const output = new KeptOutput(() => undefined);
+	const output = new BufferedOutput(() => undefined);
 	await output.add(Buffer.from("header"));
 	for await (const _ of output) {
 		void output.add(new Uint8Array(2 ** 21)).then(() => output.end());
@@ -192,7 +192,7 @@ it("a long input causes no warning about listeners", async () => {
 
 it("output that is the input of a program is not dropped before that program starts (O3)", async () => {
 	await using runtime = await start();
-	const stdin = new KeptOutput(() => undefined);
+	const stdin = new BufferedOutput(() => undefined);
 	const run = runtime.place().spawnProcess("sh", ["-c", "wc -c"], { stdin });
 	await stdin.add(new Uint8Array(2 ** 21));
 	stdin.end();
@@ -209,7 +209,7 @@ it("a program does not wait for a reader that could not start", async () => {
 it("warns of a reader that keeps a program waiting, and of one that comes too late", async () => {
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const clock = createVirtualClock();
-	const output = new KeptOutput(() => undefined, "the output of cat", clock);
+	const output = new BufferedOutput(() => undefined, "the output of cat", clock);
 	const [, release] = reserveInput(output);
 	const added = output.add(new Uint8Array(2 ** 21));
 	clock.advance(10_000);
