@@ -58,7 +58,7 @@ export function closeEnds(given: readonly GivenEnd[]): void {
 async function openEnd(given: GivenEnd, call: WaitingCall<AddressedSpawns>): Promise<EndParts> {
 	const flows = flowsOf(given);
 	const source = flows.source;
-	const sink = flows.sink && stayingFor(flows.sink);
+	const sink = flows.sink && keepAliveFor(flows.sink);
 	try {
 		const takes = source && (await openPipe("taker", call));
 		const gives = sink && (await openPipe("giver", call));
@@ -72,7 +72,7 @@ async function openEnd(given: GivenEnd, call: WaitingCall<AddressedSpawns>): Pro
 }
 
 /** The process stays until the last value has arrived, which may be after the end of the call. */
-function stayingFor(sink: Sink): Sink {
+function keepAliveFor(sink: Sink): Sink {
 	const alive = new KeepAlive();
 	alive.hold();
 	return {
