@@ -10,7 +10,7 @@ import { realClock } from "@skein/kernel";
 import type { BlockingTask } from "../thread/blocking-task.js";
 import type { AskOpening, AskRequest } from "./ask-threads.js";
 
-interface Answer {
+interface InspectorResponse {
 	readonly result?: { readonly result?: { readonly value?: BlockingTask } };
 }
 
@@ -40,7 +40,7 @@ async function ask(threadIds: readonly number[]): Promise<readonly BlockingTask[
 			session.post("NodeWorker.sendMessageToWorker", { sessionId, message });
 		});
 		session.on("NodeWorker.receivedMessageFromWorker", ({ params: { message } }) => {
-			const task = (JSON.parse(message) as Answer).result?.result?.value;
+			const task = (JSON.parse(message) as InspectorResponse).result?.result?.value;
 			if (task !== undefined) tasks.push(task);
 			left -= 1;
 			// The session must not be closed from its own callback.

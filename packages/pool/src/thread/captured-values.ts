@@ -23,9 +23,9 @@ import type { RunningTask } from "./running-task.js";
 
 /** Values are dropped after one to two periods without use. */
 const IDLE_PERIOD_MS = 10_000;
-const MAX_KEPT_MAPS = 64;
+const MAX_CACHED_MAPS = 64;
 /** The limit for the values of all maps but the two that were used last. */
-const MAX_KEPT_BYTES = 64 * 1024 * 1024;
+const MAX_CACHED_BYTES = 64 * 1024 * 1024;
 
 interface Asker {
 	readonly task: RunningTask;
@@ -111,7 +111,7 @@ class CapturedCache {
 	#trim(): void {
 		let bytes = 0;
 		for (const [at, [key, { byteLength }]] of [...this.#kept].reverse().slice(2).entries()) {
-			if (at < MAX_KEPT_MAPS && bytes + byteLength <= MAX_KEPT_BYTES) bytes += byteLength;
+			if (at < MAX_CACHED_MAPS && bytes + byteLength <= MAX_CACHED_BYTES) bytes += byteLength;
 			else this.#drop(key);
 		}
 	}
