@@ -3,6 +3,7 @@
  * fields. Nothing here recurses, so values may have cycles and any depth.
  */
 import { types } from "node:util";
+import { isObject } from "@skein/kernel";
 import { findClassOf } from "./class-table.js";
 
 type Fields = Record<string, unknown>;
@@ -45,8 +46,6 @@ export function membersOf(value: object, skipsErrors = false): Iterable<unknown>
 			return [];
 	}
 }
-
-const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
 
 /** A value and all objects in it, each once. With `skipsErrors`, these are the objects that `copyWith` comes to. */
 export function objectsIn(value: unknown, { skipsErrors = false } = {}): ReadonlySet<object> {

@@ -273,7 +273,7 @@ export { syncDirectory } from "./sync-directory.js";
 export { findSystemCalls, lazySystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "./system-calls.js";
 export { TimerHeap } from "./timer-heap.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
-export { isRecord, isThenable } from "./type-guards.js";
+export { isObject, isRecord, isThenable } from "./type-guards.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";
 export { CLASS_KIND, platformForms, SHARED_KIND, sendableAdvice } from "./values-sent.js";
 export { SKEIN_VERSION } from "./version.js";

@@ -1,5 +1,5 @@
 /** Describes what is wrong with an input: the field, the value and the reason, both as text and as a typed error. */
-import { SkeinError } from "@skein/kernel";
+import { isObject, SkeinError } from "@skein/kernel";
 
 export interface Problem {
 	/** Path from the input's root: `"resources.cpu"`, `"required.terms[0].expressions[1].key"`. */
@@ -49,7 +49,6 @@ export function listProblems<T extends object>(
 	if (!Array.isArray(list)) return [{ field, value: list, why: "is not a list" }];
 	return list.flatMap((member: T, index) => {
 		const where = `${field}[${index}]`;
-		const isObject = typeof member === "object" && member !== null;
-		return isObject ? within(where, check(member)) : [{ field: where, value: member, why: "is not an object" }];
+		return isObject(member) ? within(where, check(member)) : [{ field: where, value: member, why: "is not an object" }];
 	});
 }

@@ -2,7 +2,7 @@
  * Merges several layers of options. Labels and resources are merged name by name, and tolerations are combined. For
  * everything else, the last layer that has the option wins. Nothing is checked, so wrong types are kept as they are.
  */
-import type { DistributedOptions, Fence } from "@skein/kernel";
+import { type DistributedOptions, type Fence, isObject } from "@skein/kernel";
 
 /** The options of one call: those of a function, and those that only `place()` can set. */
 export interface PlanOverrides extends DistributedOptions {
@@ -54,5 +54,3 @@ function gathered({ cpu, memory, gpu, ...rest }: PlanOverrides): PlanOverrides {
 	const top = Object.entries({ cpu, memory, gpu }).filter(([, value]) => value !== undefined);
 	return top.length === 0 ? rest : { ...rest, resources: { ...rest.resources, ...Object.fromEntries(top) } };
 }
-
-const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;

@@ -1,5 +1,5 @@
 /** Checks and parses a request once, because it is placed many times. */
-import type { Labels, PlacementRequest, Strategy } from "@skein/kernel";
+import { isObject, type Labels, type PlacementRequest, type Strategy } from "@skein/kernel";
 import { affinityProblems } from "../affinity.js";
 import type { PreparedRequest } from "../filter/node-filter.js";
 import { parseGpuNeed } from "../gpus.js";
@@ -66,5 +66,3 @@ function bytesProblems(where: string, bytes: Readonly<Record<string, number>> | 
 		.filter(([, size]) => !(size >= 0 && size < Number.POSITIVE_INFINITY))
 		.map(([name, value]) => ({ field: `${where}.${name}`, value, why: "is not a number of bytes" }));
 }
-
-const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;
