@@ -56,11 +56,11 @@ const RETIRED_IN_SOURCE = [
  * @type {[path: RegExp, name: RegExp][]}
  */
 const FIXED_NAMES = [
-	// Types and members in the API reports.
-	[/./, /\b(?:MemberNews|NodeNews|LaneOpening|LaneEnds|(?:lane: )?PoolCallLane)\b|\.lane\b|\bheard(?:\(\)|: \(\))/g],
-	[/\/(?:member|membership-contract|create-membership|control-handler|create-engine)\.ts$/, /\bhear\(/g],
-	// `IdleTimer.heard`, a word in the specification of rings, and the lanes of SIMD.
-	[/\/files\/src\/|\/channels\/src\/ring\//, /\bheard\b/gi],
+	// Names on the path of each call, which no entry exports.
+	[/^packages\/(?:kernel|cluster|runtime)\//, /\bNodeNews\b/g],
+	[/^packages\/(?:kernel|node|pool|runtime)\//, /\bLane(?:Opening|Ends)\b|\blane(?=: PoolCallChannel)|\.lane\b/g],
+	// The public method `IdleTimer.heard`, a word in the specification of rings, and the lanes of SIMD.
+	[/\/(?:file-source|source-conformance)\.ts$|\/files\/src\/|\/channels\/src\/ring\//, /\bheard\b/gi],
 	[/\/arithmetic\//, /lanes?\b/gi],
 	// A function id, a NATS subject, a field of PART frames, and a table.
 	[/./, /\bhear-topic\b/g],

@@ -88,10 +88,10 @@ describe("the check for retired terms", () => {
 
 	it("fails for a private word in the source of a package even if the baseline has it, except in a fixed name", () => {
 		const root = oldRepository();
-		const refused = ["pickLane(call.lane);", "// It heard.", "let news: MemberNews;", "let MAX_DOORS;", "greet();"];
+		const refused = ["pickLane(call.lane);", "// It heard.", "let news: MemberUpdate;", "let MAX_DOORS;", "greet();"];
 		commit(root, {
 			"packages/pool/src/host/a.ts": refused.join("\n"),
-			"packages/pool/src/b.ts": "let update: MemberNews = heartbeat(call.lane, plane, doorbell, renews);",
+			"packages/pool/src/b.ts": "heartbeat(call.lane, plane, doorbell, renews);",
 			"packages/pool/test/c.ts": "greet();",
 		});
 		const { code, output } = runScript(root, "tools/check-words.mjs");
