@@ -9,24 +9,15 @@
  * G5  Nodes older than 0.2.0 receive only live nodes, because they want a link to each node that they
  *     know.
  */
-import {
-	type Clock,
-	type Link,
-	MAX_MEMBERS,
-	MAX_NAME,
-	type MemberUpdate,
-	type Random,
-	type Timer,
-} from "@skein/kernel";
+import { type Clock, type Link, MAX_MEMBERS, type MemberUpdate, type Random, type Timer } from "@skein/kernel";
 import { Exchange } from "./exchange.js";
 import { isSilence, LostLinks } from "./lost-links.js";
 import type { Member } from "./member.js";
 import { Roster } from "./roster.js";
+import { sendMembers } from "./send-members.js";
 
 /** The milliseconds for which updates are collected before they are sent. */
 const GOSSIP_INTERVAL_MS = 200;
-/** The maximum number of bytes that one character of a member's strings needs in a message. */
-const BYTES_OF_CHARACTER = 4;
 
 export interface GossipOptions {
 	/** The instance of this node. */
@@ -290,12 +281,12 @@ export class Gossip {
 
 	/** A peer older than 0.2.0 receives only live nodes. It knows this node from its hello. */
 	#sendUpdates(link: Link, updates: readonly MemberUpdate[], isInitial = false, digest?: number): void {
-		if (link.peer.dialsLate === true) tell(link, updates, isInitial, digest);
+		if (link.peer.dialsLate === true) sendMembers(link, updates, isInitial, digest);
 		else {
 			const living = updates.filter(
 				({ instance, status }) => instance !== this.#options.instance && status === "alive",
 			);
-			tell(
+			sendMembers(
 				link,
 				living.map(({ instance, name, address }) => ({ instance, name, address })),
 				isInitial,
@@ -314,39 +305,4 @@ export class Gossip {
 			this.#watch();
 		});
 	}
-}
-
-/**
- * Sends the updates in one message, or in several if the peer does not accept such a long frame. The first one of a link is also sent
- * if there are no updates.
- */
-function tell(link: Link, updates: readonly MemberUpdate[], isInitial: boolean, digest?: number): void {
-	const maxLength = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;
-	let members: MemberUpdate[] = [];
-	let length = 0;
-	for (const one of updates) {
-		const more = lengthOf(one);
-		if (one.address.length > MAX_NAME || more > maxLength) continue;
-		if (members.length === MAX_MEMBERS || length + more > maxLength) {
-			link.control({ kind: "members", members });
-			members = [];
-			length = 0;
-		}
-		members.push(one);
-		length += more;
-	}
-	if (isInitial || members.length > 0)
-		link.control({ kind: "members", members, ...(digest !== undefined && { digest }) });
-}
-
-const lengths = new WeakMap<object, number>();
-
-/** The number of characters in the texts of the member, and some more for the rest of the message. */
-function lengthOf({ instance, name, address, node }: MemberUpdate): number {
-	let facts = 0;
-	if (node !== undefined) {
-		facts = lengths.get(node) ?? JSON.stringify(node).length;
-		lengths.set(node, facts);
-	}
-	return instance.length + name.length + address.length + facts + 100;
 }
