@@ -41,10 +41,14 @@ interface Flags {
 	"skein.blocking-task": () => unknown;
 	/** A function was found by its name, so worker threads need the loader. */
 	"skein.found-names": true;
+	/** Exists only while the inspector is asked for the instances of a prototype, and receives them. */
+	"skein.instances": { readonly prototype: object; found: unknown[] };
 	/** What `skein run` has passed to this process alone. */
 	"skein.orders": string;
 	/** Tasks run in the calling thread, for tests and debuggers. */
 	"skein.ownThread": true;
+	/** Warnings about files that preloaded modules change. They are guarded until this slot is deleted. */
+	"skein.preloadWarnings": string[];
 	/** The URL of the loader that is active in this thread. */
 	"skein.register": string;
 	/** The URLs of the program's entry files, whose statements this thread must not run. */
