@@ -2,6 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { actor, actorOf, currentTask, distributed, place, spawnFn } from "skein";
 import {
+	continueAsNew,
 	currentRun,
 	currentStep,
 	type DurableOptions,
@@ -322,52 +323,144 @@ it.each([
 	);
 });
 
-it.each<[string, boolean, boolean]>([
-	["a step that awaits the same promise gets it without a warning", true, true],
-	["a function that awaits the same promise gets it without a warning", false, true],
-	["a new waitFor in a step causes a warning", true, false],
-	["a new waitFor causes a warning", false, false],
-])("U4 if the last poll takes a signal without showing it, %s", (_, isInStep, keeps) => {
-	const poll = async (): Promise<unknown> => {
-		// A step that polls the wait itself gets the signal at once.
-		const wait = isInStep ? waitFor("go").then((value) => value) : waitFor("go");
-		for (const round of [0, 1]) {
-			await Promise.race([wait, false]);
-			await step(`work ${round}`, () => pause(500, log.push(round)));
-		}
-		return [keeps && (await wait), await waitFor("go", { timeout: "1s" }).catch(() => "none")];
-	};
-	return check(
-		() => (isInStep ? step("poll", poll) : poll()),
+/** Its last poll takes a signal without showing it. A step that polls the wait itself would get the signal at once. */
+async function pollTwice(): Promise<{ readonly wait: Promise<unknown> }> {
+	const wait = waitFor("go").then((value) => value);
+	for (const round of [0, 1]) {
+		await Promise.race([wait, false]);
+		await step(`work ${round}`, () => pause(500, log.push(round)));
+	}
+	return { wait };
+}
+const next = (): Promise<unknown> => waitFor("go", { timeout: "2s" }).catch(() => "none");
+/** With a cold cache, each of the sleeps ends in a replay. */
+const nextThree = async (): Promise<unknown[]> => [
+	await sleep("2s").then(next),
+	await sleep("2s").then(next),
+	await next(),
+];
+const samePromise = async (): Promise<unknown[]> => [await (await pollTwice()).wait, await next(), await next()];
+
+it.each<[string, () => unknown]>([
+	["the same promise", samePromise],
+	["the same promise in a step", () => step("poll", samePromise)],
+	["a new waitFor", async () => (await pollTwice()) && [await next(), await next(), await next()]],
+	["a new waitFor in its step", () => step("poll", () => pollTwice().then(nextThree))],
+	["a new waitFor after a replay", () => pollTwice().then(nextThree)],
+	["a new waitFor after its step and a replay", () => step("poll", () => pollTwice().then(() => 0)).then(nextThree)],
+	[
+		"a new waitFor in a step that a replay skips",
+		async () => (await pollTwice()) && [await step("take", next), await sleep("2s").then(next), await next()],
+	],
+	[
+		"a new waitFor after continueAsNew",
+		() => (log.length > 0 ? nextThree().then((got) => got.sort()) : pollTwice().then(() => continueAsNew())),
+	],
+	[
+		"a later step that awaits the same promise",
+		async () => {
+			const { wait } = await pollTwice();
+			const late = async (): Promise<unknown> => (await pause(100, true)) && (await wait);
+			return [await step("take", late), await next(), await next()];
+		},
+	],
+])("U4 a signal that the last poll has taken without showing it arrives once, through %s", (_, code) =>
+	check(
+		code,
+		async (run) => {
+			await logged(0);
+			for (const value of [7, 8]) await run.signal("go", value);
+			expect([await endOf(run), warnings]).toEqual([[7, 8, "none"], ""]);
+		},
+		{ cache: "cold" },
+	),
+);
+
+it("U4 a polled wait that is used after a new one has got its signal causes a warning", () =>
+	check(
+		() => pollTwice().then(async ({ wait }) => [await next(), await wait]),
 		async (run) => {
 			await logged(0).then(() => run.signal("go", 7));
-			expect([await endOf(run), warnings]).toEqual([
-				[keeps && 7, "none"],
-				expect.stringMatching(keeps ? /^$/ : /last poll/),
-			]);
+			expect([await endOf(run), warnings]).toEqual([[7, 7], expect.stringMatching(/same signal "go" twice/)]);
 		},
-		{ fn: isInStep ? workflow : otherWorkflow },
+		{ fn: otherWorkflow },
+	));
+
+type Lock = <T>(job: () => Promise<T>) => Promise<T>;
+
+/** Nothing in the promises of its holder tells it from other code. */
+function createLock(): Lock {
+	let isTaken = false;
+	const waiting: (() => void)[] = [];
+	return async (job) => {
+		if (isTaken) await new Promise<void>((resolve) => waiting.push(resolve));
+		isTaken = true;
+		try {
+			return await job();
+		} finally {
+			isTaken = waiting.length > 0;
+			waiting.shift()?.();
+		}
+	};
+}
+
+/** Simulated nodes share their modules. So this stands for the lock of the new thread in which a moved run has its next attempt. */
+function createLockOfThread(): Lock {
+	const locks = [createLock(), createLock()];
+	return (job) => locks[currentTask().attempt]!(job);
+}
+
+const MINUTE = 60_000;
+
+it("a run that waits in an unknown lock inside a step goes on", () => {
+	const lock = createLock();
+	return check(
+		() => sleep("2s").then(() => step("locked", () => lock(() => waitFor("go")))),
+		async (run) => {
+			await pause(65_000).then(() => run.signal("go", 7));
+			expect([await endOf(run), warnings]).toEqual([7, ""]);
+		},
+		{ cache: "cold" },
 	);
 });
 
-/** A lock that nothing in its promises tells from other code. */
-function createLock(): (job: () => unknown) => Promise<unknown> {
-	let last: Promise<unknown> = Promise.resolve();
-	return (job) => (last = last.then(job));
-}
-
-it.each([
-	["inside a step goes on", true, 7, /^$/],
-	["outside of steps is reported when its replay hangs", false, "hangs", /has made no progress.*inside a step/],
-])("a run that waits in an unknown lock %s", (_, isInStep, end, warning) => {
-	const lock = createLock();
-	const locked = (): Promise<unknown> => lock(() => waitFor("go"));
+it("L1 runs that need the lock of an evicted function are moved, and repeat no step", () => {
+	const lock = createLockOfThread();
 	return check(
-		() => sleep("2s").then(() => (isInStep ? step("locked", locked) : locked())),
-		async (run) => {
-			await pause(isInStep ? 65_000 : 5_000).then(() => run.signal("go", 7));
-			if (!isInStep) await pause(45_000);
-			expect([await endOf(run), warnings]).toEqual([end, expect.stringMatching(warning)]);
+		() => step("before", () => log.push("before")).then(() => lock(() => waitFor("go"))),
+		async (holder) => {
+			// It begins before the eviction.
+			const waiter = await logged("before").then(() => durable().spawnFn(workflow));
+			await pause(2 * MINUTE);
+			for (const run of [holder, waiter]) await run.signal("go", 7);
+			await pause(6 * MINUTE);
+			expect([await endOf(holder), await endOf(waiter), log]).toEqual([7, 7, ["before", "before"]]);
+			expect(warnings).toMatch(/has made no progress.*is replayed in a new thread/);
+		},
+		{ onCancel: "throw" },
+	);
+});
+
+it.each<[string, () => Promise<unknown>, number]>([
+	["L2 work that shows progress is not moved", () => pause(3 * MINUTE).then(() => pause(4 * MINUTE)), 1],
+	["L2 a long step is not moved", () => step("long", () => pause(7 * MINUTE)), 1],
+	["L4 silent work is moved only until its deadline is long enough", () => pause(7 * MINUTE), 2],
+])("%s", (_, work, times) =>
+	check(
+		() => sleep("2s").then(() => log.push("work") && work()),
+		async (run) => expect(await run.result().then(() => log.length)).toBe(times),
+		{ cache: "cold" },
+	),
+);
+
+it("L3 a run that waits for the lock of a live run is not moved after five minutes", () => {
+	const lock = createLock();
+	const work = (): Promise<number> => step("work", () => pause(log.push("work") === 1 ? 7 * MINUTE : 1, 0));
+	return check(
+		() => sleep("2s").then(() => lock(work).then(() => currentTask().attempt)),
+		async () => {
+			const waiter = await logged("work").then(() => durable().spawnFn(workflow));
+			expect(await waiter.result()).toBe(0);
 		},
 		{ cache: "cold" },
 	);

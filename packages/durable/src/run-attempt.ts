@@ -234,6 +234,7 @@ export class RunAttempt {
 		const { why, thread, args } = parked;
 		if (why === "replaced") return;
 		if (why === "interrupted") return this.putBack({ attempts: this.#number + 1 });
+		if (why === "stalls") return this.putBack({ attempts: this.#number + 1, stalls: (run.head.stalls ?? 0) + 1 });
 		if (args !== undefined) return run.restart(restarted(run.head, this.#host.functions.find(run.head)), args);
 		const home = thread === undefined ? {} : { home: { thread, token: token!, until: realDate() + this.#host.idle } };
 		return run.park({ ...cleared(run.head), attempts: this.#number, hasJournal: true, ...home }, parked);
@@ -269,7 +270,7 @@ export class RunAttempt {
 }
 
 /** Without what no longer holds once the function has run to an end or a wait. */
-const cleared = ({ lost, problem, needsNode, home, worksAside, ...head }: RunHead): RunHead => head;
+const cleared = ({ lost, problem, needsNode, home, worksAside, stalls, ...head }: RunHead): RunHead => head;
 
 /** The head after `continueAsNew`. The new arguments come from today's code, and fit its contract. */
 function restarted(before: RunHead, entry: RegisteredFunction | string): RunHead {

@@ -42,6 +42,8 @@ export interface RunHead {
 	readonly home?: { readonly thread: number; readonly token: number; readonly until: number };
 	/** Set if work beside a wait has woken the run. */
 	readonly worksAside?: true;
+	/** How often it was moved to another thread for lack of progress, since it last waited or failed. */
+	readonly stalls?: number;
 	/** How many attempts have failed. Absent if none has. */
 	readonly failures?: number;
 	/** How many attempts have begun. Absent in records older than 0.2.0, where it is the same as `failures`. */
@@ -173,6 +175,7 @@ export const shownHead = ({
 	lost,
 	home,
 	worksAside,
+	stalls,
 	trace,
 	...head
 }: RunHead): RunHead => head;

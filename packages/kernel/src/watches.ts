@@ -15,6 +15,8 @@ export interface WaitWatch {
 	attempt?: (task: object, body: () => unknown) => unknown;
 	/** Called when a durable run makes a call. The result, if there is one, is called when that call has ended. */
 	call?: (abort: () => void) => (() => void) | undefined;
+	/** Lets a new thread take the next calls, while this one finishes its tasks. Absent if tasks run in the main thread. */
+	replaceThread?: () => void;
 }
 
 export const waitWatch: WaitWatch = globalSlot("skein.wait-watch", () => ({ begin: undefined }));

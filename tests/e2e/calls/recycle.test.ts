@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { makePipe } from "../../support/make-pipe.js";
 import { userProject } from "../../support/user-project.js";
 import {
+	askForNewThread,
 	awaitPipe,
 	echoAll,
 	leak,
@@ -23,6 +24,12 @@ const recycling = (recycle: Limits): Promise<Runtime> => createRuntime({ pool: {
 /** How many times each value occurs, in the order of their first occurrence. */
 const countsOf = (values: readonly number[]): number[] =>
 	[...new Set(values)].map((value) => values.filter((one) => one === value).length);
+
+it("a thread that asks for it is replaced without pool.recycle, and answers its call", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	expect(await runtime.spawnFn(askForNewThread)).not.toBe(await runtime.spawnFn(whichThread));
+	expect(runtime.metrics().threadsLost).toBe(0);
+});
 
 describe("pool.recycle", () => {
 	it("gives each thread no more than `tasks` calls of a burst, also those with large arguments", async () => {

@@ -36,7 +36,7 @@ interface EntryHead extends Omit<JournalEntry, "number" | "bytes" | "group" | "s
 	readonly as?: readonly [EntryGroup, string | number];
 }
 
-const NEW_GROUPS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["send", "child", "retry", "wrote", "threw"]);
+const NEW_GROUPS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["send", "child", "retry", "wrote", "threw", "unseen"]);
 
 /** An entry without the bytes that are in the object store. */
 export type BareEntry = JournalEntry & Pick<EntryHead, "entryValue">;

@@ -161,8 +161,8 @@ export class Execution implements Resident {
 		if (isNeeded) this.#checkWork();
 		this.journal.writer.isClosed = true;
 		this.#waking?.abort();
+		noteEviction(this.task, this.own);
 		this.#stopWatching();
-		noteEviction(this.task);
 		this.task.abort();
 	}
 
@@ -272,6 +272,7 @@ export class Execution implements Resident {
 		}
 		// The next attempt should not begin beside a step that is still stopping.
 		if (task.aborted) await journal.idle();
+		noteEviction(task, this.own);
 		task.fail(suspension(run, "replaced"));
 	}
 

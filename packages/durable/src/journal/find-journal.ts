@@ -5,8 +5,7 @@ import { StepAttempt } from "../step-attempt.js";
 import { createAttached } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
-import { warnOfStall } from "./run-warnings.js";
-import { wasEvicted, watchForStall } from "./stall-watch.js";
+import { watchForStall } from "./stall-watch.js";
 import { TaskJournal } from "./task-journal.js";
 
 /** All three by the task that has begun the function. */
@@ -37,25 +36,19 @@ waitWatch.attempt = (attempt, body) => {
 function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unknown {
 	const own = new OwnWork();
 	ownWorks.set(task, own);
-	if (wasEvicted(task))
-		stallWatches.set(
-			task,
-			watchForStall(task.clock, {
-				own,
-				findExecution: () => journals.get(task)?.execution,
-				stalled: (seconds) => warnOfStall(task, seconds),
-			}),
-		);
+	const stallWatch = watchForStall(task, own, () => journals.get(task)?.execution);
+	stallWatches.set(task, stallWatch);
 	const stopFollowing = (): void => {
 		if (usesJournal.get(task.function) === true) return;
 		usesJournal.set(task.function, false);
+		stallWatch.cancel();
 		own.giveUp();
 	};
 	// A timeout would count the waits of a function that is not followed.
 	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
 	task.ended = () => {
 		timer?.cancel();
-		stallWatches.get(task)?.cancel();
+		stallWatch.cancel();
 		stopFollowing();
 		own.close();
 	};

@@ -7,7 +7,7 @@
  * O2  each further open promise is settled by something else, such as a timer, a socket or an addon. Then the function works.
  * O3  what is not known counts as work: a promise that other code has made, and all code that makes very many promises.
  * O4  the hooks slow down every promise of the thread. So they are off while no function can go on without its journal.
- * O5  while a wait for a signal is open, each use of it is seen: also in steps, and after `giveUp`.
+ * O5  while a wait for a signal is open or has an unseen signal, each use of it is seen: also in steps, and after `giveUp`.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
@@ -37,7 +37,7 @@ export class OwnWork {
 	/** The open sleeps, and waits for signals and runs. */
 	readonly waits: Set<Followed> = new Set();
 	/** The open promises that the function has made. */
-	readonly #open = new Set<Followed>();
+	readonly open: Set<Followed> = new Set();
 	/** Of their weights. */
 	#sum = 0;
 	/** Those whose origins may not be part of the sum yet. */
@@ -76,11 +76,11 @@ export class OwnWork {
 		const result: Promise<T> = ownCode.run(undefined, () =>
 			body().then(
 				(value) => {
-					work.#deliver(made);
+					work.release(made);
 					return value;
 				},
 				(error: unknown) => {
-					work.#deliver(made);
+					work.release(made);
 					// A cancel also ends the waits that the function has only kept for later.
 					if (isSkeinError(error, "SKEIN_DURABLE_CANCELLED")) OwnWork.outside(() => result.catch(() => undefined));
 					throw error;
@@ -162,7 +162,7 @@ export class OwnWork {
 
 	/** Whether the function is known to have a job in a queue or a limiter. */
 	get isInLimiter(): boolean {
-		return this.#jobs.some(({ isOpen }) => isOpen) || [...this.#open].some(({ origin }) => isOfLimiter(origin));
+		return this.#jobs.some(({ isOpen }) => isOpen) || [...this.open].some(({ origin }) => isOfLimiter(origin));
 	}
 
 	/** Whether something else than the journal can let the function go on. It must not be read in a callback of a promise. */
@@ -230,24 +230,25 @@ export class OwnWork {
 		},
 	};
 
-	#deliver(made: Followed): void {
+	/** Called when a promise of the journal has its outcome, and again when its unseen signal is seen or passed on. */
+	release(made: Followed): void {
 		this.#steps.delete(made);
 		this.waits.delete(made);
-		this.#watched?.delete(made);
+		if (made.onSeen === undefined) this.#watched?.delete(made);
 		if (!this.#needsHooks) this.#unhook();
 		this.#hook();
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
 	#begin(made: Followed | undefined): void {
-		this.#running = made !== undefined && this.#open.has(made) ? made : undefined;
+		this.#running = made !== undefined && this.open.has(made) ? made : undefined;
 		this.#previous = undefined;
 		if (this.#running !== undefined) this.#weigh(this.#running, 1);
 	}
 
 	#settle(made: Followed): void {
 		made.settle();
-		if (!this.#open.delete(made)) return;
+		if (!this.open.delete(made)) return;
 		this.#weigh(made, 0);
 		if (made.follower?.isOpen) this.#weigh(made.follower, 1);
 		made.follower = undefined;
@@ -258,10 +259,10 @@ export class OwnWork {
 	#add(made: Followed, parent: Followed | undefined): void {
 		const running = this.#running;
 		// The first promise is that of the function itself.
-		if (made.hasParent ? parent?.isOfJournal !== true : this.#open.size > 0) this.#hasOwnPromises = true;
+		if (made.hasParent ? parent?.isOfJournal !== true : this.open.size > 0) this.#hasOwnPromises = true;
 		made.link(parent, this.#previous, running);
 		this.#previous = made;
-		this.#open.add(made);
+		this.open.add(made);
 		if (!this.#isUnknown) this.#unread.push(made);
 		this.#linked.push(made);
 		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
@@ -304,14 +305,14 @@ export class OwnWork {
 	/** The usual case, for which the stack of the await need not be read. */
 	#awaitsOnlyStep(): boolean {
 		const [result, last] = [this.#result, this.#linked.at(-1)];
-		if (this.#open.size !== 2 || !result?.isOpen || !last?.isOpen) return false;
+		if (this.open.size !== 2 || !result?.isOpen || !last?.isOpen) return false;
 		return this.#steps.has(last.parent as Followed) && result.origin.kind === "async";
 	}
 
 	#unhook(): void {
 		// Nothing would show when these are settled.
 		if (this.#isUnknown) {
-			this.#open.clear();
+			this.open.clear();
 			this.#jobs = [];
 		}
 		if (!this.#isHooked) return;

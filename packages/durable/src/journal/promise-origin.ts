@@ -67,4 +67,7 @@ export const hasSameMaker = ({ kind, site }: Origin, other: Origin): boolean =>
 			site!.getEnclosingColumnNumber() === other.site!.getEnclosingColumnNumber() &&
 			site!.getFileName() === other.site!.getFileName()));
 
+/** Whether Node has made it for a timer, a file, a request or a process. A lock may be built on an event. */
+export const isOfNode = ({ site }: Origin): boolean => /^node:(?!events)/.test(site?.getFileName() ?? "");
+
 export const isOfLimiter = ({ site }: Origin): boolean => LIMITERS.test(site?.getFileName() ?? "");

@@ -14,13 +14,30 @@ interface Listener {
 export interface SignalWait {
 	/** The name of its entry. */
 	readonly wait: string;
+	/** Greater for a wait that the function has asked for later. */
+	readonly order: number;
 	/** Whether nobody would get its result now. */
 	readonly hasLost: () => boolean;
 	/** Called when it is about to get a signal. */
 	readonly takes: (bytes: Uint8Array) => void;
 }
 
+/** A signal that the journal has given to a wait, and that the code has not seen (U4 of `WaitUse`). */
+export interface UnseenSignal {
+	/** The name of that wait's entry. */
+	readonly wait: string;
+	/** Only waits with a greater `order` may take it, because the code may still be polling beside the older ones. */
+	readonly order: number;
+	readonly bytes: Uint8Array;
+	readonly onTaken?: () => void;
+}
+
+/** The number of such a signal. It comes before all that are queued. */
+const UNSEEN = -1;
+
 export class ReceivedSignals {
+	/** By the name of the signal. */
+	readonly unseen: Map<string, UnseenSignal> = new Map();
 	/** The number of the last signal that was read. */
 	last = 0;
 	readonly #execution: WaitHost;
@@ -62,6 +79,8 @@ export class ReceivedSignals {
 
 	/** The oldest signal for which a wait is open. */
 	next(): Signal | undefined {
+		for (const [name, { order, bytes }] of this.unseen)
+			if ((this.#takerOf(name)?.order ?? order) > order) return { name, number: UNSEEN, bytes, at: 0 };
 		let oldest: Signal | undefined;
 		for (const name of (this.#waits.size < this.#queued.size ? this.#waits : this.#queued).keys()) {
 			const first =
@@ -85,11 +104,17 @@ export class ReceivedSignals {
 	/** Gives `next` to its wait. */
 	take(): NewEntry {
 		const { name, number, bytes } = this.next()!;
-		const [queued, { wait, takes }] = [this.#queued.get(name)!, this.#takerOf(name)!];
+		const { wait, takes } = this.#takerOf(name)!;
 		takes(bytes);
+		this.remove(name, wait);
+		if (number === UNSEEN) {
+			this.unseen.get(name)!.onTaken?.();
+			this.unseen.delete(name);
+			return { group: "signal", name: wait, bytes };
+		}
+		const queued = this.#queued.get(name)!;
 		queued.shift();
 		if (queued.length === 0) this.#queued.delete(name);
-		this.remove(name, wait);
 		return { group: "signal", name: wait, bytes, signal: number };
 	}
 

@@ -2,7 +2,8 @@
 import { type Fence, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RunHead } from "../run-records.js";
 
-export interface RunFacts extends Partial<Pick<RunHead, "key" | "generation" | "restarts" | "steps" | "onCancel">> {
+export interface RunFacts
+	extends Partial<Pick<RunHead, "key" | "generation" | "restarts" | "steps" | "onCancel" | "stalls">> {
 	/** The token with which the function was suspended, if it may still be in memory. */
 	readonly resumes?: number;
 	/** `durable.idle` in milliseconds, unless it is the default. */
@@ -17,10 +18,10 @@ export interface RunFacts extends Partial<Pick<RunHead, "key" | "generation" | "
 /** Why a call has ended although its run has not. */
 export interface Parked {
 	/**
-	 * `replaced` if a later attempt has begun, `interrupted` if the node stops, and `continues` after `continueAsNew`. A node of
-	 * 0.3.0 knows only the first, and parks the run otherwise.
+	 * `replaced` if a later attempt has begun, `interrupted` if the node stops, `stalls` if it needs another thread, and `continues`
+	 * after `continueAsNew`. A node of 0.3.0 knows only the first, and parks the run otherwise.
 	 */
-	readonly why: "waits" | "replaced" | "interrupted" | "continues";
+	readonly why: "waits" | "replaced" | "interrupted" | "stalls" | "continues";
 	/** When the run goes on by itself, in milliseconds since 1970. Undefined if it only waits for others. */
 	readonly until: number | undefined;
 	/** The number of the last signal that the run knows. Undefined if it waits for none. */
@@ -41,12 +42,12 @@ export function writeFacts(
 	idle: number,
 	isNew: boolean,
 ): Pick<Fence, "facts" | "needsFacts" | "thread"> {
-	const { generation, restarts, steps, onCancel, home, worksAside } = head;
+	const { generation, restarts, steps, onCancel, home, worksAside, stalls } = head;
 	const isPlain = head.hasOwnKey === true && (head.parent ?? head.attempts ?? steps ?? onCancel) === undefined;
 	if (isPlain && idle === DEFAULT_IDLE_MS) return isNew ? { facts: '{"isNew":true}' } : {};
 	const facts = JSON.stringify({
 		key: head.hasOwnKey === true && head.parent === undefined ? undefined : head.key,
-		...{ generation, restarts, steps, onCancel, worksAside },
+		...{ generation, restarts, steps, onCancel, worksAside, stalls },
 		isNew: isNew || undefined,
 		resumes: home?.token,
 		idle: idle === DEFAULT_IDLE_MS ? undefined : idle,

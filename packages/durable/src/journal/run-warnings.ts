@@ -44,11 +44,11 @@ export class RunWarnings {
 		);
 	}
 
-	pollHoldsSignal(signal: string): void {
+	seesSignalTwice(signal: string): void {
 		const { task, run } = this.#execution;
 		this.#once(
 			"polled",
-			`the run ${run} of ${task.function} waits for a new signal ${JSON.stringify(signal)}, although the last poll of an earlier waitFor() has taken one that the code has not seen; after the last poll, await the same promise`,
+			`the run ${run} of ${task.function} gets the same signal ${JSON.stringify(signal)} twice, because it has used a polled waitFor() again after a new one had taken its signal; after the last poll, use only one of them`,
 		);
 	}
 
@@ -88,7 +88,7 @@ export class RunWarnings {
 		const { task, run } = this.#execution;
 		this.#once(
 			"evicted",
-			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and its replay may hang there; take the lock inside a step, and put other work into a step, too`,
+			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and runs that need it stall for minutes; take the lock inside a step, and put other work into a step, too`,
 		);
 	}
 
@@ -111,7 +111,13 @@ export const warnOfStall = (task: RunningTask, seconds: number): void =>
 	warnOnce(
 		"stall",
 		task,
-		`the run ${task.fence!.run} of ${task.function} has made no progress outside of steps for ${seconds} s. If it waits for a lock or a limiter, a run that was evicted from this thread may still hold that; restart the node ${task.node} to free it, and take the lock inside a step`,
+		`the run ${task.fence!.run} of ${task.function} has made no progress outside of steps for ${seconds} s. If it waits for a lock or a limiter, a run that was evicted from this thread may still hold that; take the lock inside a step`,
+	);
+
+/** Each move is reported, because it also replaces a thread. */
+export const warnOfMove = (task: RunningTask, seconds: number): void =>
+	warn(
+		`the run ${task.fence!.run} of ${task.function} is replayed in a new thread, because it has made no progress for ${seconds} s and may wait for a lock that an evicted run holds; take locks inside a step, and put long work into a step, too`,
 	);
 
 function warnOnce(kind: string, task: RunningTask, message: string): void {

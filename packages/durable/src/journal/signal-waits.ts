@@ -8,7 +8,7 @@ import { whenAvailable } from "./attempt-calls.js";
 import type { Execution } from "./execution.js";
 import type { OpenTimer } from "./open-waits.js";
 import type { RunWarnings } from "./run-warnings.js";
-import { failure } from "./stored-journal.js";
+import { awaitedSignal, failure, type JournalEntry, NOTHING } from "./stored-journal.js";
 import type { StoredTimes } from "./stored-times.js";
 import type { WaitUse } from "./wait-use.js";
 
@@ -21,6 +21,13 @@ interface Wait {
 	readonly use: WaitUse;
 	/** Undefined outside of steps. */
 	readonly attempt: StepAttempt | undefined;
+}
+
+interface Asked extends Wait {
+	/** See `SignalWait.order`. It counts from 1. */
+	readonly order: number;
+	/** Set unless its outcome was stored by an earlier attempt. */
+	isOpened?: true;
 }
 
 type Taken = Wait & { readonly value: unknown };
@@ -38,8 +45,12 @@ export class SignalWaits {
 	readonly #answered = new Set<string>();
 	/** The name of the wait that a step is using again at this moment. */
 	#polled: string | undefined;
-	/** By the name of the signal: the last wait whose poll has taken one without showing it. */
-	readonly #unseen = new Map<string, WaitUse>();
+	/** The waits in steps that have an unseen signal of which the journal has no note. */
+	readonly #unseenInSteps = new Set<Wait>();
+	/** By the name of the signal: the last stored entry that has one. Undefined until the replay needs that. */
+	#lastStored: Map<string, JournalEntry> | undefined;
+	#hasRestored = false;
+	#asked = 0;
 	#unread: readonly Taken[] = [];
 
 	constructor(execution: Execution, times: StoredTimes, warnings: RunWarnings) {
@@ -51,21 +62,40 @@ export class SignalWaits {
 	/** Sends the run those signals again that its function has taken and never looked at. */
 	async requeueUnread(keyOf: (wait: string) => string): Promise<void> {
 		const execution = this.#execution;
-		for (const { signal, name, value } of this.#unread.filter(isUnread)) {
-			const bytes = valueBytes.ofResult(value);
+		this.#restoreUnseen();
+		const unseen = [...execution.waits.signals.unseen].map(([signal, { wait, bytes }]) => ({
+			signal,
+			name: wait,
+			bytes,
+		}));
+		const unread = this.#unread.filter(isUnread).map((one) => ({ ...one, bytes: valueBytes.ofResult(one.value) }));
+		for (const { signal, name, bytes } of [...unseen, ...unread]) {
 			await whenAvailable(execution.task, async () =>
 				execution.ask(() => spawnBlocking(durableCalls.signal, execution.run, signal, bytes, keyOf(name))),
 			);
 		}
 	}
 
-	ask(wait: Wait): Promise<unknown> {
-		if (this.#unseen.get(wait.signal)?.hasUnseenSignal) this.#warnings.pollHoldsSignal(wait.signal);
-		this.#unseen.delete(wait.signal);
+	/** Called before the outcome of a step is stored. A replay will skip the step, and would not know what that has not seen. */
+	noteUnseenOfSteps(): undefined {
+		const { journal, waits } = this.#execution;
+		for (const wait of this.#unseenInSteps) {
+			if (!wait.attempt!.isOver) continue;
+			this.#unseenInSteps.delete(wait);
+			const unseen = waits.signals.unseen.get(wait.signal);
+			if (unseen?.wait !== wait.name) continue;
+			waits.signals.unseen.set(wait.signal, { ...unseen, order: 0 });
+			void journal.store({ group: "unseen", name: wait.name, bytes: NOTHING });
+			waits.look();
+		}
+	}
+
+	ask(asked: Wait): Promise<unknown> {
+		const wait: Asked = { ...asked, order: ++this.#asked };
 		if (wait.attempt !== undefined) return this.#askInStep(wait);
 		const outcome = this.#execution.journal.ask("signal", wait.name, () => this.#open(wait));
 		const note = (value: unknown): void => {
-			this.#noteSignal(wait);
+			this.#noteSignal(wait, value);
 			if (wait.use.isIgnored) this.#unread = [...this.#unread.filter(isUnread), { ...wait, value }];
 		};
 		// The caller gets the error.
@@ -77,7 +107,7 @@ export class SignalWaits {
 	 * A step gets its signal while the entry is being stored, or a plain timer could win its race meanwhile. The entry precedes all
 	 * that the step stores later. If it is lost, the signal is still queued, and the step runs again.
 	 */
-	#askInStep(wait: Wait): Promise<unknown> {
+	#askInStep(wait: Asked): Promise<unknown> {
 		return new Promise((resolve, reject) => {
 			let answered: Promise<unknown> | undefined;
 			wait.use.takeNow = () => {
@@ -87,7 +117,7 @@ export class SignalWaits {
 				return answered;
 			};
 			const answer = (value: unknown): void => {
-				if (answered === undefined && this.#polled !== wait.name) this.#noteSignal(wait);
+				if (answered === undefined && this.#polled !== wait.name) this.#noteSignal(wait, value);
 				answered ??= Promise.resolve(value);
 				this.#answered.add(withoutRetry(wait.name));
 				resolve(value);
@@ -103,18 +133,61 @@ export class SignalWaits {
 		});
 	}
 
-	#noteSignal({ signal, use }: Wait): void {
-		use.noteSignal();
-		if (use.hasUnseenSignal) this.#unseen.set(signal, use);
+	#noteSignal(wait: Asked, value: unknown): void {
+		const { signal, name, order, use } = wait;
+		const { journal, waits } = this.#execution;
+		const { unseen } = waits.signals;
+		const forget = (): boolean => unseen.get(signal)?.wait === name && unseen.delete(signal);
+		let wasTaken = false;
+		// A step that runs again may have got it from its own note.
+		forget();
+		if (!use.missesSignal(() => (wasTaken ? this.#warnings.seesSignalTwice(signal) : forget()))) return;
+		// The stored entries say where it has gone, also if a step has taken it that the replay skips.
+		const stored = wait.isOpened === true ? undefined : this.#findLastStored().get(signal);
+		if (stored !== undefined && stored.name !== name) {
+			use.release();
+			return;
+		}
+		const onTaken = (): void => {
+			wasTaken = true;
+			use.release();
+		};
+		unseen.set(signal, { wait: name, order, bytes: valueBytes.ofResult(value), onTaken });
+		if (wait.attempt !== undefined) this.#unseenInSteps.add(wait);
+		if (journal.isLive) waits.look();
 	}
 
-	#open({ signal, name, time, use, attempt }: Wait, taken?: (bytes: Uint8Array) => void): void {
+	#findLastStored(): ReadonlyMap<string, JournalEntry> {
+		const { entries = [] } = this.#execution.journal;
+		this.#lastStored ??= new Map(
+			entries.flatMap((entry) => (entry.group === "signal" && !entry.failed ? [[awaitedSignal(entry), entry]] : [])),
+		);
+		return this.#lastStored;
+	}
+
+	/** Takes up the signals that finished steps have not seen. */
+	#restoreUnseen(): void {
+		if (this.#hasRestored) return;
+		this.#hasRestored = true;
+		const { journal, waits } = this.#execution;
+		for (const note of journal.entries ?? []) {
+			if (note.group !== "unseen" || this.#answered.has(withoutRetry(note.name))) continue;
+			const { name, bytes } = this.#findLastStored().get(awaitedSignal(note))!;
+			if (name === note.name) waits.signals.unseen.set(awaitedSignal(note), { wait: String(name), order: 0, bytes });
+		}
+	}
+
+	#open(wait: Asked, taken?: (bytes: Uint8Array) => void): void {
+		const { signal, name, order, time, use, attempt } = wait;
 		const { waits } = this.#execution;
+		wait.isOpened = true;
+		this.#restoreUnseen();
 		if (attempt !== undefined && attempt.attempt > 0 && this.#wasAnswered(withoutRetry(name)))
 			this.#warnings.waitsAgain(attempt.name, signal);
 		use.onChange = () => waits.look();
 		waits.signals.add(signal, {
 			wait: name,
+			order,
 			hasLost: () => attempt?.isOver === true || (this.#polled !== name && use.hasLost),
 			takes: (bytes) => {
 				if (this.#polled !== name && use.isInLostBranch) this.#warnings.lostBranchTakes(signal);

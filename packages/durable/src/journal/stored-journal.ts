@@ -8,11 +8,24 @@ import { valueBytes } from "../stored-record.js";
  * function has ended with an error that it would end with again. `changed` says that an attempt has stopped because the function
  * did not ask for the entry with that number, and `redo` that somebody has removed the error with that number. `send` is a signal,
  * cancel or retry for another run. `child` has the purpose of a call, `retry` the progress of a step's retries, and `wrote` the
- * offset of a step's first item in the stream. `threw` says after how many outcomes an attempt has failed by itself.
+ * offset of a step's first item in the stream. `threw` says after how many outcomes an attempt has failed by itself. `unseen`
+ * names a wait whose step has ended without having seen its signal.
  */
 export type EntryGroup = "step" | "sleep" | "signal" | "run" | "call" | "send" | (typeof NOTES)[number];
 
-const NOTES = ["time", "attempt", "again", "final", "changed", "redo", "child", "retry", "wrote", "threw"] as const;
+const NOTES = [
+	"time",
+	"attempt",
+	"again",
+	"final",
+	"changed",
+	"redo",
+	"child",
+	"retry",
+	"wrote",
+	"threw",
+	"unseen",
+] as const;
 
 export const NOTHING: Uint8Array = new Uint8Array();
 

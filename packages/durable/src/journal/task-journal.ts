@@ -63,9 +63,9 @@ export class TaskJournal {
 		this.#output = { stream: new RunOutput(this.execution, "stream"), state: new RunOutput(this.execution, "state") };
 		this.#steps = new RunSteps(this.execution, {
 			keyOf: (name) => this.#keyOf(`step ${name}`),
-			flushOutput: () => this.#flushOutput(),
+			flushOutput: () => this.#signals?.noteUnseenOfSteps() ?? this.#flushOutput(),
 			flushOwnOutput: () => this.#flushOwnOutput(),
-			discardOutput: (name) => this.#output.stream.discard(name),
+			discardOutput: (name) => this.#signals?.noteUnseenOfSteps() ?? this.#output.stream.discard(name),
 			moveOutput: (name) => this.#output.stream.move(name),
 		});
 	}
@@ -96,8 +96,7 @@ export class TaskJournal {
 	waitFor(signal: string, time: number | undefined, use: WaitUse): Promise<unknown> {
 		return this.#inOrder(() => {
 			const name = `${signal} ${this.#next(`signal ${signal}`)}`;
-			this.#signals ??= new SignalWaits(this.execution, this.#times, this.warnings);
-			return this.#signals.ask({ signal, name, time, use, attempt: this.#steps.current });
+			return this.#signalWaits().ask({ signal, name, time, use, attempt: this.#steps.current });
 		});
 	}
 
@@ -195,7 +194,7 @@ export class TaskJournal {
 			// A signal that the journal has taken must not be taken from the next start as well.
 			await execution.journal.writer.idle();
 			if (stepWatch.replay === undefined && !execution.journal.writer.isClosed) {
-				await this.#signals?.requeueUnread((name) => this.#keyOf(`unread ${name}`));
+				await this.#signalWaits().requeueUnread((name) => this.#keyOf(`unread ${name}`));
 				execution.leave("continues", { args });
 			}
 		} catch (error) {
@@ -229,6 +228,11 @@ export class TaskJournal {
 		const marking = journal.hasFailed ? undefined : this.#steps.abandon();
 		if ((marking ?? this.#sends) === undefined) return this.#flushOutput();
 		return Promise.all([...(this.#sends?.inFlight ?? []), marking, this.#flushOutput()]);
+	}
+
+	#signalWaits(): SignalWaits {
+		this.#signals ??= new SignalWaits(this.execution, this.#times, this.warnings);
+		return this.#signals;
 	}
 
 	#inOrder(ask: () => Promise<unknown>): Promise<unknown> {

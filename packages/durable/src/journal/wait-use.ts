@@ -4,7 +4,7 @@
  * U1  a wait has lost if its result only reaches races that are decided: directly, through `all`, or through one `then` without effects.
  * U2  what is not known counts as needed. So does a wait that the function polls, and one after which other code runs.
  * U3  a step that races a lost wait again gets a queued signal at once. It may be polling for the last time.
- * U4  a poll may take a signal without showing it. A new wait for that name causes a warning, unless the code has used the old one again.
+ * U4  a wait may get a signal that only reaches decided races. A newer wait for that name takes it, unless the code uses the old one first.
  */
 import { nextTurn } from "@skein/kernel";
 import type { FollowedPromise } from "./followed-promise.js";
@@ -28,7 +28,9 @@ export class WaitUse {
 	takeNow: (() => Promise<unknown> | undefined) | undefined;
 	#taken: Promise<unknown> | undefined;
 	#hasMissedSignal = false;
-	#isPolled = false;
+	/** Whether its `then` was called, as a race does and an `await` does not. */
+	#isChained = false;
+	#hasUnseenSignal = false;
 	/** The wait, and the results of its `then` with a callback that only makes a value. */
 	readonly #pure = new Set<FollowedPromise | undefined>();
 	#wait: FollowedPromise | undefined;
@@ -40,6 +42,7 @@ export class WaitUse {
 		this.#wait = wait;
 		const pure = this.#pure.add(wait);
 		const poll = (): Promise<unknown> | undefined => {
+			this.#isChained = true;
 			if (this.#hasMissedSignal) this.#taken ??= this.takeNow?.();
 			wait.onSeen?.();
 			return this.#taken;
@@ -60,22 +63,34 @@ export class WaitUse {
 		return this.#wait?.owner instanceof OwnWork && this.#wait.owner.isFollowed && !this.#wait.isUsed;
 	}
 
-	/** True if a poll has taken its signal, and the code has not used it since. */
-	get hasUnseenSignal(): boolean {
-		const wait = this.#wait;
-		return wait?.onSeen !== undefined && (!(wait.owner instanceof OwnWork) || wait.owner.isFollowed);
+	/**
+	 * Called when it has got its signal, before its promise is settled. Returns true if the code will not see that. A replay gets the
+	 * same answer.
+	 * @param seen is called if the code uses the wait after all
+	 */
+	missesSignal(seen: () => void): boolean {
+		const reached = this.#isChained ? this.#wait!.findLostBranch({ allowsPolls: true }) : undefined;
+		if (reached === undefined || !this.#hasNoEffect(reached)) return false;
+		const onSeen = (): void => {
+			for (const promise of reached) promise.onSeen = undefined;
+			this.release();
+			seen();
+		};
+		for (const promise of reached) promise.onSeen = onSeen;
+		this.#hasUnseenSignal = true;
+		return true;
 	}
 
-	/** Called when it has got its signal, before its promise is settled. */
-	noteSignal(): void {
+	/** Lets the hooks end that watch for the use of its unseen signal. */
+	release(): void {
+		if (!this.#hasUnseenSignal) return;
+		this.#hasUnseenSignal = false;
 		const wait = this.#wait!;
-		const reached = this.#isPolled ? wait.findLostBranch({ allowsPolls: true }) : undefined;
-		if (reached === undefined) return;
-		const seen = (): void => {
-			for (const promise of reached) promise.onSeen = undefined;
-			forgetWait(wait);
-		};
-		for (const promise of reached) promise.onSeen = seen;
+		const { onSeen } = wait;
+		wait.onSeen = undefined;
+		if (wait.owner instanceof OwnWork) wait.owner.release(wait as FollowedPromise<OwnWork>);
+		else forgetWait(wait);
+		wait.onSeen = onSeen;
 	}
 
 	/** Whether its result only reaches races that are decided, whatever code runs on the way. */
@@ -86,18 +101,19 @@ export class WaitUse {
 	/** It must not be read in a callback of the function's promises. */
 	get hasLost(): boolean {
 		const reached = this.#wait?.findLostBranch();
-		if (reached === undefined) return false;
-		for (const promise of reached)
-			if (!this.#pure.has(promise) && !["all", "race"].includes(promise.origin.kind)) return false;
+		if (reached === undefined || !this.#hasNoEffect(reached)) return false;
 		for (const promise of reached) promise.onUse ??= () => nextTurn(() => this.#usedAgain(promise));
 		this.#hasMissedSignal = true;
 		return true;
 	}
 
+	#hasNoEffect(reached: ReadonlySet<FollowedPromise>): boolean {
+		return [...reached].every((promise) => this.#pure.has(promise) || ["all", "race"].includes(promise.origin.kind));
+	}
+
 	#usedAgain(promise: FollowedPromise): void {
 		// A race that is decided at once only asks whether the wait is over.
 		promise.isPolled ||= promise.users?.at(-1)?.isInDecidedRace === true;
-		this.#isPolled ||= promise.isPolled;
 		OwnWork.outside(this.onChange);
 	}
 }

@@ -96,7 +96,8 @@ export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];
  * What a thread reports about a task that has started, in the `target` of STARTED: whether it waits for something of Skein, and which
  * programs it has started. Their numbers are in `remaining`. Between `holds` and `releases`, a task whose result is kept reads
  * its arguments or waits until its node has space for the result. With `runs`, `remaining` is what is left of the task's
- * `runTimeout`, or 0 if that time does not count now. `full` concerns no task: the thread has passed `pool.recycle.memory`.
+ * `runTimeout`, or 0 if that time does not count now. Two concern no task: with `full` the thread has passed `pool.recycle.memory`, and
+ * with `stale` it asks to be replaced, because the state of its modules blocks tasks.
  */
 export const TaskEvent = {
 	begins: 0,
@@ -108,6 +109,7 @@ export const TaskEvent = {
 	releases: 6,
 	runs: 7,
 	full: 8,
+	stale: 9,
 } as const;
 
 /** Whether a lost call can have run, in the `target` of LOST. */

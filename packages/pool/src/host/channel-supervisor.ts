@@ -134,8 +134,12 @@ export class ChannelSupervisor {
 		if (failure?.code === "SKEIN_FUNCTION_LOAD") this.replace(channel);
 	}
 
-	/** Called when the thread has passed its limit of memory. */
-	onFull(channel: WorkerChannel): void {
+	/** Called when the thread has passed its limit of memory, or is stale. A stale one that cannot be replaced now will ask again. */
+	onSpent(channel: WorkerChannel, isStale: boolean): void {
+		if (isStale) {
+			this.replace(channel);
+			return;
+		}
 		channel.quota = 0;
 		this.#reclaim(channel);
 	}

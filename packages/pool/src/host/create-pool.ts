@@ -273,7 +273,7 @@ class ThreadPool implements PoolOfThreads {
 			channels: () => this.#channels.all(),
 			onUpcall: (origin, frame) => this.#stealer.onUpcall(origin, frame),
 			onPreloaded: (channel, reply) => this.#channels.onPreloaded(channel, reply),
-			onFull: (channel) => this.#channels.onFull(channel),
+			onSpent: (channel, isStale) => this.#channels.onSpent(channel, isStale),
 			onTurn: (channel) => this.#onTurn(channel),
 			beforeSkip: () => this.#queued.flush(),
 		});

@@ -57,8 +57,8 @@ export interface ChannelOwner {
 	onUpcall(channel: WorkerChannel, frame: Frame): void;
 	channels(): readonly WorkerChannel[];
 	onPreloaded(channel: WorkerChannel, reply: PreloadReply): void;
-	/** Called when the thread has passed its limit of memory. */
-	onFull(channel: WorkerChannel): void;
+	/** Called when the thread has passed its limit of memory, or asks to be replaced because it is stale. */
+	onSpent(channel: WorkerChannel, isStale: boolean): void;
 	/** Called when everything that the thread has sent so far was processed. */
 	onTurn(channel: WorkerChannel): void;
 	/** Called before the thread is told that a test skips time. */
@@ -295,7 +295,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		if (this.#programs.onUpdate(frame)) return;
 		const call = this.#owner.find(frameCall(frame.view, frame.start));
 		const event = frameTarget(frame.view, frame.start);
-		if (event === TaskEvent.full) this.#owner.onFull(this);
+		if (event === TaskEvent.full || event === TaskEvent.stale) this.#owner.onSpent(this, event === TaskEvent.stale);
 		else if (call === undefined) return;
 		else if (event === TaskEvent.runs)
 			this.#owner.runTimeouts.set(call, frameRemaining(frame.view, frame.start), this.poll);

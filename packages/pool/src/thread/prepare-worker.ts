@@ -1,5 +1,14 @@
 /** Installs what the node needs to stop the tasks of a worker thread, and the thread itself. Tasks in the main thread get none of this. */
-import { bareFrame, type Clock, checkpointWatch, FrameKind, setFrameRemaining } from "@skein/kernel";
+import {
+	bareFrame,
+	type Clock,
+	checkpointWatch,
+	FrameKind,
+	NO_CALL,
+	setFrameRemaining,
+	TaskEvent,
+	waitWatch,
+} from "@skein/kernel";
 import type { FrameSender } from "../frame-sender.js";
 import { guardRequire } from "../require-guard.js";
 import { WORD } from "../ring/ring-memory.js";
@@ -22,6 +31,7 @@ interface WorkerParts {
 
 export function prepareWorker({ ring, sender, tasks, direct, clock }: WorkerParts): void {
 	checkpointWatch.look = createAbortWatch(ring, tasks, direct);
+	waitWatch.replaceThread = () => sender.send(bareFrame(FrameKind.started, NO_CALL, TaskEvent.stale));
 	exposeBlockingTask(clock);
 	watchEnteredStores();
 	guardRequire(ring.memory.words);
