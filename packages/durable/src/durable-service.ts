@@ -4,7 +4,7 @@ import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
-import "./look-at-runs.js";
+import "./inspect-runs.js";
 import { openStore } from "./open-store.js";
 import { QueueCounter } from "./queue-counter.js";
 import type { NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
@@ -15,8 +15,8 @@ import type { StoreConnection } from "./store-connection.js";
 
 /** How many milliseconds a caller waits for the store. */
 const STORE_TIMEOUT = 60_000;
-/** The same for people who look at the runs. */
-const LOOK_TIMEOUT = 3_000;
+/** The same for commands that inspect the runs. */
+const INSPECT_TIMEOUT = 3_000;
 
 export class DurableService implements NodeService {
 	readonly name = "durable";
@@ -147,7 +147,7 @@ export class DurableService implements NodeService {
 
 	/** For people who look at the runs, or change them. */
 	ask<T>(query: (store: RunStore) => Promise<T>): Promise<T> {
-		return this.#required().use(query, LOOK_TIMEOUT);
+		return this.#required().use(query, INSPECT_TIMEOUT);
 	}
 
 	async drain(): Promise<void> {

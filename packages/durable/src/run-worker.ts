@@ -10,8 +10,8 @@ import type { ClaimedRun, Claims, QueueKind, RunConsumer } from "./run-store.js"
 import { ShortRuns } from "./short-runs.js";
 import type { StoreConnection } from "./store-connection.js";
 
-/** In milliseconds. So often, a node that must take no runs looks whether that still holds. */
-const LOOK_AGAIN = 1_000;
+/** How often a node that must take no runs checks whether that still holds. */
+const POLL_INTERVAL_MS = 1_000;
 /** In milliseconds. After this time, a store that could not be opened is tried again. */
 const RETRY = 5_000;
 /**
@@ -147,7 +147,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		// The node may have begun to drain while the run was claimed.
 		if (this.#isKeptFree()) this.#giveBack([attempt]);
 		else if (isSuspect && this.#suspect !== attempt) {
-			void this.#finish(attempt, attempt.putBack({}, withJitter(LOOK_AGAIN, this.random)));
+			void this.#finish(attempt, attempt.putBack({}, withJitter(POLL_INTERVAL_MS, this.random)));
 			this.#claims?.poll();
 		} else if (this.slots.free(run.queueKind) > 0) this.#begin(attempt);
 		else this.#backlog.add(attempt, this.mayPrefetch(run));
@@ -205,7 +205,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		const [own] = this.runtime.nodes();
 		if (own !== undefined && !own.draining && own.taints.every(({ effect }) => effect === "PreferNoSchedule"))
 			return false;
-		this.#timer ??= this.#options.clock.schedule(LOOK_AGAIN, () => {
+		this.#timer ??= this.#options.clock.schedule(POLL_INTERVAL_MS, () => {
 			this.#timer = undefined;
 			if (!this.#isKeptFree()) this.#claims?.poll();
 		});

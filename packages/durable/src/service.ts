@@ -1,5 +1,6 @@
 export { durableCalls } from "./durable-calls.js";
 export { DurableService } from "./durable-service.js";
+export { changeRun, functionOf, hasLink, listRuns } from "./inspect-runs.js";
 export { stepWatch } from "./journal/step-watch.js";
 export {
 	awaitedSignal,
@@ -12,7 +13,6 @@ export {
 	readPurpose,
 	splitEntries,
 } from "./journal/stored-journal.js";
-export { changeRun, functionOf, hasLink, listRuns } from "./look-at-runs.js";
 export { type MoveReport, moveRuns, type UseStore } from "./move-runs.js";
 export { hasRuns, openStore } from "./open-store.js";
 export { schemaOf, schemaSql } from "./postgres/schema.js";

@@ -12,9 +12,9 @@ const NANOSECONDS = 1e6;
 /** The server's error code for an existing stream with other settings. */
 const NAME_IN_USE = 10_058;
 /** Milliseconds. */
-const FAILED_KEPT = 30 * 24 * 3_600_000;
+const FAILED_RETENTION_MS = 30 * 24 * 3_600_000;
 /** Milliseconds. */
-const LIMITS_KEPT = 400 * 24 * 3_600_000;
+const LIMITS_RETENTION_MS = 400 * 24 * 3_600_000;
 
 export async function openJetStream(connection: NatsConnection, options: QueueOptions): Promise<RunStore> {
 	return new StreamStore(await openQueue(connection, options));
@@ -38,13 +38,13 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 	});
 	await add("waits", {});
 	await add("begun", { max_age: options.keep * NANOSECONDS });
-	await add("failed", { max_age: FAILED_KEPT * NANOSECONDS });
+	await add("failed", { max_age: FAILED_RETENTION_MS * NANOSECONDS });
 	await add("steps", { max_msgs_per_subject: -1 });
 	await add("signals", {
 		max_msgs_per_subject: -1,
 		republish: { src: "skein.signals.*", dest: "skein.signalled.{{wildcard(1)}}" },
 	});
-	await add("limits", { max_age: LIMITS_KEPT * NANOSECONDS });
+	await add("limits", { max_age: LIMITS_RETENTION_MS * NANOSECONDS });
 	await add("notes", {});
 	await add("links", { max_msgs_per_subject: -1 });
 	await add("output", {

@@ -11,8 +11,8 @@ const NANOSECONDS = 1e6;
 const REQUEST = JSON.stringify({ batch: 1, expires: MAX_POLL_MS * NANOSECONDS });
 /** The status with which the server ends a request for which it had no run. */
 const EXPIRED = 408;
-/** In milliseconds. So long, the answers to withdrawn requests are waited for, and no request follows a refused one. */
-const PAUSE = 1_000;
+/** How long the responses to withdrawn requests are awaited, and the delay after a refused request. */
+const REQUEST_DELAY_MS = 1_000;
 /** The acknowledgement that renews a lease. */
 export const RENEWAL = "+WPI";
 
@@ -47,7 +47,7 @@ export class WorkRequests {
 					this.open -= 1;
 					listener.deliver(message);
 				} else if (status === EXPIRED) answered();
-				else server.clock.schedule(PAUSE, answered);
+				else server.clock.schedule(REQUEST_DELAY_MS, answered);
 			},
 		});
 	}
@@ -69,7 +69,7 @@ export class WorkRequests {
 				timer.cancel();
 				over();
 			};
-			const timer = this.#server.clock.schedule(PAUSE, end);
+			const timer = this.#server.clock.schedule(REQUEST_DELAY_MS, end);
 			// If the connection ends first, the leases of those runs end, too.
 			this.#answers.drain().then(end, end);
 		});

@@ -4,10 +4,10 @@ import { isSkeinError, realDate, SkeinError } from "@skein/kernel";
 import { CANCEL_SIGNAL, isRunId, type RunHead, rankOf, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
-import { type BegunHead, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { withRequestId } from "./request-ids.js";
+import { type BegunHead, retainedRun } from "./retained-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
@@ -121,7 +121,7 @@ async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<
 async function keepJournal(queue: RunQueue, run: Located, { journal }: Remains): Promise<void> {
 	try {
 		const kept = { node: "", attempt: run.head.attempts ?? 0, args: await largeValues.get(queue, "arguments", run) };
-		await keptRun.keep(queue, run.id, kept, await storedJournal.fill(queue, journal));
+		await retainedRun.keep(queue, run.id, kept, await storedJournal.fill(queue, journal));
 	} catch (error) {
 		// A full server must still let runs be cancelled, and another cancel may have removed the values.
 		if (!isSkeinError(error, "SKEIN_DURABLE_FULL") && !isSkeinError(error, "SKEIN_DURABLE_UNKNOWN")) throw error;

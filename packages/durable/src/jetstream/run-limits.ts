@@ -29,7 +29,7 @@ export interface Refusal {
 
 const NOTHING = new Uint8Array();
 /** A full group is polled again after this many milliseconds, in case the notification of a run's end was lost. */
-export const LOOK_AGAIN = 5_000;
+export const POLL_INTERVAL_MS = 5_000;
 
 export const runLimits = {
 	/**
@@ -48,7 +48,7 @@ export const runLimits = {
 			if (present.length >= concurrency) {
 				const holders = present.flatMap(([other, since]) => (now - since < queue.lease ? [] : [other]));
 				// Holders that exceed a lowered limit would otherwise name each other without a pause.
-				return { until: now + LOOK_AGAIN, holders: Object.hasOwn(running, id) ? [] : holders };
+				return { until: now + POLL_INTERVAL_MS, holders: Object.hasOwn(running, id) ? [] : holders };
 			}
 			if (recent.length >= rate) return { until: recent.at(-rate)![0] + per };
 			const next: LimitHead = {

@@ -18,7 +18,7 @@ import { QueueSweep } from "./queue-sweep.js";
 import { RankedRun } from "./ranked-run.js";
 import { type ReadyRun, ReadyRuns } from "./ready-runs.js";
 import { DeliveredRun, WorkRequests } from "./run-consumers.js";
-import { LOOK_AGAIN, runLimits } from "./run-limits.js";
+import { POLL_INTERVAL_MS, runLimits } from "./run-limits.js";
 import type { RunQueue } from "./run-queue.js";
 import { RunWaker } from "./run-waker.js";
 import { StreamRun } from "./stream-run.js";
@@ -259,7 +259,7 @@ export class RunTaker implements Claims {
 		const refusal = limit && (await use((queue) => runLimits.enter(queue, limit, id, sequence)));
 		if (refusal === undefined) return record;
 		// A later run of the group may have a higher rate.
-		const until = Math.min(refusal.until, realDate() + LOOK_AGAIN);
+		const until = Math.min(refusal.until, realDate() + POLL_INTERVAL_MS);
 		if (this.#freed === freed) this.#ready.hold(rank.group, until, refusal.holders);
 		return void this.#ready.putBack(run);
 	}

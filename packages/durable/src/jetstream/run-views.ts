@@ -2,9 +2,9 @@
 import { realDate } from "@skein/kernel";
 import { isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, RunHistory, RunPage, RunQuery } from "../run-store.js";
-import { keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locatedIn, locateRun, type RunStream } from "./locate-run.js";
+import { retainedRun } from "./retained-run.js";
 import { runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import { storedJournal } from "./stream-journal.js";
@@ -93,7 +93,7 @@ export const runViews = {
 	async history(queue: RunQueue, id: string): Promise<RunHistory | undefined> {
 		const run = await locateDetails(queue, id);
 		if (run === undefined || run.stream === "ends")
-			return run === undefined || run.head.status === "failed" ? undefined : keptRun.find(queue, id);
+			return run === undefined || run.head.status === "failed" ? undefined : retainedRun.find(queue, id);
 		const { attempts, failures = 0 } = run.head;
 		const attempt = Math.max(0, (attempts ?? failures) - (run.stream === "failed" ? 1 : 0));
 		const [args, journal] = await Promise.all([
@@ -102,7 +102,7 @@ export const runViews = {
 		]);
 		// It may have completed meanwhile.
 		const hasCompleted = (await findIn(queue, "ends", id))?.head.status === "completed";
-		return hasCompleted ? keptRun.find(queue, id) : { args, attempt, journal };
+		return hasCompleted ? retainedRun.find(queue, id) : { args, attempt, journal };
 	},
 };
 

@@ -13,7 +13,7 @@ import type { SleepingRun } from "./streams.js";
 import type { UseQueue } from "./taken-run.js";
 
 /** After this many milliseconds the list is read again, whatever changes were reported. */
-const LOOK_AGAIN = 600_000;
+const POLL_INTERVAL_MS = 600_000;
 /** Timers cannot wait for more than 24 days. */
 const MAX_TIMER_MS = 24 * 3_600_000;
 /** Nodes wait for different times up to this many milliseconds, so that they do not all wake the same run at once. */
@@ -71,7 +71,7 @@ export class RunWaker {
 				signal.removeEventListener("abort", end);
 				over();
 			};
-			const timer = this.#options.clock.schedule(LOOK_AGAIN, end);
+			const timer = this.#options.clock.schedule(POLL_INTERVAL_MS, end);
 			signal.addEventListener("abort", end, { once: true });
 			void queue.closed.then(end);
 		});

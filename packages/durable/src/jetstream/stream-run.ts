@@ -13,9 +13,9 @@ import type { Parked } from "../journal/run-facts.js";
 import { type RunHead, rankOf } from "../run-records.js";
 import type { ClaimedRun, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
-import { type Attempt, countLosses, keptRun } from "./kept-run.js";
 import { largeValues } from "./large-values.js";
 import { findEnd, findIn } from "./locate-run.js";
+import { type Attempt, countLosses, retainedRun } from "./retained-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { runSignals } from "./run-messages.js";
 import { runNotes } from "./run-notes.js";
@@ -85,7 +85,7 @@ export class StreamRun implements ClaimedRun {
 			head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
 		const attempt = this.#attempt(args);
 		for (; last !== undefined && lease.stands; last = await this.#lastToken()) {
-			const token = await use((queue) => queue.put("begun", this.id, keptRun.begun(attempt), { sequence: last }));
+			const token = await use((queue) => queue.put("begun", this.id, retainedRun.begun(attempt), { sequence: last }));
 			if (token === undefined) continue;
 			// After a pause of more than `durable.keep`, the record of a later attempt has expired.
 			if (!lease.stands && (await this.#isOver())) return undefined;
@@ -97,7 +97,7 @@ export class StreamRun implements ClaimedRun {
 
 	async report(bytes: Uint8Array): Promise<void> {
 		await this.#options.use(async (queue) => {
-			if (await keptRun.isReplaced(queue, this.id, this.#begun?.token ?? 0)) return;
+			if (await retainedRun.isReplaced(queue, this.id, this.#begun?.token ?? 0)) return;
 			await queue.put("progress", this.id, writeRecord({}, bytes));
 		});
 	}
@@ -113,9 +113,9 @@ export class StreamRun implements ClaimedRun {
 		this.#isSettled = true;
 		if (!(await this.#isLatest())) return;
 		const remains = hasJournal ? await use((queue) => runRemains.read(queue, id)) : undefined;
-		if (remains?.journal.length || keptRun.isLong(begun.args))
+		if (remains?.journal.length || retainedRun.isLong(begun.args))
 			await use(async (queue) =>
-				keptRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? [])),
+				retainedRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? [])),
 			).catch((error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`));
 		await use((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
 		await use((queue) => runEnds.announce(queue, id, head));
@@ -184,7 +184,7 @@ export class StreamRun implements ClaimedRun {
 		try {
 			if (this.#isSettled || !lease.stands || !(await this.#isLatest())) return;
 			if (this.#begun === undefined)
-				await use((queue) => queue.put("begun", this.id, keptRun.begun(this.#attempt(this.#record.body))));
+				await use((queue) => queue.put("begun", this.id, retainedRun.begun(this.#attempt(this.#record.body))));
 			this.#taken.giveBack();
 		} finally {
 			lease.release();
@@ -207,7 +207,7 @@ export class StreamRun implements ClaimedRun {
 	/** The token of the attempt before, or 0. Undefined if the run is over, or has begun on a node that got it later. */
 	async #lastToken(): Promise<number | undefined> {
 		const [last, isOver] = await Promise.all([
-			this.#options.use((queue) => keptRun.lastToken(queue, this.#taken)),
+			this.#options.use((queue) => retainedRun.lastToken(queue, this.#taken)),
 			this.#isOver(),
 		]);
 		this.#isSettled ||= last === undefined;
@@ -244,7 +244,7 @@ export class StreamRun implements ClaimedRun {
 			Promise.all([
 				// Only a cancel removes the record of a first attempt, and that replaces the attempt.
 				(token !== undefined && this.#isFirst && this.#options.lease.stands) || this.#isCurrent(queue),
-				token !== undefined && keptRun.isReplaced(queue, this.id, token),
+				token !== undefined && retainedRun.isReplaced(queue, this.id, token),
 			]),
 		);
 		return isCurrent && !isReplaced;

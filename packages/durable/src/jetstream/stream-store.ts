@@ -6,10 +6,10 @@ import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
 import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
-import { keptRun } from "./kept-run.js";
 import { locateRun, requireEnd } from "./locate-run.js";
 import { queueDrain } from "./queue-drain.js";
 import { withRequestId } from "./request-ids.js";
+import { retainedRun } from "./retained-run.js";
 import { runControl } from "./run-control.js";
 import { runEnds } from "./run-ends.js";
 import { nextReport, runSignals } from "./run-messages.js";
@@ -159,7 +159,7 @@ export class StreamStore implements Contract.RunStore {
 
 	async openJournal(id: string, token: number, isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
 		const { queue } = this;
-		if (await keptRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
+		if (await retainedRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
 		return storedJournal.open(queue, id, {
 			token,
 			isFirst,
@@ -176,7 +176,7 @@ export class StreamStore implements Contract.RunStore {
 	): Promise<readonly number[] | undefined> {
 		const { queue } = this;
 		const asked = queue.clock.now();
-		if (await keptRun.isReplaced(queue, id, token)) return undefined;
+		if (await retainedRun.isReplaced(queue, id, token)) return undefined;
 		const numbers: number[] = [];
 		for (const entry of entries) {
 			const number = await storedJournal.add(queue, id, { ...entry, token }, numbers.at(-1) ?? last);
@@ -186,7 +186,7 @@ export class StreamStore implements Contract.RunStore {
 		}
 		// During a pause, another attempt may have completed the run. Its journal is then empty again, and takes a first entry.
 		const wasPaused = last === 0 && queue.clock.now() - asked > queue.lease / 3;
-		return wasPaused && (await keptRun.isReplaced(queue, id, token)) ? undefined : numbers;
+		return wasPaused && (await retainedRun.isReplaced(queue, id, token)) ? undefined : numbers;
 	}
 
 	async addOutput(
@@ -195,7 +195,9 @@ export class StreamStore implements Contract.RunStore {
 		channel: Contract.Channel,
 		items: readonly Contract.OutputItem[],
 	): Promise<boolean> {
-		return !(await keptRun.isReplaced(this.queue, id, token)) && runOutput.add(this.queue, id, token, channel, items);
+		return (
+			!(await retainedRun.isReplaced(this.queue, id, token)) && runOutput.add(this.queue, id, token, channel, items)
+		);
 	}
 
 	lastOutput(id: string, channel: Contract.Channel): Promise<Contract.OutputItem | undefined> {

@@ -5,14 +5,14 @@ import { ITEM, STATE } from "./tables.js";
 const BATCH = 500;
 /** Milliseconds. */
 const DAY = 24 * 3_600_000;
-const FAILED_KEPT = 30 * DAY;
+const FAILED_RETENTION_MS = 30 * DAY;
 
 /** Returns whether more may have expired. @param keep in milliseconds */
 export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	const { now } = rows;
 	const expired: RunRow[] = [];
 	for (const state of [STATE.completed, STATE.cancelled, STATE.dismissed, STATE.failed, STATE.pointer]) {
-		const before = Math.max(0, Math.floor(now - (state === STATE.failed ? Math.max(keep, FAILED_KEPT) : keep)));
+		const before = Math.max(0, Math.floor(now - (state === STATE.failed ? Math.max(keep, FAILED_RETENTION_MS) : keep)));
 		const condition = `state = ${state} AND due < ? ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`;
 		if (expired.length < BATCH) expired.push(...(await rows.select(condition, before, BATCH - expired.length)));
 	}

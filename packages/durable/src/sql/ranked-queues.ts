@@ -8,7 +8,7 @@ import { headOf, limitKeyOf, type RunRows } from "./run-rows.js";
 import { STATE } from "./tables.js";
 
 /** In milliseconds. The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
-const LOOK_AGAIN = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 interface Queue {
 	readonly name: string;
@@ -120,5 +120,5 @@ async function admit(
 			);
 		if (starts.length >= rate) return { count, due: Math.floor(starts.at(-rate)! + per) + 1 };
 	}
-	return { count, due: count < freeSlots ? now : now + LOOK_AGAIN };
+	return { count, due: count < freeSlots ? now : now + POLL_INTERVAL_MS };
 }

@@ -12,7 +12,7 @@ import { ITEM_COLUMNS } from "../whole-run.js";
 
 const PAGE = 500;
 /** In milliseconds. The record of a rate limit does not say how long its period is. */
-const LIMITS_KEPT = 366 * 24 * 3_600_000;
+const LIMITS_RETENTION_MS = 366 * 24 * 3_600_000;
 const RUN_STREAMS = "'runs', 'waits', 'failed', 'ends'";
 const RUN_COLUMNS = "id state due since queue priority owner token signals waiters head args result".split(" ");
 
@@ -136,6 +136,6 @@ function convertLimits(database: Database): void {
 		const { isDrained, started = [] } = recordIn<{ isDrained?: boolean; started?: [at: number][] }>(row).head;
 		if (isDrained === true) database.exec("INSERT INTO settings (name, value) VALUES ('drained', '1')");
 		if (started.length > 0)
-			add.run(row.id, Math.ceil(row.since + LIMITS_KEPT), JSON.stringify(started.map(([at]) => at)));
+			add.run(row.id, Math.ceil(row.since + LIMITS_RETENTION_MS), JSON.stringify(started.map(([at]) => at)));
 	}
 }

@@ -18,7 +18,7 @@ export type ThreadRequest = { readonly number: number } & (
 export type ThreadMessage = Answer | { readonly hints: readonly string[] };
 
 /** In milliseconds. A ring of the doorbell can be missed. */
-const LOOK = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** How many rows the table `news` keeps at least. A process that falls further behind looks at all its runs. */
 const RETAINED_HINTS = 256;
 
@@ -81,7 +81,7 @@ function serve(): void {
 	const lookAgain = (): void => {
 		checkLog();
 		readHints();
-		realClock.schedule(LOOK, lookAgain);
+		realClock.schedule(POLL_INTERVAL_MS, lookAgain);
 	};
 
 	async function answer(asked: ThreadRequest): Promise<void> {

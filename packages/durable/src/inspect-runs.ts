@@ -1,4 +1,4 @@
-/** Lets people look at the runs in the store, cancel them and retry them, as `skein durable` does. */
+/** Lets people inspect the runs in the store, cancel them and retry them, as `skein durable` does. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { currentCaller, currentService, distributed, type NodeService } from "@skein/runtime/seam";
 import { linkStep } from "./journal/stored-journal.js";

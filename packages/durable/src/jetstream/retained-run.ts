@@ -23,7 +23,7 @@ export interface Attempt {
 	readonly turn?: Turn;
 }
 
-export interface KeptRun extends Omit<Attempt, "node" | "turn"> {
+export interface RetainedRun extends Omit<Attempt, "node" | "turn"> {
 	readonly journal: readonly JournalEntry[];
 }
 
@@ -46,7 +46,7 @@ export interface BegunHead extends Partial<Turn> {
 	readonly value?: string;
 }
 
-export const keptRun = {
+export const retainedRun = {
 	/** The record that says that an attempt begins. */
 	begun: ({ node, attempt, args, turn }: Attempt): Uint8Array =>
 		args.length > SHORT
@@ -86,7 +86,7 @@ export const keptRun = {
 	isLong: (args: Uint8Array): boolean => args.length > SHORT,
 
 	/** Undefined if a release before 0.3.0 has run it, or if the store was full. */
-	async find(queue: RunQueue, id: string): Promise<KeptRun | undefined> {
+	async find(queue: RunQueue, id: string): Promise<RetainedRun | undefined> {
 		const stored = await queue.find("begun", id);
 		const record = stored && readRecord<BegunHead>(stored.bytes);
 		if (record?.head.holds === undefined) return undefined;
