@@ -56,9 +56,10 @@ export function openConnection(
 		silentMs = 0;
 		awaitsToken = true;
 		try {
-			const current = typeof token === "function" ? await token() : token;
+			const renews = typeof token === "function";
+			const current = renews ? await token() : token;
 			awaitsToken = false;
-			send(JSON.stringify(["hello", PROTOCOL_VERSION, current ?? null, key ?? null] satisfies ClientMessage));
+			send(JSON.stringify(["hello", PROTOCOL_VERSION, current ?? null, key ?? null, renews] satisfies ClientMessage));
 		} catch (error) {
 			close(error);
 		}

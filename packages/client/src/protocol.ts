@@ -29,7 +29,8 @@ export type ClientRequest =
 export type ClientMessage =
 	| ClientRequest
 	// A further `hello` replaces the credentials. Its `welcome` follows all refusals of the old ones.
-	| [kind: "hello", version: number, token: string | null, key: string | null]
+	// With `renews`, the client sends one after a refusal, and the gateway refuses that actor until then.
+	| [kind: "hello", version: number, token: string | null, key: string | null, renews?: boolean]
 	| [kind: "credit", id: number, items: number]
 	| [kind: "cancel", id: number]
 	| [kind: "pong"];

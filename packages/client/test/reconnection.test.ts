@@ -99,7 +99,7 @@ it("resumes a subscription without events after many failed handshakes, with a f
 	const socket = await accept();
 	expect(socket.url).toBe("wss://app.example/api/socket");
 	expect(socket.sent).toEqual([
-		["hello", 1, "t2", null],
+		["hello", 1, "t2", null, true],
 		["listen", 1, "Room", "a", "p0"],
 	]);
 	sockets[0]!.reply(["events", "p1", 0, ["of the old socket"]]);

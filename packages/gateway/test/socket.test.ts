@@ -404,6 +404,23 @@ it("keeps the numeric code of a method's error", async () => {
 	await expect(room["[]"]()).rejects.toMatchObject({ code: 11_000 });
 });
 
+it("repeats a refusal until a client that renews its token has done so, so that no later call overtakes", async () => {
+	const { url, authorize } = await serve();
+	const call = (id: number): string => `["method",${id},"Room","a","[]",[]]`;
+	const refuseOnce = () => authorize.mockRejectedValueOnce(new SkeinError("SKEIN_GATEWAY_ACCESS", "refused"));
+	const hello = '["hello",1,"valid",null,true]';
+	const renewing = await dial(url, hello);
+	refuseOnce();
+	expect(await renewing.ask(call(1))).toMatch(/^\["error",1,.*ACCESS/);
+	expect(await renewing.ask(call(2))).toMatch(/^\["error",2,.*ACCESS/);
+	await renewing.ask(hello);
+	expect(await renewing.ask(call(3))).toBe('["result",3,[]]');
+	const fixed = await dial(url);
+	refuseOnce();
+	expect(await fixed.ask(call(1))).toMatch(/^\["error",1,.*ACCESS/);
+	expect(await fixed.ask(call(2))).toBe('["result",2,[]]');
+});
+
 it("closes a connection after many refusals", async () => {
 	const { ask } = await dial((await serve()).url, '["hello",1,"expired",null]');
 	const listen = (id: number) => ask(`["listen",${id},"Room","a",null]`);

@@ -108,7 +108,7 @@ export class SocketConnection {
 		} else if (this.#state === "draining") return;
 		else if (message[0] === "hello" && this.#state !== "authenticating") {
 			checkFields(message);
-			this.#authenticate(message[2] ?? undefined, message[3] ?? undefined);
+			this.#authenticate(message[2] ?? undefined, message[3] ?? undefined, message[4] === true);
 		} else if (message[0] !== "hello" && this.#state === "open") {
 			this.#requests.start(message, length);
 			this.#accepted += 1;
@@ -116,10 +116,10 @@ export class SocketConnection {
 		} else throw violation("a client must send `hello` and wait for `welcome`");
 	}
 
-	#authenticate(token: string | undefined, key: string | undefined): void {
+	#authenticate(token: string | undefined, key: string | undefined, renews: boolean): void {
 		const { sessions, settings } = this.#options;
 		this.#state = "authenticating";
-		this.#access.use(sessions.open({ token, key, request: this.#upgraded.request }), () => {
+		this.#access.use(sessions.open({ token, key, request: this.#upgraded.request }), renews, () => {
 			if (this.#state !== "authenticating") return;
 			this.#state = "open";
 			this.#writer.send("welcome", HEARTBEAT_MS, settings.maxMessage);
