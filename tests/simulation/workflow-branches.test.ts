@@ -241,6 +241,25 @@ it.each<[string, () => unknown]>([
 	}),
 );
 
+it.each([0, 2])("a reader does not continue in a later run of its key that has %i items", (count) =>
+	check(
+		async () => {
+			for (let left = log.length === 0 ? 1 : count; left > 0; left -= 1) await currentRun().write("item");
+		},
+		async (run, cluster) => {
+			await run.result();
+			const items = run.stream!();
+			log.push(await items.next());
+			await cluster.downtime("8d");
+			const later = await durable({ key: "report" }).spawnFn(workflow);
+			await later.result();
+			expect([later.id, (await itemsOf(later)).length]).toEqual([run.id, count]);
+			await expect(items.next()).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
+		},
+		{ key: "report" },
+	),
+);
+
 it.each<[string, (wait: Promise<unknown>) => unknown]>([
 	["in Promise.any", (wait) => Promise.any([wait, sleep("1d")])],
 	["in a step", (wait) => step("wait", () => wait)],

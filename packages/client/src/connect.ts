@@ -109,6 +109,7 @@ const NO_STREAM = errorOf({ detail: "the call returned no stream; use await", na
 
 function readRun(requests: Requests, run: string, from: number): AsyncIterableIterator<unknown> {
 	let next = from;
+	let generation: number | null = null;
 	let read = 0;
 	const inbox = createInbox(
 		() => handle.cancel(),
@@ -116,9 +117,10 @@ function readRun(requests: Requests, run: string, from: number): AsyncIterableIt
 	);
 	const handle = requests.add({
 		resumes: true,
-		message: (id) => ["run-stream", id, run, next],
+		message: (id) => ["run-stream", id, run, next, generation],
 		fail: inbox.end,
 		receive([kind, , json]) {
+			if (kind === "stream") generation = json ?? null;
 			if (kind === "result") inbox.end();
 			if (kind !== "item") return;
 			const item = fromWire(json) as RunItem;

@@ -23,7 +23,7 @@ export type ClientRequest =
 	| [kind: "method", id: number, actor: string, key: string, method: string, args: unknown]
 	| [kind: "function", id: number, fn: string, args: unknown]
 	| [kind: "listen", id: number, actor: string, key: string, after: string | null]
-	| [kind: "run-stream", id: number, run: string, from: number]
+	| [kind: "run-stream", id: number, run: string, from: number, generation?: number | null]
 	| [kind: "run-state", id: number, run: string];
 
 export type ClientMessage =
@@ -44,8 +44,8 @@ export type GatewayMessage =
 	| [kind: "closing", accepted: number]
 	| [kind: "result", id: number, value: unknown]
 	| [kind: "error", id: number, problem: Problem]
-	// The request is a stream, and `item`s follow.
-	| [kind: "stream", id: number]
+	// The request is a stream, and `item`s follow. A client resumes a run's stream with its generation, because a later run may take the id.
+	| [kind: "stream", id: number, generation?: number]
 	| [kind: "item", id: number, value: unknown]
 	// Names the subscription of the `events` that follow. These have no id, so that all listeners get the same bytes.
 	| [kind: "select", id: number]

@@ -201,7 +201,7 @@ it("renews a token each time that it expires during an outage", async () => {
 	socket.reply(["stream", 1], ["error", 1, REFUSED], WELCOME, ["error", 2, { detail: "down", status: 503 }]);
 	await vi.advanceTimersToNextTimerAsync();
 	socket.reply(["error", 3, REFUSED], WELCOME);
-	expect(socket.sent.at(-1)).toEqual(["run-stream", 4, "r", 0]);
+	expect(socket.sent.at(-1)).toEqual(["run-stream", 4, "r", 0, null]);
 });
 
 it("does not retry a method that has thrown a 401 itself", async () => {
@@ -215,9 +215,9 @@ it.each([{ retryable: true }, { status: 504 }])(
 	async (problem) => {
 		const items = open().client.run("r").stream({ from: 4 });
 		const socket = await accept();
-		socket.reply(["stream", 1], ["item", 1, { offset: 4 }], ["error", 1, { detail: "lost", ...problem }]);
+		socket.reply(["stream", 1, 7], ["item", 1, { offset: 4 }], ["error", 1, { detail: "lost", ...problem }]);
 		await vi.advanceTimersToNextTimerAsync();
-		expect(socket.sent.at(-1)).toEqual(["run-stream", 2, "r", 5]);
+		expect(socket.sent.at(-1)).toEqual(["run-stream", 2, "r", 5, 7]);
 		socket.reply(["error", 2, REFUSED]);
 		expect((await items.next()).value).toEqual({ offset: 4 });
 		await expect(items.next()).rejects.toThrow("refused");

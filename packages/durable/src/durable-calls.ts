@@ -132,9 +132,9 @@ export const durableCalls = {
 	),
 	output: distributed(
 		{ id: "skein/durable/output", ...origin },
-		(id: string, from: number, cursor: number): Promise<OutputPage | undefined> => {
+		(id: string, from: number, cursor: number, generation?: number): Promise<OutputPage | undefined> => {
 			const { signal } = currentTask();
-			return service().persist((store) => store.output(checkedId(id), from, cursor, signal), signal);
+			return service().persist((store) => store.output(checkedId(id), from, cursor, signal, generation), signal);
 		},
 	),
 	/** The latest report if it is later than `after`. Undefined when the run has ended and there is none. */
@@ -201,7 +201,8 @@ export const durableCalls = {
 	),
 	status: distributed(
 		{ id: "skein/durable/status", ...origin },
-		(id: string): Promise<RunStatus> => use(async (store) => (await requireRun(store, id)).status),
+		(id: string, generation?: number): Promise<RunStatus> =>
+			use(async (store) => (await requireRun(store, id, generation)).status),
 	),
 	cancel: distributed(
 		{ id: "skein/durable/cancel", ...origin },

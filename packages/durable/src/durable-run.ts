@@ -94,6 +94,7 @@ export interface KeyedRun<T = unknown> extends DurableRun<T> {
 	state<S = unknown>(): Promise<S | undefined>;
 	/**
 	 * The items of `currentRun().write()` in their order: those that are stored, and then new ones until the run has ended.
+	 * A reader that pauses until the run has expired fails, even if a later run of the key has taken the id.
 	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_FUNCTION_OPTIONS
 	 */
 	stream<V = unknown>(options?: StreamOptions): AsyncIterableIterator<StreamItem<V>>;

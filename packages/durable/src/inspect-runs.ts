@@ -77,15 +77,15 @@ export const changeRun = distributed(
 );
 
 /**
- * The run's function, its key, and its id in the store, which differs from the id that a transaction gave.
+ * The run's function, its key, its generation or 0, and its id in the store, which differs from the id that a transaction gave.
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export const functionOf = distributed(
 	{ id: "skein/durable/function-of", ...service },
-	(id: string): Promise<Pick<RunView, "id" | "function" | "key">> =>
+	(id: string): Promise<Pick<RunView, "id" | "function" | "key"> & { readonly generation: number }> =>
 		ask(async (store) => {
 			const run = await requireRun(store, id);
-			return { id: run.id, function: run.function, key: run.key };
+			return { id: run.id, function: run.function, key: run.key, generation: run.generation ?? 0 };
 		}),
 );
 

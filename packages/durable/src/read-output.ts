@@ -36,22 +36,28 @@ export async function stateOf<S>(find: Find): Promise<S | undefined> {
 	return last && (valueBytes.toValue(last.bytes) as S);
 }
 
-/** @param signal ends the wait for further items */
+/**
+ * @param signal ends the wait for further items
+ * @param known the generation of the run. Default: that of the run which has the id at the first read
+ * @throws SKEIN_DURABLE_UNKNOWN, also if the run has expired and a later one has taken its id
+ */
 export async function* itemsOf<V>(
 	find: Find,
 	{ from = 0 }: { readonly from?: number } = {},
 	signal?: AbortSignal,
+	known?: number,
 ): AsyncGenerator<StreamItem<V>, void> {
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	const id = await find();
-	for (let next = from, cursor = 0; ; ) {
+	for (let next = from, cursor = 0, generation = known; ; ) {
 		signal?.throwIfAborted();
-		const call = spawnBlocking(durableCalls.output, id, next, cursor);
+		const call = spawnBlocking(durableCalls.output, id, next, cursor, generation);
 		const abort = (): void => call.abort();
 		signal?.addEventListener("abort", abort);
 		const page = await awaitOtherRun(call).finally(() => signal?.removeEventListener("abort", abort));
-		if (page === undefined) return yield* missingMarks(id, next);
+		if (page === undefined) return yield* missingMarks(id, next, generation);
 		cursor = page.cursor;
+		generation ??= page.generation;
 		for (const { offset, step, discardFrom, bytes } of page.items) {
 			next = offset + 1;
 			if (discardFrom !== undefined) yield { offset, step: step!, discardFrom };
@@ -61,8 +67,12 @@ export async function* itemsOf<V>(
 }
 
 /** An attempt that was cancelled, timed out or crashed could not store its marks. A retry of the run stores them at these offsets. */
-async function* missingMarks(id: string, from: number): AsyncGenerator<StreamItem<never>, void> {
-	if (from === 0 || (await spawnBlocking(durableCalls.status, id)) === "completed") return;
+async function* missingMarks(
+	id: string,
+	from: number,
+	generation: number | undefined,
+): AsyncGenerator<StreamItem<never>, void> {
+	if (from === 0 || (await spawnBlocking(durableCalls.status, id, generation)) === "completed") return;
 	const journal = await spawnBlocking(durableCalls.journal, id, true);
 	let offset = (await spawnBlocking(durableCalls.lastOutput, id, "stream"))?.offset ?? from;
 	// The run was retried meanwhile.

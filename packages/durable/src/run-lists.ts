@@ -1,5 +1,5 @@
 /** Reads runs from a store for programs and people: one run by its id, or many page by page. */
-import { isRunId, unknownRun } from "./run-records.js";
+import { isReplaced, isRunId, unknownRun } from "./run-records.js";
 import type { FoundRun, RunQuery, RunStore } from "./run-store.js";
 
 /** How many runs one request reads. */
@@ -14,10 +14,10 @@ export function checkedId(id: string): string {
 	throw unknownRun(id);
 }
 
-/** @throws SKEIN_DURABLE_UNKNOWN */
-export async function requireRun(store: RunStore, id: string): Promise<FoundRun> {
+/** @throws SKEIN_DURABLE_UNKNOWN, also if `generation` is given and a later run has taken the id */
+export async function requireRun(store: RunStore, id: string, generation?: number): Promise<FoundRun> {
 	const run = await store.find(checkedId(id));
-	if (run === undefined) throw unknownRun(id);
+	if (run === undefined || isReplaced(run, generation)) throw unknownRun(id);
 	return run;
 }
 

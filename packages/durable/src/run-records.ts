@@ -180,6 +180,24 @@ export const shownHead = ({
 	...head
 }: RunHead): RunHead => head;
 
+/** What every store retains of the head of a run that has ended. */
+export const endedHead = ({
+	function: name,
+	key,
+	generation,
+}: RunHead): Pick<RunHead, "function" | "key" | "generation"> => ({
+	function: name,
+	key,
+	...(generation === undefined ? {} : { generation }),
+});
+
+/**
+ * Whether a later run has taken the id of the run with this generation. A head without one proves nothing, because a node of 0.3.0
+ * drops it when it ends a run.
+ */
+export const isReplaced = (head: Pick<RunHead, "generation">, generation: number | undefined): boolean =>
+	generation !== undefined && head.generation !== undefined && head.generation !== generation;
+
 export const unknownRun = (id: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } });
 

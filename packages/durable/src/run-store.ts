@@ -104,9 +104,16 @@ export interface RunStore {
 	/**
 	 * Waits for items of the stream from an offset on. The page may be empty. Undefined when the run has ended and there are none.
 	 * @param cursor that of the page before, or 0
+	 * @param generation that of the first page. A later run with the same id then counts as unknown.
 	 * @throws SKEIN_DURABLE_UNKNOWN, the reason of `signal`
 	 */
-	output(id: string, from: number, cursor: number, signal: AbortSignal): Promise<OutputPage | undefined>;
+	output(
+		id: string,
+		from: number,
+		cursor: number,
+		signal: AbortSignal,
+		generation?: number,
+	): Promise<OutputPage | undefined>;
 
 	/** Starts to claim runs for a node. It is called once, and goes on with later connections. */
 	claim(connection: StoreAccess, node: RunConsumer): Claims;
@@ -205,6 +212,8 @@ export interface OutputItem extends OutputHead {
 export interface OutputPage {
 	readonly items: readonly OutputItem[];
 	readonly cursor: number;
+	/** That of the run, or 0 if it has none. */
+	readonly generation: number;
 }
 
 export interface Report {
@@ -213,7 +222,7 @@ export interface Report {
 	readonly bytes: Uint8Array;
 }
 
-/** What people may see of a run. A run that has ended without failing may have only its function and key. */
+/** What people may see of a run. A run that has ended without failing may have only its function, key and generation. */
 export interface FoundRun extends Omit<RunHead, "retries">, Partial<Pick<RunHead, "retries">> {
 	readonly id: string;
 	readonly status: RunStatus;

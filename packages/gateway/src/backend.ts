@@ -60,14 +60,20 @@ export interface RunItem {
 
 /** The workflow runs in the program's store. */
 export interface StoredRuns {
-	/** The run's function, its key, and the id by which it is read. @throws SKEIN_DURABLE_UNKNOWN */
-	functionOf(run: string): Promise<{ readonly id: string; readonly function: string; readonly key: string }>;
+	/**
+	 * The run's function, its key, and the id by which it is read. The generation tells apart the runs that have had this id, and is 0 if the
+	 * run has none. With it, `status` and `stream` fail once a later run has taken the id.
+	 * @throws SKEIN_DURABLE_UNKNOWN
+	 */
+	functionOf(
+		run: string,
+	): Promise<{ readonly id: string; readonly function: string; readonly key: string; readonly generation: number }>;
 	/** Whether the run has created a link with this secret. */
 	hasLink(run: string, signal: string, secret: string): Promise<boolean>;
 	/** @throws SKEIN_DURABLE_UNKNOWN, also if the run has ended */
 	signal(run: string, signal: string, value: unknown): Promise<void>;
-	status(run: string): Promise<string>;
+	status(run: string, generation: number): Promise<string>;
 	state(run: string): Promise<unknown>;
 	/** Ends with the run, and fails when the signal fires. */
-	stream(run: string, from: number, signal: AbortSignal): AsyncIterable<RunItem>;
+	stream(run: string, from: number, signal: AbortSignal, generation: number): AsyncIterable<RunItem>;
 }

@@ -43,8 +43,11 @@ export interface Session {
 	fn(id: string): ExposedFunction | Promise<ExposedFunction>;
 	/** @throws SKEIN_GATEWAY_UNKNOWN, SKEIN_ACTOR_KEY, SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE */
 	actor(actor: string, key: string): Promise<Grant>;
-	/** @throws SKEIN_DURABLE_UNKNOWN, SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE */
-	run(id: string): Promise<RunGrant>;
+	/**
+	 * @param generation that of the earlier grant, if a reader resumes. A later run with the same id then counts as unknown.
+	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE
+	 */
+	run(id: string, generation?: number): Promise<RunGrant>;
 }
 
 /** Access to one actor. Its calls arrive in the order in which they are made. */
@@ -58,6 +61,8 @@ export interface Grant extends Account {
 }
 
 export interface RunGrant extends Account {
+	/** Tells apart the runs that have had the same id. 0 if the run has none. */
+	readonly generation: number;
 	status(): Promise<string>;
 	state(): Promise<unknown>;
 	stream(from: number, signal: AbortSignal): AsyncIterable<RunItem>;
@@ -102,7 +107,7 @@ export class Sessions {
 		return {
 			...session,
 			actor: (actor, key) => limited(() => session.actor(actor, key)),
-			run: (id) => limited(() => session.run(id)),
+			run: (id, generation) => limited(() => session.run(id, generation)),
 		};
 	}
 
@@ -118,7 +123,7 @@ export class Sessions {
 			name,
 			fn: (id) => (request === undefined ? client : this.#clients.ofSocket(request, key)).functions.find(id),
 			actor: (actor, key) => this.#grantActor(caller, { actor, key }),
-			run: (id) => this.#grantRun(caller, id),
+			run: (id, generation) => this.#grantRun(caller, id, generation),
 		};
 	}
 
@@ -155,7 +160,7 @@ export class Sessions {
 		};
 	}
 
-	async #grantRun({ client, name, asked, isForeign }: Caller, run: string): Promise<RunGrant> {
+	async #grantRun({ client, name, asked, isForeign }: Caller, run: string, known?: number): Promise<RunGrant> {
 		if (isForeign) throw onlyLoopback();
 		const { runs } = this.#backend;
 		const found = await runs.functionOf(run).catch((error: unknown) => {
@@ -163,11 +168,14 @@ export class Sessions {
 		});
 		if (!client.mayRead(found.function)) throw unknownRun(run);
 		const identity = await this.#identify?.(asked, { actor: found.function, key: found.key, run });
+		const generation = known ?? found.generation;
+		if (found.generation !== 0 && found.generation !== generation) throw unknownRun(run);
 		return {
 			...this.#accountOf(identity, name),
-			status: () => runs.status(found.id),
+			generation,
+			status: () => runs.status(found.id, generation),
 			state: () => runs.state(found.id),
-			stream: (from, signal) => runs.stream(found.id, from, signal),
+			stream: (from, signal) => runs.stream(found.id, from, signal, generation),
 		};
 	}
 

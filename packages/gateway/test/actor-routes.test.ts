@@ -290,3 +290,28 @@ describe("in the program's server", () => {
 		expect((await say()).body.detail).toContain("before its body parser");
 	});
 });
+
+describe("a reader of a run whose id another run has taken", () => {
+	it("cannot resume server-sent events", async () => {
+		const { open, ask, stored } = await fakeGateway({ runs: "app/sell" });
+		const resume = ["/api/runs/sell/stream", { "last-event-id": "2@7" }] as const;
+		expect(await text(await open(...resume))).toBe(
+			':\n\nid: 3\ndata: 7\n\nid: 3@7\nevent: position\ndata: null\n\nevent: end\ndata: {"status":"completed"}\n\n',
+		);
+		stored.generation = 8;
+		expect(await ask(...resume)).toMatchObject({ status: 404, body: { code: "SKEIN_DURABLE_UNKNOWN" } });
+	});
+
+	it("fails when its WebSocket reconnects", async () => {
+		const { server, port, stored } = await fakeGateway({ runs: "app/sell" });
+		stored.isOpen = true;
+		const client = connectClient(`http://127.0.0.1:${port}/api`);
+		onTestFinished(() => client.close());
+		const items = client.run("sell").stream();
+		const [, socket] = await once(server, "upgrade");
+		expect((await items.next()).value).toEqual({ offset: 0, value: 7 });
+		stored.generation = 8;
+		socket.destroy();
+		await expect(items.next()).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
+	});
+});

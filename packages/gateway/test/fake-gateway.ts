@@ -30,6 +30,7 @@ function fakeBackend() {
 		const items = new PassThrough();
 		return Object.assign(items, { abort: () => items.destroy() });
 	});
+	const stored = { generation: 7, isOpen: false };
 	const backend = {
 		actors: {
 			open: ({ key }: { key: string }) => ({
@@ -43,12 +44,22 @@ function fakeBackend() {
 			},
 		},
 		runs: {
-			functionOf: async (run: string) => ({ id: "stored", function: `app/${run}`, key: "17" }),
+			functionOf: async (run: string) => ({
+				id: "stored",
+				function: `app/${run}`,
+				key: "17",
+				generation: stored.generation,
+			}),
+			status: async (_: string, generation: number) => (generation === stored.generation ? "completed" : "other"),
+			async *stream(_: string, offset: number, signal: AbortSignal, generation: number) {
+				yield { offset, value: generation };
+				if (stored.isOpen) await once(signal, "abort");
+			},
 			// A run of a transaction has another id in the store than in its handle.
 			state: async (id: string) => id === "stored" && "packed",
 		},
 	} as unknown as Backend;
-	return { backend, listeners, call, stream };
+	return { backend, listeners, call, stream, stored };
 }
 
 /** @param before the program's middleware */

@@ -115,9 +115,13 @@ it("the command serves methods, generators, events and runs, and ends their stre
 	const ask = async (key: string) => `${origin}/runs/${await (await post(`${room}/ask`, key)).json()}`;
 	const run = await ask("short");
 	expect(await firstEvent(await get(`${run}/stream`))).toEqual({ id: "0", data: "attempt 0" });
-	expect((await (await get(`${run}/stream`, "0")).text()).match(/^\w.*?(?=\n\n)/gms)).toEqual([
+	const [, position = ""] = /^id: (0@.*)/m.exec(await (await get(`${run}/stream`)).text()) ?? [];
+	expect((await get(`${run}/stream`, "0@1")).status).toBe(404);
+	expect((await (await get(`${run}/stream`, position)).text()).match(/^\w.*?(?=\n\n)/gms)).toEqual([
 		'id: 1\nevent: discard\ndata: {"step":"model","discardFrom":0,"offsets":[0]}',
+		`id: 1${position.slice(1)}\nevent: position\ndata: null`,
 		'id: 2\ndata: "attempt 1"',
+		`id: 2${position.slice(1)}\nevent: position\ndata: null`,
 		'event: end\ndata: {"status":"completed"}',
 	]);
 	expect(await (await get(`${run}/state`)).json()).toEqual({ at: "1970-01-01T00:00:00.000Z" });

@@ -2,7 +2,7 @@
  * The streams and states of runs, in the stream `output`. A state has the id of its run after `state-`. They do not expire:
  * `QueueSweep` removes them when their run is no longer stored.
  */
-import { unknownRun } from "../run-records.js";
+import { isReplaced, unknownRun } from "../run-records.js";
 import type { Channel, OutputHead, OutputItem, OutputPage } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { isOpen, locateRun } from "./locate-run.js";
@@ -56,13 +56,14 @@ export const runOutput = {
 		from: number,
 		cursor: number,
 		signal: AbortSignal,
+		generation?: number,
 	): Promise<OutputPage | undefined> {
 		// Subscribe first, because something may happen while the streams are read.
 		const watches = (["output", "ends"] as const).map((stream) => queue.watchNext(stream, id, MAX_POLL_MS));
 		try {
 			// The last item is stored before the end.
 			const run = await locateRun(queue, id, 3);
-			if (run === undefined) throw unknownRun(id);
+			if (run === undefined || isReplaced(run.head, generation)) throw unknownRun(id);
 			const records = await queue.list("output", PAGE_RECORDS, { id, after: cursor });
 			if (records.length === 0 && !isOpen(run)) return undefined;
 			if (records.length === 0) await firstOf(watches, signal);
@@ -70,6 +71,7 @@ export const runOutput = {
 			return {
 				items: records.map(itemOf).filter(({ offset }) => offset >= from),
 				cursor: records.at(-1)?.sequence ?? cursor,
+				generation: run.head.generation ?? 0,
 			};
 		} finally {
 			for (const { stop } of watches) stop();

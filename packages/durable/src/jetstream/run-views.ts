@@ -1,6 +1,6 @@
 /** Reads runs for programs and people: one by its id or key, pages of them, their numbers, and a run's history. */
 import { realDate } from "@skein/kernel";
-import { isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
+import { endedHead, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, RunHistory, RunPage, RunQuery } from "../run-store.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locatedIn, locateRun, type RunStream } from "./locate-run.js";
@@ -136,7 +136,7 @@ async function searchKey(queue: RunQueue, key: string): Promise<readonly string[
 /** @param taken the number of the last record in `runs` that a node has got */
 function viewOf(run: Located, taken: number): FoundRun {
 	const known = { id: run.id, since: run.since, status: statusOf(run, taken) };
-	if (run.stream === "ends") return { function: run.head.function, key: run.head.key, ...known };
+	if (run.stream === "ends") return { ...endedHead(run.head), ...known };
 	const { claim, woke, value, hasLargeEntries, isReused, staleUntil, due, ...head } = run.head;
 	const isShown = known.status === "sleeping" && due !== undefined && due <= realDate() + MAX_SHOWN_MS;
 	return { ...shownHead(head), ...(isShown ? { due } : {}), ...known };

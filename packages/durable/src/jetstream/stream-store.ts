@@ -204,8 +204,14 @@ export class StreamStore implements Contract.RunStore {
 		return runOutput.last(this.queue, id, channel);
 	}
 
-	output(id: string, from: number, cursor: number, signal: AbortSignal): Promise<Contract.OutputPage | undefined> {
-		return runOutput.next(this.queue, id, from, cursor, signal);
+	output(
+		id: string,
+		from: number,
+		cursor: number,
+		signal: AbortSignal,
+		generation?: number,
+	): Promise<Contract.OutputPage | undefined> {
+		return runOutput.next(this.queue, id, from, cursor, signal, generation);
 	}
 
 	claim(connection: Contract.StoreAccess, node: Contract.RunConsumer): Contract.Claims {

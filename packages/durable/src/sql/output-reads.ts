@@ -1,7 +1,8 @@
 /** Reads the stream and the state of a run. */
-import type { Channel, OutputHead, OutputItem } from "../run-store.js";
+import { isReplaced } from "../run-records.js";
+import type { Channel, OutputHead, OutputItem, OutputPage } from "../run-store.js";
 import type { Queries } from "./database.js";
-import { isOpen, type RunRow } from "./run-rows.js";
+import { headOf, isOpen, type RunRow } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
 const PAGE_ITEMS = 500;
@@ -13,8 +14,10 @@ type Stored = { readonly head: string; readonly bytes: Uint8Array };
 const OF_RUN = "FROM skein.items WHERE run = ? AND kind = ?";
 const itemOf = ({ head, bytes }: Stored): OutputItem => ({ ...(JSON.parse(head) as OutputHead), bytes });
 
-async function rowOf(db: Queries, id: string): Promise<Pick<RunRow, "seq" | "state"> | undefined> {
-	return (await db.all<RunRow>(`SELECT seq, state FROM skein.runs WHERE id = ? AND state <> ${STATE.pointer}`, id))[0];
+async function rowOf(db: Queries, id: string): Promise<Pick<RunRow, "seq" | "state" | "head"> | undefined> {
+	return (
+		await db.all<RunRow>(`SELECT seq, state, head FROM skein.runs WHERE id = ? AND state <> ${STATE.pointer}`, id)
+	)[0];
 }
 
 /** Each returns undefined for an unknown run. */
@@ -27,9 +30,16 @@ export const OUTPUT_READS = {
 	},
 
 	/** The run is read first, because its last item is stored before its end. */
-	async output(db: Queries, id: string, from: number): Promise<readonly OutputItem[] | "open" | "ended" | undefined> {
+	async output(
+		db: Queries,
+		id: string,
+		from: number,
+		generation: number | undefined,
+	): Promise<Omit<OutputPage, "cursor"> | "open" | "ended" | undefined> {
 		const row = await rowOf(db, id);
 		if (row === undefined) return undefined;
+		const head = headOf(row);
+		if (isReplaced(head, generation)) return undefined;
 		const page = <T>(columns: string, count: number): Promise<T[]> =>
 			db.all<T>(
 				`SELECT ${columns} ${OF_RUN} AND number >= ? ORDER BY number LIMIT ?`,
@@ -42,6 +52,6 @@ export const OUTPUT_READS = {
 		if (sizes.length === 0) return isOpen(row) ? "open" : "ended";
 		let count = 0;
 		for (let bytes = 0; count < sizes.length && bytes < PAGE_BYTES; count += 1) bytes += sizes[count]!.size;
-		return (await page<Stored>("head, bytes", count)).map(itemOf);
+		return { items: (await page<Stored>("head, bytes", count)).map(itemOf), generation: head.generation ?? 0 };
 	},
 };

@@ -1,6 +1,6 @@
 /** The read-only queries. They take no locks. */
 import { NOTHING } from "../journal/stored-journal.js";
-import { isReceipt, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
+import { endedHead, isReceipt, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
 import type { Queries } from "./database.js";
@@ -183,7 +183,6 @@ function viewOf(row: Shown, now: number): FoundRun {
 	const { id, state, due } = row;
 	const head = shownHead(headOf(row));
 	const known = { id, status: STATUSES[state]!, since: new Date(row.since).toISOString() };
-	if (state === STATE.completed || state === STATE.cancelled)
-		return { function: head.function, key: head.key, ...known };
+	if (state === STATE.completed || state === STATE.cancelled) return { ...endedHead(head), ...known };
 	return { ...head, ...(state === STATE.sleeping && due <= now + MAX_SHOWN_MS ? { due } : {}), ...known };
 }

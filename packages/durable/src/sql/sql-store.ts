@@ -188,11 +188,12 @@ export class SqlStore implements Contract.RunStore {
 		from: number,
 		cursor: number,
 		signal: AbortSignal,
+		generation?: number,
 	): Promise<Contract.OutputPage | undefined> {
-		const read = () => this.#withInbox(() => this.#session.read("output", id, from));
+		const read = () => this.#withInbox(() => this.#session.read("output", id, from, generation));
 		const found = await this.#watch(id, signal, read, (state) => state !== "open");
 		if (found === undefined) throw unknownRun(id);
-		return typeof found === "string" ? undefined : { items: found, cursor };
+		return typeof found === "string" ? undefined : { ...found, cursor };
 	}
 
 	claim(connection: Contract.StoreAccess, node: Contract.RunConsumer): Contract.Claims {

@@ -203,7 +203,7 @@ export function keyCases(it: Declare): void {
 	);
 
 	it(
-		"after keep, the key of a completed or failed run starts a new one, without the old journal",
+		"after keep, the key of a completed or failed run starts a new one, without the old journal or readers",
 		async (world) => {
 			const node = await world.node();
 			const [completed, failed] = [await world.start(node, "completed"), await world.start(node, "failed")];
@@ -211,6 +211,7 @@ export function keyCases(it: Declare): void {
 			await Promise.all([completed.complete(), failed.fail()]);
 			for (const { id, head } of [completed, failed]) {
 				await until(async () => (await world.status(await world.add(head.key, { delay: HOUR }))) === "sleeping");
+				await expect(world.store.output(id, 0, 0, forever(), head.generation)).rejects.toMatchObject(UNKNOWN);
 				await world.store.retry(id);
 				expect(await (await world.expectNext(node, id)).open()).toEqual([]);
 			}

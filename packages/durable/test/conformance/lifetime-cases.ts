@@ -118,4 +118,19 @@ export function lifetimeCases(it: Declare): void {
 		expect(textOf((await world.store.lastOutput(id, "state"))!.bytes)).toBe("packed");
 		await expect(world.store.lastOutput(NO_RUN, "state")).rejects.toMatchObject(UNKNOWN);
 	});
+
+	it("a run keeps its generation through a restart, a retry and its end", async (world) => {
+		const node = await world.node();
+		const first = await world.start(node, "k");
+		const { id } = first;
+		const generation = first.head.generation!;
+		await node.store.addOutput(id, first.token, "stream", [item(0, "a")]);
+		await first.restart("");
+		await (await world.expectNext(node, id)).fail("broken");
+		await world.store.retry(id);
+		await (await world.expectNext(node, id)).complete();
+		const seen = [await world.store.find(id), await world.store.output(id, 0, 0, forever(), generation)];
+		expect(seen).toMatchObject([{ generation }, { generation }]);
+		await expect(world.store.output(id, 0, 0, forever(), generation - 1)).rejects.toMatchObject(UNKNOWN);
+	});
 }

@@ -9,6 +9,8 @@ import type { SessionRequest } from "./handle-actor.js";
 import { endWith, requireMethod } from "./problems.js";
 
 export const RUN_PATH = /^\/runs\/([^/]+)\/(state|stream)$/;
+/** An offset with the run's generation. */
+const POSITION = /^(\d+)@(\d+(?:\.\d+)?)$/;
 
 /** @throws errors that the caller must send as problem details */
 export async function handleRun(
@@ -18,14 +20,16 @@ export async function handleRun(
 ): Promise<void> {
 	requireMethod(request, "GET");
 	const [, id = "", part] = RUN_PATH.exec(path)!;
-	const run = await sessions.ofRequest(request).run(id);
+	const lastId = request.headers["last-event-id"]?.toString() ?? "";
+	const [, last = lastId, generation] = POSITION.exec(lastId) ?? [];
+	const run = await sessions.ofRequest(request).run(id, generation === undefined ? undefined : Number(generation));
 	limits.enter(run.name);
 	try {
 		if (part === "state") {
 			const state = writeJson(await run.state(), false);
 			return endWith(response.writeHead(200, { ...headers, "content-type": "application/json" }), state);
 		}
-		const from = firstOffset(request);
+		const from = firstOffset(request, last);
 		const ended = streams.add(run, response);
 		startEvents(response, headers);
 		// This is not awaited, so that it counts as a subscription and no longer as a call.
@@ -36,8 +40,7 @@ export async function handleRun(
 }
 
 /** `EventSource` repeats its URL when it reconnects, so the header overrides `?from=`. */
-function firstOffset({ headers, url = "" }: IncomingMessage): number {
-	const last = headers["last-event-id"]?.toString();
+function firstOffset({ url = "" }: IncomingMessage, last: string): number {
 	const given = last || (new URL(url, "http://gateway").searchParams.get("from") ?? "0");
 	if (/^\d{1,15}$/.test(given)) return Number(given) + (last ? 1 : 0);
 	throw new SkeinError("SKEIN_GATEWAY_BODY", `${last ? "last-event-id" : "from"} must be an offset, such as 0`);
@@ -56,7 +59,10 @@ async function sendItems(
 				item.discardFrom === undefined
 					? `data: ${writeJson(item.value, false)}`
 					: `event: discard\ndata: ${JSON.stringify(await discardedBy(item, run.stream(item.discardFrom, ended)))}`;
-			await writeEvent(response, `id: ${item.offset}\n${event}\n\n`, ended);
+			// The id of an item is its plain offset, which marks refer to. Some clients ignore an id without data.
+			const position =
+				run.generation === 0 ? "" : `id: ${item.offset}@${run.generation}\nevent: position\ndata: null\n\n`;
+			await writeEvent(response, `id: ${item.offset}\n${event}\n\n${position}`, ended);
 		}
 		endWith(response, `event: end\ndata: ${JSON.stringify({ status: await run.status() })}\n\n`);
 	} catch (error) {

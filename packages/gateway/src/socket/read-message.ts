@@ -6,6 +6,7 @@ type Check = (value: unknown) => boolean;
 
 const whole: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
 const string: Check = (value) => typeof value === "string";
+const optionalNumber: Check = (value) => typeof (value ?? 0) === "number";
 const stringOrNull: Check = (value) => value === null || string(value);
 
 const SHAPES: Readonly<Record<ClientMessage[0], Readonly<Record<string, Check>>>> = {
@@ -13,12 +14,18 @@ const SHAPES: Readonly<Record<ClientMessage[0], Readonly<Record<string, Check>>>
 	method: { id: whole, actor: string, key: string, method: string, arguments: Array.isArray },
 	function: { id: whole, function: string, arguments: Array.isArray },
 	listen: { id: whole, actor: string, key: string, position: stringOrNull },
-	"run-stream": { id: whole, run: string, from: whole },
+	"run-stream": { id: whole, run: string, from: whole, generation: optionalNumber },
 	"run-state": { id: whole, run: string },
 	credit: { id: whole, items: whole },
 	cancel: { id: whole },
 	pong: {},
 };
+
+const EXPECTED = new Map<Check, string>([
+	[whole, "a whole number of 0 or more"],
+	[optionalNumber, "a number"],
+	[Array.isArray, "an array"],
+]);
 
 const FIELDS = new Map(Object.entries(SHAPES).map(([kind, shape]) => [kind, Object.entries(shape)]));
 
@@ -50,7 +57,7 @@ export function checkFields(message: ClientMessage): void {
 	const wrong = FIELDS.get(message[0])!.find(([, check], at) => !check(message[at + 1]));
 	if (wrong === undefined) return;
 	const [name, check] = wrong;
-	const expected = check === whole ? "a whole number of 0 or more" : check === Array.isArray ? "an array" : "a string";
+	const expected = EXPECTED.get(check) ?? "a string";
 	throw new SkeinError("SKEIN_GATEWAY_BODY", `"${name}" must be ${expected}`);
 }
 

@@ -138,12 +138,13 @@ export class SocketRequests {
 			}
 			case "run-state":
 			case "run-stream": {
-				const run = await session.run(message[2]);
+				const run = await session.run(message[2], message[0] === "run-stream" ? (message[4] ?? undefined) : undefined);
 				if (message[0] === "run-state") return this.#respond(request, run.name, () => run.state());
 				return this.#respond(request, run.name, () => {
 					this.#subscribe(request);
 					const reading = new AbortController();
 					request.stop = () => reading.abort();
+					this.#writer.send("stream", request.id, run.generation);
 					void this.#sendStream(request, readRun(run, message[3], reading.signal), (wire) => wire);
 				});
 			}
@@ -171,6 +172,7 @@ export class SocketRequests {
 			const stream = fn.stream(args, NO_CONTEXT);
 			request.hasStarted = true;
 			request.stop = () => stream.abort();
+			this.#writer.send("stream", request.id);
 			return void this.#sendStream(request, stream);
 		}
 		const handle = fn.call(args, NO_CONTEXT);
@@ -180,7 +182,6 @@ export class SocketRequests {
 	}
 
 	async #sendStream(request: OpenRequest, items: AsyncIterator<unknown>, encode = toWire): Promise<void> {
-		this.#writer.send("stream", request.id);
 		try {
 			while (!request.hasEnded) {
 				const { done, value } = await items.next();

@@ -43,14 +43,14 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).functionOf, run),
 	hasLink: async (run, signal, secret) =>
 		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).hasLink, run, signal, secret),
-	status: async (run) =>
-		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).durableCalls.status, run),
+	status: async (run, generation) =>
+		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).durableCalls.status, run, generation),
 	async state(run) {
 		const { stateOf } = await import("@skein/durable/service");
 		return runtime.run(() => stateOf(() => run));
 	},
-	async *stream(run, from, signal) {
-		const items = (await import("@skein/durable/service")).itemsOf(() => run, { from }, signal);
+	async *stream(run, from, signal, generation) {
+		const items = (await import("@skein/durable/service")).itemsOf(() => run, { from }, signal, generation);
 		// A generator continues in the async context of its reader.
 		yield* { [Symbol.asyncIterator]: () => ({ next: () => runtime.run(() => items.next()) }) };
 	},
