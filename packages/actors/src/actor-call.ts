@@ -161,7 +161,7 @@ export const describeLastNode = (node: string): string => `node ${node} is shutt
 export const actorGone = (actor: string): SkeinError =>
 	new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended", { details: { actor } });
 
-/** For the error that each stopped reference holds. To capture a stack costs more than the stop, and a call adds its own anyway. */
+/** For stopped references and refused messages. To capture a stack costs more than the stop or the message, and a call adds its own anyway. */
 export function actorGoneWithoutStack(actor: string): SkeinError {
 	const { stackTraceLimit } = Error;
 	// An assignment would throw under `--frozen-intrinsics`.

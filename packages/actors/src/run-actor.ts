@@ -2,7 +2,14 @@
 import { type Clock, errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
-import { type ActorHead, actorGone, describeLastNode, type LateHead, type MessageHead } from "./actor-call.js";
+import {
+	type ActorHead,
+	actorGone,
+	actorGoneWithoutStack,
+	describeLastNode,
+	type LateHead,
+	type MessageHead,
+} from "./actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
@@ -142,7 +149,7 @@ function handleMessage(
 	const cell = cellsOn(task).get(id);
 	if (cell === undefined || isFenced(task, id)) {
 		fenceSender(task, id);
-		throw refusalOf(id, cell === undefined ? findRecentCrash(id, task.clock) : undefined) ?? actorGone(id);
+		throw refusalOf(id, cell === undefined ? findRecentCrash(id, task.clock) : undefined) ?? actorGoneWithoutStack(id);
 	}
 	const { method: found, isConcurrent } = findMethod(of, name);
 	const isWhole = Array.isArray(given);

@@ -1,7 +1,7 @@
 // Tests the tells that a keyed actor sends just before it moves, in simulated time.
 import { vacateNode } from "@skein/actors/service";
 import { UNSCHEDULABLE } from "@skein/kernel";
-import { callAt, findCurrentTask } from "@skein/runtime/seam";
+import { callAt, findCurrentTask, LateAddress } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { actor, actorOf, actorState, currentTask, stopActor, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
@@ -250,4 +250,25 @@ it("two moving actors that tell each other do not wait for each other", async ()
 		expect(cluster.program.nodes().map(({ name }) => name)).not.toContain("node-1");
 		await stopped;
 	});
+});
+
+/** It keeps one reference, and so the address of a list that may have been deactivated. */
+class Importer {
+	readonly #list = actorOf(List, "sales");
+	async run(count: number): Promise<number[]> {
+		await this.#list.node();
+		await stopActor(actorOf(List, "sales"));
+		for (let item = 0; item < count; item += 1) tell(this.#list).add(item);
+		return this.#list.read();
+	}
+}
+actor(Importer, { id: "sent/Importer", module: import.meta.url });
+
+it("of a burst of tells to an actor that was deactivated, only the first 256 are refused and sent again", async () => {
+	const retries = vi.spyOn(LateAddress.prototype, "useAgain");
+	onTestFinished(() => retries.mockRestore());
+	await using cluster = await startCluster(1);
+	const items = await cluster.program.run(() => actorOf(Importer, "ann").run(400));
+	expect(items).toEqual(Array.from({ length: 400 }, (_, item) => item));
+	expect(retries.mock.calls.length).toBe(256);
 });
