@@ -13,7 +13,14 @@ export type ActorHead =
 	/** Opens a session. The call lasts as long as a home has actors in the thread, and streams their exits to the home. */
 	| readonly ["stay", session: string, home: string, key: number]
 	/** Creates an actor that belongs to that session. */
-	| readonly ["make", actor: string, session: string, generation: number, mayRestart?: boolean]
+	| readonly [
+			"make",
+			actor: string,
+			session: string,
+			generation: number,
+			mayRestart?: boolean,
+			predecessors?: readonly Predecessor[],
+	  ]
 	/** Creates the first instances of several actors. Only the home on the same node sends this and the next. */
 	| readonly ["makeAll", session: string, actors: readonly NewActor[]]
 	/** Asks for the outcome of one of them that had not started by the response. */
@@ -37,9 +44,9 @@ export type ActorHead =
 	| readonly ["flush"]
 	/** The node stops now. Asks how many of the tells that were sent from the thread have not arrived. The response is an `Unsaved`. */
 	| readonly ["undelivered"]
-	/** Waits until those tells of a keyed actor have arrived. The response is false after a timeout. */
+	/** Waits until those tells of an actor have arrived. The response is false after a timeout. */
 	| readonly ["arrived", query: TellsQuery]
-	/** Lasts while the tells of a keyed actor that has ended are in flight, so that `pool.recycle` leaves the key with this thread. */
+	/** Lasts while the tells of an actor that has ended are in flight, so that `pool.recycle` leaves the key with this thread. */
 	| readonly ["pin", actor: string]
 	/** For this many milliseconds, and once after that, the actors of the session or one of them check their revisions before a message. */
 	| readonly ["doubt", session: string, duration: number, actor?: string | undefined]
@@ -57,6 +64,20 @@ export interface TellsQuery {
 	readonly actor: string;
 	readonly receiver: string;
 	readonly last: number;
+}
+
+/** The tells that an instance had in flight when it ended. */
+export interface TellsLeft {
+	/** The number of the last tell that its thread had sent. */
+	readonly last: number;
+	/** The ids of the actors to which the tells go. */
+	readonly receivers: readonly string[];
+}
+
+/** Tells of an earlier instance, and the thread that can be asked about them. */
+export interface Predecessor extends TellsLeft {
+	readonly node: string;
+	readonly key: number;
 }
 
 export interface IdleActor {
@@ -153,6 +174,8 @@ export interface ActorExit {
 	readonly leaves?: boolean;
 	/** Says why another instance replaces this one. Absent if the actor ended in another way. */
 	readonly replaced?: string;
+	/** Set if a spawned actor that may restart has tells in flight. Releases before 0.4.0 neither set nor read it. */
+	readonly tells?: TellsLeft;
 }
 
 export const describeLastNode = (node: string): string => `node ${node} is shutting down, and there is no other node`;

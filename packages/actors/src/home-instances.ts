@@ -8,6 +8,7 @@ import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { isLastNode } from "./identity/node-names.js";
+import { Predecessors } from "./predecessors.js";
 import { endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
 import { ThreadChoice } from "./thread-choice.js";
@@ -40,6 +41,7 @@ export class HomeInstances {
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
 	readonly #threads: ThreadChoice;
+	readonly #predecessors: Predecessors;
 	/** The nodes that were chosen in this turn of the event loop, by the options of `place()` and then by class. */
 	readonly #located = new Map<PlacerOptions, Map<RegisteredFunction, Located>>();
 	/** The classes for which the scheduler has chosen this node without options. Batches need not ask again while it has no choice. */
@@ -49,6 +51,7 @@ export class HomeInstances {
 	constructor(options: HomeInstancesOptions) {
 		this.#options = options;
 		this.#threads = new ThreadChoice(options.clock);
+		this.#predecessors = new Predecessors(options.runtime);
 	}
 
 	/** The threads of this node for the actors that the thread with this origin spawns now. For functions of the service. */
@@ -86,7 +89,11 @@ export class HomeInstances {
 			isOpen = true;
 			const { request, generation, isReplaceable, args } = actor;
 			if (local?.isBatched === true) await session.batchesOf(entry.fn).make([request.id, isReplaceable, ...args]);
-			else await session.ask(entry.fn, ["make", request.id, session.id, generation, isReplaceable], ...args);
+			else {
+				const head = ["make", request.id, session.id, generation, isReplaceable] as const;
+				const predecessors = this.#predecessors.of(actor);
+				await session.ask(entry.fn, predecessors === undefined ? head : [...head, predecessors], ...args);
+			}
 		} catch (error) {
 			// The thread has refused those messages.
 			actor.isAwaitedInThread = false;
@@ -210,7 +217,7 @@ export class HomeInstances {
 			key,
 			entry,
 			by: runtime.place(),
-			onExit: (exit) => this.#onExit(exit),
+			onExit: (exit) => this.#onExit(session, exit),
 			onLost: (error) => this.#onLost(session, error),
 		});
 		this.#sessions.set(`${node}/${key}`, session);
@@ -222,9 +229,10 @@ export class HomeInstances {
 		if (earlyExit !== undefined) this.#ended(actor, earlyExit.end, earlyExit.replaced);
 	}
 
-	#onExit({ actor: id, end, leaves, replaced }: ActorExit): void {
+	#onExit({ node, key }: Session, { actor: id, end, leaves, replaced, tells }: ActorExit): void {
 		const actor = this.#options.find(id);
 		if (actor === undefined) return;
+		if (tells !== undefined) this.#predecessors.add(actor, { node, key, ...tells });
 		const isLost = leaves === true && actor.phase === "running" && actor.mayRestart;
 		this.#ended(actor, isLost ? DRAINED : end, replaced);
 	}

@@ -84,7 +84,10 @@ async function* exitsOf(
 	try {
 		for await (const batch of exits) {
 			isOpen = true;
-			for (const { replaced } of batch) if (replaced !== undefined) host.replaced.add({ node, reason: replaced });
+			for (const { actor, replaced, tells } of batch) {
+				if (replaced !== undefined) host.replaced.add({ node, reason: replaced });
+				if (tells !== undefined) host.hosted.onTellsLeft(key, actor);
+			}
 			yield batch;
 		}
 	} catch (error) {

@@ -20,7 +20,7 @@ import { identityOf } from "./identity/identity.js";
 import { moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
-import { pinThread, waitForTells } from "./identity/sent-tells.js";
+import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
 import { BatchedStarts } from "./make-batches.js";
 import { callLimits, classLimits } from "./message-limits.js";
 import { abandonTells, flushTells, reportDroppedTell } from "./pending-tells.js";
@@ -203,7 +203,7 @@ function make(
 	args: unknown[],
 	isRetry = false,
 ): Promise<void> | undefined {
-	const [, id, name, generation, mayRestart = false] = head;
+	const [, id, name, generation, mayRestart = false, predecessors] = head;
 	const session = sessionsOf(task).get(name);
 	if (session === undefined) throw actorGone(id);
 	const isIdentity = identityOf(id) !== undefined;
@@ -213,6 +213,7 @@ function make(
 		awaited?.isStarting === true ? awaited : new ActorCell({ ...options, isReplaceable: isIdentity || mayRestart });
 	new ActorTurn(cell, task);
 	cell.generation = generation;
+	if (predecessors !== undefined) holdMessages(cell, predecessors);
 	try {
 		const hooks = construct(cell, () => (isIdentity ? activateInstance(of, cell, args as never) : new of(...args)));
 		session.add(cell);

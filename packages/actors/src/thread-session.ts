@@ -19,7 +19,7 @@ import { doubt } from "./identity/doubts.js";
 import { recordEnd } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
-import { reportSentTells } from "./identity/sent-tells.js";
+import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
 import { BatchedStarts } from "./make-batches.js";
 
 export class ThreadSession implements CellOwner {
@@ -63,7 +63,8 @@ export class ThreadSession implements CellOwner {
 		if (end.reason !== "stopped") void reportSentTells(cell, this.#task);
 		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
 		const more = { ...(this.#isLeaving && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
-		this.#exits.push({ actor: cell.id, end, ...more });
+		const tells = identityOf(cell.id) === undefined ? findTellsLeft(cell.id, this.#task.clock) : undefined;
+		this.#exits.push({ actor: cell.id, end, ...more, ...(tells && { tells }) });
 		this.#wake();
 	}
 

@@ -3,12 +3,12 @@ import { parseDuration, SkeinError, type StoredState } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import type { ActorOptions } from "../actor.js";
+import type { Predecessor } from "../actor-call.js";
 import type { ActorCell } from "../actor-cell.js";
 import { withStored } from "../state/saved-fields.js";
 import type { Refusal } from "../state/store-refusals.js";
 import { IdleWatch } from "./idle-watch.js";
 import { holdMessages } from "./sent-tells.js";
-import type { Predecessor } from "./tell-reports.js";
 
 /** The message for which an actor was activated is still in flight, so the actor does not count as idle for this long. */
 const FIRST_MESSAGE_MS = 5_000;

@@ -7,13 +7,13 @@
  */
 import { errorMessage, type Timer, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
+import type { Predecessor } from "../actor-call.js";
 import { NodeNames } from "./node-names.js";
 import { retryWithOwner } from "./retry-with-owner.js";
 import {
 	ARRIVAL_TIMEOUT_MS,
 	NOTE_TELLS,
 	noteTells,
-	type Predecessor,
 	RETENTION_MS,
 	type ReportHandlers,
 	type TellsReport,

@@ -1,6 +1,6 @@
 /**
- * Keeps the messages of a keyed actor to each receiver in order across its activations, which send through different references, often from
- * different nodes. This is the thread's part. earlier-tells.ts passes the reports between nodes.
+ * Keeps the messages of an actor to each receiver in order across its activations or restarts, which send through different references, often
+ * from different nodes. This is the thread's part. earlier-tells.ts passes on the reports of keyed actors, and predecessors.ts those of spawned ones.
  *
  * T1  an actor that ends does not wait for its tells, because their receivers may be ending too. It only reports those that are in flight.
  * T2  a later activation accepts and handles messages at once. Its own messages to a reported receiver wait until those tells have arrived.
@@ -10,18 +10,21 @@
  *     as reported tells are, and its requests about them reach the thread that has sent them.
  */
 import { type Clock, untilAborted } from "@skein/kernel";
+import { type ActorClass, requireActor } from "@skein/registry";
 import { callAt, callHere, findCurrentTask, type LateAddress, type RunningTask } from "@skein/runtime/seam";
-import type { TellsQuery } from "../actor-call.js";
+import type { ActorEntry, Predecessor, TellsLeft, TellsQuery } from "../actor-call.js";
 import { describeActor } from "../cell-errors.js";
 import { Turn } from "../turn.js";
-import { entryOf, identityOf } from "./identity.js";
-import { ARRIVAL_TIMEOUT_MS, type Predecessor, RETENTION_MS, reportTells } from "./tell-reports.js";
+import { identityOf } from "./identity.js";
+import { ARRIVAL_TIMEOUT_MS, RETENTION_MS, reportTells } from "./tell-reports.js";
 
 const QUERY = { background: true } as const;
 
 interface Sender {
 	readonly id: string;
 	readonly name: string;
+	readonly of: ActorClass;
+	readonly isReplaceable: boolean;
 	readonly stay: { readonly key: number };
 }
 
@@ -55,11 +58,12 @@ const holds = new WeakMap<object, Map<string, Hold>>();
 const senderOf = (task: RunningTask | undefined): Sender | undefined =>
 	task?.heir instanceof Turn ? task.heir.cell : undefined;
 
-/** Does nothing unless a keyed actor is the sender. */
+/** Does nothing unless the sender is an actor that may have another instance. */
 export function countSentTell(sent: PromiseLike<unknown>, receiver: string): void {
 	const task = findCurrentTask();
-	const id = senderOf(task)?.id;
-	if (id === undefined || identityOf(id) === undefined) return;
+	const sender = senderOf(task);
+	if (sender?.isReplaceable !== true) return;
+	const { id } = sender;
 	const { clock } = task!;
 	const here = inFlight.get(clock) ?? { last: Math.floor(clock.now() * 1_000), bySender: new Map() };
 	const tells = here.bySender.get(id) ?? new Set();
@@ -73,13 +77,22 @@ export function countSentTell(sent: PromiseLike<unknown>, receiver: string): voi
 	inFlight.set(clock, here);
 }
 
-/** Called before the home learns that the actor has ended (T1). Returns undefined if it has no tells in flight. Never rejects. */
-export function reportSentTells({ id, stay }: Sender, task: RunningTask): Promise<unknown> | undefined {
-	const here = inFlight.get(task.clock);
-	const tells = here?.bySender.get(id);
-	if (tells === undefined) return undefined;
-	const receivers = [...new Set(Array.from(tells, ({ receiver }) => receiver))];
-	const report = { actor: id, key: stay.key, last: here!.last, receivers };
+/** Returns undefined if the actor has no tells in flight. */
+export function findTellsLeft(actor: string, clock: Clock): TellsLeft | undefined {
+	const here = inFlight.get(clock);
+	const tells = here?.bySender.get(actor);
+	return tells && { last: here!.last, receivers: [...new Set(Array.from(tells, ({ receiver }) => receiver))] };
+}
+
+/** Called before the home learns that the actor has ended (T1). Returns undefined unless it is keyed and has tells in flight. Never rejects. */
+export function reportSentTells(
+	{ id, stay }: Pick<Sender, "id" | "stay">,
+	task: RunningTask,
+): Promise<unknown> | undefined {
+	const left = identityOf(id) && findTellsLeft(id, task.clock);
+	if (left === undefined) return undefined;
+	const tells = inFlight.get(task.clock)!.bySender.get(id)!;
+	const report = { actor: id, key: stay.key, ...left };
 	// If this fails, this node has closed or the owner cannot be reached. Order is not guaranteed then, and the actor has to end anyway.
 	const reported = task.successor().enter(() => callHere(undefined, QUERY).spawnFn(reportTells, report).outcome());
 	return Promise.race([reported, allSettled([...tells])]);
@@ -112,7 +125,7 @@ function inTime(clock: Clock, hasArrived: Promise<boolean>, timeout = ARRIVAL_TI
 
 const allSettled = (tells: readonly SentTell[]): Promise<unknown> => Promise.all(tells.map(({ settled }) => settled));
 
-/** Called before the constructor of an activation, which may send messages, too. */
+/** Called before the constructor of an instance, which may send messages, too. */
 export function holdMessages(actor: object, predecessors: readonly Predecessor[]): void {
 	const byReceiver = new Map<string, Hold>();
 	const expiry = findCurrentTask()!.clock.now() + RETENTION_MS;
@@ -139,14 +152,16 @@ export function waitIfHeld(receiver: string, address: LateAddress): void {
 
 async function askPredecessors(sender: Sender, receiver: string, predecessors: readonly Predecessor[]): Promise<void> {
 	const task = findCurrentTask()!;
+	const entry = requireActor(sender.of).entry as ActorEntry;
 	const ask = async ({ node, key, last }: Predecessor): Promise<boolean> => {
 		const head = ["arrived", { actor: sender.id, receiver, last }] as const;
-		const response = await callAt({ node, key }, QUERY).spawnFn(entryOf(sender.id), head).outcome();
+		const response = await callAt({ node, key }, QUERY).spawnFn(entry, head).outcome();
 		// If the query fails, that thread has ended or cannot be reached.
 		return response.status !== "ok" || response.value !== false;
 	};
 	const haveArrived = Promise.all(predecessors.map(ask)).then((all) => all.every(Boolean));
 	if (await inTime(task.clock, haveArrived)) return;
-	const what = `tells that it sent before this activation are not confirmed after ${ARRIVAL_TIMEOUT_MS} ms`;
+	const start = identityOf(sender.id) === undefined ? "restart" : "activation";
+	const what = `tells that it sent before this ${start} are not confirmed after ${ARRIVAL_TIMEOUT_MS} ms`;
 	task.log(`${describeActor(sender)}: ${what}, and its later messages may overtake them`);
 }

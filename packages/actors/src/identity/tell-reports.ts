@@ -1,6 +1,7 @@
 /** The service functions that carry reports of the tells which keyed actors had in flight when they ended. Releases before 0.4.0 lack them. */
 import { distributed } from "@skein/registry";
 import { currentService, findCurrentTask, type NodeService, type RunningTask } from "@skein/runtime/seam";
+import type { TellsLeft } from "../actor-call.js";
 import type { Spot } from "./directory.js";
 import { checkAccess } from "./identity.js";
 
@@ -9,17 +10,8 @@ export const ARRIVAL_TIMEOUT_MS = 5_000;
 /** How long a report is retained. A tell that waits longer for the activation of its receiver fails. */
 export const RETENTION_MS = 30_000;
 
-export interface TellsReport extends Spot {
+export interface TellsReport extends Spot, TellsLeft {
 	readonly actor: string;
-	/** The number of the last tell that its thread had sent. */
-	readonly last: number;
-	/** The ids of the actors to which the tells go. */
-	readonly receivers: readonly string[];
-}
-
-/** A report as the thread of the next activation gets it. */
-export interface Predecessor extends Pick<TellsReport, "key" | "last" | "receivers"> {
-	readonly node: string;
 }
 
 export interface ReportHandlers {
