@@ -1,7 +1,7 @@
 // Tests the tells that a keyed actor sends just before it moves, in simulated time.
 import { vacateNode } from "@skein/actors/service";
 import { UNSCHEDULABLE } from "@skein/kernel";
-import { callAt, findCurrentTask, LateAddress } from "@skein/runtime/seam";
+import { callAt, findCurrentTask } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { actor, actorOf, actorState, currentTask, stopActor, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
@@ -264,11 +264,8 @@ class Importer {
 }
 actor(Importer, { id: "sent/Importer", module: import.meta.url });
 
-it("of a burst of tells to an actor that was deactivated, only the first 256 are refused and sent again", async () => {
-	const retries = vi.spyOn(LateAddress.prototype, "useAgain");
-	onTestFinished(() => retries.mockRestore());
+it("a burst of tells to an actor that was deactivated arrives once and in order", async () => {
 	await using cluster = await startCluster(1);
 	const items = await cluster.program.run(() => actorOf(Importer, "ann").run(400));
 	expect(items).toEqual(Array.from({ length: 400 }, (_, item) => item));
-	expect(retries.mock.calls.length).toBe(256);
 });

@@ -14,7 +14,6 @@ import { doubts } from "./doubts.js";
 import { crashErrorOf } from "./early-crashes.js";
 import { identityOf, idOf } from "./identity.js";
 import { type FoundActor, findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
-import { TellWindow } from "./tell-window.js";
 
 /** The address that a reference has before its actor is located. */
 const NOWHERE = { node: "", key: 0, home: "", generation: 0 } as const;
@@ -59,8 +58,6 @@ export class IdentityActor extends RemoteActor {
 	/** True while the messages in flight are sent again to an address that they did not reach. */
 	#assumesRestart = false;
 	readonly #budget = new ActivationBudget();
-	/** Created by the first tell. */
-	#window: TellWindow | undefined;
 	/** The node that lacks a method, and from which the actor could not move. */
 	#stuckOn: string | undefined;
 	/** The methods that were sent through this reference. */
@@ -85,24 +82,11 @@ export class IdentityActor extends RemoteActor {
 		return sender;
 	}
 
-	override get tells(): AddressedSpawns {
-		this.#window ??= new TellWindow();
-		this.#window.countTell();
-		return super.tells;
-	}
-
 	override countCall(change: 1 | -1): void {
 		this.busy.count(change);
 		const isIdle = this.busy.inFlight === 0;
 		if (isIdle) this.#assumesRestart = false;
-		if (change === -1) {
-			this.#budget.onMessageEnd(isIdle || this.address.address !== undefined);
-			this.#window?.onMessageEnd(isIdle);
-		} else if (this.#window?.isFull === true) {
-			// The main thread holds nothing back, because its program may stop right after the burst.
-			const task = findCurrentTask();
-			if (task?.thread !== undefined) this.#window.hold(this.address, task);
-		}
+		if (change === -1) this.#budget.onMessageEnd(isIdle || this.address.address !== undefined);
 	}
 
 	/** If the node of the actor lacks the method, the actor moves before the message is sent. So no later message overtakes it. */
