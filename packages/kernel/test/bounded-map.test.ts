@@ -7,3 +7,15 @@ it("a full map evicts its oldest key for a new key, and none for a key that it h
 	map.set("c", 4);
 	expect(Object.fromEntries(map)).toEqual({ b: 2, c: 4 });
 });
+
+it("evicts in order through many evictions, deletions and a clear", () => {
+	const map = new BoundedMap<number, true>(3);
+	for (let key = 0; key < 100; key += 1) map.set(key, true);
+	expect([...map.keys()]).toEqual([97, 98, 99]);
+	map.delete(97);
+	map.set(97, true).set(100, true);
+	expect([...map.keys()]).toEqual([99, 97, 100]);
+	map.clear();
+	for (const key of [1, 2, 3, 4]) map.set(key, true);
+	expect([...map.keys()]).toEqual([2, 3, 4]);
+});
