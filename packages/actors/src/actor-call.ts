@@ -1,6 +1,6 @@
 /** The messages that the entry function of an actor's class receives, and the functions that read them. */
 import { SkeinError } from "@skein/kernel";
-import { learnFunction, type RegisteredFunction } from "@skein/registry";
+import { findFunctionById, learnFunction, type RegisteredFunction } from "@skein/registry";
 
 /** The first argument of each such call. It names the request and the actor. The other arguments follow it. */
 export type ActorHead =
@@ -178,6 +178,9 @@ export interface ActorExit {
 	readonly tells?: TellsLeft;
 }
 
+/** A thread reports a plain stop to a home on its own node as the id of the actor, which is much cheaper to send. */
+export type SentExit = ActorExit | string;
+
 export const describeLastNode = (node: string): string => `node ${node} is shutting down, and there is no other node`;
 
 /** Returns the error for a caller whose actor is not at the address that was called. From the home, it means that the actor has ended permanently. */
@@ -228,11 +231,21 @@ export function internString(string: string): string {
 	return string;
 }
 
+let lastMethod = { of: "", method: "", id: "#" };
+
+/** The id of a method's function. The last one is cached, because a string that was just concatenated is slow as a key. */
+export function methodId(of: string, method: string): string {
+	if (of !== lastMethod.of || method !== lastMethod.method) lastMethod = { of, method, id: `${of}#${method}` };
+	return lastMethod.id;
+}
+
 /**
  * The registered function of a class of actors that another node may have named, with the module that declares the class.
  * A class that is unknown here is imported from its module. This must be a file, because other URLs, such as `data:`, can bring code that is
  * not on this machine.
  */
 export function learnClass(entry: string, module?: string): RegisteredFunction {
+	const known = findFunctionById(entry);
+	if (known !== undefined) return known;
 	return learnFunction({ id: entry, isForeign: true, ...(module?.startsWith("file:") ? { module } : {}) });
 }

@@ -123,17 +123,13 @@ export class ActorCell {
 			// Each timer and subscription listens.
 			setMaxListeners(0, this.#controller.signal);
 		}
-		if (this.#isOver) this.#controller.abort();
+		if (this.outcome !== undefined) this.#controller.abort();
 		return this.#controller.signal;
-	}
-
-	get #isOver(): boolean {
-		return this.outcome !== undefined;
 	}
 
 	/** True if the actor accepts messages. */
 	get isOpen(): boolean {
-		return this.#stopping === undefined && !this.#isOver;
+		return this.#stopping === undefined && this.outcome === undefined;
 	}
 
 	get isStopping(): boolean {
@@ -188,7 +184,7 @@ export class ActorCell {
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		if (!drain) this.#waiting?.refuse(({ turn }) => this.#missed(undefined, turn));
-		this.#stopping ??= this.#isOver ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
+		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}
 
@@ -196,7 +192,7 @@ export class ActorCell {
 	stopping(turn: ActorTurn): void {
 		if (turn !== this.#running || turn === this.#hook) return;
 		turn.task.clock.schedule(classLimits(this.of).stopGrace, () => {
-			if (turn !== this.#running || this.#isOver) return;
+			if (turn !== this.#running || this.outcome !== undefined) return;
 			this.#isOverdue = true;
 			this.#handleOverdue();
 		});
@@ -238,7 +234,7 @@ export class ActorCell {
 
 	/** Ends the actor at once. The instance is abandoned, and its clean-up does not run. */
 	end(end: ActorEnd, next?: NextCell): void {
-		if (this.#isOver) return;
+		if (this.outcome !== undefined) return;
 		this.outcome = end;
 		this.#waiting?.refuse(({ turn }) => this.gone(turn.task));
 		this.#waiting?.release();
@@ -310,14 +306,18 @@ export class ActorCell {
 			this.#waiting ??= new MessageQueue();
 			await this.#waiting.emptied();
 		}
-		if (this.#isOver) return;
+		if (this.outcome !== undefined) return;
 		this.#hook = new ActorTurn(this, task);
 		this.end(await dispose(this, task, { concurrent: this.#concurrent, beforeDispose }));
 	}
 
 	#run(turn: ActorTurn, method: ActorMethod, args: unknown[], wasQueued = false): unknown {
 		const result = turn.run(method, args);
-		if (!isThenable(result) && !this.#mayChange(turn, result, wasQueued)) return result;
+		if (isThenable(result) || this.#mayChange(turn, result, wasQueued)) this.#block(turn, result, wasQueued);
+		return result;
+	}
+
+	#block(turn: ActorTurn, result: unknown, wasQueued: boolean): void {
 		this.#running = turn;
 		if (turn.task.aborted) this.stopping(turn);
 		// A result reaches its encoder through several promises (A7).
@@ -325,7 +325,6 @@ export class ActorCell {
 			this.#mayChange(turn, value, wasQueued) ? afterMicrotasks(() => this.#next()) : this.#next();
 		if (isThenable(result)) result.then(over, over);
 		else over(result);
-		return result;
 	}
 
 	/** Whether what follows the message could change a result that its caller waits for. A direct message may follow a queued one at once. */
@@ -336,7 +335,7 @@ export class ActorCell {
 	#next(): void {
 		this.#running = undefined;
 		this.#isOverdue = false;
-		while (this.#running === undefined && !this.#isOver) {
+		while (this.#running === undefined && this.outcome === undefined) {
 			const next = this.#waiting?.take();
 			if (next === undefined) return;
 			const { resolve, reject } = next;

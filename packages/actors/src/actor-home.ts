@@ -69,8 +69,12 @@ export class ActorHome implements ProgramActors {
 	makeAll(request: ActorRequest, actors: readonly (readonly [string, ...unknown[]])[]): Promise<ActorAddress>[] {
 		const { restart, entry, module, words, thread } = request;
 		const hints = { threads: this.#instances.threadsNear(thread), isBatched: true };
-		return actors.map(([id, ...args]) => {
-			const actor = this.add({ id, entry, module, words }, args, restart && new RestartBudget(restart, entry));
+		return actors.map((one) => {
+			const actor = this.add(
+				{ id: one[0], entry, module, words },
+				one.slice(1),
+				restart && new RestartBudget(restart, entry),
+			);
 			return this.#startFirst(actor, hints);
 		});
 	}
@@ -194,9 +198,13 @@ export class ActorHome implements ProgramActors {
 
 	/** Stops those of the actors that run. Resolves with the ids of all that are left, after STOP_BATCH_MS at the latest. */
 	async stopAll(ids: readonly string[]): Promise<string[]> {
-		const running = [...new Set(ids)]
-			.flatMap((id) => this.#actors.get(id) ?? [])
-			.filter(({ phase, supervisor }) => phase === "running" && supervisor === undefined);
+		const running: HomeActor[] = [];
+		for (const id of ids) {
+			const actor = this.#actors.get(id);
+			if (actor?.phase !== "running" || actor.supervisor !== undefined) continue;
+			actor.enter("stopping");
+			running.push(actor);
+		}
 		let timer: Timer | undefined;
 		let left = running.length;
 		await new Promise<void>((resolve) => {
@@ -206,14 +214,11 @@ export class ActorHome implements ProgramActors {
 				left -= 1;
 				if (left === 0) resolve();
 			};
-			for (const actor of running) {
-				actor.watch(onEnd);
-				actor.enter("stopping");
-			}
+			for (const actor of running) actor.watch(onEnd);
 			this.#instances.stopAll(running);
 		});
 		timer?.cancel();
-		return ids.filter((id) => this.#actors.has(id));
+		return left === 0 && running.length === ids.length ? [] : ids.filter((id) => this.#actors.has(id));
 	}
 
 	/** The actor stops itself. This is an end like any other for its supervisor, which may restart it. */

@@ -13,8 +13,6 @@ import {
 	type CallAddress,
 	callAt,
 	callHere,
-	encodeTexts,
-	findCurrentTask,
 	LateAddress,
 	place,
 	type Receiver,
@@ -27,16 +25,16 @@ import {
 	type ActorHead,
 	actorGone,
 	actorGoneWithoutStack,
-	type CallChain,
 	internString,
 	type MessageHead,
+	methodId,
 } from "./actor-call.js";
-import { ActorTurn } from "./actor-cell.js";
 import { BusyRef } from "./busy-refs.js";
 import { cellsOn } from "./describe-cells.js";
 import type { ActorAddress } from "./home-actor.js";
 import { endedAgo, findActor } from "./home-calls.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
+import { Heads } from "./message-heads.js";
 import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
 import { createMethods, REMOTE } from "./method-proxy.js";
 
@@ -91,8 +89,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 
 	/** The method has a function of its own if the macro saw it, so that its values have types. */
 	entryOf(method: string): ActorEntry {
-		const name = findFunction(this.entry)?.id;
-		return findFunctionById(`${name}#${method}`)?.fn ?? this.entry;
+		return findFunctionById(methodId(findFunction(this.entry)?.id ?? "", method))?.fn ?? this.entry;
 	}
 
 	get receiver(): Receiver {
@@ -181,7 +178,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 		const { address } = this.address;
 		if (address instanceof Error) return;
 		this.lastAddress = address;
-		this.settle(actorGoneWithoutStack(this.id));
+		this.address.end(() => actorGoneWithoutStack(this.id));
 	}
 
 	/** It is cached at the first call, because the caller is no longer known when a call is retried. */
@@ -257,43 +254,31 @@ class Reference {
 }
 
 /** @param members what the reference has in addition to the methods */
-export function createRef<T>(remote: RemoteActor, members: object = {}): ActorRef<T> {
-	const ref = createMethods(Object.assign(new Reference(remote), members), (method) => {
+export function createRef<T>(remote: RemoteActor, members?: object): ActorRef<T> {
+	const own = new Reference(remote);
+	const ref = createMethods(members === undefined ? own : Object.assign(own, members), (method) => {
 		const typed = remote.entryOf(method);
 		if (remote.isStream(method)) {
 			const entry = typed as (head: ActorHead, ...args: unknown[]) => AsyncIterable<unknown, unknown, never>;
-			const head = encodeTexts(["stream", remote.id, method] as const);
-			return (...args: unknown[]) =>
-				remote.others.spawnStream(entry, withChain(head, "stream", remote.id, method), ...args);
+			const heads = new Heads("stream", remote.id, method);
+			return (...args: unknown[]) => remote.others.spawnStream(entry, heads.next(), ...args);
 		}
-		const head = encodeTexts(["call", remote.id, method] as const);
+		const heads = new Heads("call", remote.id, method);
 		const isConcurrent = remote.limits?.reentrant?.includes(method) === true;
 		return (...args: unknown[]) =>
-			(isConcurrent ? remote.others : remote.senderFor(method).calls).spawnFn(
-				typed,
-				withChain(head, "call", remote.id, method),
-				...args,
-			);
+			(isConcurrent ? remote.others : remote.senderFor(method).calls).spawnFn(typed, heads.next(), ...args);
 	});
 	return ref as ActorRef<T>;
 }
-
-/** The head of a call. If an actor makes the call, the head says which messages wait for it. */
-function withChain(head: MessageHead, kind: "call" | "stream", id: string, method: string): MessageHead {
-	const turn = findCurrentTask()?.heir;
-	return turn instanceof ActorTurn ? [kind, id, method, chainOf(turn)] : head;
-}
-
-const chainOf = ({ cell, number, chain }: ActorTurn): CallChain =>
-	chain === undefined ? [[cell.id, cell.name, number]] : [...chain, [cell.id, cell.name, number]];
 
 export const findRemote = (value: unknown): RemoteActor | undefined =>
 	value instanceof Reference ? value[REMOTE] : undefined;
 
 /** @throws SKEIN_ACTOR_GONE for a value that is not a reference */
 export function remoteOf(ref: object): RemoteActor {
-	const remote = findRemote(ref);
-	if (remote !== undefined) return remote;
+	// `instanceof` is slow for a proxy.
+	const remote = (ref as Partial<Reference> | undefined)?.[REMOTE];
+	if (remote instanceof RemoteActor) return remote;
 	throw new SkeinError("SKEIN_ACTOR_GONE", "expected an actor reference, such as the one that spawnActor() returns");
 }
 

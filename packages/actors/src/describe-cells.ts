@@ -1,8 +1,8 @@
 /** The registry of the actors in this thread, and their description for diagnostics. */
-import type { Clock } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import type { ActorCell } from "./actor-cell.js";
+import { ByClock } from "./by-clock.js";
 import { identityOf } from "./identity/identity.js";
 
 export interface CellView {
@@ -31,20 +31,54 @@ export interface CellList {
  * The actors are grouped by node, because the nodes of a simulated cluster share this thread. There, each start of a node has a
  * clock of its own, so that it does not find the actors that an earlier start had.
  */
-const nodes = new WeakMap<Clock, Map<string, Map<string, ActorCell>>>();
+const nodes = new ByClock<NodeCells[]>();
+
+interface NodeCells {
+	readonly node: string;
+	readonly cells: Map<string, ActorCell>;
+}
 
 export function cellsOn({ clock, node }: Pick<RunningTask, "clock" | "node">): Map<string, ActorCell> {
-	let here = nodes.get(clock);
-	if (here === undefined) {
-		here = new Map();
-		nodes.set(clock, here);
-	}
-	let cells = here.get(node);
-	if (cells === undefined) {
-		cells = new Map();
-		here.set(node, cells);
-	}
+	// The list nearly always has one entry.
+	const here = nodes.get(clock) ?? nodes.set(clock, []);
+	if (here[0]?.node === node) return here[0].cells;
+	for (const known of here) if (known.node === node) return known.cells;
+	const cells = new CellTable();
+	here.push({ node, cells });
 	return cells;
+}
+
+/** Caches the last actor that was found, because the sender of a direct message looks it up, and then its task does. */
+class CellTable extends Map<string, ActorCell> {
+	#id = "";
+	#cell: ActorCell | undefined;
+
+	override get(id: string): ActorCell | undefined {
+		if (id === this.#id) return this.#cell;
+		this.#id = id;
+		this.#cell = super.get(id);
+		return this.#cell;
+	}
+
+	override set(id: string, cell: ActorCell): this {
+		this.#forget();
+		return super.set(id, cell);
+	}
+
+	override delete(id: string): boolean {
+		this.#forget();
+		return super.delete(id);
+	}
+
+	override clear(): void {
+		this.#forget();
+		super.clear();
+	}
+
+	#forget(): void {
+		this.#id = "";
+		this.#cell = undefined;
+	}
 }
 
 /** The main thread of the node calls this function. A thread that has actors has loaded it already. */

@@ -12,6 +12,7 @@ import { describeActor } from "./cell-errors.js";
 import type { ConcurrentTasks } from "./cell-messages.js";
 import { outboxes } from "./events/open-outboxes.js";
 import { runHook, waitWithin } from "./hook-limits.js";
+import { identityOf } from "./identity/identity.js";
 import { reportSentTells } from "./identity/sent-tells.js";
 import { classLimits, toPromise } from "./message-limits.js";
 import { endSubscriptions, hasSubscriptions } from "./topics/actor-readers.js";
@@ -49,8 +50,18 @@ function awaitedOf(actor: object): AbortController {
 /** Starts the `timeout` of the clean-up, because it blocks the key. */
 export const awaitNextActivation = (actor: object): void => awaitedOf(actor).abort();
 
-/** Resolves with how the actor has ended. */
-export async function dispose(
+/** Returns how the actor has ended. */
+export function dispose(actor: StoppingActor, task: RunningTask, work: PendingWork): ActorEnd | Promise<ActorEnd> {
+	const { instance } = actor;
+	const mayHaveDisposer = Symbol.asyncDispose in instance || Symbol.dispose in instance;
+	const hasWork = work.concurrent !== undefined || work.beforeDispose !== undefined || actor.writes !== undefined;
+	// Only keyed actors have events, and tells to report.
+	const isKeyed = identityOf(actor.id) !== undefined;
+	if (mayHaveDisposer || hasWork || isKeyed || hasSubscriptions(actor)) return cleanUp(actor, task, work);
+	return { reason: "stopped" };
+}
+
+async function cleanUp(
 	actor: StoppingActor,
 	task: RunningTask,
 	{ concurrent, beforeDispose }: PendingWork,

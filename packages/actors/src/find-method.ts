@@ -5,17 +5,26 @@ import { isThenable, SkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { ActorOptions } from "./actor.js";
 import type { ActorMethod } from "./actor-cell.js";
+import { classLimits } from "./message-limits.js";
 
 export interface FoundMethod {
 	readonly method: ActorMethod;
 	/** True if the method may run concurrently with other messages. */
 	readonly isConcurrent: boolean;
+	/** The time limit of a `tell` in milliseconds. 0 if there is none. */
+	readonly tellLimit: number;
 }
 
 const known = new WeakMap<ActorClass, Map<string, FoundMethod>>();
 
+/** The last result of `findMethod`, because messages often repeat. */
+let lastClass: ActorClass | undefined;
+let lastName = "";
+let lastFound: FoundMethod | undefined;
+
 /** @throws SKEIN_ACTOR_METHOD */
 export function findMethod(of: ActorClass, name: string): FoundMethod {
+	if (of === lastClass && name === lastName) return lastFound!;
 	let methods = known.get(of);
 	if (methods === undefined) {
 		methods = new Map();
@@ -26,6 +35,9 @@ export function findMethod(of: ActorClass, name: string): FoundMethod {
 		found = lookUp(of, name);
 		methods.set(name, found);
 	}
+	lastClass = of;
+	lastName = name;
+	lastFound = found;
 	return found;
 }
 
@@ -41,6 +53,7 @@ function lookUp(of: ActorClass, name: string): FoundMethod {
 			return {
 				method: codec === undefined ? found : withTypeChecks(found, `${id}#${name}`, codec),
 				isConcurrent: reentrant.includes(name),
+				tellLimit: classLimits(of).timeout,
 			};
 		}
 	}

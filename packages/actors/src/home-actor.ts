@@ -94,7 +94,7 @@ export class HomeActor {
 		this.phase = phase;
 		const waiting = this.#waiting;
 		this.#waiting = undefined;
-		for (const resolve of waiting ?? []) resolve();
+		if (waiting !== undefined) for (const resolve of waiting) resolve();
 	}
 
 	/** Resolves when the actor is in another phase. */
@@ -126,7 +126,7 @@ export class HomeActor {
 	over(end: ActorEnd): void {
 		this.enter("over");
 		this.#firstWatcher?.(end);
-		for (const listener of this.#watchers ?? []) listener(end);
+		if (this.#watchers !== undefined) for (const listener of this.#watchers) listener(end);
 		this.#firstWatcher = undefined;
 		this.#watchers = undefined;
 	}

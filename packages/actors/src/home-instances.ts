@@ -47,6 +47,8 @@ export class HomeInstances {
 	/** The classes for which the scheduler has chosen this node without options. Batches need not ask again while it has no choice. */
 	readonly #ranHere = new WeakSet<RegisteredFunction>();
 	#sessionCount = 0;
+	/** The entry of `#sessions` that was used last. */
+	#last: Session | undefined;
 
 	constructor(options: HomeInstancesOptions) {
 		this.#options = options;
@@ -73,7 +75,7 @@ export class HomeInstances {
 		const { home } = this.#options;
 		const isNear = hints?.isBatched === true && hints.threads !== undefined;
 		let node: string | undefined;
-		if (isNear && this.#ranHere.has(entry) && this.#hasNoChoice) node = home;
+		if (isNear && this.#ranHere.has(entry) && this.#hasNoChoice()) node = home;
 		else if (!actor.isAwaitedInThread) node = await this.#locate(actor, entry);
 		if (isNear && node === home) this.#ranHere.add(entry);
 		if (actor.isOver) return;
@@ -168,14 +170,14 @@ export class HomeInstances {
 		const byClass = this.#located.get(placement) ?? new Map<RegisteredFunction, Located>();
 		const located = byClass.get(entry) ?? { nodes: [], count: 0 };
 		this.#located.set(placement, byClass.set(entry, located));
-		const at = placement.local === true || this.#hasNoChoice ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
+		const at = placement.local === true || this.#hasNoChoice() ? 0 : located.count % MAX_PLACEMENTS_PER_TURN;
 		located.count += 1;
 		located.nodes[at] ??= this.#choose(placement, entry);
 		return located.nodes[at];
 	}
 
 	/** True if this is the only node, and it takes calls. */
-	get #hasNoChoice(): boolean {
+	#hasNoChoice(): boolean {
 		const nodes = this.#options.runtime.nodes();
 		return nodes.length === 1 && nodes[0]!.threads > 0 && nodes[0]!.draining !== true && nodes[0]!.taints.length === 0;
 	}
@@ -207,8 +209,8 @@ export class HomeInstances {
 		const { runtime, home } = this.#options;
 		const threads = runtime.nodes().find(({ name }) => name === node)?.threads ?? 1;
 		const key = this.#threads.next(node, Math.max(1, threads), among);
-		const known = this.#sessions.get(`${node}/${key}`);
-		if (known !== undefined) return known;
+		if (this.#last?.node !== node || this.#last.key !== key) this.#last = this.#sessions.get(`${node}/${key}`);
+		if (this.#last !== undefined) return this.#last;
 		this.#sessionCount += 1;
 		const session: Session = new HomeSession<HomeActor>({
 			id: `${home}/${this.#sessionCount}`,
@@ -268,6 +270,7 @@ export class HomeInstances {
 
 	#forget(session: Session): void {
 		const at = `${session.node}/${session.key}`;
+		this.#last = undefined;
 		if (this.#sessions.get(at) === session) this.#sessions.delete(at);
 	}
 }

@@ -6,7 +6,7 @@ import type { Clock } from "@skein/kernel";
 import type { AnyFunction, RegisteredFunction } from "@skein/registry";
 import type { Placer } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
-import type { ActorEntry, ActorExit, Unsaved } from "./actor-call.js";
+import type { ActorEntry, ActorExit, SentExit, Unsaved } from "./actor-call.js";
 import { endThread, hostActors } from "./host-actor.js";
 import { MakeBatches } from "./make-batches.js";
 
@@ -38,7 +38,7 @@ export class HomeSession<A> {
 	readonly opened: Promise<unknown>;
 	readonly #options: HomeSessionOptions;
 	readonly #calls: AddressedSpawns;
-	readonly #exits: AsyncIterableIterator<readonly ActorExit[]> & { abort(): void };
+	readonly #exits: AsyncIterableIterator<readonly SentExit[]> & { abort(): void };
 	readonly #batches = new Map<AnyFunction, MakeBatches>();
 	#isClosed = false;
 
@@ -103,7 +103,9 @@ export class HomeSession<A> {
 
 	async #read(): Promise<void> {
 		try {
-			for await (const all of this.#exits) for (const exit of all) this.#options.onExit(exit);
+			for await (const all of this.#exits)
+				for (const exit of all)
+					this.#options.onExit(typeof exit === "string" ? { actor: exit, end: { reason: "stopped" } } : exit);
 			this.#lost(new Error("the thread has exited"));
 		} catch (error) {
 			this.#lost(error);

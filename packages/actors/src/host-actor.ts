@@ -13,11 +13,11 @@ import {
 } from "@skein/runtime/seam";
 import {
 	type ActorEntry,
-	type ActorExit,
 	type ActorHead,
 	type LeaveMode,
 	learnClass,
 	MAX_CONCURRENT_MOVES,
+	type SentExit,
 	sumUnsaved,
 	UNKNOWN_UNSAVED,
 	type Unsaved,
@@ -44,14 +44,14 @@ export interface SessionRequest {
 
 type SessionEntry = (
 	head: readonly ["stay", string, string, number],
-) => AsyncIterable<readonly ActorExit[], void, never>;
+) => AsyncIterable<readonly SentExit[], void, never>;
 
 const service = { module: import.meta.url, service: "actors" };
 
 /** This call lasts as long as the home has actors there. It yields their exits. */
 export const hostActors = distributed(
 	{ id: "skein/actors/host", ...service },
-	(request: SessionRequest): AsyncGenerator<readonly ActorExit[], void, never> => {
+	(request: SessionRequest): AsyncGenerator<readonly SentExit[], void, never> => {
 		const { node, signal } = currentTask();
 		currentCaller().checkCall(request.entry);
 		const thread = callAt({ node, key: request.key }, { background: true });
@@ -71,7 +71,7 @@ interface HostingTask {
 async function* exitsOf(
 	{ stay: session, home, key, entry, module }: SessionRequest,
 	{ node, thread, signal, host }: HostingTask,
-): AsyncGenerator<readonly ActorExit[], void, never> {
+): AsyncGenerator<readonly SentExit[], void, never> {
 	const { fn } = learnClass(entry, module);
 	const exits = thread.spawnStream(fn as SessionEntry, ["stay", session, home, key]);
 	signal.addEventListener("abort", () => exits.abort(), { once: true });
@@ -84,9 +84,10 @@ async function* exitsOf(
 	try {
 		for await (const batch of exits) {
 			isOpen = true;
-			for (const { actor, replaced, tells } of batch) {
-				if (replaced !== undefined) host.replaced.add({ node, reason: replaced });
-				if (tells !== undefined) host.hosted.onTellsLeft(key, actor);
+			for (const exit of batch) {
+				if (typeof exit === "string") continue;
+				if (exit.replaced !== undefined) host.replaced.add({ node, reason: exit.replaced });
+				if (exit.tells !== undefined) host.hosted.onTellsLeft(key, exit.actor);
 			}
 			yield batch;
 		}

@@ -73,7 +73,8 @@ export class BatchedStarts {
 		const unsettled: number[] = [];
 		let count = 0;
 		do {
-			const [actor, own] = [actors[count]!, task.successor()];
+			const actor = actors[count]!;
+			const own = task.successor();
 			let start: Promise<void> | undefined;
 			try {
 				start = own.enter(() => make(own, actor));

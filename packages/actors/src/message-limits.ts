@@ -147,6 +147,7 @@ interface CallOptions {
 /** The same limits always give the same object, because a plan is compiled once for each. */
 const shared = new Map<string, CallOptions>();
 const MAX_SHARED = 64;
+const DEFAULT_CALLS: CallOptions = { timeout: DEFAULT_TIMEOUT_MS };
 
 function share(
 	timeout: number,
@@ -173,8 +174,16 @@ function share(
  * If the class sets a limit, limits count from the call on. Otherwise they start when the actor has started: programs for the first two
  * releases have actors that take longer to start than their calls may take, also with `withTimeout`.
  */
-export const ordinaryCalls = ({ timeout, others = 0, runTimeout = 0, stopGrace }: CallLimits = {}): CallOptions =>
-	share(timeout ?? (runTimeout > 0 ? 0 : DEFAULT_TIMEOUT_MS), stopGrace, others > 0 && "countsWaiting", runTimeout);
+export function ordinaryCalls(limits: CallLimits | undefined): CallOptions {
+	if (limits === undefined) return DEFAULT_CALLS;
+	const { timeout, others = 0, runTimeout = 0, stopGrace } = limits;
+	return share(
+		timeout ?? (runTimeout > 0 ? 0 : DEFAULT_TIMEOUT_MS),
+		stopGrace,
+		others > 0 && "countsWaiting",
+		runTimeout,
+	);
+}
 
 /** For streams and reentrant methods. */
 export const otherCalls = ({ others = 0, otherRunTimeout, stopGrace }: CallLimits = {}): CallOptions =>

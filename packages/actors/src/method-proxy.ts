@@ -15,17 +15,27 @@ type MakeMethod = (method: string) => (...args: unknown[]) => unknown;
 class Methods implements ProxyHandler<object> {
 	readonly #make: MakeMethod;
 	#made: Record<string, unknown> | undefined = undefined;
+	/** The first method that was read. Many references need no other. */
+	#name: string | undefined = undefined;
+	#method: unknown = undefined;
 
 	constructor(make: MakeMethod) {
 		this.#make = make;
 	}
 
 	get(own: object, name: string | symbol): unknown {
+		if (name === REMOTE) return (own as { readonly [REMOTE]?: unknown })[REMOTE];
+		if (name === this.#name) return this.#method;
 		if (this.#made !== undefined && Object.hasOwn(this.#made, name)) return this.#made[name as string];
-		if (name === REMOTE || Object.hasOwn(own, name)) return Reflect.get(own, name);
+		if (Object.hasOwn(own, name)) return Reflect.get(own, name);
 		if (typeof name !== "string" || NO_METHODS.has(name)) return undefined;
-		this.#made ??= {};
 		const method = this.#make(name);
+		if (this.#name === undefined) {
+			this.#name = name;
+			this.#method = method;
+			return method;
+		}
+		this.#made ??= {};
 		this.#made[name] = method;
 		return method;
 	}

@@ -1,30 +1,41 @@
 /** Tracks each `tell` until its actor has it. One that never arrives is counted, and a stopping node waits for those of its threads. */
-import { type Clock, errorMessage, isSkeinError, wait } from "@skein/kernel";
+import { atTurnEnd, type Clock, errorMessage, isSkeinError, wait } from "@skein/kernel";
 import { findFunction } from "@skein/registry";
 import type { JoinHandle } from "@skein/runtime";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import type { MessageHead } from "./actor-call.js";
 import type { RemoteActor } from "./actor-refs.js";
+import { ByClock } from "./by-clock.js";
 import { describeActor } from "./cell-errors.js";
 import { countDeadLetter } from "./home-calls.js";
 import { recordOwnTell } from "./identity/early-crashes.js";
-import { countSentTell } from "./identity/sent-tells.js";
+import { countSentTell, countsSentTells } from "./identity/sent-tells.js";
 
 const POLL_MS = 10;
 
-interface PendingTells {
+class PendingTells {
 	/** The number of tells that have neither arrived nor failed. */
-	count: number;
+	count = 0;
 	/** The reports of dropped tells that are on their way to the node. */
-	readonly reports: Set<Promise<void>>;
+	readonly reports = new Set<Promise<void>>();
 	/** The number of dropped tells whose reports have failed. */
-	unreported: number;
+	unreported = 0;
+
+	readonly onArrived = (): void => {
+		this.count -= 1;
+	};
+
+	onDropped(task: RunningTask, line: string | undefined): void {
+		this.count -= 1;
+		// Otherwise `abandonTells` has counted it.
+		if (pending.get(task.clock) === this) reportDroppedTell(task, line);
+	}
 }
 
 /** By the clocks of their nodes, because simulated nodes share a thread. */
-const pending = new WeakMap<Clock, PendingTells>();
+const pending = new ByClock<PendingTells>();
 
-const pendingOn = (clock: Clock): PendingTells =>
-	pending.get(clock) ?? pending.set(clock, { count: 0, reports: new Set(), unreported: 0 }).get(clock)!;
+const pendingOn = (clock: Clock): PendingTells => pending.get(clock) ?? pending.set(clock, new PendingTells());
 
 /** A tell to an actor that has ended is ordinary, so it is only counted. */
 function describeDrop({ id, entry }: RemoteActor, method: string, error: unknown): string | undefined {
@@ -46,7 +57,20 @@ export function reportDroppedTell(task: RunningTask, line?: string): void {
 	here.reports.add(report);
 }
 
-export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): void {
+/** @param message the head, and then the arguments of the method */
+export function sendTell(to: RemoteActor, message: [MessageHead, ...unknown[]], arePrimitives: boolean): void {
+	const task = findCurrentTask();
+	const method = message[0][2];
+	const { tells } = to.senderFor(method);
+	if (!arePrimitives || tells.send === undefined || task === undefined || countsSentTells(task))
+		return void trackTell(tells.spawnFn(to.entry, ...message), to, method);
+	const here = pendingOn(task.clock);
+	const onError = (error: unknown): void => atTurnEnd(() => here.onDropped(task, describeDrop(to, method, error)));
+	tells.send(to.entry, message, { onValue: here.onArrived, onError });
+	here.count += 1;
+}
+
+function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): void {
 	const task = findCurrentTask();
 	if (task === undefined) {
 		sent.then(undefined, (error: unknown) =>
@@ -60,14 +84,7 @@ export function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: st
 	recordOwnTell(to.id, sent);
 	const here = pendingOn(task.clock);
 	here.count += 1;
-	const onEnd = (): void => {
-		here.count -= 1;
-	};
-	sent.then(onEnd, (error: unknown) => {
-		onEnd();
-		// Otherwise `abandonTells` has counted it.
-		if (pending.get(task.clock) === here) reportDroppedTell(task, describeDrop(to, method, error));
-	});
+	sent.then(here.onArrived, (error: unknown) => here.onDropped(task, describeDrop(to, method, error)));
 }
 
 /**

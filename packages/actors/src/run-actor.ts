@@ -1,5 +1,5 @@
 /** Handles the calls for the actors that live in this thread. */
-import { type Clock, errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
+import { errorMessage, exploreWatch, isSkeinError, isThenable } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import {
@@ -11,6 +11,7 @@ import {
 	type MessageHead,
 } from "./actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
+import { ByClock } from "./by-clock.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
 import { activateInstance } from "./identity/activate-instance.js";
@@ -22,7 +23,7 @@ import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
 import { BatchedStarts } from "./make-batches.js";
-import { callLimits, classLimits } from "./message-limits.js";
+import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells, reportDroppedTell } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
 import { fenceSender, isFenced, liftFence } from "./sender-fences.js";
@@ -34,12 +35,10 @@ import { stopAll, ThreadSession, vacate } from "./thread-session.js";
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
 
 /** By the clocks of their nodes, so that a simulated node that was killed leaves nothing behind. */
-const sessions = new WeakMap<Clock, Map<string, ThreadSession>>();
+const sessions = new ByClock<Map<string, ThreadSession>>();
 
 function sessionsOf({ clock }: RunningTask): Map<string, ThreadSession> {
-	const here = sessions.get(clock) ?? new Map<string, ThreadSession>();
-	sessions.set(clock, here);
-	return here;
+	return sessions.get(clock) ?? sessions.set(clock, new Map());
 }
 
 export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: unknown[]): unknown {
@@ -140,18 +139,15 @@ const withLateArguments = (method: ActorMethod, task: RunningTask, whole: Promis
 /** The arguments, or a promise of them with the head. */
 type MessageArguments = unknown[] | Promise<readonly unknown[]>;
 
-function handleMessage(
-	of: ActorClass,
-	task: RunningTask,
-	[kind, id, name, chain, client]: MessageHead,
-	given: MessageArguments,
-): unknown {
+function handleMessage(of: ActorClass, task: RunningTask, head: MessageHead, given: MessageArguments): unknown {
+	// An array pattern would create an iterator.
+	const { 0: kind, 1: id, 2: name, 3: chain, 4: client } = head;
 	const cell = cellsOn(task).get(id);
 	if (cell === undefined || isFenced(task, id)) {
 		fenceSender(task, id);
 		throw refusalOf(id, cell === undefined ? findRecentCrash(id, task.clock) : undefined) ?? actorGoneWithoutStack(id);
 	}
-	const { method: found, isConcurrent } = findMethod(of, name);
+	const { method: found, isConcurrent, tellLimit } = findMethod(of, name);
 	const isWhole = Array.isArray(given);
 	let method = isWhole ? found : withLateArguments(found, task, given);
 	const args = isWhole ? given : [];
@@ -168,7 +164,7 @@ function handleMessage(
 	turn.isTell = kind === "tell";
 	turn.isStream = kind === "stream";
 	turn.isOwn = !cell.hasHandledMessage && isOwnMessage(cell, turn);
-	if (turn.isTell) turn.limit = classLimits(of).timeout;
+	if (turn.isTell) turn.limit = tellLimit;
 	cell.idle?.called();
 	if (cell.lastUsed !== undefined) cell.lastUsed = task.clock.now();
 	if (isConcurrent || turn.isStream) return cell.beside(turn, method, args);
@@ -203,14 +199,14 @@ function make(
 	args: unknown[],
 	isRetry = false,
 ): Promise<void> | undefined {
-	const [, id, name, generation, mayRestart = false, predecessors] = head;
+	const { 1: id, 2: name, 3: generation, 4: mayRestart = false, 5: predecessors } = head;
 	const session = sessionsOf(task).get(name);
 	if (session === undefined) throw actorGone(id);
 	const isIdentity = identityOf(id) !== undefined;
 	const awaited = cellsOn(task).get(id);
-	const options = { id, name: requireActor(of).id, node: task.node, generation, of, stay: session };
-	const cell =
-		awaited?.isStarting === true ? awaited : new ActorCell({ ...options, isReplaceable: isIdentity || mayRestart });
+	const isReplaceable = isIdentity || mayRestart;
+	const options = { id, name: requireActor(of).id, node: task.node, generation, of, stay: session, isReplaceable };
+	const cell = awaited?.isStarting === true ? awaited : new ActorCell(options);
 	new ActorTurn(cell, task);
 	cell.generation = generation;
 	if (predecessors !== undefined) holdMessages(cell, predecessors);
@@ -233,8 +229,8 @@ function make(
 function makeAll(of: ActorClass, task: RunningTask, [, name, actors]: HeadOf<"makeAll">): unknown {
 	// Without the session, each actor fails as it would alone.
 	const starts = sessionsOf(task).get(name)?.starts ?? new BatchedStarts();
-	return starts.makeAll(task, actors, (own, [id, mayRestart, ...args]) =>
-		make(of, own, ["make", id, name, 1, mayRestart], args),
+	return starts.makeAll(task, actors, (own, actor) =>
+		make(of, own, ["make", actor[0], name, 1, actor[1]], actor.slice(2)),
 	);
 }
 

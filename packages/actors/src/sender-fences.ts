@@ -7,12 +7,13 @@
  */
 import type { Clock } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
+import { ByClock } from "./by-clock.js";
 
 /** A sender that has crashed never lifts its fences. No message is in flight for this long. */
 const FENCE_TIMEOUT_MS = 60_000;
 
 /** When each fence was last needed. By the clocks of their nodes, because simulated nodes share a thread. */
-const fences = new WeakMap<Clock, Map<string, number>>();
+const fences = new ByClock<Map<string, number>>();
 
 /** The first half of a task's id names the thread that has made the call. */
 const keyOf = ({ id }: RunningTask, actor: string): string => `${id.slice(0, id.indexOf("-"))} ${actor}`;

@@ -1,5 +1,4 @@
 /** The functions that spawn, tell, stop, kill and watch an actor. */
-import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer } from "@skein/runtime";
@@ -12,8 +11,9 @@ import { awaitEnd, type EndMode, endActor } from "./home-calls.js";
 import { recordOwnEnd } from "./identity/early-crashes.js";
 import { callLimits, withRestarts } from "./message-limits.js";
 import { createMethods } from "./method-proxy.js";
+import { nextId } from "./next-id.js";
 import { outliveAbort } from "./outlive-abort.js";
-import { trackTell } from "./pending-tells.js";
+import { sendTell } from "./pending-tells.js";
 import { flushSpawns, requestSpawn } from "./spawn-requests.js";
 import { refuseActivation } from "./start-hooks.js";
 import { stopInBatch } from "./stop-requests.js";
@@ -81,16 +81,17 @@ export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 	remote.tellMethods ??= createMethods({}, (method) => {
 		// The names are not encoded in advance, because the check of the arguments reads them.
 		const head = ["tell", remote.id, method] as const;
-		return (...args: unknown[]): void =>
-			outliveAbort(
-				() => trackTell(remote.senderFor(method).tells.spawnFn(remote.entry, head, ...args), remote, method),
-				args.some(isObject) ? undefined : remote.address.open?.node,
-			);
+		return (...args: unknown[]): void => {
+			const arePrimitives = !args.some(isObject);
+			const node = arePrimitives ? remote.address.open?.node : undefined;
+			outliveAbort(() => sendTell(remote, [head, ...args], arePrimitives), node);
+		};
 	});
 	return remote.tellMethods as ToldActor<T>;
 }
 
-const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;
+const isObject = (value: unknown): boolean =>
+	(typeof value === "object" && value !== null) || typeof value === "function";
 
 /**
  * Stops an actor gracefully after its current message, and resolves when its `[Symbol.asyncDispose]()` has finished.
@@ -211,13 +212,4 @@ class Watch implements AsyncGenerator<ActorEnd, void, undefined> {
 	async [Symbol.asyncDispose](): Promise<void> {
 		await this.return();
 	}
-}
-
-const prefix = `${randomUUID().slice(0, 13)}-`;
-let made = 0;
-
-/** Gives each actor and each supervisor an id that no other one has. */
-export function nextId(): string {
-	made += 1;
-	return prefix + made.toString(36);
 }

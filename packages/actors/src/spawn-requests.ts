@@ -9,6 +9,7 @@ import type { Placer } from "@skein/runtime";
 import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { startFailure } from "./actor-call.js";
 import { findRemote, type RemoteActor } from "./actor-refs.js";
+import { ByClock } from "./by-clock.js";
 import type { ActorRequest } from "./home-actor.js";
 import { makeActor, makeActors } from "./home-calls.js";
 import { BURST_MS } from "./thread-choice.js";
@@ -34,7 +35,7 @@ interface Batch {
 
 let batch: Batch | undefined;
 /** By the clocks of their nodes, because simulated nodes share a thread. */
-const bursts = new WeakMap<Clock, { count: number; at: number }>();
+const bursts = new ByClock<{ count: number; at: number }>();
 
 /** Settles the address of `remote` when the actor has started, or has failed to. */
 export function requestSpawn(by: Placer, remote: RemoteActor, request: ActorRequest, args: readonly unknown[]): void {

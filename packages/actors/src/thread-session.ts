@@ -5,10 +5,10 @@
 import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
-	type ActorExit,
 	type EvacuationOptions,
 	type LeaveMode,
 	MAX_CONCURRENT_MOVES,
+	type SentExit,
 	type Unsaved,
 	type Vacated,
 } from "./actor-call.js";
@@ -30,7 +30,7 @@ export class ThreadSession implements CellOwner {
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
 	readonly #task: RunningTask;
-	#exits: ActorExit[] = [];
+	#exits: SentExit[] = [];
 	#wake: () => void = () => undefined;
 	#isLeaving = false;
 	/** Set when the node stops and the actors save their states. */
@@ -62,14 +62,20 @@ export class ThreadSession implements CellOwner {
 		// An actor that stops has reported them itself. This report is not awaited, but it leaves before the exit does.
 		if (end.reason !== "stopped") void reportSentTells(cell, this.#task);
 		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
+		this.#exits.push(this.#exitOf(cell, end, next));
+		if (this.#exits.length === 1) this.#wake();
+	}
+
+	#exitOf({ id, node }: ActorCell, end: ActorEnd, next: NextCell | undefined): SentExit {
+		const tells = identityOf(id) === undefined ? findTellsLeft(id, this.#task.clock) : undefined;
+		const isPlain = end.reason === "stopped" && end.error === undefined && !this.#isLeaving && next === undefined;
+		if (isPlain && tells === undefined && node === this.home) return id;
 		const more = { ...(this.#isLeaving && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
-		const tells = identityOf(cell.id) === undefined ? findTellsLeft(cell.id, this.#task.clock) : undefined;
-		this.#exits.push({ actor: cell.id, end, ...more, ...(tells && { tells }) });
-		this.#wake();
+		return { actor: id, end, ...more, ...(tells && { tells }) };
 	}
 
 	/** Yields the exits of the actors until `task` is aborted. The first list is empty and signals that the session has started. */
-	async *exits(task: RunningTask): AsyncGenerator<readonly ActorExit[], void, undefined> {
+	async *exits(task: RunningTask): AsyncGenerator<readonly SentExit[], void, undefined> {
 		const { signal } = task;
 		const onAbort = (): void => {
 			if (!task.aborted) this.#skipMailboxes(task);

@@ -19,6 +19,10 @@ export interface Birth {
 
 /** What a message needs from its actor. */
 interface TurnOwner<T> {
+	/** @internal */
+	readonly id: string;
+	/** @internal */
+	readonly name: string;
 	readonly instance: object;
 	readonly birth: Birth | undefined;
 	hasHandledMessage: boolean;
@@ -42,6 +46,7 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 	isOwn = false;
 	/** @internal Set if the gateway has sent this message. */
 	client: object | undefined = undefined;
+	#longerChain: CallChain | undefined = undefined;
 
 	constructor(cell: Cell, task: RunningTask, chain?: CallChain) {
 		this.cell = cell;
@@ -56,6 +61,15 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 		return this.method !== undefined && !this.isTell;
 	}
 
+	/** @internal The chain of the calls that this message makes. */
+	get longerChain(): CallChain {
+		if (this.#longerChain === undefined) {
+			const link = [this.cell.id, this.cell.name, this.number] as const;
+			this.#longerChain = this.chain === undefined ? [link] : [...this.chain, link];
+		}
+		return this.#longerChain;
+	}
+
 	inherit(error: unknown): void {
 		if (this.cell.birth?.fail === undefined) this.cell.end({ reason: "crashed", error });
 		else this.cell.birth.fail(error);
@@ -66,9 +80,12 @@ export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
 	}
 
 	run(method: ActorMethod, args: unknown[]): unknown {
-		const body = (): unknown => toPromise(method.apply(this.cell.instance, args));
 		if (this.method !== undefined && !this.isOwn) this.cell.hasHandledMessage = true;
 		this.task.runTimer?.start();
-		return this.limit === 0 ? body() : runWithin(this.task, this.limit, body);
+		return this.limit === 0 ? toPromise(method.apply(this.cell.instance, args)) : this.#runWithin(method, args);
+	}
+
+	#runWithin(method: ActorMethod, args: unknown[]): unknown {
+		return runWithin(this.task, this.limit, () => toPromise(method.apply(this.cell.instance, args)));
 	}
 }

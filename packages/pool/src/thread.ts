@@ -24,7 +24,7 @@ export { LocalValues, threadValues } from "./thread/local-values.js";
 export { outliveErrors } from "./thread/outlive-errors.js";
 export { outliveOutput, printAtOnce } from "./thread/print-at-once.js";
 export { provideResultKeeper, type ResultKeeper } from "./thread/reply-writer.js";
-export type { RunningTask } from "./thread/running-task.js";
+export { currentTaskStore, type RunningTask } from "./thread/running-task.js";
 export { type OutputMemory, provideOutputMemory } from "./thread/task-outputs.js";
 export type { CurrentTask, Heir } from "./thread/task-roles.js";
 export type { PlainCall } from "./thread/tasks-options.js";

@@ -87,12 +87,11 @@ export function registerActor<C extends ActorClass>(
 ): C {
 	const entry = actorEntry(of);
 	const inherited = codecsOf(info.id, factories);
-	const last = { method: "", id: "" };
+	let last = { method: "", id: "" };
 	const codec = createActorCodec((method) => {
 		// A string that was just concatenated is slow as a key.
-		const id = method === last.method ? last.id : `${info.id}#${method}`;
-		last.method = method;
-		last.id = id;
+		if (method !== last.method) last = { method, id: `${info.id}#${method}` };
+		const { id } = last;
 		const types = (inherited(method) ?? findFunctionById(id)?.codec)?.generated;
 		return types && { id, types };
 	});
@@ -163,7 +162,7 @@ export function requireActor(of: ActorClass): RegisteredActor {
 }
 
 /** The kinds of calls that name a method in the third element of their first argument. */
-const NAMES_METHOD: ReadonlySet<unknown> = new Set(["call", "stream", "tell"]);
+const namesMethod = (kind: unknown): boolean => kind === "call" || kind === "tell" || kind === "stream";
 
 /**
  * The codec of the function that represents an actor class. Calls with `tell` and calls of inherited methods go to
@@ -183,7 +182,7 @@ const createActorCodec =
 		checkArguments(args) {
 			const head = args[0];
 			// The sender may have encoded the names already. Then only the receiver checks the call.
-			if (!Array.isArray(head) || !NAMES_METHOD.has(head[0])) return undefined;
+			if (!Array.isArray(head) || !namesMethod(head[0])) return undefined;
 			const known = typesOf(head[2] as string);
 			const found = known?.types.checkArguments(args);
 			return found && { ...found, id: known!.id };

@@ -22,7 +22,8 @@ export interface Caller extends HandleOwner {
 	readonly threadWatchers?: Set<() => void>;
 	/**
 	 * Encodes and sends the call, which gets its outcome later, exactly once.
+	 * @param now the time, if the caller has just read it
 	 * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, before anything is sent
 	 */
-	start(call: OutgoingCall, args: readonly unknown[]): void;
+	start(call: OutgoingCall, args: readonly unknown[], now?: number): void;
 }

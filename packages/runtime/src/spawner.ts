@@ -1,21 +1,19 @@
 /** Turns a function and its arguments into a handle: it finds the registration and the plan, and starts the call. */
-import { unmark, ValueNotReady, type WaitingCall } from "@skein/codec";
+import { unmark, ValueNotReady } from "@skein/codec";
 import { type DistributedOptions, exploreWatch, stationWatch } from "@skein/kernel";
-import { findCurrentTask } from "@skein/pool/thread";
 import { type AnyFunction, type RegisteredFunction, requireFunction, useNameFinder } from "@skein/registry";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
-import { Address, type Use } from "./call/address.js";
+import { Address } from "./call/address.js";
 import type { CallPlan } from "./call/call-plan.js";
 import { createGang } from "./call/gang.js";
 import { fromCaller, SpawnSites } from "./call/join-stacks.js";
 import { KnownPlans } from "./call/known-plans.js";
-import { LateArguments } from "./call/late-arguments.js";
-import { inTime, LateCall } from "./call/late-call.js";
 import type { PlanOverrides } from "./call/merge-options.js";
 import type { OutgoingCall } from "./call/outgoing-call.js";
 import { SpawnedCall } from "./call/spawned-call.js";
 import { startGang } from "./call/start-gang.js";
 import { createHandle, type JoinHandle } from "./call/task-handle.js";
+import { CallStarter } from "./call-starter.js";
 import type { Caller } from "./caller.js";
 import { findNames, loadNameFinder } from "./find-names.js";
 import { copyArguments } from "./kept/call-arguments.js";
@@ -25,6 +23,7 @@ import { type MapSpawner, startMap } from "./map/start-map.js";
 import {
 	type AddressedSpawns,
 	type AnyAddress,
+	type CallListener,
 	createPlacer,
 	type Placer,
 	type Spawnable,
@@ -49,12 +48,14 @@ export class Spawner {
 	#plans = new KnownPlans({});
 	readonly #placers = new WeakMap<object, Placer>();
 	readonly #sites: SpawnSites;
+	readonly #starter: CallStarter;
 
 	constructor(caller: Caller) {
 		this.#caller = caller;
 		this.#sites = new SpawnSites(caller.clock);
+		this.#starter = new CallStarter(caller, () => this.at(undefined, HERE));
 		caller.placer = () => this.place();
-		caller.begin = (call: SpawnedCall, args) => this.#beginWhenReady(call, args, undefined);
+		caller.begin = (call: SpawnedCall, args) => this.#starter.beginWhenReady(call, args, undefined);
 	}
 
 	/** Applies the options of functions from the configuration. Earlier plans are forgotten. */
@@ -86,6 +87,7 @@ export class Spawner {
 		return {
 			spawnFn: (fn, ...args) => this.#spawn(options, fn as AnyFunction, args, "spawnFn", to),
 			spawnStream: (fn, ...args) => this.#stream(options, fn as AnyFunction, args, "spawnStream", to),
+			send: options.oneWay && to ? (fn, args, listener) => this.#send(options, fn, args, to, listener) : undefined,
 		};
 	}
 
@@ -115,18 +117,21 @@ export class Spawner {
 	): JoinHandle<T> {
 		stationWatch.pass?.("runtime");
 		const entry = requireFunction(fn, asked, this.#caller.functions);
-		const plan = overrides === undefined ? this.#plans.default(entry) : this.#plans.with(entry, overrides);
+		let plan: CallPlan;
+		if (overrides === undefined) plan = this.#plans.default(entry);
+		else plan = to === undefined ? this.#plans.with(entry, overrides) : this.#plans.recent(entry, overrides);
 		// The arguments of this call are not encoded now, so nothing else would find the streams among them.
 		const early = to === undefined || isOpen(to) ? undefined : findArgumentStreams(args);
 		if (early !== undefined) return this.#start<T>({ entry, plan, isStream: false, sent: early }, to).handle;
-		const call = new SpawnedCall(entry, plan, this.#caller, this.#sites.take(this.#spawn));
+		const now = to === undefined || to instanceof Address ? undefined : this.#caller.clock.now();
+		const call = new SpawnedCall(entry, plan, this.#caller, this.#sites.take(this.#spawn, now));
 		const handle = createHandle<T>(this.#caller, call);
 		try {
 			if (to === undefined) this.#caller.start(call, args);
-			else this.#begin(call, args, to);
+			else this.#starter.begin(call, args, to, now);
 		} catch (error) {
 			if (ValueNotReady.in(error) !== undefined) {
-				this.#beginWhenReady(call, copyArguments(args), to);
+				this.#starter.beginWhenReady(call, copyArguments(args), to);
 				return handle;
 			}
 			// Streams are searched only here, so that calls without streams do not pay for it.
@@ -136,6 +141,24 @@ export class Spawner {
 		}
 		exploreWatch.spawned?.(call);
 		return handle;
+	}
+
+	#send(options: PlanOverrides, fn: AnyFunction, args: unknown[], to: AnyAddress, listener: CallListener): void {
+		const { onValue, onError } = listener;
+		// The checks of `explore()` follow the promise of each call.
+		if (exploreWatch.spawned !== undefined)
+			return void this.#spawn(options, fn, args, "spawnFn", to).then(onValue, onError);
+		stationWatch.pass?.("runtime");
+		const entry = requireFunction(fn, "spawnFn", this.#caller.functions);
+		const call = new SpawnedCall(entry, this.#plans.recent(entry, options), this.#caller, undefined);
+		call.awaited = true;
+		call.resolve = onValue;
+		call.reject = onError;
+		try {
+			this.#starter.begin(call, args, to, this.#caller.clock.now());
+		} catch (error) {
+			throw fromCaller(error, this.#send);
+		}
 	}
 
 	#stream<T, R>(
@@ -165,84 +188,12 @@ export class Spawner {
 		// The caller has not awaited the handle yet. For a stream, its reader gets the error.
 		call.awaited = options.isStream;
 		try {
-			this.#begin(call, options.sent.values, to);
+			this.#starter.begin(call, options.sent.values, to);
 		} catch (error) {
 			if (ValueNotReady.in(error) === undefined) throw fromCaller(refused(error, options.sent.values), this.#start);
-			this.#beginWhenReady(call, copyArguments(options.sent.values), to);
+			this.#starter.beginWhenReady(call, copyArguments(options.sent.values), to);
 		}
 		return { call, handle };
-	}
-
-	/** A call for an address that is not known yet is made when it is known. */
-	#begin(call: SpawnedCall, args: readonly unknown[], to: AnyAddress | undefined): void {
-		if (to === undefined || to instanceof Address) {
-			call.to = to;
-			this.#caller.start(call, args);
-			if (to !== undefined) to.last = call.sequence;
-			return;
-		}
-		const { clock, countTell } = this.#caller;
-		const kept = LateArguments.of(args);
-		const begin: Use = (address) => this.#beginAt(address, call, kept?.read(call.entry) ?? args);
-		const count = countTell && to.finder?.receiver?.isTell(args[0]) ? countTell : undefined;
-		if (to.finder !== undefined) call.late = new LateCall(call, to, clock, begin, count);
-		const { open } = to;
-		// The frame of a call with streams cannot be decoded without them.
-		if (open === undefined || call instanceof StreamedCall) kept?.keep();
-		else if (kept !== undefined) call.lateArguments = kept;
-		if (open !== undefined) this.#begin(call, args, open);
-		else to.use(inTime(call, clock, inCurrentTask(begin)));
-		call.late?.made();
-	}
-
-	/**
-	 * Makes the call if its arguments can be sent by now. Otherwise it returns what they wait for. The handle reports
-	 * every error, because the caller has it already.
-	 */
-	#beginAt(
-		address: Address | Error | undefined,
-		call: SpawnedCall,
-		args: readonly unknown[],
-	): PromiseLike<unknown> | undefined {
-		const fail = (error: Error): void => {
-			// It may have been aborted while it waited.
-			if (call.state !== "done") call.settleFailure({ kind: "unplaced", error });
-		};
-		if (call.state === "done") return undefined;
-		if (call.abortAsked) call.settleFailure({ kind: "cancelled", deadline: false });
-		else if (address instanceof Error) fail(address);
-		else {
-			try {
-				this.#begin(call, args, address);
-			} catch (error) {
-				const waitsFor = ValueNotReady.in(error);
-				if (waitsFor === undefined) fail(error as Error);
-				else if (typeof waitsFor.ready !== "function") {
-					call.ownExtras().waiting = () => ({
-						summary: `it is waiting until ${waitsFor.what} is ready`,
-						scores: {},
-						rejections: {},
-					});
-					return waitsFor.ready.then(undefined, fail);
-				} else {
-					const prepared = waitsFor.ready(args, this.#waiting(call) as never);
-					prepared.then((ready) => this.#beginWhenReady(call, ready, address), fail);
-				}
-			}
-		}
-		return undefined;
-	}
-
-	/** Makes a call with an argument that cannot be sent yet. At a late address, later calls wait for it. */
-	#beginWhenReady(call: SpawnedCall, args: readonly unknown[], to: AnyAddress | undefined): void {
-		if (to === undefined || to instanceof Address)
-			void this.#beginAt(to, call, args)?.then(() => this.#beginWhenReady(call, args, to));
-		else to.use(inTime(call, this.#caller.clock, (address) => this.#beginAt(address, call, args)));
-		call.late?.made();
-	}
-
-	#waiting(call: SpawnedCall): WaitingCall<AddressedSpawns> {
-		return { here: this.at(undefined, HERE), over: call.ended() };
 	}
 
 	/** Each member's plan has space for the id of its reservation. */
@@ -281,10 +232,4 @@ export class Spawner {
 function refused(error: unknown, args: readonly unknown[]): unknown {
 	unmark(args);
 	return error;
-}
-
-/** The address may be found in another task. A call that waits for it must be aborted with its own task, and not with that one. */
-function inCurrentTask(use: Use): Use {
-	const task = findCurrentTask();
-	return task === undefined ? use : (address) => task.enter(() => use(address));
 }

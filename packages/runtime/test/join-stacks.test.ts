@@ -85,4 +85,20 @@ describe("spawn sites", () => {
 		await Promise.resolve();
 		expect(await taken()).toBe(STACKS_PER_WINDOW);
 	});
+
+	it("are taken again in the next window if the caller passes the time", async () => {
+		const sites = new SpawnSites(clock);
+		const taken = async (): Promise<number> => {
+			let count = 0;
+			for (let i = 0; i < STACKS_PER_WINDOW + 50; i += 1) {
+				if (sites.take(taken, now) !== undefined) count += 1;
+				await Promise.resolve();
+			}
+			return count;
+		};
+		await taken();
+		expect(await taken()).toBe(0);
+		now += 100;
+		expect(await taken()).toBe(STACKS_PER_WINDOW);
+	});
 });

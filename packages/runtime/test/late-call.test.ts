@@ -25,3 +25,26 @@ it("a call whose receiver loses it again and again before it begins is given up 
 	}
 	expect(sent).toBe(20);
 });
+
+it("the error of an address that has ended is made once, for the first call that needs it", () => {
+	const to = new LateAddress();
+	to.settle({ node: "a", key: 0 });
+	const made: Error[] = [];
+	to.end(() => made[made.push(new Error("gone")) - 1]!);
+	expect(to.open).toBeUndefined();
+	expect(made).toEqual([]);
+	const seen: unknown[] = [];
+	to.use((address) => void seen.push(address));
+	expect(made).toHaveLength(1);
+	expect(seen[0]).toBe(made[0]);
+	expect(to.address).toBe(made[0]);
+});
+
+it("a call that waits for an address gets the error of its end at once", () => {
+	const to = new LateAddress();
+	const seen: unknown[] = [];
+	to.use((address) => void seen.push(address));
+	const gone = new Error("gone");
+	to.end(() => gone);
+	expect(seen).toEqual([gone]);
+});

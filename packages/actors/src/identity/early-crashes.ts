@@ -81,7 +81,8 @@ function earlyCrashOf(activation: Activation): ActorEnd | undefined {
 
 /** Called when an instance in this thread has ended. */
 export function recordEnd(activation: Activation, clock: Clock): void {
-	const [id, crash] = [activation.id, earlyCrashOf(activation)];
+	const { id } = activation;
+	const crash = earlyCrashOf(activation);
 	recent.get(clock)?.delete(id);
 	if (crash === undefined) return;
 	const here = recent.get(clock) ?? new Map<string, ActorEnd>();

@@ -55,8 +55,14 @@ interface Hold {
 /** By the cell of the sender, and then by the id of the receiver. */
 const holds = new WeakMap<object, Map<string, Hold>>();
 
+/** False until an actor of this thread has had a predecessor with tells in flight. */
+let mayHold = false;
+
 const senderOf = (task: RunningTask | undefined): Sender | undefined =>
 	task?.heir instanceof Turn ? task.heir.cell : undefined;
+
+/** True if the task belongs to an actor that may have another instance, as every keyed one may. */
+export const countsSentTells = (task: RunningTask): boolean => senderOf(task)?.isReplaceable === true;
 
 /** Does nothing unless the sender is an actor that may have another instance. */
 export function countSentTell(sent: PromiseLike<unknown>, receiver: string): void {
@@ -135,10 +141,12 @@ export function holdMessages(actor: object, predecessors: readonly Predecessor[]
 			byReceiver.get(receiver)!.predecessors.push(predecessor);
 		}
 	holds.set(actor, byReceiver);
+	mayHold ||= byReceiver.size > 0;
 }
 
 /** Called before each message to an actor. If the message has to wait (T2), this blocks the address. */
 export function waitIfHeld(receiver: string, address: LateAddress): void {
+	if (!mayHold) return;
 	const task = findCurrentTask();
 	const sender = senderOf(task);
 	const byReceiver = sender && holds.get(sender);

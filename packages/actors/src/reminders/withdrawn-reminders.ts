@@ -24,16 +24,19 @@ export const isWithdrawn = (error: unknown): boolean =>
 
 /** Returns the method for a message. The store is asked only if this activation may have withdrawn the reminder. */
 export function unlessWithdrawn(turn: ActorTurn, method: ActorMethod): ActorMethod {
-	const [link, nested] = turn.chain ?? [];
-	if (link?.[0] !== REMINDER || nested !== undefined) return method;
+	const link = turn.chain?.length === 1 ? turn.chain[0] : undefined;
+	return link?.[0] === REMINDER ? withReminderCheck(turn, method, link[1]) : method;
+}
+
+function withReminderCheck(turn: ActorTurn, method: ActorMethod, sent: string): ActorMethod {
 	return async function (this: unknown, ...args: unknown[]) {
 		const numbers = latest.get(turn.cell);
-		if (numbers?.has(turn.method!) === true && numbers.get(turn.method!) !== link[1]) {
+		if (numbers?.has(turn.method!) === true && numbers.get(turn.method!) !== sent) {
 			const stored = await callHere().spawnFn(listReminders, turn.cell.id);
 			// An empty result could violate the contract of the method.
-			if (!stored.some(({ number }) => number === link[1]))
-				throw new SkeinError("SKEIN_ACTOR_GONE", "the reminder was cancelled", { details: { reminder: link[1] } });
-			numbers.set(turn.method!, link[1]);
+			if (!stored.some(({ number }) => number === sent))
+				throw new SkeinError("SKEIN_ACTOR_GONE", "the reminder was cancelled", { details: { reminder: sent } });
+			numbers.set(turn.method!, sent);
 		}
 		return method.apply(this, args);
 	};

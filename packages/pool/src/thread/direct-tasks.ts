@@ -127,7 +127,7 @@ export class DirectTasks {
 
 	/** Makes the node examine this thread if it is blocked for so many milliseconds, or for fewer if that was said before. */
 	watch(milliseconds: number): void {
-		const after = Math.min(MAX_WORD, milliseconds);
+		const after = Math.min(MAX_WORD, Math.floor(milliseconds));
 		if (after >= this.#watchAfter || this.#words === undefined) return;
 		this.#watchAfter = after;
 		Atomics.store(this.#words, WORD.watchAfter, Math.max(1, after));

@@ -35,6 +35,8 @@ import type { CurrentTask, Heir, OutputType, RunningStreams } from "./task-roles
 import { TaskStore } from "./task-store.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
+/** The global is a getter, which each task would call. */
+const { process } = globalThis;
 const NONE: readonly number[] = Object.freeze([]);
 const NOTHING: ResourceAmounts = Object.freeze({});
 
@@ -227,7 +229,7 @@ export class RunningTask implements CurrentTask {
 
 	/** For work that starts later than the end of this task: it has no deadline, and is not a call. */
 	successor(): RunningTask {
-		const task = new RunningTask(this.#host, { ...this.#identity, remaining: 0 });
+		const task = new RunningTask(this.#host, this.deadline ? { ...this.#identity, remaining: 0 } : this.#identity);
 		task.isOver = true;
 		task.context = this.context;
 		if (this.unschedulable !== undefined) task.unschedulable = this.unschedulable;

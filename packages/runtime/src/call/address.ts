@@ -92,6 +92,9 @@ export interface ReceiverEnd {
 	readonly error: Error;
 }
 
+/** Stands for an error that nobody has needed yet. */
+const UNMADE = new Error("the receiver has ended");
+
 /**
  * An address that is not known yet, such as that of an actor which is still starting. Its calls are encoded and sent when it is known. If
  * the receiver moves, calls that did not start at the old address are retried at the new one.
@@ -107,8 +110,10 @@ export class LateAddress {
 	/** While one call waits here, all later ones do, too. */
 	readonly #waiting = new LinkedQueue<Use>();
 	/** Calls that are retried, with their original sequence numbers. */
-	#again: { readonly sequence: number; readonly use: Use }[] = [];
-	#onKnown: (() => void)[] = [];
+	#again: { readonly sequence: number; readonly use: Use }[] | undefined;
+	#onKnown: (() => void)[] | undefined;
+	/** Set while the address is UNMADE. */
+	#makeError: (() => Error) | undefined;
 	#isServing = false;
 
 	constructor(finder?: AddressFinder) {
@@ -123,8 +128,10 @@ export class LateAddress {
 
 	/** Like `use`, for a call that is retried. It comes before all new calls, and in the order of `sequence`. */
 	useAgain(sequence: number, use: Use): void {
-		if (this.#address === undefined) this.#again.push({ sequence, use });
-		else {
+		if (this.#address === undefined) {
+			this.#again ??= [];
+			this.#again.push({ sequence, use });
+		} else {
 			this.#waiting.unshift(use);
 			this.#serve();
 		}
@@ -132,6 +139,7 @@ export class LateAddress {
 
 	/** Undefined while nothing is known. An error if there will be no address. */
 	get address(): Address | Error | undefined {
+		if (this.#address === UNMADE) this.#address = this.#makeError!();
 		return this.#address;
 	}
 
@@ -143,11 +151,13 @@ export class LateAddress {
 	/** Resolves when the address is known, or when it is certain that there will be none. It waits for no calls. */
 	known(): Promise<void> {
 		if (this.#address !== undefined) return Promise.resolve();
-		return new Promise((resolve) => this.#onKnown.push(resolve));
+		this.#onKnown ??= [];
+		return new Promise((resolve) => this.#onKnown!.push(resolve));
 	}
 
 	/** Resolves when all calls that were made before have been sent. */
 	passed(): Promise<void> {
+		if (this.open !== undefined) return Promise.resolve();
 		return new Promise((resolve) => this.use(() => void resolve()));
 	}
 
@@ -177,8 +187,19 @@ export class LateAddress {
 	settle(address: CallAddress | Error): void {
 		this.#address = address instanceof Error ? address : new Address(address, this.finder?.receiver);
 		this.#order();
+		this.#onSettled();
+	}
+
+	/** @internal Like `settle` with an error, which is made only if somebody needs it. */
+	end(makeError: () => Error): void {
+		if (this.open === undefined) return void this.settle(makeError());
+		this.#address = UNMADE;
+		this.#makeError = makeError;
+	}
+
+	#onSettled(): void {
 		this.#serve();
-		for (const resolve of this.#onKnown.splice(0)) resolve();
+		if (this.#onKnown !== undefined) for (const resolve of this.#onKnown.splice(0)) resolve();
 	}
 
 	/** Waiting calls fail, and later ones use the old address again. */
@@ -188,11 +209,11 @@ export class LateAddress {
 		this.#waiting.clear();
 		for (const use of failed) use(error);
 		this.#address = address;
-		this.#serve();
-		for (const resolve of this.#onKnown.splice(0)) resolve();
+		this.#onSettled();
 	}
 
 	#order(): void {
+		if (this.#again === undefined) return;
 		for (const { use } of this.#again
 			.splice(0)
 			.sort((a, b) => a.sequence - b.sequence)
@@ -206,7 +227,7 @@ export class LateAddress {
 		this.#isServing = true;
 		while (this.#address !== undefined && this.#waiting.size > 0) {
 			const first = this.#waiting.head!;
-			const late = first.value(this.#address);
+			const late = first.value(this.address!);
 			if (late !== undefined) {
 				const goOn = (): void => this.#serve();
 				late.then(goOn, goOn);

@@ -58,7 +58,9 @@ export class SpawnSites {
 		this.#clock = clock;
 	}
 
-	take(below: (...args: never[]) => unknown): { stack?: string } | undefined {
+	/** @param now the time, if the caller knows it. In a window that is used up, that saves the work at the end of the turn */
+	take(below: (...args: never[]) => unknown, now?: number): { stack?: string } | undefined {
+		if (now !== undefined && this.#leftInWindow === 0 && now < this.#windowEnd) return undefined;
 		if (!this.#scheduled) {
 			this.#scheduled = true;
 			atTurnEnd(this.#nextTurn);

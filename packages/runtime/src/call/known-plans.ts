@@ -4,12 +4,20 @@ import type { RegisteredFunction } from "@skein/registry";
 import { type CallPlan, compilePlan, withFence } from "./call-plan.js";
 import type { PlanOverrides } from "./merge-options.js";
 
+interface RecentPlan {
+	readonly entry: RegisteredFunction;
+	readonly overrides: PlanOverrides;
+	readonly plan: CallPlan;
+}
+
 export class KnownPlans {
 	/** The options of functions in the configuration, by their ids. */
 	readonly configured: Readonly<Record<string, DistributedOptions>>;
 	readonly #plans = new WeakMap<RegisteredFunction, WeakMap<PlanOverrides, CallPlan>>();
 	/** The plans without further options, by the index of the function. */
 	readonly #defaults: { readonly entry: RegisteredFunction; readonly plan: CallPlan }[] = [];
+	/** The last plan that `recent` has returned, by the index of the function. */
+	readonly #recent: RecentPlan[] = [];
 
 	constructor(configured: Readonly<Record<string, DistributedOptions>>) {
 		this.configured = configured;
@@ -27,6 +35,15 @@ export class KnownPlans {
 		if (known?.entry === entry) return known.plan;
 		const plan = compilePlan(entry, this.configured[entry.id]);
 		this.#defaults[entry.index] = { entry, plan };
+		return plan;
+	}
+
+	/** Like `with`, and faster while a function gets the same options. It retains them, so they must be small. */
+	recent(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
+		const known = this.#recent[entry.index];
+		if (known?.entry === entry && known.overrides === overrides) return known.plan;
+		const plan = this.with(entry, overrides);
+		this.#recent[entry.index] = { entry, overrides, plan };
 		return plan;
 	}
 

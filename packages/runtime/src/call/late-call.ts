@@ -27,14 +27,22 @@ export class LateCall implements Follower {
 	/**
 	 * @param begin makes the call at an address
 	 * @param count called like `countCall` of the finder
+	 * @param now when the call was made
 	 */
-	constructor(call: SpawnedCall, to: LateAddress, clock: Clock, begin: Use, count?: (change: 1 | -1) => void) {
+	constructor(
+		call: SpawnedCall,
+		to: LateAddress,
+		clock: Clock,
+		begin: Use,
+		count?: (change: 1 | -1) => void,
+		now: number = clock.now(),
+	) {
 		this.#count = count;
 		this.#call = call;
 		this.#to = to;
 		this.#clock = clock;
 		this.#begin = begin;
-		this.#made = clock.now();
+		this.#made = now;
 	}
 
 	/** Called when the call has been sent, or waits for its address. */

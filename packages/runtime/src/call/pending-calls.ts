@@ -84,6 +84,18 @@ export class PendingCalls {
 		if (this.#awaited === 0) this.#alive.release();
 	}
 
+	/** @internal Keeps the process alive as a call does, until `release`. Calls in a row then need not toggle the timer. */
+	hold(): void {
+		this.#awaited += 1;
+		if (this.#awaited === 1) this.#alive.hold();
+	}
+
+	/** @internal */
+	release(): void {
+		this.#awaited -= 1;
+		if (this.#awaited === 0) this.#alive.release();
+	}
+
 	values(): OutgoingCall[] {
 		return this.#table.values();
 	}

@@ -40,7 +40,7 @@ export class SpawnedCall extends OutgoingCall {
 	status: TaskStatus = "pending";
 	/** The decoded result or the error. */
 	value: unknown = undefined;
-	/** The promise of the outcome with its two functions. The handle is that promise, and sets these fields. */
+	/** The promise of the outcome with its two functions. The handle is that promise, and sets these fields. A call without a handle has only the functions. */
 	promise: Promise<unknown> | undefined = undefined;
 	resolve: ((value: unknown) => void) | undefined = undefined;
 	reject: ((error: unknown) => void) | undefined = undefined;
@@ -254,7 +254,7 @@ export class SpawnedCall extends OutgoingCall {
 		// If nobody awaits a failed call, the failure is printed. Unlike an ordinary promise, it does not end the
 		// process.
 		const { awaited } = this;
-		this.promise!.catch(ignore);
+		this.promise?.catch(ignore);
 		this.awaited = awaited;
 		this.reject!(value);
 		const isMeant = status === "cancelled" && !isSkeinError(value, "SKEIN_TASK_DEADLINE");

@@ -1,5 +1,6 @@
 /** `place()` says for one call where it may run and what it holds. Each of its methods returns a new placer. */
 import type { CallAffinity, Duration, GroupStrategy, Labels, Strategy } from "@skein/kernel";
+import type { AnyFunction } from "@skein/registry";
 import type {
 	AffinityOf,
 	Cluster,
@@ -83,6 +84,14 @@ export interface AddressedSpawns {
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
 	): StreamHandle<Arrived<T>, Arrived<R>>;
+	/** @internal Makes a one-way call without a handle. All arguments after the first must be primitives. */
+	readonly send?: ((fn: AnyFunction, args: unknown[], listener: CallListener) => void) | undefined;
+}
+
+/** @internal Gets the outcome of a call, possibly before `send` returns, and in any async context. It must not throw or make calls. */
+export interface CallListener {
+	readonly onValue: (value: unknown) => void;
+	readonly onError: (error: unknown) => void;
 }
 
 /** The spawning functions of each placer. */

@@ -10,7 +10,7 @@ import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, EndedAs } from "../call/ended-call.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
-import { decodeFailure } from "../call/pending-calls.js";
+import { decodeFailure, type PendingCalls } from "../call/pending-calls.js";
 
 /** The payload of a frame of the kind `directCalls`. */
 export interface DirectReport {
@@ -27,6 +27,8 @@ const REPORT_MS = 20;
 
 type Counting = { -readonly [Field in keyof CountedCalls]: CountedCalls[Field] };
 
+type Hold = Pick<PendingCalls, "hold" | "release">;
+
 const STATUSES: readonly EndedAs[] = ["ok", "threw", "cancelled", "lost"];
 
 export class DirectActivity {
@@ -34,13 +36,19 @@ export class DirectActivity {
 	readonly #tasks: DirectTasks;
 	readonly #clock: Clock;
 	readonly #ended = new Map<number, Counting>();
+	readonly #alive: Hold | undefined;
+	/** The entry of `#ended` that was used last, and its key. */
+	#last: Counting | undefined;
+	#lastKey = -1;
 	#open = 0;
 	#tells = 0;
 	#hasTells = false;
 	#isBusy = false;
 	#isScheduled = false;
 
-	constructor(server: ChannelServer, tasks: DirectTasks, clock: Clock) {
+	/** @param alive is held while the thread is busy. Absent in the main thread, whose exit it must not delay */
+	constructor(server: ChannelServer, tasks: DirectTasks, clock: Clock, alive?: Hold) {
+		this.#alive = alive;
 		this.#server = server;
 		this.#tasks = tasks;
 		this.#clock = clock;
@@ -52,6 +60,7 @@ export class DirectActivity {
 		if (!this.#isScheduled) this.#schedule();
 		if (this.#isBusy) return;
 		this.#isBusy = true;
+		this.#alive?.hold();
 		this.#server.beforeReplies?.(() => this.flush());
 		this.#tasks.watch(Number.POSITIVE_INFINITY);
 		this.#report();
@@ -76,10 +85,15 @@ export class DirectActivity {
 		const isLate = status === "late";
 		const kind = status === "ok" ? 0 : isLate ? STATUSES.length : STATUSES.indexOf(status);
 		const key = (entry.index * 8 + kind) * 32 + bucketOf(milliseconds);
-		let group = this.#ended.get(key);
+		if (key !== this.#lastKey) {
+			this.#lastKey = key;
+			this.#last = this.#ended.get(key);
+		}
+		let group = this.#last;
 		if (group === undefined) {
 			group = { target: entry.index, status: isLate ? "cancelled" : status, isLate, calls: 0, ran: 0, sequence };
 			this.#ended.set(key, group);
+			this.#last = group;
 		}
 		group.calls += 1;
 		group.ran += milliseconds;
@@ -104,6 +118,7 @@ export class DirectActivity {
 			this.#server.direct!.inbox.poll();
 			this.#isScheduled = false;
 			this.#hasTells = this.#tells > 0;
+			if (this.#isBusy && this.#open === 0) this.#alive?.release();
 			this.#isBusy = this.#open > 0;
 			if (!this.#isBusy) this.#tasks.unwatch();
 			this.#report();
@@ -118,6 +133,7 @@ export class DirectActivity {
 			ended: [...this.#ended.values()],
 		};
 		this.#ended.clear();
+		this.#lastKey = -1;
 		this.#server.send(encodeJsonFrame(FrameKind.directCalls, report));
 	}
 }

@@ -61,9 +61,10 @@ export class DirectMessages {
 		const isHere = mayBypass && receiver.isIn(host, call.to!.key);
 		// The reference may be older than the class in this thread.
 		if (isHere && !this.#relayed.has(receiver) && realmFunctions.list[call.entry.index] === call.entry) {
-			const plain = args.slice();
-			plain[0] = textsOf(args[0]);
-			const input = plain[0] !== undefined && arePlain(call, plain, 1) ? plain : keepFrame(host.encode(call, args));
+			const head = textsOf(args[0]);
+			// The function of an actor gets a copy of the array, so the same one can be sent again.
+			const plain = head === args[0] ? args : args.with(0, head);
+			const input = head !== undefined && arePlain(call, plain, 1) ? plain : keepFrame(host.encode(call, args));
 			host.inbox.push(new DirectCall(host, record, call.entry, input));
 			record.attach(parent);
 			return true;

@@ -88,7 +88,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		sharedInResults.hold = holdInside;
 		const { clock, node } = this;
 		if (server.direct === undefined || node === undefined) return;
-		const activity = new DirectActivity(server, server.direct.tasks, clock);
+		const activity = new DirectActivity(server, server.direct.tasks, clock, serveRing && this.#pending);
 		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
 		const relay = (call: OutgoingCall, frame: Frame): void => {
 			setFrameOrigin(frame.view, frame.start, NO_CALL);
@@ -100,14 +100,16 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#messages = new DirectMessages({ ...host, node, encode, relay, serveRing });
 	}
 
-	start(call: OutgoingCall, args: readonly unknown[]): void {
+	start(call: OutgoingCall, args: readonly unknown[], time?: number): void {
 		this.#sequence += 1;
 		call.sequence = this.#sequence;
 		const parent = findCurrentTask();
-		const now = call.timeout === 0 && parent?.deadline === undefined ? 0 : this.clock.now();
+		const now = time ?? (call.timeout === 0 && parent?.deadline === undefined ? 0 : this.clock.now());
 		if (parent !== undefined && !inherit(call, parent, now)) return;
-		if (this.#defined[call.entry.index] !== true) this.#server!.send(definitionOf(call.entry));
-		this.#defined[call.entry.index] = true;
+		if (this.#defined[call.entry.index] !== true) {
+			this.#server!.send(definitionOf(call.entry));
+			this.#defined[call.entry.index] = true;
+		}
 		this.#pending.add(call, now);
 		const record = new TaskCall(call, this, parent?.direct === undefined ? waitWatch.begin?.() : undefined);
 		this.#records[call.call & SLOT_MASK] = record;

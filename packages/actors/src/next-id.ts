@@ -1,0 +1,22 @@
+/**
+ * The ids of spawned actors and of supervisors. Each has at most 12 characters. V8 joins and decodes a longer string in parts, and copies it
+ * at its first use as a key, which happens in each thread that the id passes.
+ */
+import { randomUUID } from "node:crypto";
+
+/** So many numbers have four digits at most. */
+const IDS_PER_PREFIX = 36 ** 4;
+
+let prefix = "";
+let made = IDS_PER_PREFIX;
+
+/** Returns an id that no other actor or supervisor has. */
+export function nextId(): string {
+	if (made === IDS_PER_PREFIX) {
+		// These are 48 random bits in 8 characters.
+		prefix = Buffer.from(randomUUID().slice(-12), "hex").toString("base64url");
+		made = 0;
+	}
+	made += 1;
+	return prefix + (made - 1).toString(36);
+}
