@@ -188,11 +188,13 @@ export const actorGone = (actor: string): SkeinError =>
 	new SkeinError("SKEIN_ACTOR_GONE", "the actor has ended", { details: { actor } });
 
 /** For stopped references and refused messages. To capture a stack costs more than the stop or the message, and a call adds its own anyway. */
-export function actorGoneWithoutStack(actor: string): SkeinError {
+export const actorGoneWithoutStack = (actor: string): SkeinError => withoutStack(() => actorGone(actor));
+
+export function withoutStack(create: () => SkeinError): SkeinError {
 	const { stackTraceLimit } = Error;
 	// An assignment would throw under `--frozen-intrinsics`.
 	Reflect.set(Error, "stackTraceLimit", 0);
-	const error = actorGone(actor);
+	const error = create();
 	Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
 	return error;
 }

@@ -101,6 +101,8 @@ describe("the end of an actor", () => {
 		const [running, waiting] = [send(first.run), send(() => log.push("never"))];
 		const stopped = stop(false);
 		expect(() => send(() => 1)).toThrow(/the actor Room has ended/);
+		// A moving actor may refuse thousands of tells, and a stack would be the largest cost of each.
+		expect(() => send(() => 1)).toThrow(expect.objectContaining({ stack: expect.not.stringContaining("\n") }));
 		first.end();
 		await expect(waiting).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 		await stopped;

@@ -8,7 +8,7 @@
  */
 import { type Clock, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
-import type { ActorEnd, CallChain } from "../actor-call.js";
+import { type ActorEnd, type CallChain, withoutStack } from "../actor-call.js";
 import { describeActor } from "../cell-errors.js";
 import { Turn } from "../turn.js";
 import { identityOf } from "./identity.js";
@@ -106,7 +106,9 @@ export function refusalBy(activation: Activation): SkeinError {
 	const { id: actor, name, generation } = activation;
 	return (
 		refusalOf(actor, earlyCrashOf(activation)) ??
-		new SkeinError("SKEIN_ACTOR_GONE", `the actor ${name} has ended`, { details: { actor, generation } })
+		withoutStack(
+			() => new SkeinError("SKEIN_ACTOR_GONE", `the actor ${name} has ended`, { details: { actor, generation } }),
+		)
 	);
 }
 
