@@ -47,6 +47,8 @@ type SessionEntry = (
 ) => AsyncIterable<readonly SentExit[], void, never>;
 
 const service = { module: import.meta.url, service: "actors" };
+/** `skein drain` may have left a `NoExecute` taint, which evicts all calls that are not local. */
+const NEVER_EVICTED = { background: true, local: true } as const;
 
 /** This call lasts as long as the home has actors there. It yields their exits. */
 export const hostActors = distributed(
@@ -55,14 +57,17 @@ export const hostActors = distributed(
 		const { node, signal } = currentTask();
 		currentCaller().checkCall(request.entry);
 		const thread = callAt({ node, key: request.key }, { background: true });
+		const sender = callAt({ node, key: request.key }, NEVER_EVICTED);
 		// The generator starts later, when the current task is no longer known.
-		return exitsOf(request, { node, thread, signal, host: currentService<Host>() });
+		return exitsOf(request, { node, thread, sender, signal, host: currentService<Host>() });
 	},
 );
 
 interface HostingTask {
 	/** Makes calls to the thread. */
 	readonly thread: AddressedSpawns;
+	/** The same for the requests of a stopping node about the tells that the thread has sent. */
+	readonly sender: AddressedSpawns;
 	readonly signal: AbortSignal;
 	readonly node: string;
 	readonly host: Host;
@@ -70,14 +75,14 @@ interface HostingTask {
 
 async function* exitsOf(
 	{ stay: session, home, key, entry, module }: SessionRequest,
-	{ node, thread, signal, host }: HostingTask,
+	{ node, thread, sender, signal, host }: HostingTask,
 ): AsyncGenerator<readonly SentExit[], void, never> {
 	const { fn } = learnClass(entry, module);
 	const exits = thread.spawnStream(fn as SessionEntry, ["stay", session, home, key]);
 	signal.addEventListener("abort", () => exits.abort(), { once: true });
 	host.hosted.set(session, {
 		key,
-		ask: (head) => thread.spawnFn(fn as ActorEntry, head),
+		ask: (head) => (head[0] === "flush" || head[0] === "undelivered" ? sender : thread).spawnFn(fn as ActorEntry, head),
 		endThread: () => exits.kill(),
 	});
 	let isOpen = false;

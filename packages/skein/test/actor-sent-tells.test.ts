@@ -191,20 +191,27 @@ it("the next activation responds at once, and warns if earlier tells have not ar
 	});
 });
 
-it("a node that stops waits for the tells of actors that have left it before", async () => {
-	await using cluster = await startCluster(3);
-	await cluster.program.run(async () => {
-		const [list, till] = [actorOf(List, "sales"), actorOf(Till, "ann")];
-		const [sender] = await separate(cluster, () => till.sell());
-		await list.delayCleanUp(7_000);
-		const stopped = stopActor(list);
-		await cluster.advance(100);
-		await till.sell();
-		await drain(cluster, sender);
-		await Promise.all([stopped, stop(cluster, sender), cluster.advance("8s")]);
-		expect(await list.read()).toEqual([1]);
-	});
-});
+it.each(["NoSchedule", "NoExecute"] as const)(
+	"a node with a %s taint that stops waits for the tells of actors that have left it before",
+	async (effect) => {
+		await using cluster = await startCluster(3);
+		await cluster.program.run(async () => {
+			const [list, till] = [actorOf(List, "sales"), actorOf(Till, "ann")];
+			const [sender] = await separate(cluster, () => till.sell());
+			await list.delayCleanUp(7_000);
+			const stopped = stopActor(list);
+			await cluster.advance(100);
+			await till.sell();
+			await drain(cluster, sender);
+			await Promise.all([
+				cluster.program.changeNode(sender, { addTaints: [{ key: UNSCHEDULABLE, effect }] }),
+				cluster.advance(50),
+			]);
+			await Promise.all([stopped, stop(cluster, sender), cluster.advance("8s")]);
+			expect(await list.read()).toEqual([1]);
+		});
+	},
+);
 
 it.each([
 	[60_000, [1], 0],
