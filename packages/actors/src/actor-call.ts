@@ -36,6 +36,8 @@ export type ActorHead =
 	| readonly ["move", actor: string]
 	/** The node drains: these actors end with their states saved, or stay if that fails. The response is a `Vacated`. */
 	| readonly ["vacate", actors: readonly string[], options: EvacuationOptions]
+	/** `skein drain` empties the node: these spawned actors of the session, or all, leave as with `leave`. */
+	| readonly ["dismiss", session: string, actors?: readonly string[] | undefined]
 	/** Asks for the keyed actors of the thread that have been idle longest. The response is a list of `IdleActor`. */
 	| readonly ["idle", count: number]
 	/** Deactivates the actor with its states saved, unless it was used after `lastUsed`. */
@@ -170,7 +172,7 @@ export interface ActorEnd {
 export interface ActorExit {
 	readonly actor: string;
 	readonly end: ActorEnd;
-	/** True if the actor ended because its node stops. It may then restart elsewhere. */
+	/** True if the actor ended because its node stops or is drained. It may then restart elsewhere. */
 	readonly leaves?: boolean;
 	/** Says why another instance replaces this one. Absent if the actor ended in another way. */
 	readonly replaced?: string;

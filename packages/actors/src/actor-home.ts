@@ -34,7 +34,7 @@ const NO_ARGUMENTS: readonly unknown[] = [];
 
 export class ActorHome implements ProgramActors {
 	readonly clock: Clock;
-	readonly #runtime: Runtime;
+	readonly runtime: Runtime;
 	readonly #instances: HomeInstances;
 	readonly #actors = new Map<string, HomeActor>();
 	readonly #ends = new BoundedMap<string, { readonly end: ActorEnd; readonly at: number }>(MAX_RETAINED_ENDS);
@@ -47,7 +47,7 @@ export class ActorHome implements ProgramActors {
 
 	constructor(runtime: Runtime, home: string, clock: Clock) {
 		this.clock = clock;
-		this.#runtime = runtime;
+		this.runtime = runtime;
 		this.#instances = new HomeInstances({
 			runtime,
 			home,
@@ -128,10 +128,10 @@ export class ActorHome implements ProgramActors {
 	}
 
 	/** Ends the instance of an actor that may start again. After `limit` milliseconds the instance is killed. */
-	async halt(actor: HomeActor, limit: number): Promise<void> {
+	async halt(actor: HomeActor, limit: number, drain = false): Promise<void> {
 		if (actor.phase !== "running") return;
 		actor.enter("halting");
-		this.#instances.stop(actor, false);
+		this.#instances.stop(actor, drain);
 		const timer = this.clock.schedule(limit, () => this.#instances.abandon(actor));
 		await actor.left("halting");
 		timer.cancel();
@@ -248,8 +248,8 @@ export class ActorHome implements ProgramActors {
 		onExit?.(end);
 	}
 
-	get keyedSessions(): number {
-		return this.#instances.keyedSessions;
+	get sessions(): Pick<HomeInstances, "findSession" | "keyedSessions"> {
+		return this.#instances;
 	}
 
 	get hasActors(): boolean {
@@ -259,7 +259,7 @@ export class ActorHome implements ProgramActors {
 	async isNeeded(): Promise<boolean> {
 		if (this.#awaited === 0) return false;
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
-		if (this.#runtime.address !== "" || SIGNALS.some(isHandled)) return true;
+		if (this.runtime.address !== "" || SIGNALS.some(isHandled)) return true;
 		const isBetween = [...this.#actors.values()].some(({ isAwaited, phase }) => isAwaited && phase !== "running");
 		return isBetween || !(await this.#instances.isIdle());
 	}

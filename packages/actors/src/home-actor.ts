@@ -63,6 +63,8 @@ export class HomeActor {
 	onExit: ((end: ActorEnd) => void) | undefined = undefined;
 	/** True for the child of a supervisor that never restarts it. */
 	isTemporary = false;
+	/** True for the child of a supervisor whose restart limit is 0. */
+	hasStrictSupervisor = false;
 	/** Set if this is a supervisor. */
 	supervisor: Supervisor | undefined = undefined;
 	/** Most actors have one watcher, which needs no set. */
@@ -88,6 +90,11 @@ export class HomeActor {
 	/** True if another instance follows one that is ended because it is unresponsive. */
 	get isReplaceable(): boolean {
 		return this.mayRestart && !this.isTemporary;
+	}
+
+	/** True if another instance follows one that leaves a draining node. */
+	get outlivesDrain(): boolean {
+		return this.isReplaceable && !this.hasStrictSupervisor && this.budget?.allowsRestarts !== false;
 	}
 
 	enter(phase: Phase): void {

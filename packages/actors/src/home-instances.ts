@@ -144,6 +144,10 @@ export class HomeInstances {
 		return true;
 	}
 
+	findSession(id: string): Session | undefined {
+		return [...this.#sessions.values()].find((session) => session.id === id);
+	}
+
 	/** The number of sessions that host only keyed actors. Each of them counts as a running call of this node. */
 	get keyedSessions(): number {
 		const isRunningKeyed = ({ isAwaited, phase }: HomeActor): boolean => !isAwaited && phase === "running";

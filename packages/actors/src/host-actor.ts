@@ -82,6 +82,7 @@ async function* exitsOf(
 	signal.addEventListener("abort", () => exits.abort(), { once: true });
 	host.hosted.set(session, {
 		key,
+		home,
 		ask: (head) => (head[0] === "flush" || head[0] === "undelivered" ? sender : thread).spawnFn(fn as ActorEntry, head),
 		endThread: () => exits.kill(),
 	});
@@ -125,6 +126,8 @@ export const endThread = distributed(
 export interface HostedSession {
 	/** The number of the thread. */
 	readonly key: number;
+	/** The name of the home's node. */
+	readonly home?: string;
 	/** Makes a call in that thread. */
 	ask(head: ActorHead): PromiseLike<unknown>;
 	endThread(): void;
@@ -176,6 +179,21 @@ export class HostedSessions extends Map<string, HostedSession> {
 		await Promise.allSettled([...this.#sending.values()].map(flush));
 	}
 
+	/** Resolves when those spawned actors of the session, or all, have left like those of a stopping node. */
+	async dismiss(name: string, actors?: readonly string[]): Promise<void> {
+		const session = this.get(name);
+		if (session === undefined) return;
+		// If the node stops next, it waits for the last tells of these actors.
+		this.#withTellsLeft.set(session.key, session);
+		// If this fails, the thread has ended, and the session reports that.
+		await session.ask(["dismiss", name, actors]).then(undefined, () => undefined);
+	}
+
+	/** Counts the changed states and the queued tells that the actors have now. */
+	async countLeft(clock: Clock): Promise<Unsaved> {
+		return sumUnsaved(await Promise.all(Array.from(this, ([name, one]) => askInTime(one, ["unsaved", name], clock))));
+	}
+
 	/** Keeps the thread reachable for the tells of an actor that ends, and makes a stopping node wait for them, even if it has no actors by then. */
 	onTellsLeft(key: number, actor: string): void {
 		const session = [...this.values()].findLast((one) => one.key === key);
@@ -193,12 +211,9 @@ export class HostedSessions extends Map<string, HostedSession> {
 
 	/** Called when the time is over. Counts the tells that still wait in mailboxes, or for their receivers. */
 	async abandon(clock: Clock): Promise<Unsaved> {
-		const late = () => wait(clock, COUNT_TIMEOUT_MS).then(() => UNKNOWN_UNSAVED);
-		const ask = ([name, session]: [string, HostedSession]) =>
-			Promise.race([askUnsaved(session, ["unsaved", name]), late()]);
-		const askSender = (session: HostedSession) => Promise.race([askUnsaved(session, ["undelivered"]), late()]);
+		const askSender = (session: HostedSession) => askInTime(session, ["undelivered"], clock);
 		const undelivered = Promise.all(Array.from(this.#sending.values(), askSender));
-		const left = sumUnsaved(await Promise.all(Array.from(this, ask)));
+		const left = await this.countLeft(clock);
 		this.#isAbandoned = true;
 		if (!this.#isMoving) this.discarded = sumUnsaved([this.discarded, left]);
 		// A thread that has died since the node began to stop has no session any longer.
@@ -218,6 +233,9 @@ export class HostedSessions extends Map<string, HostedSession> {
 		return Promise.race([count().catch(() => undefined), wait(clock, COUNT_TIMEOUT_MS).then(() => undefined)]);
 	}
 }
+
+const askInTime = (session: HostedSession, head: ActorHead, clock: Clock): Promise<Unsaved | undefined> =>
+	Promise.race([askUnsaved(session, head), wait(clock, COUNT_TIMEOUT_MS).then(() => UNKNOWN_UNSAVED)]);
 
 async function askUnsaved(session: HostedSession, head: ActorHead): Promise<Unsaved | undefined> {
 	try {

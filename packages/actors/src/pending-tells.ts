@@ -88,12 +88,13 @@ function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): 
 }
 
 /**
- * Resolves with true when the tells that were sent from this thread have arrived, or were counted. Its deadline is the end of the node's
+ * Resolves with true when the tells that were sent from this thread have arrived, or were counted. By default its deadline is the end of the node's
  * grace period, at which the node counts the rest with `abandonTells`, and ends this task.
  */
-export async function flushTells(task: RunningTask): Promise<boolean> {
+export async function flushTells(task: RunningTask, deadline = Number.POSITIVE_INFINITY): Promise<boolean> {
 	const here = pendingOn(task.clock);
-	while (here.count + here.reports.size > 0 && !task.aborted) await wait(task.clock, POLL_MS);
+	while (here.count + here.reports.size > 0 && !task.aborted && task.clock.now() < deadline)
+		await wait(task.clock, POLL_MS);
 	return here.count + here.reports.size + here.unreported === 0;
 }
 

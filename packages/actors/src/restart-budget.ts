@@ -2,7 +2,7 @@
 import { backoff, type Duration, parseDuration, SkeinError } from "@skein/kernel";
 import type { ActorEnd } from "./actor-call.js";
 
-/** The end of an instance that has left a stopping node. It is planned, so its restart does not count against the limit. */
+/** The end of an instance that has left a stopping or drained node. It is planned, so its restart does not count against the limit. */
 export const DRAINED: ActorEnd = { reason: "lost", error: new Error("its node is shutting down") };
 
 /** Limits restarts, like the restart intensity of an OTP supervisor: at most `limit` within any period of `within`. */
@@ -28,6 +28,10 @@ export class RestartBudget {
 		}
 	}
 
+	get allowsRestarts(): boolean {
+		return this.#limit > 0;
+	}
+
 	/** Returns the number of restarts in the window that ends now. */
 	spent(now: number): number {
 		this.#spent = this.#spent.filter((at) => now - at < this.#within);
@@ -36,7 +40,7 @@ export class RestartBudget {
 
 	/** Returns false if no restart is left after that end. */
 	spend(now: number, end?: ActorEnd): boolean {
-		if (end === DRAINED) return this.#limit > 0;
+		if (end === DRAINED) return this.allowsRestarts;
 		if (this.spent(now) >= this.#limit) return false;
 		this.#spent.push(now);
 		return true;

@@ -73,6 +73,8 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 			return moveOut(cellsOn(task).get(head[1]), task);
 		case "vacate":
 			return vacate(head[1], head[2], task);
+		case "dismiss":
+			return sessionsOf(task).get(head[1])?.dismiss(task, head[2]);
 		case "idle":
 			return findIdle(task, head[1]);
 		case "evict":

@@ -54,7 +54,9 @@ function buildSupervisor(
 	const build = (child: ChildRequest | SupervisorRequest): SupervisedChild => {
 		if ("children" in child) return buildSupervisor(home, placement, child);
 		const { id, entry, module, args } = child;
-		return new ActorChild(home, home.add({ id, entry, module, words: placement }, args), child);
+		const actor = home.add({ id, entry, module, words: placement }, args);
+		actor.hasStrictSupervisor = rule.limit === 0;
+		return new ActorChild(home, actor, child);
 	};
 	return new Supervisor({ strategy, rule, restart, children: children.map(build), clock: home.clock });
 }
@@ -89,9 +91,9 @@ class ActorChild implements SupervisedChild {
 		}
 	}
 
-	stop(): Promise<void> {
+	stop(drain?: boolean): Promise<void> {
 		this.#actor.onExit = undefined;
-		return this.#home.halt(this.#actor, this.#shutdown);
+		return this.#home.halt(this.#actor, this.#shutdown, drain);
 	}
 
 	close(end: ActorEnd): void {

@@ -9,7 +9,7 @@
  */
 import type { Clock } from "@skein/kernel";
 import type { ActorEnd } from "./actor-call.js";
-import { RestartBudget, type RestartRule } from "./restart-budget.js";
+import { DRAINED, RestartBudget, type RestartRule } from "./restart-budget.js";
 
 /** `permanent`: restarted whenever it ends · `transient`: only after a failure · `temporary`: never. */
 export type ChildRestart = "permanent" | "transient" | "temporary";
@@ -21,8 +21,8 @@ export interface SupervisedChild {
 	readonly isOver: boolean;
 	/** Rejects if the child cannot start. `onEnd` is called once, if the child ends and was not stopped. */
 	start(onEnd: (end: ActorEnd) => void): Promise<void>;
-	/** Resolves when the child has stopped. It may be started again. */
-	stop(): Promise<void>;
+	/** Resolves when the child has stopped. It may be started again. With `drain` it first handles its mailbox. */
+	stop(drain?: boolean): Promise<void>;
 	/** Called when the child will not be started again. */
 	close(end: ActorEnd): void;
 	/** A child that is a supervisor describes itself, and those below it. */
@@ -90,10 +90,10 @@ export class Supervisor implements SupervisedChild {
 		throw failure.error;
 	}
 
-	async stop(): Promise<void> {
+	async stop(drain = false): Promise<void> {
 		this.#isUp = false;
 		await this.#work;
-		await this.#stopAll(this.#members);
+		await this.#stopAll(this.#members, drain);
 	}
 
 	close(end: ActorEnd): void {
@@ -130,7 +130,8 @@ export class Supervisor implements SupervisedChild {
 			}
 			this.#restarts += 1;
 			const group = this.#groupOf(failed);
-			await this.#stopAll(group);
+			// A planned move must not cost the other children their messages.
+			await this.#stopAll(group, end === DRAINED);
 			const failure = await this.#startAll(group);
 			if (failure === undefined) return;
 			failed = failure.member;
@@ -172,11 +173,11 @@ export class Supervisor implements SupervisedChild {
 	}
 
 	/** Stops all members, the last one first. Temporary ones are not restarted. */
-	async #stopAll(members: readonly Member[]): Promise<void> {
+	async #stopAll(members: readonly Member[], drain = false): Promise<void> {
 		for (const member of members.toReversed()) {
 			if (!member.isUp) continue;
 			member.isUp = false;
-			await member.child.stop();
+			await member.child.stop(drain);
 			if (this.#isUp && member.child.restart === "temporary") closeFor(member, { reason: "stopped" });
 		}
 	}

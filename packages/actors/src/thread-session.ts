@@ -20,7 +20,9 @@ import { recordEnd } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
 import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
+import { ARRIVAL_TIMEOUT_MS } from "./identity/tell-reports.js";
 import { BatchedStarts } from "./make-batches.js";
+import { flushTells } from "./pending-tells.js";
 
 export class ThreadSession implements CellOwner {
 	readonly home: string;
@@ -33,6 +35,8 @@ export class ThreadSession implements CellOwner {
 	#exits: SentExit[] = [];
 	#wake: () => void = () => undefined;
 	#isLeaving = false;
+	/** The actors that leave although the node does not stop. */
+	readonly #dismissed = new Set<ActorCell>();
 	/** Set when the node stops and the actors save their states. */
 	#evacuation: Evacuation | undefined;
 	#idleMoved: Promise<void> | undefined;
@@ -54,6 +58,7 @@ export class ThreadSession implements CellOwner {
 	ended(cell: ActorCell, end: ActorEnd | undefined, next?: NextCell): void {
 		if (this.#all.get(cell.id) === cell) this.#all.delete(cell.id);
 		this.#cells.delete(cell);
+		const leaves = this.#dismissed.delete(cell) || this.#isLeaving;
 		if (next !== undefined) this.add(next.cell);
 		// A replacement is logged as an event of the node. The error of a first start goes to the callers.
 		if (next === undefined && (end !== undefined || cell.generation > 1)) logCrash(cell, this.#task);
@@ -62,15 +67,15 @@ export class ThreadSession implements CellOwner {
 		// An actor that stops has reported them itself. This report is not awaited, but it leaves before the exit does.
 		if (end.reason !== "stopped") void reportSentTells(cell, this.#task);
 		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
-		this.#exits.push(this.#exitOf(cell, end, next));
+		this.#exits.push(this.#exitOf(cell, end, next, leaves));
 		if (this.#exits.length === 1) this.#wake();
 	}
 
-	#exitOf({ id, node }: ActorCell, end: ActorEnd, next: NextCell | undefined): SentExit {
+	#exitOf({ id, node }: ActorCell, end: ActorEnd, next: NextCell | undefined, leaves: boolean): SentExit {
 		const tells = identityOf(id) === undefined ? findTellsLeft(id, this.#task.clock) : undefined;
-		const isPlain = end.reason === "stopped" && end.error === undefined && !this.#isLeaving && next === undefined;
+		const isPlain = end.reason === "stopped" && end.error === undefined && !leaves && next === undefined;
 		if (isPlain && tells === undefined && node === this.home) return id;
-		const more = { ...(this.#isLeaving && { leaves: true }), ...(next !== undefined && { replaced: next.why }) };
+		const more = { ...(leaves && { leaves }), ...(next !== undefined && { replaced: next.why }) };
 		return { actor: id, end, ...more, ...(tells && { tells }) };
 	}
 
@@ -150,6 +155,22 @@ export class ThreadSession implements CellOwner {
 		const states = this.#discarded;
 		this.#discarded = 0;
 		return states === 0 ? undefined : { states };
+	}
+
+	/**
+	 * Resolves when the spawned actors have drained their mailboxes and have ended, and their last tells have arrived.
+	 * @param ids undefined means all
+	 */
+	async dismiss(task: RunningTask, ids: readonly string[] | undefined): Promise<void> {
+		const cells = (ids?.flatMap((id) => this.#all.get(id) ?? []) ?? [...this.#cells]).filter(
+			(cell) => this.#cells.has(cell) && identityOf(cell.id) === undefined,
+		);
+		if (cells.length === 0) return;
+		// An actor that is stopping already must not come back.
+		for (const cell of cells) if (cell.isOpen) this.#dismissed.add(cell);
+		await Promise.all(cells.map((cell) => cell.stop(true, task)));
+		// Actors that stay may keep sending.
+		await flushTells(task, task.clock.now() + ARRIVAL_TIMEOUT_MS);
 	}
 
 	/** Stops the actors without draining their mailboxes. */

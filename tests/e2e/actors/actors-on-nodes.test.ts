@@ -3,11 +3,11 @@ import type { ChildProcess } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ActorRef, actorOf, actorsOf, createRuntime, tell } from "skein";
+import { type ActorRef, actorOf, actorsOf, createRuntime, spawnActor, tell } from "skein";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
-import { Cart, StuckCart } from "../fixtures/carts.js";
+import { Cart, StuckCart, Till } from "../fixtures/carts.js";
 import { untilAborted } from "../fixtures/functions.js";
 
 it("lives on nodes and not in a program that uses them, and goes on elsewhere with its saved state after kill -9 and `skein drain`", async () => {
@@ -121,6 +121,16 @@ it("stays where it is if no other node takes it, and `skein drain` waits only fo
 		expect(await drained).toMatchObject({ code: 0, stdout, stderr: "", wasEarly: false });
 		expect(await drain("--grace", "1h")).toMatchObject({ code: 0, stdout });
 		expect(await Promise.all(carts.map((cart) => cart.add("plum")))).toEqual([2, 2]);
+
+		// A spawned actor that cannot move is named, and so is what its eviction drops.
+		await runtime.changeNode("only", { removeTaints: [{ key: "skein/unschedulable" }] });
+		await vi.waitFor(() => expect(seen().taints).toEqual([]), { timeout: 30_000 });
+		const till = spawnActor(Till);
+		await till.open();
+		for (let told = 0; told < 3; told += 1) tell(till).jam();
+		const evicted = await drain("--grace", "100ms");
+		expect(evicted).toMatchObject({ code: 1, stdout: "" });
+		expect(evicted.stderr).toMatch(/^waiting for spawned actors on only \(.*Till\)\..*\n.*This dropped 2 queued tells/);
 	});
 });
 

@@ -135,7 +135,7 @@ export class Departures {
 
 	get remains(): Remains {
 		const { runtime, home, living } = this.#options;
-		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.keyedSessions, honorsGrace: true };
+		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.sessions.keyedSessions, honorsGrace: true };
 	}
 
 	/** Groups those of the actors that live here by the numbers of their threads. */

@@ -10,6 +10,7 @@ import {
 } from "@skein/runtime/seam";
 import type { Unsaved } from "../actor-call.js";
 import type { ActorAddress } from "../home-actor.js";
+import { moveSpawned } from "../vacate-spawned.js";
 import type { Entry, OwnerResponse, Spot } from "./directory.js";
 import { checkAccess, identityOf } from "./identity.js";
 import type { TellsReport } from "./tell-reports.js";
@@ -174,13 +175,14 @@ export const listMembers = distributed(
 	(): readonly string[] => here().members,
 );
 
-/** `skein drain` calls this when the node takes no new calls any longer. Nodes of 0.3.0 ignore `grace` and respond with undefined. */
+/** `skein drain` calls this when the node takes no new calls any longer. Nodes of 0.3.0 move only keyed actors, ignore `grace`, and respond with undefined. */
 export const vacateNode = distributed(
 	{ id: "skein/actors/vacate", ...service },
-	(grace?: number): Promise<Unsaved | undefined> => {
+	async (grace?: number): Promise<(Unsaved & { readonly problems?: readonly string[] }) | undefined> => {
 		const { ids } = here();
 		for (const id of ids) checkAccess(id);
-		return here().departures.vacate(ids, grace);
+		const [unsaved, problems] = await Promise.all([here().departures.vacate(ids, grace), moveSpawned(grace)]);
+		return { ...unsaved, ...(problems.length > 0 && { problems }) };
 	},
 );
 

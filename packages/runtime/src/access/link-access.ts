@@ -17,7 +17,7 @@ export interface LinkAccessOptions {
 
 /** The permission that a peer needs for a function whose id begins with `$skein/`. Nodes use such functions to query each other. */
 const verbOf = (id: string): "change" | "read" => (CHANGING.has(id) ? "change" : "read");
-const CHANGING: ReadonlySet<string> = new Set(["$skein/changeNode", "$skein/stopCalls"]);
+const CHANGING: ReadonlySet<string> = new Set(["$skein/changeNode", "$skein/stopCalls", "$skein/stopSpawned"]);
 
 /** The task of `skein/data` opens the files and calls the functions that its caller names, so `call: "*"` must not allow it. */
 const DATASET_TASK = "skein/data/run";

@@ -1,5 +1,14 @@
 /** `skein taint`, `label`, `cordon`, `uncordon` and `drain` change what a running node accepts. */
-import { countRemains, describeUnsaved, type Remains, type Unsaved, vacateNode } from "@skein/actors/service";
+import {
+	type ActorView,
+	countRemains,
+	describeUnsaved,
+	listActors,
+	type Remains,
+	stopSpawned,
+	type Unsaved,
+	vacateNode,
+} from "@skein/actors/service";
 import {
 	type NodeChange,
 	type NodeView,
@@ -103,7 +112,7 @@ const REQUEST_TIMEOUT_MS = 2_000;
 /** The timeout for a request that is not repeated. */
 const SLOW_REQUEST_TIMEOUT_MS = 30_000;
 
-/** `skein drain <node>` cordons the node, moves its keyed actors to others, and ends when nothing else runs there any more. */
+/** `skein drain <node>` cordons the node, moves its actors to others, and ends when nothing else runs there any more. */
 export async function drainCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
 	if (help !== undefined) {
@@ -120,6 +129,7 @@ export async function drainCommand(args: string[]): Promise<number> {
 		await runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoSchedule" }] });
 		const node = new DrainedNode(runtime, name);
 		const moved = node.moveActors(grace);
+		const explained = moved.then(() => node.explainWait(grace));
 		const isIdle = await node.isIdle(grace);
 		// The taint below would end the actors, so it waits for their saves.
 		const unsaved = isIdle || (await node.honorsGrace()) ? await moved : undefined;
@@ -127,9 +137,11 @@ export async function drainCommand(args: string[]): Promise<number> {
 			printError(`${name} is not drained, because ${describeUnsaved(unsaved)}`);
 			return 1;
 		}
-		if (!isIdle) {
-			await runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoExecute" }] });
-			await node.isIdle(undefined);
+		if (unsaved !== undefined) await explained;
+		const failure = isIdle ? undefined : await node.evict();
+		if (failure !== undefined) {
+			printError(failure);
+			return 1;
 		}
 		print(describeEnd(name, node.actors));
 		return 0;
@@ -140,6 +152,18 @@ function describeEnd(name: string, actors: number): string {
 	if (actors === 0) return `${name} is drained and accepts no new calls; undo this with \`skein uncordon ${name}\``;
 	const kept = `${actors} ${actors === 1 ? "actor" : "actors"} that no other node can take`;
 	return `${name} accepts no new calls, but still has ${kept}; undo this with \`skein uncordon ${name}\``;
+}
+
+const count = (number: number, what: string): string => `${number} ${what}${number === 1 ? "" : "s"}`;
+
+/** Undefined if nothing is lost. */
+function describeLoss({ tells = 0, states, isPartial }: Unsaved): string | undefined {
+	const losses = [
+		tells > 0 && count(tells, "queued tell"),
+		states > 0 && `the unsaved changes of ${count(states, "actor")}`,
+		isPartial === true && "any messages and changes in a thread that did not respond",
+	];
+	return losses.filter(Boolean).join(", and ") || undefined;
 }
 
 class DrainedNode {
@@ -160,11 +184,52 @@ class DrainedNode {
 		try {
 			const unsaved = await this.#calls().spawnFn(vacateNode, grace);
 			this.#haveActorsMoved = true;
+			for (const problem of unsaved?.problems ?? []) printError(problem);
 			return unsaved;
 		} catch (error) {
 			printError(`could not move the actors of ${this.#name}, if it has any: ${(error as Error).message}`);
 			return undefined;
 		}
+	}
+
+	/** Names the spawned actors that have not moved, because they may never end by themselves. */
+	async explainWait(grace: number | undefined): Promise<void> {
+		const spawned = this.#haveActorsMoved ? await this.#listSpawned() : [];
+		if (spawned.length === 0) return;
+		const classes = [...new Set(spawned.map((actor) => actor.class))].join(", ");
+		const why = this.#canMoveSpawned
+			? "An actor moves after its queued messages, and only if it has `restart` or a supervisor, and another node takes it"
+			: "Its release of Skein moves them only at SIGTERM";
+		const end = grace === undefined ? "Stop them, or use --grace" : "They are stopped after the grace period";
+		printError(`waiting for spawned actors on ${this.#name} (${classes}). ${why}. ${end}`);
+	}
+
+	/** Stops what is left after the grace period. Resolves with a message if that is not a success. */
+	async evict(): Promise<string | undefined> {
+		const name = this.#name;
+		let loss: string | undefined;
+		if (this.#canMoveSpawned) {
+			const left = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(stopSpawned).outcome();
+			// The node may have stopped meanwhile.
+			if (this.#view() === undefined) return undefined;
+			if (left.status === "ok") loss = describeLoss(left.value);
+			else if ((await this.#listSpawned()).length > 0) loss = describeLoss({ states: 0, isPartial: true });
+		} else if ((await this.#listSpawned()).some(({ messages }) => messages > 1))
+			return `${name} is not drained, because its spawned actors have queued messages. Stop it with SIGTERM, which lets them handle these`;
+		await this.#runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoExecute" }] });
+		await this.isIdle(undefined);
+		return loss && `the grace period was over, so the actors on ${name} were evicted. This dropped ${loss}`;
+	}
+
+	/** Nodes older than 0.4.0 cannot. */
+	get #canMoveSpawned(): boolean {
+		return this.#view()?.functions?.has("skein/actors/movable") !== false;
+	}
+
+	/** The busiest ones of each thread. Empty if the node does not say. */
+	async #listSpawned(): Promise<readonly ActorView[]> {
+		const list = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(listActors).outcome();
+		return list.status === "ok" ? list.value.actors.filter(({ key }) => key === undefined) : [];
 	}
 
 	/** Whether `moveActors` stops waiting for busy actors when the grace period is over. */

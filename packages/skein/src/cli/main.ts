@@ -111,7 +111,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 		},
 		drain: {
 			run: async (args) => (await import("./change-commands.js")).drainCommand(args),
-			help: ["<node> [--grace 30s]", "cordon a node and wait for its calls to finish"],
+			help: ["<node> [--grace 30s]", "cordon a node, move its actors, and wait for its calls"],
 		},
 		certs: {
 			run: async (args) => (await import("./certs-command.js")).certsCommand(args),

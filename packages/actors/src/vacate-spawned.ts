@@ -1,0 +1,118 @@
+/**
+ * Takes spawned actors off a node that `skein drain` empties. They leave as they leave a stopping node: each handles its mailbox and ends,
+ * and its home restarts it. The node itself keeps no state for this, so it takes actors again after `skein uncordon`.
+ *
+ * V1  only its home knows whether an actor would start on another node. An actor that would not stays until the grace period is over.
+ */
+import { type Clock, errorMessage, wait } from "@skein/kernel";
+import { distributed } from "@skein/registry";
+import type { Runtime } from "@skein/runtime";
+import {
+	type AddressedSpawns,
+	callAt,
+	currentCaller,
+	currentService,
+	findCurrentTask,
+	type NodeService,
+	withOptions,
+} from "@skein/runtime/seam";
+import { type ActorEntry, learnClass, type Unsaved } from "./actor-call.js";
+import type { ActorHome } from "./actor-home.js";
+import type { ActorRequest } from "./home-actor.js";
+import type { HostedSessions } from "./host-actor.js";
+
+interface Host extends NodeService {
+	readonly hosted: HostedSessions;
+	readonly ownHome: ActorHome | undefined;
+}
+
+export interface Movable {
+	readonly actors: readonly (readonly [id: string, entry: string])[];
+	/** True if other actors of the session are starting, and may be able to move afterwards. */
+	readonly hasStarting: boolean;
+}
+
+const service = { module: import.meta.url, service: "actors" };
+/** How long an actor may wait for capacity on another node. */
+const PENDING_TIMEOUT_MS = 2_000;
+/** A node that accepts an actor may still have to start a thread and load the class. */
+const LOCATE_TIMEOUT_MS = 30_000;
+const QUERY = { background: true, timeout: LOCATE_TIMEOUT_MS + PENDING_TIMEOUT_MS } as const;
+/** For how long actors that are starting are waited for if there is no grace period. */
+const START_TIMEOUT_MS = 30_000;
+const POLL_MS = 100;
+/** How long the actors that are left after the grace period have for their mailboxes and disposers. */
+const STOP_TIMEOUT_MS = 5_000;
+
+/** Resolves when the actors that can move have ended here, or the grace period is over. Returns why some could not be moved. */
+export async function moveSpawned(grace: number | undefined): Promise<string[]> {
+	const { node, clock } = findCurrentTask()!;
+	const { hosted } = currentService<Host>();
+	const caller = currentCaller();
+	const deadline = clock.now() + (grace ?? START_TIMEOUT_MS);
+	const problems = new Set<string>();
+	const move = async (session: string, home: AddressedSpawns): Promise<void> => {
+		const ends: Promise<void>[] = [];
+		while (hosted.has(session)) {
+			const { actors, hasStarting } = await home.spawnFn(findMovable, session);
+			for (const [, entry] of actors) caller.checkCall(entry);
+			const ids = actors.map(([id]) => id);
+			if (ids.length > 0) ends.push(hosted.dismiss(session, ids));
+			if (!hasStarting || clock.now() >= deadline) break;
+			await wait(clock, POLL_MS);
+		}
+		await Promise.all(ends);
+	};
+	const moves = Array.from(hosted, ([session, { home = node }]) =>
+		move(session, callAt({ node: home }, QUERY)).catch((error: unknown) => {
+			// Otherwise the actors have ended with their home.
+			if (hosted.has(session)) problems.add(`could not move the actors that ${home} spawned: ${errorMessage(error)}`);
+		}),
+	);
+	await within(clock, grace, Promise.all(moves));
+	return [...problems];
+}
+
+/** The host of a session asks its home. Releases before 0.4.0 do not have this function. */
+const findMovable = distributed({ id: "skein/actors/movable", ...service }, async (name: string): Promise<Movable> => {
+	const home = currentService<Host>().ownHome;
+	// A home that stops restarts no actor.
+	const session = home?.runtime.nodes()[0]?.draining ? undefined : home?.sessions.findSession(name);
+	const spawned = [...(session?.actors ?? [])].filter(({ isAwaited }) => isAwaited);
+	const hasStarting = spawned.some(({ phase }) => phase === "starting");
+	const restarting = spawned.filter((actor) => actor.phase === "running" && actor.outlivesDrain);
+	const fits = new Map<string, Promise<boolean>>();
+	const actors: [string, string][] = [];
+	const check = async (request: ActorRequest): Promise<void> => {
+		const kind = `${request.entry}\n${JSON.stringify(request.words)}`;
+		if (!fits.has(kind)) fits.set(kind, fitsElsewhere(home!.runtime, request, session!.node));
+		if (await fits.get(kind)) actors.push([request.id, request.entry]);
+	};
+	await Promise.all(restarting.map(({ request }) => check(request)));
+	return { actors, hasStarting };
+});
+
+async function fitsElsewhere(runtime: Runtime, { entry, module, words }: ActorRequest, node: string): Promise<boolean> {
+	const by = withOptions(runtime.place(), { ...words, pendingTimeout: PENDING_TIMEOUT_MS, timeout: LOCATE_TIMEOUT_MS });
+	const located = await by.spawnFn(learnClass(entry, module).fn as ActorEntry, ["locate"]).outcome();
+	return located.status === "ok" && located.value !== node;
+}
+
+/**
+ * `skein drain` calls this when its grace period is over. All spawned actors handle their mailboxes and end, for a limited time. Resolves
+ * with what the eviction that follows will drop. Releases before 0.4.0 do not have this function.
+ */
+export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service }, async (): Promise<Unsaved> => {
+	const { clock } = findCurrentTask()!;
+	const { hosted } = currentService<Host>();
+	await within(clock, STOP_TIMEOUT_MS, Promise.all(Array.from(hosted.keys(), (session) => hosted.dismiss(session))));
+	return hosted.countLeft(clock);
+});
+
+/** Resolves when the work is done, or the time is over. */
+function within(clock: Clock, time: number | undefined, work: Promise<unknown>): Promise<unknown> {
+	return new Promise((resolve, reject) => {
+		const timer = time === undefined ? undefined : clock.schedule(time, () => resolve(undefined));
+		work.finally(() => timer?.cancel()).then(resolve, reject);
+	});
+}

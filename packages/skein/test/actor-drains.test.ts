@@ -1,0 +1,145 @@
+// Tests how spawned actors leave a node that is drained, in simulated time.
+import { stopSpawned, vacateNode } from "@skein/actors/service";
+import { UNSCHEDULABLE } from "@skein/kernel";
+import { callAt } from "@skein/runtime/seam";
+import { beforeEach, describe, expect, it } from "vitest";
+import { type ActorRef, actor, currentTask, spawnActor, supervise, tell } from "../src/index.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
+
+/** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
+
+async function startCluster(nodes: number): Promise<TestCluster> {
+	const cluster = createTestCluster({ nodes, seed: 1 });
+	await cluster.advance("5s");
+	return cluster;
+}
+
+async function cordon(cluster: TestCluster, node: string): Promise<void> {
+	const change = { addTaints: [{ key: UNSCHEDULABLE, effect: "NoSchedule" }] } as const;
+	await Promise.all([cluster.program.changeNode(node, change), cluster.advance(50)]);
+}
+
+/** What all instances have handled, in order. */
+let written: number[] = [];
+beforeEach(() => {
+	written = [];
+});
+
+class Writer {
+	async put(item: number, time = 10): Promise<void> {
+		await sleep(time);
+		written.push(item);
+	}
+	node(): string {
+		return currentTask().node;
+	}
+}
+class RestartedWriter extends Writer {}
+class StrictWriter extends Writer {}
+class Relay {
+	readonly #next: ActorRef<Writer>;
+	constructor(next: ActorRef<Writer>) {
+		this.#next = next;
+	}
+	async put(item: number): Promise<void> {
+		await sleep(5);
+		tell(this.#next).put(item, 50);
+	}
+}
+
+actor(Writer, { id: "drains/Writer", module: import.meta.url });
+actor(RestartedWriter, { id: "drains/RestartedWriter", module: import.meta.url, restart: { limit: 1, within: "1h" } });
+actor(Relay, { id: "drains/Relay", module: import.meta.url, restart: { limit: 1, within: "1h" } });
+actor(StrictWriter, { id: "drains/StrictWriter", module: import.meta.url, restart: { limit: 0, within: "1h" } });
+
+describe("the spawned actors of a node that `skein drain` empties", () => {
+	const vacate = (node: string) => callAt({ node }).spawnFn(vacateNode);
+	const uncordon = (cluster: TestCluster, node: string) =>
+		Promise.all([cluster.program.changeNode(node, { removeTaints: [{ key: UNSCHEDULABLE }] }), cluster.advance(50)]);
+
+	it("continue elsewhere with all their tells in order, and can come back after `skein uncordon`", async () => {
+		await using cluster = await startCluster(2);
+		await cluster.program.run(async () => {
+			const writer = spawnActor(RestartedWriter);
+			for (const round of range(3)) {
+				const from = await writer.node();
+				await cordon(cluster, from);
+				for (const at of range(20)) tell(writer).put(round * 40 + at);
+				const moved = vacate(from);
+				for (const at of range(20)) {
+					tell(writer).put(round * 40 + 20 + at);
+					await cluster.advance(20);
+				}
+				expect(await moved).toEqual({ states: 0 });
+				expect(await writer.node()).not.toBe(from);
+				await uncordon(cluster, from);
+			}
+		});
+		expect(written).toEqual(range(120));
+	});
+
+	it.each(["drain", "shutdown"])("keep the order of their tells to each other in a %s", async (how) => {
+		await using cluster = await startCluster(2);
+		await cordon(cluster, "node-2");
+		await cluster.program.run(async () => {
+			const writer = spawnActor(RestartedWriter);
+			const relay = spawnActor(Relay, writer);
+			await writer.node();
+			await uncordon(cluster, "node-2");
+			await cordon(cluster, "node-1");
+			await relay.put(0);
+			for (const at of range(29)) tell(relay).put(at + 1);
+			await cluster.advance(50);
+			const moved = how === "drain" ? vacate("node-1") : cluster.runtimeOf("node-1")!.shutdown({ grace: "10s" });
+			for (const at of range(20)) {
+				tell(relay).put(30 + at);
+				await cluster.advance(20);
+			}
+			await Promise.all([moved, cluster.advance("5s")]);
+		});
+		expect(written).toEqual(range(50));
+	});
+
+	it("keep their queued tells if a supervisor restarts them together", async () => {
+		await using cluster = await startCluster(2);
+		await cordon(cluster, "node-2");
+		await cluster.program.run(async () => {
+			const { idle, busy } = supervise({
+				strategy: "oneForAll",
+				children: { idle: [Writer], busy: [Writer] },
+			}).children;
+			await busy.node();
+			await uncordon(cluster, "node-2");
+			await cordon(cluster, "node-1");
+			for (const at of range(20)) tell(busy).put(at);
+			await vacate("node-1");
+			expect(await Promise.all([idle.node(), busy.node()])).toEqual(["node-2", "node-2"]);
+		});
+		expect(written).toEqual(range(20));
+	});
+
+	it("stay if they would not start elsewhere, and handle their mailboxes after the grace period", async () => {
+		await using cluster = await startCluster(2);
+		await cordon(cluster, "node-2");
+		await cluster.program.run(async () => {
+			const pinned = cluster.program.place().onNode("node-1").spawnActor(RestartedWriter);
+			const strict = supervise({ restart: { limit: 0, within: "1h" }, children: { one: [Writer] } }).children.one;
+			const writers = [spawnActor(Writer), spawnActor(StrictWriter), pinned, strict];
+			const findNodes = () => Promise.all(writers.map((writer) => writer.node()));
+			await findNodes();
+			await uncordon(cluster, "node-2");
+			await cordon(cluster, "node-1");
+			await vacate("node-1");
+			expect(await findNodes()).toEqual(writers.map(() => "node-1"));
+			for (const at of range(20)) tell(writers[0]!).put(at);
+			// This mailbox takes too long.
+			for (const at of range(4)) tell(writers[1]!).put(at, 20_000);
+			await cluster.advance(50);
+			expect(await callAt({ node: "node-1" }).spawnFn(stopSpawned)).toEqual({ states: 0, tells: 3 });
+			expect(written).toEqual(range(20));
+		});
+	});
+});
