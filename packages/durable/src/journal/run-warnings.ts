@@ -1,6 +1,7 @@
 /** Warns of mistakes that do not stop a run, but may lose its work or let it hang. */
 import type { RunningTask } from "@skein/runtime/seam";
-import type { Execution } from "./execution.js";
+import type { OwnWork } from "./own-work.js";
+import type { RunJournal } from "./run-journal.js";
 import { isNote } from "./stored-journal.js";
 
 /** How many outcomes a journal may have without a warning. */
@@ -9,11 +10,18 @@ const LONG_JOURNAL = 20_000;
 /** Each warning comes once for each function of this thread. */
 const warned = new Set<string>();
 
+interface WarnedExecution {
+	readonly run: string;
+	readonly task: RunningTask;
+	readonly own: OwnWork | undefined;
+	readonly journal: RunJournal;
+}
+
 export class RunWarnings {
-	readonly #execution: Execution;
+	readonly #execution: WarnedExecution;
 	#outcomes: number | undefined;
 
-	constructor(execution: Execution) {
+	constructor(execution: WarnedExecution) {
 		this.#execution = execution;
 	}
 

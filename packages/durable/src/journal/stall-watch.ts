@@ -12,22 +12,29 @@
 import { promiseHooks } from "node:v8";
 import { type Clock, type Timer, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
-import type { Execution } from "./execution.js";
 import type { OwnWork } from "./own-work.js";
 import { isOfNode } from "./promise-origin.js";
-import { readFacts, suspension } from "./run-facts.js";
+import { type RunFacts, readFacts, suspension } from "./run-facts.js";
+import type { RunJournal } from "./run-journal.js";
 import { warnOfMove, warnOfStall } from "./run-warnings.js";
 
 const CHECK_MS = 30_000;
 const DEADLINE_MS = 5 * 60_000;
 const LONG_DEADLINE_MS = 60 * 60_000;
 
+interface WatchedExecution {
+	readonly task: RunningTask;
+	readonly facts: RunFacts;
+	readonly journal: RunJournal;
+	leave(why: "stalls"): void;
+}
+
 interface Watched {
 	/** The one that has begun the function. */
 	readonly task: RunningTask;
 	readonly own: OwnWork;
 	/** Returns undefined until the function has used its journal. */
-	readonly findExecution: () => Execution | undefined;
+	readonly findExecution: () => WatchedExecution | undefined;
 	/** How many functions the thread had begun with this one. */
 	readonly number: number;
 	/** For how many milliseconds it has been silent, and how many functions the thread had begun before that. */
