@@ -7,7 +7,7 @@ import { type ActorRef, actorOf, actorsOf, createRuntime, spawnActor, tell } fro
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
-import { Cart, StuckCart, Till } from "../fixtures/carts.js";
+import { Cart, Kiosk, StuckCart } from "../fixtures/carts.js";
 import { untilAborted } from "../fixtures/functions.js";
 
 it("lives on nodes and not in a program that uses them, and goes on elsewhere with its saved state after kill -9 and `skein drain`", async () => {
@@ -125,12 +125,14 @@ it("stays where it is if no other node takes it, and `skein drain` waits only fo
 		// A spawned actor that cannot move is named, and so is what its eviction drops.
 		await runtime.changeNode("only", { removeTaints: [{ key: "skein/unschedulable" }] });
 		await vi.waitFor(() => expect(seen().taints).toEqual([]), { timeout: 30_000 });
-		const till = spawnActor(Till);
-		await till.open();
-		for (let told = 0; told < 3; told += 1) tell(till).jam();
+		const kiosk = spawnActor(Kiosk);
+		await kiosk.open();
+		for (let told = 0; told < 3; told += 1) tell(kiosk).jam();
 		const evicted = await drain("--grace", "100ms");
 		expect(evicted).toMatchObject({ code: 1, stdout: "" });
-		expect(evicted.stderr).toMatch(/^waiting for spawned actors on only \(.*Till\)\..*\n.*This dropped 2 queued tells/);
+		expect(evicted.stderr).toMatch(
+			/^waiting for spawned actors on only \(.*Kiosk\)\..*\n.*This dropped 2 queued tells/,
+		);
 	});
 });
 
