@@ -55,7 +55,8 @@ export function mapForWriting(file: number, from: number, byteLength: number): W
 	const { addressOf, mmap } = findSystemCalls()!;
 	const remap = (flags: number): boolean =>
 		mmap(addressOf(view.memory) + view.start, byteLength, READ_AND_WRITE, flags | FIXED, file, from) !== FAILED;
-	return remap(SHARED) ? { ...view, makePrivate: () => remap(PRIVATE_WITHOUT_RESERVE) } : undefined;
+	// The ends of the array have small pages, and a fault for each of them costs more than to map all at once.
+	return remap(SHARED | POPULATE) ? { ...view, makePrivate: () => remap(PRIVATE_WITHOUT_RESERVE) } : undefined;
 }
 
 /** Gives huge pages to the part of a file in memory that was added after its first `before` bytes. */
@@ -85,7 +86,7 @@ const MIN_HUGE_PAGE_BYTES = 2 * HUGE_PAGE;
 const WEBASSEMBLY_PAGE = 65_536;
 /** Arguments and the result of `mmap`. */
 const [NO_ACCESS, READ_AND_WRITE] = [0, 3];
-const [SHARED, PRIVATE_WITHOUT_RESERVE, FIXED, WITHOUT_FILE] = [0x1, 0x4002, 0x10, 0x20];
+const [SHARED, PRIVATE_WITHOUT_RESERVE, FIXED, WITHOUT_FILE, POPULATE] = [0x1, 0x4002, 0x10, 0x20, 0x8000];
 const FAILED = -1;
 
 /** V8 takes up to 10 GiB of address space for each WebAssembly memory, and the program needs some too. */
