@@ -89,11 +89,12 @@ async function measureRow(name: string): Promise<void> {
 		.filter((who) => flags.who.includes(who))
 		.flatMap((who) => entrantsOf(who, { workload, threads }));
 	if (ours === undefined) return;
-	// The chain reuses memory only after each thread has run it a few times.
-	const measure = { kind: "throughput", inFlight: 1, warmUp: name.startsWith("chain") ? 12 : 4 } as const;
+	// A round of the chain must span its garbage collections, and it reuses memory only after each thread has run it a few times.
+	const length = name.startsWith("chain") ? 1_500 : 450;
+	const measure = { kind: "throughput", inFlight: 1, warmUp: 4 } as const;
 	const rounds = flags.quick
-		? { rounds: 3, length: 300, retryBudgetMs: 0 }
-		: { rounds: 5, length: 450, retryBudgetMs: 1_500 };
+		? { rounds: 3, length: (2 * length) / 3, retryBudgetMs: 0 }
+		: { rounds: 5, length, retryBudgetMs: 1_500 };
 	const row = await runSubject(
 		{ area: "actors", title, measure, ours, against },
 		{ ...rounds, profile: flags.profile },
