@@ -85,12 +85,14 @@ function copyToEarlierRelease(): string {
 
 async function measureRow(name: string): Promise<void> {
 	const [title, workload, threads, peers] = ROWS[name]!;
-	const [ours, ...against] = ["skein", "0.3.0", ...peers]
+	const isChain = name.startsWith("chain");
+	// A chain of 0.3.0 takes so long that Skein would release its spare memory between two rounds.
+	const [ours, ...against] = ["skein", ...(isChain ? [] : ["0.3.0"]), ...peers]
 		.filter((who) => flags.who.includes(who))
 		.flatMap((who) => entrantsOf(who, { workload, threads }));
 	if (ours === undefined) return;
 	// A round of the chain must span its garbage collections, and it reuses memory only after each thread has run it a few times.
-	const length = name.startsWith("chain") ? 1_500 : 450;
+	const length = isChain ? 1_500 : 450;
 	const measure = { kind: "throughput", inFlight: 1, warmUp: 4 } as const;
 	const rounds = flags.quick
 		? { rounds: 3, length: (2 * length) / 3, retryBudgetMs: 0 }
