@@ -58,7 +58,7 @@ const LONG = [
 	"tests/e2e/objects/{lost-results,remote-memory}.test.ts",
 	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
 	"tests/hosts/rolling-change.test.ts",
-	"tests/simulation/{declared-faults,event-hash,planted-mistakes}.test.ts",
+	"tests/simulation/{declared-faults,planted-mistakes}.test.ts",
 ];
 
 /** @param {string} directory below `tests`; its last part names the project */

@@ -7,14 +7,17 @@ import { randomUUID } from "node:crypto";
 /** So many numbers have four digits at most. */
 const IDS_PER_PREFIX = 36 ** 4;
 
-let prefix = "";
-let made = IDS_PER_PREFIX;
+/** Returns 48 random bits in 8 characters. */
+const newPrefix = (): string => Buffer.from(randomUUID().slice(-12), "hex").toString("base64url");
+
+// Drawn at load time, because a draw inside `explore()` would make its first run differ from later ones with that seed.
+let prefix = newPrefix();
+let made = 0;
 
 /** Returns an id that no other actor or supervisor has. */
 export function nextId(): string {
 	if (made === IDS_PER_PREFIX) {
-		// These are 48 random bits in 8 characters.
-		prefix = Buffer.from(randomUUID().slice(-12), "hex").toString("base64url");
+		prefix = newPrefix();
 		made = 0;
 	}
 	made += 1;
