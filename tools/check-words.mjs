@@ -56,9 +56,6 @@ const RETIRED_IN_SOURCE = [
  * @type {[path: RegExp, name: RegExp][]}
  */
 const FIXED_NAMES = [
-	// Names on the path of each call, which no entry exports.
-	[/^packages\/(?:kernel|cluster|runtime)\//, /\bNodeNews\b/g],
-	[/^packages\/(?:kernel|node|pool|runtime)\//, /\bLane(?:Opening|Ends)\b|\blane(?=: PoolCallChannel)|\.lane\b/g],
 	// The public method `IdleTimer.heard`, a word in the specification of rings, and the lanes of SIMD.
 	[/\/(?:file-source|source-conformance)\.ts$|\/files\/src\/|\/channels\/src\/ring\//, /\bheard\b/gi],
 	[/\/arithmetic\//, /lanes?\b/gi],

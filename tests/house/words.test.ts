@@ -91,7 +91,7 @@ describe("the check for retired terms", () => {
 		const refused = ["pickLane(call.lane);", "// It heard.", "let news: MemberUpdate;", "let MAX_DOORS;", "greet();"];
 		commit(root, {
 			"packages/pool/src/host/a.ts": refused.join("\n"),
-			"packages/pool/src/b.ts": "heartbeat(call.lane, plane, doorbell, renews);",
+			"packages/pool/src/b.ts": 'heartbeat("hear-topic", plane, doorbell, renews);',
 			"packages/pool/test/c.ts": "greet();",
 		});
 		const { code, output } = runScript(root, "tools/check-words.mjs");

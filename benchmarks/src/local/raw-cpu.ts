@@ -5,13 +5,13 @@
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
-import { PendingAnswers } from "../pending-answers.js";
+import { PendingReplies } from "../pending-replies.js";
 import { burn } from "./burn.js";
 
 export function open({ iterations }: ContestantOptions): Caller {
 	const module = new URL("./raw-cpu-worker.js", import.meta.url);
 	const expected = burn(Number(iterations));
-	const pending = new PendingAnswers();
+	const pending = new PendingReplies();
 	const threads = Array.from({ length: availableParallelism() }, () => ({ worker: new Worker(module), tasks: 0 }));
 	for (const thread of threads) {
 		thread.worker.on("message", ([slot, result]: [number, number]) => {

@@ -1,11 +1,11 @@
 /** The lower limit without batching: one message per call, one message per answer, and one promise per call. */
 import { Worker } from "node:worker_threads";
 import type { Caller } from "../harness/contestant.js";
-import { PendingAnswers } from "../pending-answers.js";
+import { PendingReplies } from "../pending-replies.js";
 
 export function open(): Caller {
 	const worker = new Worker(new URL("./raw-worker.js", import.meta.url));
-	const pending = new PendingAnswers();
+	const pending = new PendingReplies();
 	worker.on("message", ([slot, sum]: [number, number]) => pending.settle(slot, sum));
 	return {
 		kind: "calls",

@@ -9,7 +9,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
-import { PendingAnswers } from "../pending-answers.js";
+import { PendingReplies } from "../pending-replies.js";
 import { HEADER, Kind, writeFrameHeader } from "./frame.js";
 import { FrameReader } from "./frame-reader.js";
 import { FrameWriter } from "./frame-writer.js";
@@ -38,7 +38,7 @@ export async function open({ transport, bytes, take, thread }: ContestantOptions
 
 /** The answer is the length of the frame that came back. */
 function callOn(socket: Socket, kind: number, payload: Buffer): () => Promise<unknown> {
-	const pending = new PendingAnswers();
+	const pending = new PendingReplies();
 	const writer = new FrameWriter(socket);
 	const reader = new FrameReader((bytes, start, end) => pending.settle(bytes.readUInt32LE(start + 8), end - start));
 	socket.on("data", (chunk) => reader.push(chunk));

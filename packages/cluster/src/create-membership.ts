@@ -6,7 +6,7 @@
  *     in the view as long as others say that it is alive.
  * M2  `onChange` is called after each change of the view. It gets the node if only one has changed.
  */
-import type { ClusterView, ControlMessage, Link, NodeNews } from "@skein/kernel";
+import type { ClusterView, ControlMessage, Link, NodeUpdate } from "@skein/kernel";
 import { type ClusterTable, TableOfCluster } from "./cluster-table.js";
 import { ConfiguredAddresses } from "./configured-addresses.js";
 import { Contacts } from "./contacts.js";
@@ -181,7 +181,7 @@ class GossipMembership implements Membership {
 		if (message.kind === "functions" || message.kind === "description") this.#gossip.restate();
 	}
 
-	receive(peer: Member, message: NodeNews): void {
+	receive(peer: Member, message: NodeUpdate): void {
 		if (message.kind === "members") {
 			this.#gossip.receive(peer, message.members, message.digest);
 			this.#gossiped.addOmitted();

@@ -13,8 +13,8 @@ import {
 	type Link,
 	MAX_FUNCTIONS,
 	type NodeDescription,
-	type NodeNews,
 	type NodeState,
+	type NodeUpdate,
 	type NodeView,
 	type OfferedFunction,
 	type ResourceAmounts,
@@ -236,7 +236,7 @@ export class Member implements NodeView {
 		return this.#ledger.groups();
 	}
 
-	receive(message: Exclude<NodeNews, { kind: "members" }>): void {
+	receive(message: Exclude<NodeUpdate, { kind: "members" }>): void {
 		this.#touch();
 		if (message.kind === "state") {
 			this.#applyState(message.state);

@@ -5,7 +5,7 @@ import type {
 	ControlMessage,
 	Link,
 	MemberUpdate,
-	NodeNews,
+	NodeUpdate,
 	NodeView,
 	OfferedFunction,
 	Random,
@@ -74,7 +74,7 @@ export interface Membership {
 	/** What has become of each node and of each configured address. */
 	table(): ClusterTable;
 	broadcast(message: ControlMessage): void;
-	receive(peer: Member, message: NodeNews): void;
+	receive(peer: Member, message: NodeUpdate): void;
 	/** Records whether the peer is too busy to answer on its links. */
 	busy(peer: Member, busy: boolean): void;
 	/** Checks which members offer a function with fitting types, after its types have become known here. */

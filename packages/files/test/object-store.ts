@@ -6,7 +6,7 @@ import { createHash, createHmac } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
 import type { IncomingHttpHeaders, ServerResponse } from "node:http";
 import { join } from "node:path";
-import { listAnswer } from "./list-answer.js";
+import { listResponse } from "./list-response.js";
 import { startWebServer, type WebServer, type WebServerOptions } from "./web-server.js";
 
 export const KEY_ID = "AKIAIOSFODNN7EXAMPLE";
@@ -60,7 +60,7 @@ export function startObjectStore(folder: string, options: ObjectStoreOptions = {
 			}
 			if (!existsSync(join(folder, bucket))) return refuse(response, 404, "NoSuchBucket");
 			if (key === "" && query !== undefined) {
-				response.end(listAnswer(join(folder, bucket), new URLSearchParams(query), page));
+				response.end(listResponse(join(folder, bucket), new URLSearchParams(query), page));
 				return true;
 			}
 			const file = join(folder, decodeURIComponent(path));

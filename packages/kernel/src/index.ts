@@ -22,8 +22,8 @@ export type {
 	MemberStatus,
 	MemberUpdate,
 	NodeChange,
-	NodeNews,
-	NodeQuestion,
+	NodeRequest,
+	NodeUpdate,
 	OfferedFunction,
 } from "./contract/control.js";
 export type {

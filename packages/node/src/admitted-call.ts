@@ -72,7 +72,7 @@ interface Verdict {
 export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	id = 0;
 	key: number | undefined = undefined;
-	lane: PoolCallChannel | undefined = undefined;
+	channel: PoolCallChannel | undefined = undefined;
 	phase: PoolCallPhase = "new";
 	since = 0;
 	position = -1;

@@ -36,9 +36,9 @@ import {
 import type { AdmittedCall, CallOwner, ReplySink } from "./admitted-call.js";
 import { Allocations, findVictims } from "./allocations.js";
 import { CallTally } from "./call-tally.js";
-import { AwaitedCalls, abortCalls, giveCallsBack, HostedCalls } from "./calls-apart.js";
 import type { Node, NodeOptions } from "./node.js";
 import { draining, lacks, stateOf } from "./node-reports.js";
+import { AwaitedCalls, abortCalls, giveCallsBack, HostedCalls } from "./unqueued-calls.js";
 
 export function createNode(options: NodeOptions): Node {
 	return new Inbox(options);
@@ -121,9 +121,9 @@ class Inbox implements Node {
 	}
 
 	stream(call: AdmittedCall, frame: Frame): void {
-		if (call.lane === undefined) return;
+		if (call.channel === undefined) return;
 		setFrameCall(frame.view, frame.start, call.id);
-		call.lane.send(frame);
+		call.channel.send(frame);
 	}
 
 	kill(call: AdmittedCall): void {

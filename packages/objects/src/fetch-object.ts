@@ -8,10 +8,10 @@ import type { JoinHandle } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import { inParts } from "./byte-parts.js";
 import { giveBytes, giveFile, type Loan, lendObject, type ObjectKeeper, passOnObject } from "./lend-object.js";
+import type { LocalObject } from "./local-object.js";
 import { MIN_FILE_BYTES, OpenMemoryFile } from "./memory-file.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
 import type { ObjectCapacity } from "./object-capacity.js";
-import type { ObjectHere } from "./object-here.js";
 import { ArrivingBytes, expectBytes } from "./object-memory.js";
 import { isNear, type PassedFile, readFileOf } from "./pass-in-file.js";
 
@@ -28,7 +28,7 @@ interface Lent extends Loan {
 }
 
 interface FetchOptions {
-	readonly copy: ObjectHere;
+	readonly copy: LocalObject;
 	readonly rooms: ObjectCapacity;
 	/** The names of all nodes. */
 	readonly nodes: readonly string[];
@@ -42,7 +42,7 @@ export async function openHere(
 	keeper: Pick<ObjectKeeper, "objects" | "nodes">,
 	of: ObjectAddress,
 	here: string,
-): Promise<ObjectHere> {
+): Promise<LocalObject> {
 	const { objects } = keeper;
 	const known = objects.find(of.id);
 	const object = known ?? objects.add(of);

@@ -1,21 +1,21 @@
 /** Serves other nodes that read this node's objects. */
 import { untilAborted } from "@skein/kernel";
 import { type CurrentTask, currentService, currentTask, distributed, type NodeService } from "@skein/runtime/seam";
+import type { LocalObject } from "./local-object.js";
+import type { LocalObjects } from "./local-objects.js";
 import type { MemoryFile } from "./memory-file.js";
 import type { ObjectView } from "./object-address.js";
 import { type ObjectAddress, objectGone } from "./object-address.js";
-import type { ObjectHere } from "./object-here.js";
-import type { ObjectsHere } from "./objects-here.js";
 import { describeSelf, type Neighbour, withFileOf } from "./pass-in-file.js";
 
 const origin = { module: import.meta.url, service: "objects" };
 
 /** The part of the service that its functions use. */
 export interface ObjectKeeper extends NodeService {
-	readonly objects: ObjectsHere;
+	readonly objects: LocalObjects;
 	nodes(): string[];
 	/** Fetches the object if it is not here. @param here the name of this node */
-	open(of: ObjectAddress, here: string): Promise<ObjectHere>;
+	open(of: ObjectAddress, here: string): Promise<LocalObject>;
 }
 
 /** The first report to a reader. */
@@ -49,7 +49,7 @@ export const passOnObject = distributed(
 	},
 );
 
-async function lend(object: ObjectHere, reader: string, task: CurrentTask): Promise<void> {
+async function lend(object: LocalObject, reader: string, task: CurrentTask): Promise<void> {
 	const byteLength = await object.byteLength();
 	const memory = await object.file();
 	const lender = memory === undefined && object.isInMemory ? describeSelf() : undefined;

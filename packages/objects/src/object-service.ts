@@ -4,10 +4,10 @@ import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions } from "@skein/runtime/seam";
 import { openHere } from "./fetch-object.js";
 import "./seek-memory.js";
+import type { LocalObject } from "./local-object.js";
+import { LocalObjects } from "./local-objects.js";
 import type { ObjectAddress } from "./object-address.js";
 import { ObjectCapacity } from "./object-capacity.js";
-import type { ObjectHere } from "./object-here.js";
-import { ObjectsHere } from "./objects-here.js";
 import type { PersistentMemory } from "./persistent-memory.js";
 import "./lend-object.js";
 import type { MemoryNotes } from "./persistent-memory.js";
@@ -20,7 +20,7 @@ export class ObjectService implements NodeService {
 	readonly functions = serviceFunctions.objects;
 	readonly runsOn = "main";
 	readonly module = import.meta.url;
-	readonly objects: ObjectsHere;
+	readonly objects: LocalObjects;
 	readonly kept: PersistentMemory;
 	readonly notes: MemoryNotes;
 	readonly turns = new Map<string, Promise<void>>();
@@ -29,7 +29,7 @@ export class ObjectService implements NodeService {
 
 	constructor(settings?: ServiceSettings["objects"]) {
 		this.#rooms = new ObjectCapacity(settings);
-		this.objects = new ObjectsHere(this.#rooms);
+		this.objects = new LocalObjects(this.#rooms);
 		this.kept = this.#rooms.kept;
 		this.notes = this.#rooms.notes;
 	}
@@ -43,7 +43,7 @@ export class ObjectService implements NodeService {
 		return this.#runtime!.nodes().map(({ name }) => name);
 	}
 
-	open(of: ObjectAddress, here: string): Promise<ObjectHere> {
+	open(of: ObjectAddress, here: string): Promise<LocalObject> {
 		return openHere(this, of, here);
 	}
 

@@ -5,12 +5,12 @@
 import { untilAborted } from "@skein/kernel";
 import { type CurrentTask, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { ObjectKeeper } from "./lend-object.js";
+import type { LocalObject, OpenedObject } from "./local-object.js";
+import { type OwnObject, ownObject } from "./local-objects.js";
 import type { Reservation } from "./memory-budget.js";
 import { type MemoryFile, OpenMemoryFile } from "./memory-file.js";
 import { type ObjectAddress, type ObjectOwner, objectGone } from "./object-address.js";
-import type { ObjectHere, OpenedObject } from "./object-here.js";
 import { ArrivingBytes, openPlace } from "./object-memory.js";
-import { type OwnObject, ownObject } from "./objects-here.js";
 
 const origin = { module: import.meta.url, service: "objects" };
 
@@ -120,7 +120,7 @@ export const takeObject = distributed(
 );
 
 /** In a function of its own, because the variables of the long call would keep the bytes in memory when they are on disk. */
-function takeOffer(task: CurrentTask, own: OwnObject): ObjectHere {
+function takeOffer(task: CurrentTask, own: OwnObject): LocalObject {
 	const { objects } = currentService<ObjectKeeper>();
 	const bytes = objects.offers.get(own.id)?.();
 	if (bytes === undefined) throw objectGone({ id: own.id, node: task.node });

@@ -19,7 +19,7 @@ import type { DisposalEnd } from "./disposal.js";
 import type { LocalValues } from "./thread/local-values.js";
 
 /** What a thread gets when its channel is opened. */
-export interface LaneOpening {
+export interface ChannelOpening {
 	readonly port: MessagePort;
 	/** The ring that the thread reads frames from. */
 	readonly toThread: SharedArrayBuffer;
@@ -127,10 +127,10 @@ export interface TerminalSize {
 export const LEAVES = "skein: leaves";
 
 /** The part that belongs to the thread's own channel. */
-export type LaneEnds = Pick<LaneOpening, "port" | "toThread" | "toHost" | "slots" | "origin">;
+export type ChannelEnds = Pick<ChannelOpening, "port" | "toThread" | "toHost" | "slots" | "origin">;
 
 /** Opens the thread's end of a channel in the main thread. */
-export type OpenHere = (opening: LaneOpening) => Promise<void>;
+export type OpenHere = (opening: ChannelOpening) => Promise<void>;
 
 /** The node asks whether a thread can take more than `limit` tasks of the function with the index `target`. */
 export interface MemoryRequest {

@@ -3,7 +3,7 @@
  * left out, because each imported module costs every starting thread half a millisecond.
  */
 
-export type { BarFlag, LaneOpening } from "./channel-messages.js";
+export type { BarFlag, ChannelOpening } from "./channel-messages.js";
 export { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "./channel-messages.js";
 export { currentTask, findCurrentTask } from "./current-task.js";
 export { remainingUntil, SLOT_WORD } from "./ring/call-slots.js";

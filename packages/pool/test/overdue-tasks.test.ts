@@ -121,7 +121,7 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 	function abortOne(replaceBlocked = true) {
 		const staged = stage(undefined, replaceBlocked);
 		const { channel, calls, tasks } = staged;
-		calls.push(...[1, 2].map((id) => ({ id, lane: channel, phase: "started" }) as unknown as PoolCall));
+		calls.push(...[1, 2].map((id) => ({ id, channel, phase: "started" }) as unknown as PoolCall));
 		tasks.asked(calls[0]!, 10_000);
 		return staged;
 	}
@@ -183,7 +183,7 @@ describe("a function that goes on although its call was answered", () => {
 		["keeps its thread if another task has begun", ["sent", "started"], false],
 	])("and stays in native code %s", async (_, phases, isEnded) => {
 		const { channel, calls, ended, tasks, pass } = stage();
-		calls.push(...phases.map((phase, id) => ({ id, lane: channel, phase }) as unknown as PoolCall));
+		calls.push(...phases.map((phase, id) => ({ id, channel, phase }) as unknown as PoolCall));
 		channel.ring.left = 1;
 		channel.isBlocked = true;
 		tasks.watch();

@@ -71,8 +71,8 @@ describe("calls", () => {
 		for (let i = 0; i < 40; i += 1) await Promise.all([call("busy", 0), call("busy", 0)].map(({ reply }) => reply));
 		const blocking = call("busy", 1_000_000);
 		const behind = Array.from({ length: 40 }, () => call("busy", 0));
-		const channels = behind.map((sent) => sent.lane);
-		expect(channels).toContain(blocking.lane);
+		const channels = behind.map((sent) => sent.channel);
+		expect(channels).toContain(blocking.channel);
 		for (const sent of behind) expect((await sent.reply).kind).toBe(FrameKind.ok);
 		expect(blocking.answers).toBe(0);
 	});

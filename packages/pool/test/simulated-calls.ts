@@ -71,7 +71,7 @@ export class SimulatedCall implements PoolCall {
 	readonly #inbox = new StreamInbox({
 		window: WINDOW,
 		isOpen: true,
-		grant: (more) => this.lane?.send(creditFrame(TO_CALLEE.credit, this.id, RESULT_STREAM, more)),
+		grant: (more) => this.channel?.send(creditFrame(TO_CALLEE.credit, this.id, RESULT_STREAM, more)),
 		dropped: () => undefined,
 	});
 	#channel: PoolCallChannel | undefined;
@@ -86,11 +86,11 @@ export class SimulatedCall implements PoolCall {
 	}
 
 	/** The channel that has the call. */
-	get lane(): PoolCallChannel | undefined {
+	get channel(): PoolCallChannel | undefined {
 		return this.#channel;
 	}
 
-	set lane(channel: PoolCallChannel | undefined) {
+	set channel(channel: PoolCallChannel | undefined) {
 		this.#channel = channel;
 		if (channel !== undefined) this.channels.push(channel);
 	}

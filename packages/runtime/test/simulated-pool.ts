@@ -118,7 +118,7 @@ export class SimulatedPool implements Pool {
 			enter,
 		});
 		entry.streams = streams;
-		call.lane = { send: (frame) => streams.receive(frame) };
+		call.channel = { send: (frame) => streams.receive(frame) };
 		streams.fill(args);
 		const run = async (): Promise<unknown> => streams.answer(this.#run(...(args as [number])));
 		const end = (give: () => unknown): void => {
@@ -203,7 +203,7 @@ export class SimulatedPool implements Pool {
 	#answer(call: PoolCall, frame: Frame): void {
 		this.#calls.delete(call.id);
 		call.phase = "done";
-		call.lane = undefined;
+		call.channel = undefined;
 		setFrameCall(frame.view, frame.start, call.id);
 		call.onReply(frame);
 	}

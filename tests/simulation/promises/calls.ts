@@ -220,7 +220,7 @@ export const CALL_PROOFS: Proofs = {
 		held.abort();
 	},
 	"A busy node": real("a main loop that is blocked", "tests/e2e/cluster/busy-node.test.ts"),
-	Startup: real("a program that starts", "tests/e2e/cluster/start-beside-frozen.test.ts"),
+	Startup: real("a program that starts", "tests/e2e/cluster/start-with-frozen-node.test.ts"),
 	"Duplicate names": real("nodes with other names", "tests/e2e/cluster/same-names.test.ts"),
 
 	"The end of a program": real("a process", "tests/e2e/operations/command.test.ts"),

@@ -9,7 +9,7 @@ import type { Plan, UserFunction } from "../plan.js";
 import { BlockWriter, copierOf, readBlocks } from "../task/blocks.js";
 import type { Block, Fold, OutputBlock } from "../task/task.js";
 import { type DatasetRunOptions, Job } from "./job.js";
-import type { BlockReference } from "./kept-blocks.js";
+import type { BlockReference } from "./job-blocks.js";
 import { collect } from "./map-in-order.js";
 import { realAddress, refuseOverlap } from "./output-directory.js";
 import type { Piece } from "./pieces.js";

@@ -1,5 +1,5 @@
 /**
- * One run of a dataset. It owns the tasks, the kept blocks and the progress records of the run, and ends them when it
+ * One run of a dataset. It owns the tasks, the blocks and the progress records of the run, and ends them when it
  * is closed. Placement and retries are the runtime's.
  */
 import { setMaxListeners } from "node:events";
@@ -31,7 +31,7 @@ import {
 	type Task,
 	type TaskResult,
 } from "../task/task.js";
-import { type BlockReference, KeptBlocks, withLineage } from "./kept-blocks.js";
+import { type BlockReference, JobBlocks, withLineage } from "./job-blocks.js";
 import type { Limits } from "./map-in-order.js";
 import { Placement } from "./placement.js";
 
@@ -74,7 +74,7 @@ export class Job {
 	readonly #stop = new AbortController();
 	readonly #placement: Placement;
 	readonly #running = new Set<Promise<unknown>>();
-	readonly #kept = new KeptBlocks();
+	readonly #blocks = new JobBlocks();
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
 	#skipped = 0;
@@ -120,7 +120,7 @@ export class Job {
 				const isCopied = typeof value === "object";
 				if (isCopied) encoded.push(sent.length);
 				const object = await (await openObjectStore()).store(isCopied ? bytes : value, this.#placer, entry.id);
-				sent.push(new SharedValue({ object: this.#kept.own(object) }));
+				sent.push(new SharedValue({ object: this.#blocks.own(object) }));
 			}
 		}
 		return { id: entry.fullId ?? entry.id, captured: sent, encoded };
@@ -140,7 +140,7 @@ export class Job {
 		const check = this.#options.checkCode === false ? undefined : { program: PROCESS_ID, code: this.#placement.code };
 		const task = { ...work, blockBytes, check };
 		return withLineage(async () => {
-			const result = await this.own(this.#placement.run(stage, (placer) => this.#kept.run(task, placer)));
+			const result = await this.own(this.#placement.run(stage, (placer) => this.#blocks.run(task, placer)));
 			markLaterThreads();
 			if (task.input.kind === "blocks") await this.free(task.input.blocks);
 			return result;
@@ -159,7 +159,7 @@ export class Job {
 	}
 
 	free(blocks: readonly BlockReference[]): Promise<void> {
-		return this.#kept.free(blocks.flatMap((block) => (block instanceof SharedValue && block.object) || []));
+		return this.#blocks.free(blocks.flatMap((block) => (block instanceof SharedValue && block.object) || []));
 	}
 
 	track(name: string, partitions?: number): StageProgress {
@@ -206,7 +206,7 @@ export class Job {
 	async close(): Promise<void> {
 		await this.stop();
 		for (const tracker of this.#trackers) tracker.end("done");
-		await this.#kept.free();
+		await this.#blocks.free();
 		if (this.#skipped > 0) await this.#reportSkipped();
 	}
 

@@ -11,7 +11,7 @@ import { partitionsOf } from "../formats/partitions.js";
 import type { Plan } from "../plan.js";
 import { BlockWriter } from "../task/blocks.js";
 import type { Input } from "../task/task.js";
-import type { BlockReference } from "./kept-blocks.js";
+import type { BlockReference } from "./job-blocks.js";
 
 /** A partition that is ready to be processed. */
 export interface Piece {

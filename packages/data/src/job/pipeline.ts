@@ -2,7 +2,7 @@
 import { endingOf, type Plan, type Stage, stagesOf } from "../plan.js";
 import type { Output, Step, TaskResult } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
-import type { BlockReference } from "./kept-blocks.js";
+import type { BlockReference } from "./job-blocks.js";
 import { collect, type Limits, mapInOrder } from "./map-in-order.js";
 import { filePieces, itemPieces, type Piece } from "./pieces.js";
 import { Shuffler } from "./shuffle.js";

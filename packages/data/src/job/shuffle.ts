@@ -9,11 +9,11 @@ import { SMALL } from "@skein/runtime/seam";
 import { type Compare, comparerOf } from "../task/keys.js";
 import type { Cut, OutputBlock, Shuffle } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
-import type { BlockReference } from "./kept-blocks.js";
+import type { BlockReference } from "./job-blocks.js";
 import { collect, mapInOrder } from "./map-in-order.js";
 import { MAX_INLINE_BYTES, type Piece } from "./pieces.js";
 
-type KeptBlock = OutputBlock<BlockReference>;
+type StoredBlock = OutputBlock<BlockReference>;
 
 /** More ranges would make blocks so small that they travel through the program. */
 const MAX_RANGES = 32;
@@ -34,12 +34,12 @@ export class Shuffler {
 	}
 
 	/** Yields the ranges in the order of their keys. */
-	async *pieces(blocks: readonly KeptBlock[]): AsyncGenerator<Piece> {
+	async *pieces(blocks: readonly StoredBlock[]): AsyncGenerator<Piece> {
 		yield* this.#ranges(blocks);
 		this.#progress?.finish();
 	}
 
-	async *#ranges(blocks: readonly KeptBlock[]): AsyncGenerator<Piece> {
+	async *#ranges(blocks: readonly StoredBlock[]): AsyncGenerator<Piece> {
 		if (blocks.length === 0) return;
 		const load = blocks.reduce((sum, block) => sum + this.#loadOf(block), 0);
 		if (load <= 1) return yield this.#pieceOf(blocks);
@@ -57,7 +57,7 @@ export class Shuffler {
 		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flat().filter(({ range }) => range === at));
 	}
 
-	async #split(bundle: readonly KeptBlock[], cuts: readonly Cut[]): Promise<readonly KeptBlock[]> {
+	async #split(bundle: readonly StoredBlock[], cuts: readonly Cut[]): Promise<readonly StoredBlock[]> {
 		const { summary, blocks } = await this.#job.run({
 			input: { kind: "blocks", blocks: bundle.map(({ data }) => data) },
 			steps: [],
@@ -68,8 +68,8 @@ export class Shuffler {
 		return blocks;
 	}
 
-	#bundle(blocks: readonly KeptBlock[]): KeptBlock[][] {
-		const bundles: KeptBlock[][] = [];
+	#bundle(blocks: readonly StoredBlock[]): StoredBlock[][] {
+		const bundles: StoredBlock[][] = [];
 		let load = Infinity;
 		for (const block of blocks) {
 			load += this.#loadOf(block);
@@ -83,11 +83,11 @@ export class Shuffler {
 	}
 
 	/** The share of one task's input that the block takes. Small blocks are sent inside the call. */
-	#loadOf({ bytes }: KeptBlock): number {
+	#loadOf({ bytes }: StoredBlock): number {
 		return bytes / (bytes > SMALL ? this.#job.rangeBytes : Math.min(this.#job.rangeBytes, MAX_INLINE_BYTES));
 	}
 
-	#pieceOf(blocks: readonly KeptBlock[]): Piece {
+	#pieceOf(blocks: readonly StoredBlock[]): Piece {
 		return {
 			input: { kind: "blocks", blocks: blocks.map(({ data }) => data), shuffle: this.#shuffle },
 			bytes: bytesOf(blocks),
@@ -97,10 +97,10 @@ export class Shuffler {
 	}
 }
 
-const bytesOf = (blocks: readonly KeptBlock[]): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
+const bytesOf = (blocks: readonly StoredBlock[]): number => blocks.reduce((sum, { bytes }) => sum + bytes, 0);
 
 /** Cuts at the quantiles of the samples. A frequent key gets a range of its own. Empty if all keys are equal. */
-function chooseCuts(blocks: readonly KeptBlock[], ranges: number, compare: Compare): Cut[] {
+function chooseCuts(blocks: readonly StoredBlock[], ranges: number, compare: Compare): Cut[] {
 	const samples = blocks
 		.flatMap(({ keys, bytes }) => keys.map((key) => ({ key, bytes: bytes / keys.length })))
 		.sort((a, b) => compare(a.key, b.key));

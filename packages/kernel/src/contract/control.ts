@@ -78,7 +78,7 @@ export interface NodeChange {
 }
 
 /** What a node reports about itself. The receiver keeps it in its entry for that node. */
-export type NodeNews =
+export type NodeUpdate =
 	/** Functions registered since the handshake. Their indexes continue the earlier ones. */
 	| { readonly kind: "functions"; readonly functions: readonly OfferedFunction[] }
 	| { readonly kind: "state"; readonly state: NodeState }
@@ -95,7 +95,7 @@ export type NodeNews =
 	| { readonly kind: "members"; readonly members: readonly MemberUpdate[]; readonly digest?: number };
 
 /** Requests that nodes older than 0.2.0 send each other. Newer nodes use calls instead. */
-export type NodeQuestion =
+export type NodeRequest =
 	/** Asks the receiver to change its description. The receiver answers with its next description. */
 	| { readonly kind: "manage"; readonly change: NodeChange }
 	/**
@@ -123,4 +123,4 @@ export type ReservationMessage =
 	| { readonly kind: "release"; readonly id: number };
 
 /** Each kind has exactly one handler. If a handler is missing, the code does not compile. */
-export type ControlMessage = NodeNews | NodeQuestion | ReservationMessage;
+export type ControlMessage = NodeUpdate | NodeRequest | ReservationMessage;

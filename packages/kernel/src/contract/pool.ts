@@ -38,7 +38,7 @@ export interface PoolCall {
 	/** How many tasks of this function may be in flight in one thread. Absent if nobody has set a number. */
 	tasks?: number | undefined;
 	/** The channel of the thread that has the call. Undefined if no thread has it. */
-	lane: PoolCallChannel | undefined;
+	channel: PoolCallChannel | undefined;
 	phase: PoolCallPhase;
 	/** When the call entered the pool's queue, by the pool's clock. Says nothing about a call that is not there. */
 	since?: number;
@@ -58,7 +58,7 @@ export interface PoolCall {
 	/** The origin of the thread that should run the call, if that thread has capacity. */
 	thread?: number | undefined;
 	/** Until this time of the pool's clock, no other thread takes the call from the one that it prefers. */
-	staysUntil?: number;
+	pinnedUntil?: number;
 	/** How many threads have ended that had the call and had not started it. */
 	returns?: number;
 	/** The position of the call's frame in the worker channel, while the frame may still be taken back. */

@@ -90,7 +90,7 @@ export class ChannelLoad {
 	}
 
 	protected gone(call: PoolCall): void {
-		call.lane = undefined;
+		call.channel = undefined;
 		if (call.phase === "sent") this.begun(call);
 		if (call.key !== undefined) {
 			this.keyed -= 1;

@@ -81,7 +81,7 @@ export function createPool(options: PoolOptions, owner: PoolOwner): PoolOfThread
 }
 
 /** The pool caches the result of `of` for keys below this one. */
-const KEPT_KEYS = 256;
+const CACHED_KEYS = 256;
 
 class ThreadPool implements PoolOfThreads {
 	readonly #options: PoolOptions;
@@ -166,25 +166,25 @@ class ThreadPool implements PoolOfThreads {
 
 	frameOf(call: PoolCall): Frame | undefined {
 		if (call.phase === "queued") return this.#queued.frameOf(call);
-		return (call.lane as WorkerChannel | undefined)?.unstarted.frameOf(call);
+		return (call.channel as WorkerChannel | undefined)?.unstarted.frameOf(call);
 	}
 
 	abort(call: PoolCall, grace: number = Number.POSITIVE_INFINITY): void {
 		call.aborted = true;
 		if (this.takeBack(call)) return;
 		if (call.phase !== "sent" && call.phase !== "started") return;
-		(call.lane as WorkerChannel).send(bareFrame(FrameKind.abort, call.id));
+		(call.channel as WorkerChannel).send(bareFrame(FrameKind.abort, call.id));
 		this.#overdue.asked(call, grace);
 	}
 
 	hurry(call: PoolCall): void {
-		call.lane?.send(bareFrame(FrameKind.abort, call.id, AbortMode.hurry));
+		call.channel?.send(bareFrame(FrameKind.abort, call.id, AbortMode.hurry));
 	}
 
 	kill(call: PoolCall): void {
 		call.aborted = true;
-		if (!this.takeBack(call) && call.lane !== undefined)
-			this.#channels.terminate(call.lane as WorkerChannel, call, "was killed");
+		if (!this.takeBack(call) && call.channel !== undefined)
+			this.#channels.terminate(call.channel as WorkerChannel, call, "was killed");
 	}
 
 	async warmUp(targets: readonly number[]): Promise<void> {
@@ -200,7 +200,7 @@ class ThreadPool implements PoolOfThreads {
 
 	of(key: number): Pool {
 		// Many calls have the same few keys.
-		if (key >= KEPT_KEYS) return this.#poolOf(key);
+		if (key >= CACHED_KEYS) return this.#poolOf(key);
 		this.#keyed[key] ??= this.#poolOf(key);
 		return this.#keyed[key];
 	}

@@ -139,7 +139,7 @@ class LoopPool implements PoolOfLoop {
 
 	#start(call: PoolCall, frame: Frame): void {
 		call.phase = "started";
-		call.lane = { send: (beside) => this.#tasks.receive(beside) };
+		call.channel = { send: (beside) => this.#tasks.receive(beside) };
 		setFrameCall(frame.view, frame.start, call.id);
 		this.#tasks.now = this.#options.clock.now();
 		this.#tasks.start(this.#options.find(call.target), call.target, frame);
@@ -161,7 +161,7 @@ class LoopPool implements PoolOfLoop {
 		if (this.#runTimeouts.timers.size > 0) this.#runTimeouts.clear(call);
 		this.#completed += 1;
 		call.phase = "done";
-		call.lane = undefined;
+		call.channel = undefined;
 		call.onReply(frame);
 	}
 }

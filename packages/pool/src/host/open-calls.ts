@@ -35,7 +35,7 @@ export class OpenCalls {
 	answer(call: PoolCall, frame: Frame): void {
 		this.table.delete(call.id);
 		call.phase = "done";
-		call.lane = undefined;
+		call.channel = undefined;
 		if (call.aborted === true) this.#owner.onStopped(call);
 		this.runTimeouts.clear(call);
 		if (call.isReleased !== true) call.onReply(frame);
@@ -44,7 +44,7 @@ export class OpenCalls {
 	/** Answers a call that has not started as cancelled. Returns false if a thread has started it, or if it is answered. */
 	cancel(call: PoolCall): boolean {
 		if (call.phase === "queued") this.#owner.dequeue(call);
-		else if ((call.lane as WorkerChannel | undefined)?.withdraw(call) !== true) return false;
+		else if ((call.channel as WorkerChannel | undefined)?.withdraw(call) !== true) return false;
 		this.answer(call, bareFrame(FrameKind.cancelled, call.id));
 		return true;
 	}
@@ -61,7 +61,7 @@ export class OpenCalls {
 			if (!fails(call)) continue;
 			const kind = call.phase === "queued" ? FrameKind.refused : FrameKind.lost;
 			if (call.phase === "queued") this.#owner.dequeue(call);
-			const isUnread = (call.lane as WorkerChannel | undefined)?.withdraw(call) === true;
+			const isUnread = (call.channel as WorkerChannel | undefined)?.withdraw(call) === true;
 			this.answer(call, failureFrame(kind, error, call.id, isUnread ? LostCause.neverBegan : LostCause.mayHaveRun));
 		}
 	}
@@ -69,7 +69,7 @@ export class OpenCalls {
 	/** Answers the calls that are still in a channel whose thread has ended. */
 	loseAll(channel: WorkerChannel, error: SkeinError): void {
 		for (const call of this.table.values()) {
-			if (call.lane !== channel) continue;
+			if (call.channel !== channel) continue;
 			// The thread may not have exited yet. Only a call that was withdrawn will certainly never start.
 			const cause = call.key === undefined && channel.withdraw(call) ? LostCause.neverBegan : LostCause.mayHaveRun;
 			this.answer(call, failureFrame(FrameKind.lost, error, call.id, cause));

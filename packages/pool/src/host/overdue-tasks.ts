@@ -111,7 +111,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		const due = this.#clock.now() + grace;
 		this.#stopping.set(call, { grace, due });
 		// The abort that was just sent changes the heartbeat of a thread that is not blocked.
-		if (call.lane !== undefined) this.#stallOf(call.lane as L);
+		if (call.channel !== undefined) this.#stallOf(call.channel as L);
 		this.#arm(due);
 	}
 
@@ -140,7 +140,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 	async #poll(): Promise<void> {
 		const now = this.#clock.now();
 		const overdue = [...this.#stopping].filter(([, { due }]) => due <= now).map(([call]) => call);
-		const hasOverdue = (channel: L): boolean => channel.ring.left > 0 || overdue.some((call) => call.lane === channel);
+		const hasOverdue = (channel: L): boolean =>
+			channel.ring.left > 0 || overdue.some((call) => call.channel === channel);
 		const suspects = this.#owner
 			.channels()
 			.filter((channel) => !channel.closed && (hasOverdue(channel) || Boolean(channel.ring.watchAfter)));
@@ -168,7 +169,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 	#giveUp(call: PoolCall): void {
 		if (this.#givenUp.has(call)) return;
 		this.#givenUp.add(call);
-		call.lane?.send(bareFrame(FrameKind.abort, call.id, AbortMode.kill));
+		call.channel?.send(bareFrame(FrameKind.abort, call.id, AbortMode.kill));
 	}
 
 	async #judge(channels: readonly L[]): Promise<void> {
@@ -178,7 +179,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 			if (channel.closed || channel.ring.heartbeat !== this.#heartbeats.get(channel)) continue;
 			channel.poll();
 			const task = tasks.get(channel.worker!.threadId);
-			const sent = this.#owner.calls().filter((call) => call.lane === channel);
+			const sent = this.#owner.calls().filter((call) => call.channel === channel);
 			const begun = sent.filter((call) => channel.hasStarted(call));
 			const isOver = (call: PoolCall): boolean => (this.#stopping.get(call)?.due ?? Number.POSITIVE_INFINITY) <= now;
 			// A thread in native code cannot reply. A task that has not reached its first await is the one that runs, though.

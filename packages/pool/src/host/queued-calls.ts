@@ -19,8 +19,8 @@ import type { WorkerChannel } from "./worker-channel.js";
 /** The `tasks` value of a call whose function uses much memory, or has large kept results. `MemoryLimits` decides its limit. */
 const BY_MEMORY = Number.POSITIVE_INFINITY;
 
-/** In milliseconds. A workflow waits so long for the thread that has it in memory, before another one replays it. */
-const STAY_MS = 1_000;
+/** In milliseconds. A workflow waits this long for the thread that has it in memory, before another one replays it. */
+const THREAD_AFFINITY_MS = 1_000;
 
 export interface QueuedCallsOptions {
 	readonly threads: number;
@@ -155,8 +155,8 @@ export class QueuedCalls {
 	/** Gives half of the calls that one thread has not started to another one, as far as the limits allow. */
 	move(from: WorkerChannel, to: WorkerChannel): void {
 		const room = Math.min(this.limit - to.active, to.quota === NO_QUOTA ? this.limit : to.quota);
-		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY, staysUntil }, moved) => {
-			if (staysUntil !== undefined && staysUntil > this.#options.clock.now()) return false;
+		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY, pinnedUntil }, moved) => {
+			if (pinnedUntil !== undefined && pinnedUntil > this.#options.clock.now()) return false;
 			if (this.memory.of[target]?.isPaced === true && (moved > 0 || to.holds(target))) return false;
 			// Of the functions with their own limits, one call moves at a time.
 			if (tasks !== BY_MEMORY) return moved === 0 && to.activeOf(target) === 0;
@@ -190,7 +190,7 @@ export class QueuedCalls {
 		const preferred =
 			call.thread === undefined ? undefined : pickChannel(channelsOf(call.thread, channels), failing, this.limit);
 		if (preferred === undefined) return pickChannel(channels, failing, this.limit);
-		call.staysUntil = clock.now() + STAY_MS;
+		call.pinnedUntil = clock.now() + THREAD_AFFINITY_MS;
 		return preferred;
 	}
 

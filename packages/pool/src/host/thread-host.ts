@@ -17,7 +17,7 @@ import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import { allowThreadOutput, findCompileCache, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
-import { type LaneEnds, type LaneOpening, LEAVES, type OpenHere, type ProgramEnd } from "../channel-messages.js";
+import { type ChannelEnds, type ChannelOpening, LEAVES, type OpenHere, type ProgramEnd } from "../channel-messages.js";
 import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
 import { serveInput } from "./serve-input.js";
@@ -38,7 +38,7 @@ export interface ThreadHostOptions {
 	readonly tasks?: number | undefined;
 	/** The module whose `openWorkerChannel` export returns the thread's id. */
 	readonly entry: URL;
-	readonly opening: Omit<LaneOpening, keyof LaneEnds>;
+	readonly opening: Omit<ChannelOpening, keyof ChannelEnds>;
 	/** If given, tasks run in this thread and no other one is started. */
 	readonly openHere?: OpenHere | undefined;
 	/** It is called before the threads start, and they wait for it. Default: no arguments. */
@@ -53,7 +53,7 @@ export interface ProgramArgs {
 	readonly args: readonly string[];
 	/** True if all modules need the loader, which skips what the arguments ask of the program alone. */
 	readonly needsLoader?: boolean;
-	readonly commands?: LaneOpening["commands"];
+	readonly commands?: ChannelOpening["commands"];
 }
 
 export interface HostedChannel {
@@ -65,7 +65,7 @@ export interface HostedChannel {
 	readonly inFlight: number;
 	kill(): void;
 	/** What the thread gets. The port is moved to it. */
-	readonly ends: LaneEnds;
+	readonly ends: ChannelEnds;
 	/** Reads what the thread sent before it exited. */
 	poll(): void;
 }
@@ -195,7 +195,7 @@ function startThreads<L extends HostedChannel>(
 		const surroundings = describeProcess();
 		const { exitCode } = options;
 		const program = exitCode === undefined ? undefined : { exitCode, input: serveInput() };
-		const opening: LaneOpening = {
+		const opening: ChannelOpening = {
 			program,
 			...options.opening,
 			...loader,

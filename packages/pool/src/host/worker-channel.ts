@@ -26,7 +26,7 @@ import {
 	TaskEvent,
 	type UpcallOrigin,
 } from "@skein/kernel";
-import type { LaneEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../channel-messages.js";
+import type { ChannelEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../channel-messages.js";
 import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../channel-messages.js";
 import { FrameSender } from "../frame-sender.js";
 import { ChannelPrograms } from "../program-tree.js";
@@ -73,7 +73,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	worker: Worker | undefined;
 	readonly guard: RequireGuard;
 	/** What the thread needs to open its end. */
-	readonly ends: LaneEnds;
+	readonly ends: ChannelEnds;
 	readonly #owner: ChannelOwner;
 	readonly #port: MessagePort;
 	readonly #sender: FrameSender;
@@ -107,7 +107,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.#sender = new FrameSender(this.ring, port1, SHOW_AT);
 		const findMovable = (id: number): PoolCall | undefined => {
 			const call = owner.find(id);
-			return call?.lane === this && call.key === undefined ? call : undefined;
+			return call?.channel === this && call.key === undefined ? call : undefined;
 		};
 		this.unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
 		this.#replies = new ReplyReader({
@@ -161,7 +161,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		if (!isDefined) this.define(call.target);
 		setFrameCall(frame.view, frame.start, call.id);
 		call.position = this.#sender.send(frame, fits && isDefined);
-		call.lane = this;
+		call.channel = this;
 		this.sent(call);
 		if (call.isKept === true) this.#sender.send(encodeKeepRequest(call));
 	}
@@ -228,7 +228,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 
 	/** Kills the child processes of its running tasks. Returns false if there are none. */
 	endPrograms(isOver = false): boolean {
-		const isActive = (call: number): boolean => this.#owner.find(call)?.lane === this;
+		const isActive = (call: number): boolean => this.#owner.find(call)?.channel === this;
 		// The id of a thread that has exited may have been reused.
 		return this.#programs.end(isOver ? 0 : Atomics.load(this.ring.memory.words, WORD.own), isActive);
 	}

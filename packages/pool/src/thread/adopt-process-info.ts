@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { findExecutable, platform } from "@skein/kernel";
 import { keepBunConsoleBlocking } from "../bun-console.js";
-import type { LaneOpening, TerminalSize } from "../channel-messages.js";
+import type { ChannelOpening, TerminalSize } from "../channel-messages.js";
 import { COMMANDER } from "../command-copy.js";
 import { adoptCommands } from "./adopt-commands.js";
 import { protectWrittenFiles } from "./emptied-files.js";
@@ -14,7 +14,7 @@ import { currentTaskStore } from "./running-task.js";
 
 const SONIC_BOOM = /[\\/]node_modules[\\/]sonic-boom[\\/]index\.js$/;
 
-export function adoptProcessInfo({ surroundings, logs, disposal, program, commands }: LaneOpening): void {
+export function adoptProcessInfo({ surroundings, logs, disposal, program, commands }: ChannelOpening): void {
 	// Checks for the main module compare this with their own file, and some resolve it first. So it is a file that
 	// exists, and whose name no file of a program has. Piscina's is called `worker.js`.
 	process.argv.splice(1, 1, ...(surroundings?.firstArgument ?? [fileURLToPath(import.meta.url)]));
@@ -72,7 +72,7 @@ function ignoreCaseOfVariables(): void {
 	Object.setPrototypeOf(env, new Proxy(Object.getPrototypeOf(env), lookup));
 }
 
-function watchCommonJs(commands: LaneOpening["commands"]): void {
+function watchCommonJs(commands: ChannelOpening["commands"]): void {
 	const Module = process.getBuiltinModule("node:module");
 	const prototype = Module.prototype as unknown as { _compile(source: string, ...more: unknown[]): unknown };
 	const { _compile: compile } = prototype;

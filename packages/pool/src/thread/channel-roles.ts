@@ -1,6 +1,6 @@
 /** What the end of a channel and the caller of its thread need from each other. */
 import type { Frame } from "@skein/kernel";
-import type { LaneOpening } from "../channel-messages.js";
+import type { ChannelOpening } from "../channel-messages.js";
 import type { FrameSender } from "../frame-sender.js";
 import { CallSlots } from "../ring/call-slots.js";
 import type { DirectInbox } from "./direct-inbox.js";
@@ -33,7 +33,7 @@ export interface SpawnPort {
 
 /** Returns undefined with `pool.tasks`, because only the node counts tasks. */
 export const openSpawnPort = (
-	{ slots, tasks, isOwnThread = false }: LaneOpening,
+	{ slots, tasks, isOwnThread = false }: ChannelOpening,
 	sender: FrameSender,
 	poll: () => void,
 ): SpawnPort | undefined =>

@@ -24,7 +24,7 @@ import {
 	SkeinError,
 	skipCallTime,
 } from "@skein/kernel";
-import type { LaneOpening, MemoryRequest, PreloadRequest } from "../channel-messages.js";
+import type { ChannelOpening, MemoryRequest, PreloadRequest } from "../channel-messages.js";
 import { type Definition, decodeDefinition, decodeJsonFrame } from "../channel-messages.js";
 import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
@@ -47,7 +47,7 @@ import { watchWaits } from "./task-waits.js";
 import { Tasks } from "./tasks.js";
 import { watchMemory } from "./watch-memory.js";
 
-export function serveChannel(opening: LaneOpening, nested: NestedCalls, clock: Clock): ChannelServer {
+export function serveChannel(opening: ChannelOpening, nested: NestedCalls, clock: Clock): ChannelServer {
 	return new Server(opening, nested, clock);
 }
 
@@ -77,7 +77,7 @@ class Server implements ChannelServer {
 	#marked = 0;
 	#unmarked = 0;
 
-	constructor(opening: LaneOpening, nested: NestedCalls, clock: Clock) {
+	constructor(opening: ChannelOpening, nested: NestedCalls, clock: Clock) {
 		this.#nested = nested;
 		this.#clock = clock;
 		this.#loader = new FunctionLoader(opening);

@@ -1,7 +1,7 @@
 /** Finds the function for the index in a CALL frame. It imports the function's module at the first use. */
 import { errorMessage, type FunctionSource, SkeinError, setGlobalFlag } from "@skein/kernel";
 import { findFunctionById, nameFunctions, prepareNames, type RegisteredFunction } from "@skein/registry";
-import type { Definition, LaneOpening } from "../channel-messages.js";
+import type { ChannelOpening, Definition } from "../channel-messages.js";
 import { useContext } from "./call-context.js";
 import { watchImport } from "./outlive-errors.js";
 
@@ -22,7 +22,7 @@ interface ModuleServer {
 export class FunctionLoader {
 	readonly #sources: FunctionSource[] = [];
 	readonly #loaded: (Loaded | undefined)[] = [];
-	readonly #opening: LaneOpening;
+	readonly #opening: ChannelOpening;
 	#prepared: Promise<void> | undefined;
 	#extended: Promise<void> | undefined;
 	#server: ModuleServer | undefined;
@@ -32,7 +32,7 @@ export class FunctionLoader {
 	 */
 	readonly #failed = new Map<string, SkeinError>();
 
-	constructor(opening: LaneOpening) {
+	constructor(opening: ChannelOpening) {
 		this.#opening = opening;
 	}
 

@@ -9,9 +9,9 @@
 import { AbortMode, CancelCause, type Frame, FrameKind, findStreams, frameKind, frameTarget } from "@skein/kernel";
 import type { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import type { KeptFrames } from "./kept-frames.js";
 import type { LinkCalls } from "./link-calls.js";
 import type { OutgoingCall } from "./outgoing-call.js";
+import type { RetainedFrames } from "./retained-frames.js";
 import { isShared } from "./send-frame.js";
 
 /** For this many milliseconds, a node that has refused a moved call gets no further moved calls of that function. */
@@ -30,14 +30,14 @@ export class CallMover {
 	/** The number of calls that were taken from a node. */
 	moved = 0;
 	readonly #options: DispatcherOptions;
-	readonly #kept: KeptFrames;
+	readonly #retained: RetainedFrames;
 	readonly #owner: CallMoverOwner;
 	/** Functions and nodes that are in their `REFUSAL_BACKOFF`. */
 	readonly #refused = new Set<string>();
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, owner: CallMoverOwner) {
+	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: CallMoverOwner) {
 		this.#options = options;
-		this.#kept = kept;
+		this.#retained = retained;
 		this.#owner = owner;
 	}
 
@@ -71,7 +71,7 @@ export class CallMover {
 	move(call: OutgoingCall, to: string): void {
 		const { node } = this.#options;
 		const { here, state } = call;
-		const frame = here === undefined ? this.#kept.get(call.call) : node.frameOf(here);
+		const frame = here === undefined ? this.#retained.get(call.call) : node.frameOf(here);
 		const stays = frame === undefined || isShared(frame) || hasStreams(frame);
 		call.ownExtras().move = { from: call.node!, to, state: stays ? "declined" : "asked", mayMoveAgain: false };
 		if (stays) return;
@@ -79,8 +79,8 @@ export class CallMover {
 		else if (here === undefined) this.#owner.links.tell(call, AbortMode.withdraw);
 		else {
 			// The memory of a frame that was retained earlier may have gone to a thread since.
-			this.#kept.drop(call.call);
-			this.#kept.keep(call.call, frame);
+			this.#retained.drop(call.call);
+			this.#retained.keep(call.call, frame);
 			if (!node.withdraw(here)) this.#onDeclined(call);
 		}
 	}
@@ -119,8 +119,8 @@ export class CallMover {
 	 */
 	takesBack(call: OutgoingCall, frame?: Frame): boolean {
 		const { move } = call.extras;
-		if (move?.state !== "moved" || (frame ?? this.#kept.get(call.call)) === undefined) return false;
-		if (frame !== undefined) this.#kept.keep(call.call, frame);
+		if (move?.state !== "moved" || (frame ?? this.#retained.get(call.call)) === undefined) return false;
+		if (frame !== undefined) this.#retained.keep(call.call, frame);
 		const route = `${call.entry.index} ${move.to}`;
 		if (!this.#refused.has(route)) this.#options.clock.schedule(REFUSAL_BACKOFF, () => this.#refused.delete(route));
 		this.#refused.add(route);
@@ -139,11 +139,11 @@ export class CallMover {
 	#sendBack(call: OutgoingCall, node: string): void {
 		const { placing } = this.#owner;
 		if (this.#fits(call, node)) this.#send(call, node);
-		else placing.place(call, this.#kept.get(call.call)!, placing.failing.names());
+		else placing.place(call, this.#retained.get(call.call)!, placing.failing.names());
 	}
 
 	#send(call: OutgoingCall, node: string): void {
-		this.#owner.send(call, this.#kept.get(call.call)!, node);
+		this.#owner.send(call, this.#retained.get(call.call)!, node);
 	}
 
 	#fits(call: OutgoingCall, node: string): boolean {

@@ -14,16 +14,16 @@ import {
 import { excluding, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { GangCalls } from "./gang-calls.js";
-import type { HereCalls } from "./here-calls.js";
-import type { KeptFrames } from "./kept-frames.js";
+import type { LocalCalls } from "./local-calls.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { PendingQueue } from "./pending-queue.js";
 import { placeNested } from "./place-nested.js";
 import { noThreads, type Unplaced } from "./placement-errors.js";
+import type { RetainedFrames } from "./retained-frames.js";
 import { isShared } from "./send-frame.js";
 
 export interface PlacingOwner {
-	readonly here: Pick<HereCalls, "lacksThreads">;
+	readonly here: Pick<LocalCalls, "lacksThreads">;
 	readonly gangs: Pick<GangCalls, "holds" | "join">;
 	/** Sends the call to the node with this name. */
 	send(call: OutgoingCall, frame: Frame, node: string, preempts: boolean): void;
@@ -39,12 +39,12 @@ export class CallPlacing {
 	readonly #options: DispatcherOptions;
 	readonly #owner: PlacingOwner;
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, owner: PlacingOwner) {
+	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: PlacingOwner) {
 		this.#options = options;
 		this.#owner = owner;
 		this.failing = new FailingNodes(options.clock);
-		this.queue = new PendingQueue(options, kept, {
-			place: (call) => this.#placeNow(call, kept.get(call.call)!, this.failing.names()),
+		this.queue = new PendingQueue(options, retained, {
+			place: (call) => this.#placeNow(call, retained.get(call.call)!, this.failing.names()),
 			unplaced: (call, error) => owner.unplaced(call, error),
 		});
 	}

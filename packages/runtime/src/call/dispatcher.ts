@@ -31,24 +31,24 @@ import { answersWithdrawal, CallMover } from "./call-mover.js";
 import { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import { GangCalls } from "./gang-calls.js";
-import { HereCalls } from "./here-calls.js";
 import { InDoubtCalls } from "./in-doubt-calls.js";
-import { KeptFrames } from "./kept-frames.js";
 import { LinkCalls } from "./link-calls.js";
+import { LocalCalls } from "./local-calls.js";
 import type { CallFailure, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "./pending-calls.js";
 import { mayGoElsewhere } from "./placement-errors.js";
 import { Rebalancer } from "./rebalancer.js";
 import { repeatsForRun } from "./repeats-for-run.js";
+import { RetainedFrames } from "./retained-frames.js";
 
 export class Dispatcher implements ReplySink {
 	readonly pending: PendingCalls;
 	readonly #options: DispatcherOptions;
 	/** The name of this node. */
 	readonly #name: string;
-	readonly #kept = new KeptFrames();
+	readonly #retained = new RetainedFrames();
 	readonly links: LinkCalls;
-	readonly #here: HereCalls;
+	readonly #here: LocalCalls;
 	readonly #placing: CallPlacing;
 	readonly streams = new LinkStreams();
 	readonly gangs: GangCalls;
@@ -63,8 +63,8 @@ export class Dispatcher implements ReplySink {
 	constructor(options: DispatcherOptions) {
 		this.#options = options;
 		this.#name = options.node.description.name;
-		this.#here = new HereCalls(options, this.#kept, this);
-		this.links = new LinkCalls(options, this.#kept, {
+		this.#here = new LocalCalls(options, this.#retained, this);
+		this.links = new LinkCalls(options, this.#retained, {
 			failed: (call, error) => this.mover.takesBack(call) || this.#unplaced(call, error),
 			gone: (call, frame) => this.#placing.queue.defer(call, frame),
 			again: (call) => this.#placeAgain(call),
@@ -75,22 +75,22 @@ export class Dispatcher implements ReplySink {
 			again: (call) => this.#placeAgain(call),
 			lost: (call, cause, mayHaveRun) => this.#lost(call, cause, mayHaveRun),
 		});
-		this.gangs = new GangCalls(options, this.#kept, {
+		this.gangs = new GangCalls(options, this.#retained, {
 			sink: this,
 			unplaced: (call, error) => this.#unplaced(call, error),
 			send: (call, frame, node) => this.#send(call, frame, node, false),
 		});
-		this.#placing = new CallPlacing(options, this.#kept, {
+		this.#placing = new CallPlacing(options, this.#retained, {
 			here: this.#here,
 			gangs: this.gangs,
 			send: (call, frame, node, preempts) => {
-				if (this.doubts.holdsPlaced(call, node)) this.#kept.keep(call.call, frame);
+				if (this.doubts.holdsPlaced(call, node)) this.#retained.keep(call.call, frame);
 				else this.#send(call, frame, node, preempts);
 			},
 			sendHere: (call, frame) => this.#sendHere(call, frame, false),
 			unplaced: (call, error) => this.#unplaced(call, error),
 		});
-		this.mover = new CallMover(options, this.#kept, {
+		this.mover = new CallMover(options, this.#retained, {
 			links: this.links,
 			// The call was accepted before, so `maxPending` does not apply.
 			send: (call, frame, node) => this.#send(call, frame, node, false, Number.NEGATIVE_INFINITY),
@@ -106,7 +106,7 @@ export class Dispatcher implements ReplySink {
 		this.#options.log.begins(call, frame);
 		if (error !== undefined) this.#fail(call, { kind: "cancelled", deadline: false, error });
 		else if (call.to === undefined) this.#placing.place(call, frame, this.#placing.failing.names());
-		else if (this.doubts.holds(call)) this.#kept.keep(call.call, frame);
+		else if (this.doubts.holds(call)) this.#retained.keep(call.call, frame);
 		else this.#send(call, frame, call.to.node, false);
 	}
 
@@ -132,7 +132,7 @@ export class Dispatcher implements ReplySink {
 
 	/** The frame of a call that may have to be sent again. */
 	frameOf(call: OutgoingCall): Frame | undefined {
-		return this.#kept.get(call.call);
+		return this.#retained.get(call.call);
 	}
 
 	/** Gets a reply frame from this node's own threads. */
@@ -168,7 +168,7 @@ export class Dispatcher implements ReplySink {
 			this.mover.onAnswer(call, kind);
 		} else {
 			// The callee has read the whole call, so none of it is still being written.
-			if (link !== undefined) this.#options.recycle(this.#kept.attachments(call.call));
+			if (link !== undefined) this.#options.recycle(this.#retained.attachments(call.call));
 			this.#placing.failing.answered(call, kind, frame);
 			if (link !== undefined) this.links.leave(call);
 			this.#drop(call);
@@ -246,7 +246,7 @@ export class Dispatcher implements ReplySink {
 	#refused(call: OutgoingCall, error: Error, frame?: Frame): void {
 		const from = call.node!;
 		this.links.leave(call);
-		const sent = frame ?? this.#kept.get(call.call);
+		const sent = frame ?? this.#retained.get(call.call);
 		this.#placing.failing.refused(from, call, error);
 		if (this.mover.takesBack(call, frame)) return;
 		if (call.abortAsked) this.#cancel(call, false);
@@ -262,7 +262,7 @@ export class Dispatcher implements ReplySink {
 		// An attempt at a durable run must not start twice with one fencing token. Its queue makes the next attempt.
 		const mayRepeat = (call.plan.idempotent || isInterrupted) && call.plan.overrides?.fence === undefined;
 		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;
-		const frame = again && call.to === undefined ? this.#kept.get(call.call) : undefined;
+		const frame = again && call.to === undefined ? this.#retained.get(call.call) : undefined;
 		if (evicted) call.ownExtras().evictions += 1;
 		if (frame !== undefined && !call.abortAsked && this.#closed === undefined) {
 			call.nextAttempt();
@@ -290,7 +290,7 @@ export class Dispatcher implements ReplySink {
 	#drop(call: OutgoingCall): void {
 		if (call.state !== "returned") call.leave();
 		this.pending.remove(call);
-		this.#kept.drop(call.call);
+		this.#retained.drop(call.call);
 		if (call.extras.hasWaited) this.#placing.queue.leave(call);
 		if (call.plan.gang) this.gangs.leave(call);
 	}
@@ -300,7 +300,7 @@ export class Dispatcher implements ReplySink {
 		if (call.abortAsked) this.#cancel(call, false);
 		else {
 			call.retreat();
-			this.dispatch(call, this.#kept.get(call.call)!);
+			this.dispatch(call, this.#retained.get(call.call)!);
 		}
 	}
 

@@ -13,9 +13,9 @@ import type { ReplySink } from "@skein/node";
 import { claimToReserve, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { Gang as GangOf, Reservation as ReservationOf } from "./gang.js";
-import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { hopeless, overloaded, tookTooLong, type Unplaced } from "./placement-errors.js";
+import type { RetainedFrames } from "./retained-frames.js";
 
 type Gang = GangOf<OutgoingCall>;
 type Reservation = ReservationOf<OutgoingCall>;
@@ -33,16 +33,16 @@ const RETRY_DELAY_MS = 20;
 
 export class GangCalls {
 	readonly #options: DispatcherOptions;
-	readonly #kept: KeptFrames;
+	readonly #retained: RetainedFrames;
 	readonly #owner: GangOwner;
 	readonly #gangs = new Set<Gang>();
 	readonly #asked = new Map<number, { gang: Gang; reserved: Reservation }>();
 	#ids = 0;
 	#waking = false;
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, owner: GangOwner) {
+	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: GangOwner) {
 		this.#options = options;
-		this.#kept = kept;
+		this.#retained = retained;
 		this.#owner = owner;
 	}
 
@@ -56,7 +56,7 @@ export class GangCalls {
 		const gang = call.extras.gang!;
 		this.#gangs.add(gang);
 		gang.members.push(call);
-		this.#kept.keep(call.call, frame);
+		this.#retained.keep(call.call, frame);
 		if (gang.members.length < gang.size) return;
 		const waiting = [...this.#gangs].reduce((sum, one) => sum + one.members.length, 0);
 		if (waiting > Math.max(gang.size, this.#options.maxPending)) this.#fail(gang, () => overloaded(waiting));
@@ -237,7 +237,7 @@ export class GangCalls {
 		gang.isOver = true;
 		this.#gangs.delete(gang);
 		for (const { call, gpus, id, node } of gang.rooms.flat()) {
-			const frame = this.#kept.get(call.call)!;
+			const frame = this.#retained.get(call.call)!;
 			recordChoice(call, frame, gpus, { reservation: id });
 			this.#owner.send(call, frame, node);
 		}

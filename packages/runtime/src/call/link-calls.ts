@@ -16,10 +16,10 @@ import {
 	stationWatch,
 } from "@skein/kernel";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import type { KeptFrames } from "./kept-frames.js";
 import { PeerWindow } from "./link-window.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { noNode, overloaded, unreached } from "./placement-errors.js";
+import type { RetainedFrames } from "./retained-frames.js";
 import { firstTask, inGenericEncoding, sendFrame, stampRemaining } from "./send-frame.js";
 
 type Window = PeerWindow<OutgoingCall>;
@@ -37,16 +37,16 @@ export class LinkCalls {
 	/** The number of calls that wait for their turn. */
 	queued = 0;
 	readonly #options: DispatcherOptions;
-	readonly #kept: KeptFrames;
+	readonly #retained: RetainedFrames;
 	readonly #owner: LinkCallsOwner;
 	readonly #windows = new Map<Link, Window>();
 	readonly #unlinked: UnlinkedCalls;
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, owner: LinkCallsOwner) {
+	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: LinkCallsOwner) {
 		this.#options = options;
-		this.#kept = kept;
+		this.#retained = retained;
 		this.#owner = owner;
-		this.#unlinked = new UnlinkedCalls(options.connect, kept, (call, isLinked) => {
+		this.#unlinked = new UnlinkedCalls(options.connect, retained, (call, isLinked) => {
 			this.queued -= 1;
 			this.leave(call);
 			if (isLinked || call.to === undefined) owner.again(call);
@@ -84,7 +84,7 @@ export class LinkCalls {
 		}
 		setFrameTarget(frame.view, frame.start, offer.index);
 		call.enterLink(link, window, frame, this.#options.log.moment);
-		this.#kept.keep(call.call, frame);
+		this.#retained.keep(call.call, frame);
 		peer.count(call.load);
 		if (call.extras.booking !== undefined) peer.book(call.extras.booking);
 		if (window.isOpen) this.#sendOn(link, call, frame);
@@ -164,7 +164,7 @@ export class LinkCalls {
 	#translate(call: OutgoingCall, frame: Frame): Frame | undefined {
 		try {
 			const generic = inGenericEncoding(frame, call.entry);
-			this.#kept.drop(call.call);
+			this.#retained.drop(call.call);
 			return generic;
 		} catch (error) {
 			this.#owner.failed(call, error as Error);
@@ -187,7 +187,7 @@ export class LinkCalls {
 		if (window === undefined) return;
 		for (let call = window.next(); call !== undefined; call = window.next()) {
 			this.queued -= 1;
-			this.#sendOn(link, call, this.#kept.get(call.call)!);
+			this.#sendOn(link, call, this.#retained.get(call.call)!);
 		}
 	}
 
@@ -226,23 +226,23 @@ function warnOfRunTimeout({ entry }: OutgoingCall, peer: Member): void {
  */
 class UnlinkedCalls {
 	readonly #connect: DispatcherOptions["connect"];
-	readonly #kept: KeptFrames;
+	readonly #retained: RetainedFrames;
 	readonly #again: (call: OutgoingCall, isLinked: boolean) => void;
 	readonly #windows = new Map<Member, PeerWindow<OutgoingCall>>();
 
 	/** @param again called with a call that must be sent now, because its node was dialled */
 	constructor(
 		connect: DispatcherOptions["connect"],
-		kept: KeptFrames,
+		retained: RetainedFrames,
 		again: (call: OutgoingCall, isLinked: boolean) => void,
 	) {
 		this.#connect = connect;
-		this.#kept = kept;
+		this.#retained = retained;
 		this.#again = again;
 	}
 
 	wait(call: OutgoingCall, frame: Frame, member: Member): void {
-		this.#kept.keep(call.call, frame);
+		this.#retained.keep(call.call, frame);
 		member.count(call.load);
 		if (call.extras.booking !== undefined) member.book(call.extras.booking);
 		const summary = `it is waiting for a link to node ${member.name}`;

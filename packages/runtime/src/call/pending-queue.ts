@@ -6,10 +6,10 @@
 import type { Explanation, Frame, NodeView } from "@skein/kernel";
 import type { TenantOptions } from "@skein/scheduler";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import type { KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { placeNested } from "./place-nested.js";
 import { hopeless, tookTooLong, type Unplaced } from "./placement-errors.js";
+import type { RetainedFrames } from "./retained-frames.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 
 /** After this many refusals in a row, a call waits for a change of the view instead of being placed at once. */
@@ -26,17 +26,17 @@ export interface PendingQueueOwner {
 
 export class PendingQueue {
 	readonly #options: DispatcherOptions;
-	readonly #kept: KeptFrames;
+	readonly #retained: RetainedFrames;
 	readonly #owner: PendingQueueOwner;
 	readonly #waiting: WaitingCalls;
 	readonly #turns: TenantTurns | undefined;
 	/** The calls whose waiting time is measured. */
 	readonly #timed = new Set<OutgoingCall>();
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, owner: PendingQueueOwner) {
+	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: PendingQueueOwner) {
 		const { scheduler, view, clock, maxPending, tenants = {} } = options;
 		this.#options = options;
-		this.#kept = kept;
+		this.#retained = retained;
 		this.#owner = owner;
 		const fits = (call: OutgoingCall): boolean =>
 			scheduler.place(call.plan.request, view(call.plan.looks)).ok || placeNested(options, call) !== undefined;
@@ -133,7 +133,7 @@ export class PendingQueue {
 		call.ownExtras().hasWaited = true;
 		try {
 			this.#waiting.add(call);
-			this.#kept.keep(call.call, frame);
+			this.#retained.keep(call.call, frame);
 		} catch (error) {
 			this.#owner.unplaced(call, error as Error);
 			return false;

@@ -11,8 +11,8 @@ import {
 	isSkeinError,
 	MAX_EXPLANATION,
 	type NodeChange,
-	type NodeNews,
-	type NodeQuestion,
+	type NodeRequest,
+	type NodeUpdate,
 	SkeinError,
 	type Timer,
 } from "@skein/kernel";
@@ -53,12 +53,12 @@ export class ControlHandler {
 	}
 
 	/** Returns true if it has handled the message. */
-	receive(peer: Member, message: NodeNews | NodeQuestion): message is NodeQuestion {
+	receive(peer: Member, message: NodeUpdate | NodeRequest): message is NodeRequest {
 		if (message.kind === "manage") this.change(message.change, peer.name);
 		else if (message.kind === "explain") void this.#answer(peer, message);
 		else if (message.kind === "explained") this.#pending.get(message.request)?.(message.text);
 		else {
-			message satisfies NodeNews;
+			message satisfies NodeUpdate;
 			return false;
 		}
 		return true;
@@ -150,7 +150,7 @@ export class ControlHandler {
 		return isAsked ? questions(peer.name) : undefined;
 	}
 
-	async #answer(peer: Member, { request, task, relayed }: Extract<NodeQuestion, { kind: "explain" }>): Promise<void> {
+	async #answer(peer: Member, { request, task, relayed }: Extract<NodeRequest, { kind: "explain" }>): Promise<void> {
 		const own = this.#options.explain(task);
 		const others = this.#options.membership().peers();
 		const asked = others.filter((other) => other !== peer);

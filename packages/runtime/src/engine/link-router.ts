@@ -16,8 +16,8 @@ import {
 	frameSections,
 	frameTarget,
 	type Link,
-	type NodeNews,
-	type NodeQuestion,
+	type NodeRequest,
+	type NodeUpdate,
 	readClaim,
 	SkeinError,
 	stationWatch,
@@ -50,7 +50,7 @@ export interface RouterOptions {
 	readonly access?: LinkAccess | undefined;
 	/** Whether the peer has abandoned the link that begins with this call. */
 	readonly isGivenUp?: (first: string) => boolean;
-	readonly onControl: (peer: Member, message: NodeNews | NodeQuestion) => void;
+	readonly onControl: (peer: Member, message: NodeUpdate | NodeRequest) => void;
 	readonly onBusy: (peer: Member, busy: boolean) => void;
 }
 

@@ -1,11 +1,11 @@
 /** Opens a channel in the main thread, and makes `spawnFn` inside its tasks use their node. */
 import { type Clock, callClock } from "@skein/kernel";
-import { type LaneOpening, serveChannel } from "@skein/pool/thread";
+import { type ChannelOpening, serveChannel } from "@skein/pool/thread";
 import { setTaskSpawner } from "../spawn.js";
 import { Spawner } from "../spawner.js";
 import { ThreadCaller } from "./thread-caller.js";
 
-export function openMainChannel(opening: LaneOpening, clock: Clock = callClock): void {
+export function openMainChannel(opening: ChannelOpening, clock: Clock = callClock): void {
 	const caller = new ThreadCaller(opening.origin, opening.streams, clock, opening.node);
 	caller.connect(serveChannel(opening, caller, clock));
 	const spawner = new Spawner(caller);

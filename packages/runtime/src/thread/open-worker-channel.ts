@@ -3,8 +3,8 @@ import { threadId } from "node:worker_threads";
 import { callClock, setGlobalFlag } from "@skein/kernel";
 import {
 	adoptProcessInfo,
+	type ChannelOpening,
 	forwardLogs,
-	type LaneOpening,
 	outliveErrors,
 	printAtOnce,
 	serveChannel,
@@ -18,7 +18,7 @@ import { offerRings } from "./serve-ring.js";
 import { ThreadCaller } from "./thread-caller.js";
 
 /** The pool calls this once. It returns the thread's id. */
-export function openWorkerChannel(opening: LaneOpening): number {
+export function openWorkerChannel(opening: ChannelOpening): number {
 	const eraseBars = adoptBarFlag(opening.barFlag);
 	printAtOnce((output) => (opening.surroundings?.[output] === undefined ? "" : eraseBars()), opening.outputLocks);
 	adoptProcessInfo(opening);

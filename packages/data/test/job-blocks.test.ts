@@ -1,6 +1,6 @@
 import type { SharedValue } from "@skein/runtime/seam";
 import { expect, it } from "vitest";
-import { withLineage } from "../src/job/kept-blocks.js";
+import { withLineage } from "../src/job/job-blocks.js";
 
 /** Reads the two lost blocks of a task. Each has the number of its run as its value. */
 async function readLost(checksumOf: (run: number) => number): Promise<unknown[]> {

@@ -26,7 +26,7 @@ export interface OpenedObject {
 	readonly used: Int32Array;
 }
 
-export interface ObjectHereOptions {
+export interface LocalObjectOptions {
 	readonly address: ObjectAddress;
 	readonly rooms: ObjectCapacity;
 	/** Who keeps the object here. Undefined for a copy. */
@@ -39,12 +39,12 @@ export interface ObjectHereOptions {
 	readonly onDrop: () => void;
 }
 
-export class ObjectHere implements Resident {
+export class LocalObject implements Resident {
 	readonly readers: SpreadTree;
 	readonly isOwn: boolean;
 	/** Resolves when the object is gone from this node. */
 	readonly gone: Promise<void>;
-	readonly #options: ObjectHereOptions;
+	readonly #options: LocalObjectOptions;
 	readonly #used: Int32Array;
 	/** Undefined while the bytes are only on disk. */
 	#bytes: Promise<ArrivingBytes> | undefined;
@@ -54,7 +54,7 @@ export class ObjectHere implements Resident {
 	#pins = 0;
 	#end = (): void => undefined;
 
-	constructor(options: ObjectHereOptions) {
+	constructor(options: LocalObjectOptions) {
 		this.#options = options;
 		this.isOwn = options.owner !== undefined;
 		this.readers = options.readers ?? new SpreadTree(() => undefined);

@@ -20,7 +20,7 @@ type Taken = TaskResult<Block | StoredObject>;
 /** A node may be lost, or begin to drain, while it hands over a block. */
 const MAX_ATTEMPTS = 4;
 
-export class KeptBlocks {
+export class JobBlocks {
 	readonly #caller = callerOf(place());
 	readonly #objects = new Set<StoredObject>();
 

@@ -21,7 +21,7 @@ const NONE: readonly Attachment[] = [];
 const CELL = 128;
 const CELLS = 512;
 
-export class KeptFrames {
+export class RetainedFrames {
 	readonly #shelves: Frame[] = [];
 	/** Frames that are larger than a cell or have attachments. */
 	readonly #large = new Map<number, Frame>();

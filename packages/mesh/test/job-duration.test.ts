@@ -1,6 +1,6 @@
 /**
  * Tests how long a job takes in meshes of different sizes, and while half of the nodes die. `SKEIN_TEST_MESH_SEEDS=1000 npx
- * vitest run packages/mesh/test/figures.test.ts` tries so many seeds and prints the times. `SKEIN_TEST_MESH_FIRST` is the first
+ * vitest run packages/mesh/test/job-duration.test.ts` tries so many seeds and prints the times. `SKEIN_TEST_MESH_FIRST` is the first
  * of them, and `SKEIN_TEST_MESH_NODES` the number of nodes.
  */
 import { createSeededRandom } from "@skein/testkit";

@@ -1,25 +1,25 @@
 /** The objects on one node: its own ones, which others read, and copies of objects of others. */
 
 import type { CurrentTask } from "@skein/runtime/seam";
+import { LocalObject, type LocalObjectOptions } from "./local-object.js";
 import type { ObjectAddress, ObjectOwner, ObjectView } from "./object-address.js";
 import type { ObjectCapacity } from "./object-capacity.js";
-import { ObjectHere, type ObjectHereOptions } from "./object-here.js";
 import type { ArrivingBytes } from "./object-memory.js";
 import { SpreadTree } from "./spread-tree.js";
 
-export class ObjectsHere {
+export class LocalObjects {
 	readonly rooms: ObjectCapacity;
 	/** Results that callers may take over, by their ids. Taking one gives its bytes. */
 	readonly offers = new Map<string, () => ArrivingBytes>();
-	readonly #objects = new Map<string, ObjectHere>();
+	readonly #objects = new Map<string, LocalObject>();
 
 	constructor(rooms: ObjectCapacity) {
 		this.rooms = rooms;
 	}
 
 	/** @param own given for an object that somebody keeps here, and not for a copy */
-	add(address: ObjectAddress, own: Pick<ObjectHereOptions, "owner" | "readers" | "used"> = {}): ObjectHere {
-		const object = new ObjectHere({
+	add(address: ObjectAddress, own: Pick<LocalObjectOptions, "owner" | "readers" | "used"> = {}): LocalObject {
+		const object = new LocalObject({
 			...own,
 			address,
 			rooms: this.rooms,
@@ -29,7 +29,7 @@ export class ObjectsHere {
 		return object;
 	}
 
-	find(id: string): ObjectHere | undefined {
+	find(id: string): LocalObject | undefined {
 		return this.#objects.get(id);
 	}
 
@@ -52,10 +52,10 @@ export interface OwnObject {
 }
 
 export const ownObject = (
-	objects: ObjectsHere,
+	objects: LocalObjects,
 	task: CurrentTask,
 	{ id, of, owner = { node: task.node }, used }: OwnObject,
-): ObjectHere =>
+): LocalObject =>
 	objects.add(
 		{ id, node: task.node, ...(of !== undefined && { of }) },
 		{ owner, ...(used && { used }), readers: new SpreadTree((change) => task.report(change)) },

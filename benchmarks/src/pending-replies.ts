@@ -1,6 +1,6 @@
 /** Keeps the promises of calls without an answer, by slot. No raw peer can do this with less work. */
 
-export class PendingAnswers {
+export class PendingReplies {
 	/** The slot of the call that was added last. */
 	slot = 0;
 	readonly #resolvers: (((answer: unknown) => void) | undefined)[] = [];

@@ -6,20 +6,20 @@ import { AbortMode, type Frame, type SkeinError, setFrameTarget } from "@skein/k
 import { AdmittedCall, type ReplySink } from "@skein/node";
 import { claimOfCall, mayComeAgain } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
-import { copyToMove, type KeptFrames } from "./kept-frames.js";
 import type { OutgoingCall } from "./outgoing-call.js";
+import { copyToMove, type RetainedFrames } from "./retained-frames.js";
 import { stampRemaining } from "./send-frame.js";
 
-export class HereCalls {
+export class LocalCalls {
 	readonly #options: DispatcherOptions;
 	readonly #name: string;
-	readonly #kept: KeptFrames;
+	readonly #retained: RetainedFrames;
 	readonly #sink: ReplySink;
 
-	constructor(options: DispatcherOptions, kept: KeptFrames, sink: ReplySink) {
+	constructor(options: DispatcherOptions, retained: RetainedFrames, sink: ReplySink) {
 		this.#options = options;
 		this.#name = options.node.description.name;
-		this.#kept = kept;
+		this.#retained = retained;
 		this.#sink = sink;
 	}
 
@@ -40,7 +40,7 @@ export class HereCalls {
 		if (thread !== undefined) asked.thread = thread;
 		asked.isNested = node.draining && call.isNested;
 		call.enterHere(this.#name, frame, moment, asked);
-		if (again) this.#kept.keep(call.call, frame);
+		if (again) this.#retained.keep(call.call, frame);
 		setFrameTarget(frame.view, frame.start, call.entry.index);
 		// The frame of a call that was made just now says how much time it has.
 		if (call.deadline !== 0 && call.made !== moment) stampRemaining(frame, call.deadline, clock);

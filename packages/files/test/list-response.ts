@@ -11,7 +11,7 @@ function keysIn(folder: string): string[] {
 const written = (key: string): string => encodeURIComponent(key).replaceAll("%2F", "/").replaceAll("%20", "+");
 
 /** @param most the most entries of one answer */
-export function listAnswer(folder: string, query: URLSearchParams, most: number): string {
+export function listResponse(folder: string, query: URLSearchParams, most: number): string {
 	const [prefix, after] = [query.get("prefix") ?? "", query.get("continuation-token") ?? ""];
 	const entries = new Map<string, string>();
 	for (const key of keysIn(folder).filter((key) => key.startsWith(prefix))) {
