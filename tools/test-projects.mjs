@@ -46,18 +46,23 @@ const OWN_NETWORK = [
 	"tests/e2e/{cluster/certificates,operations/command,workflows/durable-folder}.test.ts",
 ];
 
-/** Long tests of parts that shorter tests also cover: many inputs, large sizes, and the tools that find faults. */
+/** Long tests of parts that shorter tests also cover: many inputs or versions, large sizes, and the tools that find faults. */
 const LONG = [
 	"packages/channels/test/slow/ring-steps.test.ts",
-	"tests/bundlers/{libraries,watching}.test.ts",
-	"tests/compiler/{codec-agreement,rolling-change,shared-codecs,shared-results}.test.ts",
+	"tests/bundlers/{bundlers,libraries,watching}.test.ts",
+	"tests/compiler/{closures,codec-agreement,rolling-change,shared-codecs,shared-results}.test.ts",
 	"tests/e2e/calls/stream-{memory,slow-reader}.test.ts",
 	"tests/e2e/channels/channels-{between-processes,in-browser}.test.ts",
+	"tests/e2e/cluster/many-nodes.test.ts",
+	"tests/e2e/files/mount.test.ts",
 	"tests/e2e/gateway/python-client.test.ts",
+	"tests/e2e/install/{docs-index,examples}.test.ts",
 	"tests/e2e/mesh/mesh-{examples,takeover}.test.ts",
 	"tests/e2e/objects/{lost-results,remote-memory}.test.ts",
 	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
+	"tests/e2e/operations/sight.test.ts",
 	"tests/hosts/rolling-change.test.ts",
+	"tests/peers/peers.test.ts",
 	"tests/simulation/{declared-faults,planted-mistakes}.test.ts",
 ];
 
