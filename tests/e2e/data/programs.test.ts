@@ -125,7 +125,7 @@ it("resumes a killed job after a new comment, but not after a change in a module
 	expect(await run()).toMatchObject({ code: 0, stdout: "2,4,6,8,10,12\n" });
 	expect(project.lines("again")).not.toContain("1");
 	writeFileSync(join(project.folder, "package-lock.json"), '{ "packages": {} }');
-	expect((await run()).stderr).toContain("or the lock file");
+	expect((await run()).stderr).toContain("or the installed packages have");
 	writeFileSync(join(project.folder, "package-lock.json"), "{}");
 	writeFileSync(join(project.folder, "double.ts"), double.replace("2", "3"));
 	expect((await run()).stderr).toContain("the code, its captured variables or the options have changed");

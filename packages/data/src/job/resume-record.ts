@@ -1,9 +1,5 @@
 /** The stored record that says which job has written the files of a directory. docs/COMPATIBILITY.md lists its format. */
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { classTable, hasReference, objectsIn } from "@skein/codec";
 import { openFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
@@ -14,23 +10,14 @@ import type { Plan, UserFunction } from "../plan.js";
 import { encode } from "../task/blocks.js";
 import { hashUsedCode } from "../task/code-hashes.js";
 import { functionsOfShuffle } from "../task/load-functions.js";
+import { hashPackages } from "./installed-packages.js";
 
 export const RECORD_NAME = ".skein-dataset.json";
 export const RECORD_VERSION = 1;
 
-const LOCK_FILES = [
-	"package-lock.json",
-	"npm-shrinkwrap.json",
-	"pnpm-lock.yaml",
-	"yarn.lock",
-	"bun.lock",
-	"bun.lockb",
-	"deno.lock",
-];
-
 export interface ResumeRecord {
 	readonly version: number;
-	/** A hash of the steps, their functions, captured values and lock files, and the options of the reader and the writer. */
+	/** A hash of the steps, their functions, captured values and packages, and the options of the reader and the writer. */
 	readonly code: string;
 	/** A hash of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
 	readonly inputs: string;
@@ -72,20 +59,7 @@ async function describeFunction({
 			`${id} captures a reference, such as an actor, a channel or a Blob, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
 	const code = Object.values(await hashUsedCode(fullId))[0] ?? String(fn);
-	return [fullId, values, classesIn(values), code, await hashLockFiles(module)];
-}
-
-/** The nearest lock files stand for the installed packages. Those that a package has published do not count. */
-async function hashLockFiles(module: string | undefined): Promise<string> {
-	if (!module?.startsWith("file:")) return "";
-	const start = fileURLToPath(module.replace(/\/node_modules\/.*/, "/node_modules"));
-	for (let directory = dirname(start); ; directory = dirname(directory)) {
-		const paths = LOCK_FILES.map((name) => join(directory, name)).filter((path) => existsSync(path));
-		if (paths.length === 0 && directory !== dirname(directory)) continue;
-		const hash = createHash("sha256");
-		for (const path of paths) hash.update(await readFile(path));
-		return hash.digest("hex");
-	}
+	return [fullId, values, classesIn(values), code, hashPackages(module)];
 }
 
 /** A function can call the methods of sendable instances without naming their classes or base classes. */
@@ -119,7 +93,7 @@ export async function readRecord(directory: string, code: string): Promise<Resum
 	if (stored.code !== code)
 		throw cannotResume(
 			directory,
-			"the code, its captured variables or the options have changed, or the lock file of the installed packages has",
+			"the code, its captured variables or the options have changed, or the installed packages have",
 		);
 	return stored;
 }
