@@ -13,6 +13,8 @@ import {
 	type CallAddress,
 	callAt,
 	callHere,
+	encodeTexts,
+	findCurrentTask,
 	LateAddress,
 	place,
 	type Receiver,
@@ -29,12 +31,12 @@ import {
 	type MessageHead,
 	methodId,
 } from "./actor-call.js";
+import { ActorTurn } from "./actor-cell.js";
 import { BusyRef } from "./busy-refs.js";
 import { cellsOn } from "./describe-cells.js";
 import type { ActorAddress } from "./home-actor.js";
 import { endedAgo, findActor } from "./home-calls.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
-import { Heads } from "./message-heads.js";
 import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
 import { createMethods, REMOTE } from "./method-proxy.js";
 
@@ -260,15 +262,27 @@ export function createRef<T>(remote: RemoteActor, members?: object): ActorRef<T>
 		const typed = remote.entryOf(method);
 		if (remote.isStream(method)) {
 			const entry = typed as (head: ActorHead, ...args: unknown[]) => AsyncIterable<unknown, unknown, never>;
-			const heads = new Heads("stream", remote.id, method);
-			return (...args: unknown[]) => remote.others.spawnStream(entry, heads.next(), ...args);
+			const nextHead = createHeads("stream", remote.id, method);
+			return (...args: unknown[]) => remote.others.spawnStream(entry, nextHead(), ...args);
 		}
-		const heads = new Heads("call", remote.id, method);
+		const nextHead = createHeads("call", remote.id, method);
 		const isConcurrent = remote.limits?.reentrant?.includes(method) === true;
 		return (...args: unknown[]) =>
-			(isConcurrent ? remote.others : remote.senderFor(method).calls).spawnFn(typed, heads.next(), ...args);
+			(isConcurrent ? remote.others : remote.senderFor(method).calls).spawnFn(typed, nextHead(), ...args);
 	});
 	return ref as ActorRef<T>;
+}
+
+/** Gives the head of each call of one method. If an actor makes the call, the head says which messages wait for it. */
+function createHeads(kind: "call" | "stream", actor: string, method: string): () => MessageHead {
+	/** The head of all calls that no actor makes. */
+	let encoded: MessageHead | undefined;
+	return () => {
+		const turn = findCurrentTask()?.heir;
+		if (turn instanceof ActorTurn) return [kind, actor, method, turn.longerChain];
+		encoded ??= encodeTexts([kind, actor, method] as const);
+		return encoded;
+	};
 }
 
 export const findRemote = (value: unknown): RemoteActor | undefined =>

@@ -4,7 +4,7 @@
  *
  * V1  only its home knows whether an actor would start on another node. An actor that would not stays until the grace period is over.
  */
-import { type Clock, errorMessage, wait } from "@skein/kernel";
+import { errorMessage, wait, waitAtMost } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import {
@@ -69,7 +69,7 @@ export async function moveSpawned(grace: number | undefined): Promise<string[]> 
 			if (hosted.has(session)) problems.add(`could not move the actors that ${home} spawned: ${errorMessage(error)}`);
 		}),
 	);
-	await within(clock, grace, Promise.all(moves));
+	await waitAtMost(clock, grace, Promise.all(moves));
 	return [...problems];
 }
 
@@ -105,14 +105,7 @@ async function fitsElsewhere(runtime: Runtime, { entry, module, words }: ActorRe
 export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service }, async (): Promise<Unsaved> => {
 	const { clock } = findCurrentTask()!;
 	const { hosted } = currentService<Host>();
-	await within(clock, STOP_TIMEOUT_MS, Promise.all(Array.from(hosted.keys(), (session) => hosted.dismiss(session))));
+	const ends = Array.from(hosted.keys(), (session) => hosted.dismiss(session));
+	await waitAtMost(clock, STOP_TIMEOUT_MS, Promise.all(ends));
 	return hosted.countLeft(clock);
 });
-
-/** Resolves when the work is done, or the time is over. */
-function within(clock: Clock, time: number | undefined, work: Promise<unknown>): Promise<unknown> {
-	return new Promise((resolve, reject) => {
-		const timer = time === undefined ? undefined : clock.schedule(time, () => resolve(undefined));
-		work.finally(() => timer?.cancel()).then(resolve, reject);
-	});
-}

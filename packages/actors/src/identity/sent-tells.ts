@@ -9,7 +9,7 @@
  * T4  `pool.recycle` gives the key of a thread to another one when no call with that key is in flight. So the node keeps one in flight as long
  *     as reported tells are, and its requests about them reach the thread that has sent them.
  */
-import { type Clock, untilAborted } from "@skein/kernel";
+import { type Clock, untilAborted, waitAtMost } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { callAt, callHere, findCurrentTask, type LateAddress, type RunningTask } from "@skein/runtime/seam";
 import type { ActorEntry, Predecessor, TellsLeft, TellsQuery } from "../actor-call.js";
@@ -108,25 +108,15 @@ export function reportSentTells(
 export function waitForTells({ clock }: RunningTask, { actor, receiver, last }: TellsQuery): Promise<boolean> {
 	const tells = [...(inFlight.get(clock)?.bySender.get(actor) ?? [])];
 	const awaited = tells.filter((tell) => tell.receiver === receiver && tell.number <= last);
-	return inTime(
-		clock,
-		allSettled(awaited).then(() => true),
-	);
+	const haveArrived = allSettled(awaited).then(() => true);
+	return waitAtMost(clock, ARRIVAL_TIMEOUT_MS, haveArrived);
 }
 
 /** Resolves when the tells that the actor has in flight now have arrived, or their report has expired (T4). */
 export function pinThread({ clock, signal }: RunningTask, actor: string): Promise<boolean> {
 	const tells = [...(inFlight.get(clock)?.bySender.get(actor) ?? [])];
 	const isOver = Promise.race([allSettled(tells), untilAborted(signal)]).then(() => true);
-	return inTime(clock, isOver, RETENTION_MS);
-}
-
-/** The timer is cancelled, because it would retain the actor after its end. */
-function inTime(clock: Clock, hasArrived: Promise<boolean>, timeout = ARRIVAL_TIMEOUT_MS): Promise<boolean> {
-	return new Promise((resolve, reject) => {
-		const timer = clock.schedule(timeout, () => resolve(false));
-		hasArrived.finally(() => timer.cancel()).then(resolve, reject);
-	});
+	return waitAtMost(clock, RETENTION_MS, isOver);
 }
 
 const allSettled = (tells: readonly SentTell[]): Promise<unknown> => Promise.all(tells.map(({ settled }) => settled));
@@ -168,7 +158,7 @@ async function askPredecessors(sender: Sender, receiver: string, predecessors: r
 		return response.status !== "ok" || response.value !== false;
 	};
 	const haveArrived = Promise.all(predecessors.map(ask)).then((all) => all.every(Boolean));
-	if (await inTime(task.clock, haveArrived)) return;
+	if (await waitAtMost(task.clock, ARRIVAL_TIMEOUT_MS, haveArrived)) return;
 	const start = identityOf(sender.id) === undefined ? "restart" : "activation";
 	const what = `tells that it sent before this ${start} are not confirmed after ${ARRIVAL_TIMEOUT_MS} ms`;
 	task.log(`${describeActor(sender)}: ${what}, and its later messages may overtake them`);
