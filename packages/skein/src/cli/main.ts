@@ -147,7 +147,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 		},
 		warm: {
 			run: async (args) => (await import("./mount-commands.js")).warmCommand(args),
-			help: ["skein://node/dir", "prefetch files into the cache of mounts"],
+			help: ["skein://node/dir", "prefetch files into the mount cache"],
 		},
 		volumes: {
 			run: async (args) => (await import("./volumes-command.js")).volumesCommand(args),
@@ -155,7 +155,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 		},
 		manifest: {
 			run: async (args) => (await import("./file-commands.js")).manifestCommand(args),
-			help: ["skein://node/dir", "print the hashes with which readers verify files"],
+			help: ["skein://node/dir", "print hashes that let readers verify files"],
 		},
 		split: {
 			run: async (args) => (await import("./file-commands.js")).splitCommand(args),
