@@ -17,4 +17,5 @@ it("stops giving a module to new threads if they keep failing before any call ha
 	const warm = warmUp.add([7]);
 	expect([0, 0, 1, 1, 1].map(replace)).toEqual([[7], [7], [7], [7], []]);
 	await expect(warm).rejects.toMatchObject({ code: "SKEIN_FUNCTION_LOAD" });
+	await expect(warm).rejects.toThrow("SKEIN_TASK_UNAWAITED");
 });

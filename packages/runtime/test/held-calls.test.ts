@@ -60,4 +60,5 @@ it("may have as many answers that nobody reads as there may be calls", () => {
 		if (round === 0) held.wasRead();
 	}
 	expect(() => held.countUnread()).toThrow(expect.objectContaining({ code: "SKEIN_LINK_FRAME" }));
+	expect(() => held.countUnread()).toThrow("the link is closed");
 });

@@ -84,6 +84,7 @@ describe("select", () => {
 		);
 		expect(await select(branches)).toEqual({ branch: "b63", value: "last" });
 		await expect(select({ none: () => noMatch })).rejects.toMatchObject({ code: "SKEIN_SYNC_EMPTY" });
+		await expect(select({ none: () => noMatch })).rejects.toThrow("every branch returned noMatch");
 	});
 
 	it("takes no message in a branch that loses, though both were ready", async () => {

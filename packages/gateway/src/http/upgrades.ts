@@ -28,7 +28,13 @@ export const serverOf = ({ socket }: IncomingMessage): Server | undefined => (so
 export function ignoreUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
 	// Node.js wraps the socket if it goes on to parse the body itself.
 	if (socket !== request.socket) {
-		refuseUpgrade(socket, new SkeinError("SKEIN_GATEWAY_BODY", "send this request without an `upgrade` header"));
+		refuseUpgrade(
+			socket,
+			new SkeinError(
+				"SKEIN_GATEWAY_BODY",
+				"the gateway cannot switch protocols for this request; send it without an `upgrade` header",
+			),
+		);
 		return;
 	}
 	const { method, url, httpVersion, rawHeaders } = request;

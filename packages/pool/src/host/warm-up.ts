@@ -65,7 +65,7 @@ export class WarmUp<L extends WarmChannel> {
 		this.#failed.channels.clear();
 		const error = new SkeinError(
 			"SKEIN_FUNCTION_LOAD",
-			"threads that load the functions keep failing with unhandled errors",
+			"threads that load the functions keep failing with unhandled errors; see the warnings SKEIN_TASK_UNAWAITED for those errors, and handle them in the code that the modules start when they are imported",
 		);
 		for (const target of this.#targets) if (target !== STARTED) this.fail(error, target);
 	}

@@ -85,7 +85,10 @@ export class HeldCalls {
 	countUnread(): void {
 		this.#unread += 1;
 		if (this.#unread <= this.#window) return;
-		throw new SkeinError("SKEIN_LINK_FRAME", `the peer kept sending calls without reading ${this.#window} responses`);
+		throw new SkeinError(
+			"SKEIN_LINK_FRAME",
+			`the link is closed, because the peer kept sending calls and left over ${this.#window} responses unread; check that the peer is a Skein process, and that responses reach it`,
+		);
 	}
 
 	/** Called when the peer has read all replies. */

@@ -86,7 +86,13 @@ function first(tasks: ReadonlyMap<string, LocalTask<unknown>>, signal?: AbortSig
 		};
 		listenForAbort(signal, abort);
 		let left = tasks.size;
-		const none = (): void => reject(new SkeinError("SKEIN_SYNC_EMPTY", "no branch of select is left to wait for"));
+		const none = (): void =>
+			reject(
+				new SkeinError(
+					"SKEIN_SYNC_EMPTY",
+					"select has nothing to wait for: it has no branches, or every branch returned noMatch",
+				),
+			);
 		if (left === 0) none();
 		for (const [name, task] of tasks)
 			task.then((value) => {
