@@ -23,7 +23,8 @@ import { LinkRouter, type RouterOptions } from "../src/engine/link-router.js";
 registerFunction(() => undefined, { id: "router/any" });
 const WINDOW = 10;
 
-function route() {
+/** @param transfers whether the node moves the buffer of each call to a thread, as it does with large ones */
+function route(transfers = false) {
 	const admitted: AdmittedCall[] = [];
 	const answers: { readonly kind: number; readonly call: number }[] = [];
 	const told: ControlMessage[] = [];
@@ -34,7 +35,8 @@ function route() {
 		return call.phase !== "started";
 	};
 	const node = {
-		submit(call: AdmittedCall) {
+		submit(call: AdmittedCall, { bytes: { buffer } }: Frame) {
+			if (transfers) structuredClone(buffer, { transfer: [buffer as ArrayBuffer] });
 			admitted.push(call);
 			call.sink.admitted?.add(call);
 		},
@@ -117,6 +119,21 @@ it("holds calls while its answers are not read, within the same window, and take
 	read();
 	expect(admitted.map((one) => one.call)).toEqual([0, 1, 3, 4, 5, 6, 7, 8, 9, 10]);
 	expect(admitted.filter((one) => one.detached).map((one) => one.call)).toEqual([3]);
+});
+
+it("admits held calls whose buffers move to a thread", () => {
+	const { admitted, call, abort, answer, stopReading, read } = route(true);
+	call(0);
+	stopReading();
+	answer(0);
+	call(1);
+	call(2);
+	abort(2, AbortMode.detach);
+	read();
+	expect(admitted.slice(1)).toMatchObject([
+		{ call: 1, detached: false },
+		{ call: 2, detached: true },
+	]);
 });
 
 it("gives up a held call that is withdrawn, and says of a call that has begun that it stays (W270, W271)", () => {

@@ -165,9 +165,8 @@ export class LinkRouter implements ReplySink {
 			const held = this.#held.shift();
 			if (held === undefined) break;
 			this.#submit(held.frame);
-			const call = frameCall(held.frame.view, held.frame.start);
-			if (held.detached) this.#stop(call, AbortMode.detach);
-			if (held.isKept) this.#stop(call, AbortMode.keep);
+			if (held.detached) this.#stop(held.call, AbortMode.detach);
+			if (held.isKept) this.#stop(held.call, AbortMode.keep);
 		}
 		this.#options.dispatcher.streams.allSent(this.#link);
 		this.#options.dispatcher.links.allSent(this.#link);
@@ -256,6 +255,7 @@ export class LinkRouter implements ReplySink {
 		if (this.#isFull) this.#held.countUnread();
 	}
 
+	/** The frame must not be read afterwards, because its buffer may have been transferred to a thread. */
 	#submit(frame: Frame): void {
 		const call = frameCall(frame.view, frame.start);
 		try {
