@@ -156,7 +156,7 @@ start()
 				include: ["src"],
 			}),
 		},
-		build: ["nest build", "skein build --standalone dist/main.js --out deploy"],
+		build: ["nest build", "skein build --standalone dist/main.js --include dist --out deploy"],
 		output: ["deploy", "dist/main.js"],
 	},
 };

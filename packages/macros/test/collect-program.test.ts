@@ -16,9 +16,9 @@ function collect(project: Readonly<Record<string, string>>): string[] {
 		else writeFileSync(join(root, name), text);
 	}
 	const { files, links, omitted } = collectProgram([join(root, "app.ts")]);
-	const names = [...files, ...links.keys(), ...[...omitted.keys()].map((path) => `${path} is omitted`)].map((path) =>
-		relative(root, path),
-	);
+	const nameOf = (path: string): string => relative(root, path) || ".";
+	const names = [...files, ...links.keys()].map(nameOf);
+	for (const path of omitted.keys()) names.push(`${nameOf(path)} is omitted`);
 	return names.filter((name) => name in project || !(name in usual)).sort();
 }
 
@@ -128,6 +128,19 @@ join(__dirname, ".."); new URL(\`./locales/\${name}.json\`, import.meta.url);`;
 		"locales/de.json": "",
 	});
 	expect(found).toEqual(["app.ts", "locales is omitted", "plugins is omitted", "plugins/a.js", "whole/a.js"]);
+});
+
+it.each([
+	['glob(__dirname + "/models/*{.ts,.js}")', "models"],
+	['glob(join(__dirname, "models", "*.js"))', "models"],
+	["glob(`\u0024{__dirname}/models/**/*.js`)", "models"],
+	['glob(__dirname + "/models/{a,b}.js")', "models"],
+	['glob(__dirname + "/**/*.entity.js")', "."],
+	['glob("models/*.js", { cwd: import.meta.dirname })', "."],
+	["fs.readdirSync(__dirname).filter(isModel)", "."],
+	["const here = dirname(fileURLToPath(import.meta.url)); await readdir(here, { recursive: true })", "."],
+])("reports the directory that %s searches", (code, directory) => {
+	expect(collect({ "app.ts": code, "models/a.js": "" })).toEqual([`${directory} is omitted`, "app.ts"].sort());
 });
 
 it("imports are resolved with the conditions of the process", () => {

@@ -34,6 +34,8 @@ const STRING = /(["'`])([\w@./ -]+)\1/g;
 /** A module that is named and not imported: that of a worker, or a transport of pino. */
 const RESOLVED =
 	/\b(?:(require)\.resolve\(|import\.meta\.resolve\(|target:(?=\s*["'`]\.\.?\/))\s*["'`]([^"'`$\n]+)["'`]/g;
+/** The part of a path from the first name with a wildcard on. */
+const GLOB = /[^\\/]*[*{].*/;
 const ADDON_PATH = /^\.\.?\/.+\.node$/;
 /** Where webpack, rspack and esbuild put the code for threads. */
 const FUNCTIONS_FILE = /(?:^|\/)skein-functions\.[cm]js$/;
@@ -111,9 +113,12 @@ class ProgramWalk {
 	}
 
 	#addNamed(file: string, names: readonly string[]): void {
-		for (const path of names.map((name) => resolve(join(dirname(file), name))).filter(existsSync)) {
+		for (const name of names) {
+			const isGlob = GLOB.test(name) && !existsSync(join(dirname(file), name));
+			const path = resolve(join(dirname(file), isGlob ? name.replace(GLOB, "") : name));
 			if (isFile(path)) this.add(path);
-			else if (statSync(path).isDirectory() && !isInside(file, path)) this.#directories.set(path, file);
+			// Most modules that name a directory above them only build other paths from it.
+			else if (isDirectory(path) && (isGlob || !isInside(file, path))) this.#directories.set(path, file);
 		}
 		const addons = names.filter((name) => name.endsWith(".node"));
 		if (addons.length > 0) this.#addons.set(file, addons);
@@ -186,6 +191,8 @@ class ProgramWalk {
 const stringsIn = (code: string): string[] => [...code.matchAll(STRING)].map((match) => match[2]!);
 
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
+
+const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 
 /** TypeScript drops an import of which only types are used. */
 function isLoaded(file: string, code: string, specifier: string): boolean {

@@ -137,9 +137,9 @@ export function reportContents(plan: Deployment, options: DeploymentOptions): vo
 		printError(`skein: ${relative("", file)} loads a module by a computed name; add such files with --include`);
 	for (const [directory, file] of plan.omitted) {
 		const name = relative("", directory);
-		printError(
-			`skein: ${relative("", file)} names the directory ${name}; if it reads files there, add --include ${name}`,
-		);
+		// The whole project has secrets, and often the output.
+		const advice = /^[./\\]*$/.test(name) ? "add each with --include" : `add --include ${name}`;
+		printError(`skein: ${relative("", file)} names the directory ${name || "."}; if it reads files there, ${advice}`);
 	}
 	// The program's code may name a key or a database, which nobody should hand out unawares.
 	const data = [...plan.data].map(
