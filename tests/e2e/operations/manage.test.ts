@@ -191,8 +191,7 @@ describe("skein cordon, drain and uncordon", () => {
 		expect((await skein("nodes")).stdout).toMatch(/^b +1 +0 +cordoned/m);
 		await skein("uncordon", "b");
 		await until(() => seen("b").taints.length === 0);
-		const running = Array.from({ length: 8 }, () => program.spawnFn(sleep, 500));
-		await begun();
+		const running = await startOnBoth(() => program.spawnFn(sleep, 500));
 		const drained = await skein("drain", "b");
 		expect(drained.stdout).toBe("b is drained and accepts no new calls; undo this with `skein uncordon b`\n");
 		const onB = running.filter(({ node }) => node === "b");
