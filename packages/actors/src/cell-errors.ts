@@ -40,11 +40,14 @@ export const mailboxFull = ({ name }: Named, capacity: number): SkeinError =>
 	);
 
 /** The error for a call that was running when its actor ended. */
-export function endedDuringCall({ name }: Named, { reason, error }: ActorEnd): SkeinError {
+export function endedDuringCall({ id, name }: Named, { reason, error }: ActorEnd): SkeinError {
 	const how = reason === "killed" ? "was killed" : reason;
 	const why = error === undefined ? "" : `: ${errorMessage(error)}`;
+	// The next call activates a keyed actor again, so the gateway reports its stop as an outage.
+	const reactivates = reason === "stopped" && identityOf(id) !== undefined;
 	return new SkeinError("SKEIN_ACTOR_GONE", `the actor ${name} ${how} while it was handling the call${why}`, {
 		cause: error,
+		...(reactivates && { details: { reactivates } }),
 	});
 }
 

@@ -2,6 +2,7 @@
 import { isSkeinError, realClock, SkeinError } from "@skein/kernel";
 import type { StreamHandle } from "@skein/runtime";
 import type { CallHandle } from "./exposed-functions.js";
+import { Outage } from "./http/problems.js";
 
 /** Applies `gateway.timeout`, because a method may have no timeout and would hold its slot forever. */
 export class MethodCall implements CallHandle {
@@ -47,8 +48,12 @@ export function methodStream(stream: StreamHandle<unknown>): StreamHandle<unknow
 	});
 }
 
-/** The PostgreSQL store throws the errors of its driver, and marks those of an outage. */
+/** Stores throw the errors of their drivers, and nodes mark those of an outage. */
 function forClient(cause: unknown): unknown {
-	if (Object(isSkeinError(cause) ? cause.cause : cause).isActorStoreOutage !== true) return cause;
+	if (isSkeinError(cause, "SKEIN_ACTOR_GONE") && cause.details.reactivates === true) return new Outage(cause);
+	const { isActorStoreFull, isActorStoreOutage } = Object(isSkeinError(cause) ? (cause as SkeinError).cause : cause);
+	if (isActorStoreFull === true)
+		return new Outage(cause as Error, "the disk of the actor store is full; try again later");
+	if (isActorStoreOutage !== true) return cause;
 	return new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the actor store is not responding; try again later", { cause });
 }

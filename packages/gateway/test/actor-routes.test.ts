@@ -4,7 +4,7 @@ import { ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { buffer, json, text } from "node:stream/consumers";
 import { connect as connectClient } from "@skein/client";
-import { realClock } from "@skein/kernel";
+import { realClock, SkeinError } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createIdentify, isLoopback } from "../src/authorize.js";
@@ -63,6 +63,22 @@ describe("access", () => {
 		call.mockRejectedValueOnce(Object.assign(new Error("connect ECONNREFUSED"), { isActorStoreOutage: true }));
 		const body = { retryable: true, detail: "the actor store is not responding; try again later" };
 		expect(await say()).toMatchObject({ status: 503, body });
+	});
+
+	it("makes a full disk of the store and the stop of a keyed actor retryable, and keeps their codes", async () => {
+		const { say, call } = await fakeGateway();
+		const full = (): Error => Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+		const gone = (details = {}): Error => new SkeinError("SKEIN_ACTOR_GONE", "it stopped", { details });
+		const cases = [
+			[Object.assign(full(), { isActorStoreFull: true }), 503, { code: "ENOSPC", retryable: true }],
+			[gone({ reactivates: true }), 503, { code: "SKEIN_ACTOR_GONE", retryable: true }],
+			[full(), 500, { code: "ENOSPC" }],
+			[gone(), 500, { retryable: false }],
+		] as const;
+		for (const [error, status, body] of cases) {
+			call.mockRejectedValueOnce(error);
+			expect(await say()).toMatchObject({ status, body: { ...body, status } });
+		}
 	});
 
 	it("aborts a method after gateway.timeout, and frees its slot", async () => {

@@ -26,12 +26,27 @@ export const loadState = distributed(
 export const saveState = distributed(
 	{ id: "skein/actors/save-state", ...service },
 	async (name: string, bytes: Uint8Array, revision: number): Promise<number | undefined> =>
-		currentService<HasStore>().countSave(store().then((opened) => opened.save(name, bytes, revision))),
+		currentService<HasStore>()
+			.countSave(store().then((opened) => opened.save(name, bytes, revision)))
+			.catch(markFullDisk),
 );
 
 /** Resolves like `saveState`. */
 export const deleteState = distributed(
 	{ id: "skein/actors/delete-state", ...service },
 	async (name: string, revision: number): Promise<number | undefined> =>
-		(await (await store()).delete(name, revision)) ? 0 : undefined,
+		(await store()
+			.then((opened) => opened.delete(name, revision))
+			.catch(markFullDisk))
+			? 0
+			: undefined,
 );
+
+/** The codes of the operating system, and that of PostgreSQL. The SQLite store reports a full disk as unreachable. */
+const FULL_DISK: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "53100"]);
+
+/** Programs may check the error's code, so it only gets a hidden field, which the gateway reads. */
+function markFullDisk(error: unknown): never {
+	if (FULL_DISK.has(Object(error).code)) Reflect.defineProperty(error as object, "isActorStoreFull", { value: true });
+	throw error;
+}

@@ -25,6 +25,16 @@ export class HttpError extends SkeinError {
 	}
 }
 
+/** Makes an error a retryable 503, although its code does not say so. The code stays. */
+export class Outage extends Error {
+	readonly code: unknown;
+
+	constructor(cause: Error & { readonly code?: unknown }, message: string = cause.message) {
+		super(message, { cause });
+		this.code = cause.code;
+	}
+}
+
 export function sendProblem(
 	error: unknown,
 	request: IncomingMessage,
@@ -106,6 +116,11 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 };
 
 export function problemOf(error: unknown): Problem {
+	if (error instanceof Outage) {
+		const problem = problemOf(error.cause);
+		const title = isSkeinError(error.cause) ? problem.title : STATUS_CODES[503]!;
+		return { ...problem, title, status: 503, detail: error.message, retryable: true };
+	}
 	if (isSkeinError(error)) {
 		const { code, message, retryable, details } = error;
 		const { pointer, where } = details;
