@@ -56,9 +56,9 @@ function writeObject(value: object, child: (value: unknown, step: string | numbe
 		return "$" in value ? { $, v } : Object.fromEntries(v);
 	}
 	if ($ === "Date") return { $, v: `${+value}` };
-	if ($ === "Error") {
+	if ($ === "Error" || $ === "DOMException") {
 		const { name, message, code } = value as Error & { code?: unknown };
-		return { $, v: [name, message, code].map(child) };
+		return { $: "Error", v: [name, message, code].map(child) };
 	}
 	if ($ === "URL") return { $, v: `${value}` };
 	if ($ === "Map" || $ === "Set") return { $, v: Array.from(value as Set<unknown>, child) };

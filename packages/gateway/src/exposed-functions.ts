@@ -120,8 +120,7 @@ export function signatureOf({ id, parameters, documentation, type, types }: Mani
 	if (parameterTypes?.kind !== "tuple" || result === undefined)
 		throw new SkeinError("SKEIN_GATEWAY_TYPES", `the manifest does not contain the types of ${id}; rebuild it`);
 	const readArguments = compileReader(parameterTypes);
-	const read: Signature["read"] = (json, length, buffers) => {
-		const state = new ReadState(length, buffers);
+	const read = (json: unknown, state: ReadState): unknown[] => {
 		const args = readArguments(json, state);
 		if (args === MISMATCH) throw state.error(id, parameters.names);
 		return args as unknown[];
@@ -134,10 +133,10 @@ export function signatureOf({ id, parameters, documentation, type, types }: Mani
 		isPlain: isPlainJson(result.kind === "stream" ? result.item : result),
 		documentation,
 		type,
-		read,
+		read: (json, length, buffers) => read(json, new ReadState(length, buffers)),
 		readDecoded: (values, length) => {
-			const args = readArguments(values, new ReadState(length, [], false));
-			return args === MISMATCH ? read(values, length) : (args as unknown[]);
+			const args = readArguments(values, new ReadState(length, [], { mayConvert: false, isDecoded: true }));
+			return args === MISMATCH ? read(values, new ReadState(length, [], { isDecoded: true })) : (args as unknown[]);
 		},
 	};
 }

@@ -137,6 +137,15 @@ it("checks rich arguments against their types", async () => {
 	const wrong = { "[{ a?: number }]": new Date(), "[Set<string>]": new Set([1]), "[Date]": new Date(Number.NaN) };
 	for (const [name, value] of Object.entries(wrong))
 		await expect(room[name](value)).rejects.toMatchObject({ status: 422, mayHaveRun: false });
+	await expect(room["[Date]"](new Date(Number.NaN))).rejects.toThrow("expected Date, got Invalid Date");
+});
+
+it("takes a number for a bigint only if it is a safe integer", async () => {
+	const { room } = await serve();
+	expect(await room["[bigint, number]"](2 ** 53 - 1, 2 ** 60)).toEqual([2n ** 53n - 1n, 2 ** 60]);
+	const unsafe = { "[bigint]": 2 ** 60, "[BigInt64Array]": [2 ** 60], "[1152921504606847000n]": 2 ** 60 };
+	for (const [name, value] of Object.entries(unsafe))
+		await expect(room[name](value)).rejects.toMatchObject({ status: 422 });
 });
 
 it.each([
@@ -195,6 +204,56 @@ it("sends errors as values, and takes none for another type", async () => {
 	const [copy] = await room["[unknown]"](error);
 	expect([copy.message, { ...copy }]).toEqual(["too far", { name: "RangeError", code: "FAR" }]);
 	await expect(room["[{ name: string }]"](error)).rejects.toMatchObject({ status: 422 });
+});
+
+it("sends a DOMException as an error", async () => {
+	const { client, broadcast } = await serve();
+	const events = client.events("Room", "a");
+	await events.ready;
+	broadcast({ value: new DOMException("too late", "TimeoutError") }, { value: "next" });
+	expect((await events.next()).value).toMatchObject({ name: "TimeoutError", message: "too late", code: 23 });
+});
+
+/** Fills the connection with subscriptions that await `authorize`. The function that it returns admits them. */
+async function fillConnection(isCancelled: boolean) {
+	const served = await serve();
+	const decide = served.authorize.getMockImplementation()!;
+	let admit!: () => void;
+	const admitted = new Promise<void>((resolve) => {
+		admit = resolve;
+	});
+	served.authorize.mockImplementation((token) => admitted.then(() => decide(token)));
+	const dialed = await dial(served.url, '["hello",1,"expired",null,true]');
+	for (let id = 1; id <= (isCancelled ? 250 : 200); id += 1) {
+		dialed.socket.send(`["listen",${id},"Room","${id}",null]`);
+		if (isCancelled) dialed.socket.send(`["cancel",${id}]`);
+	}
+	/** Resolves when the gateway has read all earlier messages. */
+	const sync = async (): Promise<void> => {
+		dialed.socket.ping();
+		await once(dialed.socket, "pong");
+	};
+	return { ...served, ...dialed, admit, sync };
+}
+
+it("lets a call wait while cancelled subscriptions fill the connection, and keeps its credentials", async () => {
+	const { socket, read, ask, sync, admit, authorize } = await fillConnection(true);
+	socket.send('["method",300,"Room","a","[]",[]]');
+	socket.send('["hello",1,"valid",null,true]');
+	await sync();
+	expect(authorize).toHaveBeenCalledTimes(200);
+	admit();
+	expect([await read(), await read()]).toEqual([
+		expect.stringMatching(/^\["error",300,.*SKEIN_GATEWAY_ACCESS/),
+		'["welcome",15000,1000]',
+	]);
+	expect(await ask('["method",301,"Room","a","[]",[]]')).toBe('["result",301,[]]');
+	expect(authorize).toHaveBeenCalledTimes(202);
+});
+
+it("refuses a request beyond 200 that are not cancelled", async () => {
+	const { ask } = await fillConnection(false);
+	expect(await ask('["method",300,"Room","a","[]",[]]')).toMatch(/^\["error",300,.*"status":429/);
 });
 
 it("sends a large batch as several messages in small parts, and splits no character", async () => {

@@ -9,7 +9,7 @@
 
 import { nearestName } from "@skein/kernel";
 import { displayText, type ObjectModel, type TupleModel, type TypeModel, templatePattern } from "@skein/macros/types";
-import { LongInteger, MAX_DIGITS, readBigint, withNumber } from "./parse-json.js";
+import { expectedBigint, LongInteger, readBigint, withNumber } from "./parse-json.js";
 import { isBuiltIn, isConverted, numbersOf, readBuiltIn } from "./read-built-in.js";
 import { MISMATCH, type Mismatch, type ReadState } from "./read-state.js";
 import { findBuffer } from "./write-json.js";
@@ -20,7 +20,6 @@ export type Reader = (json: unknown, state: ReadState) => unknown;
 type Enclosing = readonly { reader: Reader }[];
 
 const MAX_NAME_LENGTH = 100;
-const BOUNDED_BIGINT = `bigint of at most ${MAX_DIGITS} digits`;
 
 export function compileReader(type: TypeModel, enclosing: Enclosing = []): Reader {
 	const name = nameOf(type);
@@ -42,12 +41,11 @@ export function compileReader(type: TypeModel, enclosing: Enclosing = []): Reade
 				typeof json === "string" && (pattern === undefined || pattern.test(json)) ? json : state.reject(name, json);
 		}
 		case "bigint":
-			return (json, state) =>
-				readBigint(json) ?? state.reject(isLong(json) ? BOUNDED_BIGINT : "bigint as a string or a whole number", json);
+			return (json, state) => readBigint(json, state) ?? state.reject(expectedBigint(json), json);
 		case "literal": {
 			const { value } = type;
-			const read = typeof value === "bigint" ? readBigint : withNumber;
-			return (json, state) => (read(json) === value ? value : state.reject(name, json, true));
+			const read: Reader = typeof value === "bigint" ? readBigint : withNumber;
+			return (json, state) => (read(json, state) === value ? value : state.reject(name, json, true));
 		}
 		case "array":
 		case "set": {
@@ -157,9 +155,6 @@ function readTupleOf(readers: readonly Reader[], required: number, rest: Reader 
 		return items;
 	};
 }
-
-const isLong = (json: unknown): boolean =>
-	json instanceof LongInteger || (typeof json === "string" && json.length > MAX_DIGITS);
 
 const numberIn = (json: unknown): number | undefined => (json instanceof LongInteger ? json.number : undefined);
 

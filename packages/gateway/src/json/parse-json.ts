@@ -22,11 +22,11 @@ export const withNumber = (json: unknown): unknown => (json instanceof LongInteg
 /** Parsing and printing a bigint take superlinear time. */
 export const MAX_DIGITS = 100_000;
 
-/** Reads an integer that was written as a number or a string. */
-export function readBigint(json: unknown): bigint | undefined {
+/** Reads an integer that was written as a number or a string. A decoded number may have been rounded unless it is a safe integer. */
+export function readBigint(json: unknown, { isDecoded }: { readonly isDecoded: boolean }): bigint | undefined {
 	if (typeof json === "bigint") return json;
 	if (typeof json === "number") {
-		if (!Number.isInteger(json)) return undefined;
+		if (!(isDecoded ? Number.isSafeInteger(json) : Number.isInteger(json))) return undefined;
 		// Use the digits as written: the double 1e30 is not exactly a one with thirty zeros.
 		const [, first, others = "", power] = /^(-?\d)\.?(\d*)e\+(\d+)$/.exec(json.toExponential())!;
 		return BigInt(first + others.padEnd(Number(power), "0"));
@@ -35,6 +35,15 @@ export function readBigint(json: unknown): bigint | undefined {
 	if (typeof text !== "string" || !/^-?\d+$/.test(text)) return undefined;
 	return text.replace("-", "").length <= MAX_DIGITS ? BigInt(text) : undefined;
 }
+
+/** Says what `readBigint` takes in place of a value that it has refused. */
+export function expectedBigint(json: unknown): string {
+	if (Number.isInteger(json)) return "bigint, or a number that is a safe integer";
+	return isLong(json) ? `bigint of at most ${MAX_DIGITS} digits` : "bigint as a string or a whole number";
+}
+
+const isLong = (json: unknown): boolean =>
+	json instanceof LongInteger || (typeof json === "string" && json.length > MAX_DIGITS);
 
 /** @throws SyntaxError */
 export function parseJson(text: string): unknown {

@@ -16,9 +16,9 @@ export const isConverted = (json: unknown, value: unknown): boolean =>
 
 export function readBuiltIn(name: BuiltInName, json: unknown, state: ReadState): unknown {
 	const { expected, read } = builtInForms[name];
-	if (!isBuiltIn(json)) return read(findBuffer(json, state.buffers) ?? json) ?? state.reject(expected, json);
+	if (!isBuiltIn(json)) return read(findBuffer(json, state.buffers) ?? json, state) ?? state.reject(expected, json);
 	// Browsers have no `Buffer`.
-	if (name === "Buffer" && json instanceof Uint8Array) return read(json);
+	if (name === "Buffer" && json instanceof Uint8Array) return read(json, state);
 	return (json as object).constructor.name === name && !(json instanceof Date && Number.isNaN(+json))
 		? json
 		: state.reject(name, json);
@@ -28,7 +28,7 @@ interface BuiltInForm {
 	/** Describes the accepted input in error messages. */
 	readonly expected: string;
 	/** Undefined if the value does not match. */
-	read(json: unknown): unknown;
+	read(json: unknown, state: ReadState): unknown;
 }
 
 const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
@@ -84,9 +84,9 @@ const numbers = (name: string, type: NumberArray, isInteger: boolean): BuiltInFo
 
 const bigints = (name: string, type: typeof BigInt64Array | typeof BigUint64Array): BuiltInForm => ({
 	expected: `${name} as an array of whole numbers, with large ones as strings`,
-	read: (json) => {
+	read: (json, state) => {
 		if (json instanceof type) return json;
-		const list = Array.isArray(json) ? json.map(readBigint) : [undefined];
+		const list = Array.isArray(json) ? json.map((one) => readBigint(one, state)) : [undefined];
 		if (list.includes(undefined)) return undefined;
 		const read = type.from(list as bigint[]);
 		return list.some((one, at) => read[at] !== one) ? undefined : read;

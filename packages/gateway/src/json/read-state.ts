@@ -26,11 +26,14 @@ export class ReadState {
 	readonly buffers: readonly Uint8Array[];
 	/** Whether a value may become one of another type, as a string becomes a date. */
 	readonly mayConvert: boolean;
+	/** Whether the values come from JavaScript, so that the digits of a number as written are not known. */
+	readonly isDecoded: boolean;
 	/** How many more values may be read. This bounds backtracking over unions in recursive types. */
 	#budget: number;
 
 	/** @param length the length of the JSON string, without out-of-band buffers */
-	constructor(length: number, buffers: readonly Uint8Array[] = [], mayConvert = true) {
+	constructor(length: number, buffers: readonly Uint8Array[] = [], { mayConvert = true, isDecoded = false } = {}) {
+		this.isDecoded = isDecoded;
 		this.mayConvert = mayConvert;
 		this.buffers = buffers;
 		this.#budget = 10_000 + 50 * length;
@@ -71,6 +74,7 @@ export class ReadState {
 }
 
 function describe(value: unknown): string {
+	if (value instanceof Date && Number.isNaN(+value)) return "Invalid Date";
 	if (!(value instanceof LongInteger)) return violation("", "", value).got;
 	const { digits, number } = value;
 	if (digits.length > 100) return `a number of ${digits.length} digits`;

@@ -81,7 +81,7 @@ export class SocketConnection {
 		if (this.#state === "closed" || this.#state === "draining") return;
 		this.#state = "draining";
 		this.#writer.send("closing", this.#accepted);
-		this.#requests.afterCalls(() => this.#close(GOING_AWAY));
+		this.#requests.slots.afterCalls(() => this.#close(GOING_AWAY));
 	}
 
 	terminate(): void {
@@ -119,11 +119,14 @@ export class SocketConnection {
 	#authenticate(token: string | undefined, key: string | undefined, renews: boolean): void {
 		const { sessions, settings } = this.#options;
 		this.#state = "authenticating";
-		this.#access.use(sessions.open({ token, key, request: this.#upgraded.request }), renews, () => {
+		const session = sessions.open({ token, key, request: this.#upgraded.request });
+		const welcome = (): void => {
 			if (this.#state !== "authenticating") return;
 			this.#state = "open";
 			this.#writer.send("welcome", HEARTBEAT_MS, settings.maxMessage);
-		});
+		};
+		// A request that waits for a slot keeps the old credentials. Otherwise it could overtake one that they have failed.
+		this.#requests.slots.afterStarts(() => this.#access.use(session, renews, welcome));
 	}
 
 	/** Stops reading from a client that is more than a second ahead of its rate. Its messages are delayed, and none is lost. */

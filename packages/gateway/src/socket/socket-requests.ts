@@ -6,7 +6,7 @@
  * S3  results, items and the events of each subscription take turns on a slow link.
  * S4  a subscription that is too far behind is paused, and resumes with a replay. A client that has no other request is dropped.
  */
-import { type ClientRequest, MAX_IN_FLIGHT, STREAM_WINDOW, toWire } from "@skein/client/protocol";
+import { type ClientRequest, STREAM_WINDOW, toWire } from "@skein/client/protocol";
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { NO_CONTEXT } from "../call-context.js";
 import type { Callable } from "../exposed-functions.js";
@@ -17,6 +17,7 @@ import { encodeEvents } from "./encode-events.js";
 import { EventQueues } from "./event-queues.js";
 import { checkFields, decodeArguments, violation } from "./read-message.js";
 import { readRun } from "./read-run.js";
+import { RequestSlots } from "./request-slots.js";
 import type { SocketAccess } from "./socket-access.js";
 import { encodeMessage, type SocketWriter } from "./socket-writer.js";
 
@@ -42,25 +43,20 @@ interface OpenRequest {
 	pause?: (() => void) | undefined;
 }
 
-/** A client does not count the requests that it has cancelled, which may still be at work here. */
-const MAX_BUSY = 2 * MAX_IN_FLIGHT;
-
 export class SocketRequests {
 	/** Whether any request has been allowed. */
 	hasServed = false;
 	/** How many requests had credentials that were refused. */
 	refusals = 0;
+	readonly slots: RequestSlots = new RequestSlots();
 	readonly #writer: SocketWriter;
 	readonly #events: EventQueues;
 	readonly #access: SocketAccess;
 	readonly #options: RequestOptions;
 	readonly #open = new Map<number, OpenRequest>();
 	#subscriptions = 0;
-	/** Calls, and other requests until they are admitted. */
-	#busy = 0;
 	/** Replays are sent one by one. Together they could exceed `maxUnread` many times over. */
 	#replayed: Promise<void> | undefined;
-	#onIdle: (() => void) | undefined;
 
 	constructor(writer: SocketWriter, access: SocketAccess, options: RequestOptions) {
 		this.#writer = writer;
@@ -76,13 +72,13 @@ export class SocketRequests {
 		const request: OpenRequest = { id: message[1], credit: STREAM_WINDOW, allowance: 0 };
 		if (this.#open.has(request.id)) throw violation(`the request id ${request.id} is in use`);
 		this.#open.set(request.id, request);
-		this.#busy += 1;
-		void this.#serve(request, message, length)
-			.catch((error) => this.#fail(request, error))
-			.then(() => {
-				this.#busy -= 1;
-				if (this.#busy === 0) this.#onIdle?.();
-			});
+		const fail = (error: unknown): void => this.#fail(request, error);
+		try {
+			checkFields(message);
+			this.slots.start(request, () => this.#serve(request, message, length).catch(fail));
+		} catch (error) {
+			fail(error);
+		}
 	}
 
 	credit(id: number, items: number): void {
@@ -101,18 +97,7 @@ export class SocketRequests {
 		for (const request of this.#open.values()) this.#end(request);
 	}
 
-	afterCalls(callback: () => void): void {
-		if (this.#busy === 0) callback();
-		else this.#onIdle = callback;
-	}
-
 	async #serve(request: OpenRequest, message: ClientRequest, length: number): Promise<void> {
-		checkFields(message);
-		if (this.#busy > MAX_BUSY)
-			throw new SkeinError(
-				"SKEIN_GATEWAY_RATE",
-				`this connection has ${MAX_BUSY} requests in flight, which is the limit`,
-			);
 		const { session } = this.#access;
 		switch (message[0]) {
 			case "method": {
@@ -281,6 +266,7 @@ export class SocketRequests {
 		if (request.hasEnded) return;
 		request.hasEnded = true;
 		this.#open.delete(request.id);
+		this.slots.cancel(request);
 		this.#events.discard(request.id);
 		if (request.isSubscription) this.#subscriptions -= 1;
 		request.stop?.();
