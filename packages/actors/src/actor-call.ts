@@ -31,6 +31,7 @@ export type ActorHead =
 	| readonly ["stop", actor: string, drain: boolean]
 	/** Only the home on the same node sends this. */
 	| readonly ["stopAll", actors: readonly string[]]
+	/** The response is the number of queued tells that were dropped. Threads of 0.3.0 respond with undefined. */
 	| readonly ["kill", actor: string]
 	/** Ends the actor between two messages, with its states saved, unless something would be lost with it. */
 	| readonly ["move", actor: string]

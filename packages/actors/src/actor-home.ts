@@ -13,6 +13,7 @@ import type { ActorEnd } from "./actor-call.js";
 import { actorGone, internString } from "./actor-call.js";
 import { type ActorAddress, type ActorRequest, HomeActor, type StartHints } from "./home-actor.js";
 import { HomeInstances } from "./home-instances.js";
+import type { PlannedMove } from "./planned-moves.js";
 import { type ProgramActors, ProgramEnd } from "./program-end.js";
 import { RestartBudget } from "./restart-budget.js";
 import type { SupervisorView } from "./supervisor.js";
@@ -127,12 +128,12 @@ export class ActorHome implements ProgramActors {
 		return this.#instances.start(actor);
 	}
 
-	/** Ends the instance of an actor that may start again. After `limit` milliseconds the instance is killed. */
-	async halt(actor: HomeActor, limit: number, drain = false): Promise<void> {
+	/** Ends the instance of an actor that may start again. In a planned move it first handles its mailbox. After `limit` milliseconds the instance is killed. */
+	async halt(actor: HomeActor, limit: number, move?: PlannedMove): Promise<void> {
 		if (actor.phase !== "running") return;
 		actor.enter("halting");
-		this.#instances.stop(actor, drain);
-		const timer = this.clock.schedule(limit, () => this.#instances.abandon(actor));
+		this.#instances.stop(actor, move !== undefined);
+		const timer = this.clock.schedule(limit, () => this.#instances.abandon(actor, move));
 		await actor.left("halting");
 		timer.cancel();
 	}
@@ -248,7 +249,7 @@ export class ActorHome implements ProgramActors {
 		onExit?.(end);
 	}
 
-	get sessions(): Pick<HomeInstances, "findSession" | "keyedSessions"> {
+	get sessions(): Pick<HomeInstances, "findSession" | "keyedSessions" | "moves"> {
 		return this.#instances;
 	}
 

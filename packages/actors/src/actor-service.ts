@@ -6,6 +6,7 @@ import { describeUnknown, describeUnsaved } from "./actor-call.js";
 import { ActorHome } from "./actor-home.js";
 import { ActorMetrics } from "./actor-metrics.js";
 import { DeadLetters } from "./dead-letters.js";
+import { Dismissals } from "./dismissals.js";
 import { NodeEvents } from "./events/node-events.js";
 import { SavedNumbering } from "./events/saved-numbering.js";
 import "./home-calls.js";
@@ -43,6 +44,7 @@ export class ActorService implements NodeService {
 	readonly asksAtOnce = true;
 	readonly module = import.meta.url;
 	readonly hosted = new HostedSessions();
+	readonly dismissals: Dismissals = new Dismissals();
 	readonly replaced = new ReplacedActors(() => this.#runtime!);
 	readonly reminders = new StoredReminders(
 		async () => (await this.#open()).reminders,

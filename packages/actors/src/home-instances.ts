@@ -8,6 +8,7 @@ import type { ActorAddress, HomeActor, StartHints } from "./home-actor.js";
 import { HomeSession } from "./home-session.js";
 import { identityOf } from "./identity/identity.js";
 import { isLastNode } from "./identity/node-names.js";
+import { type PlannedMove, PlannedMoves } from "./planned-moves.js";
 import { Predecessors } from "./predecessors.js";
 import { endSessions } from "./program-end.js";
 import { DRAINED } from "./restart-budget.js";
@@ -38,6 +39,7 @@ interface Located {
 }
 
 export class HomeInstances {
+	readonly moves: PlannedMoves = new PlannedMoves();
 	readonly #options: HomeInstancesOptions;
 	readonly #sessions = new Map<string, Session>();
 	readonly #threads: ThreadChoice;
@@ -130,10 +132,12 @@ export class HomeInstances {
 	}
 
 	/** Ends the instance at once. Its thread is ended only if it is unresponsive. */
-	abandon(actor: HomeActor): void {
+	abandon(actor: HomeActor, move?: PlannedMove): void {
 		const { session } = actor;
 		if (session === undefined) return;
-		void session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock).then(() => {
+		const killed = session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock);
+		move?.countKill(actor.request.entry, killed);
+		void killed.then(() => {
 			if (actor.isOver) this.#detach(actor);
 		});
 	}

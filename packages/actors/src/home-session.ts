@@ -82,8 +82,11 @@ export class HomeSession<A> {
 		return (await this.ask(this.#options.entry.fn, ["unsaved", this.id])) as Unsaved | undefined;
 	}
 
-	/** Resolves when the instance has ended, or its thread. That is ended, with all that runs there, if it is blocked. */
-	kill(entry: AnyFunction, actor: string, clock: Clock): Promise<void> {
+	/**
+	 * Resolves when the instance has ended, or its thread. That is ended, with all that runs there, if it is blocked. The result is the
+	 * number of queued tells that were dropped, or undefined if the thread does not say.
+	 */
+	kill(entry: AnyFunction, actor: string, clock: Clock): Promise<number | undefined> {
 		const { node, by } = this.#options;
 		const ask = async (): Promise<void> => callAt({ node }, {}, by).spawnFn(endThread, this.id);
 		const check = (): void => {
@@ -93,7 +96,10 @@ export class HomeSession<A> {
 		};
 		const killed = this.#calls.spawnFn(entry as ActorEntry, ["kill", actor]);
 		let timer = clock.schedule(UNRESPONSIVE_AFTER_MS, check);
-		return killed.outcome().then(() => timer.cancel());
+		return killed.outcome().then((response) => {
+			timer.cancel();
+			return response.status === "ok" ? (response.value as number | undefined) : undefined;
+		});
 	}
 
 	close(): void {

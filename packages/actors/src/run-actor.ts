@@ -68,7 +68,7 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 		case "stopAll":
 			return stopAll(head[1], task);
 		case "kill":
-			return cellsOn(task).get(head[1])?.end({ reason: "killed" });
+			return kill(cellsOn(task).get(head[1]));
 		case "move":
 			return moveOut(cellsOn(task).get(head[1]), task);
 		case "vacate":
@@ -103,6 +103,12 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 		case "late":
 			return runLate(of, task, head);
 	}
+}
+
+function kill(cell: ActorCell | undefined): number {
+	const tells = cell?.queuedTells ?? 0;
+	cell?.end({ reason: "killed" });
+	return tells;
 }
 
 function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean {

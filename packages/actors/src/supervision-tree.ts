@@ -3,7 +3,8 @@ import type { PlacerOptions } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
 import type { HomeActor } from "./home-actor.js";
-import type { RestartRule } from "./restart-budget.js";
+import type { PlannedMove } from "./planned-moves.js";
+import { DRAINED, type RestartRule } from "./restart-budget.js";
 import { type ChildRestart, type SupervisedChild, Supervisor, type SupervisorStrategy } from "./supervisor.js";
 
 export interface ChildRequest {
@@ -79,10 +80,12 @@ class ActorChild implements SupervisedChild {
 		return this.#actor.isOver;
 	}
 
-	async start(onEnd: (end: ActorEnd) => void): Promise<void> {
-		this.#actor.onExit = onEnd;
+	async start(onEnd: (end: ActorEnd, move?: PlannedMove) => void): Promise<void> {
+		let session = "";
+		this.#actor.onExit = (end) => onEnd(end, end === DRAINED ? this.#home.sessions.moves.begin(session) : undefined);
 		try {
 			await this.#home.start(this.#actor);
+			session = this.#actor.session?.id ?? "";
 			this.#actor.failure = undefined;
 		} catch (error) {
 			this.#actor.onExit = undefined;
@@ -91,9 +94,9 @@ class ActorChild implements SupervisedChild {
 		}
 	}
 
-	stop(drain?: boolean): Promise<void> {
+	stop(move?: PlannedMove): Promise<void> {
 		this.#actor.onExit = undefined;
-		return this.#home.halt(this.#actor, this.#shutdown, drain);
+		return this.#home.halt(this.#actor, this.#shutdown, move);
 	}
 
 	close(end: ActorEnd): void {

@@ -9,7 +9,8 @@
  */
 import type { Clock } from "@skein/kernel";
 import type { ActorEnd } from "./actor-call.js";
-import { DRAINED, RestartBudget, type RestartRule } from "./restart-budget.js";
+import type { PlannedMove } from "./planned-moves.js";
+import { RestartBudget, type RestartRule } from "./restart-budget.js";
 
 /** `permanent`: restarted whenever it ends · `transient`: only after a failure · `temporary`: never. */
 export type ChildRestart = "permanent" | "transient" | "temporary";
@@ -19,10 +20,10 @@ export interface SupervisedChild {
 	readonly restart: ChildRestart;
 	/** True if other code has ended the child permanently. */
 	readonly isOver: boolean;
-	/** Rejects if the child cannot start. `onEnd` is called once, if the child ends and was not stopped. */
-	start(onEnd: (end: ActorEnd) => void): Promise<void>;
-	/** Resolves when the child has stopped. It may be started again. With `drain` it first handles its mailbox. */
-	stop(drain?: boolean): Promise<void>;
+	/** Rejects if the child cannot start. `onEnd` is called once, if the child ends and was not stopped, with `move` if it has left a draining node. */
+	start(onEnd: (end: ActorEnd, move?: PlannedMove) => void): Promise<void>;
+	/** Resolves when the child has stopped. It may be started again. In a planned move it first handles its mailbox. */
+	stop(move?: PlannedMove): Promise<void>;
 	/** Called when the child will not be started again. */
 	close(end: ActorEnd): void;
 	/** A child that is a supervisor describes itself, and those below it. */
@@ -90,10 +91,10 @@ export class Supervisor implements SupervisedChild {
 		throw failure.error;
 	}
 
-	async stop(drain = false): Promise<void> {
+	async stop(move?: PlannedMove): Promise<void> {
 		this.#isUp = false;
 		await this.#work;
-		await this.#stopAll(this.#members, drain);
+		await this.#stopAll(this.#members, move);
 	}
 
 	close(end: ActorEnd): void {
@@ -108,19 +109,24 @@ export class Supervisor implements SupervisedChild {
 		return [own, ...members.flatMap(({ child }) => child.describe?.() ?? [])];
 	}
 
-	#ended(member: Member, end: ActorEnd): void {
+	#ended(member: Member, end: ActorEnd, move: PlannedMove | undefined): void {
+		this.#handleEnd(member, end, move);
+		if (move !== undefined) void this.#work.then(() => move.end());
+	}
+
+	#handleEnd(member: Member, end: ActorEnd, move: PlannedMove | undefined): void {
 		member.isUp = false;
 		if (!this.#isUp || member.child.isOver) return;
 		const { restart } = member.child;
 		const hasFailed = end.reason !== "stopped";
 		if (restart === "permanent" || (restart === "transient" && hasFailed)) {
 			this.#work = this.#work
-				.then(() => this.#recover(member, end))
+				.then(() => this.#recover(member, end, move))
 				.catch((error: unknown) => this.#fail({ reason: "crashed", error }));
 		} else closeFor(member, end);
 	}
 
-	async #recover(first: Member, why: ActorEnd): Promise<void> {
+	async #recover(first: Member, why: ActorEnd, move: PlannedMove | undefined): Promise<void> {
 		let failed = first;
 		let end = why;
 		while (this.#isUp && !failed.isUp && !isGone(failed)) {
@@ -131,7 +137,8 @@ export class Supervisor implements SupervisedChild {
 			this.#restarts += 1;
 			const group = this.#groupOf(failed);
 			// A planned move must not cost the other children their messages.
-			await this.#stopAll(group, end === DRAINED);
+			await this.#stopAll(group, end === why ? move : undefined);
+			move?.end();
 			const failure = await this.#startAll(group);
 			if (failure === undefined) return;
 			failed = failure.member;
@@ -163,7 +170,7 @@ export class Supervisor implements SupervisedChild {
 			if (!this.#isUp) return undefined;
 			try {
 				member.isUp = true;
-				await member.child.start((end) => this.#ended(member, end));
+				await member.child.start((end, move) => this.#ended(member, end, move));
 			} catch (error) {
 				member.isUp = false;
 				if (!member.child.isOver) return { member, error };
@@ -173,11 +180,11 @@ export class Supervisor implements SupervisedChild {
 	}
 
 	/** Stops all members, the last one first. Temporary ones are not restarted. */
-	async #stopAll(members: readonly Member[], drain = false): Promise<void> {
+	async #stopAll(members: readonly Member[], move?: PlannedMove): Promise<void> {
 		for (const member of members.toReversed()) {
 			if (!member.isUp) continue;
 			member.isUp = false;
-			await member.child.stop(drain);
+			await member.child.stop(move);
 			if (this.#isUp && member.child.restart === "temporary") closeFor(member, { reason: "stopped" });
 		}
 	}

@@ -3,6 +3,7 @@
  * and its home restarts it. The node itself keeps no state for this, so it takes actors again after `skein uncordon`.
  *
  * V1  only its home knows whether an actor would start on another node. An actor that would not stays until the grace period is over.
+ * V2  a supervisor may kill the siblings of an actor that moves. The tells that this drops are reported once.
  */
 import { errorMessage, wait, waitAtMost } from "@skein/kernel";
 import { distributed } from "@skein/registry";
@@ -16,13 +17,15 @@ import {
 	type NodeService,
 	withOptions,
 } from "@skein/runtime/seam";
-import { type ActorEntry, learnClass, type Unsaved } from "./actor-call.js";
+import { type ActorEntry, learnClass, sumUnsaved, type Unsaved } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
+import type { Dismissals } from "./dismissals.js";
 import type { ActorRequest } from "./home-actor.js";
 import type { HostedSessions } from "./host-actor.js";
 
 interface Host extends NodeService {
 	readonly hosted: HostedSessions;
+	readonly dismissals: Dismissals;
 	readonly ownHome: ActorHome | undefined;
 }
 
@@ -30,6 +33,13 @@ export interface Movable {
 	readonly actors: readonly (readonly [id: string, entry: string])[];
 	/** True if other actors of the session are starting, and may be able to move afterwards. */
 	readonly hasStarting: boolean;
+}
+
+export interface MoveReport {
+	/** Why some actors could not be moved. */
+	readonly problems?: readonly string[];
+	/** What was lost with the siblings that supervisors have killed. */
+	readonly dropped?: Unsaved;
 }
 
 const service = { module: import.meta.url, service: "actors" };
@@ -40,37 +50,49 @@ const LOCATE_TIMEOUT_MS = 30_000;
 const QUERY = { background: true, timeout: LOCATE_TIMEOUT_MS + PENDING_TIMEOUT_MS } as const;
 /** For how long actors that are starting are waited for if there is no grace period. */
 const START_TIMEOUT_MS = 30_000;
+/** The same for the siblings of the actors that have moved. */
+const SIBLINGS_TIMEOUT_MS = 60_000;
 const POLL_MS = 100;
 /** How long the actors that are left after the grace period have for their mailboxes and disposers. */
 const STOP_TIMEOUT_MS = 5_000;
+const LAST_QUERY = { background: true, timeout: 2_000 } as const;
 
-/** Resolves when the actors that can move have ended here, or the grace period is over. Returns why some could not be moved. */
-export async function moveSpawned(grace: number | undefined): Promise<string[]> {
+/** Resolves when the actors that can move have ended here, or the grace period is over. */
+export async function moveSpawned(grace: number | undefined): Promise<MoveReport> {
 	const { node, clock } = findCurrentTask()!;
-	const { hosted } = currentService<Host>();
+	const { hosted, dismissals } = currentService<Host>();
 	const caller = currentCaller();
 	const deadline = clock.now() + (grace ?? START_TIMEOUT_MS);
 	const problems = new Set<string>();
-	const move = async (session: string, home: AddressedSpawns): Promise<void> => {
+	const move = async (session: string, homeName: string, home: AddressedSpawns): Promise<void> => {
 		const ends: Promise<void>[] = [];
+		let dismissed: string[] = [];
 		while (hosted.has(session)) {
 			const { actors, hasStarting } = await home.spawnFn(findMovable, session);
 			for (const [, entry] of actors) caller.checkCall(entry);
 			const ids = actors.map(([id]) => id);
-			if (ids.length > 0) ends.push(hosted.dismiss(session, ids));
+			if (ids.length > 0) {
+				dismissed = [...new Set([...dismissed, ...ids])];
+				dismissals.sessions.set(session, { home: homeName, ids: dismissed });
+				ends.push(hosted.dismiss(session, ids));
+			}
 			if (!hasStarting || clock.now() >= deadline) break;
 			await wait(clock, POLL_MS);
 		}
 		await Promise.all(ends);
+		// Siblings on other nodes may still be handling their mailboxes.
+		const end = grace === undefined ? clock.now() + SIBLINGS_TIMEOUT_MS : deadline;
+		while ((await dismissals.collect(session, home)) && clock.now() < end) await wait(clock, POLL_MS);
 	};
 	const moves = Array.from(hosted, ([session, { home = node }]) =>
-		move(session, callAt({ node: home }, QUERY)).catch((error: unknown) => {
+		move(session, home, callAt({ node: home }, QUERY)).catch((error: unknown) => {
 			// Otherwise the actors have ended with their home.
 			if (hosted.has(session)) problems.add(`could not move the actors that ${home} spawned: ${errorMessage(error)}`);
 		}),
 	);
 	await waitAtMost(clock, grace, Promise.all(moves));
-	return [...problems];
+	const dropped = dismissals.take();
+	return { ...(problems.size > 0 && { problems: [...problems] }), ...(dropped && { dropped }) };
 }
 
 /** The host of a session asks its home. Releases before 0.4.0 do not have this function. */
@@ -100,12 +122,28 @@ async function fitsElsewhere(runtime: Runtime, { entry, module, words }: ActorRe
 
 /**
  * `skein drain` calls this when its grace period is over. All spawned actors handle their mailboxes and end, for a limited time. Resolves
- * with what the eviction that follows will drop. Releases before 0.4.0 do not have this function.
+ * with what supervisors have dropped meanwhile, and the eviction that follows will drop. Releases before 0.4.0 do not have this function.
  */
 export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service }, async (): Promise<Unsaved> => {
-	const { clock } = findCurrentTask()!;
-	const { hosted } = currentService<Host>();
+	const { node, clock } = findCurrentTask()!;
+	const { hosted, dismissals } = currentService<Host>();
+	const deadline = clock.now() + STOP_TIMEOUT_MS;
+	for (const [session, { home = node }] of hosted) dismissals.sessions.set(session, { home, ids: undefined });
+	const homes = Array.from(
+		dismissals.sessions,
+		([name, { home }]) => [name, callAt({ node: home }, LAST_QUERY)] as const,
+	);
+	const collect = async (): Promise<boolean> =>
+		(await Promise.all(homes.map(([session, home]) => dismissals.collect(session, home)))).includes(true);
 	const ends = Array.from(hosted.keys(), (session) => hosted.dismiss(session));
 	await waitAtMost(clock, STOP_TIMEOUT_MS, Promise.all(ends));
-	return hosted.countLeft(clock);
+	while ((await collect()) && clock.now() < deadline) await wait(clock, POLL_MS);
+	for (const dropped = [dismissals.take()]; ; ) {
+		const left = await hosted.countLeft(clock);
+		await collect();
+		const more = dismissals.take();
+		if (more === undefined) return sumUnsaved([left, ...dropped]);
+		// The tells of an actor that was killed during the count may be in both numbers.
+		dropped.push(more);
+	}
 });

@@ -13,7 +13,7 @@ export const serviceFunctions = {
 			"skein/actors",
 			"host end-thread make make-all stop-all find end ended-ago watch supervise dead-letter replaced",
 			"identity seek own activate has-left end-double forget give",
-			"move release count members vacate movable remains report-tells note-tells",
+			"move release count members vacate movable move-losses remains report-tells note-tells",
 			"load-state save-state delete-state compare-stores",
 			"publish hear-topic subscribe hosts page",
 			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket take-reminder-shards",

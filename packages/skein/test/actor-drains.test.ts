@@ -2,8 +2,17 @@
 import { stopSpawned, vacateNode } from "@skein/actors/service";
 import { UNSCHEDULABLE } from "@skein/kernel";
 import { callAt } from "@skein/runtime/seam";
-import { beforeEach, describe, expect, it } from "vitest";
-import { type ActorRef, actor, currentTask, spawnActor, supervise, tell } from "../src/index.js";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import {
+	type ActorRef,
+	actor,
+	currentActor,
+	currentTask,
+	spawnActor,
+	stopActor,
+	supervise,
+	tell,
+} from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 /** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
@@ -35,6 +44,9 @@ class Writer {
 	}
 	node(): string {
 		return currentTask().node;
+	}
+	leave(): void {
+		void stopActor(currentActor().ref);
 	}
 }
 class RestartedWriter extends Writer {}
@@ -119,6 +131,53 @@ describe("the spawned actors of a node that `skein drain` empties", () => {
 			expect(await Promise.all([idle.node(), busy.node()])).toEqual(["node-2", "node-2"]);
 		});
 		expect(written).toEqual(range(20));
+	});
+
+	/** The first child is on node-1, which is cordoned. The second has 3 queued tells when its `shutdown` time is over. */
+	async function startBacklog(cluster: TestCluster, node: string): Promise<ActorRef<Writer>> {
+		await cordon(cluster, "node-2");
+		const { idle, busy } = supervise({
+			strategy: "restForOne",
+			children: { idle: [Writer], busy: { actor: [Writer], shutdown: "2s" } },
+		}).children;
+		await Promise.all([idle.node(), busy.node()]);
+		await uncordon(cluster, "node-2");
+		await cordon(cluster, "node-1");
+		if (node !== "node-1") await busy.leave();
+		await cluster.advance("1s");
+		expect(await Promise.all([idle.node(), busy.node()])).toEqual(["node-1", node]);
+		for (const at of range(4)) tell(busy).put(at, 20_000);
+		await cluster.advance(50);
+		return busy;
+	}
+
+	it.each(["node-1", "node-2"])("report the tells of a sibling on %s that its supervisor kills, once", async (node) => {
+		await using cluster = await startCluster(2);
+		await cluster.program.run(async () => {
+			const busy = await startBacklog(cluster, node);
+			expect(await vacate("node-1")).toEqual({ states: 0, dropped: { states: 0, tells: 3 } });
+			expect(await busy.node()).toBe("node-2");
+			expect(await vacate("node-1")).toEqual({ states: 0 });
+		});
+	});
+
+	it("report such tells if the sibling is killed after the grace period", async () => {
+		await using cluster = await startCluster(2);
+		await cluster.program.run(async () => {
+			await startBacklog(cluster, "node-1");
+			expect(await callAt({ node: "node-1" }).spawnFn(vacateNode, 500)).toEqual({ states: 0 });
+			expect(await callAt({ node: "node-1" }).spawnFn(stopSpawned)).toEqual({ states: 0, tells: 3 });
+		});
+	});
+
+	it("count such tells as dead letters of a node that stops, and their home warns of them", async () => {
+		using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		await using cluster = await startCluster(2);
+		await cluster.program.run(() => startBacklog(cluster, "node-1"));
+		const stopping = cluster.runtimeOf("node-1")!;
+		await Promise.all([stopping.shutdown({ grace: "10s" }), cluster.advance("11s")]);
+		expect(stopping.deadLetters).toBe(3);
+		expect(warn.mock.calls.join("\n")).toMatch(/drains\/Writer was killed .* dropped 3 of its queued tells/);
 	});
 
 	it("stay if they would not start elsewhere, and handle their mailboxes after the grace period", async () => {

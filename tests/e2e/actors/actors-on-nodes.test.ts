@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ActorRef, actorOf, actorsOf, createRuntime, spawnActor, tell } from "skein";
+import { type ActorRef, actorOf, actorsOf, createRuntime, spawnActor, supervise, tell } from "skein";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, startNode } from "../../support/start-node.js";
@@ -56,7 +56,7 @@ it("lives on nodes and not in a program that uses them, and goes on elsewhere wi
 	});
 });
 
-it("moves with what its new instance has changed, if it is replaced while `skein drain` waits for it", async () => {
+it("moves with what its new instance has changed, if it is replaced while `skein drain` waits for it, and the command reports a killed sibling", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
 	onTestFinished(() => rm(folder, { recursive: true }));
 	const start = (name: string, ...addresses: string[]) =>
@@ -83,6 +83,22 @@ it("moves with what its new instance has changed, if it is replaced while `skein
 	await put;
 	expect(await drained).toMatchObject({ code: 0 });
 	expect([await cart.node(), await cart.read()]).toEqual(["second", ["pear", "fig"]]);
+
+	// The children start on `second`, because `first` is cordoned.
+	const children = { idle: [Kiosk], busy: { actor: [Kiosk], shutdown: "10ms" } } as const;
+	const { busy } = first.run(() => supervise({ strategy: "oneForAll", children })).children;
+	await busy.open();
+	for (let told = 0; told < 3; told += 1) tell(busy).jam();
+	const countMessages = async (): Promise<number> => {
+		let waiting = 0;
+		for await (const kiosk of actorsOf(Kiosk)) waiting += kiosk.waiting;
+		return waiting;
+	};
+	await vi.waitFor(async () => expect(await second.run(countMessages)).toBe(3), { timeout: 30_000 });
+	await first.changeNode("first", { removeTaints: [{ key: "skein/unschedulable" }] });
+	await vi.waitFor(() => expect(first.nodes()[0]!.taints).toEqual([]), { timeout: 30_000 });
+	const lossy = await runCommand(process.execPath, [CLI, "drain", "second", "--seed", second.address]);
+	expect(lossy).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("This dropped 2 queued tells") });
 });
 
 it("answers the calls that had not begun when its thread ended, also if the next thread has the same number", async () => {

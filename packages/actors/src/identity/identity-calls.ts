@@ -10,7 +10,7 @@ import {
 } from "@skein/runtime/seam";
 import type { Unsaved } from "../actor-call.js";
 import type { ActorAddress } from "../home-actor.js";
-import { moveSpawned } from "../vacate-spawned.js";
+import { type MoveReport, moveSpawned } from "../vacate-spawned.js";
 import type { Entry, OwnerResponse, Spot } from "./directory.js";
 import { checkAccess, identityOf } from "./identity.js";
 import type { TellsReport } from "./tell-reports.js";
@@ -178,11 +178,11 @@ export const listMembers = distributed(
 /** `skein drain` calls this when the node takes no new calls any longer. Nodes of 0.3.0 move only keyed actors, ignore `grace`, and respond with undefined. */
 export const vacateNode = distributed(
 	{ id: "skein/actors/vacate", ...service },
-	async (grace?: number): Promise<(Unsaved & { readonly problems?: readonly string[] }) | undefined> => {
+	async (grace?: number): Promise<(Unsaved & MoveReport) | undefined> => {
 		const { ids } = here();
 		for (const id of ids) checkAccess(id);
-		const [unsaved, problems] = await Promise.all([here().departures.vacate(ids, grace), moveSpawned(grace)]);
-		return { ...unsaved, ...(problems.length > 0 && { problems }) };
+		const [unsaved, report] = await Promise.all([here().departures.vacate(ids, grace), moveSpawned(grace)]);
+		return { ...unsaved, ...report };
 	},
 );
 

@@ -143,6 +143,7 @@ export async function drainCommand(args: string[]): Promise<number> {
 			printError(failure);
 			return 1;
 		}
+		if (node.hasDroppedTells) return 1;
 		print(describeEnd(name, node.actors));
 		return 0;
 	});
@@ -169,6 +170,8 @@ function describeLoss({ tells = 0, states, isPartial }: Unsaved): string | undef
 class DrainedNode {
 	/** The number of keyed actors that stay on the node. */
 	actors = 0;
+	/** True if moving the actors has lost messages. This has been printed. */
+	hasDroppedTells = false;
 	readonly #runtime: Runtime;
 	readonly #name: string;
 	#haveActorsMoved = false;
@@ -185,6 +188,12 @@ class DrainedNode {
 			const unsaved = await this.#calls().spawnFn(vacateNode, grace);
 			this.#haveActorsMoved = true;
 			for (const problem of unsaved?.problems ?? []) printError(problem);
+			const loss = unsaved?.dropped && describeLoss(unsaved.dropped);
+			this.hasDroppedTells = loss !== undefined;
+			if (loss !== undefined)
+				printError(
+					`supervisors restarted the siblings of actors on ${this.#name}, and killed those that exceeded their \`shutdown\` time. This dropped ${loss}`,
+				);
 			return unsaved;
 		} catch (error) {
 			printError(`could not move the actors of ${this.#name}, if it has any: ${(error as Error).message}`);
