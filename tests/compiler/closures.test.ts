@@ -151,7 +151,7 @@ describe("a program that writes functions where it spawns them", () => {
 		});
 		const { stdout } = node(folder, "plain.js");
 		expect(stdout).toMatch(/^SKEIN_FUNCTION_UNREGISTERED spawnFn: an anonymous function has no id/);
-		expect(stdout).toContain("run the program with the macro: node --import skein/register app.ts");
+		expect(stdout).toContain("run the program with Skein's source transform: node --import skein/register app.ts");
 		expect(stdout).toContain("functions written where they are spawned");
 	});
 });

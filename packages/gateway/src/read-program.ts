@@ -91,6 +91,6 @@ function unknownClass(actor: string, classes: readonly string[]): SkeinError {
 	const hint = classes.length === 0 ? "" : ` Its classes are ${classes.join(", ")}.`;
 	return new SkeinError(
 		"SKEIN_CONFIG_INVALID",
-		`gateway.actors names "${actor}", but the program has no such actor class.${hint} The module of the class must be imported, or named by \`entry\`. Without the macro, actor() needs the options \`id\` and \`module\`.`,
+		`gateway.actors names "${actor}", but the program has no such actor class.${hint} The module of the class must be imported, or named by \`entry\`. Without Skein's source transform (skein run, node --import skein/register, or skein/vitest), actor() needs the options \`id\` and \`module\`.`,
 	);
 }

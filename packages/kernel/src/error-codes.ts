@@ -150,7 +150,7 @@ export const errorCodes = {
 	SKEIN_STREAM_EXPECTED: final("a streaming function was called for a single value, or the reverse"),
 	SKEIN_STREAM_OVERRUN: final("the sender of a stream exceeded its flow control window"),
 	SKEIN_SYNC_CLOSED: final("a channel, semaphore or task set was used after it was closed"),
-	SKEIN_SYNC_EMPTY: again("the channel or cell is empty"),
+	SKEIN_SYNC_EMPTY: again("the channel is empty, or select has no branch left to wait for"),
 	SKEIN_SYNC_FULL: again(
 		"the channel is full, the semaphore has no permits, or the lock is held, and the caller chose not to wait",
 	),

@@ -136,7 +136,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_STREAM_EXPECTED: "Use `spawnStream` for functions that return a stream, and `spawnFn` for all others.",
 	SKEIN_STREAM_OVERRUN: "The sender is not Skein, which always waits for the reader. Fix the sender's flow control.",
 	SKEIN_SYNC_CLOSED: "Use it before it is closed, or catch this error and treat it as the end.",
-	SKEIN_SYNC_EMPTY: "Wait with `receive()` instead of `tryReceive()`.",
+	SKEIN_SYNC_EMPTY:
+		"Wait with `receive()` instead of `tryReceive()`. Give `select` at least one branch that does not return `noMatch`, or catch this error.",
 	SKEIN_SYNC_FULL: "Wait with `send()`, `acquire()` or `lock()` instead of the methods that start with `try`.",
 	SKEIN_SYNC_INVALID: "The message says what is expected.",
 	SKEIN_SYNC_LAGGED:

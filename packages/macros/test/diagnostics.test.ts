@@ -83,7 +83,7 @@ describe("what cannot be a distributed function is refused with its place and a 
 		["a call in an argument", "const f = memoize(distributed(() => 1));", "2:19", /top level of a module/],
 		["an instance property", "class A { f = distributed(() => 1); }", "2:15", /top level of a module/],
 		["a call whose value is forgotten", "distributed(() => 1);", "2:1", /top level of a module/],
-		["a stored decorator", "const gpu = distributed({ gpu: 1 });", "2:13", /creates a decorator/],
+		["a stored decorator", "const gpu = distributed({ gpu: 1 });", "2:13", /creates a decorator.*source transform/],
 		["an id that only running would tell", "const f = distributed({ id: name }, () => 1);", "2:11", /string literal/],
 		["a tag on a nested function", "function f() {\n/** @distributed */\nfunction g() {}\n}", "3:1", /top level/],
 		["a tag on a class", "/** @distributed */\nexport class A {}", "2:1", /static method/],

@@ -24,8 +24,8 @@ export function requireFunction(
 		"SKEIN_FUNCTION_UNREGISTERED",
 		[
 			`${asked}: ${name} has no id, so no other thread could find it. Three ways to fix it:`,
-			"  1. declare it at the top level of its module: export const f = distributed((…) => …); or, with the macro, /** @distributed */ function f(…) {}",
-			"  2. run the program with the macro: node --import skein/register app.ts, skein run app.ts, or skein/vitest in tests; only the macro sees that tag, decorators, and functions written where they are spawned, in modules that import from skein",
+			"  1. declare it at the top level of its module: export const f = distributed((…) => …); or, together with 2, /** @distributed */ function f(…) {}",
+			"  2. run the program with Skein's source transform: node --import skein/register app.ts, skein run app.ts, or skein/vitest in tests; only the transform sees that tag, decorators, and functions written where they are spawned, in modules that import from skein",
 			'  3. without a build step: distributed({ id: "my-app/f", module: import.meta.url }, fn)',
 		].join("\n"),
 		{ details: { name: fn.name } },

@@ -10,6 +10,6 @@ it("an id in options that the macro cannot read causes a warning, and the class 
 	describeActor(Cart, { id: "earlier/Cart" });
 	registerActor(Cart, { id: "shop/Cart", module: import.meta.url });
 	expect(warn.mock.calls.map(([message]) => message)).toEqual([
-		expect.stringContaining('shop/Cart does not get the id "earlier/Cart"'),
+		expect.stringContaining(`shop/Cart does not get the id "earlier/Cart", because Skein's source transform`),
 	]);
 });

@@ -41,7 +41,7 @@ export const findOwnRegistrations = (module: ParsedModule): FoundFunction[] =>
 const TOP_LEVEL_ONLY =
 	"a distributed function must be declared at the top level of a module (`export const f = distributed(…)`, `static f = distributed(…)` in a top-level class), where every thread finds it; move it there, or give it `id` and `module: import.meta.url`";
 const FACTORY =
-	"distributed(…) without a function creates a decorator, and the macro must see it on its method; write `@distributed({ … }) static method(…)`, or pass the function: distributed(options, fn)";
+	"distributed(…) without a function creates a decorator, which Skein's source transform finds only directly on a method; write `@distributed({ … }) static method(…)`, or pass the function: distributed(options, fn)";
 const STRAY_DECORATOR =
 	"@distributed() can only decorate a static method of a class declared at the top level of a module; move the class there, or write `static f = distributed(…)` or `const f = distributed(…)`";
 
