@@ -3,7 +3,7 @@
  * The table of contents of the docs site, from which its menus and `llms.txt` are made. Every page of `docs/` must be here.
  *
  * @typedef {[file: string, title: string, summary: string]} Page
- * @typedef {{ title: string, pages: Page[], groups?: Part[] }} Part
+ * @typedef {{ title: string, pages: Page[], groups?: Part[], open?: boolean }} Part
  */
 
 /** @type {Part[]} */
@@ -30,8 +30,13 @@ export const navigation = [
 		groups: [
 			{
 				title: "How to",
+				open: true,
 				pages: [
-					["docs/PROCESS-A-FOLDER.md", "Process a folder", "a batch job that reports failures and can be repeated"],
+					[
+						"docs/PROCESS-A-FOLDER.md",
+						"Process files in parallel",
+						"a batch job that reports failures and can be repeated",
+					],
 					["docs/DEBUG-A-TASK.md", "Debug a task", "breakpoints, and tasks that throw, wait, hang or are lost"],
 					["docs/STORE-ACTOR-STATE.md", "Store an actor's state", "a cart in PostgreSQL, and adding a field to it"],
 					["docs/TEST-A-WORKFLOW.md", "Test a workflow", "simulated time, signals and crashes"],

@@ -13,7 +13,7 @@ const sidebarOf = ({ title, pages, groups = [] }) => ({
 	text: title,
 	items: [
 		...pages.map(([file, text]) => ({ text, ...linkTo(file) })),
-		...groups.map((group) => ({ ...sidebarOf(group), collapsed: true })),
+		...groups.map((group) => ({ ...sidebarOf(group), collapsed: group.open !== true })),
 	],
 });
 
