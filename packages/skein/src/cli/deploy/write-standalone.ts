@@ -111,11 +111,13 @@ function replaceBuild(
 		(name) => !copied.has(name) && isPresent(join(root, name), root) && !stays(name),
 	);
 	checkRemoval(unused, { out, pid, program: last.program });
+	// Where letter case is ignored, removing an old name also removes the file of a new one.
+	const removed = new Set(unused.map(foldCase));
 	const staged = new Map<string, string>();
 	try {
 		for (const path of [...files, ...links.keys()]) {
 			const fingerprint = copied.get(nameOf(path))![0]!;
-			if (isCurrent(path, join(root, nameOf(path)), fingerprint)) continue;
+			if (!removed.has(foldCase(nameOf(path))) && isCurrent(path, join(root, nameOf(path)), fingerprint)) continue;
 			staged.set(path, join(staging, String(staged.size)));
 			if (!links.has(path)) stage(path, staged.get(path)!, fingerprint);
 		}
@@ -149,6 +151,9 @@ function checkRemoval(
 			`process ${pid} runs from ${out} and may need ${unused[0]}, which this build would remove; stop it, or choose another directory`,
 		);
 }
+
+/** On every system, because the directory may be on another one's disk. */
+const foldCase = (name: string): string => name.normalize().toLowerCase();
 
 const isCurrent = (source: string, place: string, fingerprint: string): boolean =>
 	toRealPath(dirname(place)) === dirname(place) &&
