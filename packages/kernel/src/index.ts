@@ -248,6 +248,7 @@ export {
 	resolveModulePath,
 	socketEndpoint,
 	storePath,
+	toFileAddress,
 	toUrlPath,
 	withSlashes,
 } from "./paths.js";

@@ -13,6 +13,10 @@ export const withSlashes = (path: string): string => (platform.isWindows ? path.
 export const addressWithSlashes = (address: string): string =>
 	/^file:/i.test(address) ? withSlashes(address) : address;
 
+/** The address of an absolute path, without escapes. `file://localhost/share` would name a local directory, and not a share. */
+export const toFileAddress = (path: string): string =>
+	`file:${withSlashes(path).replace(/^(?=\/\/localhost\/)/i, "//")}`;
+
 /** An absolute path as it follows `scheme://`, without escapes: `/C:/a` for `C:\a`. */
 export const toUrlPath = (path: string): string => withSlashes(path).replace(/^(?!\/)/, "/");
 

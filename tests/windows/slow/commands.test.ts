@@ -1,5 +1,5 @@
 // The commands and the further parts under Wine. `fetch` cannot connect there, so HTTP requests come from Linux.
-import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { fixture } from "../../support/start-node.js";
 import { useWindows, type WindowsProcess } from "../use-windows.js";
@@ -79,6 +79,29 @@ it("skein build writes the manifest into its output, which runs without the load
 	await outputOf(skein("build", "--project", "built\\tsconfig.json"));
 	expect(readFileSync(path("built/dist/skein.manifest.json"), "utf8")).toContain('"src/more/negate.ts"');
 	expect(await outputOf(node("built\\dist\\main.js"))).toBe("");
+});
+
+it("a further standalone build has a module whose name changed only in letter case", async () => {
+	mkdirSync(path("case"));
+	writeFileSync(path("case/greet.mjs"), 'console.log("hello");');
+	for (const name of ["greet.mjs", "Greet.mjs"]) {
+		renameSync(path("case/greet.mjs"), path(`case/${name}`));
+		writeFileSync(path("case/app.mjs"), `import "./${name}";`);
+		await outputOf(skein("build", "--standalone", "case\\app.mjs", "--out", "..\\deploy"));
+	}
+	expect(await outputOf(node("..\\deploy\\case\\app.mjs"))).toBe("hello\n");
+});
+
+it("datasets and skein cp use a share of the server localhost", async () => {
+	const share = path("../../dosdevices/unc/localhost/share");
+	mkdirSync(share, { recursive: true });
+	writeFileSync(`${share}/a.txt`, "one\n");
+	const program = String.raw`import { readLines } from "skein/data";
+await readLines("\\\\localhost\\share\\*.txt").writeLines("\\\\localhost\\share\\b.log");`;
+	writeFileSync(path("share.mjs"), program);
+	await outputOf(skein("run", "share.mjs"));
+	await outputOf(skein("cp", "\\\\localhost\\share\\b.log", "\\\\localhost\\share\\c.log"));
+	expect(readFileSync(`${share}/c.log`, "utf8")).toBe("one\n");
 });
 
 it("the gateway calls a function, and stops at Ctrl-C", async () => {

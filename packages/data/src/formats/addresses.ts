@@ -1,7 +1,7 @@
 /** Turns the paths that users write into addresses, and finds the files of a source. */
 import { resolve } from "node:path";
 import { listMatches, type Match } from "@skein/files";
-import { addressWithSlashes, BoundedMap, SkeinError, withSlashes } from "@skein/kernel";
+import { addressWithSlashes, BoundedMap, SkeinError, toFileAddress, withSlashes } from "@skein/kernel";
 import type { Source } from "./format.js";
 
 /** A directory has this file while its parts are not the whole output of one dataset. */
@@ -13,7 +13,7 @@ export function toAddress(written: string): string {
 	if (/^(?:[a-z][a-z0-9+.-]+:\/\/|file:\/)/i.test(written)) return addressWithSlashes(written);
 	const path = /^file:/i.test(written) ? written.slice("file:".length) : written.replaceAll("%", "%25");
 	const directory = process.cwd().replace(/[%*?[\]{}]/g, (special) => `%${special.charCodeAt(0).toString(16)}`);
-	return `file:${withSlashes(resolve(directory, path))}${withSlashes(path).endsWith("/") ? "/" : ""}`;
+	return `${toFileAddress(resolve(directory, path))}${withSlashes(path).endsWith("/") ? "/" : ""}`;
 }
 
 /** A file is compared with this many earlier ones, to find links. */

@@ -4,7 +4,16 @@ import { constants } from "node:os";
 import { resolve } from "node:path";
 import { addAbortSignal } from "node:stream";
 import { type CopyProgress, copyFiles, MAX_NAMED_FAILURES, writeFile } from "@skein/files";
-import { type Duration, isSkeinError, keepAliveUntil, nextTurn, realClock, wait, withSlashes } from "@skein/kernel";
+import {
+	type Duration,
+	isSkeinError,
+	keepAliveUntil,
+	nextTurn,
+	realClock,
+	toFileAddress,
+	wait,
+	withSlashes,
+} from "@skein/kernel";
 import { JOIN_FLAGS } from "./ask-cluster.js";
 import { createProgressLine } from "./copy-progress.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
@@ -93,5 +102,5 @@ function addressOf(word: string): string {
 	if (/^(?:file:|(?:s3|skein):\/|[a-z][a-z0-9+.-]+:\/\/)/i.test(word)) return word;
 	const path = withSlashes(word);
 	const end = /(?:^|\/)\.\.?\/*$/.test(path) ? "/." : path.endsWith("/") ? "/" : "";
-	return `file:${withSlashes(resolve(path)).replaceAll("%", "%25")}${end}`;
+	return toFileAddress(resolve(path)).replaceAll("%", "%25") + end;
 }
