@@ -47,6 +47,23 @@ it("a bundle that is bundled again, as in SvelteKit, runs from a standalone dire
 	expect(await node(stdout.split(": ")[0]!)).toMatchObject(WORKS);
 });
 
+it("a standalone build in a project of Next.js warns of set-up in its instrumentation", async () => {
+	using project = userProject({
+		"rates.js": "export const rates = {};",
+		"jobs.js":
+			'import { distributed } from "skein"; import { rates } from "./rates.js"; export const f = distributed(() => rates);',
+		"src/on-node.js": 'import { rates } from "../rates.js";\nrates.usd = 2;',
+		"src/instrumentation.js": `import { rates } from "../rates.js";
+export async function register() {
+	rates.eur = 1;
+	if (process.env.NEXT_RUNTIME === "nodejs") await import("./on-node.js");
+}`,
+	});
+	const { stderr } = await project.skein("build", "--standalone", "jobs.js", "--out", ".next/standalone");
+	const places = stderr.match(/[\w.-]+:\d+(?=:\d+: warning SKEIN_MACRO_LEFT_OUT)/g);
+	expect(places?.sort()).toEqual(["instrumentation.js:3", "on-node.js:2"]);
+});
+
 it("a program runs from the files that @vercel/nft finds, which include no compiler", async () => {
 	using project = userProject(FILES);
 	const copy = emptyDirectory();

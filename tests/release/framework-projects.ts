@@ -12,16 +12,18 @@ export interface FrameworkProject {
 
 export const ANSWER = "49ms in a thread, visit 1";
 
-/** A module with functions, which imports a module of the project and a package. */
+/** A module with functions, which imports its set-up, a module of the project and a package. */
 const jobs = (directory: string, identity?: (name: string) => string | undefined): Record<string, string> => ({
 	[`${directory}/times.ts`]: "export const times = (a: number, b: number): number => a * b;",
-	[`${directory}/jobs.ts`]: `import { isMainThread } from "node:worker_threads";
+	[`${directory}/set-up.ts`]: '(globalThis as any).place = " in a thread"; export {};',
+	[`${directory}/jobs.ts`]: `import "./set-up";
+import { isMainThread } from "node:worker_threads";
 import ms from "ms";
 import { actor, actorOf, actorState, distributed, Runtime, spawnFn } from "skein";
 import { durable, sleep, step } from "skein/durable";
 import { times } from "./times";
 
-export const square = distributed(${identity?.("square") ?? "{}"}, (n: number) => ms(times(n, n)) + (isMainThread ? "" : " in a thread"));
+export const square = distributed(${identity?.("square") ?? "{}"}, (n: number) => ms(times(n, n)) + (isMainThread ? "" : (globalThis as any).place));
 export class Visits {
 	readonly count = actorState(0);
 	async add(): Promise<number> {

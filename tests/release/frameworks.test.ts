@@ -56,6 +56,7 @@ async function build({ files, packages, type, build: commands, output }: Framewo
 	for (const [command, ...args] of commands.map((line) => line.split(" "))) {
 		const { code, stdout, stderr } = await runCommand(command!, args, { cwd, env });
 		expect(code, stdout + stderr).toBe(0);
+		expect(stdout + stderr).not.toMatch(/warning SKEIN_|Skein could not check/);
 	}
 	renameSync(join(cwd, output[0]), out);
 }

@@ -55,6 +55,14 @@ it("reports set-up in a module from which only the program takes something", () 
 	expect(reported("await spawnFn(() => dayjs(cache, input));", head)).toEqual([]);
 });
 
+it("reports set-up in the `bootstrap` of NestJS, as its compiler writes it", () => {
+	const head = 'const big_1 = __importDefault(require("big")); const sum_1 = require("./sum.cjs");';
+	const sum = `const skein_1 = require("skein"); const big_1 = __importDefault(require("big"));
+exports.sum = (0, skein_1.distributed)(() => new big_1.default(1));`;
+	const main = "async function bootstrap() { big_1.default.set({ rounding: 1 }); }\nvoid bootstrap();";
+	expect(reported(main, head, { "sum.cjs": sum })).toEqual(["big_1.default.set({ rounding: 1 })"]);
+});
+
 describe("set-up that the functions of another module", () => {
 	it.each([
 		'Settings.defaultZone = "Asia/Tokyo"',

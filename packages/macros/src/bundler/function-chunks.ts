@@ -10,9 +10,12 @@ import { basename, dirname, extname, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import MagicString from "magic-string";
 import type { UnpluginOptions } from "unplugin";
+import { warnOfSkippedStartUp } from "../diagnose/find-skipped-set-up.js";
 import { CODEC_FOLDER } from "../emit/shared-codecs.js";
 import { isUserFile } from "../project/nearest-package.js";
+import { importsOf } from "../reach/known-functions.js";
 import { type ServerModules, serveModules, threadEnvironment, type ViteServer } from "../served/serve-modules.js";
+import { type BundledModule, findStartUpCode } from "./bundle-start-up.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports } from "./bundler-macro.js";
 import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
@@ -21,8 +24,9 @@ import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
 interface Bundler {
 	emitFile(chunk: { readonly type: "chunk"; readonly id: string; readonly name: string }): string;
 	getFileName(reference: string): string;
-	getModuleInfo(id: string): { readonly isEntry: boolean } | null;
-	load(module: { readonly id: string }): Promise<unknown>;
+	getModuleIds(): Iterable<string>;
+	getModuleInfo(id: string): BundledModule | null;
+	load(module: { readonly id: string }): Promise<{ moduleSideEffects: unknown }>;
 	resolve(
 		source: string,
 		importer: string,
@@ -36,14 +40,18 @@ interface Bundler {
  */
 const COPY = /\.skein-functions(?=\.[cm]?[jt]sx?$)/;
 const copyOf = (file: string): string => file.replace(/(?:\.skein-functions)?(?=\.[cm]?[jt]sx?$)/, ".skein-functions");
+const originalOf = (id: string): string => id.replace(COPY, "");
 
 /** While a version of vite that cannot serve threads serves the program, they load the user's files as they are. */
 const UNSERVED = "?skein=module";
 
 const NITRO_PLUGINS = ["node-externals", "import-meta"];
 
-/** Modules that match `outside` stay out of the bundle. */
-export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
+/**
+ * @param outside modules that match stay out of the bundle
+ * @param printed the places of the set-up that this build has warned of
+ */
+export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Set<string>): Partial<UnpluginOptions> {
 	/** The sources of the program's own modules, as the bundler has them. */
 	const texts = new Map<string, string>();
 	const entries = new Set<string>();
@@ -68,6 +76,14 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 		return urlPlaceholder(bundler.emitFile({ type: "chunk", id: copyOf(file), name }));
 	};
 	const hooks = {
+		async moduleParsed(this: unknown, { id }: { readonly id: string }): Promise<void> {
+			if (!isNitro || !COPY.test(id)) return;
+			const file = originalOf(id);
+			await keepEffects(this as Bundler, file, texts.get(file) ?? decodeText(readFileSync(file)));
+		},
+		buildEnd(this: unknown, error?: Error): void {
+			if (isBuild && !error) checkStartUp(this as Bundler, isBundledAgain, printed);
+		},
 		renderChunk: {
 			order: "post" as const,
 			handler(this: unknown, code: string, { fileName }: { fileName: string }, { format }: { format: string }) {
@@ -95,7 +111,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 		loadInclude: (id) => COPY.test(id),
 		async load(this: unknown, id) {
 			const bundler = this as Bundler;
-			const file = id.replace(COPY, "");
+			const file = originalOf(id);
 			await bundler.load({ id: file });
 			// A bundler does not pass on modules that it kept from an earlier build, so these are read from the disk.
 			const code = texts.get(file) ?? decodeText(readFileSync(file));
@@ -138,6 +154,30 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp): Partial<Un
 			},
 		},
 	};
+}
+
+function checkStartUp(bundler: Bundler, isSvelteKit: boolean, printed: Set<string>): void {
+	const ids = [...bundler.getModuleIds()];
+	if (!ids.some((id) => COPY.test(id))) return;
+	const modules = new Map(
+		ids.flatMap((id): [string, BundledModule][] => {
+			const module = bundler.getModuleInfo(id);
+			return module === null ? [] : [[id, module]];
+		}),
+	);
+	const starts = ids.filter((id) => COPY.test(id) && modules.get(id)?.isEntry);
+	const functions = new Map(starts.map((id) => [originalOf(id), id]));
+	for (const code of findStartUpCode({ modules, functions, isSvelteKit, originalOf }))
+		warnOfSkippedStartUp(code, printed);
+}
+
+/** Nitro removes `import "./set-up"`, which is the way to get set-up into threads. This keeps it, also for the main thread. */
+async function keepEffects(bundler: Bundler, file: string, code: string): Promise<void> {
+	for (const { specifier, isForEffect } of importsOf(file, code)) {
+		const found = isForEffect === true ? await bundler.resolve(specifier, file, { skipSelf: true }) : null;
+		if (found === null || found.external || !isUserFile(found.id)) continue;
+		for (const id of [found.id, copyOf(found.id)]) (await bundler.load({ id })).moduleSideEffects = true;
+	}
 }
 
 /** Returns true if the option `external` keeps this import out of the bundle. The bundler then asks no plugin about it. */

@@ -37,6 +37,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 	let index: IdIndex = createIdIndex();
 	let project: ProjectTypes | undefined;
 	let check: ArgumentCheck | undefined;
+	const printed: Set<string> = new Set();
 	const codecs = new CodecModules();
 	const macro: BundlerMacro = (code, file, { isAlone = false, entries, ...placing }) => {
 		const { name: packageName, folder: packageFolder } = nearestPackage(file, packages);
@@ -48,7 +49,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		const made = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
 		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
-		if (check === undefined) for (const entry of entries) warnOfSkippedSetUp(entry);
+		if (check === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed);
 		check ??= new ArgumentCheck([...entries]);
 		// Threads get no arguments if it is unknown what they would do with them.
 		const unknown = { repeated: [`${basename(file)} (a file that could not be checked)`], unparsed: [] };
@@ -56,7 +57,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		const mark = argumentsMark(repeated[0] ?? (unparsed[0] && UNPARSED + unparsed[0]));
 		return { ...made, code: made.code + made.codecs + mark };
 	};
-	const parts = partsOf(framework)(macro, RUNTIME);
+	const parts = partsOf(framework)(macro, RUNTIME, printed);
 	let reading: Promise<void> | undefined;
 	const readTypes = async (context: Context): Promise<void> => {
 		if (types === undefined) return;
@@ -110,6 +111,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		async buildStart() {
 			index = createIdIndex();
 			check = undefined;
+			printed.clear();
 			reading = undefined;
 			await readTypes(this as Context);
 		},
@@ -136,7 +138,7 @@ interface ProjectTypes {
 	readonly settings: readonly string[];
 }
 
-type Parts = (macro: BundlerMacro, outside: RegExp) => Partial<UnpluginOptions>;
+type Parts = (macro: BundlerMacro, outside: RegExp, printed: Set<string>) => Partial<UnpluginOptions>;
 
 function partsOf(framework: string): Parts {
 	if (framework === "esbuild") return functionBuild;

@@ -2,30 +2,26 @@
  * Finds set-up that only the program runs, and that reaches its functions through another module, a package, a module of
  * Node.js or a global variable. `find-left-out.ts` finds what an entry's functions use directly.
  *
- * The set-up may be in the entry, or in a module that the program loads and threads do not. Most programs have none, and
- * then the code that functions use is not examined.
+ * The set-up may be in the entry, in a module that the program loads and threads do not, or in the start-up code of a
+ * framework. Most programs have none, and then the code that functions use is not examined.
  */
-import { dirname, relative } from "node:path";
-import { findInstalled, withDependencies } from "../reach/installed-packages.js";
+import { normalize, relative } from "node:path";
 import { ModuleGraph } from "../reach/module-graph.js";
-import { packageOf, SetUpTargets, type Target } from "../reach/set-up-targets.js";
+import { SetUpTargets, type Target } from "../reach/set-up-targets.js";
 import { CodeReader, type UsedCode } from "../reach/used-code.js";
+import { createDependencyTest, isUsed, usedTargets } from "../reach/used-targets.js";
 import { mayConcernUs, rootOffsets } from "../scan-source.js";
 import { chooseUnits } from "../slice/choose-units.js";
-import { usedGlobals } from "../slice/globals.js";
 import { findSetUps, type SetUp } from "../slice/set-up.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
-import { freeNames, importSource, type SliceUnit } from "../slice/slice-unit.js";
+import type { SliceUnit } from "../slice/slice-unit.js";
 import type { Span } from "../source/position.js";
 import { field, type SyntaxNode } from "../source/syntax-node.js";
 import { type Diagnostic, formatDiagnostic } from "./diagnostic.js";
 import { findLeftOut } from "./find-left-out.js";
 import { runCheck } from "./run-check.js";
+import { findHook, findMounts, type StartUpCode, usesMount } from "./start-up-code.js";
 
-/** A setting of one of these modules of Node.js matters to all that connect. */
-const NETWORK = /^node:(?:dns|net|tls|https?)$/;
-const AGENT_CLIENTS = ["node:http", "node:https", "axios", "got", "node-fetch", "superagent", "needle", "request"];
-const FETCH_CLIENTS = ["global:fetch", "undici", "ky", "ofetch"];
 /** A statement that runs only if its module is the entry. */
 const IF_ENTRY = /^if\s*\(\s*.*(?:require\.main|module\.parent|import\.meta\.main|process\.argv\[1\])/;
 
@@ -33,9 +29,16 @@ const IF_ENTRY = /^if\s*\(\s*.*(?:require\.main|module\.parent|import\.meta\.mai
 export const findSkippedSetUp = (entry: string): Diagnostic[] =>
 	runCheck(entry, () => new SetUpCheck(entry).find()) ?? [];
 
-export function warnOfSkippedSetUp(entry: string): void {
+/** @param printed the places that other checks of the same build have reported. This adds its own */
+export function warnOfSkippedSetUp(entry: string, printed?: Set<string>): void {
 	const check = new SetUpCheck(entry);
-	runCheck(entry, () => check.print(check.find()));
+	runCheck(entry, () => check.print(check.find(), printed));
+}
+
+export function warnOfSkippedStartUp(code: StartUpCode, printed?: Set<string>): void {
+	if (code.modules.length === 0 || code.functions.length === 0) return;
+	const check = new SetUpCheck(undefined);
+	runCheck(code.modules[0]!, () => check.print(check.findInStartUp(code), printed));
 }
 
 /** Also reports what the entry's functions use directly. For a program the loader does that, but no loader runs the entry of a node. */
@@ -48,7 +51,11 @@ interface Candidate {
 	readonly file: string;
 	readonly setUp: SetUp;
 	readonly targets: ReturnType<SetUpTargets["of"]>;
+	/** True if it is in a function that a framework calls, so that loading its module does not run it. */
+	readonly isInHook?: boolean;
 }
+
+type LoadedWith = (file: string) => readonly string[];
 
 /** What a thread loads. */
 interface ThreadCode {
@@ -61,29 +68,35 @@ interface ThreadCode {
 }
 
 class SetUpCheck {
-	readonly #entry: string;
+	/** Undefined if the entry is that of a framework. */
+	readonly #entry: string | undefined;
 	readonly #reader: CodeReader;
 	readonly #targets: SetUpTargets;
 	readonly #graph: ModuleGraph;
 
-	constructor(entry: string) {
+	constructor(entry: string | undefined) {
 		this.#entry = entry;
-		this.#reader = new CodeReader(new Set([entry]));
+		this.#reader = new CodeReader(new Set(entry === undefined ? [] : [entry]));
 		this.#targets = new SetUpTargets(this.#reader);
 		this.#graph = new ModuleGraph(this.#reader);
 	}
 
-	print(found: readonly Diagnostic[]): void {
-		for (const one of found) console.warn(formatDiagnostic(one, this.#codeOf(one.file)));
+	print(found: readonly Diagnostic[], printed: Set<string> = new Set()): void {
+		for (const one of found) {
+			const place = `${normalize(one.file)}:${one.span.start}`;
+			if (!printed.has(place)) console.warn(formatDiagnostic(one, this.#codeOf(one.file)));
+			printed.add(place);
+		}
 	}
 
 	findDirect(): Diagnostic[] {
-		const scanned = this.#reader.read(this.#entry)?.scanned;
-		return scanned === undefined ? [] : findLeftOut({ file: this.#entry, scanned });
+		const file = this.#entry!;
+		const scanned = this.#reader.read(file)?.scanned;
+		return scanned === undefined ? [] : findLeftOut({ file, scanned });
 	}
 
 	find(): Diagnostic[] {
-		const entry = this.#entry;
+		const entry = this.#entry!;
 		if (this.#reader.read(entry) === undefined) return [];
 		const program = this.#graph.loadedAtStart(entry);
 		const candidates = program
@@ -93,20 +106,67 @@ class SetUpCheck {
 		if (candidates.length === 0) return [];
 		const reported = this.findDirect();
 		const open = new Set(candidates.filter(({ file, setUp }) => file !== entry || !isInside(setUp, reported)));
-		const files = this.#graph.reachedFrom([entry]).filter((file) => mayConcernUs(this.#codeOf(file)));
+		return this.#findMissed(open, [entry]);
+	}
+
+	findInStartUp({ modules, hooks, functions, loadedWith = () => [] }: StartUpCode): Diagnostic[] {
+		// Vite writes the paths of Windows with slashes.
+		const own = (files: readonly string[]): string[] =>
+			files.map(normalize).filter((file) => this.#reader.codeOf(file) !== undefined);
+		const called = [...hooks].flatMap(([path, name]) =>
+			own([path]).flatMap((file) =>
+				findHook(this.#reader.read(file)?.units ?? [], name).map((node) => ({ file, node })),
+			),
+		);
+		const onDemand = called.flatMap(({ file, node }) => this.#graph.importedIn(file, this.#textOf(file, node)));
+		const starts = [...own(modules), ...onDemand];
+		const program = [...new Set(starts.flatMap((file) => this.#graph.loadedAtStart(file)))];
+		const atTopLevel = program
+			.filter((file) => this.#graph.mayHaveStatements(file))
+			.flatMap((file) => this.#candidatesIn(file))
+			.filter(({ file }) => this.#graph.isLoaded(file, starts, program));
+		const inHooks = called.flatMap(({ file, node }) =>
+			this.#setUpsIn(file, [node]).map((one) => ({ ...one, isInHook: true })),
+		);
+		const open = new Set([...atTopLevel, ...inHooks.filter(({ targets }) => targets.length > 0)]);
+		const bundled = new Map(functions.map((file) => [normalize(file), file]));
+		const alsoLoaded = (file: string): string[] => own(loadedWith(bundled.get(file) ?? file));
+		return [
+			...(open.size === 0 ? [] : this.#findMissed(open, own(functions), alsoLoaded)),
+			...called.flatMap(({ file }) => this.#findMissedMounts(file, own(functions), alsoLoaded)),
+		];
+	}
+
+	#findMissedMounts(file: string, roots: readonly string[], alsoLoaded: LoadedWith): Diagnostic[] {
+		return findMounts(this.#codeOf(file)).flatMap((mount) => {
+			const uses = ({ module, nodes }: UsedCode): boolean =>
+				usesMount(nodes.map((node) => this.#textOf(module.file, node)).join("\n"), mount);
+			const mounts = (other: string): boolean =>
+				findMounts(this.#codeOf(other)).some(({ base }) => base === mount.base);
+			const root = roots.find(
+				(one) => this.#reader.usedBy(one, undefined, false).some(uses) && !alsoLoaded(one).some(mounts),
+			);
+			return root === undefined ? [] : [warning(file, mount, root, false)];
+		});
+	}
+
+	/** @param from the modules from which the functions are reached */
+	#findMissed(open: Set<Candidate>, from: readonly string[], alsoLoaded: LoadedWith = () => []): Diagnostic[] {
+		const entry = this.#entry;
+		const files = this.#graph.reachedFrom(from).filter((file) => mayConcernUs(this.#codeOf(file)));
 		const roots = files.filter((file) => this.#reader.read(file)?.scanned.found.length);
 		// Every thread loads the modules that define a class that can be sent.
 		const classModules = files.filter((file) => this.#reader.read(file)?.scanned.sendables.length);
 		return roots.flatMap((root) => {
-			const { slice, starts, modules } = this.#loadedWith([root, ...classModules]);
-			const skipped = [...open].filter(({ file, setUp }) =>
-				file === entry ? !slice.some((unit) => contains(unit, setUp)) : !this.#graph.isLoaded(file, starts, modules),
-			);
+			const { slice, starts, modules } = this.#loadedWith([root, ...classModules, ...alsoLoaded(root)]);
+			const isRun = ({ file, setUp }: Candidate): boolean =>
+				file === entry ? slice.some((unit) => contains(unit, setUp)) : this.#graph.isLoaded(file, starts, modules);
+			const skipped = [...open].filter((one) => one.isInHook === true || !isRun(one));
 			if (skipped.length === 0) return [];
 			const loaded = modules.filter((file) => !skipped.some((one) => one.file === file));
 			const missed = skipped.filter(this.#createTest(root, loaded));
 			for (const one of missed) open.delete(one);
-			return missed.map((one) => warning(one, root, root === entry));
+			return missed.map(({ file, setUp }) => warning(file, setUp, root, root === entry));
 		});
 	}
 
@@ -118,14 +178,14 @@ class SetUpCheck {
 		const units = this.#reader.read(file)?.units ?? [];
 		const runs = (node: SyntaxNode): boolean => file === this.#entry || !IF_ENTRY.test(this.#textOf(file, node));
 		const statements = units.flatMap(({ kind, node }) => (kind === "statement" && runs(node) ? [node] : []));
-		const found = findSetUps(statements, units).map((setUp) => ({
-			file,
-			setUp,
-			targets: this.#targets.of(file, setUp),
-		}));
 		// The module's own variables are the business of `findLeftOut`.
 		const isOwn = (target: Target): boolean => units.some(({ node }) => node === target);
-		return found.filter(({ targets }) => targets.some(([target]) => !isOwn(target)));
+		return this.#setUpsIn(file, statements).filter(({ targets }) => targets.some(([target]) => !isOwn(target)));
+	}
+
+	#setUpsIn(file: string, nodes: readonly SyntaxNode[]): Candidate[] {
+		const found = findSetUps(nodes, this.#reader.read(file)?.units ?? []);
+		return found.map((setUp) => ({ file, setUp, targets: this.#targets.of(file, setUp) }));
 	}
 
 	/** Returns a test that says whether the functions of the module miss a set-up that their threads skip. */
@@ -134,7 +194,7 @@ class SetUpCheck {
 		const code = this.#reader.usedBy(root, undefined, false);
 		const used = usedTargets(code);
 		const inEntry = code.flatMap(({ module, nodes }) => (module.file === entry ? nodes : []));
-		const texts = [...loaded.map((file) => this.#codeOf(file)), ...inEntry.map((one) => this.#textOf(entry, one))];
+		const texts = [...loaded.map((file) => this.#codeOf(file)), ...inEntry.map((one) => this.#textOf(entry!, one))];
 		const run = compact(texts.join(""));
 		const isDependency = createDependencyTest(used, root);
 		return ({ file, setUp, targets }) => {
@@ -153,14 +213,15 @@ class SetUpCheck {
 
 	#loadedWith(files: readonly string[]): ThreadCode {
 		const entry = this.#entry;
-		const slice = this.#graph.reachedFrom(files, entry).includes(entry) ? this.#sliceOfEntry() : [];
+		if (entry === undefined) return { slice: [], starts: files, modules: this.#graph.reachedFrom(files) };
+		const slice = this.#graph.reachedFrom(files, entry).includes(entry) ? this.#sliceOf(entry) : [];
 		const imported = this.#graph.importedIn(entry, slice.map((one) => this.#textOf(entry, one)).join("\n"));
 		const starts = [...files, ...imported];
 		return { slice, starts, modules: this.#graph.reachedFrom(starts, entry).filter((file) => file !== entry) };
 	}
 
-	#sliceOfEntry(): Span[] {
-		const { scanned, units } = this.#reader.read(this.#entry)!;
+	#sliceOf(entry: string): Span[] {
+		const { scanned, units } = this.#reader.read(entry)!;
 		const closures = scanned.found.flatMap(({ registration: one }) => (one.how === "lift" ? [one] : []));
 		const isRoot = rootTest({ offsets: rootOffsets(scanned), registering: scanned.registering });
 		const kept = chooseUnits(units, { isRoot, needs: closureNeeds(closures) });
@@ -172,47 +233,7 @@ class SetUpCheck {
 	}
 }
 
-function usedTargets(code: readonly UsedCode[]): ReadonlySet<Target> {
-	return new Set(
-		code.flatMap(({ module, units, nodes }): Target[] => {
-			const kept = units.filter(({ node }) => nodes.includes(node));
-			const closures = nodes.filter((node) => !kept.some((unit) => unit.node === node));
-			const text = nodes.map(({ start, end }) => module.code.slice(start, end)).join("\n");
-			const onDemand = [...text.matchAll(/\b(?:import|require)\(\s*["']([^"']+)["']/g)].map((match) => match[1]!);
-			const sources = [...kept.flatMap((unit) => importSource(unit) ?? []), ...onDemand];
-			const globals = usedGlobals([...kept, ...closures.map(asUnit)], units);
-			return [...nodes, ...sources.map(packageOf), ...[...globals].map((name) => `global:${name}`)];
-		}),
-	);
-}
-
-const isPackage = (target: Target): target is string => typeof target === "string" && /^[@\w][^:]*$/.test(target);
-
-/** Returns a test that says whether a used package depends on the copy of a package that a file imports. */
-function createDependencyTest(used: ReadonlySet<Target>, root: string): (target: Target, file: string) => boolean {
-	let reached: ReadonlySet<string> | undefined;
-	return (target, file) => {
-		const copy = isPackage(target) ? findInstalled(target, dirname(file)) : undefined;
-		if (copy === undefined) return false;
-		reached ??= withDependencies([...used].filter(isPackage), dirname(root));
-		return reached.has(copy);
-	};
-}
-
-const asUnit = (node: SyntaxNode): Pick<SliceUnit, "node" | "needs"> => ({ node, needs: freeNames(node) });
-
-/** @param name what the set-up calls or assigns */
-function isUsed(target: Target, name: string, used: ReadonlySet<Target>): boolean {
-	if (used.has(target)) return true;
-	const usesAny = (clients: readonly string[]): boolean => clients.some((one) => used.has(one));
-	if (name === "setGlobalDispatcher") return usesAny(FETCH_CLIENTS);
-	if (typeof target !== "string" || !NETWORK.test(target)) return false;
-	if (target.startsWith("node:http")) return usesAny(AGENT_CLIENTS);
-	// Connections look names up through the system, not through these servers.
-	return name !== "setServers" && usesAny(["node:net", "node:tls", ...AGENT_CLIENTS, ...FETCH_CLIENTS]);
-}
-
-function warning({ file, setUp: { start, end } }: Candidate, root: string, isEntry: boolean): Diagnostic {
+function warning(file: string, { start, end }: Span, root: string, isEntry: boolean): Diagnostic {
 	const name = relative("", root);
 	const how = isEntry ? 'and import that for its effect: import "./set-up.js"' : `and import that in ${name}`;
 	return {

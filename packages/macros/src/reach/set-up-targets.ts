@@ -104,7 +104,8 @@ function changesPackage(name: string, { kind, path }: SetUp): boolean {
 	if (kind === "assign") return path.length > 1;
 	const called = path.at(-1)!;
 	if (name.startsWith("node:")) return /^set(?:Default(?!Encoding)|Servers$|GlobalProxy)/.test(called);
-	return CONFIGURES.test(called) || (called === "set" && path.length === 2);
+	// In CommonJS, compilers write `Decimal.set` as `decimal_1.default.set`.
+	return CONFIGURES.test(called) || (called === "set" && path.filter((one) => one !== "default").length === 2);
 }
 
 const isDefault = ({ statement }: SliceUnit): boolean => statement.type === "ExportDefaultDeclaration";

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { isInside, storePath } from "@skein/kernel";
-import { type CollectedProgram, collectProgram } from "@skein/macros/deploy";
+import { type CollectedProgram, collectProgram, startUpOfNext, warnOfSkippedStartUp } from "@skein/macros/deploy";
 import { CONFIG_FILES, loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { entryFile } from "../offer-entries.js";
 import { noFile, UsageError } from "../parse-flags.js";
@@ -133,6 +133,8 @@ function findWithoutCode(directory: string, code: readonly string[]): string[] {
 
 /** Prints what the user may not expect to be left out or included. */
 export function reportContents(plan: Deployment, options: DeploymentOptions): void {
+	// Next.js accepts no plugin, so only the build into its output can check its start-up code.
+	if (basename(resolve(options.out)) === "standalone") warnOfSkippedStartUp(startUpOfNext(resolve(), plan.entries));
 	for (const file of options.included.length === 0 ? plan.computing : [])
 		printError(`skein: ${relative("", file)} loads a module by a computed name; add such files with --include`);
 	for (const [directory, file] of plan.omitted) {
