@@ -40,10 +40,20 @@ export class FrameReceiver {
 	}
 }
 
-/** The receiving end of a channel's port. It keeps posted frames until the ring reaches their headers. */
+/**
+ * The receiving end of a channel's port. It keeps posted frames until the ring reaches their headers.
+ *
+ * Both ends count the posted frames, and a header gets only the message with its own number. So whatever the port
+ * loses or reorders, no frame gets the data of another one.
+ */
 export class PostedFrames {
 	readonly #port: MessagePort;
-	#frames: PostedFrame[] = [];
+	/** Bun and Deno take messages off the port some time before they deliver them, and `receiveMessageOnPort` would overtake those. */
+	readonly #mayReadPort = !("Bun" in globalThis || "Deno" in globalThis);
+	/** By their sequence numbers, which are `#next` or higher. */
+	readonly #frames = new Map<number, PostedFrame>();
+	/** The sequence number of the next posted header in the ring. */
+	#next = 0;
 
 	constructor(port: MessagePort) {
 		this.#port = port;
@@ -51,23 +61,25 @@ export class PostedFrames {
 
 	/** Called with each message that the event loop delivers. */
 	receive(message: ChannelMessage): void {
-		if (message !== null) this.#frames.push(message);
+		// The call of an earlier message has failed already.
+		if (message !== null && message.sequence >= this.#next) this.#frames.set(message.sequence, message);
 	}
 
 	/**
-	 * Completes a posted frame. The argument is the part of it that is in the ring. The result is either that part
+	 * Completes the next posted frame. The argument is the part of it that is in the ring. The result is either that part
 	 * with its attachments, valid only as long as the ring keeps it, or a large frame with its own buffer. Undefined if the
-	 * message is still being posted and will be delivered later.
+	 * message will be delivered later. Each posted header must be completed once, in the order of the ring.
 	 */
 	take({ bytes, view, start, end }: Frame): Frame | undefined {
-		while (this.#frames.length === 0) {
-			const next = receiveMessageOnPort(this.#port);
+		while (this.#frames.size === 0) {
+			const next = this.#mayReadPort ? receiveMessageOnPort(this.#port) : undefined;
 			if (next === undefined) return undefined;
 			this.receive(next.message as ChannelMessage);
 		}
-		// Messages come in the order of their frames. If the next one is for a later frame, this frame's message was lost.
-		if (this.#frames[0]!.at !== start) return { bytes, view, start, end, attachments: undefined };
-		const { frame, attachments } = this.#frames.shift()!;
+		// If there are only messages of later frames, this frame's message was lost. Decoding the frame then fails its call.
+		const { frame, attachments } = this.#frames.get(this.#next) ?? {};
+		this.#frames.delete(this.#next);
+		this.#next += 1;
 		return frame === undefined ? { bytes, view, start, end, attachments } : frameIn(frame, attachments);
 	}
 }
@@ -77,8 +89,8 @@ export class PostedFrames {
  * message is `null`, which means: read the ring.
  */
 export interface PostedFrame {
-	/** Identifies the frame: the offset of its header in the ring. */
-	readonly at: number;
+	/** Identifies the frame: how many frames the sender has posted before it. Offsets in the ring would repeat. */
+	readonly sequence: number;
 	/** The whole frame, from the beginning of its buffer. Undefined if the frame is in the ring. */
 	readonly frame: Uint8Array | undefined;
 	readonly attachments: Attachment[] | undefined;

@@ -42,6 +42,8 @@ export class FrameSender {
 	readonly #ring: RingWriter;
 	readonly #port: Pick<MessagePort, "postMessage">;
 	#kept: Frame[] = [];
+	/** The number of frames posted. */
+	#posted = 0;
 	#flushing = false;
 	readonly #showAt: number;
 	/** Bytes that were sent and that the receiver cannot see yet. */
@@ -166,16 +168,18 @@ export class FrameSender {
 	#post(frame: Frame): number {
 		const position = this.#write(frame, inlineLength(frame), IN_RING.posted);
 		const at = this.#ring.offsetOf(position);
+		const sequence = this.#posted;
+		this.#posted += 1;
 		const { attachments } = frame;
 		const bytes = isLarge(frame) ? frame.bytes.subarray(frame.start, frame.end) : undefined;
 		// The header in the ring must be a valid frame by itself, in case its message cannot be posted.
 		if (bytes !== undefined) setFrameSections(this.#ring.memory.view, at, 0);
 		this.#showAll();
 		try {
-			this.#moveOrCopy({ at, frame: bytes, attachments });
+			this.#moveOrCopy({ sequence, frame: bytes, attachments });
 		} catch (error) {
 			// The frame arrives without its buffers, so decoding it fails its call.
-			this.#postMessage({ at, frame: undefined, attachments: undefined });
+			this.#postMessage({ sequence, frame: undefined, attachments: undefined });
 			const message = `the buffers of a call could not be passed between threads, so the call fails: ${String(error)}`;
 			process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_CODEC_UNSENDABLE" });
 		}
