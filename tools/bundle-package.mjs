@@ -73,6 +73,7 @@ async function bundle() {
 				names.filter((name) => name !== "client").map((name) => [name, built(`skein/dist/${name}.js`)]),
 			),
 			"internal/node-web-socket": built("client/dist/web-socket.js"),
+			"internal/register-bun": built("macros/dist/register-bun.js"),
 			"internal/skein": built("skein/bin/skein.js"),
 		},
 		platform: "node",

@@ -22,6 +22,8 @@ export function listForTracers(entries) {
 		name: "list of files for tracers",
 		generateBundle(_, bundle) {
 			const reached = new Set(entries.filter((name) => !TOOLS.test(name)).map((name) => `${name}.js`));
+			// Only package.json names this one.
+			reached.add("internal/register-bun.js");
 			for (const name of reached) {
 				const file = bundle[name];
 				for (const [, path = ""] of file?.type === "chunk" ? file.code.matchAll(/"([\w./-]+\.\w+)"/g) : []) {

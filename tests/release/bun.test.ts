@@ -36,8 +36,8 @@ beforeEach((context) => {
 });
 
 const env = { DO_NOT_TRACK: "1", SKEIN_POOL_THREADS: "1" };
-const runApp = (cwd: string) =>
-	runCommand("bun", ["--no-install", "--preload", "skein/register", "app.ts"], { cwd, env });
+const runApp = (cwd: string, more: Record<string, string> = {}) =>
+	runCommand("bun", ["--no-install", "--preload", "skein/register", "app.ts"], { cwd, env: { ...env, ...more } });
 
 it("Bun runs functions, actors and maps in threads", async () => {
 	using project = userProject(FILES);
@@ -155,4 +155,60 @@ await run;
 console.log(run.status);`,
 	});
 	expect(await runApp(project.folder)).toMatchObject({ code: 0, stdout: "2000000\ntimeout\n" });
+});
+
+it("under Bun, concurrent calls get their own large arguments and results", async () => {
+	using project = userProject({
+		"app.ts": `import { distributed, spawnFn } from "skein";
+const echo = distributed((numbers: Uint32Array, text: string) => ({ numbers, text }));
+let [next, right] = [0, 0];
+async function call(n: number): Promise<void> {
+	const text = String(n).padEnd(n % 5 === 0 ? 70_000 : 2_000);
+	const got = await spawnFn(echo, new Uint32Array(20_000).fill(n), text);
+	if (got.numbers[0] === n && got.text === text) right += 1;
+}
+while (next < 1_000) await Promise.all(Array.from({ length: 20 }, () => call(next++)));
+console.log(right);`,
+	});
+	expect(await runApp(project.folder)).toMatchObject({ code: 0, stdout: "1000\n", stderr: "" });
+});
+
+it("under Bun, a task sees the variables that the program has changed, and a warning says that packages do not", async () => {
+	using project = userProject({
+		".env": "CHANGED=secret\nDELETED=secret\nSAME=secret",
+		"app.ts": `import { distributed, spawnFn } from "skein";
+process.env.CHANGED = "new";
+delete process.env.DELETED;
+const read = distributed(() => [process.env.CHANGED, process.env["DELETED"], process.env.NODE_ENV]);
+delete process.env.NODE_ENV;
+console.log(JSON.stringify(await spawnFn(read)));`,
+	});
+	const { stdout, stderr } = await runApp(project.folder);
+	expect(stdout).toBe('["new",null,null]\n');
+	expect(stderr).toMatch(/SKEIN_NODE_SURROUNDINGS.* has changed CHANGED, DELETED\b/);
+	expect(stderr).not.toMatch(/SAME|secret/);
+});
+
+const LARGE_MODULE = {
+	"large.cjs": `exports.read = () => process.env.DATABASE; // ${"x".repeat(60_000)}`,
+	"app.ts": `import { distributed, spawnFn } from "skein";
+const read = distributed(async () => (await import("./large.cjs")).read());
+console.log(await spawnFn(read));`,
+};
+
+it("under Bun, a task does not see the variables of an earlier run", async () => {
+	using project = userProject(LARGE_MODULE);
+	for (const DATABASE of ["first", "second"]) {
+		const result = await runApp(project.folder, { DATABASE, XDG_CACHE_HOME: project.folder });
+		expect(result).toMatchObject({ code: 0, stdout: `${DATABASE}\n`, stderr: "" });
+	}
+});
+
+it("under Bun, a warning says if it is too late to turn off the transpiler cache", async () => {
+	using project = userProject(LARGE_MODULE);
+	const args = ["--no-install", "--preload", "./large.cjs", "--preload", "skein/register", "app.ts"];
+	const run = (more: Record<string, string>) =>
+		runCommand("bun", args, { cwd: project.folder, env: { ...env, XDG_CACHE_HOME: project.folder, ...more } });
+	expect((await run({})).stderr).toContain("BUN_RUNTIME_TRANSPILER_CACHE_PATH=0");
+	expect(await run({ BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0" })).toMatchObject({ code: 0, stderr: "" });
 });

@@ -39,6 +39,8 @@ type StateKey =
 interface Flags {
 	/** Says which task blocks this thread. The node calls it through the inspector. */
 	"skein.blocking-task": () => unknown;
+	/** What `skein/register` found when Bun started the program. */
+	"skein.bunLaunch": { readonly variables: Record<string, string | undefined>; readonly isCacheOff: boolean };
 	/** A function was found by its name, so worker threads need the loader. */
 	"skein.found-names": true;
 	/** Exists only while the inspector is asked for the instances of a prototype, and receives them. */

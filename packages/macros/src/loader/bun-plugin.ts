@@ -4,10 +4,12 @@
  */
 import { dirname, join, sep } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { isMainThread } from "node:worker_threads";
 import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
 import { readSource } from "../loaded-sources.js";
 import { nearestPackage } from "../project/nearest-package.js";
 import { EFFECT_QUERY, SLICE_QUERY } from "../slice-query.js";
+import { keepVariableReads } from "./keep-variable-reads.js";
 import { createSourceLoader } from "./load-source.js";
 
 /** The part of Bun's interface that is used here. */
@@ -43,10 +45,11 @@ export function installBunPlugin(slicedEntries: readonly string[]): void {
 			return whole.replace(EFFECT_QUERY, "");
 		});
 	};
+	const contentsOf = (file: string): string => (isMainThread ? load(file) : keepVariableReads(load(file)));
 	const filter = filterFor(slicedEntries.map((url) => fileURLToPath(url)));
 	Bun.plugin({
 		name: "skein",
-		setup: (build) => build.onLoad({ filter }, ({ path }) => ({ contents: load(path), loader: "js" })),
+		setup: (build) => build.onLoad({ filter }, ({ path }) => ({ contents: contentsOf(path), loader: "js" })),
 	});
 }
 

@@ -7,6 +7,7 @@ import type { ResourceLimits } from "node:worker_threads";
 import { keepBunConsoleBlocking } from "../bun-console.js";
 import type { ProcessInfo } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
+import { warnOfBunVariables } from "./bun-variables.js";
 
 export interface WorkerOptions {
 	/** Modules that are preloaded with `--import` or `--require` see these, too. */
@@ -97,6 +98,7 @@ function youngGenerationLimit(): ResourceLimits {
 
 export function describeProcess(): ProcessInfo {
 	keepBunConsoleBlocking();
+	warnOfBunVariables();
 	const sizeOf = ({ isTTY, columns, rows }: NodeJS.WriteStream) => (isTTY ? { columns, rows } : undefined);
 	const isEval = process.execArgv.some((flag) => /^(?:-e|-p|-pe|--eval|--print)(?:=|$)/.test(flag));
 	const isReplaced = Object.getPrototypeOf(process.env) === Object.prototype;
