@@ -21,6 +21,8 @@ import type { LocalValues } from "./thread/local-values.js";
 /** What a thread gets when its channel is opened. */
 export interface ChannelOpening {
 	readonly port: MessagePort;
+	/** Under Bun, the id of the port that is used instead (`bun-port.ts`). */
+	readonly bunPort?: number;
 	/** The ring that the thread reads frames from. */
 	readonly toThread: SharedArrayBuffer;
 	/** The ring that the thread writes frames to. */
@@ -127,7 +129,7 @@ export interface TerminalSize {
 export const LEAVES = "skein: leaves";
 
 /** The part that belongs to the thread's own channel. */
-export type ChannelEnds = Pick<ChannelOpening, "port" | "toThread" | "toHost" | "slots" | "origin">;
+export type ChannelEnds = Pick<ChannelOpening, "port" | "bunPort" | "toThread" | "toHost" | "slots" | "origin">;
 
 /** Opens the thread's end of a channel in the main thread. */
 export type OpenHere = (opening: ChannelOpening) => Promise<void>;

@@ -261,7 +261,7 @@ class ThreadPool implements PoolOfThreads {
 
 	#createChannel(): WorkerChannel {
 		const { table, runTimeouts } = this.#calls;
-		return new WorkerChannel(drawOrigin(this.#options.random), {
+		return new WorkerChannel(drawOrigin(this.#options.random), this.#options.openHere !== undefined, {
 			memory: this.#queued.memory,
 			adaptive: this.#queued.adaptive,
 			runTimeouts,

@@ -17,6 +17,7 @@ import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import { allowThreadOutput, findCompileCache, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
+import { connectHostPort, deliverToHostPort } from "../bun-port.js";
 import { type ChannelEnds, type ChannelOpening, LEAVES, type OpenHere, type ProgramEnd } from "../channel-messages.js";
 import type { RequireGuard } from "../require-guard.js";
 import { LocalValues } from "../thread/local-values.js";
@@ -164,6 +165,7 @@ function startThreads<L extends HostedChannel>(
 	piscina.on("error", (error: Error) => {
 		lastError = error;
 	});
+	piscina.on("message", deliverToHostPort);
 	// Piscina does not replace a thread that dies before it is ready, and would leave its task in the queue forever.
 	const failOrphans = (): void => {
 		if (closing || piscina.threads.length >= piscina.options.maxThreads) return;
@@ -229,6 +231,7 @@ function startThreads<L extends HostedChannel>(
 		}
 		opened.add(worker);
 		channel.worker = worker;
+		connectHostPort(channel.ends, worker);
 		if (channel.isKilled) channel.kill();
 		worker.on("message", (message: unknown) => {
 			if (message === LEAVES) owner.onLeaves(channel);

@@ -26,6 +26,7 @@ import {
 	TaskEvent,
 	type UpcallOrigin,
 } from "@skein/kernel";
+import { openHostPort } from "../bun-port.js";
 import type { ChannelEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../channel-messages.js";
 import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../channel-messages.js";
 import { FrameSender } from "../frame-sender.js";
@@ -95,16 +96,27 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	/** Why the node terminated the thread. Undefined if it did not, or did so on request. */
 	verdict: SkeinError | undefined = undefined;
 
-	/** @param origin half of the ids of the tasks that the thread spawns */
-	constructor(origin: number, owner: ChannelOwner) {
+	/**
+	 * @param origin half of the ids of the tasks that the thread spawns
+	 * @param isOwnThread true if the other end is in this thread, too
+	 */
+	constructor(origin: number, isOwnThread: boolean, owner: ChannelOwner) {
 		super(owner.memory);
 		const { port1, port2 } = new MessageChannel();
-		this.ends = { port: port2, toThread: allocateRing(), toHost: allocateRing(), slots: allocateSlots(), origin };
+		const { port, ...route } = isOwnThread ? { port: port1 } : openHostPort(port1);
+		this.ends = {
+			port: port2,
+			...route,
+			toThread: allocateRing(),
+			toHost: allocateRing(),
+			slots: allocateSlots(),
+			origin,
+		};
 		this.guard = new RequireGuard(this.ends.toThread);
 		this.#owner = owner;
-		this.#port = port1;
+		this.#port = port;
 		this.ring = new RingWriter(openRing(this.ends.toThread));
-		this.#sender = new FrameSender(this.ring, port1, SHOW_AT);
+		this.#sender = new FrameSender(this.ring, port, SHOW_AT);
 		const findMovable = (id: number): PoolCall | undefined => {
 			const call = owner.find(id);
 			return call?.channel === this && call.key === undefined ? call : undefined;
@@ -112,7 +124,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
 		this.#replies = new ReplyReader({
 			ring: this.ends.toHost,
-			port: port1,
+			port,
 			sender: this.#sender,
 			onFrame: this.#receive.bind(this),
 			onTurn: () => owner.onTurn(this),

@@ -24,6 +24,7 @@ import {
 	SkeinError,
 	skipCallTime,
 } from "@skein/kernel";
+import { openThreadPort } from "../bun-port.js";
 import type { ChannelOpening, MemoryRequest, PreloadRequest } from "../channel-messages.js";
 import { type Definition, decodeDefinition, decodeJsonFrame } from "../channel-messages.js";
 import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
@@ -82,9 +83,10 @@ class Server implements ChannelServer {
 		this.#clock = clock;
 		this.#loader = new FunctionLoader(opening);
 		this.#ring = new RingReader(openRing(opening.toThread));
-		this.#frames = new FrameReceiver(this.#ring.memory, opening.port);
+		const port = openThreadPort(opening);
+		this.#frames = new FrameReceiver(this.#ring.memory, port);
 		const toHost = openRing(opening.toHost);
-		this.#sender = new FrameSender(new RingWriter(toHost), opening.port, 0);
+		this.#sender = new FrameSender(new RingWriter(toHost), port, 0);
 		this.#spinner = new Spinner(this.#ring, this.#turn, followNode(toHost.words));
 		const { words } = this.#ring.memory;
 		const onLeft = (change: number): void => void Atomics.add(words, WORD.left, change);
@@ -101,7 +103,7 @@ class Server implements ChannelServer {
 		this.#isOwnThread = opening.isOwnThread === true;
 		watchWaits(() => currentTaskStore.getStore());
 		if (watched) prepareWorker({ ring: this.#ring, sender: this.#sender, tasks: this.#tasks, direct, clock });
-		opening.port.on("message", (message: ChannelMessage) => {
+		port.on("message", (message: ChannelMessage) => {
 			this.#frames.receive(message);
 			this.#turn();
 		});
