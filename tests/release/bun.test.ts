@@ -212,3 +212,17 @@ it("under Bun, a warning says if it is too late to turn off the transpiler cache
 	expect((await run({})).stderr).toContain("BUN_RUNTIME_TRANSPILER_CACHE_PATH=0");
 	expect(await run({ BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0" })).toMatchObject({ code: 0, stderr: "" });
 });
+
+it("under Bun, a file without import and export runs, also if it uses require", async () => {
+	using project = userProject({
+		"set-up.ts": 'globalThis.separator = require("node:path").sep;',
+		"plain.js": "globalThis.directory = typeof __dirname;",
+		"jobs.ts": `import "./set-up.ts";
+import "./plain.js";
+import { distributed } from "skein";
+export const read = distributed(() => globalThis.separator + globalThis.directory);`,
+		"app.ts": `const { spawnFn } = require("skein");
+import("./jobs.ts").then(async ({ read }) => console.log(read(), await spawnFn(read)));`,
+	});
+	expect(await runApp(project.folder)).toMatchObject({ code: 0, stdout: "/string /string\n", stderr: "" });
+});

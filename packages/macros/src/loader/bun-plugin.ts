@@ -45,7 +45,9 @@ export function installBunPlugin(slicedEntries: readonly string[]): void {
 			return whole.replace(EFFECT_QUERY, "");
 		});
 	};
-	const contentsOf = (file: string): string => (isMainThread ? load(file) : keepVariableReads(load(file)));
+	// Without the export, Bun takes a file that mentions `require` or `__dirname` for CommonJS, and silently does not run it.
+	const contentsOf = (file: string): string =>
+		`${isMainThread ? load(file) : keepVariableReads(load(file))}\nexport {};`;
 	const filter = filterFor(slicedEntries.map((url) => fileURLToPath(url)));
 	Bun.plugin({
 		name: "skein",
