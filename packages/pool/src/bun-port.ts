@@ -2,7 +2,7 @@
  * The port of a channel under Bun. There, a `MessagePort` is not thread-safe: if both threads use it at once, it loses messages
  * or crashes the process. Messages between a worker and its parent are safe, so the channel uses those, marked with an id.
  */
-import { type MessagePort, parentPort } from "node:worker_threads";
+import { MessageChannel, type MessagePort, parentPort } from "node:worker_threads";
 import type { ChannelEnds } from "./channel-messages.js";
 import type { ChannelMessage } from "./frame-receiver.js";
 
@@ -21,17 +21,24 @@ interface Target {
 const hostPorts = new Map<number, BunPort>();
 let lastId = 0;
 
-/** Returns the node's end, and the id for the thread's end. It queues its messages until `connectHostPort` is called. */
-export function openHostPort(port: MessagePort): { port: MessagePort; bunPort?: number } {
-	if (!("Bun" in globalThis)) return { port };
+export interface ChannelPorts {
+	/** Under Bun, it queues its messages until `connectHostPort` is called. */
+	readonly host: MessagePort;
+	readonly thread: Pick<ChannelEnds, "port" | "bunPort">;
+}
+
+/** Under Node.js, and within one thread, these are the ports of a `MessageChannel`. */
+export function openPorts(isOwnThread: boolean): ChannelPorts {
+	const { port1, port2 } = new MessageChannel();
+	if (isOwnThread || !("Bun" in globalThis)) return { host: port1, thread: { port: port2 } };
 	lastId += 1;
 	const id = lastId;
-	const own = new BunPort(id, () => {
+	const host = new BunPort(id, () => {
 		hostPorts.delete(id);
-		port.close();
+		port1.close();
 	});
-	hostPorts.set(id, own);
-	return { port: own as unknown as MessagePort, bunPort: id };
+	hostPorts.set(id, host);
+	return { host: host as unknown as MessagePort, thread: { port: port2, bunPort: id } };
 }
 
 export function connectHostPort({ bunPort }: ChannelEnds, worker: Target): void {

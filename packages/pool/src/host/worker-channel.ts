@@ -8,7 +8,7 @@
  * L2  `backlog` is the estimated work of the calls that were sent and have neither been answered nor started asynchronously.
  * L3  a call is answered once: by the thread, or by the pool if it was withdrawn or the thread has exited.
  */
-import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import {
 	atTurnEnd,
 	type Frame,
@@ -26,7 +26,7 @@ import {
 	TaskEvent,
 	type UpcallOrigin,
 } from "@skein/kernel";
-import { openHostPort } from "../bun-port.js";
+import { type ChannelPorts, openPorts } from "../bun-port.js";
 import type { ChannelEnds, MemoryResponse, PreloadReply, PreloadRequest } from "../channel-messages.js";
 import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } from "../channel-messages.js";
 import { FrameSender } from "../frame-sender.js";
@@ -76,7 +76,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	/** What the thread needs to open its end. */
 	readonly ends: ChannelEnds;
 	readonly #owner: ChannelOwner;
-	readonly #port: MessagePort;
+	readonly #ports: ChannelPorts;
 	readonly #sender: FrameSender;
 	readonly ring: RingWriter;
 	readonly unstarted: UnstartedFrames;
@@ -102,19 +102,11 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	 */
 	constructor(origin: number, isOwnThread: boolean, owner: ChannelOwner) {
 		super(owner.memory);
-		const { port1, port2 } = new MessageChannel();
-		const { port, ...route } = isOwnThread ? { port: port1 } : openHostPort(port1);
-		this.ends = {
-			port: port2,
-			...route,
-			toThread: allocateRing(),
-			toHost: allocateRing(),
-			slots: allocateSlots(),
-			origin,
-		};
+		this.#ports = openPorts(isOwnThread);
+		const { host: port, thread } = this.#ports;
+		this.ends = { ...thread, toThread: allocateRing(), toHost: allocateRing(), slots: allocateSlots(), origin };
 		this.guard = new RequireGuard(this.ends.toThread);
 		this.#owner = owner;
-		this.#port = port;
 		this.ring = new RingWriter(openRing(this.ends.toThread));
 		this.#sender = new FrameSender(this.ring, port, SHOW_AT);
 		const findMovable = (id: number): PoolCall | undefined => {
@@ -255,7 +247,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.#unfollow();
 		this.#programs.close();
 		this.#sender.closed = true;
-		this.#port.close();
+		this.#ports.host.close();
 	}
 
 	define(index: number): void {
