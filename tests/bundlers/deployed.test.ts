@@ -9,6 +9,7 @@ import { skein as viteSkein } from "skein/vite";
 import { build } from "vite";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../support/run-command.js";
+import { CLI } from "../support/start-node.js";
 import { userProject } from "../support/user-project.js";
 
 const FILES = {
@@ -43,8 +44,24 @@ it("a bundle that is bundled again, as in SvelteKit, runs from a standalone dire
 	await build({ root, logLevel: "warn", configFile: false, plugins, build: { ssr: "app.js" } });
 	await (await rollup({ input: join(root, "dist/app.js"), external: /^skein/ })).write({ dir: join(root, "build") });
 	const { stdout } = await project.skein("build", "--standalone", "build/app.js", "--out", emptyDirectory());
+	expect(stdout).not.toContain("start it in");
 	rmSync(root, { recursive: true });
 	expect(await node(stdout.split(": ")[0]!)).toMatchObject(WORKS);
+});
+
+it("a standalone build in a monorepo says where to start the program, whose closures run with skein/register", async () => {
+	using project = userProject({
+		"apps/api/skein.config.json": "{}",
+		"apps/api/app.ts":
+			'import { spawnFn } from "skein";\nconst n: number = 21;\nconsole.log(await spawnFn(() => 2 * n));',
+	});
+	const out = emptyDirectory();
+	const args = [CLI, "build", "--standalone", "app.ts", "--out", out];
+	const { stdout } = await runCommand(process.execPath, args, { cwd: join(project.folder, "apps/api") });
+	rmSync(project.folder, { recursive: true });
+	const options = { cwd: dirname(/^(.*): \d+ files$/m.exec(stdout)![1]!), env: { SKEIN_POOL_THREADS: "1" } };
+	expect(await runCommand(process.execPath, ["--import", "skein/register", "app.ts"], options)).toMatchObject(WORKS);
+	expect(stdout).toContain(`start it in ${options.cwd}, or it will not read skein.config.json\n`);
 });
 
 it("a standalone build in a project of Next.js warns of set-up in its instrumentation", async () => {

@@ -9,7 +9,7 @@
  *     by which a concurrent build is refused.
  */
 import * as fs from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { errorMessage, isInside, withSlashes } from "@skein/kernel";
 import { UsageError } from "../parse-flags.js";
 import { print, printError } from "../terminal.js";
@@ -64,6 +64,9 @@ export async function writeStandalone(options: DeploymentOptions): Promise<numbe
 	if (outcome.pid !== undefined)
 		printError(`skein: process ${outcome.pid} runs from ${options.out}; restart it, or it will mix old and new code`);
 	print(`${join(options.out, plan.placeOf(plan.entries[0]!))}: ${plan.files.size} files`);
+	const config = plan.config && plan.placeOf(plan.config);
+	if (config !== undefined && dirname(config) !== ".")
+		print(`start it in ${join(options.out, dirname(config))}, or it will not read ${basename(config)}`);
 	return 0;
 }
 
