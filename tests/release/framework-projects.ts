@@ -1,4 +1,7 @@
-/** The recipes of docs/FRAMEWORKS.md as projects. Each server answers `/` with what a function and an actor have returned, and leaves a workflow open. */
+/**
+ * The recipes of docs/FRAMEWORKS.md as projects. Each server answers `/` with what a function and an actor have returned, and leaves a workflow open.
+ * After a restart, it queues tells that stay in the mailbox until Skein is stopped.
+ */
 
 export interface FrameworkProject {
 	readonly packages: readonly string[];
@@ -8,6 +11,10 @@ export interface FrameworkProject {
 	readonly build: readonly string[];
 	/** The directory that is deployed, and the server in it. */
 	readonly output: readonly [directory: string, server: string];
+	/** Variables of the server. */
+	readonly env?: Readonly<Record<string, string>>;
+	/** A path whose function throws the framework's error for status 404, with the message "no such order". */
+	readonly missing?: string;
 }
 
 export const ANSWER = "49ms in a thread, visit 1";
@@ -17,9 +24,11 @@ const jobs = (directory: string, identity?: (name: string) => string | undefined
 	[`${directory}/times.ts`]: "export const times = (a: number, b: number): number => a * b;",
 	[`${directory}/set-up.ts`]: '(globalThis as any).place = " in a thread"; export {};',
 	[`${directory}/jobs.ts`]: `import "./set-up";
+import { existsSync, writeFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import { isMainThread } from "node:worker_threads";
 import ms from "ms";
-import { actor, actorOf, actorState, distributed, Runtime, spawnFn } from "skein";
+import { actor, actorOf, actorState, distributed, Runtime, spawnFn, tell } from "skein";
 import { durable, sleep, step } from "skein/durable";
 import { times } from "./times";
 
@@ -30,14 +39,33 @@ export class Visits {
 		await this.count.update((count) => count + 1);
 		return this.count.value;
 	}
+	async addAtStop(): Promise<void> {
+		while (!existsSync("stopping")) await setTimeout(10);
+		await this.add();
+	}
+	ping(): void {}
+	[Symbol.dispose](): void {
+		writeFileSync("disposed", "visit " + this.count.value);
+	}
 }
-actor(Visits, ${identity?.("Visits") ?? "{}"});
+actor(Visits, ${(identity?.("Visits") ?? "{}").replace("{", '{ reentrant: ["ping"],')});
 export const sell = distributed(${(identity?.("sell") ?? "{}").replace("{", "{ idempotent: true,")}, async () => {
 	for (let n = 0; !(await step("check " + n, () => process.env.RESTARTED)); n++) await sleep("1s");
 	await step("print", () => console.log("resumed"));
 });
 export const start = () => Runtime.current().warmUp(sell, Visits);
+export function stop() {
+	writeFileSync("stopping", "");
+	return Runtime.current().shutdown({ grace: "10m" });
+}
 export async function answer() {
+	if (process.env.RESTARTED) {
+		const visits = actorOf(Visits, "home");
+		for (let n = 0; n < 10; n++) tell(visits).addAtStop();
+		// It arrives after the tells, and does not wait for them.
+		await visits.ping();
+		return "queued";
+	}
 	await durable({ retries: 1 }).spawnFn(sell);
 	return (await spawnFn(square, 7)) + ", visit " + (await actorOf(Visits, "home").add());
 }
@@ -55,8 +83,9 @@ const svelteKit = (kit: number, adapter: number): FrameworkProject => ({
 	files: {
 		...jobs("src/lib/server"),
 		"src/hooks.server.ts": `import { building } from "$app/${kit === 2 ? "environment" : "env"}";
-import { start } from "./lib/server/jobs";
-export const init = () => (building ? undefined : start());`,
+import { start, stop } from "./lib/server/jobs";
+export const init = () => (building ? undefined : start());
+process.on("sveltekit:shutdown", stop);`,
 		"src/app.html": "<html><head>%sveltekit.head%</head><body><div>%sveltekit.body%</div></body></html>",
 		"src/routes/+server.ts": `import { answer } from "../lib/server/jobs";
 export const GET = async () => new Response(await answer());`,
@@ -74,7 +103,19 @@ export const FRAMEWORKS: Readonly<Record<string, FrameworkProject>> = {
 		packages: ["nitropack@2"],
 		files: {
 			...jobs("server"),
-			"server/plugins/skein.ts": 'import { start } from "../jobs"; export default defineNitroPlugin(start);',
+			"server/plugins/skein.ts": `import { start, stop } from "../jobs";
+export default defineNitroPlugin((nitro) => {
+	nitro.hooks.hook("close", stop);
+	return start();
+});`,
+			"server/routes/missing.ts": `import { spawnFn } from "skein";
+export default defineEventHandler(() =>
+	spawnFn(() => {
+		throw createError({ statusCode: 404, message: "no such order" });
+	}).catch((error) => {
+		throw error.statusCode === 404 ? createError(error) : error;
+	}),
+);`,
 			"server/routes/index.ts": `import { spawnFn } from "skein";
 import { answer } from "../jobs";
 export default defineEventHandler(async () => {
@@ -86,6 +127,7 @@ export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig
 		},
 		build: ["nitro build"],
 		output: [".output", "server/index.mjs"],
+		missing: "/missing",
 	},
 	"Next.js": {
 		packages: ["next@16", "react@19", "react-dom@19"],
@@ -93,7 +135,10 @@ export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig
 			...jobs("lib", (name) => `{ id: "shop/${name}", module: process.cwd() + "/lib/jobs.ts" }`),
 			"instrumentation.js": `export async function register() {
 	if (process.env.NEXT_RUNTIME === "nodejs") await (await import("./lib/jobs.ts")).start();
+	if (process.env.NEXT_RUNTIME === "nodejs") await import("./lib/signals.js");
 }`,
+			"lib/signals.js": `import { stop } from "./jobs.ts";
+for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => stop().then(() => process.exit()));`,
 			"lib/money.js": `import { distributed, sendable } from "skein";
 export const Money = (globalThis.shopMoney ??= class Money {});
 export const NoStock = (globalThis.shopNoStock ??= class NoStock extends Error {});
@@ -114,6 +159,7 @@ export async function GET() {
 		},
 		build: ["next build", "skein build --standalone lib/jobs.ts --out .next/standalone"],
 		output: [".next/standalone", "server.js"],
+		env: { NEXT_MANUAL_SIG_HANDLE: "true" },
 	},
 	"SvelteKit 2": svelteKit(2, 5),
 	"SvelteKit 3": svelteKit(3, 6),
@@ -131,7 +177,7 @@ export async function GET() {
 			...jobs("src", (name) => (name === "Visits" ? '{ id: "shop/Visits", module: __filename }' : undefined)),
 			"src/main.ts": `import { Controller, Get, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { answer, start } from "./jobs";
+import { answer, start, stop } from "./jobs";
 
 @Controller()
 class Home {
@@ -141,10 +187,14 @@ class Home {
 	}
 }
 @Module({ controllers: [Home] })
-class App {}
+class App {
+	onApplicationShutdown(): Promise<void> {
+		return stop();
+	}
+}
 start()
 	.then(() => NestFactory.create(App, { logger: false }))
-	.then((app) => app.listen(process.env.PORT!, "127.0.0.1"))
+	.then((app) => app.enableShutdownHooks().listen(process.env.PORT!, "127.0.0.1"))
 	.then(() => console.log("Listening"));`,
 			"tsconfig.json": JSON.stringify({
 				compilerOptions: {

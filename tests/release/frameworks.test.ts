@@ -13,7 +13,7 @@ import { ANSWER, FRAMEWORKS, type FrameworkProject } from "./framework-projects.
 const NO_TELEMETRY = { NEXT_TELEMETRY_DISABLED: "1", DO_NOT_TRACK: "1", NO_UPDATE_NOTIFIER: "1", CI: "1" };
 
 it.for(Object.entries(FRAMEWORKS))(
-	"a server that %s has built runs from its output alone, and resumes a workflow without a request",
+	"a server that %s has built runs from its output alone, resumes a workflow without a request, and handles queued tells at SIGTERM",
 	{ timeout: 1_200_000 },
 	async ([, framework], context) => {
 		if (Number.parseInt(process.versions.node, 10) < 22) context.skip("needs Node 22");
@@ -23,25 +23,36 @@ it.for(Object.entries(FRAMEWORKS))(
 		onTestFinished(() => rmSync(cwd, { recursive: true }));
 		await build(framework, cwd);
 		const PORT = await freePort();
-		const env = { ...NO_TELEMETRY, PORT, HOST: "127.0.0.1", HOSTNAME: "127.0.0.1", SKEIN_POOL_THREADS: "1" };
+		const address = { PORT, HOST: "127.0.0.1", HOSTNAME: "127.0.0.1" };
+		const env = { ...NO_TELEMETRY, ...framework.env, ...address, SKEIN_POOL_THREADS: "1" };
+		const get = async (path: string): Promise<string> => (await fetch(`http://127.0.0.1:${PORT}${path}`)).text();
+		let missing: string | undefined;
 		let answer: Promise<string> | undefined;
 		const { stderr } = await runCommand(process.execPath, [framework.output[1]], {
 			cwd,
 			env,
 			onOutput(output, server) {
 				if (!/Listening|Ready/.test(output)) return;
-				answer ??= fetch(`http://127.0.0.1:${PORT}`)
-					.then((response) => response.text())
-					.finally(() => server.kill("SIGKILL"));
+				answer ??= (async () => {
+					if (framework.missing !== undefined) missing = await get(framework.missing);
+					return get("/");
+				})().finally(() => server.kill("SIGKILL"));
 			},
 		});
 		expect({ answer: await answer, stderr }).toEqual({ answer: ANSWER, stderr: "" });
+		if (missing !== undefined) expect(JSON.parse(missing)).toMatchObject({ statusCode: 404, message: "no such order" });
+		let queued: Promise<string> | undefined;
 		const restarted = await runCommand(process.execPath, [framework.output[1]], {
 			cwd,
 			env: { ...env, RESTARTED: "1" },
-			onOutput: (output, server) => void (output.includes("resumed") && server.kill("SIGKILL")),
+			onOutput(output, server) {
+				if (output.includes("resumed") && /Listening|Ready/.test(output))
+					queued ??= get("/").finally(() => server.kill("SIGTERM"));
+			},
 		});
 		expect(restarted.stdout, restarted.stderr).toContain("resumed");
+		expect({ answer: await queued, stderr: restarted.stderr }).toEqual({ answer: "queued", stderr: "" });
+		expect(readFileSync(join(cwd, "disposed"), "utf8")).toBe("visit 11");
 	},
 );
 
