@@ -1,5 +1,5 @@
 /** The lines of a node's log. Pino writes those of the node itself. Threads format theirs, because loading pino would slow their start. */
-import { receiveMessageOnPort } from "node:worker_threads";
+import { BroadcastChannel, receiveMessageOnPort } from "node:worker_threads";
 import {
 	isClusterNode,
 	LOG_CHANNEL,
@@ -41,8 +41,7 @@ const EXIT_TIMEOUT_MS = 5_000;
  */
 export function forwardThreadLogs(node: string, opened: Promise<(line: ThreadLogLine) => void>): () => Promise<void> {
 	const channel = new BroadcastChannel(LOG_CHANNEL);
-	// It does not keep a program alive. The types of Node lack this.
-	(channel as unknown as { unref(): void }).unref();
+	channel.unref();
 	let add: Awaited<typeof opened> | undefined;
 	const early: ThreadLogLine[] = [];
 	const forward = (line: ThreadLogLine): void => {
@@ -51,6 +50,8 @@ export function forwardThreadLogs(node: string, opened: Promise<(line: ThreadLog
 		else add(line);
 	};
 	const drain = (timeoutMs = Number.POSITIVE_INFINITY): void => {
+		// Deno cannot read a channel ahead of the event loop.
+		if ("Deno" in globalThis) return;
 		const next = (): ThreadLogLine | undefined => receiveMessageOnPort(channel as never)?.message;
 		const deadline = realClock.now() + timeoutMs;
 		for (let line = next(); line !== undefined && realClock.now() < deadline; line = next()) forward(line);
@@ -62,7 +63,7 @@ export function forwardThreadLogs(node: string, opened: Promise<(line: ThreadLog
 			for (const line of early.splice(0)) forward(line);
 		}),
 	]);
-	channel.onmessage = ({ data }) => forward(data);
+	channel.onmessage = (event) => forward((event as { data: ThreadLogLine }).data);
 	// This runs before the exit listener of the log file, which is opened later.
 	const removeExitListener = onProcessEvent("exit", () => drain(EXIT_TIMEOUT_MS));
 	return async () => {

@@ -29,7 +29,7 @@ import { warnAtOnce } from "../disposal.js";
 import { guardBunFiles, wrapBunWrites } from "./bun-writes.js";
 import { findCallingPlace, findTopLevelFiles } from "./calling-place.js";
 import { findOwningValues } from "./local-values.js";
-import { wrap } from "./pending-writes.js";
+import { syncNamedImports, wrap } from "./pending-writes.js";
 import {
 	adoptDescriptor,
 	adoptStream,
@@ -99,7 +99,7 @@ export function protectWrittenFiles(processStart: number): void {
 	guardBun();
 	guardOpening(fs);
 	watchDescriptors();
-	process.getBuiltinModule("node:module").syncBuiltinESMExports();
+	syncNamedImports();
 }
 
 function guardBun(): void {

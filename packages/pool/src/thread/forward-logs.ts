@@ -80,8 +80,7 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 /** Returns a function that appends a line to the file if it can, and sends it to the main thread. */
 function openLogChannel(node: string, { file, rotate }: ThreadLogSettings): (line: string) => void {
 	const channel = new BroadcastChannel(LOG_CHANNEL);
-	// It does not keep a program alive. The types of Node lack this.
-	(channel as unknown as { unref(): void }).unref();
+	channel.unref();
 	const post = (message: ThreadLogLine): void => channel.postMessage(message);
 	if (file === undefined) return (line) => post({ node, line, written: 0 });
 	const appender = new LogAppender({ file, rotate });

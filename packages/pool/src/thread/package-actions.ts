@@ -6,7 +6,7 @@ import { subscribe } from "node:diagnostics_channel";
 import { existsSync, readFileSync } from "node:fs";
 import { warnAtOnce } from "../disposal.js";
 import { findTopLevelFiles } from "./calling-place.js";
-import { wrap } from "./pending-writes.js";
+import { syncNamedImports, wrap } from "./pending-writes.js";
 import { currentTaskStore } from "./running-task.js";
 
 const INSTALLED = /[\\/]node_modules[\\/]/;
@@ -46,7 +46,7 @@ export function watchPackageActions(): void {
 	watch(process.getBuiltinModule("node:child_process"), ["spawnSync", "execSync", "execFileSync"], "starts a process");
 	subscribe("child_process", () => check("starts a process"));
 	subscribe("net.client.socket", () => check("opens a connection"));
-	process.getBuiltinModule("node:module").syncBuiltinESMExports();
+	syncNamedImports();
 }
 
 function check(action: string): void {

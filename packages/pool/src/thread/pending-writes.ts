@@ -60,7 +60,12 @@ export function countWrites(pending: Int32Array): void {
 			return result;
 		});
 	});
-	process.getBuiltinModule("node:module").syncBuiltinESMExports();
+	syncNamedImports();
+}
+
+/** Gives the wrapped functions to modules that import them by name. Before 2.9, Deno cannot, so only other imports get them. */
+export function syncNamedImports(): void {
+	if (!/^2\.[0-8]\./.test(process.versions.deno ?? "")) process.getBuiltinModule("node:module").syncBuiltinESMExports();
 }
 
 type Call = (args: unknown[]) => unknown;
