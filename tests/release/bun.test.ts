@@ -91,6 +91,16 @@ console.error(runtime.missing()[0].error.message);`,
 	},
 );
 
+it("under Bun, a workflow is refused with the reason", async () => {
+	using project = userProject({
+		"app.ts": `import { distributed } from "skein";
+import { durable } from "skein/durable";
+const flow = distributed({ idempotent: true }, async () => 1);
+await (await durable().spawnFn(flow)).result().catch((error) => console.log(error.message));`,
+	});
+	expect((await runApp(project.folder)).stdout).toContain("workflows need promise hooks, which Bun lacks");
+});
+
 it("under Bun, a thread does not repeat Bun.write", async () => {
 	using project = userProject({
 		"jobs.ts": `import { write } from "bun";

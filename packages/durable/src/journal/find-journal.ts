@@ -34,6 +34,11 @@ waitWatch.attempt = (attempt, body) => {
 
 /** The function may begin work of its own before it uses its journal. */
 function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unknown {
+	if ("Bun" in globalThis)
+		throw new SkeinError(
+			"SKEIN_CONFIG_INVALID",
+			"workflows need promise hooks, which Bun lacks; run them with Node.js",
+		);
 	const own = new OwnWork();
 	ownWorks.set(task, own);
 	const stallWatch = watchForStall(task, own, () => journals.get(task)?.execution);
