@@ -44,9 +44,9 @@ console.log(found.join());
 `,
 };
 
-it.for(["2.8", "2.9"])(
+it.for(["2.8.0", "2.9.6"])(
 	"Deno %s runs functions, streams and actors in threads",
-	{ timeout: 600_000 },
+	{ timeout: 180_000 },
 	async (version) => {
 		const tools = mkdtempSync(join(tmpdir(), "skein-deno-"));
 		onTestFinished(() => rmSync(tools, { recursive: true }));
