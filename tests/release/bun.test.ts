@@ -94,8 +94,8 @@ console.error(runtime.missing()[0].error.message);`,
 it("under Bun, a workflow is refused with the reason", async () => {
 	using project = userProject({
 		"app.ts": `import { distributed } from "skein";
-import { durable } from "skein/durable";
-const flow = distributed({ idempotent: true }, async () => 1);
+import { durable, step } from "skein/durable";
+const flow = distributed({ idempotent: true }, () => step("one", () => 1));
 await (await durable().spawnFn(flow)).result().catch((error) => console.log(error.message));`,
 	});
 	expect((await runApp(project.folder)).stdout).toContain("workflows need promise hooks, which Bun lacks");

@@ -28,13 +28,13 @@ export class Counter {
 }
 actor(Counter, named("Counter"));
 `,
-	"app.js": `import { createRuntime, spawnActor, spawnFn, spawnStream } from "skein";
+	"app.js": `import { createRuntime } from "skein";
 import { Counter, count, echo, where } from "./jobs.js";
 
 const node = await createRuntime({ transport: "unix://" + process.cwd() + "/s", logs: "text" });
-const found = [await spawnFn(where), await spawnActor(Counter).add()];
-for await (const n of spawnStream(count)) found.push(n);
-const large = Array.from({ length: 50 }, async (_, i) => (await spawnFn(echo, new Uint32Array(20_000).fill(i)))[0] === i);
+const found = [await node.spawnFn(where), await node.place().spawnActor(Counter).add()];
+for await (const n of node.spawnStream(count)) found.push(n);
+const large = Array.from({ length: 50 }, async (_, i) => (await node.spawnFn(echo, new Uint32Array(20_000).fill(i)))[0] === i);
 found.push((await Promise.all(large)).every(Boolean));
 const far = await createRuntime({ node: { name: "b" }, pool: { threads: 0 }, discovery: { static: [node.address] } });
 found.push(await far.spawnFn(echo, "far"));
