@@ -184,7 +184,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	}
 
 	/** It is cached at the first call, because the caller is no longer known when a call is retried. */
-	protected get caller(): Placer {
+	get caller(): Placer {
 		this.by ??= place();
 		return this.by;
 	}

@@ -74,7 +74,7 @@ function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): 
 	const task = findCurrentTask();
 	if (task === undefined) {
 		sent.then(undefined, (error: unknown) =>
-			callHere()
+			callHere(to.caller)
 				.spawnFn(countDeadLetter, describeDrop(to, method, error))
 				.outcome(),
 		);

@@ -2,6 +2,7 @@
 import type { Clock, StreamWindow } from "@skein/kernel";
 import type { FunctionTable } from "@skein/registry";
 import type { HandleOwner, OutgoingCall } from "./call/outgoing-call.js";
+import type { ProgramTells } from "./call/program-tells.js";
 import type { MapListener } from "./map/map-progress.js";
 
 export interface Caller extends HandleOwner {
@@ -16,6 +17,8 @@ export interface Caller extends HandleOwner {
 	threads?(): number | undefined;
 	/** Counts the tells that have not arrived, which keep the program alive. Present only in tasks. */
 	readonly countTell?: ((change: 1 | -1) => void) | undefined;
+	/** Absent in tasks, whose tells their thread tracks. */
+	readonly tells?: ProgramTells;
 	/** True once the runtime has shut down. Absent in tasks. */
 	readonly isClosed?: boolean;
 	/** These are called when that number may have changed, and when the runtime has shut down. */

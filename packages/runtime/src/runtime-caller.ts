@@ -24,6 +24,7 @@ import type { FunctionTable } from "@skein/registry";
 import { CallEncoder, ownSections, sectionsOf, withSections } from "./call/call-encoder.js";
 import type { HandleOwner, OutgoingCall } from "./call/outgoing-call.js";
 import { preferCopies } from "./call/prefer-copies.js";
+import { ProgramTells } from "./call/program-tells.js";
 import type { Caller } from "./caller.js";
 import type { Engine } from "./engine/create-engine.js";
 import type { Environment } from "./engine/environment.js";
@@ -48,6 +49,7 @@ export class RuntimeCaller implements Caller {
 	placer: HandleOwner["placer"] = undefined;
 	begin: HandleOwner["begin"] = undefined;
 	readonly threadWatchers = new Set<() => void>();
+	readonly tells: ProgramTells = new ProgramTells();
 	isClosed = false;
 	readonly #encoder: CallEncoder;
 	#engine: Engine | undefined;

@@ -410,7 +410,7 @@ export class Runtime implements AsyncDisposable {
 		this.#events.end();
 		await this.#opened.catch(() => undefined);
 		if (this.#engine === undefined) return;
-		if (!(await closeEngine(this.#engine, grace, this))) this.hasLostData = true;
+		if (!(await closeEngine(this.#engine, grace, this, this.#caller.tells))) this.hasLostData = true;
 		this.#caller.close();
 		await Promise.all([this.#servers?.close(), ...this.#locals.map((local) => local.shutdown())]);
 	}

@@ -84,8 +84,13 @@ export class Spawner {
 
 	/** Makes calls for one address, whatever the scheduler would choose. */
 	at(to: AnyAddress | undefined, options: PlanOverrides = NO_OPTIONS): AddressedSpawns {
+		const tells = options.oneWay ? this.#caller.tells : undefined;
 		return {
-			spawnFn: (fn, ...args) => this.#spawn(options, fn as AnyFunction, args, "spawnFn", to),
+			spawnFn: (fn, ...args) => {
+				const handle = this.#spawn<never>(options, fn as AnyFunction, args, "spawnFn", to);
+				tells?.add(handle);
+				return handle;
+			},
 			spawnStream: (fn, ...args) => this.#stream(options, fn as AnyFunction, args, "spawnStream", to),
 			send: options.oneWay && to ? (fn, args, listener) => this.#send(options, fn, args, to, listener) : undefined,
 		};

@@ -7,13 +7,17 @@
  * G3  without a grace period, services still release their idle resources. Calls end at once.
  * G4  the log of the node names the calls that were cut off, also when there is no grace period.
  * G5  if data is lost with the node, such as states of actors, the node warns of it.
+ * G6  a draining node starts no actor, so the tells that the program has sent get some time to arrive before. The rest are counted.
  */
 import { failureFrame } from "@skein/codec";
 import { type Clock, FrameKind, SkeinError, wait } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
+import type { ProgramTells } from "../call/program-tells.js";
 import { writeNodeLog } from "../service/own-log.js";
 import type { Engine } from "./create-engine.js";
 
+/** The share of the grace period that the node waits for tells before it drains. */
+const FOR_TELLS = 0.25;
 /** The share of the grace period after which the signals fire. */
 const BEFORE_SIGNALS = 0.75;
 /** How long services have to clean up if there is no grace period. */
@@ -23,6 +27,7 @@ const LAST_REPLIES_MS = 1_000;
 
 interface Owner {
 	readonly clock: Clock;
+	deadLetters: number;
 }
 
 const awaited = new WeakMap<Owner, Promise<unknown>>();
@@ -33,10 +38,12 @@ export function awaitInGrace(runtime: Owner, work: Promise<unknown>): void {
 }
 
 /** Resolves with false if data was lost. */
-export async function closeEngine(engine: Engine, grace: number, owner: Owner): Promise<boolean> {
+export async function closeEngine(engine: Engine, grace: number, owner: Owner, tells: ProgramTells): Promise<boolean> {
 	const { clock } = owner;
+	const start = clock.now();
+	if (grace > 0 && tells.pending > 0) await tells.flush(clock, FOR_TELLS * grace);
 	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
-	const isDrained = await drainWithin(engine, grace, owner);
+	const isDrained = await drainWithin(engine, { start, grace }, owner, tells);
 	const losses = await engine.losses();
 	for (const loss of losses) {
 		const message = `node ${engine.node.description.name} is shutting down, and ${loss}`;
@@ -44,16 +51,27 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner): 
 	}
 	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their replies say where to go.
 	if (isDrained) await Promise.race([engine.node.drain(), wait(clock, LAST_REPLIES_MS)]);
+	if (tells.pending > 0) {
+		owner.deadLetters += tells.pending;
+		const message = `node ${engine.node.description.name} is shutting down, and ${tells.pending} of the program's tells have not been confirmed by their actors; they may be lost, and count as deadLetters`;
+		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
+	}
 	await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
 	return losses.length === 0;
 }
 
 /** Resolves with true if everything has finished within the grace period. */
-async function drainWithin(engine: Engine, grace: number, owner: Owner): Promise<boolean> {
+async function drainWithin(
+	engine: Engine,
+	{ start, grace }: Record<"start" | "grace", number>,
+	owner: Owner,
+	tells: ProgramTells,
+): Promise<boolean> {
 	const { clock } = owner;
 	let isDrained = false;
 	const drained = engine.drain().then(async () => {
 		if (awaited.has(owner)) await awaited.get(owner);
+		if (grace > 0 && tells.pending > 0) await tells.flush(clock, grace);
 		isDrained = true;
 	});
 	const { name } = engine.node.description;
@@ -64,14 +82,14 @@ async function drainWithin(engine: Engine, grace: number, owner: Owner): Promise
 		await Promise.race([engine.cleanUp(), wait(clock, CLEAN_UP)]);
 		return false;
 	}
-	const waitPart = (part: number): Promise<void> => Promise.race([drained, wait(clock, part * grace)]);
-	await waitPart(BEFORE_SIGNALS);
+	const waitFor = (milliseconds: number): Promise<void> => Promise.race([drained, wait(clock, milliseconds)]);
+	await waitFor(Math.max(0, start + BEFORE_SIGNALS * grace - clock.now()));
 	if (isDrained) return true;
 	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
 	const details = { hasStopped: true };
 	const error = new SkeinError("SKEIN_TASK_EVICTED", message, { details });
 	engine.hurry(error);
-	await waitPart(1 - BEFORE_SIGNALS);
+	await waitFor((1 - BEFORE_SIGNALS) * grace);
 	if (isDrained) return true;
 	// The remaining calls already hold this error, and their tasks have not stopped at the signal.
 	details.hasStopped = false;
