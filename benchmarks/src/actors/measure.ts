@@ -92,11 +92,12 @@ async function measureRow(name: string): Promise<void> {
 		.flatMap((who) => entrantsOf(who, { workload, threads }));
 	if (ours === undefined) return;
 	// A round of the chain must span its garbage collections, and it reuses memory only after each thread has run it a few times.
+	// Its loops run at one of two speeds on a shared machine, so the median needs more rounds.
 	const length = isChain ? 1_500 : 450;
 	const measure = { kind: "throughput", inFlight: 1, warmUp: 4 } as const;
 	const rounds = flags.quick
 		? { rounds: 3, length: (2 * length) / 3, retryBudgetMs: 0 }
-		: { rounds: 5, length, retryBudgetMs: 1_500 };
+		: { rounds: isChain ? 15 : 5, length, retryBudgetMs: 1_500 };
 	const row = await runSubject(
 		{ area: "actors", title, measure, ours, against },
 		{ ...rounds, profile: flags.profile },
