@@ -53,7 +53,7 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 	if (isDrained) await Promise.race([engine.node.drain(), wait(clock, LAST_REPLIES_MS)]);
 	if (tells.pending > 0) {
 		owner.deadLetters += tells.pending;
-		const message = `node ${engine.node.description.name} is shutting down, and ${tells.pending} of the program's tells have not been confirmed by their actors; they may be lost, and count as deadLetters`;
+		const message = `node ${engine.node.description.name} is shutting down, and ${tells.pending} of the program's tells have not been confirmed by their receivers; they may be lost, and count as deadLetters`;
 		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
 	}
 	await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
