@@ -14,7 +14,8 @@ interface Ffi {
 	dlopen(file: string, symbols: object): { symbols: { setenv(name: Buffer, value: Buffer, replace: 1): number } };
 }
 
-const MAPS = "/proc/self/maps";
+/** A tracer would copy the file of a constant path into a deployment. */
+const MAPS = `/proc/${process.pid}/maps`;
 
 if (isMainThread) {
 	const launch = { variables: { ...process.env }, isCacheOff: isFirstModule() && turnCacheOff() };
