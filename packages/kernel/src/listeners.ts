@@ -3,6 +3,7 @@
  * any number of waits may share a signal, and any number of nodes, threads or mounts a process.
  */
 import { type EventEmitter, setMaxListeners } from "node:events";
+import { platform } from "./platform.js";
 
 /** Calls `listener` when the signal fires. Remove it with `removeEventListener`. As in Node 24, the signal has no limit. */
 export function listenForAbort(signal: AbortSignal | undefined, listener: () => void): void {
@@ -24,7 +25,7 @@ export function onProcessEvent<T>(event: string, listener: (value: T) => void): 
 export function emitWarningNow(message: string, fields: { code?: string; detail?: string | undefined } = {}): void {
 	process.emit("warning", Object.assign(new Error(message), { name: "SkeinWarning", ...fields }));
 	// Bun has no listener that prints warnings.
-	if (!("Bun" in globalThis) || process.listenerCount("warning") > 0) return;
+	if (!platform.isBun || process.listenerCount("warning") > 0) return;
 	const { code, detail } = fields;
 	process.stderr.write(`${code ? `[${code}] ` : ""}SkeinWarning: ${message}\n${detail ? `${detail}\n` : ""}`);
 }

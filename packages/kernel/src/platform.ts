@@ -1,6 +1,6 @@
 /**
- * The operating system. All code that differs between systems asks here, so tests can set `SKEIN_TEST_PLATFORM=darwin` to
- * run Skein on Linux without `/proc`, `/dev/shm` and control groups.
+ * The operating system and the JavaScript runtime. All code that differs between them asks here, so tests can set
+ * `SKEIN_TEST_PLATFORM=darwin` to run Skein on Linux without `/proc`, `/dev/shm` and control groups.
  */
 import { readFileSync } from "node:fs";
 
@@ -13,6 +13,8 @@ export const platform = {
 	isWindows: id === "win32",
 	/** Whether its file systems ignore letter case by default. */
 	ignoresCase: id === "win32" || id === "darwin",
+	isBun: "Bun" in globalThis,
+	isDeno: "Deno" in globalThis,
 };
 
 /** Reads a file below `/proc`. Undefined if its process has ended or is hidden, and on other systems than Linux. */

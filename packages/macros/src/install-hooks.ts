@@ -2,6 +2,7 @@
 
 import nodeModule, { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { platform } from "@skein/kernel";
 import { logFile, logLink } from "./load-log.js";
 import { readSource, recordSources } from "./loaded-sources.js";
 import type { LoadedSource, SourceLoader } from "./loader/load-source.js";
@@ -25,7 +26,7 @@ export async function installHooks({ slicedEntries = [] }: InstallOptions = {}):
 		runtimeParents: [pathToFileURL(`${process.cwd()}/`).href, import.meta.url],
 	};
 	recordSources();
-	if ("Bun" in globalThis) return (await import("./loader/bun-plugin.js")).installBunPlugin(slicedEntries);
+	if (platform.isBun) return (await import("./loader/bun-plugin.js")).installBunPlugin(slicedEntries);
 	if (slicedEntries.length > 0 && process.argv.length > 2) guardScripts();
 	const { registerHooks } = nodeModule as { registerHooks?: RegisterHooks };
 	if (registerHooks === undefined) {
@@ -33,7 +34,7 @@ export async function installHooks({ slicedEntries = [] }: InstallOptions = {}):
 		nodeModule.register(new URL("./loader-thread.js", import.meta.url), { data: options });
 		return;
 	}
-	if ("Deno" in globalThis) loadNative();
+	if (platform.isDeno) loadNative();
 	const { createLoaderHooks } = await import("./loader/loader-hooks.js");
 	registerHooks(createLoaderHooks(options));
 }

@@ -4,12 +4,12 @@
  * So Skein gives the console back its blocking writes, and on Linux the pipe, too.
  */
 import { constants, fstatSync, writeSync } from "node:fs";
-import { readProc } from "@skein/kernel";
+import { platform, readProc } from "@skein/kernel";
 
 const F_GETFL = 3;
 const F_SETFL = 4;
 const RETRY_MS = 2;
-let isDone = !("Bun" in globalThis);
+let isDone = !platform.isBun;
 
 /** Does nothing under Node.js. Methods that the program has replaced stay. */
 export function keepBunConsoleBlocking(): void {

@@ -3,6 +3,7 @@
  * or crashes the process. Messages between a worker and its parent are safe, so the channel uses those, marked with an id.
  */
 import { MessageChannel, type MessagePort, parentPort } from "node:worker_threads";
+import { platform } from "@skein/kernel";
 import type { ChannelEnds } from "./channel-messages.js";
 import type { ChannelMessage } from "./frame-receiver.js";
 
@@ -30,7 +31,7 @@ export interface ChannelPorts {
 /** Under Node.js, and within one thread, these are the ports of a `MessageChannel`. */
 export function openPorts(isOwnThread: boolean): ChannelPorts {
 	const { port1, port2 } = new MessageChannel();
-	if (isOwnThread || !("Bun" in globalThis)) return { host: port1, thread: { port: port2 } };
+	if (isOwnThread || !platform.isBun) return { host: port1, thread: { port: port2 } };
 	lastId += 1;
 	const id = lastId;
 	const host = new BunPort(id, () => {

@@ -1,6 +1,6 @@
 /** The receiving end of a channel, on either side. Frames come from the ring, or were posted as messages on the port. */
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { type Attachment, type Frame, frameIn, frameLength } from "@skein/kernel";
+import { type Attachment, type Frame, frameIn, frameLength, platform } from "@skein/kernel";
 import { IN_RING, type RingMemory, ringFlags } from "./ring/ring-memory.js";
 
 export class FrameReceiver {
@@ -49,7 +49,7 @@ export class FrameReceiver {
 export class PostedFrames {
 	readonly #port: MessagePort;
 	/** Bun and Deno take messages off the port some time before they deliver them, and `receiveMessageOnPort` would overtake those. */
-	readonly #mayReadPort = !("Bun" in globalThis || "Deno" in globalThis);
+	readonly #mayReadPort = !(platform.isBun || platform.isDeno);
 	/** By their sequence numbers, which are `#next` or higher. */
 	readonly #frames = new Map<number, PostedFrame>();
 	/** The sequence number of the next posted header in the ring. */

@@ -1,6 +1,6 @@
 // Bun and Deno take messages off a port some time before they deliver them, so `receiveMessageOnPort` overtakes those.
 import { MessageChannel, receiveMessageOnPort } from "node:worker_threads";
-import { FrameKind, frameCall, frameIn, HEADER_BYTES, writeHeader } from "@skein/kernel";
+import { FrameKind, frameCall, frameIn, HEADER_BYTES, platform, writeHeader } from "@skein/kernel";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type ChannelMessage, FrameReceiver } from "../dist/frame-receiver.js";
 import { FrameSender } from "../dist/frame-sender.js";
@@ -53,12 +53,12 @@ function openChannel() {
 
 const OWN_NUMBERS = Array.from({ length: CALLS }, (_, call) => call);
 
-it.for(["Bun", "Deno"])(
+it.for(["Bun", "Deno"] as const)(
 	"each call gets its own buffer if messages are delivered in batches, as under %s",
 	(runtime) => {
-		vi.stubGlobal(runtime, {});
+		const flag = vi.spyOn(platform, `is${runtime}`, "get").mockReturnValue(true);
 		const { found, send, takeBatch, deliver } = openChannel();
-		vi.unstubAllGlobals();
+		flag.mockRestore();
 		for (let call = 0; call < CALLS; call += 4) {
 			send(3);
 			const batch = takeBatch();

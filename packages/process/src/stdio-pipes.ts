@@ -37,7 +37,7 @@ export class StdioPipes {
 	async #take(hasInput: boolean): Promise<number[] | undefined> {
 		while (this.#spare.length === 0) {
 			// Bun does not let the streams of a child be replaced.
-			if (!platform.isLinux || "Bun" in globalThis || this.#isClosed) return undefined;
+			if (!platform.isLinux || platform.isBun || this.#isClosed) return undefined;
 			this.#refilling ??= this.#refill();
 			if (!(await this.#refilling)) return undefined;
 		}

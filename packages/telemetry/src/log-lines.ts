@@ -5,6 +5,7 @@ import {
 	LOG_CHANNEL,
 	type LogLevel,
 	onProcessEvent,
+	platform,
 	realClock,
 	type ThreadLogLine,
 } from "@skein/kernel";
@@ -51,7 +52,7 @@ export function forwardThreadLogs(node: string, opened: Promise<(line: ThreadLog
 	};
 	const drain = (timeoutMs = Number.POSITIVE_INFINITY): void => {
 		// Deno cannot read a channel ahead of the event loop.
-		if ("Deno" in globalThis) return;
+		if (platform.isDeno) return;
 		const next = (): ThreadLogLine | undefined => receiveMessageOnPort(channel as never)?.message;
 		const deadline = realClock.now() + timeoutMs;
 		for (let line = next(); line !== undefined && realClock.now() < deadline; line = next()) forward(line);

@@ -2,10 +2,10 @@
  * In a worker thread, Bun replaces `process.env.NAME` with the value from the launch of the process, and caches large modules with these
  * values. `skein/register` prevents both where it can. These are the warnings about the rest.
  */
-import { findGlobalFlag } from "@skein/kernel";
+import { findGlobalFlag, platform } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
 
-let isDone = !("Bun" in globalThis);
+let isDone = !platform.isBun;
 
 /** Call this when a thread starts. Does nothing under Node.js. */
 export function warnOfBunVariables(): void {

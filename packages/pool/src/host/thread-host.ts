@@ -15,7 +15,7 @@
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
-import { allowThreadOutput, findCompileCache, realClock, wait } from "@skein/kernel";
+import { allowThreadOutput, findCompileCache, platform, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { connectHostPort, deliverToHostPort } from "../bun-port.js";
 import { type ChannelEnds, type ChannelOpening, LEAVES, type OpenHere, type ProgramEnd } from "../channel-messages.js";
@@ -273,7 +273,7 @@ function startThreads<L extends HostedChannel>(
 			if (holding.length > 0) await Promise.all(holding.map(([, disposal]) => disposal.finish()));
 			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
 			// Bun 1.3 crashes when a thread is terminated. Idle threads do not keep the process alive.
-			if ("Bun" in globalThis) return;
+			if (platform.isBun) return;
 			await Promise.race([piscina.destroy(), wait(realClock, CLOSE_TIMEOUT_MS)]);
 		},
 	};

@@ -20,6 +20,7 @@ import {
 	frameRemaining,
 	frameTarget,
 	type PoolCall,
+	platform,
 	realClock,
 	type SkeinError,
 	setFrameCall,
@@ -141,7 +142,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 	/** For how many milliseconds the thread's event loop has idled so far. 0 until the thread is known. */
 	get idleMs(): number {
 		// Bun does not measure it. A thread that counted as busy would begin its waiting tasks one by one.
-		if ("Bun" in globalThis) return realClock.now();
+		if (platform.isBun) return realClock.now();
 		return this.worker?.performance.eventLoopUtilization().idle ?? 0;
 	}
 

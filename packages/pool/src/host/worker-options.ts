@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from "node:url";
 import type { ResourceLimits } from "node:worker_threads";
+import { platform } from "@skein/kernel";
 import { keepBunConsoleBlocking } from "../bun-console.js";
 import type { ProcessInfo } from "../channel-messages.js";
 import { warnAtOnce } from "../disposal.js";
@@ -91,7 +92,7 @@ function stackLimit(): ResourceLimits {
  * survives. A pool has one for each core. Elsewhere V8's own limit is lower, and stays.
  */
 function youngGenerationLimit(): ResourceLimits {
-	if (Number.parseInt(process.versions.v8, 10) < 13 || process.versions.bun !== undefined) return {};
+	if (Number.parseInt(process.versions.v8, 10) < 13 || platform.isBun) return {};
 	const isLarge = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit > 2 ** 31;
 	return isLarge ? { maxYoungGenerationSizeMb: MAX_YOUNG_GENERATION_MB } : {};
 }

@@ -28,7 +28,7 @@ export function adoptProcessInfo({ surroundings, logs, disposal, program, comman
 		countWrites(new Int32Array(disposal.writes));
 		watchExitListeners(new Int32Array(disposal.listeners));
 	}
-	if ("Bun" in globalThis) adaptToBun();
+	if (platform.isBun) adaptToBun();
 	if (surroundings?.variables !== undefined) adoptVariables(surroundings.variables);
 	if (platform.isWindows) ignoreCaseOfVariables();
 	if (logs === "json") return;

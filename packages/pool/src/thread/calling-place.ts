@@ -1,5 +1,6 @@
 /** Finds the code that has called a wrapped function of Node.js or of a library, for warnings. */
 import { fileURLToPath } from "node:url";
+import { platform } from "@skein/kernel";
 
 const SKEIN = new URL("../..", import.meta.url);
 const FRAME = /(?:at |\()(?:async )?((?:file:|\/|[A-Za-z]:[\\/]).*:\d+:\d+)\)?$/;
@@ -35,7 +36,7 @@ export function findTopLevelFiles(): string[] {
 function isTopLevel(site: NodeJS.CallSite): boolean {
 	if (site.getFunctionName()) return false;
 	// Bun has no enclosing positions, but it prints every function with a name, at least `<anonymous>`.
-	if ("Bun" in globalThis) return FILE.test(String(site));
+	if (platform.isBun) return FILE.test(String(site));
 	return site.getEnclosingLineNumber() === 1 && site.getEnclosingColumnNumber() === 1;
 }
 

@@ -4,6 +4,7 @@
  */
 import { writeSync } from "node:fs";
 import { Writable } from "node:stream";
+import { platform } from "@skein/kernel";
 
 interface Piece {
 	readonly chunk: string | Uint8Array;
@@ -53,7 +54,7 @@ export function printAtOnce(
 			done();
 		};
 		// Reading Bun's own stream would make a pipe non-blocking, for the whole process and its children.
-		if ("Bun" in globalThis) Reflect.set(process, output, new Writable());
+		if (platform.isBun) Reflect.set(process, output, new Writable());
 		Object.assign(process[output], { _writev: write, fd: descriptor }, STAYS_OPEN);
 	}
 }

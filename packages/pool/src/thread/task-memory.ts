@@ -12,7 +12,7 @@
  * M4  a thread that this function alone keeps busy, and that allocates much, takes more tasks only after each delay. Garbage that dies in
  *     the young generation does not count, because all code creates some.
  */
-import { realClock, wait } from "@skein/kernel";
+import { platform, realClock, wait } from "@skein/kernel";
 import type { MemoryRequest, MemoryResponse } from "../channel-messages.js";
 import type { RunningTask } from "./running-task.js";
 
@@ -169,7 +169,7 @@ export function usedBytes(): number {
 }
 
 function youngBytes(): number {
-	if ("Bun" in globalThis) return 0;
+	if (platform.isBun) return 0;
 	const spaces = process.getBuiltinModule("node:v8").getHeapSpaceStatistics();
 	return spaces.find(({ space_name: name }) => name === "new_space")?.space_used_size ?? 0;
 }
@@ -178,7 +178,7 @@ function youngBytes(): number {
 const statistics = () => process.getBuiltinModule("node:v8").getHeapStatistics();
 
 async function collectGarbage(): Promise<void> {
-	if (!process.features.inspector || "Bun" in globalThis) return;
+	if (!process.features.inspector || platform.isBun) return;
 	const session = new (process.getBuiltinModule("node:inspector").Session)();
 	session.connect();
 	// If this fails, garbage counts as memory of the tasks until the next delay is over.

@@ -18,7 +18,7 @@ import {
 	type TLSSocket,
 	type TlsOptions,
 } from "node:tls";
-import { SkeinError } from "@skein/kernel";
+import { platform, SkeinError } from "@skein/kernel";
 import { deriveKey } from "@skein/kernel/derive-key";
 import type { TransportObserver } from "../transport-options.js";
 import { Refusals } from "./refusals.js";
@@ -88,7 +88,7 @@ export class SecretTrust implements Trust {
 	}
 
 	async ready(): Promise<void> {
-		if ("Bun" in globalThis) {
+		if (platform.isBun) {
 			const message = "a `secret` needs TLS with pre-shared keys, which Bun lacks; run this program with Node.js";
 			throw new SkeinError("SKEIN_CONFIG_INVALID", message, { details: { key: "secret" } });
 		}
