@@ -26,19 +26,22 @@ export function mapPrivately(file: number, from: number, byteLength: number): Ar
 	return memory;
 }
 
-/**
- * Like `mapPrivately`, in a `SharedArrayBuffer`. Node.js cannot make one from given memory, so the file is mapped over the memory of
- * WebAssembly. V8 gets that straight from the operating system, and unmaps it when no thread has it any more. Undefined if there is none.
- */
-export function mapAsShared(file: number, from: number, byteLength: number): SharedView | undefined {
-	const memory = sharedViews < MAX_SHARED_VIEWS ? reserveShared(byteLength + HUGE_PAGE) : undefined;
+/** Returns memory that V8 gets straight from the operating system, and unmaps when no thread has it any more. Undefined if there is none. */
+export type ReserveMemory = (byteLength: number) => SharedArrayBuffer | undefined;
+
+/** Like `mapPrivately`, in a `SharedArrayBuffer`. Node.js cannot make one from given memory, so the file is mapped over reserved memory. */
+export function mapAsShared(
+	file: number,
+	from: number,
+	byteLength: number,
+	reserve: ReserveMemory = reserveWebAssembly,
+): SharedView | undefined {
+	const memory = reserve(Math.ceil(byteLength / WEBASSEMBLY_PAGE) * WEBASSEMBLY_PAGE + HUGE_PAGE);
 	if (memory === undefined) return undefined;
 	const { addressOf, mmap } = findSystemCalls()!;
 	const first = addressOf(memory);
 	const at = alignedLike(from, first);
 	if (mmap(at, byteLength, READ_AND_WRITE, PRIVATE_WITHOUT_RESERVE | FIXED, file, from) !== at) return undefined;
-	sharedViews += 1;
-	unusedViews.register(memory, undefined);
 	return { memory, start: at - first };
 }
 
@@ -49,8 +52,13 @@ export interface WritableView extends SharedView {
 }
 
 /** Like `mapAsShared`. The file must stay open until `makePrivate` was called. */
-export function mapForWriting(file: number, from: number, byteLength: number): WritableView | undefined {
-	const view = mapAsShared(file, from, byteLength);
+export function mapForWriting(
+	file: number,
+	from: number,
+	byteLength: number,
+	reserve: ReserveMemory,
+): WritableView | undefined {
+	const view = mapAsShared(file, from, byteLength, reserve);
 	if (view === undefined) return undefined;
 	const { addressOf, mmap } = findSystemCalls()!;
 	const remap = (flags: number): boolean =>
@@ -101,10 +109,14 @@ declare const WebAssembly: {
 	readonly Memory: new (pages: { initial: number; maximum: number; shared: true }) => { buffer: SharedArrayBuffer };
 };
 
-function reserveShared(byteLength: number): SharedArrayBuffer | undefined {
+export function reserveWebAssembly(byteLength: number): SharedArrayBuffer | undefined {
+	if (sharedViews >= MAX_SHARED_VIEWS) return undefined;
 	const pages = Math.ceil(byteLength / WEBASSEMBLY_PAGE);
 	try {
-		return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }).buffer;
+		const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
+		sharedViews += 1;
+		unusedViews.register(buffer, undefined);
+		return buffer;
 	} catch {
 		// It is more than 4 GiB, the process has too few addresses, or Node.js runs with `--jitless`.
 		return undefined;

@@ -10,7 +10,7 @@
 import { randomUUID } from "node:crypto";
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, readSync, writeSync } from "node:fs";
 import { descriptorPath, lazySystemCalls, openSharedFile, realClock, type Timer } from "@skein/kernel";
-import { mapAsShared, mapPrivately, type SharedView, useHugePages } from "./map-memory.js";
+import { mapAsShared, mapPrivately, type ReserveMemory, type SharedView, useHugePages } from "./map-memory.js";
 
 /** How others of this machine find the memory. */
 export interface MemoryFile {
@@ -159,8 +159,8 @@ export class OpenMemoryFile {
 	}
 
 	/** Like `map`, but all threads of this process can have the same memory. Undefined if that is not possible now. */
-	mapAsShared(): SharedView | undefined {
-		return this.#isClosed ? undefined : mapAsShared(this.place.file, START, this.place.byteLength);
+	mapAsShared(reserve?: ReserveMemory): SharedView | undefined {
+		return this.#isClosed ? undefined : mapAsShared(this.place.file, START, this.place.byteLength, reserve);
 	}
 
 	/** Idempotent. */

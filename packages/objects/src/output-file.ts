@@ -12,7 +12,8 @@
 import { closeSync, openSync } from "node:fs";
 import { sendByCopy } from "@skein/codec";
 import type { OutputMemory } from "@skein/runtime/seam";
-import { collectEventually, countView, viewBudget } from "./gone-objects.js";
+import { reserveCallView, viewBudget } from "./call-views.js";
+import { collectEventually } from "./collect-garbage.js";
 import { mapForWriting, type WritableView } from "./map-memory.js";
 import { MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
 import type { Packing } from "./pack-value.js";
@@ -38,7 +39,7 @@ export function lendOutputFile(byteLength: number, tenant?: string): OutputMemor
 		if (file === undefined) return undefined;
 		// A lease does not notice mappings of its own descriptor (U3).
 		writer = openSync(`/proc/self/fd/${file.place.file}`, "r+");
-		const view = mapForWriting(writer, START + ARRAY_START, mapped);
+		const view = mapForWriting(writer, START + ARRAY_START, mapped, reserveCallView("written"));
 		if (view !== undefined) return new OutputFile(file, writer, view, tenant);
 	} catch {
 		// The process has reached a limit for files, which ordinary memory does not have.
@@ -77,7 +78,6 @@ class OutputFile implements OutputMemory {
 		this.#view = view;
 		this.#tenant = tenant;
 		sendByCopy(view.memory);
-		countView("written", view.memory.byteLength);
 	}
 
 	store(packing: Packing, array: Uint8Array): MemoryFile | undefined {

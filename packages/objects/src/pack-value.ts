@@ -96,7 +96,9 @@ function layOut(writer: ByteWriter, attachments: Attachment[], placed?: PlacedBu
 
 /** Returns the value in shared memory, and how many of its bytes had to be copied. @param from where it begins */
 export function unpackValue(memory: ArrayBufferLike, from = 0): { readonly value: unknown; readonly copied: number } {
-	const head = new DataView(memory, from);
+	// Without a length, a view of growable memory is of a slower kind.
+	const length = memory.byteLength - from;
+	const head = new DataView(memory, from, length);
 	const version = head.getUint32(0, true);
 	if (version !== VERSION) {
 		const message = `a shared object has version ${version}, and this node reads version ${VERSION}; run the same release of skein on all nodes`;
@@ -109,7 +111,7 @@ export function unpackValue(memory: ArrayBufferLike, from = 0): { readonly value
 		return new Uint8Array(memory, from + head.getFloat64(at, true), head.getFloat64(at + 8, true));
 	});
 	const start = HEAD + RANGE * count;
-	const value = decodeValue(new Uint8Array(memory, from), start, start + copied, undefined, buffers);
+	const value = decodeValue(new Uint8Array(memory, from, length), start, start + copied, undefined, buffers);
 	const late = takeLate();
 	return { value: late === undefined ? value : completeValue(value, late), copied };
 }

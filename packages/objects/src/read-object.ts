@@ -9,7 +9,9 @@
 import { sendByCopy } from "@skein/codec";
 import { isSkeinError } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
-import { collectEventually, countView, onObjectGone } from "./gone-objects.js";
+import { reserveCallView } from "./call-views.js";
+import { collectEventually } from "./collect-garbage.js";
+import { onObjectGone } from "./gone-objects.js";
 import type { OpenedObject } from "./local-object.js";
 import type { SharedView } from "./map-memory.js";
 import { type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
@@ -180,10 +182,9 @@ class KnownObject {
 	}
 
 	#viewOfOutput(): SharedView | undefined {
-		const view = this.isOutput ? (this.#memory as OpenMemoryFile).mapAsShared() : undefined;
+		const view = this.isOutput ? (this.#memory as OpenMemoryFile).mapAsShared(reserveCallView("read")) : undefined;
 		if (view === undefined) return undefined;
 		sendByCopy(view.memory);
-		countView("read", view.memory.byteLength);
 		return view;
 	}
 

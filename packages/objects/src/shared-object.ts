@@ -3,7 +3,7 @@
 import { getHeapStatistics } from "node:v8";
 import { nextTurn, realClock } from "@skein/kernel";
 import { registerValueKind, type StoredObject } from "@skein/runtime/seam";
-import { collectGarbage, GC_TRIGGER_BYTES } from "./gone-objects.js";
+import { collectGarbage, GC_TRIGGER_BYTES } from "./collect-garbage.js";
 import type { HeldCall } from "./held-call.js";
 import { readArgument } from "./lost-argument.js";
 import { MIN_FILE_BYTES } from "./memory-file.js";
