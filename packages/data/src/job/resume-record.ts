@@ -31,27 +31,30 @@ export interface ResumeRecord {
 
 export async function hashCode(plan: Plan, sink: Sink): Promise<string> {
 	return createHash("sha256")
-		.update(encode([await describePlan(plan), sink], "the captured variables"))
+		.update(encode([await describePlan(plan, new Map()), sink], "the captured variables"))
 		.digest("hex");
 }
 
-async function describePlan({ origin, steps, partitionBytes }: Plan): Promise<unknown[]> {
+/** By module. Without a lock file, one such hash reads the manifest of every installed package. */
+type PackageHashes = Map<string | undefined, string>;
+
+async function describePlan({ origin, steps, partitionBytes }: Plan, packages: PackageHashes): Promise<unknown[]> {
 	const parts: unknown[] = [origin.name, partitionBytes];
 	if ("source" in origin) parts.push(origin.source.options);
 	if ("items" in origin && Array.isArray(origin.items)) parts.push(classesIn(origin.items));
 	if ("of" in origin) {
 		const { descending, fold } = origin.shuffle;
-		parts.push(await describePlan(origin.of), descending, typeof fold === "object" ? fold.initial : fold);
-		for (const fn of functionsOfShuffle(origin.shuffle)) parts.push(await describeFunction(fn));
+		parts.push(await describePlan(origin.of, packages), descending, typeof fold === "object" ? fold.initial : fold);
+		for (const fn of functionsOfShuffle(origin.shuffle)) parts.push(await describeFunction(fn, packages));
 	}
-	for (const { fn, place: _, ...step } of steps) parts.push(step, await describeFunction(fn));
+	for (const { fn, place: _, ...step } of steps) parts.push(step, await describeFunction(fn, packages));
 	return parts;
 }
 
-async function describeFunction({
-	entry: { id, fullId = id, fn, module },
-	captured,
-}: UserFunction): Promise<unknown[]> {
+async function describeFunction(
+	{ entry: { id, fullId = id, fn, module }, captured }: UserFunction,
+	packages: PackageHashes,
+): Promise<unknown[]> {
 	const values = await Promise.all(captured.map((value) => (value instanceof SharedValue ? value.value() : value)));
 	if (hasReference(values))
 		throw invalid(
@@ -59,7 +62,8 @@ async function describeFunction({
 			`${id} captures a reference, such as an actor, a channel or a Blob, which cannot be compared with that of an earlier run; look it up inside the function`,
 		);
 	const code = Object.values(await hashUsedCode(fullId))[0] ?? String(fn);
-	return [fullId, values, classesIn(values), code, hashPackages(module)];
+	if (!packages.has(module)) packages.set(module, hashPackages(module));
+	return [fullId, values, classesIn(values), code, packages.get(module)];
 }
 
 /** A function can call the methods of sendable instances without naming their classes or base classes. */
