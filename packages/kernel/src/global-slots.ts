@@ -2,7 +2,7 @@
  * The slots that Skein has on `globalThis`, under `Symbol.for(key)`. Through them, all copies of a module in a thread
  * share their state. Copies may be of different releases, so keys never change.
  *
- * The loader and the setup files for test runners write their flags directly, so that they need not import this package.
+ * Preloaded files and the setup files for test runners write their flags directly, so that they need not import this package.
  */
 
 /** Slots with state that the first module to ask creates. That module declares the type. */

@@ -242,6 +242,7 @@ export {
 	addressWithSlashes,
 	findFileNameProblem,
 	findPathProblem,
+	foldCase,
 	fromUrlPath,
 	isInside,
 	pathKey,

@@ -34,9 +34,11 @@ export function isInside(path: string, directory: string): boolean {
 	return inner === outer || inner.startsWith(outer.endsWith("/") ? outer : `${outer}/`);
 }
 
+/** The same string for names that differ only in letter case or Unicode normalization. */
+export const foldCase = (name: string): string => name.normalize().toLowerCase();
+
 /** The same string for paths that can be one file, because file systems may ignore letter case and Unicode normalization. */
-export const pathKey = (path: string): string =>
-	platform.ignoresCase ? withSlashes(path).normalize().toLowerCase() : path;
+export const pathKey = (path: string): string => (platform.ignoresCase ? foldCase(withSlashes(path)) : path);
 
 const DEVICE_NAME = /^(?:con|prn|aux|nul|(?:com|lpt)[1-9¹²³]) *(?:\.|$)/i;
 

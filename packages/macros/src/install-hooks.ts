@@ -2,7 +2,7 @@
 
 import nodeModule, { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { platform } from "@skein/kernel";
+import { findGlobalFlag, platform, setGlobalFlag } from "@skein/kernel";
 import { logFile, logLink } from "./load-log.js";
 import { readSource, recordSources } from "./loaded-sources.js";
 import type { LoadedSource, SourceLoader } from "./loader/load-source.js";
@@ -117,7 +117,7 @@ function hookRequire(options: { readonly inThread: boolean }): void {
  * where the configuration reads them, so that programs which this process starts do not inherit them.
  */
 export function takeOrders(): void {
-	(globalThis as unknown as Record<symbol, string | undefined>)[Symbol.for("skein.orders")] ??=
-		process.env.SKEIN_ORDERS;
+	const orders = findGlobalFlag("skein.orders") ?? process.env.SKEIN_ORDERS;
+	if (orders !== undefined) setGlobalFlag("skein.orders", orders);
 	delete process.env.SKEIN_ORDERS;
 }

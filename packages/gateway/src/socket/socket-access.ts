@@ -1,5 +1,5 @@
 /** What one connection may use. It asks its session once for each actor. */
-import { afterMicrotasks, isSkeinError } from "@skein/kernel";
+import { afterMicrotasks, BoundedMap, isSkeinError } from "@skein/kernel";
 import type { Grant, Session } from "../sessions.js";
 
 /** Beyond this, the least recently used actor is authorized again at its next use. */
@@ -8,7 +8,7 @@ const MAX_GRANTS = 256;
 export class SocketAccess {
 	/** Set by `use`, which precedes all requests. */
 	session!: Session;
-	readonly #grants = new Map<string, Promise<Grant>>();
+	readonly #grants = new BoundedMap<string, Promise<Grant>>(MAX_GRANTS);
 	/**
 	 * Only for a client that repeats a refused call with a new token. Its refusals last until then, because a call that
 	 * it has sent meanwhile would overtake the repeated one.
@@ -41,7 +41,6 @@ export class SocketAccess {
 		}
 		this.#grants.delete(name);
 		this.#grants.set(name, grant);
-		if (this.#grants.size > MAX_GRANTS) this.#grants.delete(this.#grants.keys().next().value!);
 		return grant;
 	}
 }

@@ -3,7 +3,7 @@
  * the receiver has moved. The caller may have changed its objects by then.
  */
 import { ByteWriter, decodeArguments, encodeArguments, hasMarked, kindsWritten } from "@skein/codec";
-import type { Frame } from "@skein/kernel";
+import { type Frame, isObject } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { SentArguments } from "../kept/call-arguments.js";
 
@@ -45,8 +45,6 @@ export class LateArguments {
 		return this.#args;
 	}
 }
-
-const isObject = (value: unknown): boolean => typeof value === "object" && value !== null;
 
 /** Leaves a value alone that is transferred, or that contains a handle: to decode a channel, for example, would join it. */
 function copyOf(value: unknown): unknown {

@@ -10,7 +10,7 @@
  */
 import * as fs from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { errorMessage, isInside, withSlashes } from "@skein/kernel";
+import { errorMessage, foldCase, isInside, withSlashes } from "@skein/kernel";
 import { UsageError } from "../parse-flags.js";
 import { print, printError } from "../terminal.js";
 import {
@@ -115,6 +115,7 @@ function replaceBuild(
 	);
 	checkRemoval(unused, { out, pid, program: last.program });
 	// Where letter case is ignored, removing an old name also removes the file of a new one.
+	// That can happen on every system, because the directory may be on another one's disk.
 	const removed = new Set(unused.map(foldCase));
 	const staged = new Map<string, string>();
 	try {
@@ -154,9 +155,6 @@ function checkRemoval(
 			`process ${pid} runs from ${out} and may need ${unused[0]}, which this build would remove; stop it, or choose another directory`,
 		);
 }
-
-/** On every system, because the directory may be on another one's disk. */
-const foldCase = (name: string): string => name.normalize().toLowerCase();
 
 const isCurrent = (source: string, place: string, fingerprint: string): boolean =>
 	toRealPath(dirname(place)) === dirname(place) &&
