@@ -17,7 +17,7 @@ export const errorCodes = {
 	SKEIN_ACTOR_KEY: final("the actor key is not a string, or is too long"),
 	SKEIN_ACTOR_MAILBOX_FULL: again("the actor's mailbox is full"),
 	SKEIN_ACTOR_METHOD: final("the actor has no public method of that name"),
-	SKEIN_ACTOR_STATE: final("an actor without an identity uses saved state, or an actor's states cannot be told apart"),
+	SKEIN_ACTOR_STATE: final("an actor that is not keyed uses saved state, or an actor's states cannot be told apart"),
 	SKEIN_ACTOR_STATE_CONFLICT: again("another activation of the actor saved its state first"),
 	SKEIN_ACTOR_STATE_FORMAT: final("this release cannot read the saved state"),
 	SKEIN_ACTOR_STATE_UNCONFIRMED: again("the state of an actor may be outdated, and the store did not respond"),

@@ -83,7 +83,7 @@ export class OutputTee {
 
 	async #take(reader: Reader): Promise<Next> {
 		if (reader.isEvicted) {
-			const message = `${this.#source.name} went on without this reader, which had stopped far behind another one; read it once, and pass the chunks on`;
+			const message = `${this.#source.name} has dropped this reader, which had stopped far behind another one; use one reader, and forward its chunks`;
 			throw new SkeinError("SKEIN_PROCESS_LAGGED", message);
 		}
 		if (!this.#readers.has(reader)) return END;

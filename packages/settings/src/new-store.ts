@@ -1,5 +1,5 @@
 /**
- * Warns a process that was upgraded into a new folder and has left its data behind. Nodes of 0.3.0 cannot say which store they use,
+ * Warns a process that was upgraded into a new directory and has left its data behind. Nodes of 0.3.0 cannot say which store they use,
  * so this is a guess, and it changes nothing.
  */
 import { existsSync } from "node:fs";
@@ -27,7 +27,7 @@ export async function warnOfNewStore(runtime: LinkedNode, setting: string, addre
 	const earlier = runtime.nodes().slice(1).find(isOfEarlierRelease);
 	if (earlier === undefined) return;
 	process.emitWarning(
-		`${setting} is a relative path, and starts empty in ${resolve(path)}. If node ${earlier.name}, which runs a release before 0.4.0, has data in another folder, stop this process and set actors.store, durable.store and objects.folder to the absolute paths of that data`,
+		`${setting} is a relative path, and starts empty in ${resolve(path)}. If node ${earlier.name}, which runs a release before 0.4.0, has data in another directory, stop this process and set actors.store, durable.store and objects.folder to the absolute paths of that data`,
 		{ type: "SkeinWarning" },
 	);
 }

@@ -101,7 +101,7 @@ export const durableTable = {
 	 * for each thread, and as many again for runs with a priority or a limit.
 	 */
 	concurrency: whole({ least: 1 }),
-	/** How long the function of a sleeping run stays in memory, so that it goes on without a replay. Default 1 m. */
+	/** How long the function of a sleeping run stays in memory, so that it continues without a replay. Default 1 minute. */
 	idle: duration({ default: "1m", least: 0 }),
 	/** How long after a node's last heartbeat another node takes over its runs. Default 10 s. */
 	lease: duration({ default: "10s", least: 1_000 }),

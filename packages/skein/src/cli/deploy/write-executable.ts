@@ -25,7 +25,7 @@ const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 /** What Node.js itself needs, and so every machine must have. */
 const SYSTEM_LIBRARY = /^(?:lib(?:c|m|dl|rt|util|resolv|pthread|gcc_s|stdc\+\+|atomic)\.|ld-|\/)/;
 const TOO_LARGE =
-	"postject aborted, as it does if the program is too large for its memory; ship large data files separately, or use --standalone";
+	"postject, which adds the program to the executable, aborted, as it does if the program is too large for its memory; ship large data files separately, or use --standalone";
 const TOOL_TIMEOUT_MS = 900_000;
 
 export async function writeExecutable(options: DeploymentOptions): Promise<number> {
