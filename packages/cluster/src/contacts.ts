@@ -19,7 +19,7 @@ const MAX_REPORTED_UNREACHABLE = 1_000;
 export interface ContactsOptions {
 	/** The members that have a link. */
 	readonly peers: () => readonly Member[];
-	/** This is called when a node does not answer. Returns whether others may reach it. */
+	/** This is called when a node does not respond. Returns whether others may reach it. */
 	readonly onSilent: (member: MemberUpdate) => boolean;
 	/** This is called once for each address. */
 	readonly onUnreachable?: (member: MemberUpdate, error: unknown) => void;

@@ -137,7 +137,7 @@ export class Gossip {
 	}
 
 	/**
-	 * This is called when a node did not answer. Returns false if this node has learnt meanwhile that the other one has
+	 * This is called when a node did not respond. Returns false if this node has learnt meanwhile that the other one has
 	 * ended.
 	 */
 	doubt({ instance }: MemberUpdate): boolean {
@@ -222,7 +222,7 @@ export class Gossip {
 
 	#noteUpdate(update: MemberUpdate): void {
 		const isOwn = update.instance === this.#options.instance;
-		// What this node says of itself is an answer, also for the peer that has reported a suspicion.
+		// What this node says of itself is a response, also for the peer that has reported a suspicion.
 		this.#fresh.set(update.instance, { update, by: isOwn ? undefined : this.#speaker });
 		if (!isOwn) this.#options.onUpdate(update);
 		this.#soon();
@@ -239,7 +239,7 @@ export class Gossip {
 
 	/**
 	 * Whether other nodes may still reach a node whose link ended with this error. The suspicion then goes through them
-	 * to that node, and its answer comes back the same way.
+	 * to that node, and its response comes back the same way.
 	 */
 	mayReach(error: Error): boolean {
 		const others = this.#options.peers().filter(({ dialsLate, address }) => dialsLate && address !== "");

@@ -1,12 +1,12 @@
 /**
  * Counts the groups of calls on another node. The numbers consist of what the node has reported, and of the calls that
- * this node has sent there since and that have no answer yet.
+ * this node has sent there since and that have no response yet.
  */
 import type { CallGroup } from "@skein/kernel";
 
 interface Entry {
 	readonly group: CallGroup;
-	/** The calls that this node has sent there and that have no answer. */
+	/** The calls that this node has sent there and that have no response. */
 	own: number;
 	/** The calls of other nodes, as of the last report. */
 	others: number;

@@ -116,7 +116,7 @@ export class Member implements NodeView {
 		this.dialsLate = dialsLate;
 	}
 
-	/** The result is true if it is too busy to answer on its links, or if other nodes suspect it. */
+	/** The result is true if it is too busy to respond on its links, or if other nodes suspect it. */
 	get busy(): boolean {
 		return this.#busy;
 	}

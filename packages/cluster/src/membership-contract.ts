@@ -62,7 +62,7 @@ export interface Membership {
 	accept(link: Link): void;
 	/** Dials the seeds and searches the networks. Resolves when each of them, and each node that they named, was tried once. */
 	join(): Promise<void>;
-	/** Dials a member that has no link. Resolves when the member has a link, or counts as one that does not answer. */
+	/** Dials a member that has no link. Resolves when the member has a link, or counts as one that does not respond. */
 	connect(member: Member): Promise<void>;
 	/** The seeds that have no link now, and the networks if there is no link at all, each with the reason. */
 	missing(): readonly { readonly uri: string; readonly error: unknown }[];
@@ -75,7 +75,7 @@ export interface Membership {
 	table(): ClusterTable;
 	broadcast(message: ControlMessage): void;
 	receive(peer: Member, message: NodeUpdate): void;
-	/** Records whether the peer is too busy to answer on its links. */
+	/** Records whether the peer is too busy to respond on its links. */
 	busy(peer: Member, busy: boolean): void;
 	/** Checks which members offer a function with fitting types, after its types have become known here. */
 	refit(id: string): void;

@@ -162,7 +162,7 @@ function quorumOf({ split: { quorum } }: SplitView): number {
 }
 
 interface LeaseRecord {
-	/** The instances of the nodes that go on. */
+	/** The instances of the nodes that continue. */
 	readonly members: readonly string[];
 	readonly revision: number;
 }
@@ -179,16 +179,16 @@ export interface LeaseStore {
 
 export interface LeaseClaim {
 	/**
-	 * The instance of the node that asks. It is undefined for a program, which goes on with the nodes that it reaches.
+	 * The instance of the node that asks. It is undefined for a program, which continues with the nodes that it reaches.
 	 */
 	readonly own: string | undefined;
-	/** The nodes of this side, by instance, and those that do not answer. */
+	/** The nodes of this side, by instance, and those that do not respond. */
 	readonly here: readonly string[];
 	readonly lost: readonly string[];
 }
 
 /**
- * Gives the lease to one side of a network partition. The sides share a record, which names the nodes that go on.
+ * Gives the lease to one side of a network partition. The sides share a record, which names the nodes that continue.
  *
  * E1  Of several sides that ask within the life of a record, only one gets it.
  * E2  A record that names nodes of both sides was written for an earlier partition, and is replaced.

@@ -2,7 +2,7 @@
  * Decides which nodes live, by what nodes tell each other. It follows the rules of SWIM, with the suspicions of
  * Lifeguard. It sends nothing, dials nobody and has no clock. The pings of the links are the direct probes, and tell
  * busy nodes from dead ones. The loss of a link is a suspicion. It is the indirect probe, too: it reaches the suspected
- * node through others, and the answer comes back through them.
+ * node through others, and the response comes back through them.
  *
  * R1  Only a node itself raises its incarnation number. So it has the last word on whether it lives.
  * R2  A suspected node that does not contradict in time is dead. The more nodes suspect it, the shorter this time is.

@@ -143,7 +143,7 @@ const MAX_ATTEMPTS = 6;
 export interface NetworkOptions {
 	readonly uri: string;
 	/**
-	 * Resolves when the nodes that are there have had time to answer. The result is a function that ends the search.
+	 * Resolves when the nodes that are there have had time to respond. The result is a function that ends the search.
 	 */
 	readonly discover: (uri: string, onFound: (address: string) => void) => Promise<() => void>;
 	/** Whether there already is a link to the node with this address. */

@@ -31,7 +31,7 @@ export interface SplitRules extends Pick<Split, "strategy" | "quorum" | "role" |
 export interface SplitWatchOptions {
 	readonly rules: SplitRules;
 	readonly self: NodeView;
-	/** The milliseconds within which every node notices that others do not answer. */
+	/** The milliseconds within which every node notices that others do not respond. */
 	readonly pause: number;
 	readonly clock: Clock;
 	/**
@@ -54,7 +54,7 @@ const FOLLOWS = "follows";
  * decided.
  */
 const YOUTH = 4;
-/** By this part of a pause the smaller side asks later for the lease. An answer may take as long. */
+/** By this part of a pause the smaller side asks later for the lease. A response may take as long. */
 const HEAD_START = 0.2;
 /**
  * The number of pauses after the first loss in which a side may ask for the lease. Later, the server may have forgotten
@@ -68,7 +68,7 @@ interface Known {
 	readonly since: number;
 	/** The time at which it stopped answering. */
 	readonly lostAt?: number;
-	/** It is true if the node does not answer, and may still contradict that it is lost. */
+	/** It is true if the node does not respond, and may still contradict that it is lost. */
 	readonly isSilent?: boolean;
 }
 
@@ -81,13 +81,13 @@ export class SplitWatch {
 	readonly #begin: number;
 	/** The other nodes, by instance. */
 	readonly #known = new Map<string, Known>();
-	/** How many of them do not answer. It is counted, because scanning all nodes for each update would take too long. */
+	/** How many of them do not respond. It is counted, because scanning all nodes for each update would take too long. */
 	#lost = 0;
 	/** The time at which the other side has ended everything that must be unique. */
 	#safeAt = 0;
 	#hasDecided = false;
 	#timer: Timer | undefined;
-	/** Counts how often the node has considered its standing. An answer to an earlier request is then out of date. */
+	/** Counts how often the node has considered its standing. A response to an earlier request is then out of date. */
 	#round = 0;
 
 	constructor(options: SplitWatchOptions) {
@@ -195,7 +195,7 @@ export class SplitWatch {
 		this.#consider();
 	}
 
-	/** Asks for the lease. If nodes come or go before the answer, there will be a new decision. */
+	/** Asks for the lease. If nodes come or go before the response, there will be a new decision. */
 	async #ask(takeLease: (claim: LeaseClaim) => Promise<boolean>): Promise<void> {
 		const { self, clock, pause } = this.#options;
 		const all = [...this.#known];

@@ -14,7 +14,7 @@ export function findCompileCache(): string | undefined {
 	return packages < 0 ? undefined : join(file.slice(0, packages), "node_modules", ".cache", "skein");
 }
 
-/** Affects only this thread. Node goes on without the cache if it cannot write there. */
+/** Affects only this thread. Node continues without the cache if it cannot write there. */
 export function useCompileCache(): void {
 	const directory = findCompileCache();
 	if (directory === undefined) return;

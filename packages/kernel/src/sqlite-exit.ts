@@ -56,7 +56,7 @@ function stopThreads(): void {
 	for (const { words } of threads.values()) write(words, STATE, STOPPED);
 	const callDeadline = realClock.now() + CALL_TIMEOUT_MS;
 	for (const { words } of threads.values()) waitWhile(words, IN_CALL, 1, callDeadline);
-	// The process goes on if a later listener throws, or if the program has emitted the event itself.
+	// The process continues if a later listener throws, or if the program has emitted the event itself.
 	nextTurn(() => {
 		for (const { words } of threads.values()) write(words, STATE, RUNNING);
 	});

@@ -72,7 +72,7 @@ export interface WatchedPermit {
 /** A message that has arrived at an instance of an actor. */
 export interface WatchedMessage {
 	readonly cell: { readonly id: string; readonly name: string; readonly of: unknown; readonly timers: number };
-	/** Undefined for an actor without an identity. */
+	/** Undefined for an actor that is not keyed. */
 	readonly key: string | undefined;
 	readonly hasState: boolean;
 	readonly method: string;

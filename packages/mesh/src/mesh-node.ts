@@ -122,7 +122,7 @@ const MAX_POLL_INTERVAL_MS = 400;
 interface Around {
 	/** The names of the neighbours. */
 	neighbours(): readonly string[];
-	/** Calls `tell` with the number of pieces that the neighbour has not done, or with undefined if it does not answer. */
+	/** Calls `tell` with the number of pieces that the neighbour has not done, or with undefined if it does not respond. */
 	askLevel(neighbour: string, tell: (level: number | undefined) => void): void;
 }
 

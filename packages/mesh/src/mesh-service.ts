@@ -77,7 +77,7 @@ export class MeshService implements NodeService {
 		const name = currentTask().node;
 		const here = callAt({ node: name });
 		const [work, merge] = [functionOf(job.work), functionOf(job.merge)];
-		// A program without threads can run only what its services answer.
+		// A program without threads can run only what its services handle.
 		const mergesHere = this.node.hasThreads || findFunctionById(job.merge)?.service !== undefined;
 		return {
 			name,

@@ -22,7 +22,7 @@ export class Neighbours {
 	readonly #nodes: () => readonly NodeView[];
 	#chosen: string[] = [];
 	#known: string[] = [];
-	/** The shortest time in milliseconds that each neighbour has needed for an answer. */
+	/** The shortest time in milliseconds that each neighbour has needed for a response. */
 	readonly #times = new Map<string, number>();
 	#reviewAt: number;
 	#interval = FIRST_REVIEW_MS;
@@ -49,7 +49,7 @@ export class Neighbours {
 		this.#times.set(name, Math.min(took, this.#timeOf(name)));
 	}
 
-	/** This is called when a neighbour does not answer, or takes no work. Another node takes its place. */
+	/** This is called when a neighbour does not respond, or takes no work. Another node takes its place. */
 	lose(name: string): void {
 		this.#chosen = this.#chosen.filter((one) => one !== name);
 		this.#times.delete(name);

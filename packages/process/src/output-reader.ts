@@ -58,7 +58,7 @@ export class OutputReader {
 		return this.#hasRead || this.#bufferedBytes >= MAX_READ_AHEAD_BYTES ? "active" : "idle";
 	}
 
-	/** Called when the caller has left. A detached program and its daemons can go on writing. */
+	/** Called when the caller has left. A detached program and its daemons can continue writing. */
 	discard(): void {
 		this.#mode = "discard";
 		this.#update();

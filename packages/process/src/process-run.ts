@@ -108,7 +108,7 @@ export type ProgramEvent = ProgramStart | ProgramOutput;
 export type ProgramInput = AsyncIterable<Uint8Array | string>;
 
 /**
- * `"detach"` lets the program go on after its caller has ended. The name of an output closes it. A signal is sent to all
+ * `"detach"` lets the program continue after its caller has ended. The name of an output closes it. A signal is sent to all
  * its processes.
  */
 export type ProgramControl = "detach" | "stdout" | "stderr" | NodeJS.Signals;

@@ -110,7 +110,7 @@ function limitsOf(version: 1 | 2, controller: keyof Amounts, amount: number): Li
 		];
 	}
 	const bytes = String(Math.floor(amount));
-	// Without a limit for swap space, a program would go on slowly on the disk. Not every system has this limit.
+	// Without a limit for swap space, a program would continue slowly on the disk. Not every system has this limit.
 	if (version === 2)
 		return [
 			["memory.max", bytes],

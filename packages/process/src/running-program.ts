@@ -41,7 +41,7 @@ export class RunningProgram {
 	/** Rejects if the input has broken off. */
 	readonly ended: Promise<ProgramEnd>;
 	readonly output: OutputReader;
-	/** It is true if the program goes on after its caller has ended. */
+	/** It is true if the program continues after its caller has ended. */
 	isDetached = false;
 	readonly #child: ChildProcess;
 	readonly #name: string;

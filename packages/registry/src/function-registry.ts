@@ -151,7 +151,7 @@ function moveToFullId(holder: RegisteredFunction, name: string): boolean {
 	return true;
 }
 
-/** From now on a service of nodes answers the calls of this function. The module of the function may be registered later. */
+/** From now on a service of nodes handles the calls of this function. The module of the function may be registered later. */
 export function routeToService(id: string, service: string): void {
 	table.services.set(id, service);
 	const known = table.byId.get(id);

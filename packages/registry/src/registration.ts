@@ -18,7 +18,7 @@ export interface RegisteredFunction {
 	/** The line of the function's declaration in that module. */
 	readonly line?: number | undefined;
 	readonly options: DistributedOptions;
-	/** The name of the nodes' service that answers the calls. Undefined if worker threads do. */
+	/** The name of the nodes' service that handles the calls. Undefined if worker threads do. */
 	readonly service: string | undefined;
 	/** True if it is a stub for a function whose module is not imported here. */
 	readonly isElsewhere: boolean;

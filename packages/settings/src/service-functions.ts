@@ -1,5 +1,5 @@
 /**
- * This is the one list of the functions that each service of Skein answers, by the name of the service. A node offers
+ * This is the one list of the functions that each service of Skein handles, by the name of the service. A node offers
  * them to others before it has loaded the service, so the list cannot live with their code.
  */
 

@@ -3,10 +3,10 @@
  *
  * N1  a permit is held until it is released, or until its call has ended because the holder has died or is cut off. In
  *     the second case it comes back after the holder has noticed that it no longer holds it.
- * N2  before a node begins to count, it has asked every other node whether that one does. So a node that counts goes on
+ * N2  before a node begins to count, it has asked every other node whether that one does. So a node that counts continues
  *     when others come, until nobody holds or wants a permit.
  * N3  of two nodes that begin at the same time, the one with the lower instance counts.
- * N4  with `cluster.split`, a side of a network partition that does not go on ends all that is held there before the other side
+ * N4  with `cluster.split`, a side of a network partition that does not continue ends all that is held there before the other side
  *     begins to count.
  */
 import { CUT_OFF, hashText, isClusterNode, type NodeView, SkeinError, untilAborted, wait } from "@skein/kernel";
@@ -46,7 +46,7 @@ interface Wanted {
 }
 
 /**
- * After a partition, both sides notice within a ping (2 s) of each other that the other one does not answer. After so many
+ * After a partition, both sides notice within a ping (2 s) of each other that the other one does not respond. After so many
  * milliseconds the holder knows, too.
  */
 const TIME_TO_NOTICE = 3_000;
@@ -130,7 +130,7 @@ export class LockService implements NodeService {
 		for await (const _ of this.#runtime!.events()) if (this.#cut.isCutOff) this.#endAll();
 	}
 
-	/** The part of the cluster that goes on will restart the count, with all permits free. */
+	/** The part of the cluster that continues will restart the count, with all permits free. */
 	#endAll(): void {
 		this.#counted.clear();
 		for (const end of this.#holds.values()) end.abort();

@@ -3,7 +3,7 @@ import { isSkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { callAt, type GivesValue, type Spawnable } from "@skein/runtime/seam";
 
-/** A node that does not answer within this time is left out. */
+/** A node that does not respond within this time is left out. */
 const RESPONSE_TIMEOUT = "2s";
 
 export interface NodeResponse<T> {
@@ -13,7 +13,7 @@ export interface NodeResponse<T> {
 
 export interface NodeResponses<T> {
 	readonly answers: readonly NodeResponse<T>[];
-	/** The names of the nodes that did not answer in time, or whose release does not support the request. */
+	/** The names of the nodes that did not respond in time, or whose release does not support the request. */
 	readonly silent: readonly string[];
 	/** The errors of those whose access rules denied the request. */
 	readonly denials: readonly string[];

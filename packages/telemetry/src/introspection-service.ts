@@ -7,7 +7,7 @@ import { learnFunction } from "@skein/registry";
 import type { KnownNode, RuntimeMetrics, TaskFilter, TaskList } from "@skein/runtime";
 import { Runtime } from "@skein/runtime";
 import { currentService, distributed, type NodeService, type Spawnable, serviceFunctions } from "@skein/runtime/seam";
-// The service answers these queries, too.
+// The service handles these queries, too.
 import "./diagnostic-queries.js";
 import { askEach, type NodeResponse, type NodeResponses } from "./ask-each.js";
 

@@ -67,7 +67,7 @@ export async function serveControl(
 	// The log of the node has what is written with `console`, and must not have the token.
 	process.stderr.write(`skein: the dashboard is at ${dashboard}\n`);
 
-	/** Returns the answer, or the name of the part that answers the request itself. */
+	/** Returns the response, or the name of the part that answers the request itself. */
 	async function answerTo(request: IncomingMessage): Promise<ControlResponse | "events" | "call"> {
 		const { headers, method, url = "" } = request;
 		const foreign = refuseForeign(headers, undefined, scheme);

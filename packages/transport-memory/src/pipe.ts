@@ -79,7 +79,7 @@ class PipeEnd implements ByteStream {
 		this.peer.schedule();
 	}
 
-	/** A pipe uses no resource of the system, so it never keeps a process alive. */
+	/** A pipe uses no resource of the operating system, so it never keeps a process alive. */
 	hold(): void {}
 
 	private schedule(): void {

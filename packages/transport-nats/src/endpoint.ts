@@ -217,7 +217,7 @@ export class Endpoint {
 		return isHeld ?? isNobodysHeld === false;
 	}
 
-	/** Whether a node listens on the subject. Undefined if there is no answer at all. */
+	/** Whether a node listens on the subject. Undefined if there is no response at all. */
 	async #claim(listener: string): Promise<boolean | undefined> {
 		const token = createToken();
 		const answer = new Promise<boolean | undefined>((resolve, reject) =>

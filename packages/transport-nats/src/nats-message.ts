@@ -4,7 +4,7 @@
  *
  * ```
  *  0 u8  type       MessageType
- *  1 u8  flags      DATA: 1 if this is the last message · RESUME, HERE: 1 if the sender wants an answer
+ *  1 u8  flags      DATA: 1 if this is the last message · RESUME, HERE: 1 if the sender wants a response
  *  2 u16 version    1
  *  4 u32 window     OPEN, ACCEPT: the highest cost of unconfirmed messages that the sender of this message accepts
  *  8 u64 sequence   DATA: the number of the message, counted from 1 in each direction
@@ -21,7 +21,7 @@ const HIGH = 2 ** 32;
 export const MessageType = {
 	/** Sent to a listener. The reply subject is that of the dialling side's stream. */
 	open: 1,
-	/** The answer to OPEN. The reply subject is that of the listening side's stream. */
+	/** The response to OPEN. The reply subject is that of the listening side's stream. */
 	accept: 2,
 	data: 3,
 	/** Contains only `delivered`. */
@@ -32,7 +32,7 @@ export const MessageType = {
 	reset: 6,
 	/** Asks whether a node listens on the subject. */
 	claim: 7,
-	/** The answer to CLAIM if a node listens there. */
+	/** The response to CLAIM if a node listens there. */
 	held: 8,
 	/** Announces a node to all others. */
 	here: 9,

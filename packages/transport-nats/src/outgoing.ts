@@ -84,7 +84,7 @@ export class Outgoing {
 	confirm(sequence: number): boolean {
 		if (sequence > this.#highest) return false;
 		const count = sequence - this.#confirmed;
-		// A later answer can overtake an earlier one. The earlier one then contains nothing new.
+		// A later response can overtake an earlier one. The earlier one then contains nothing new.
 		if (count <= 0) return true;
 		for (let index = 0; index < count; index += 1) {
 			const message = this.#messages[index]!;

@@ -15,7 +15,7 @@ interface ConnectionsResponse {
 
 /**
  * Whether the connection of a peer still exists. The server itself answers this, for the connections of the account
- * that asks. So the answer also helps when another client subscribes to all subjects, and the server therefore never
+ * that asks. So the response also helps when another client subscribes to all subjects, and the server therefore never
  * reports that nobody listens.
  *
  * @param connection as the peer's own session described it
@@ -58,7 +58,7 @@ export const isNoResponders = ({ data, headers }: Msg): boolean => data.length =
 export interface Asker {
 	readonly session: ServerSession;
 	readonly clock: Clock;
-	/** The subject for the answers, which only this probe uses. */
+	/** The subject for the responses, which only this probe uses. */
 	readonly subject: string;
 }
 
@@ -66,12 +66,12 @@ export interface Probe<T> {
 	/** The subject on which somebody may answer. */
 	readonly to: string;
 	readonly text?: string;
-	/** Returns undefined for an answer that does not count. */
+	/** Returns undefined for a response that does not count. */
 	read(text: string): T | undefined;
 }
 
 /**
- * Sends a probe over a NATS server, and waits a moment for the answer.
+ * Sends a probe over a NATS server, and waits a moment for the response.
  * Undefined if nobody answers in time. Never rejects.
  */
 export function ask<T>({ session, clock, subject }: Asker, { to, text = "", read }: Probe<T>): Promise<T | undefined> {

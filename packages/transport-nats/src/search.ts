@@ -2,7 +2,7 @@
  * How nodes find each other on one server. Each node announces itself on a common subject when it starts, after each
  * lost connection, and from time to time.
  *
- * F1 A node that asks gets an answer from each node that listens, and dials it.
+ * F1 A node that asks gets a response from each node that listens, and dials it.
  * F2 If two nodes only receive each other's announcements, the one with the smaller name dials. A node that does not
  *    listen always dials.
  */
@@ -49,13 +49,13 @@ export class Search {
 		this.announce();
 	}
 
-	/** Announces this node and asks the others to answer. */
+	/** Announces this node and asks the others to respond. */
 	announce(): void {
 		this.#announce(this.#options.all, true);
 		this.#scheduleAnnouncement();
 	}
 
-	/** Resolves when the other nodes have had time to answer. */
+	/** Resolves when the other nodes have had time to respond. */
 	answers(): Promise<void> {
 		return wait(this.#options.clock, RESPONSE_WINDOW_MS);
 	}

@@ -212,8 +212,8 @@ export class ServerSession implements Wire {
 	}
 
 	/**
-	 * Sends one ping at a time. If there is no answer when the next ping is due, the connection is closed. But if the
-	 * timer fires much too late, this process itself was stopped, and the answer may have arrived without being read.
+	 * Sends one ping at a time. If there is no response when the next ping is due, the connection is closed. But if the
+	 * timer fires much too late, this process itself was stopped, and the response may have arrived without being read.
 	 */
 	#ping(connection: NatsConnection): void {
 		const { clock } = this.#options;

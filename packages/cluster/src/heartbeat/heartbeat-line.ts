@@ -1,6 +1,6 @@
 /** The line that a heartbeat thread writes to whoever connects. */
 
-/** The maximum number of bytes in an answer. */
+/** The maximum number of bytes in a response. */
 export const MAX_HEARTBEAT_BYTES = 256;
 
 type Loop = "busy" | "turns";

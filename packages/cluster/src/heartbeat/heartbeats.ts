@@ -32,7 +32,7 @@ export function startHeartbeat(heartbeat: HeartbeatOptions, onListening: (port: 
 	return { close: () => void worker.terminate() };
 }
 
-/** The milliseconds that an answer may take. The thread waits a quarter of that for its main loop. */
+/** The milliseconds that a response may take. The thread waits a quarter of that for its main loop. */
 const PROBE_TIMEOUT_MS = 1_000;
 
 export interface HeartbeatProbe {
@@ -44,7 +44,7 @@ export interface HeartbeatProbe {
 
 /**
  * Asks the heartbeat thread of a node that is silent.
- * The answer is `gone` if nobody listens on the port. It never rejects.
+ * The response is `gone` if nobody listens on the port. It never rejects.
  */
 export function probeHeartbeat({ host, port, instance, clock }: HeartbeatProbe): Promise<PeerLiveness> {
 	return new Promise((resolve) => {

@@ -96,7 +96,7 @@ export type NodeUpdate =
 
 /** Requests that nodes older than 0.2.0 send each other. Newer nodes use calls instead. */
 export type NodeRequest =
-	/** Asks the receiver to change its description. The receiver answers with its next description. */
+	/** Asks the receiver to change its description. The receiver responds with its next description. */
 	| { readonly kind: "manage"; readonly change: NodeChange }
 	/**
 	 * Asks why a task runs where it runs, or why it waits. `relayed` is true if the sender asks on behalf of another

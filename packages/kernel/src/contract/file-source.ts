@@ -1,4 +1,4 @@
-/** Where files come from. Nodes, web servers, stores and local folders all have this interface. */
+/** Where files come from. Nodes, web servers, stores and local directories all have this interface. */
 
 /** The metadata of a file or directory in a `FileSource`. */
 export interface FileState {

@@ -121,7 +121,7 @@ export interface PoolOwner {
 	 * Called with each CALL or ABORT frame that a task made. The frame is valid only until this function returns.
 	 */
 	onUpcall(origin: UpcallOrigin, frame: Frame): void;
-	/** Called when the thread has ended: nobody waits for the answers to its nested calls any more. */
+	/** Called when the thread has ended: nobody waits for the responses to its nested calls any more. */
 	onOriginClosed(origin: UpcallOrigin): void;
 	/** Whether nested calls of the thread are in flight that would be aborted with it. Default: false. */
 	awaitsCalls?(origin: UpcallOrigin): boolean;
@@ -186,6 +186,6 @@ export interface Pool {
 	/** The calls that were submitted and have not been answered. */
 	calls(): readonly PoolCall[];
 	stats(): PoolStats;
-	/** Ends all threads. Jobs without an answer get a lost frame. Idempotent. */
+	/** Ends all threads. Jobs without a response get a lost frame. Idempotent. */
 	close(): Promise<void>;
 }

@@ -66,7 +66,7 @@ export interface Transport {
 	/**
 	 * Resolves when peers can connect. `onLink` gets each link after its handshake. Rejects with
 	 * SKEIN_TRANSPORT_ADDRESS, _IN_USE or _INSECURE. Where a server stands between the nodes it also rejects with
-	 * _UNREACHABLE or _DENIED. A peer that fails the handshake gets an answer, is disconnected and never reaches
+	 * _UNREACHABLE or _DENIED. A peer that fails the handshake gets a response, is disconnected and never reaches
 	 * `onLink`.
 	 */
 	listen(uri: string, setup: LinkSetup, onLink: (link: Link) => void, options?: ListenOptions): Promise<Listener>;

@@ -4,7 +4,7 @@
 
 /** The longest name, in characters. Longer ones would only fill logs. */
 export const MAX_NAME = 1_024;
-/** The longest explanation that a node answers with, in characters of JSON. */
+/** The longest explanation that a node responds with, in characters of JSON. */
 export const MAX_EXPLANATION: number = 32 * 1024;
 /** The maximum number of nodes in one message. */
 export const MAX_MEMBERS = 1_000;

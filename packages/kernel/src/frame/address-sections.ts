@@ -90,6 +90,6 @@ export function findFence({ bytes, view, start }: Frame): Fence | undefined {
 	};
 }
 
-/** Whether a reply says that a durable run goes on later. */
+/** Whether a reply says that a durable run continues later. */
 export const isSuspension = ({ view, start }: Frame): boolean =>
 	frameKind(view, start) === FrameKind.threw && frameTarget(view, start) === SUSPENDED;

@@ -40,7 +40,7 @@ export const ChunkEvent = {
 	stopped: 1,
 	/** A report: the last item is waiting for something, and no further one starts. */
 	waits: 2,
-	/** The thread asks for the captured values. The caller's answer is the same message, with their bytes. */
+	/** The thread asks for the captured values. The caller's response is the same message, with their bytes. */
 	captured: 3,
 	/** From a node to its own thread. The number is that of the threads in the cluster. */
 	threads: 4,

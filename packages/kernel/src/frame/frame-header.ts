@@ -4,7 +4,7 @@
  * ```
  *  0 u32 length     the whole frame in bytes, header included
  *  4 u8  kind       FrameKind
- *  5 u8  flags      1: attachments stand behind the payload; 2: CALL and OK, the payload is in the encoding of the
+ *  5 u8  flags      1: attachments follow the payload; 2: CALL and OK, the payload is in the encoding of the
  *                   function's contract; 4: CALL with flag 2, the caller takes the contents of shared values in the result;
  *                   the upper five bits: on a link the number of the frame, in worker channels the pool's ring's own
  *  6 u16 attempt    0 for the first
@@ -85,7 +85,7 @@ export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];
 /** The `target` of an OK without a payload, whose caller has taken over the result where it is. */
 export const KEPT = 1;
 
-/** In the `target` of THREW: the call of a durable run has ended because the run goes on later, which is no failure. */
+/** In the `target` of THREW: the call of a durable run has ended because the run continues later, which is not a failure. */
 export const SUSPENDED = 1;
 
 /** Why a call was cancelled, in the `target` of CANCELLED. */

@@ -16,7 +16,7 @@ export interface SetUp extends Span {
 
 /**
  * @param nodes statements, or functions that are called
- * @param units all parts of their module. The search goes on in its functions that are called
+ * @param units all parts of their module. The search continues in its functions that are called
  */
 export function findSetUps(nodes: readonly SyntaxNode[], units: readonly SliceUnit[]): SetUp[] {
 	const found: SetUp[] = [];

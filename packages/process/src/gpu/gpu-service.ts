@@ -20,7 +20,7 @@ export class GpuService implements NodeService {
 	async drain(): Promise<void> {}
 	async close(): Promise<void> {}
 
-	/** The driver may need a second to answer, so these are the numbers from the time of the last call. */
+	/** The driver may need a second to respond, so these are the numbers from the time of the last call. */
 	metrics(): Readonly<Record<string, number>> {
 		const devices = this.#latest;
 		if (devices.length === 0) return {};
@@ -40,7 +40,7 @@ export class GpuService implements NodeService {
 		this.#isReading = true;
 		const own = new Set(this.#latest.map(({ index }) => index));
 		const now = (await readGpus()).filter(({ index }) => own.has(index));
-		// A driver that does not answer now may do so later.
+		// A driver that does not respond now may do so later.
 		if (now.length > 0) this.#latest = now;
 		this.#isReading = false;
 	}

@@ -63,7 +63,7 @@ export async function programGpus(indexes: readonly number[]): Promise<ProgramGp
 }
 
 const FIELDS = "index,uuid,name,memory.total,memory.used,utilization.gpu,temperature.gpu,pci.bus_id,mig.mode.current";
-/** In milliseconds. A driver that does not answer must not keep a node from starting. */
+/** In milliseconds. A driver that does not respond must not keep a node from starting. */
 const DRIVER_TIMEOUT = 10_000;
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;

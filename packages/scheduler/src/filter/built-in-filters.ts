@@ -52,7 +52,7 @@ const notExcluded: NodeFilter = {
 };
 
 /**
- * Accepts only nodes that have the service which answers the call. It is needed only for nodes that take any function,
+ * Accepts only nodes that have the service which handles the call. It is needed only for nodes that take any function,
  * because the other nodes list their functions.
  */
 const serviceOffered: NodeFilter = {

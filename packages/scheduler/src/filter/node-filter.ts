@@ -1,8 +1,8 @@
 /**
  * A filter is a rule about which nodes may take a call.
  *
- * A filter judges each node by itself, so adding a node never changes the answers for other nodes. It must always give
- * the same answer for the same node, because answers may be kept.
+ * A filter judges each node by itself, so adding a node never changes the results for other nodes. It must always give
+ * the same result for the same node, because results may be cached.
  */
 import type { NodeView, PlacementRequest, Strategy } from "@skein/kernel";
 import type { GpuNeed } from "../gpus.js";
@@ -35,7 +35,7 @@ export interface Shortage {
 
 export interface NodeCheck {
 	/**
-	 * It is true if the filter looks only at the name, labels, taints, threads and functions of a node. Its answer is
+	 * It is true if the filter looks only at the name, labels, taints, threads and functions of a node. Its result is
 	 * then kept while other members of the node change. Default false.
 	 */
 	readonly steady?: boolean;

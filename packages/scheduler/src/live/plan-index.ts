@@ -2,7 +2,7 @@
  * What one plan needs to know about all nodes. It follows their changes, so a search looks at a few groups of nodes
  * instead of at every node, and still finds the same node.
  *
- * I2  the answer is the same as that of a search over every node (`rateNodes`), even for equal scores.
+ * I2  the result is the same as that of a search over every node (`rateNodes`), even for equal scores.
  */
 import type { NodeView } from "@skein/kernel";
 import type { Plan } from "../placement/plan.js";

@@ -2,12 +2,12 @@
  * The scheduler gets a request and a view and returns a node, or the reasons why no node fits. It does nothing else: it
  * keeps no resource ledger, and the chosen node decides whether it admits the call.
  *
- * P1 The same request, view and seed give the same answer. The order of the nodes decides at most between equal scores.
+ * P1 The same request, view and seed give the same result. The order of the nodes decides at most between equal scores.
  * P2 It changes nothing that it is given.
  * P3 A call is refused only if no node passes every filter and rule.
  * P4 With `waitForPreferred: false`, no preference makes a call wait for a thread while it could run elsewhere. Among nodes without
  *    a free thread, preferences do not count.
- * P5 What an answer does not need at once (reasons, explanations) is worked out when it is read.
+ * P5 What a result does not need at once (reasons, explanations) is worked out when it is read.
  */
 import type { ClusterView, NodeView, Placement, PlacementRequest, Scheduler } from "@skein/kernel";
 import { LiveState } from "../live/live-state.js";
@@ -47,7 +47,7 @@ export function createScheduler(options: SchedulerOptions = {}): BatchScheduler 
 	const chooser = new Chooser();
 	const { waitForPreferred = true } = options;
 
-	/** Most programs have one node, and get the same answer for call after call. */
+	/** Most programs have one node, and get the same result for call after call. */
 	let last: Placed | undefined;
 
 	function place(request: PlacementRequest, view: ClusterView): Placement {

@@ -1,4 +1,4 @@
-/** The scheduler answers with one of these: the node that a call gets, or the reasons why it gets none. */
+/** The scheduler returns one of these: the node that a call gets, or the reasons why it gets none. */
 import type { ClusterView, Explanation, NodeView, Placement } from "@skein/kernel";
 import { pickDevices } from "../gpus.js";
 import { lacksLabel } from "../topology/judge-counts.js";
@@ -9,7 +9,7 @@ import { indexesOf } from "./reserve.js";
 
 const NO_GPUS: readonly number[] = Object.freeze([]);
 
-/** The answer for a call that got a node. It is a class, so that the explanation is worked out only if somebody reads it. */
+/** The result for a call that got a node. It is a class, so that the explanation is worked out only if somebody reads it. */
 export class Placed {
 	readonly ok = true;
 	readonly node: string;
@@ -32,7 +32,7 @@ export class Placed {
 		return this.#score ?? this.explain().scores[this.node] ?? 0;
 	}
 
-	/** Whether a new answer for these would be the same. Which devices are free may have changed. */
+	/** Whether a new result for these would be the same. Which devices are free may have changed. */
 	isFor(plan: Plan, view: ClusterView, { name }: NodeView): boolean {
 		return plan === this.#plan && view === this.#view && name === this.node && this.gpus === NO_GPUS;
 	}
@@ -50,7 +50,7 @@ export function refuse(plan: Plan, view: ClusterView, nodes: readonly NodeView[]
 	return new Refused(codeOf(plan, nodes), () => explain(plan, view.nodes));
 }
 
-/** The answer for a call that no node takes, either for good or for now. The reasons are worked out when they are read. */
+/** The result for a call that no node takes, either for good or for now. The reasons are worked out when they are read. */
 export class Refused {
 	readonly ok = false;
 	readonly code: RefusalCode;

@@ -27,7 +27,7 @@ export interface WorkflowFault {
 }
 
 const KINDS = ["deploy", "downtime", "cancel"] as const;
-/** So much of a downtime passes in simulated time, in which the program goes on. The wall clocks jump over the rest. */
+/** So much of a downtime passes in simulated time, in which the program continues. The wall clocks jump over the rest. */
 const MAX_SIMULATED_DOWNTIME_MS = 20_000;
 
 export const kindsOf = (options: WorkflowExploreOptions): readonly WorkflowFault["kind"][] =>

@@ -101,7 +101,7 @@ export const addressCases: readonly TransportCase[] = [
 
 const FUNCTIONS = 10_000;
 
-/** A dial whose hello has one mistake must fail, and the listener must go on as before. */
+/** A dial whose hello has one mistake must fail, and the listener must continue as before. */
 async function expectRefusal(stage: Stage, hello: Partial<Hello>, words: RegExp): Promise<void> {
 	const server = await stage.open("far");
 	const dial = stage.transport.dial(server.listener.address, createSampleSetup("near", { hello }));

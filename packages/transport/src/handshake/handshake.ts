@@ -1,5 +1,5 @@
 /**
- * The first exchange on a stream. The dialling side sends HELLO. The other side answers with HELLO, or with REJECT and
+ * The first exchange on a stream. The dialling side sends HELLO. The other side responds with HELLO, or with REJECT and
  * the end of the stream. So a dialler that gets a HELLO was accepted, and any other program learns nothing about the
  * node.
  *

@@ -79,7 +79,7 @@ export class SocketStream implements ByteStream {
 	}
 
 	/**
-	 * Returning false stops the reading. This must never throw, because node would then go on reading into memory that
+	 * Returning false stops the reading. This must never throw, because node would then continue reading into memory that
 	 * may already belong to another thread.
 	 */
 	read(bytes: Uint8Array): boolean {

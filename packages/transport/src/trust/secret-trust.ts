@@ -105,7 +105,7 @@ export class SecretTrust implements Trust {
 		this.#keys = await this.#derived;
 	}
 
-	/** Links that exist go on. */
+	/** Links that exist continue. */
 	async renew({ secret }: TrustChange): Promise<void> {
 		if (secret === undefined) return;
 		this.#secret = secret;

@@ -122,7 +122,7 @@ function archive({ placeOf, ...plan }: Deployment): { index: ArchiveIndex; conte
 	};
 	for (const file of [...plan.files].sort())
 		add(join("app", placeOf(file)), fs.readFileSync(file), (fs.statSync(file).mode & 0o100) !== 0);
-	// These end the search for settings, which would go on in the directories above the unpacked files.
+	// These end the search for settings, which would continue in the directories above the unpacked files.
 	add("package.json", Buffer.from('{ "name": "app" }'), false);
 	add("tsconfig.json", Buffer.from("{}"), false);
 	// With these, a later build finds out whether the program has stored data. They are unpacked first.
