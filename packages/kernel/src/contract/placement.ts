@@ -116,7 +116,7 @@ export interface Scheduler {
 	place(request: PlacementRequest, view: ClusterView): Placement;
 	/**
 	 * Places several requests at once. Later requests see what the earlier ones take. Requests of higher priority are
-	 * placed first, but the responses are in the order of the requests.
+	 * placed first, but the results are in the order of the requests.
 	 */
 	placeAll(requests: readonly PlacementRequest[], view: ClusterView): Placement[];
 	/** Either all requests get a node or none does. Default strategy `"PACK"`. */
