@@ -3,6 +3,7 @@
  * `Bun.write` hangs, and child processes fail to write. Even `node:assert`, which piscina loads, uses such a stream.
  * So Skein gives the console back its blocking writes, and on Linux the pipe, too.
  */
+import { Console } from "node:console";
 import { constants, fstatSync, writeSync } from "node:fs";
 import { platform, readProc } from "@skein/kernel";
 
@@ -18,7 +19,7 @@ export function keepBunConsoleBlocking(): void {
 	if (![fstatSync(1), fstatSync(2)].some((stats) => stats.isFIFO() || stats.isSocket())) return;
 	makeBlocking();
 	const sink = (fd: number) => ({ write: (text: string) => writeAll(fd, text) }) as unknown as NodeJS.WritableStream;
-	const blocking = new console.Console({ stdout: sink(1), stderr: sink(2), ignoreErrors: false });
+	const blocking = new Console({ stdout: sink(1), stderr: sink(2), ignoreErrors: false });
 	for (const [name, method] of Object.entries(blocking))
 		if (String(Reflect.get(console, name)).includes("[native code]")) Reflect.set(console, name, method);
 }

@@ -63,7 +63,7 @@ export function openThreadPort({ port, bunPort }: ChannelEnds): MessagePort {
 		event.stopImmediatePropagation();
 		own.listener?.(data.message);
 	};
-	(globalThis as unknown as EventTarget).addEventListener("message", intercept, { capture: true });
+	(parentPort as unknown as EventTarget).addEventListener("message", intercept, { capture: true });
 	return own as unknown as MessagePort;
 }
 

@@ -24,7 +24,7 @@ import {
 } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { realClock } from "@skein/kernel";
+import { platform, realClock } from "@skein/kernel";
 import { warnAtOnce } from "../disposal.js";
 import { guardBunFiles, wrapBunWrites } from "./bun-writes.js";
 import { findCallingPlace, findTopLevelFiles } from "./calling-place.js";
@@ -174,9 +174,10 @@ function findImport(): Import | undefined {
 	return found?.end === undefined || realClock.now() - found.end < UNAWAITED_MS ? found : undefined;
 }
 
-/** Such an import has the async context of its task, so only the stack shows it. */
+/** Such an import has the async context of its task, or under Bun perhaps none, so only the stack shows it. */
 function findImportOfTask(): Import | undefined {
-	if (currentTaskStore.getStore() === undefined || findTopLevelFiles().length === 0) return undefined;
+	if (currentTaskStore.getStore() === undefined && !platform.isBun) return undefined;
+	if (findTopLevelFiles().length === 0) return undefined;
 	return { isImport: true, isOfTask: true, startedAt: performance.timeOrigin + realClock.now() };
 }
 

@@ -66,7 +66,7 @@ let importing: ((error: unknown) => void) | undefined;
 export function watchImport<T>(start: () => Promise<T>): Promise<T> {
 	let timer: Timer | undefined;
 	const current: Import = { isImport: true, startedAt: performance.timeOrigin + realClock.now() };
-	const imported = currentTaskStore.run(current, start);
+	const imported = currentTaskStore.runImport(current, start);
 	const failed = new Promise<never>((_, reject) => {
 		importing = (error) => {
 			timer ??= realClock.schedule(IMPORT_GRACE_MS, () => reject(error));

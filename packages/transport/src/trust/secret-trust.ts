@@ -15,6 +15,7 @@ import {
 	connect,
 	createSecureContext,
 	createServer,
+	type SecureContext,
 	type TLSSocket,
 	type TlsOptions,
 } from "node:tls";
@@ -71,8 +72,9 @@ const FAILED: Readonly<Record<string, string>> = {
 	"ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE": ANOTHER,
 };
 
-/** This accepts no certificate, because only the key opens a link. It is made once for all links. */
-const CONTEXT = createSecureContext({ ...PROTOCOL, ca: [] });
+let context: SecureContext | undefined;
+/** This accepts no certificate, because only the key opens a link. It is created for the first link, since Bun refuses its ciphers. */
+const getContext = (): SecureContext => (context ??= createSecureContext({ ...PROTOCOL, ca: [] }));
 
 export class SecretTrust implements Trust {
 	#secret: SharedSecret;
@@ -143,7 +145,7 @@ export class SecretTrust implements Trust {
 		return connect({
 			...options,
 			...PROTOCOL,
-			secureContext: CONTEXT,
+			secureContext: getContext(),
 			pskCallback: () => ({ psk: key, identity: name }),
 			checkServerIdentity: () =>
 				new Error("the peer presented a certificate instead of proving that it has the secret"),
