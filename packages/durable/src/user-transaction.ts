@@ -1,4 +1,5 @@
 /** Stores a run inside a transaction of the application. The libraries are recognised by their shapes, and none is imported. */
+import { EventEmitter } from "node:events";
 import { SkeinError } from "@skein/kernel";
 import type { AddStatement } from "./run-store.js";
 
@@ -33,7 +34,8 @@ export const setOpenCalls = (value: string): string => `set_config(${CALLS}, ${v
 /**
  * The application may roll back before the statement is ready, which would then commit by itself. So the call first marks the
  * transaction, and the statement inserts nothing without that mark.
- * @throws SKEIN_FUNCTION_OPTIONS if the transaction is not open or is in another database than the store, and the errors of its client
+ * @throws SKEIN_FUNCTION_OPTIONS if the transaction is not open, begins a savepoint meanwhile or is in another database than the
+ * store, and the errors of its client
  */
 export async function storeInTransaction(
 	transaction: DurableTransaction,
@@ -41,15 +43,31 @@ export async function storeInTransaction(
 	prepare: () => Promise<AddStatement>,
 ): Promise<void> {
 	const send = senderOf(transaction);
-	const [, statement] = await Promise.all([
-		send(`SELECT ${setOpenCalls(`${OPEN_CALLS} || $1::text`)}`, [receipt]),
-		prepare(),
-	]);
-	const { rows } = await send(statement.text, [...statement.values]).catch((error: unknown) => {
-		// Other errors stay as they are, because applications retry their transactions by the codes.
-		throw MISSING.includes((error as Shape | undefined)?.code) ? otherDatabase(error) : error;
-	});
-	if (rows.length === 1) return;
+	const savepoints = watchSavepoints(transaction);
+	let isOvertaken = false;
+	// `pg` calls this when all earlier statements have ended. With NULL, the statement finds no mark.
+	const toPostgres = (): string | null => {
+		isOvertaken = savepoints!.open > 0;
+		return isOvertaken ? null : receipt;
+	};
+	try {
+		const [, statement] = await Promise.all([
+			send(`SELECT ${setOpenCalls(`${OPEN_CALLS} || $1::text`)}`, [receipt]),
+			prepare(),
+		]);
+		const values = statement.values.map((value) => (savepoints && value === receipt ? { toPostgres } : value));
+		const { rows } = await send(statement.text, values).catch((error: unknown) => {
+			// Other errors stay as they are, because applications retry their transactions by the codes.
+			throw MISSING.includes((error as Shape | undefined)?.code) ? otherDatabase(error) : error;
+		});
+		if (rows.length === 1) return;
+	} finally {
+		savepoints?.stop();
+	}
+	if (isOvertaken)
+		throw refusal(
+			"has begun a savepoint during the call, and a rollback to it would remove the run, so the run was not stored: await `spawnFn` before the savepoint",
+		);
 	const marked = await send(`SELECT 1 WHERE strpos(${OPEN_CALLS}, $1::text) > 0`, [receipt]);
 	if (marked.rows.length > 0) throw otherDatabase();
 	throw refusal("is not open, so the run was not stored: call `spawnFn` after BEGIN, and await it before the end");
@@ -82,6 +100,30 @@ function senderOf(value: unknown): Send {
 	if (typeof client.query !== "function" || typeof client.escapeLiteral !== "function")
 		throw refusal("must be a client of `pg`, or a transaction of Kysely or of Drizzle with node-postgres");
 	return async (text, values) => (client as { query: Send }).query(text, values);
+}
+
+interface SavepointWatch {
+	/** At most so many savepoints have begun during the call and still exist. */
+	open: number;
+	stop(): void;
+}
+
+/** The calls in flight on a connection share one listener. */
+const watches = new WeakMap<EventEmitter, Set<SavepointWatch>>();
+
+/** SQL cannot query savepoints, so this reads the server's command tags. Undefined for Kysely and pg-native, which hide the connection. */
+function watchSavepoints(transaction: DurableTransaction): SavepointWatch | undefined {
+	const { connection } = shapeOf(shapeOf(shapeOf(transaction).session).client ?? transaction);
+	if (!(connection instanceof EventEmitter)) return undefined;
+	const calls = watches.get(connection) ?? new Set();
+	if (!watches.has(connection))
+		connection.on("commandComplete", ({ text }: Shape) => {
+			if (text === "SAVEPOINT") for (const call of calls) call.open += 1;
+			if (text === "RELEASE") for (const call of calls) call.open = Math.max(0, call.open - 1);
+		});
+	const watch: SavepointWatch = { open: 0, stop: () => calls.delete(watch) };
+	watches.set(connection, calls.add(watch));
+	return watch;
 }
 
 const shapeOf = (value: unknown): Shape => (typeof value === "object" && value !== null ? (value as Shape) : {});

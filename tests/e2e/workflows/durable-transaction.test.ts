@@ -119,6 +119,21 @@ it("a rollback to a savepoint removes only the runs after it", async () => {
 	expect([await resultOf("outer"), await resultOf("inner")]).toEqual(["outerouter", UNKNOWN]);
 });
 
+it("a call is refused if a savepoint begins while it is in flight, whose rollback would remove its run", async () => {
+	const refusal = { reason: { message: expect.stringContaining("has begun a savepoint") } };
+	const client = await begin();
+	const [overtaken] = await Promise.allSettled([store(client, "overtaken"), client.query("SAVEPOINT part")]);
+	expect(overtaken).toMatchObject(refusal);
+	await Promise.all([store(client, "released"), client.query("SAVEPOINT brief; RELEASE brief")]);
+	await client.query("COMMIT");
+	await drizzle(pool).transaction(async (tx) => {
+		const call = Promise.allSettled([store(tx, "nested")]);
+		expect(await tx.transaction(() => call)).toMatchObject([refusal]);
+	});
+	const results = await Promise.all(["overtaken", "released", "nested"].map(resultOf));
+	expect(results).toEqual([UNKNOWN, "releasedreleased", UNKNOWN]);
+});
+
 it("a client without BEGIN is refused, and so is a call whose savepoint is rolled back meanwhile", async () => {
 	const client = await begin();
 	await client.query("SAVEPOINT part");
