@@ -17,6 +17,8 @@ export interface WaitWatch {
 	call?: (abort: () => void) => (() => void) | undefined;
 	/** Lets a new thread take the next calls, while this one finishes its tasks. Absent if tasks run in the main thread. */
 	replaceThread?: () => void;
+	/** The tasks of this thread that await something. Absent if tasks run in the main thread. */
+	openTasks?: () => object[];
 }
 
 export const waitWatch: WaitWatch = globalSlot("skein.wait-watch", () => ({ begin: undefined }));

@@ -122,6 +122,18 @@ export const warnOfStall = (task: RunningTask, seconds: number): void =>
 		`the run ${task.fence!.run} of ${task.function} has made no progress outside of steps for ${seconds} s. If it waits for a lock or a limiter, a run that was evicted from this thread may still hold that; take the lock inside a step`,
 	);
 
+export function warnOfOverdueTask(task: RunningTask, minutes: number, evicted: ReadonlySet<string>): void {
+	const what =
+		task.fence === undefined
+			? `a call of ${task.function} has not ended`
+			: `the run ${task.fence.run} of ${task.function} has not finished a step`;
+	warnOnce(
+		"overdue",
+		task,
+		`${what} for ${minutes} minutes. If it waits for a lock or a limiter, a sleeping run of ${[...evicted].join(" or ")} that was evicted from this thread may still hold that, and will never free it; in that case restart the node, and take the lock inside a step of that workflow`,
+	);
+}
+
 /** Each move is reported, because it also replaces a thread. */
 export const warnOfMove = (task: RunningTask, seconds: number): void =>
 	warn(

@@ -12,6 +12,7 @@
 import { promiseHooks } from "node:v8";
 import { type Clock, type Timer, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
+import { watchForOverdueTasks } from "./overdue-watch.js";
 import type { OwnWork } from "./own-work.js";
 import { isOfNode } from "./promise-origin.js";
 import { type RunFacts, readFacts, suspension } from "./run-facts.js";
@@ -82,6 +83,15 @@ class StallWatch {
 	}
 
 	noteEviction(id: string, own: OwnWork | undefined): void {
+		if (this.#evicted.size === 0)
+			watchForOverdueTasks(this.#clock, {
+				evicted: this.#evicted,
+				deadline: () => (this.#mayBeLocked ? DEADLINE_MS : LONG_DEADLINE_MS),
+				progress: () => {
+					const executions = [...this.#watched].flatMap(({ findExecution }) => findExecution() ?? []);
+					return new Map(executions.map(({ task, journal }) => [task, journal.writer.last]));
+				},
+			});
 		this.#evicted.add(id);
 		this.#mayBeLocked ||= own?.awaitsOnlyJournal !== true;
 		this.#isLimiterTaken ||= own?.isInLimiter === true;

@@ -32,6 +32,7 @@ interface WorkerParts {
 export function prepareWorker({ ring, sender, tasks, direct, clock }: WorkerParts): void {
 	checkpointWatch.look = createAbortWatch(ring, tasks, direct);
 	waitWatch.replaceThread = () => sender.send(bareFrame(FrameKind.started, NO_CALL, TaskEvent.stale));
+	waitWatch.openTasks = () => [...tasks.open(), ...(direct?.tasks.open() ?? [])];
 	exposeBlockingTask(clock);
 	watchEnteredStores();
 	guardRequire(ring.memory.words);

@@ -179,9 +179,12 @@ export class Tasks {
 		this.#running.get(frameCall(frame.view, frame.start))?.receive(frame);
 	}
 
+	/** The tasks that await something. */
+	readonly open = (): RunningTask[] => [...this.#running.values()];
+
 	/** The tasks of the function that await something. */
 	of(id: string): MeasuredTasks {
-		const find = (): RunningTask[] => [...this.#running.values()].filter((task) => task.function === id);
+		const find = (): RunningTask[] => this.open().filter((task) => task.function === id);
 		return { find, isShared: () => this.#lastStarted !== id || find().length < this.#running.size };
 	}
 

@@ -1,0 +1,39 @@
+/**
+ * Reports the tasks that may wait for the lock of an evicted function, but that `stall-watch.ts` cannot move: ordinary tasks, and runs
+ * that are in a step or poll. Nothing tells them from slow work, which must not be aborted. Their thread is not replaced either: it would
+ * never end, and a pool has only a few replacements at a time.
+ */
+import { type Clock, waitWatch } from "@skein/kernel";
+import type { RunningTask } from "@skein/runtime/seam";
+import { warnOfOverdueTask } from "./run-warnings.js";
+
+const CHECK_MS = 60_000;
+
+export interface OverdueWatchOptions {
+	/** The ids of the functions that were evicted. */
+	readonly evicted: ReadonlySet<string>;
+	/** In milliseconds. */
+	deadline(): number;
+	/** For each run, a number that changes when it stores something. */
+	progress(): ReadonlyMap<RunningTask, number>;
+}
+
+/** Called at the first eviction. The watch lasts as long as the thread, because the lock does. */
+export function watchForOverdueTasks(clock: Clock, options: OverdueWatchOptions): void {
+	const { openTasks } = waitWatch;
+	if (openTasks === undefined) return;
+	const seen = new WeakMap<RunningTask, { readonly progress: number; readonly since: number }>();
+	const check = (): void => {
+		const [now, runs] = [clock.now(), options.progress()];
+		for (const task of openTasks() as RunningTask[]) {
+			// Streams are meant to stay open, such as the one that hosts a thread's actors.
+			if (task.streams !== undefined) continue;
+			const [last, progress] = [seen.get(task), runs.get(task) ?? 0];
+			if (last?.progress !== progress) seen.set(task, { progress, since: now });
+			else if (now - last.since >= options.deadline())
+				warnOfOverdueTask(task, Math.floor((now - last.since) / 60_000), options.evicted);
+		}
+		clock.schedule(CHECK_MS, check);
+	};
+	clock.schedule(CHECK_MS, check);
+}
