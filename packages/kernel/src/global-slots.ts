@@ -32,6 +32,8 @@ type StateKey =
 	| "skein.extensions"
 	| "skein.scores"
 	| "skein.services"
+	// files
+	| "skein.mount-responses"
 	// skein
 	| "skein.copy";
 

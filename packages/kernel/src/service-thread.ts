@@ -7,8 +7,13 @@ import { realClock } from "./real-world.js";
  * Starts a thread without the program's loaders, flags and environment variables, except those that silence warnings.
  * Debuggers show its `name`.
  */
-export function startServiceThread(module: URL, name: string, workerData: unknown): Worker {
-	const worker = new Worker(module, { workerData, execArgv: warningFlags(), env: {}, name });
+export function startServiceThread(
+	module: URL,
+	name: string,
+	workerData: unknown,
+	transferList: MessagePort[] = [],
+): Worker {
+	const worker = new Worker(module, { workerData, transferList, execArgv: warningFlags(), env: {}, name });
 	return worker.once("exit", allowThreadOutput());
 }
 

@@ -383,13 +383,21 @@ it("a program that gets kill -9 ends although it has a file open in its own moun
 });
 
 it("a program is refused what would block it on its own mount, with the cause", async () => {
-	const tool = "echo 'echo ran' > own/tool; chmod +x own/tool; ln -s at/tool link";
-	const program = `PATH=$PWD/at:$PATH '${process.execPath}' '${fixture("block-on-mount.mjs")}'`;
+	const tool = "echo 'echo ran' > own/tool; chmod +x own/tool";
+	const program = `'${process.execPath}' '${fixture("block-on-mount.mjs")}'`;
 	expect(
 		await shell(`mkdir blocks; cd blocks; mkdir own own/folder at; ${tool}; ${program} 2> said; cat said; ls at`),
 	).toMatch(
-		/^(?:EACCES\n){4}ran\n0\n1 2\necho ran\n\S+ this program serves the mount.*\n\S+ .* execSync.* after 30 s.*\n\S+ .* execSync.* after 2 s.*\n$/,
+		/^(?:EACCES\n){3}ran\n1 2 false\nbusy 0\nearlier 0\n\S+ this program serves the mount.*\n\S+ .* execSync.* after 2 s.*\n$/,
 	);
+});
+
+it("a child that is starting in its parent's mount ends when the parent is killed", async () => {
+	// The pipe ends only when the child has closed it, too.
+	const program = `sh -c 'echo $$; exec "$@"' - '${process.execPath}' '${fixture("block-on-mount.mjs")}' killed 2>&1`;
+	const kills = "read pid; read cause; echo $cause; kill -9 $pid; timeout 60 cat >/dev/null; echo $?";
+	const line = `mkdir orphan; cd orphan; mkdir own at; ${program} | { ${kills}; }; umount -f -l at`;
+	expect(await shell(line)).toMatch(/starting a child.* after 600 s.*\n0\n/);
 });
 
 it.each(["closed", "unread"])("a mount whose standard error is %s serves on, and ends at SIGTERM", async (name) => {

@@ -74,6 +74,8 @@ export function readRequest(bytes: Uint8Array): Request {
 	};
 }
 
+export const opOf = (bytes: Uint8Array): number => new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
+
 export const nameIn = (body: Buffer, at = 0): string => body.toString("utf8", at, body.indexOf(0, at));
 
 export const numberAt = (body: Buffer, at: number): number => Number(body.readBigUInt64LE(at));

@@ -3,16 +3,29 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, statfsSync, writevSync } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
-import type { Worker } from "node:worker_threads";
-import { startServiceThread } from "@skein/kernel";
-import { Reader } from "./fuse-protocol.js";
+import { isMainThread, type MessagePort, type Worker } from "node:worker_threads";
+import { globalSlot, startServiceThread } from "@skein/kernel";
+import { opOf, Reader } from "./fuse-protocol.js";
 import { abortConnection, type MountRequest, mountDevice, run, startWatchdog, unmountCommand } from "./mount-device.js";
+import {
+	BACKGROUND_OPS,
+	Claim,
+	type DeadlineData,
+	type ForwardedRequest,
+	RESPONSES_SLOT,
+	type ReaderData,
+	sharedWord,
+	takeClaim,
+} from "./mount-threads.js";
 import { currentThread } from "./own-threads.js";
 
 export interface KernelMountOptions extends MountRequest {
-	/** How many milliseconds a request waits while this thread runs a synchronous child. */
+	/** How many milliseconds a request waits while this thread is blocked. */
 	readonly timeout: number;
-	readonly receive: (request: Uint8Array) => void;
+	/** Whether neither this process nor its children use the mount. Then it needs no deadlines and no watchdog. */
+	readonly isForOthers: boolean;
+	/** Resolves when the request has its reply. */
+	readonly receive: (request: Uint8Array) => Promise<void>;
 	readonly log: (message: string) => void;
 }
 
@@ -25,8 +38,6 @@ export interface KernelMount {
 	close(): Promise<void>;
 	/** An exiting process must call this. It would wait forever for the reader thread, which is blocked in the kernel. */
 	closeSync(): void;
-	/** Makes sure that this process can end if it is killed with a file open in the mount. Idempotent. */
-	watchForKill(): void;
 	/** Resolves when the mount has served its first request. */
 	readonly ready: Promise<void>;
 }
@@ -36,18 +47,25 @@ const latest = new Map<string, number>();
 let startQueue: Promise<void> = Promise.resolve();
 
 /** @throws EACCES, EIO */
-export async function openKernelMount({ receive, log, timeout, ...request }: KernelMountOptions): Promise<KernelMount> {
+export async function openKernelMount(options: KernelMountOptions): Promise<KernelMount> {
+	const { receive, log, timeout, isForOthers, ...request } = options;
 	const { folder } = request;
-	const device = await mountDevice(request);
+	const state = sharedWord();
+	const shared = { folder, state, pending: sharedWord() };
+	const deadlines = isForOthers ? undefined : await startDeadlineThread({ ...shared, timeout });
+	const device = await mountDevice(request).catch((error: unknown) => {
+		deadlines?.stop();
+		throw error;
+	});
 	latest.set(folder, device);
-	const state = new Int32Array(new SharedArrayBuffer(4));
-	const reader = startReader({ device, state, folder, timeout }, receive);
+	const reader = startReader({ ...shared, device, server: currentThread(), deadlines: deadlines?.port }, receive);
 	let isOpen = true;
 	let stopWatchdog: (() => void) | undefined;
 	const closeDevice = (): void => {
 		if (!isOpen) return;
 		closeSync(device);
 		stopWatchdog?.();
+		deadlines?.stop();
 		if (latest.get(folder) === device) latest.delete(folder);
 		isOpen = false;
 	};
@@ -55,6 +73,8 @@ export async function openKernelMount({ receive, log, timeout, ...request }: Ker
 	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
 	startQueue = startQueue.then(async () => {
 		minor = await raiseReadAhead(folder);
+		if (isOpen && minor !== undefined && !isForOthers)
+			stopWatchdog = startWatchdog(minor, ({ message }) => log(`its watchdog could not be started: ${message}`));
 	});
 	/** Ends the reader thread, and returns whether to unmount the path. After `umount -l`, another mount may be there. */
 	const disconnect = (): boolean => {
@@ -84,10 +104,6 @@ export async function openKernelMount({ receive, log, timeout, ...request }: Ker
 		closeSync() {
 			if (disconnect()) spawnSync(...unmountCommand(folder));
 		},
-		watchForKill() {
-			if (isOpen && minor !== undefined)
-				stopWatchdog ??= startWatchdog(minor, ({ message }) => log(`its watchdog could not be started: ${message}`));
-		},
 		write(parts) {
 			try {
 				if (isOpen) writevSync(device, parts);
@@ -106,18 +122,27 @@ export async function openKernelMount({ receive, log, timeout, ...request }: Ker
 	};
 }
 
-function startReader(
-	shared: { readonly device: number; readonly state: Int32Array; readonly folder: string; readonly timeout: number },
-	receive: KernelMountOptions["receive"],
-): Worker {
-	const pong = new Int32Array(new SharedArrayBuffer(4));
-	const data = { ...shared, pong, server: currentThread() };
-	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", data);
-	return reader.on("message", (message: Uint8Array | "ping") => {
-		if (message !== "ping") return receive(message);
-		Atomics.store(pong, 0, 1);
-		Atomics.notify(pong, 0);
+function startReader(data: ReaderData, receive: KernelMountOptions["receive"]): Worker {
+	const ports = data.deadlines === undefined ? [] : [data.deadlines];
+	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", data, ports);
+	return reader.on("message", async (message: ForwardedRequest) => {
+		const { request, claim } = "claim" in message ? message : { request: message };
+		const isAwaited = !BACKGROUND_OPS.includes(opOf(request));
+		if (claim === undefined || takeClaim(claim, Claim.served)) await receive(request);
+		if (isAwaited) Atomics.sub(data.pending, 0, 1);
 	});
+}
+
+/** Resolves when the thread runs, because it may not be able to start once this one is blocked. */
+async function startDeadlineThread(
+	shared: Omit<DeadlineData, "responses" | "isServedByMainThread">,
+): Promise<{ readonly port: MessagePort; stop(): void }> {
+	const responses = globalSlot<Int32Array>(RESPONSES_SLOT, sharedWord);
+	const data: DeadlineData = { ...shared, responses, isServedByMainThread: isMainThread };
+	const thread = startServiceThread(new URL("./deadline-thread.js", import.meta.url), "skein-mount-deadlines", data);
+	const [port] = (await once(thread, "message")) as [MessagePort];
+	thread.on("message", () => Atomics.add(responses, 0, 1)).unref();
+	return { port, stop: () => void thread.terminate() };
 }
 
 /** Sends the request that the reader thread waits for. */

@@ -135,19 +135,23 @@ export function abortConnection(minor: number): boolean {
 }
 
 /**
- * Starts a shell that ends the mount if this process is killed, and returns the function that stops it. The kernel
- * flushes a dying process's files before it releases its device or pipes, so the only sign is that its memory is gone.
+ * Starts a shell that ends the mount if this process is killed, and returns the function that stops it. The device then stays
+ * open in two cases, and both wait for the mount: the kernel flushes the dying process's files, or a child that was still
+ * starting has a copy. The shell's input stays open with it, so the only sign of the end is that the process's memory is gone.
  */
 export function startWatchdog(minor: number, onError: (error: Error) => void): () => void {
-	// Once all threads are zombies, the device is released, and its number may belong to another mount.
+	// Once the input has ended, the device is released, and its number may belong to another mount.
 	const script = `PATH=/usr/bin:/bin:$PATH
-		while read size rest < statm && [ "$size" != 0 ]; do sleep 1 || exit; done
-		grep -q '^State:.[RSD]' task/*/status && { ${abortScript(minor)}; }`;
+		{ while read size rest < statm && [ "$size" != 0 ]; do sleep 1 || exit; done; ${abortScript(minor)}; } &
+		read line; kill -9 -$$`;
 	try {
-		const cwd = realpathSync("/proc/self");
-		const child = spawn("/bin/sh", ["-c", script, "skein-mount-watchdog"], { cwd, stdio: "ignore", detached: true });
+		const child = spawn("/bin/sh", ["-c", script, "skein-mount-watchdog"], {
+			cwd: realpathSync("/proc/self"),
+			stdio: ["pipe", "ignore", "ignore"],
+			detached: true,
+		});
 		child.on("error", onError).unref();
-		return () => void child.kill("SIGKILL");
+		return () => void child.stdin?.destroy();
 	} catch (error) {
 		onError(error as Error);
 		return () => undefined;

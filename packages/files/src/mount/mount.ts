@@ -24,7 +24,7 @@ export interface MountOptions extends FolderOptions {
 	 * Default: `skein/recovery` in `XDG_STATE_HOME`, or else in `~/.local/state`.
 	 */
 	readonly recovery?: string;
-	/** @internal Whether this process never opens files in the mount. */
+	/** @internal Whether neither this process nor its children use the mount. */
 	readonly isForOthers?: boolean;
 	/** @internal Called if the mount ends with files that are not stored. */
 	readonly onUnstored?: () => void;
@@ -58,9 +58,8 @@ export interface Mount extends AsyncDisposable {
  * Mounts a remote directory as a local file system, with FUSE. If several sources have it, pass all addresses and its
  * manifest. Linux only. Without root, it needs `fusermount3` and the package `koffi`.
  *
- * This program serves the mount while it runs, so blocking calls such as `readFileSync` fail there with EACCES. So does
- * starting a child whose executable or `cwd` is in the mount. A child of `execSync` that uses the mount gets EACCES after
- * `timeout`.
+ * This program serves the mount while it runs, so blocking calls such as `readFileSync` fail there with EACCES.
+ * After `timeout`, so does starting a child whose executable or `cwd` is in the mount, and a child of `execSync` that uses it.
  *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
  * @example await using view = await mount("skein://node-a/data", "/mnt/data");
@@ -120,8 +119,9 @@ async function serve(
 ): Promise<Mount> {
 	const { allowOthers = false, isForOthers = false } = options;
 	const write = tree.writing !== undefined;
-	const receive = (request: Uint8Array): void => void mounted.receive(request);
-	const kernel = await openKernelMount({ name, write, folder, allowOthers, timeout: tree.timeout, receive, log });
+	const receive = (request: Uint8Array): Promise<void> => mounted.receive(request);
+	const { timeout } = tree;
+	const kernel = await openKernelMount({ name, write, folder, allowOthers, isForOthers, timeout, receive, log });
 	const closeSync = (): void => {
 		mounted.closeSync();
 		kernel.closeSync();
@@ -135,7 +135,6 @@ async function serve(
 		isOwn(thread) {
 			if (isForOthers || !isOwnThread(thread)) return false;
 			ignoreSignals ??= beforeFatalSignal(closeSync);
-			kernel.watchForKill();
 			return true;
 		},
 		write: kernel.write,
