@@ -71,6 +71,8 @@ export class ActorService implements NodeService {
 	#deadLetters: DeadLetters | undefined;
 	/** True if the node had keyed actors when it began to stop. Only they can lose states. */
 	#hadKeyedActors = false;
+	/** True if the node stops with a grace period, and other nodes remain on which siblings of its actors can be. */
+	#followsSiblings = false;
 
 	/** @param settings where actors save their states; default: in files */
 	constructor(settings: ServiceSettings["actors"] = { store: DEFAULT_STORE, login: {} }, cluster?: string) {
@@ -215,14 +217,18 @@ export class ActorService implements NodeService {
 		// The last node saves, too, because its actors are activated again when a node restarts. Those of a program without nodes end with it.
 		const mode = others > 0 || this.#runtime!.address !== "" ? "moving" : undefined;
 		const feeds = this.#topics?.drainFeeds();
-		await Promise.all([this.#waker?.drain(), this.hosted.leave(mode, isLastNode(this.#runtime!)), moved, feeds]);
-		await Promise.all([this.#topics?.drainHandovers(), this.#events?.drain()]);
+		const isLast = isLastNode(this.#runtime!);
+		this.#followsSiblings = !isLast;
+		const siblings = isLast ? undefined : this.dismissals.follow(this.hosted, this.#runtime!);
+		await Promise.all([this.#waker?.drain(), this.hosted.leave(mode, isLast), moved, feeds]);
+		await Promise.all([this.#topics?.drainHandovers(), this.#events?.drain(), siblings]);
 	}
 
 	async losses(): Promise<string | undefined> {
 		const { clock } = this.#runtime!;
 		const [unsaved, tells] = await Promise.all([this.hosted.countUnsaved(clock), this.hosted.abandon(clock)]);
 		this.#deadLetters!.addLast(tells);
+		if (this.#followsSiblings) this.dismissals.reportAtStop(this.#runtime!);
 		if (unsaved?.isPartial === true && this.#hadKeyedActors) return describeUnknown(unsaved);
 		if (unsaved !== undefined) return unsaved.states === 0 ? undefined : describeUnsaved(unsaved);
 		const left = this.#identities?.count ?? 0;
@@ -230,6 +236,7 @@ export class ActorService implements NodeService {
 	}
 
 	async cleanUp(): Promise<void> {
+		this.#followsSiblings = false;
 		this.#hadKeyedActors ||= Boolean(this.#identities?.count);
 		await this.hosted.leave("short", isLastNode(this.#runtime!));
 	}

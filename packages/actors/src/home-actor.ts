@@ -65,6 +65,8 @@ export class HomeActor {
 	isTemporary = false;
 	/** True for the child of a supervisor whose restart limit is 0. */
 	hasStrictSupervisor = false;
+	/** True if its supervisor may stop other children when it exits. */
+	stopsSiblings = false;
 	/** Set if this is a supervisor. */
 	supervisor: Supervisor | undefined = undefined;
 	/** Most actors have one watcher, which needs no set. */

@@ -1,6 +1,6 @@
 /**
  * What the supervisors of a home drop when a child leaves a draining node. Siblings that restart with that child are killed after their
- * `shutdown` time, on whichever node they are. `skein drain` asks for these losses.
+ * `shutdown` time, on whichever node they are. `skein drain` and a stopping node ask for these losses.
  */
 import { BoundedMap } from "@skein/kernel";
 import { sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
@@ -25,7 +25,7 @@ interface SessionMoves {
 	readonly pending: Set<object>;
 }
 
-/** Nobody asks about the sessions of a node that has stopped. */
+/** A node may stop before it has asked about its sessions. */
 const MAX_SESSIONS = 1_000;
 
 export class PlannedMoves {

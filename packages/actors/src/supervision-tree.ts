@@ -57,6 +57,7 @@ function buildSupervisor(
 		const { id, entry, module, args } = child;
 		const actor = home.add({ id, entry, module, words: placement }, args);
 		actor.hasStrictSupervisor = rule.limit === 0;
+		actor.stopsSiblings = children.length > 1 && (strategy !== "oneForOne" || rule.limit === 0);
 		return new ActorChild(home, actor, child);
 	};
 	return new Supervisor({ strategy, rule, restart, children: children.map(build), clock: home.clock });
@@ -82,7 +83,8 @@ class ActorChild implements SupervisedChild {
 
 	async start(onEnd: (end: ActorEnd, move?: PlannedMove) => void): Promise<void> {
 		let session = "";
-		this.#actor.onExit = (end) => onEnd(end, end === DRAINED ? this.#home.sessions.moves.begin(session) : undefined);
+		this.#actor.onExit = (end) =>
+			onEnd(end, end === DRAINED && this.#actor.stopsSiblings ? this.#home.sessions.moves.begin(session) : undefined);
 		try {
 			await this.#home.start(this.#actor);
 			session = this.#actor.session?.id ?? "";

@@ -56,6 +56,8 @@ interface Member {
 	isUp: boolean;
 	/** True if the child will not be started again. */
 	isClosed: boolean;
+	/** Set if the child last ended because it left a draining node. */
+	move?: PlannedMove | undefined;
 }
 
 export class Supervisor implements SupervisedChild {
@@ -110,6 +112,7 @@ export class Supervisor implements SupervisedChild {
 	}
 
 	#ended(member: Member, end: ActorEnd, move: PlannedMove | undefined): void {
+		member.move = move;
 		this.#handleEnd(member, end, move);
 		if (move !== undefined) void this.#work.then(() => move.end());
 	}
@@ -131,14 +134,15 @@ export class Supervisor implements SupervisedChild {
 		let end = why;
 		while (this.#isUp && !failed.isUp && !isGone(failed)) {
 			if (!this.#budget.spend(this.#options.clock.now(), end)) {
-				await this.#fail(end);
+				await this.#fail(end, end === why ? move : undefined);
 				return;
 			}
 			this.#restarts += 1;
 			const group = this.#groupOf(failed);
 			// A planned move must not cost the other children their messages.
 			await this.#stopAll(group, end === why ? move : undefined);
-			move?.end();
+			// The start may wait for a node, and those that have left meanwhile cause no further stop.
+			for (const member of group) member.move?.end();
 			const failure = await this.#startAll(group);
 			if (failure === undefined) return;
 			failed = failure.member;
@@ -157,9 +161,9 @@ export class Supervisor implements SupervisedChild {
 		}
 	}
 
-	async #fail(end: ActorEnd): Promise<void> {
+	async #fail(end: ActorEnd, move?: PlannedMove): Promise<void> {
 		this.#isUp = false;
-		await this.#stopAll(this.#members);
+		await this.#stopAll(this.#members, move);
 		this.#onEnd({ ...end, reason: "crashed" });
 	}
 

@@ -138,12 +138,13 @@ export const stopSpawned = distributed({ id: "$skein/stopSpawned", ...service },
 	const ends = Array.from(hosted.keys(), (session) => hosted.dismiss(session));
 	await waitAtMost(clock, STOP_TIMEOUT_MS, Promise.all(ends));
 	while ((await collect()) && clock.now() < deadline) await wait(clock, POLL_MS);
-	for (const dropped = [dismissals.take()]; ; ) {
-		const left = await hosted.countLeft(clock);
+	let left: Unsaved;
+	let reports: number;
+	// The tells of an actor that is killed during the count may be in both numbers, so the count is repeated then.
+	do {
+		reports = dismissals.reports;
+		left = await hosted.countLeft(clock);
 		await collect();
-		const more = dismissals.take();
-		if (more === undefined) return sumUnsaved([left, ...dropped]);
-		// The tells of an actor that was killed during the count may be in both numbers.
-		dropped.push(more);
-	}
+	} while (dismissals.reports > reports);
+	return sumUnsaved([left, dismissals.take()]);
 });

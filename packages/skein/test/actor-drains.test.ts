@@ -51,6 +51,12 @@ class Writer {
 }
 class RestartedWriter extends Writer {}
 class StrictWriter extends Writer {}
+class SlowStarter extends Writer {
+	constructor() {
+		super();
+		if (this.node() === "node-2") currentActor().onStart(() => sleep(20_000));
+	}
+}
 class Relay {
 	readonly #next: ActorRef<Writer>;
 	constructor(next: ActorRef<Writer>) {
@@ -64,6 +70,7 @@ class Relay {
 
 actor(Writer, { id: "drains/Writer", module: import.meta.url });
 actor(RestartedWriter, { id: "drains/RestartedWriter", module: import.meta.url, restart: { limit: 1, within: "1h" } });
+actor(SlowStarter, { id: "drains/SlowStarter", module: import.meta.url });
 actor(Relay, { id: "drains/Relay", module: import.meta.url, restart: { limit: 1, within: "1h" } });
 actor(StrictWriter, { id: "drains/StrictWriter", module: import.meta.url, restart: { limit: 0, within: "1h" } });
 
@@ -134,7 +141,7 @@ describe("the spawned actors of a node that `skein drain` empties", () => {
 	});
 
 	/** The first child is on node-1, which is cordoned. The second has 3 queued tells when its `shutdown` time is over. */
-	async function startBacklog(cluster: TestCluster, node: string): Promise<ActorRef<Writer>> {
+	async function startBacklog(cluster: TestCluster, node: string, time = 20_000): Promise<ActorRef<Writer>> {
 		await cordon(cluster, "node-2");
 		const { idle, busy } = supervise({
 			strategy: "restForOne",
@@ -146,7 +153,7 @@ describe("the spawned actors of a node that `skein drain` empties", () => {
 		if (node !== "node-1") await busy.leave();
 		await cluster.advance("1s");
 		expect(await Promise.all([idle.node(), busy.node()])).toEqual(["node-1", node]);
-		for (const at of range(4)) tell(busy).put(at, 20_000);
+		for (const at of range(4)) tell(busy).put(at, time);
 		await cluster.advance(50);
 		return busy;
 	}
@@ -178,6 +185,60 @@ describe("the spawned actors of a node that `skein drain` empties", () => {
 		await Promise.all([stopping.shutdown({ grace: "10s" }), cluster.advance("11s")]);
 		expect(stopping.deadLetters).toBe(3);
 		expect(warn.mock.calls.join("\n")).toMatch(/drains\/Writer was killed .* dropped 3 of its queued tells/);
+	});
+
+	it.each([
+		{
+			sibling: "is killed",
+			time: 20_000,
+			grace: 10_000,
+			warning: /node-1 is shutting down.* dropped 3 of their queued tells/,
+		},
+		{
+			sibling: "outlasts the grace period",
+			time: 20_000,
+			grace: 1_000,
+			warning: /node-1 is shutting down.* has not confirmed/,
+		},
+		{ sibling: "finishes in time", time: 300, grace: 10_000, warning: /^$/ },
+	])("let a stopping node know if a sibling on another node $sibling", async ({ time, grace, warning }) => {
+		using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		await using cluster = await startCluster(2);
+		await cluster.program.run(() => startBacklog(cluster, "node-2", time));
+		const stopping = cluster.runtimeOf("node-1")!;
+		await Promise.all([stopping.shutdown({ grace }), cluster.advance("11s")]);
+		expect(stopping.hasLostData).toBe(written.length < 4);
+		expect(warn.mock.calls.join("\n")).toMatch(warning);
+	});
+
+	it.each(["oneForOne", "oneForAll", "restForOne"] as const)(
+		"report no loss if %s takes long to restart them",
+		async (strategy) => {
+			await using cluster = await startCluster(2);
+			await cordon(cluster, "node-2");
+			await cluster.program.run(() =>
+				supervise({ strategy, children: { first: [SlowStarter], second: [SlowStarter] } }).children.second.node(),
+			);
+			await uncordon(cluster, "node-2");
+			const stopping = cluster.runtimeOf("node-1")!;
+			await Promise.all([stopping.shutdown({ grace: "10s" }), cluster.advance("11s")]);
+			expect(stopping.hasLostData).toBe(false);
+		},
+	);
+
+	it("handle their queued tells if their supervisor fails because it may not restart them", async () => {
+		await using cluster = await startCluster(1);
+		await cluster.program.run(async () => {
+			const { busy } = supervise({
+				restart: { limit: 0, within: "1h" },
+				children: { idle: [Writer], busy: [Writer] },
+			}).children;
+			await busy.node();
+			for (const at of range(4)) tell(busy).put(at, 300);
+			await cluster.advance(50);
+		});
+		await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace: "10s" }), cluster.advance("5s")]);
+		expect(written).toEqual(range(4));
 	});
 
 	it("stay if they would not start elsewhere, and handle their mailboxes after the grace period", async () => {
