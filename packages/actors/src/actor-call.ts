@@ -37,7 +37,7 @@ export type ActorHead =
 	| readonly ["move", actor: string]
 	/** The node drains: these actors end with their states saved, or stay if that fails. The response is a `Vacated`. */
 	| readonly ["vacate", actors: readonly string[], options: EvacuationOptions]
-	/** `skein drain` empties the node: these spawned actors of the session, or all, leave as with `leave`. */
+	/** The node is drained or stops: these spawned actors of the session, or all, leave as with `leave`. */
 	| readonly ["dismiss", session: string, actors?: readonly string[] | undefined]
 	/** Asks for the keyed actors of the thread that have been idle longest. The response is a list of `IdleActor`. */
 	| readonly ["idle", count: number]

@@ -31,6 +31,8 @@ export interface HomeInstancesOptions {
 const MAX_ATTEMPTS = 3;
 /** For how many actors that start in one turn of the event loop the scheduler chooses a node. The others go to the same nodes. */
 const MAX_PLACEMENTS_PER_TURN = 64;
+/** How long an actor that starts on a stopping node accepts messages, for those that have waited for its address. */
+const FIRST_MESSAGES_MS = 100;
 const NO_ARGUMENTS = [] as const;
 
 interface Located {
@@ -113,6 +115,7 @@ export class HomeInstances {
 		else {
 			actor.enter("running");
 			this.#handleEarlyExit(actor);
+			if (actor.isAwaited) this.#dismissIfDraining(actor, session);
 		}
 	}
 
@@ -232,6 +235,16 @@ export class HomeInstances {
 		});
 		this.#sessions.set(`${node}/${key}`, session);
 		return session;
+	}
+
+	/** A stopping node ends the actors that it has at that moment. It would wait in vain for one that has started since. */
+	#dismissIfDraining(actor: HomeActor, session: Session): void {
+		const { runtime, clock } = this.#options;
+		if (!runtime.nodes().some(({ name, draining }) => draining && name === session.node)) return;
+		clock.schedule(FIRST_MESSAGES_MS, () => {
+			if (actor.session === session)
+				void ignoreFailure(session.ask(entryOf(actor).fn, ["dismiss", session.id, [actor.request.id]]));
+		});
 	}
 
 	#handleEarlyExit(actor: HomeActor): void {

@@ -63,16 +63,19 @@ export function sendTell(to: RemoteActor, message: [MessageHead, ...unknown[]], 
 	const method = message[0][2];
 	const { tells } = to.senderFor(method);
 	if (!arePrimitives || tells.send === undefined || task === undefined || countsSentTells(task))
-		return void trackTell(tells.spawnFn(to.entry, ...message), to, method);
+		return void trackTell(tells.spawnFn(to.entry, ...message), to, method, tells.countsTells);
 	const here = pendingOn(task.clock);
 	const onError = (error: unknown): void => atTurnEnd(() => here.onDropped(task, describeDrop(to, method, error)));
 	tells.send(to.entry, message, { onValue: here.onArrived, onError });
 	here.count += 1;
 }
 
-function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): void {
+/** @param isCounted true for a reference of the program, which a task of the main thread may use, too */
+function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string, isCounted = false): void {
 	const task = findCurrentTask();
-	if (task === undefined) {
+	countSentTell(sent, to.id);
+	recordOwnTell(to.id, sent);
+	if (task === undefined || isCounted) {
 		sent.then(undefined, (error: unknown) =>
 			callHere(to.caller)
 				.spawnFn(countDeadLetter, describeDrop(to, method, error))
@@ -80,8 +83,6 @@ function trackTell(sent: JoinHandle<unknown>, to: RemoteActor, method: string): 
 		);
 		return;
 	}
-	countSentTell(sent, to.id);
-	recordOwnTell(to.id, sent);
 	const here = pendingOn(task.clock);
 	here.count += 1;
 	sent.then(here.onArrived, (error: unknown) => here.onDropped(task, describeDrop(to, method, error)));

@@ -92,7 +92,11 @@ export class Spawner {
 				return handle;
 			},
 			spawnStream: (fn, ...args) => this.#stream(options, fn as AnyFunction, args, "spawnStream", to),
-			send: options.oneWay && to ? (fn, args, listener) => this.#send(options, fn, args, to, listener) : undefined,
+			countsTells: tells !== undefined,
+			send:
+				options.oneWay && to && !tells
+					? (fn, args, listener) => this.#send(options, fn, args, to, listener)
+					: undefined,
 		};
 	}
 

@@ -1,4 +1,4 @@
-/** Counts the tells that a program has sent outside of any task, until their actors have them. A stopping node waits for these first. */
+/** Counts the tells that go through the references of a program, as opposed to those of its tasks, until their actors have them. A stopping node waits for these first. */
 import { type Clock, waitAtMost } from "@skein/kernel";
 
 export class ProgramTells {

@@ -10,7 +10,7 @@
  * G6  a draining node starts no actor, so the tells that the program has sent get some time to arrive before. The rest are counted.
  */
 import { failureFrame } from "@skein/codec";
-import { type Clock, FrameKind, SkeinError, wait } from "@skein/kernel";
+import { type Clock, FrameKind, SkeinError, waitAtMost } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
 import type { ProgramTells } from "../call/program-tells.js";
 import { writeNodeLog } from "../service/own-log.js";
@@ -50,7 +50,7 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE_UNSAVED" });
 	}
 	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their replies say where to go.
-	if (isDrained) await Promise.race([engine.node.drain(), wait(clock, LAST_REPLIES_MS)]);
+	if (isDrained) await waitAtMost(clock, LAST_REPLIES_MS, engine.node.drain());
 	if (tells.pending > 0) {
 		owner.deadLetters += tells.pending;
 		const message = `node ${engine.node.description.name} is shutting down, and ${tells.pending} of the program's tells have not been confirmed by their receivers; they may be lost, and count as deadLetters`;
@@ -68,29 +68,25 @@ async function drainWithin(
 	tells: ProgramTells,
 ): Promise<boolean> {
 	const { clock } = owner;
-	let isDrained = false;
 	const drained = engine.drain().then(async () => {
 		if (awaited.has(owner)) await awaited.get(owner);
 		if (grace > 0 && tells.pending > 0) await tells.flush(clock, grace);
-		isDrained = true;
+		return true;
 	});
 	const { name } = engine.node.description;
 	if (grace === 0) {
 		const cut = engine.node.calls();
 		const message = `node ${name} is shutting down without a grace period, and aborts ${nameCalls(engine, cut)}`;
 		if (cut.length > 0) writeNodeLog({ node: name, level: "warn", message });
-		await Promise.race([engine.cleanUp(), wait(clock, CLEAN_UP)]);
+		await waitAtMost(clock, CLEAN_UP, engine.cleanUp());
 		return false;
 	}
-	const waitFor = (milliseconds: number): Promise<void> => Promise.race([drained, wait(clock, milliseconds)]);
-	await waitFor(Math.max(0, start + BEFORE_SIGNALS * grace - clock.now()));
-	if (isDrained) return true;
+	if (await waitAtMost(clock, Math.max(0, start + BEFORE_SIGNALS * grace - clock.now()), drained)) return true;
 	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
 	const details = { hasStopped: true };
 	const error = new SkeinError("SKEIN_TASK_EVICTED", message, { details });
 	engine.hurry(error);
-	await waitFor((1 - BEFORE_SIGNALS) * grace);
-	if (isDrained) return true;
+	if (await waitAtMost(clock, (1 - BEFORE_SIGNALS) * grace, drained)) return true;
 	// The remaining calls already hold this error, and their tasks have not stopped at the signal.
 	details.hasStopped = false;
 	const late = engine.node.calls();

@@ -84,6 +84,8 @@ export interface AddressedSpawns {
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
 	): StreamHandle<Arrived<T>, Arrived<R>>;
+	/** @internal True if the runtime counts these one-way calls for its shutdown. Otherwise the task that makes them has to. */
+	readonly countsTells?: boolean | undefined;
 	/** @internal Makes a one-way call without a handle. All arguments after the first must be primitives. */
 	readonly send?: ((fn: AnyFunction, args: unknown[], listener: CallListener) => void) | undefined;
 }
@@ -288,6 +290,7 @@ function under(signal: AbortSignal, words: Spawns): Spawns {
 		at(to, options) {
 			const there = words.at(to, options);
 			return {
+				countsTells: there.countsTells,
 				spawnFn: (fn, ...args) => link(there.spawnFn(fn, ...args)),
 				spawnStream: (fn, ...args) => link(there.spawnStream(fn, ...args)),
 			};
