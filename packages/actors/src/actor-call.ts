@@ -11,7 +11,7 @@ export type ActorHead =
 	/** Asks for the `CallLimits` of the class on this node. Nodes of 0.3.0 respond with undefined. */
 	| readonly ["limits"]
 	/** Opens a session. The call lasts as long as a home has actors in the thread, and streams their exits to the home. */
-	| readonly ["stay", session: string, home: string, key: number]
+	| readonly ["stay", session: string, home: string, key: number, queuedTells?: SharedArrayBuffer]
 	/** Creates an actor that belongs to that session. */
 	| readonly [
 			"make",

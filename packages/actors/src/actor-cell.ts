@@ -52,6 +52,8 @@ export interface CellOwner {
 	readonly home: string;
 	/** The number of its thread. */
 	readonly key: number;
+	/** @internal See `HostedSession`. */
+	readonly queuedTells?: Int32Array | undefined;
 	/**
 	 * The actor calls this once, at its end.
 	 * @param end undefined if the instance never started
@@ -255,7 +257,7 @@ export class ActorCell {
 		const { chain, method } = message.turn;
 		const deadlock = chain && deadlockOf(chain, this, this.#running!.number);
 		if (deadlock !== undefined) throw deadlock;
-		this.#waiting ??= new MessageQueue();
+		this.#waiting ??= new MessageQueue(this.stay.queuedTells);
 		const { mailbox } = classLimits(this.of);
 		// Timers and moves must work under any load, and each of them queues only one message.
 		if (this.#waiting.size >= mailbox && method !== undefined) throw mailboxFull(this, mailbox);
@@ -295,7 +297,7 @@ export class ActorCell {
 		const next = new ActorCell({ ...this, generation: this.generation + 1, isReplaceable: true });
 		next.isStarting = true;
 		next.#running = new ActorTurn(next, task.successor());
-		next.#waiting = this.#waiting ?? new MessageQueue();
+		next.#waiting = this.#waiting ?? new MessageQueue(this.stay.queuedTells);
 		this.#waiting = undefined;
 		for (const { turn } of next.#waiting.messages()) turn.cell = next;
 		return next;
@@ -303,7 +305,7 @@ export class ActorCell {
 
 	async #stop(task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		if (this.#running !== undefined) {
-			this.#waiting ??= new MessageQueue();
+			this.#waiting ??= new MessageQueue(this.stay.queuedTells);
 			await this.#waiting.emptied();
 		}
 		if (this.outcome !== undefined) return;

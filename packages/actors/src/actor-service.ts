@@ -1,5 +1,5 @@
 /** The service that each node has for actors. It is the home of the actors that were spawned on the node, and the host of those that live there. */
-import { type Clock, isClusterNode, type StateStore } from "@skein/kernel";
+import { type Clock, callClock, isClusterNode, onProcessEvent, type StateStore } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { describeUnknown, describeUnsaved } from "./actor-call.js";
@@ -17,7 +17,7 @@ import "./identity/identity-calls.js";
 import "./list-actors.js";
 import { isLastNode, NodeNames } from "./identity/node-names.js";
 import { PAGE } from "./page-of-actors.js";
-import { warnOfDiscarded } from "./program-end.js";
+import { warnOfDiscarded, warnOfMailboxes } from "./program-end.js";
 import "./topics/topic-calls.js";
 import { Topics } from "./topics/topics.js";
 import "./reminders/reminder-calls.js";
@@ -68,6 +68,7 @@ export class ActorService implements NodeService {
 	/** Set when the store is open. */
 	#identity: StoreIdentity | undefined;
 	#storeCheck: StoreCheck | undefined;
+	#removeExitListener: (() => void) | undefined;
 	#deadLetters: DeadLetters | undefined;
 	/** True if the node had keyed actors when it began to stop. Only they can lose states. */
 	#hadKeyedActors = false;
@@ -84,6 +85,9 @@ export class ActorService implements NodeService {
 		this.#runtime = runtime;
 		if (isClusterNode(runtime.nodes()[0]!)) void warnOfNewStore(runtime, "actors.store", this.#settings.store);
 		this.#deadLetters = new DeadLetters(runtime);
+		// A simulated node does not end with the process.
+		if (runtime.clock === callClock)
+			this.#removeExitListener = onProcessEvent("exit", () => warnOfMailboxes(this.hosted));
 		this.#metrics = new ActorMetrics(runtime);
 		this.#monitor = new StoreMonitor(() => this.store(), runtime.clock);
 		this.#waker = new ReminderWaker(runtime, this.reminders, () => this.#isOpen);
@@ -242,6 +246,7 @@ export class ActorService implements NodeService {
 	}
 
 	async close(): Promise<void> {
+		this.#removeExitListener?.();
 		const { states, isPartial = false } = this.hosted.discarded;
 		warnOfDiscarded({ states, isPartial: isPartial && this.#hadKeyedActors });
 		this.#deadLetters?.close();

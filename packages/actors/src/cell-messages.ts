@@ -18,9 +18,15 @@ interface Waiting<M> {
 }
 
 /** The mailbox: a FIFO queue of messages. */
-export class MessageQueue<M> {
+export class MessageQueue<M extends { readonly turn: { readonly isTell: boolean } }> {
 	readonly #messages = new LinkedQueue<Waiting<M>>();
 	readonly #onEmpty: (() => void)[] = [];
+	readonly #tells: Int32Array | undefined;
+
+	/** @param tells counts the queued tells of all mailboxes of the session */
+	constructor(tells: Int32Array | undefined) {
+		this.#tells = tells;
+	}
 
 	get size(): number {
 		return this.#messages.size;
@@ -28,6 +34,7 @@ export class MessageQueue<M> {
 
 	/** Resolves with the response to the message. */
 	push(message: M): Promise<unknown> {
+		this.#count(message, 1);
 		return new Promise((resolve, reject) => this.#messages.push({ message, resolve, reject }));
 	}
 
@@ -40,6 +47,7 @@ export class MessageQueue<M> {
 	take(): Waiting<M> | undefined {
 		const next = this.#messages.shift();
 		if (next === undefined) this.release();
+		else this.#count(next.message, -1);
 		return next;
 	}
 
@@ -54,8 +62,14 @@ export class MessageQueue<M> {
 	}
 
 	refuse(why: (message: M) => unknown): void {
-		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift())
+		for (let next = this.#messages.shift(); next !== undefined; next = this.#messages.shift()) {
+			this.#count(next.message, -1);
 			next.reject(why(next.message));
+		}
+	}
+
+	#count({ turn }: M, change: 1 | -1): void {
+		if (turn.isTell && this.#tells !== undefined) this.#tells[0]! += change;
 	}
 }
 

@@ -43,7 +43,7 @@ export interface SessionRequest {
 }
 
 type SessionEntry = (
-	head: readonly ["stay", string, string, number],
+	head: readonly ["stay", string, string, number, SharedArrayBuffer],
 ) => AsyncIterable<readonly SentExit[], void, never>;
 
 const service = { module: import.meta.url, service: "actors" };
@@ -78,11 +78,13 @@ async function* exitsOf(
 	{ node, thread, sender, signal, host }: HostingTask,
 ): AsyncGenerator<readonly SentExit[], void, never> {
 	const { fn } = learnClass(entry, module);
-	const exits = thread.spawnStream(fn as SessionEntry, ["stay", session, home, key]);
+	const queuedTells = new Int32Array(new SharedArrayBuffer(4));
+	const exits = thread.spawnStream(fn as SessionEntry, ["stay", session, home, key, queuedTells.buffer]);
 	signal.addEventListener("abort", () => exits.abort(), { once: true });
 	host.hosted.set(session, {
 		key,
 		home,
+		queuedTells,
 		ask: (head) => (head[0] === "flush" || head[0] === "undelivered" ? sender : thread).spawnFn(fn as ActorEntry, head),
 		endThread: () => exits.kill(),
 	});
@@ -128,6 +130,8 @@ export interface HostedSession {
 	readonly key: number;
 	/** The name of the home's node. */
 	readonly home?: string;
+	/** The number of tells in its mailboxes, which only the thread writes. It is in shared memory, because an exiting process cannot ask. */
+	readonly queuedTells?: Int32Array;
 	/** Makes a call in that thread. */
 	ask(head: ActorHead): PromiseLike<unknown>;
 	endThread(): void;

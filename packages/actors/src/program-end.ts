@@ -5,10 +5,13 @@
  *     actors are polled with backoff.
  * E2  when all actors are idle, they are stopped gracefully. The program waits at most `GRACE_MS` for that.
  * E3  it warns of unsaved states and queued tells that are lost. A thread that does not respond never counts as having none.
+ * E4  `process.exit()` leaves time only for a warning.
  */
-import { exploreWatch, KeepAlive, realClock, wait } from "@skein/kernel";
+
+import { emitWarningNow, exploreWatch, KeepAlive, realClock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { describeUnknown, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
+import type { HostedSessions } from "./host-actor.js";
 
 /** The actors of the program in one thread. */
 export interface EndingSession {
@@ -39,6 +42,9 @@ const all = new Set<ProgramEnd>();
 const onBeforeExit = (): void => {
 	for (const one of all) void one.beforeExit();
 };
+
+/** True once the end of the program has reported queued tells. They are still in their mailboxes at the exit. */
+let hasReportedTells = false;
 
 export class ProgramEnd {
 	readonly #actors: ProgramActors;
@@ -98,9 +104,18 @@ export async function endSessions(
 	warnOfDiscarded(lost);
 	const { tells = 0 } = lost;
 	if (tells === 0) return;
+	hasReportedTells = true;
 	for (let left = tells; left > 0; left -= 1) runtime.countDeadLetter();
 	const message = `the program has ended, and its actors did not handle ${tells} ${tells === 1 ? "tell" : "tells"} within ${GRACE_MS} ms; await a call to each actor before the end`;
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
+}
+
+/** Called if the process exits before the node has shut down. */
+export function warnOfMailboxes(hosted: HostedSessions): void {
+	const tells = [...hosted.values()].reduce((sum, { queuedTells }) => sum + (queuedTells?.[0] ?? 0), 0);
+	if (tells === 0 || hasReportedTells) return;
+	const message = `the process exits with ${tells} ${tells === 1 ? "tell" : "tells"} in the mailboxes of its actors, which are lost; await Runtime.current().shutdown({ grace: "10s" }) before process.exit()`;
+	emitWarningNow(message, { code: "SKEIN_ACTOR_GONE" });
 }
 
 /** The changes are not saved here, because programs rely on a state being stored only when its actor says so or moves. */

@@ -242,8 +242,11 @@ function makeAll(of: ActorClass, task: RunningTask, [, name, actors]: HeadOf<"ma
 	);
 }
 
-async function* runSession(task: RunningTask, [, name, home, key]: HeadOf<"stay">): ReturnType<ThreadSession["exits"]> {
-	const made = new ThreadSession(home, key, task);
+async function* runSession(
+	task: RunningTask,
+	[, name, home, key, queuedTells]: HeadOf<"stay">,
+): ReturnType<ThreadSession["exits"]> {
+	const made = new ThreadSession(home, key, task, queuedTells);
 	sessionsOf(task).set(name, made);
 	try {
 		yield* made.exits(task);

@@ -27,6 +27,7 @@ import { flushTells } from "./pending-tells.js";
 export class ThreadSession implements CellOwner {
 	readonly home: string;
 	readonly key: number;
+	readonly queuedTells: Int32Array | undefined;
 	readonly starts = new BatchedStarts();
 	/** All actors of this node that live in the thread, by their ids. */
 	readonly #all: Map<string, ActorCell>;
@@ -43,7 +44,8 @@ export class ThreadSession implements CellOwner {
 	/** The number of actors that have ended with their program and had unsaved changes, which `leave` has not reported yet. */
 	#discarded = 0;
 
-	constructor(home: string, key: number, task: RunningTask) {
+	constructor(home: string, key: number, task: RunningTask, queuedTells?: SharedArrayBuffer) {
+		this.queuedTells = queuedTells && new Int32Array(queuedTells);
 		this.home = home;
 		this.key = key;
 		this.#all = cellsOn(task);

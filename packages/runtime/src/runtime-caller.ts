@@ -124,6 +124,7 @@ export class RuntimeCaller implements Caller {
 
 	close(): void {
 		this.isClosed = true;
+		this.tells.close();
 		this.onThreadsChanged();
 	}
 

@@ -88,7 +88,7 @@ export class Spawner {
 		return {
 			spawnFn: (fn, ...args) => {
 				const handle = this.#spawn<never>(options, fn as AnyFunction, args, "spawnFn", to);
-				tells?.add(handle);
+				tells?.add(handle, this.#caller.clock);
 				return handle;
 			},
 			spawnStream: (fn, ...args) => this.#stream(options, fn as AnyFunction, args, "spawnStream", to),

@@ -39,3 +39,32 @@ it("without a grace period, those that are lost are counted", async () => {
 	expect(deadLetters + handled.length).toBeGreaterThanOrEqual(6);
 	expect(stderr).toContain("SKEIN_ACTOR_GONE");
 });
+
+it("process.exit() warns of the tells that are in mailboxes, and of those in flight", async () => {
+	using project = userProject({
+		"actors.js": `import { actor } from "skein";
+export class Gate {
+	wait() {
+		return new Promise((resolve) => (this.resume = resolve));
+	}
+	open() {
+		this.resume();
+	}
+	ping() {}
+}
+actor(Gate, { id: "my-app/Gate", module: import.meta.url, reentrant: ["open", "ping"] });`,
+		"app.js": `import { spawnActor, tell } from "skein";
+import { Gate } from "./actors.js";
+const gate = spawnActor(Gate);
+for (const _ of [1, 2, 3, 4, 5]) tell(gate).wait();
+void gate.wait();
+await gate.open();
+await gate.ping();
+for (const _ of [1, 2]) tell(spawnActor(Gate)).wait();
+process.exit();`,
+	});
+	const { code, stderr } = await project.node("app.js");
+	expect(stderr).toMatch(/exits with 3 tells in the mailboxes .*shutdown\(/);
+	expect(stderr).toMatch(/exits with 2 tells in flight.*shutdown\(/);
+	expect(code).toBe(0);
+});

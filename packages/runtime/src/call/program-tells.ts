@@ -1,12 +1,15 @@
 /** Counts the tells that go through the references of a program, as opposed to those of its tasks, until their actors have them. A stopping node waits for these first. */
-import { type Clock, waitAtMost } from "@skein/kernel";
+import { type Clock, callClock, emitWarningNow, onProcessEvent, waitAtMost } from "@skein/kernel";
 
 export class ProgramTells {
 	/** The number of tells that have neither arrived nor failed. */
 	pending = 0;
 	#onNone: (() => void) | undefined;
+	#removeExitListener: (() => void) | undefined;
 
-	add(tell: PromiseLike<unknown>): void {
+	add(tell: PromiseLike<unknown>, clock: Clock): void {
+		// A simulated program does not end with the process.
+		if (clock === callClock) this.#removeExitListener ??= onProcessEvent("exit", this.#onExit);
 		this.pending += 1;
 		tell.then(this.#onSettled, this.#onSettled);
 	}
@@ -18,6 +21,19 @@ export class ProgramTells {
 		});
 		await waitAtMost(clock, timeoutMs, none);
 	}
+
+	/** Called after the shutdown, which has reported the rest. */
+	close(): void {
+		this.#removeExitListener?.();
+		this.#removeExitListener = () => undefined;
+	}
+
+	readonly #onExit = (): void => {
+		const { pending } = this;
+		if (pending === 0) return;
+		const message = `the process exits with ${pending} ${pending === 1 ? "tell" : "tells"} in flight, which may be lost; await Runtime.current().shutdown({ grace: "10s" }) before process.exit()`;
+		emitWarningNow(message, { code: "SKEIN_ACTOR_GONE" });
+	};
 
 	readonly #onSettled = (): void => {
 		this.pending -= 1;
