@@ -73,6 +73,8 @@ export interface PoolCall {
 }
 
 export interface PoolCallChannel {
+	/** @internal Whether the thread has started the call, even if it is blocked since. */
+	hasStarted?(call: PoolCall): boolean;
 	/** Sends a frame that belongs to the call to the thread that has it. The frame's `call` field is the call's `id`. */
 	send(frame: Frame): void;
 }

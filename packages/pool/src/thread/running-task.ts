@@ -41,7 +41,7 @@ const NONE: readonly number[] = Object.freeze([]);
 const NOTHING: ResourceAmounts = Object.freeze({});
 
 export class RunningTask implements CurrentTask {
-	readonly #identity: TaskIdentity;
+	#identity: TaskIdentity;
 	readonly #host: TaskHost<RunningTask>;
 	aborted = false;
 	gpus = NONE;
@@ -144,8 +144,7 @@ export class RunningTask implements CurrentTask {
 
 	/** The milliseconds that are left at `now`. Infinity without a deadline. */
 	left(now: number): number {
-		const { remaining, since } = this.#identity;
-		return remaining === 0 ? Number.POSITIVE_INFINITY : remaining - (now - since);
+		return (this.#identity.remaining || Number.POSITIVE_INFINITY) - (now - this.#identity.since);
 	}
 
 	get call(): number {
@@ -253,6 +252,8 @@ export class RunningTask implements CurrentTask {
 	 */
 	goesOn(limit: number): () => void {
 		this.leftAt = this.clock.now() + limit;
+		// The time in queues does not count for this work, nor for the calls that it makes.
+		if (this.left(this.leftAt) < 0) this.#identity = { ...this.#identity, remaining: limit, since: this.clock.now() };
 		this.#host.countLeft(1);
 		return () => this.#host.countLeft(-1);
 	}

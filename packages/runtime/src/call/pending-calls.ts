@@ -20,6 +20,7 @@ import {
 	type Timer,
 } from "@skein/kernel";
 import type { OutgoingCall } from "./outgoing-call.js";
+import { TellProgress } from "./tell-progress.js";
 
 /** Returns the delay for a timer. That timer may fire before `time`, so its callback has to read the clock. */
 export const delayUntil = (time: number, clock: Clock): number => Math.max(0, Math.ceil(time - clock.now()));
@@ -35,6 +36,8 @@ const NEVER = Number.POSITIVE_INFINITY;
 export const callWatch: { added: (() => void) | undefined } = { added: undefined };
 
 export class PendingCalls {
+	/** @internal */
+	readonly tells: TellProgress;
 	readonly #table = new SlotTable<OutgoingCall>();
 	readonly #clock: Clock;
 	readonly #expired: (call: OutgoingCall) => void;
@@ -52,6 +55,7 @@ export class PendingCalls {
 	constructor(clock: Clock, expired: (call: OutgoingCall) => void) {
 		this.#clock = clock;
 		this.#expired = expired;
+		this.tells = new TellProgress(clock);
 	}
 
 	get size(): number {
@@ -144,7 +148,13 @@ export class PendingCalls {
 		if (nearest < NEVER) this.#arm(nearest);
 		for (const call of due) {
 			// The end of another call may have ended this one.
-			if (this.#table.get(call.call) === call) this.#expired(call);
+			if (this.#table.get(call.call) !== call) continue;
+			const later = this.tells.extend(call);
+			if (later === undefined) this.#expired(call);
+			else {
+				call.deadline = later;
+				this.#note(call.call & SLOT_MASK, later);
+			}
 		}
 	}
 

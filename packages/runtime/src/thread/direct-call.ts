@@ -3,6 +3,7 @@ import { type Clock, type Frame, FrameKind, frameKind, setFrameRemaining } from 
 import type { Delivery, DirectRequest, DirectTasks, PlainCall, RunningTask } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";
 import type { OutgoingCall } from "../call/outgoing-call.js";
+import { isTimedTell } from "../call/tell-progress.js";
 import type { DirectActivity } from "./direct-activity.js";
 import type { CallSettler, DirectRoute, TaskCall } from "./task-call.js";
 
@@ -76,7 +77,10 @@ export class DirectCall implements DirectRoute, DirectRequest, Delivery {
 		const { tasks, caller } = this.#host;
 		const { call } = this.#record!;
 		this.#started = tasks.tasks.now;
-		if (isLate(call, this.#started)) return void this.#withdraw(true);
+		if (isTimedTell(call)) {
+			call.deadline = this.#started + call.timeout;
+			this.overdueAt = call.deadline + this.grace;
+		} else if (isLate(call, this.#started)) return void this.#withdraw(true);
 		this.#input = undefined;
 		const remaining = call.timeout === 0 ? 0 : Math.min(Math.ceil(call.deadline - this.#started), 0xffff_ffff);
 		if ("view" in input) {

@@ -39,6 +39,7 @@ import type { CallFailure, HandleOwner, OutgoingCall } from "../call/outgoing-ca
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
 import { copiesOf } from "../call/prefer-copies.js";
 import type { SpawnedCall } from "../call/spawned-call.js";
+import { isTimedTell } from "../call/tell-progress.js";
 import type { Caller } from "../caller.js";
 import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
@@ -244,6 +245,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	/** The call keeps its id until the node has replied, so that this reply cannot reach a later call. */
 	#expire(call: OutgoingCall): void {
+		// The node has its deadline, or it gets one when its turn has come in this thread.
+		if (isTimedTell(call)) return;
 		const record = this.#recordOf(call)!;
 		record.route?.pin?.();
 		if (record.route !== undefined) return void record.route.stop("deadline");
