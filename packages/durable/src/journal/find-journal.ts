@@ -1,5 +1,5 @@
 /** Begins or continues the function of each attempt in this thread, and finds the journal of the running code. */
-import { SkeinError, type Timer, waitWatch } from "@skein/kernel";
+import { platform, SkeinError, type Timer, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { StepAttempt } from "../step-attempt.js";
 import { createAttached } from "./attached.js";
@@ -34,7 +34,7 @@ waitWatch.attempt = (attempt, body) => {
 
 /** The function may begin work of its own before it uses its journal. */
 function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unknown {
-	if ("Bun" in globalThis)
+	if (platform.isBun)
 		throw new SkeinError(
 			"SKEIN_CONFIG_INVALID",
 			"workflows need promise hooks, which Bun lacks; run them with Node.js",
