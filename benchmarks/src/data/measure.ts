@@ -33,7 +33,8 @@ if (help) {
 
 type Run = Readonly<Record<"s" | "M/s" | "MB", number>>;
 
-const [ROWS, ROUNDS] = quick ? [20_000, 1] : [2_000_000, 9];
+/** On a shared machine, two medians of seven runs of one program can differ by 8 %. */
+const [ROWS, ROUNDS] = quick ? [20_000, 1] : [2_000_000, 21];
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 // In the root of the repository, the name would lead to a second copy instead of the installed package.
 const REGISTER = import.meta.resolve("skein/register");
