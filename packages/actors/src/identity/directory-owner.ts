@@ -33,6 +33,8 @@ export interface DirectoryOwnerOptions {
 	readonly partition: PartitionGuard;
 	readonly releases: Releases;
 	readonly earlierTells: EarlierTells;
+	/** The actors that are active or activating on this node. */
+	readonly living: ReadonlyMap<string, unknown>;
 }
 
 export class DirectoryOwner {
@@ -45,7 +47,7 @@ export class DirectoryOwner {
 	readonly #partition: PartitionGuard;
 	readonly #earlierTells: EarlierTells;
 
-	constructor(runtime: Runtime, { clock, nodes, partition, releases, earlierTells }: DirectoryOwnerOptions) {
+	constructor(runtime: Runtime, { clock, nodes, partition, releases, earlierTells, living }: DirectoryOwnerOptions) {
 		this.#runtime = runtime;
 		this.#clock = clock;
 		this.#nodes = nodes;
@@ -57,7 +59,7 @@ export class DirectoryOwner {
 			self: this.#nodes.self,
 			members: () => this.#nodes.members(),
 			ask: (member, members) => this.#fetchEntries(member, members),
-			hasLeft: (id, spot) => this.#hasLeft(id, spot),
+			hasLeft: async (id, spot) => (spot.host === nodes.self && !living.has(id)) || this.#hasLeft(id, spot),
 			end: (id, { host }) => void this.#nodes.at(host).spawnFn(endIdentity, id).outcome(),
 			clock,
 		});

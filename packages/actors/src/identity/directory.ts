@@ -7,6 +7,8 @@
  * I3  a failed activation leaves no entry, so the next request retries it.
  * I4  of two activations of one id, as after a network partition, the one on the node with the lower instance survives, whichever node
  *     finds them.
+ * I5  an address does not identify an activation, because the next one may get the same thread. So an entry counts as ended only if its
+ *     node says so in response to a request that was sent after the entry was made.
  */
 import type { Clock } from "@skein/kernel";
 import { ownersAmong } from "./node-names.js";
@@ -18,6 +20,8 @@ export interface Spot {
 	/** The number of the thread there. */
 	readonly key: number;
 }
+
+const isAt = (spot: Spot | undefined, { host, key }: Spot): boolean => spot?.host === host && spot.key === key;
 
 export type Entry = readonly [id: string, spot: Spot];
 
@@ -50,7 +54,7 @@ const HANDOVER_RETENTION_MS = 60_000;
 
 interface Known {
 	readonly spot: Promise<Spot>;
-	/** Set while the node of the actor is asked, because a caller did not find the actor there. */
+	/** Set while the node of the actor is asked whether the actor is still there. */
 	check?: Promise<void> | undefined;
 	/** Set while the actor moves. */
 	move?: { readonly from: Spot; isReported: boolean } | undefined;
@@ -61,8 +65,8 @@ interface Known {
 export class Directory {
 	readonly #options: DirectoryOptions;
 	readonly #known = new Map<string, Known>();
-	/** The nodes that have reported their entries since a node last left. */
-	readonly #synced = new Set<string>();
+	/** The nodes that have reported their entries since a node last left. It is replaced then, so that late reports do not count. */
+	#synced = new Set<string>();
 	#members: readonly string[] = [];
 	#syncing: Promise<void> = Promise.resolve();
 
@@ -100,7 +104,7 @@ export class Directory {
 		await this.sync();
 		const known = this.#known.get(id);
 		const spot = await known?.spot.catch(() => undefined);
-		const isThere = spot?.host === from.host && spot.key === from.key && this.#known.get(id) === known;
+		const isThere = isAt(spot, from) && this.#known.get(id) === known;
 		if (!isThere || this.ownerOf(id) !== this.#options.self) return false;
 		const moving = this.#remember(id, move());
 		moving.move = { from, isReported: false };
@@ -111,11 +115,12 @@ export class Directory {
 		}
 	}
 
-	/** Removes the entry of an actor that has ended. */
-	async forget(id: string, { host, key }: Spot): Promise<void> {
+	/** Removes the entry of an actor that has ended, once its node confirms that no successor is there. */
+	async forget(id: string, ended: Spot): Promise<void> {
 		const known = this.#known.get(id);
 		const spot = await known?.spot.catch(() => undefined);
-		if (spot?.host === host && spot.key === key && this.#known.get(id) === known) this.#known.delete(id);
+		// Without a response the entry stays until a caller does not find the actor.
+		if (isAt(spot, ended) && this.#known.get(id) === known) await this.#check(id).catch(() => undefined);
 	}
 
 	/** Hands over the entries that `owner` has now. */
@@ -158,7 +163,7 @@ export class Directory {
 				// The other nodes are asked for what only a node that has gone knew.
 				if (this.#members.some((member) => !members.includes(member))) this.#forgetLost(members);
 				// While it was partitioned it owned nothing, so it received no entries.
-				if (!this.#members.includes(this.#options.self)) this.#synced.clear();
+				if (!this.#members.includes(this.#options.self)) this.#synced = new Set();
 				this.#members = members;
 				this.#syncing = this.#syncAll(members);
 			}
@@ -169,7 +174,7 @@ export class Directory {
 	}
 
 	#forgetLost(members: readonly string[]): void {
-		this.#synced.clear();
+		this.#synced = new Set();
 		for (const [id, known] of this.#known) {
 			known.spot.then(
 				({ host }) => {
@@ -182,12 +187,13 @@ export class Directory {
 
 	async #syncAll(members: readonly string[]): Promise<void> {
 		const { ask } = this.#options;
+		const synced = this.#synced;
 		await Promise.all(
 			members.map(async (member) => {
-				if (this.#synced.has(member)) return;
+				if (synced.has(member)) return;
 				try {
 					await Promise.all((await ask(member, members)).map(([id, spot]) => this.#learn(id, spot)));
-					this.#synced.add(member);
+					synced.add(member);
 				} catch (error) {
 					// If the node lives, it has to be asked again.
 					if (this.#options.members().includes(member)) throw error;
@@ -203,8 +209,7 @@ export class Directory {
 		const { hasLeft, end } = this.#options;
 		const known = this.#known.get(id);
 		const before = await known?.spot.catch(() => undefined);
-		if (before?.host === spot.host && before.key === spot.key) return;
-		if (before !== undefined && !(await hasLeft(id, before))) {
+		if (before !== undefined && !isAt(before, spot) && !(await hasLeft(id, before))) {
 			// The report may be older than the end of that actor.
 			if (await hasLeft(id, spot)) return;
 			// Nodes that reconnect may both be the owner for a moment, and have to choose the same one.
@@ -212,7 +217,8 @@ export class Directory {
 			end(id, stays ? spot : before);
 			if (stays) return;
 		}
-		if (this.#known.get(id) === known) this.#remember(id, Promise.resolve(spot));
+		if (this.#known.get(id) !== known) return this.#learn(id, spot);
+		this.#remember(id, Promise.resolve(spot));
 	}
 
 	#remember(id: string, spot: Promise<Spot>): Known {

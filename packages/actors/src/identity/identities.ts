@@ -95,6 +95,7 @@ export class Identities implements IdentityHandlers {
 			partition: this.#partition,
 			releases,
 			earlierTells: this.earlierTells,
+			living: this.#living,
 		});
 		this.#directory = this.#owner.directory;
 		this.departures = new Departures({
