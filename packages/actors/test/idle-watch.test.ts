@@ -13,7 +13,7 @@ function createThread() {
 	const createTask = (context?: unknown) => ({ clock, context, successor: () => createTask(context) });
 	const watch = (key: string, of: object = Object, timeout = TIMEOUT) => {
 		const stop = async (_: boolean, { context }: RunningTask) => void stops.push([key, clock.now(), context]);
-		const cell = { of, stay, isOpen: true, isIdle: true, stop };
+		const cell = { of, stay, isOpen: true, isIdle: true, hasHandledMessage: true, stop };
 		return Object.assign(new IdleWatch(cell, timeout, createTask(`of ${key}`) as unknown as RunningTask), { cell });
 	};
 	return { clock, schedule, stops, watch };
@@ -45,4 +45,12 @@ it("actors share one timer, which stops when they have ended and starts with the
 	watch("d");
 	clock.advance(10 * TIMEOUT);
 	expect(stops).toHaveLength(1);
+});
+
+it("a short timeout does not end an actor while its first message may be in flight", () => {
+	const { clock, stops, watch } = createThread();
+	const start = clock.now();
+	watch("new").cell.hasHandledMessage = false;
+	clock.advance(10 * TIMEOUT);
+	expect(stops).toEqual([["new", start + 5_000, "of new"]]);
 });

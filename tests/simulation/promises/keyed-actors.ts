@@ -165,7 +165,7 @@ class Inbox {
 	async add(sender: string, message: number): Promise<void> {
 		this.note(sender, message);
 		if (Math.random() < 0.5) await pause(100 * Math.random());
-		tell(actorOf(Inbox, nextKey(this.#key))).note(`${sender} via ${this.#key}`, message);
+		tell(actorOf(inboxClass, nextKey(this.#key))).note(`${sender} via ${this.#key}`, message);
 	}
 	note(sender: string, message: number): void {
 		this.received.value[sender] = [...(this.received.value[sender] ?? []), message];
@@ -180,9 +180,15 @@ class Inbox {
 	}
 }
 
+/** Its timeout is shorter than many messages take, so ends and activations overlap all the time. */
+@actor({ idleTimeout: "20ms" })
+class BriefInbox extends Inbox {}
+
+let inboxClass = Inbox;
+
 /** Sends calls and tells without waiting for them. Resolves with what went wrong. */
 const sendInOrder = distributed(async (sender: string): Promise<unknown[]> => {
-	const refOf = referencesTo(Inbox);
+	const refOf = referencesTo(inboxClass);
 	const sent = new Map<string, number>();
 	const calls: Promise<unknown>[] = [];
 	await repeat((key) => {
@@ -213,11 +219,14 @@ const delayed =
 		await change(world, node);
 	};
 
-const expectAllInOrder = withoutFaults(async (world) => {
-	expect(await duringChanges(world, [stopAndJoin, drain].map(delayed), sendInOrder)).toEqual([[], []]);
-});
+const expectAllInOrder = (of: typeof Inbox) =>
+	withoutFaults(async (world) => {
+		inboxClass = of;
+		expect(await duringChanges(world, [stopAndJoin, drain].map(delayed), sendInOrder)).toEqual([[], []]);
+	});
 
 export const KEYED_ACTOR_PROOFS: Proofs = {
 	"No outdated answers": expectNoOutdatedAnswers,
-	"Planned moves": expectAllInOrder,
+	"Planned moves": expectAllInOrder(Inbox),
+	"Planned moves: a short idle timeout": expectAllInOrder(BriefInbox),
 };

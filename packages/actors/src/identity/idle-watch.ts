@@ -5,6 +5,8 @@ import { isReadingTopic } from "../topics/actor-readers.js";
 
 /** An actor is checked this many times per timeout, so a call only has to set a flag. It ends at most one interval late. */
 const CHECKS = 8;
+/** The call that has activated an actor is sent only afterwards. With a shorter timeout alone, a slow caller would miss every activation. */
+const FIRST_MESSAGE_TIMEOUT_MS = 5_000;
 
 export interface WatchedActor {
 	/** Its class, and its owner in the thread. */
@@ -13,6 +15,7 @@ export interface WatchedActor {
 	/** True if the actor accepts messages. */
 	readonly isOpen: boolean;
 	readonly isIdle: boolean;
+	readonly hasHandledMessage: boolean;
 	stop(drain: boolean, task: RunningTask): Promise<void>;
 }
 
@@ -26,6 +29,7 @@ export class IdleWatch {
 	readonly #queue: CheckQueue;
 	/** The context of the activation, in which the disposer runs. */
 	readonly #context: RunningTask["context"];
+	readonly #activatedAt: number;
 	#node: QueueNode<IdleWatch> | undefined;
 	#wasCalled = true;
 	#quiet = 0;
@@ -37,7 +41,8 @@ export class IdleWatch {
 		queues.set(cell.stay, byClass.set(cell.of, this.#queue));
 		this.#cell = cell;
 		this.#context = task.context;
-		this.#node = this.#queue.add(this, task.clock.now());
+		this.#activatedAt = task.clock.now();
+		this.#node = this.#queue.add(this, this.#activatedAt);
 	}
 
 	called(): void {
@@ -57,8 +62,9 @@ export class IdleWatch {
 		const isQuiet = !this.#wasCalled && this.#cell.isIdle;
 		this.#wasCalled = false;
 		this.#quiet = isQuiet ? this.#quiet + 1 : 0;
+		const expectsMessage = !this.#cell.hasHandledMessage && now < this.#activatedAt + FIRST_MESSAGE_TIMEOUT_MS;
 		// The check that found the last flag came up to one interval after the call.
-		if (this.#quiet < CHECKS || isReadingTopic(this.#cell)) this.#node = this.#queue.add(this, now);
+		if (this.#quiet < CHECKS || expectsMessage || isReadingTopic(this.#cell)) this.#node = this.#queue.add(this, now);
 		else {
 			const task = this.#queue.task.successor();
 			task.context = this.#context;
