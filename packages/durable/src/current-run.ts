@@ -55,7 +55,7 @@ export function currentRun(): CurrentRun {
 
 /**
  * Lets changed code serve the runs that began before it. Resolves with false in a run that had passed this point before the code
- * had the call, and with true in all others. A run always gets the same answer for an id. Outside a workflow it is true.
+ * had the call, and with true in all others. A run always gets the same result for an id. Outside a workflow it is true.
  *
  * @throws SKEIN_FUNCTION_OPTIONS
  * @example if (await patched("fraud-check")) await step("check", () => check(order));

@@ -43,7 +43,7 @@ export class DirectCalls {
 		return findCurrentTask() === undefined ? byRuntime.get(Runtime.current()) : undefined;
 	}
 
-	/** It gets the answer of the store even at a shutdown, which still writes what was asked. */
+	/** It gets the response of the store even at a shutdown, which still writes what was asked. */
 	store(run: NewRun): Promise<string> {
 		return this.#ask((service) => service.store(run), false);
 	}
@@ -55,9 +55,9 @@ export class DirectCalls {
 	#ask<T>(request: (service: Service) => Promise<T>, isAbortable: boolean): Promise<T> {
 		return new Promise((resolve, reject) => {
 			this.#keepHeld();
-			const answer = request(this.#service);
+			const response = request(this.#service);
 			const key = this.#pending.add(isAbortable ? reject : ignore);
-			answer.then(
+			response.then(
 				(value) => {
 					resolve(value);
 					this.#forget(key);

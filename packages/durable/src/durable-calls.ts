@@ -1,6 +1,6 @@
 /**
  * The calls that a program and its tasks make to their own node, which has the connection to the server. These are
- * ordinary calls, so one without an answer keeps the process alive, and ends with its caller.
+ * ordinary calls, so one without a response keeps the process alive, and ends with its caller.
  */
 import { callTracing, SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";

@@ -41,7 +41,7 @@ export class DurableService implements NodeService {
 	start(runtime: Runtime): void {
 		this.runtime = runtime;
 		const { durable, leavesMachine } = this.#settings;
-		// Nodes elsewhere would not see the runs in a folder of this machine, unless somebody has thought of that.
+		// Nodes elsewhere would not see the runs in a directory of this machine, unless somebody has thought of that.
 		if (durable === undefined || (leavesMachine === true && !durable.isChosen)) return;
 		if (durable.server === undefined) void warnOfNewStore(runtime, "durable.store", durable.store);
 		const connection = openStore(durable, this.#memory);

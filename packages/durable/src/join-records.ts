@@ -1,4 +1,4 @@
-/** Joins the records that a run has in streams, in a folder of 0.3.0 or on a NATS server, to one row with its items. */
+/** Joins the records that a run has in streams, in a directory of 0.3.0 or on a NATS server, to one row with its items. */
 import { SkeinError } from "@skein/kernel";
 import type { JournalEntry } from "./journal/stored-journal.js";
 import { type EndHead, type RunHead, rankOf } from "./run-records.js";

@@ -1,4 +1,4 @@
-/** Opens the store that a configuration names: on a server, in a folder, or in memory. */
+/** Opens the store that a configuration names: on a server, in a directory, or in memory. */
 import { existsSync } from "node:fs";
 import { realClock, realDate, realRandom, storePath } from "@skein/kernel";
 import { connectNats, type ServiceSettings } from "@skein/runtime/seam";
@@ -33,7 +33,12 @@ export function openStore(settings: Settings, memory?: () => Promise<RunStore>, 
 		}
 		if (store.startsWith("memory:")) return memoryOf(settings).open(clock);
 		const link = store.startsWith("file:")
-			? await (await import("./sqlite/folder-link.js")).openFolderLink({ folder: storePath(store), lease, keep, sync })
+			? await (await import("./sqlite/directory-link.js")).openDirectoryLink({
+					directory: storePath(store),
+					lease,
+					keep,
+					sync,
+				})
 			: await (await import("./postgres/postgres-link.js")).openPostgresLink(store, { lease, keep });
 		return new SqlStore({ link, clock, lease, keep });
 	};
@@ -46,6 +51,6 @@ function memoryOf({ store, lease, keep }: Settings): RunMemory {
 	return memory;
 }
 
-/** False for a folder that does not exist, so that a look at the runs does not make it. */
+/** False for a directory that does not exist, so that inspecting the runs does not create it. */
 export const hasRuns = ({ server, store }: Settings): boolean =>
 	server !== undefined || !store.startsWith("file:") || existsSync(storePath(store));

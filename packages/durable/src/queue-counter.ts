@@ -21,7 +21,7 @@ export class QueueCounter {
 		this.#clock = clock;
 	}
 
-	/** Undefined until the store has answered for the first time. */
+	/** Undefined until the store has responded for the first time. */
 	get counts(): QueueCounts | undefined {
 		return this.#counts;
 	}

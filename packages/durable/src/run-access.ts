@@ -29,10 +29,10 @@ export async function retryFor(caller: Caller, store: RunStore, id: string): Pro
 
 /** Returns a filter for the runs whose functions the caller may call. */
 export function callableBy(caller: Caller): (run: FoundRun) => boolean {
-	const answers = new Map<string, boolean>();
+	const decisions = new Map<string, boolean>();
 	return ({ function: name }) => {
-		if (!answers.has(name)) answers.set(name, mayCall(caller, name));
-		return answers.get(name)!;
+		if (!decisions.has(name)) decisions.set(name, mayCall(caller, name));
+		return decisions.get(name)!;
 	};
 }
 

@@ -74,12 +74,12 @@ export class RunAttempt {
 		this.#number = run.head.attempts ?? run.head.failures ?? 0;
 	}
 
-	/** Called when the run has begun to wait for something, or goes on. */
+	/** Called when the run has begun to wait for something, or continues. */
 	rest(rests: boolean): void {
 		if (this.#slot !== undefined) this.#host.slots.setNeeded(this.#slot, !rests);
 	}
 
-	/** Settles like a write for which the whole function waits, when it may go on. */
+	/** Settles like a write for which the whole function waits, when it may continue. */
 	afterWrite<T>(write: Promise<T>): Promise<T> {
 		const { slots, shortRuns } = this.#host;
 		if (!this.#mayLend || this.#slot === undefined) return write;
@@ -245,7 +245,7 @@ export class RunAttempt {
 		const journal = (await this.#host.connection.use((store) => store.history(this.run.id)))?.journal ?? [];
 		const what = isFinal ? nameFinalError(journal) : nameSkippedStep(journal);
 		if (what === undefined) return "";
-		return ` (not retried, because the function went on after ${what} had failed${what.includes("step") ? STEP_ADVICE : ""})`;
+		return ` (not retried, because the function continued after ${what} had failed${what.includes("step") ? STEP_ADVICE : ""})`;
 	}
 
 	/** @param pause in milliseconds, until the next attempt. Without it the run has failed */

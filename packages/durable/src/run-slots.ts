@@ -1,5 +1,5 @@
 /**
- * How many runs work at once on a node. A run that only waits gives up its slot. When it goes on, there are more until one ends.
+ * How many runs work at once on a node. A run that only waits gives up its slot. When it continues, there are more until one ends.
  * A run can also lend its slot while its step is stored. Then it queues for the next free one, before runs that have not begun.
  */
 import type { Clock, Timer } from "@skein/kernel";
@@ -8,7 +8,7 @@ import type { RunTimes } from "./short-runs.js";
 
 /** There are more slots than threads, because most tasks wait for something. */
 const RUNS_PER_THREAD = 4;
-/** If no slot is given up for so long, the oldest lender goes on without. Its step may have taken a lock that all working runs need. */
+/** If no slot is given up for so long, the oldest lender continues without one. Its step may have taken a lock that all working runs need. */
 const STALL_MS = 2_000;
 /** No slot is lent for so long after a stall. */
 const AFTER_STALL_MS = 300_000;

@@ -115,7 +115,7 @@ export interface RunStore {
 		generation?: number,
 	): Promise<OutputPage | undefined>;
 
-	/** Starts to claim runs for a node. It is called once, and goes on with later connections. */
+	/** Starts to claim runs for a node. It is called once, and continues with later connections. */
 	claim(connection: StoreAccess, node: RunConsumer): Claims;
 	/** What was already asked is still stored. */
 	close(): Promise<void>;

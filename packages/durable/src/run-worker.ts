@@ -108,7 +108,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	}
 
 	/**
-	 * Settles like a write to the journal of a run, when its function may go on.
+	 * Settles like a write to the journal of a run, when its function may continue.
 	 * @param attempt undefined if the run cannot lend a slot of this node
 	 */
 	afterWrite<T>(attempt: RunAttempt | undefined, write: Promise<T>): Promise<T> {

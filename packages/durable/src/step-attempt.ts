@@ -37,7 +37,7 @@ export class StepAttempt implements CurrentStep {
 	/** Tells apart the attempts of this step and of those around it. Undefined while all are at their first. */
 	readonly scope: string | undefined;
 	isOver = false;
-	/** Set if it has ended without a result, although its body may go on. */
+	/** Set if it has ended without a result, although its body may continue. */
 	failure: { readonly error: unknown } | undefined;
 	isAbandoned = false;
 	abortedFor: SkeinError | undefined;
@@ -155,7 +155,7 @@ export class StepAttempt implements CurrentStep {
 		return () => void this.#calls!.delete(abort);
 	}
 
-	/** Ends the attempt with this error, although its body goes on. */
+	/** Ends the attempt with this error, although its body continues. */
 	end(error: unknown): undefined {
 		this.#end?.(error);
 	}

@@ -37,7 +37,7 @@ const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
 
 /**
  * An error that ends the retries of its step, and those of its run.
- * @example if (answer.status === 402) throw new NonRetryableError("card declined");
+ * @example if (response.status === 402) throw new NonRetryableError("card declined");
  */
 export class NonRetryableError extends Error {
 	/** The name of the class. */
@@ -48,7 +48,7 @@ export class NonRetryableError extends Error {
 
 /**
  * An error whose retry waits for the given time instead of the backoff. It uses up a retry like any other error.
- * @example if (answer.status === 429) throw new RetryAfterError("rate limit", "30s");
+ * @example if (response.status === 429) throw new RetryAfterError("rate limit", "30s");
  */
 export class RetryAfterError extends Error {
 	/** The name of the class. */

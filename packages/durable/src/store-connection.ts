@@ -19,8 +19,8 @@ import type { RunStore, StoreAccess } from "./run-store.js";
 const MAX_DELAY_MS = 1_000;
 /** The error code of a cluster of servers that has no leader yet. */
 const NO_LEADER = 10_008;
-/** In milliseconds. So long, a node that ends waits for answers. */
-const LAST_ANSWERS = 1_000;
+/** How long a node that shuts down waits for responses. */
+const SHUTDOWN_TIMEOUT_MS = 1_000;
 /** An outage is reported after this many milliseconds. */
 const SILENCE = 3_000;
 
@@ -39,9 +39,9 @@ export class StoreConnection implements StoreAccess {
 	#opened: RunStore | undefined;
 	#isClosed = false;
 	#waitsForServer = true;
-	/** Those who wait for an answer. */
+	/** Those who wait for a response. */
 	readonly #asking = new InFlight<(error: Error) => void>();
-	/** True when no answer is waited for any more. */
+	/** True when no response is waited for any more. */
 	#isEnded = false;
 	/** True after the outage was reported. */
 	#hasWarned = false;
@@ -101,11 +101,11 @@ export class StoreConnection implements StoreAccess {
 		this.#openers.push(tell);
 	}
 
-	/** From now on a request fails if the server cannot be reached, or does not answer soon. */
+	/** From now on a request fails if the server cannot be reached, or does not respond soon. */
 	stopWaiting(): void {
 		if (!this.#waitsForServer) return;
 		this.#waitsForServer = false;
-		this.#options.clock.schedule(LAST_ANSWERS, () => {
+		this.#options.clock.schedule(SHUTDOWN_TIMEOUT_MS, () => {
 			this.#isEnded = true;
 			for (const give of this.#asking.takeAll()) give(silent());
 		});
@@ -165,12 +165,12 @@ export class StoreConnection implements StoreAccess {
 	}
 }
 
-/** True if the server cannot be reached or does not answer yet, so that the request itself is not the problem. */
+/** True if the server cannot be reached or does not respond yet, so that the request itself is not the problem. */
 function isOutage(error: unknown): boolean {
 	if (isSkeinError(error)) return error.code === "SKEIN_TRANSPORT_UNREACHABLE";
 	// The client of NATS is not imported here, because most programs do not need it.
-	const isAnswer = error instanceof Error && error.name === "JetStreamApiError";
-	return !isAnswer || (error as Error & { readonly code?: number }).code === NO_LEADER;
+	const isResponse = error instanceof Error && error.name === "JetStreamApiError";
+	return !isResponse || (error as Error & { readonly code?: number }).code === NO_LEADER;
 }
 
 const silent = (): SkeinError =>

@@ -18,9 +18,9 @@ async function isWorking(body: () => unknown): Promise<boolean> {
 	const work = new OwnWork();
 	work.enter(async () => body());
 	await turn();
-	const answer = work.isWorking;
+	const result = work.isWorking;
 	work.close();
-	return answer;
+	return result;
 }
 
 async function twice(): Promise<unknown> {
@@ -28,7 +28,7 @@ async function twice(): Promise<unknown> {
 	return open();
 }
 
-async function* answers(): AsyncGenerator<unknown> {
+async function* outcomes(): AsyncGenerator<unknown> {
 	yield await over();
 	yield await open();
 }
@@ -45,7 +45,7 @@ it.each<[string, () => unknown]>([
 	[
 		"a generator",
 		async () => {
-			for await (const _ of answers());
+			for await (const _ of outcomes());
 		},
 	],
 ])("O1 a function only waits with %s", async (_, body) => {

@@ -3,9 +3,9 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { findClaimer, RemoteSlot, type SlotOptions } from "../src/journal/remote-slot.js";
 
-function restingSlot(answer: SlotOptions["send"]) {
+function restingSlot(respond: SlotOptions["send"]) {
 	const task = { clock: createVirtualClock(), isOver: false, aborted: false };
-	const [send, warn] = [vi.fn(answer), vi.fn()];
+	const [send, warn] = [vi.fn(respond), vi.fn()];
 	const slot = new RemoteSlot(task, { send, warn });
 	slot.countWaits(1);
 	const pass = async (seconds: number): Promise<void> => {

@@ -26,7 +26,7 @@ interface Run {
 	readonly rest: Outside[];
 	/** The token of the latest attempt. */
 	token: number;
-	/** True for each time at which it has given back its place, and false for each at which it went on. */
+	/** True for each time at which it has released its slot, and false for each at which it continued. */
 	readonly rests: boolean[];
 }
 
@@ -345,10 +345,10 @@ it("a run is not parked when its sleep was stored so late that it is over (J4)",
 	expect(ends).toEqual(["slept"]);
 });
 
-it("a run that waits in memory gives back its place, and takes one when it goes on (J4)", async () => {
+it("a run that waits in memory releases its slot, and takes one when it continues (J4)", async () => {
 	const clock = createVirtualClock();
 	const places: string[] = [];
-	const fail = (): never => expect.fail("the run goes on");
+	const fail = (): never => expect.fail("the run continues");
 	const journal = new RunJournal({
 		...{ clock, park: fail, lose: fail, fail },
 		open: async () => [],

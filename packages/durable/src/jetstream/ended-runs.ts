@@ -1,6 +1,6 @@
 /**
  * Waits for the ends of runs. With many waits, it subscribes to all ends instead of querying each run, so that the
- * queue goes on meanwhile.
+ * queue continues meanwhile.
  *
  * E1  the subscription starts before the store is queried, so no end is missed in between.
  * E2  the store is not asked for a new run that was stored during the subscription to all ends, unless its end has come already.

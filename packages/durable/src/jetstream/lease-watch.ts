@@ -34,7 +34,7 @@ export class LeaseWatch {
 	/** For the length of one lease after the first call, each taken record counts as leased. */
 	async read(): Promise<Leases> {
 		const { clock, lease } = this.#queue;
-		// Renewals that were sent by this time arrive before the server's answer.
+		// Renewals that were sent by this time arrive before the server's response.
 		const oldest = clock.now() - lease;
 		const { running, last } = await this.#queue.deliveries();
 		if (running === 0) return { last, isBusy: false, has: () => false };

@@ -1,6 +1,6 @@
 /**
  * Repairs what a lost node, or a node of 0.3.0, has left undone: it wakes parked runs whose wait is over, and removes what belongs to
- * runs that cannot go on. It replays no run. The nodes take turns.
+ * runs that cannot continue. It replays no run. The nodes take turns.
  */
 import { JetStreamApiError } from "@nats-io/jetstream";
 import { type Clock, errorMessage, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";

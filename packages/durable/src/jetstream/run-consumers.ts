@@ -22,32 +22,32 @@ export interface WorkListener {
 	readonly expire: () => void;
 }
 
-/** Requests for runs that share one subscription. The server answers each of them once. */
+/** Requests for runs that share one subscription. The server responds to each of them once. */
 export class WorkRequests {
-	/** How many have no answer yet. */
+	/** How many have no response yet. */
 	open = 0;
 	readonly #server: Server;
 	readonly #inbox = createInbox();
-	readonly #answers: Subscription;
+	readonly #responses: Subscription;
 	#silence: Timer | undefined;
 
 	constructor(server: Server, listener: WorkListener) {
 		this.#server = server;
-		const answered = (): void => {
+		const onResponse = (): void => {
 			this.open -= 1;
 			listener.expire();
 		};
-		this.#answers = server.connection.subscribe(this.#inbox, {
+		this.#responses = server.connection.subscribe(this.#inbox, {
 			callback: (error, message) => {
 				if (error !== null) return;
 				this.#silence?.cancel();
-				this.#silence = this.open > 1 && !this.#answers.isDraining() ? this.#watch() : undefined;
+				this.#silence = this.open > 1 && !this.#responses.isDraining() ? this.#watch() : undefined;
 				const status = message.headers?.code ?? 0;
 				if (status === 0) {
 					this.open -= 1;
 					listener.deliver(message);
-				} else if (status === EXPIRED) answered();
-				else server.clock.schedule(REQUEST_DELAY_MS, answered);
+				} else if (status === EXPIRED) onResponse();
+				else server.clock.schedule(REQUEST_DELAY_MS, onResponse);
 			},
 		});
 	}
@@ -71,11 +71,11 @@ export class WorkRequests {
 			};
 			const timer = this.#server.clock.schedule(REQUEST_DELAY_MS, end);
 			// If the connection ends first, the leases of those runs end, too.
-			this.#answers.drain().then(end, end);
+			this.#responses.drain().then(end, end);
 		});
 	}
 
-	/** A server that has nothing says so. If it does not answer at all, a new connection is needed. */
+	/** A server that has nothing says so. If it does not respond at all, a new connection is needed. */
 	#watch(): Timer {
 		return this.#server.clock.schedule(2 * MAX_POLL_MS, () => void this.#server.connection.close());
 	}
@@ -130,7 +130,7 @@ export async function watchSleeping(
 		});
 	};
 	const look = (): void => {
-		// If the cluster does not answer yet, it stays silent, and is asked at the next look.
+		// If the cluster does not respond yet, it stays silent, and is asked at the next check.
 		if (!hasReceived) ask().catch(() => undefined);
 		hasReceived = false;
 		timer = clock.schedule(SILENCE, look);

@@ -145,7 +145,7 @@ async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
 const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<number | undefined> =>
 	queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
 
-/** Lets a failed run go on with all its retries. */
+/** Lets a failed run continue with all its retries. */
 async function resume(queue: RunQueue, failed: Located): Promise<void> {
 	const { id, body } = failed;
 	await storedJournal.renewWaits(queue, id);

@@ -40,7 +40,7 @@ export const runEnds = {
 		await copyEnd(queue, id, undefined);
 	},
 
-	/** Removes the copy of an end, unless the parent or another caller can go on. */
+	/** Removes the copy of an end, unless the parent or another caller can continue. */
 	async release(queue: RunQueue, id: string): Promise<void> {
 		// It is read first, because a new caller replaces it, and that copy must stay.
 		const copy = await runNotes.find(queue, "end", id);
@@ -90,7 +90,7 @@ export const runEnds = {
 	},
 };
 
-/** Lets a parked run go on, or a schedule that waits for its last run. Others stay as they are. */
+/** Lets a parked run continue, or a schedule that waits for its last run. Others stay as they are. */
 export async function wakeRun(
 	queue: RunQueue,
 	id: string,

@@ -1,7 +1,7 @@
 /**
  * Lists in the stream `links`, with one record for each item, so that adding to a long list costs one request. They do not expire,
  * and 0.3.0 does not read them. A run's list has its id, and goes with its journal. Its callers are in a second list,
- * which stays while one of them can go on.
+ * which stays while one of them can continue.
  */
 import { readRecord, writeRecord } from "../stored-record.js";
 import { canGoOn } from "./locate-run.js";
@@ -33,7 +33,7 @@ export const runLinks = {
 		return records.map(({ bytes, since }) => ({ ...readRecord<Link>(bytes).head, since }));
 	},
 
-	/** Whether a caller of the run can go on. Those before it are removed, the oldest first, as NATS 2.9 needs it. */
+	/** Whether a caller of the run can continue. Those before it are removed, the oldest first, as NATS 2.9 needs it. */
 	async hasCaller(queue: RunQueue, id: string): Promise<boolean> {
 		for (;;) {
 			const [oldest] = await queue.list("links", 1, { id: CALLERS + id });

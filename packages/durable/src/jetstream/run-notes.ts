@@ -6,7 +6,7 @@ import { NOTHING, type StreamEnd } from "./streams.js";
 export interface Notes {
 	/** By the id of a run: the runs that wait for its end. */
 	readonly waiters: { readonly runs: readonly string[] };
-	/** By the id of a run: a copy of its end, as long as its parent or another caller can go on. */
+	/** By the id of a run: a copy of its end, as long as its parent or another caller can continue. */
 	readonly end: StreamEnd;
 	/** By the hash of a signal's key: the number of the signal that counts. */
 	readonly key: { readonly run: string; readonly signal: number };

@@ -79,7 +79,7 @@ export class RunQueue {
 		this.keep = options.keep;
 		this.closed = connection.closed();
 		this.#client = manager.jetstream();
-		// In a cluster any copy answers a direct request, also one that lacks the last write. The leader has all of them.
+		// In a cluster any copy responds to a direct request, also one that lacks the last write. The leader has all of them.
 		this.#reader = connection.info?.cluster === undefined ? manager.direct : manager.streams;
 		void connection.closed().then((error) => {
 			for (const fail of this.#listening) fail(error ?? new Error("the connection was closed"));

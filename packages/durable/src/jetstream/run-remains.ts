@@ -1,5 +1,5 @@
 /**
- * What belongs to a run besides its record, and goes when the run cannot go on. The next run with the key uses the same subjects. So
+ * What belongs to a run besides its record, and is deleted when the run cannot continue. The next run with the key uses the same subjects. So
  * the remains are read first, then the caller makes sure that the run is over, and only what was read is removed.
  */
 import { callsOf } from "../journal/stored-journal.js";

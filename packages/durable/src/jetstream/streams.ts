@@ -74,7 +74,7 @@ export interface PutOptions {
 	readonly awaits?: number | "others" | undefined;
 	/** The number of the record that must be the last one. 0 if there must be none, and absent if it does not matter. */
 	readonly sequence?: number | undefined;
-	/** For two minutes, the server answers a write with the same id with the number of the first one, and stores nothing. */
+	/** For two minutes, the server responds to a write with the same id with the number of the first one, and stores nothing. */
 	readonly messageId?: string;
 }
 

@@ -7,7 +7,7 @@
 const drained = (): Promise<void> => new Promise((over) => process.nextTick(over));
 
 export class AskOrder {
-	/** What other branches have asked for since a branch began to wait for its answer. */
+	/** What other branches have asked for since a branch began to wait for its result. */
 	#held: (() => void)[] | undefined;
 
 	ask<T>(ask: () => Promise<T>): Promise<T> {
@@ -15,8 +15,8 @@ export class AskOrder {
 		return held === undefined ? ask() : new Promise((resolve) => held.push(() => resolve(this.ask(ask))));
 	}
 
-	/** Calls `answer` after `ready`. What the function asks for at once with that answer keeps the position of this call. */
-	keepPosition<T>(ready: Promise<unknown>, answer: () => Promise<T>): Promise<T> {
+	/** Calls `decide` after `ready`. What the function asks for at once with that result keeps the position of this call. */
+	keepPosition<T>(ready: Promise<unknown>, decide: () => Promise<T>): Promise<T> {
 		return this.ask(async () => {
 			const held: (() => void)[] = [];
 			this.#held = held;
@@ -25,7 +25,7 @@ export class AskOrder {
 			void drained().then(() => {
 				for (const ask of held) ask();
 			});
-			return answer();
+			return decide();
 		});
 	}
 }

@@ -5,7 +5,7 @@
  * C1  if the function waits for more than it did when the outcome was stored, it has asked for something else instead. Then the
  *     run stops after a second.
  * C2  branches with slow code outside of steps can look the same, if another one is faster this time. So the next attempt
- *     waits for a minute, and the run goes on if that was the reason.
+ *     waits for a minute, and the run continues if that was the reason.
  */
 import { findUnreadableClass } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";

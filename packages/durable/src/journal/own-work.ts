@@ -6,7 +6,7 @@
  *     one open `await` as long as it is open itself.
  * O2  each further open promise is settled by something else, such as a timer, a socket or an addon. Then the function works.
  * O3  what is not known counts as work: a promise that other code has made, and all code that makes very many promises.
- * O4  the hooks slow down every promise of the thread. So they are off while no function can go on without its journal.
+ * O4  the hooks slow down every promise of the thread. So they are off while no function can continue without its journal.
  * O5  while a wait for a signal is open or has an unseen signal, each use of it is seen: also in steps, and after `giveUp`.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -32,7 +32,7 @@ let followed = 0;
 let stopHooks = (): void => undefined;
 
 export class OwnWork {
-	/** Called when the answers below may have changed. */
+	/** Called when the values of the getters below may have changed. */
 	onChange = (): void => undefined;
 	/** The open sleeps, and waits for signals and runs. */
 	readonly waits: Set<Followed> = new Set();
@@ -149,7 +149,7 @@ export class OwnWork {
 		return !this.#isUnknown && !this.#hasOwnPromises;
 	}
 
-	/** Whether a call that the function has made outside of steps is in flight, and may let it go on. */
+	/** Whether a call that the function has made outside of steps is in flight, and may let it continue. */
 	get awaitsCall(): boolean {
 		return this.#calls > 0 && this.isWorking;
 	}
@@ -165,7 +165,7 @@ export class OwnWork {
 		return this.#jobs.some(({ isOpen }) => isOpen) || [...this.open].some(({ origin }) => isOfLimiter(origin));
 	}
 
-	/** Whether something else than the journal can let the function go on. It must not be read in a callback of a promise. */
+	/** Whether something else than the journal can let the function continue. It must not be read in a callback of a promise. */
 	get isWorking(): boolean {
 		if (this.#isUnknown) return true;
 		for (const made of this.#unread.splice(0))

@@ -9,7 +9,7 @@ import { QUIET } from "./run-wait.js";
 
 const slots = createAttached<RunningTask, RemoteSlot>();
 
-/** Also lets another task begin in this thread. Returns a function to call when the run goes on. */
+/** Also lets another task begin in this thread. Returns a function to call when the run continues. */
 export function releaseSlot(task: RunningTask): () => void {
 	const goesOn = task.enter(() => waitWatch.begin?.());
 	const { run } = task.fence!;

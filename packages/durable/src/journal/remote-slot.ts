@@ -15,12 +15,12 @@ const MAX_BACKOFF_MS = 30_000;
 const MAX_ASKED = 8;
 
 /** The name of the node that has claimed the run, if it got the request. A node of 0.3.0 obeys, but returns nothing. */
-type Answer = PromiseLike<string | undefined>;
+type Reply = PromiseLike<string | undefined>;
 type Attempt = Pick<RunningTask, "clock" | "isOver" | "aborted">;
 
 export interface SlotOptions {
 	/** See `durableCalls.rest`. */
-	readonly send: (rests: boolean, forwards: boolean | string) => Answer;
+	readonly send: (rests: boolean, forwards: boolean | string) => Reply;
 	readonly warn: (error: unknown) => void;
 }
 
@@ -77,15 +77,12 @@ export class RemoteSlot {
 }
 
 /** @throws the error of a node, if none of the others has claimed the run */
-export async function findClaimer(
-	nodes: readonly string[],
-	ask: (node: string) => Answer,
-): Promise<string | undefined> {
+export async function findClaimer(nodes: readonly string[], ask: (node: string) => Reply): Promise<string | undefined> {
 	const errors: unknown[] = [];
 	for (let first = 0; first < nodes.length; first += MAX_ASKED)
-		for (const answer of await Promise.allSettled(nodes.slice(first, first + MAX_ASKED).map(ask))) {
-			if (answer.status === "rejected") errors.push(answer.reason);
-			else if (answer.value !== undefined) return answer.value;
+		for (const reply of await Promise.allSettled(nodes.slice(first, first + MAX_ASKED).map(ask))) {
+			if (reply.status === "rejected") errors.push(reply.reason);
+			else if (reply.value !== undefined) return reply.value;
 		}
 	if (errors.length > 0) throw errors[0];
 	return undefined;

@@ -1,4 +1,4 @@
-/** The suspended functions that a thread keeps in memory, so that their runs go on without a replay. Losing one loses nothing. */
+/** The suspended functions that a thread keeps in memory, so that their runs continue without a replay. Losing one loses nothing. */
 import type { Clock, Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 

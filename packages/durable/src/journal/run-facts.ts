@@ -1,4 +1,4 @@
-/** What the node that has claimed a run tells the thread of its attempt, and what the thread answers when its call ends early. */
+/** What the node that has claimed a run sends to the thread of its attempt, and what the thread returns when its call ends early. */
 import { type Fence, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RunHead } from "../run-records.js";
 
@@ -22,7 +22,7 @@ export interface Parked {
 	 * after `continueAsNew`. A node of 0.3.0 knows only the first, and parks the run otherwise.
 	 */
 	readonly why: "waits" | "replaced" | "interrupted" | "stalls" | "continues";
-	/** When the run goes on by itself, in milliseconds since 1970. Undefined if it only waits for others. */
+	/** When the run continues by itself, in milliseconds since 1970. Undefined if it only waits for others. */
 	readonly until: number | undefined;
 	/** The number of the last signal that the run knows. Undefined if it waits for none. */
 	readonly signal: number | undefined;

@@ -25,7 +25,7 @@ import { type EntryGroup, idOf, isNote, type JournalEntry, type Named, type NewE
 
 export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> {
 	readonly open: () => Promise<readonly JournalEntry[]>;
-	/** Ends the call although the function goes on. */
+	/** Ends the call although the function continues. */
 	readonly park: () => void;
 	/** Whether an outcome is about to be stored. A run that parked then would be woken at once, and might never get it. */
 	readonly isOutcomeInFlight?: () => Promise<boolean>;

@@ -1,4 +1,4 @@
-/** Answers `patched`: true unless an earlier attempt has come past that point without asking. */
+/** Decides `patched`: true unless an earlier attempt has come past that point without asking. */
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import type { RunWarnings } from "./run-warnings.js";
@@ -15,7 +15,7 @@ export class RunPatches {
 		this.#warnings = warnings;
 	}
 
-	/** The journal must be loaded. @param name of the step that records the answer */
+	/** The journal must be loaded. @param name of the step that records the result */
 	applies(name: string): boolean {
 		const { journal, task } = this.#execution;
 		const entries = journal.entries!;

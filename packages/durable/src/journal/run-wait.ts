@@ -1,8 +1,8 @@
-/** What happens while a run only waits: its time limit stands still, then it gives back its place, and then it is parked. */
+/** What happens while a run only waits: its time limit pauses, then it releases its slot, and then it is parked. */
 import { AsyncResource } from "node:async_hooks";
 import { type Clock, nextTurn, type Timer } from "@skein/kernel";
 
-/** In milliseconds. What comes within this time is not worth giving the place back for. */
+/** In milliseconds. What comes within this time is not worth releasing the slot for. */
 const SHORT = 20;
 /** In milliseconds. So long, the function may do something else before it is parked. */
 export const QUIET = 1_000;
@@ -14,7 +14,7 @@ const MAX_WAITED_MS = 20_000;
 
 export interface WaitOptions {
 	readonly clock: Clock;
-	/** Gives back the place of the run. The result is called when the run needs one again. */
+	/** Releases the slot of the run. The result is called when the run needs one again. */
 	readonly rest: () => () => void;
 	/** By how many milliseconds the suspension is delayed. */
 	readonly extraDelay?: () => number;
@@ -44,7 +44,7 @@ export class RunWait {
 	#state: WaitState = "busy";
 	#isLooking = false;
 	#timer: Timer | undefined;
-	/** What is called when the run goes on. */
+	/** What is called when the run continues. */
 	readonly #ends: (() => void)[] = [];
 
 	constructor(options: WaitOptions, run: WaitingRun) {
@@ -77,7 +77,7 @@ export class RunWait {
 		this.#end();
 		this.#state = state;
 		if (state === "waits") this.#begin(true);
-		// Its work may be a promise that one of its waits settles, and what it waits for may need its place.
+		// Its work may be a promise that one of its waits settles, and what it waits for may need its slot.
 		if (state === "works") this.#after(QUIET, () => this.#rest());
 	}
 

@@ -80,7 +80,7 @@ export class RunWarnings {
 		const { task, run } = this.#execution;
 		this.#once(
 			name,
-			`the run ${run} of ${task.function} goes on without the ${name}, because an attempt that failed or was lost may have begun the old code after patched(); if every run needs the new code, also put it into the step that follows`,
+			`the run ${run} of ${task.function} continues without the ${name}, because an attempt that failed or was lost may have begun the old code after patched(); if every run needs the new code, also put it into the step that follows`,
 		);
 	}
 

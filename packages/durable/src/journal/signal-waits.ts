@@ -42,7 +42,7 @@ export class SignalWaits {
 	readonly #times: StoredTimes;
 	readonly #warnings: RunWarnings;
 	/** The waits in steps that have got a signal in this execution. */
-	readonly #answered = new Set<string>();
+	readonly #resolved = new Set<string>();
 	/** The name of the wait that a step is using again at this moment. */
 	#polled: string | undefined;
 	/** The waits in steps that have an unseen signal of which the journal has no note. */
@@ -109,27 +109,27 @@ export class SignalWaits {
 	 */
 	#askInStep(wait: Asked): Promise<unknown> {
 		return new Promise((resolve, reject) => {
-			let answered: Promise<unknown> | undefined;
+			let delivered: Promise<unknown> | undefined;
 			wait.use.takeNow = () => {
 				this.#polled = wait.name;
 				this.#execution.waits.takeNow(wait.name);
 				this.#polled = undefined;
-				return answered;
+				return delivered;
 			};
-			const answer = (value: unknown): void => {
-				if (answered === undefined && this.#polled !== wait.name) this.#noteSignal(wait, value);
-				answered ??= Promise.resolve(value);
-				this.#answered.add(withoutRetry(wait.name));
+			const deliver = (value: unknown): void => {
+				if (delivered === undefined && this.#polled !== wait.name) this.#noteSignal(wait, value);
+				delivered ??= Promise.resolve(value);
+				this.#resolved.add(withoutRetry(wait.name));
 				resolve(value);
 			};
 			const taken = (bytes: Uint8Array): void => {
 				try {
-					answer(valueBytes.toValue(bytes));
+					deliver(valueBytes.toValue(bytes));
 				} catch {
 					// The journal decodes the stored entry, too, and ends the attempt with this error.
 				}
 			};
-			this.#execution.journal.ask("signal", wait.name, () => this.#open(wait, taken)).then(answer, reject);
+			this.#execution.journal.ask("signal", wait.name, () => this.#open(wait, taken)).then(deliver, reject);
 		});
 	}
 
@@ -171,7 +171,7 @@ export class SignalWaits {
 		this.#hasRestored = true;
 		const { journal, waits } = this.#execution;
 		for (const note of journal.entries ?? []) {
-			if (note.group !== "unseen" || this.#answered.has(withoutRetry(note.name))) continue;
+			if (note.group !== "unseen" || this.#resolved.has(withoutRetry(note.name))) continue;
 			const { name, bytes } = this.#findLastStored().get(awaitedSignal(note))!;
 			if (name === note.name) waits.signals.unseen.set(awaitedSignal(note), { wait: String(name), order: 0, bytes });
 		}
@@ -182,7 +182,7 @@ export class SignalWaits {
 		const { waits } = this.#execution;
 		wait.isOpened = true;
 		this.#restoreUnseen();
-		if (attempt !== undefined && attempt.attempt > 0 && this.#wasAnswered(withoutRetry(name)))
+		if (attempt !== undefined && attempt.attempt > 0 && this.#wasResolved(withoutRetry(name)))
 			this.#warnings.waitsAgain(attempt.name, signal);
 		use.onChange = () => waits.look();
 		waits.signals.add(signal, {
@@ -211,10 +211,10 @@ export class SignalWaits {
 		waits.addTimer(timer);
 	}
 
-	#wasAnswered(wait: string): boolean {
+	#wasResolved(wait: string): boolean {
 		const { entries = [] } = this.#execution.journal;
 		return (
-			this.#answered.has(wait) ||
+			this.#resolved.has(wait) ||
 			entries.some(({ signal, name }) => signal !== undefined && withoutRetry(name) === wait)
 		);
 	}

@@ -108,14 +108,14 @@ export class TaskJournal {
 	patched(id: string): Promise<unknown> {
 		const name = patchStep(id);
 		const outer = this.#steps.current?.name;
-		const answer = (step: string, applies: () => boolean): Promise<unknown> =>
+		const decide = (step: string, applies: () => boolean): Promise<unknown> =>
 			this.#once(step, async () => applies() && this.step(step, () => true));
 		if (outer === undefined)
 			return this.#order.keepPosition(this.execution.journal.load(), () =>
-				answer(name, () => this.#patches.applies(name)),
+				decide(name, () => this.#patches.applies(name)),
 			);
 		const place = ` in ${JSON.stringify(outer)}`;
-		return this.#known.get(name) ?? answer(name + place, () => this.#patches.appliesIn(outer, place, name + place));
+		return this.#known.get(name) ?? decide(name + place, () => this.#patches.appliesIn(outer, place, name + place));
 	}
 
 	/**

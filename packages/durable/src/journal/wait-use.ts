@@ -65,7 +65,7 @@ export class WaitUse {
 
 	/**
 	 * Called when it has got its signal, before its promise is settled. Returns true if the code will not see that. A replay gets the
-	 * same answer.
+	 * same result.
 	 * @param seen is called if the code uses the wait after all
 	 */
 	missesSignal(seen: () => void): boolean {

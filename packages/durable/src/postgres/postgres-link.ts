@@ -4,7 +4,7 @@ import { type Clock, realClock, realRandom, reconnectBackoff, SkeinError, wait }
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
-import type { Answer, ChangeHints, Exchange, Outcome, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
+import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { inboxStatements, NOW, takeInbox } from "./inbox.js";
@@ -90,13 +90,13 @@ class PostgresLink implements SqlLink {
 		}
 	}
 
-	async read(requests: readonly Request[]): Promise<readonly Answer[]> {
+	async read(requests: readonly Request[]): Promise<readonly Reply[]> {
 		try {
 			return await Session.run(this.#pool, this.#beginRead, async (session) => {
 				const { now } = await this.#begin(session);
-				const answers = await runReads(new PostgresTransaction(session, this.#schema, now), now, requests);
+				const replies = await runReads(new PostgresTransaction(session, this.#schema, now), now, requests);
 				await session.commit();
-				return answers;
+				return replies;
 			});
 		} catch (error) {
 			throw storeError(this.#address, error);

@@ -118,7 +118,7 @@ interface Found {
 	readonly id: string | undefined;
 }
 
-/** Reads the catalog's tables, because `to_regclass` may answer from a cache that is older than the lock. */
+/** Reads the catalog's tables, because `to_regclass` may read from a cache that is older than the lock. */
 async function inspect(session: Session, schema: string): Promise<Found> {
 	const names = [...Object.keys(TABLES), "inbox"];
 	const tables = `SELECT c.oid FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE n.nspname = '${schema}'`;

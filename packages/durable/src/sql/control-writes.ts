@@ -106,7 +106,7 @@ export async function cancelRow(rows: RunRows, row: RunRow, isForced = false): P
 	}
 }
 
-/** Lets a failed run go on with all its retries. */
+/** Lets a failed run continue with all its retries. */
 export async function resume(rows: RunRows, row: RunRow): Promise<void> {
 	await rows.items.remove(row.seq, ITEM.entry, staleTimers(await rows.items.journal(row.seq)));
 	const { failures, attempts, errors, lost, problem, needsNode, ...head } = headOf(row);

@@ -12,7 +12,7 @@ export interface Request {
 	readonly values: readonly unknown[];
 }
 
-export interface Answer {
+export interface Reply {
 	readonly number: number;
 	readonly value?: unknown;
 	readonly error?: { readonly code: ErrorCode; readonly message: string } | undefined;
@@ -70,7 +70,7 @@ export interface ChangeHints {
 export type ShortResult = readonly [id: string, name: string, base64: string];
 
 export interface Outcome {
-	readonly answers: readonly Answer[];
+	readonly replies: readonly Reply[];
 	readonly claims: readonly Claim[];
 	/** The link passes it to the other processes. */
 	readonly hints: ChangeHints & { readonly changed: readonly string[] };
@@ -96,7 +96,7 @@ export interface SqlLink {
 	 */
 	exchange(exchange: Exchange): Promise<Outcome>;
 	/** Runs `runReads`. Two calls may be in flight, and neither should wait for an exchange. */
-	read(requests: readonly Request[]): Promise<readonly Answer[]>;
+	read(requests: readonly Request[]): Promise<readonly Reply[]>;
 	/** Calls `listener` with the hints of other processes. */
 	onHints(listener: (hints: ChangeHints) => void): void;
 	/** Set if runs can reach the store through an inbox, which each exchange empties first. */

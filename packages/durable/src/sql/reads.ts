@@ -4,7 +4,7 @@ import { endedHead, isReceipt, isRunId, type RunStatus, runId, shownHead } from 
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
 import type { Queries } from "./database.js";
-import type { Answer, Request } from "./exchange.js";
+import type { Reply, Request } from "./exchange.js";
 import { OUTPUT_READS } from "./output-reads.js";
 import { readItems, readJournal } from "./run-items.js";
 import { headOf, isOpen, type RunRow } from "./run-rows.js";
@@ -164,19 +164,15 @@ export const READS = {
 };
 
 /** @param now the time of the store */
-export async function runReads(
-	queries: Queries,
-	now: number,
-	requests: readonly Request[],
-): Promise<readonly Answer[]> {
+export async function runReads(queries: Queries, now: number, requests: readonly Request[]): Promise<readonly Reply[]> {
 	const db: Reader = { now, all: (sql, ...values) => queries.all(sql, ...values) };
-	const answers: Answer[] = [];
+	const replies: Reply[] = [];
 	for (const { number, operation, values } of requests)
-		answers.push({
+		replies.push({
 			number,
 			value: await Reflect.apply(READS[operation as keyof typeof READS], undefined, [db, ...values]),
 		});
-	return answers;
+	return replies;
 }
 
 function viewOf(row: Shown, now: number): FoundRun {

@@ -1,6 +1,6 @@
 /** Sends requests in batches, one batch at a time. What is asked in one turn of the loop, or while a batch is in flight, is sent together. */
 import { isSkeinError, nextTurn, SkeinError } from "@skein/kernel";
-import type { Answer, Request } from "./exchange.js";
+import type { Reply, Request } from "./exchange.js";
 
 /** They bound the time for which a transaction holds its locks. */
 const MAX_REQUESTS = 1_000;
@@ -21,7 +21,7 @@ export interface BatchOptions {
 }
 
 export class RequestBatches {
-	readonly #send: (requests: readonly Request[]) => Promise<readonly Answer[]>;
+	readonly #send: (requests: readonly Request[]) => Promise<readonly Reply[]>;
 	readonly #options: BatchOptions;
 	#pending: Pending[] = [];
 	#count = 0;
@@ -29,7 +29,7 @@ export class RequestBatches {
 	#isWanted = false;
 	#sending: Promise<void> | undefined;
 
-	constructor(send: (requests: readonly Request[]) => Promise<readonly Answer[]>, options: BatchOptions = {}) {
+	constructor(send: (requests: readonly Request[]) => Promise<readonly Reply[]>, options: BatchOptions = {}) {
 		this.#send = send;
 		this.#options = options;
 	}
@@ -53,14 +53,14 @@ export class RequestBatches {
 		this.#sending ??= this.#sendAll();
 	}
 
-	/** Resolves when all that was asked is answered. */
+	/** Resolves when every request has its reply. */
 	async settled(): Promise<void> {
 		await this.#sending;
 	}
 
 	async #sendAll(): Promise<void> {
 		do {
-			// Those who have just got their answers ask again in this turn.
+			// Those who have just got their replies ask again in this turn.
 			await new Promise<void>((resolve) => nextTurn(resolve));
 			const lingering = this.#options.linger?.();
 			if (lingering !== undefined) await lingering;
@@ -79,9 +79,9 @@ export class RequestBatches {
 	}
 
 	async #sendBatch(batch: readonly Pending[]): Promise<void> {
-		let answers: readonly Answer[];
+		let replies: readonly Reply[];
 		try {
-			answers = await this.#send(batch.map(({ request }) => request));
+			replies = await this.#send(batch.map(({ request }) => request));
 		} catch (error) {
 			if (batch.length <= 1 || isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE")) {
 				for (const { reject } of batch) reject(error);
@@ -93,7 +93,7 @@ export class RequestBatches {
 			return this.#sendBatch(batch.slice(half));
 		}
 		// A batch has consecutive numbers.
-		for (const { number, value, error } of answers) {
+		for (const { number, value, error } of replies) {
 			const { resolve, reject } = batch[number - batch[0]!.request.number]!;
 			if (error === undefined) resolve(value as never);
 			else reject(new SkeinError(error.code, error.message));

@@ -7,7 +7,7 @@ import { ATTEMPT_WRITES, type Attempt } from "./attempt-writes.js";
 import { claimRuns } from "./claim-runs.js";
 import { CONTROL_WRITES } from "./control-writes.js";
 import type { Transaction } from "./database.js";
-import type { Answer, Exchange, Outcome, Request, StoreTimes } from "./exchange.js";
+import type { Exchange, Outcome, Reply, Request, StoreTimes } from "./exchange.js";
 import { pruneRuns } from "./prune-runs.js";
 import { openQueues } from "./ranked-queues.js";
 import { RunRows } from "./run-rows.js";
@@ -34,14 +34,14 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 
 	const ids = await addRuns(rows, runs, keep);
 	await noteFunctions(rows, runs);
-	const answers = adds.map(({ number }, index) => answerOf(number, ids[inbox.length + index]));
+	const replies = adds.map(({ number }, index) => replyOf(number, ids[inbox.length + index]));
 	for (const { number, operation, values } of writes) {
 		try {
 			const value: unknown = Reflect.apply(WRITES[operation as keyof typeof WRITES], undefined, [rows, ...values]);
-			answers.push({ number, value: value instanceof Promise ? await value : value });
+			replies.push({ number, value: value instanceof Promise ? await value : value });
 		} catch (error) {
 			if (!isSkeinError(error) || !REFUSALS.has(error.code)) throw error;
-			answers.push(answerOf(number, error));
+			replies.push(replyOf(number, error));
 		}
 	}
 	await rows.flush();
@@ -58,7 +58,7 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 			...[owner, hasRuns ? Math.ceil(tx.now + lease) : 0, tx.now, number],
 		);
 	return {
-		answers,
+		replies,
 		...claimed,
 		hasExpired,
 		hasWritten,
@@ -71,7 +71,7 @@ function targetsOf({ values }: Request): readonly string[] {
 	return id === undefined || !isRunId(id) ? [] : [id, ...others];
 }
 
-const answerOf = (number: number, value: unknown): Answer =>
+const replyOf = (number: number, value: unknown): Reply =>
 	isSkeinError(value) ? { number, error: { code: value.code, message: value.message } } : { number, value };
 
 /** With the ids of all functions, the runs of a key are found without an index of keys. */

@@ -193,7 +193,7 @@ export class RunRows {
 		this.save(row);
 	}
 
-	/** Lets a run go on that waits for something, or a schedule that waits for its last run. Others stay as they are. */
+	/** Lets a run continue that waits for something, or a schedule that waits for its last run. Others stay as they are. */
 	wake(row: RunRow | undefined): void {
 		if (row?.state !== STATE.sleeping) return;
 		const head = headOf(row);

@@ -25,7 +25,7 @@ export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 	try {
 		plan = planTick(head.cron, { due: row.due, owed }, now, before !== undefined);
 	} catch (error) {
-		// This node may lack the time zone. Other runs must go on.
+		// This node may lack the time zone. Other runs must continue.
 		return rows.sleep(row, { ...headOf(row), problem: errorMessage(error) }, now + LATE);
 	}
 	const { action, due, ...debt } = plan;
@@ -51,7 +51,7 @@ async function blockingRun(rows: RunRows, { cron, last }: RunHead): Promise<RunR
 async function makeRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<RunHead, "last">> {
 	const { cron, last, owed, problem, ...head } = headOf(row);
 	const key = `${head.key} at ${new Date(at).toISOString()}`;
-	// A schedule of 0.2.0 goes on with the ids of that release.
+	// A schedule of 0.2.0 continues with the ids of that release.
 	const id = runId(key, row.id === runId(head.key) ? undefined : head.function);
 	if ((await rows.find(id)) === undefined) {
 		const [stored] = await rows.tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);

@@ -1,7 +1,7 @@
 /** The connection of one process to an SQL store: its writes, its reads, and the change hints that it receives. */
 import { randomUUID } from "node:crypto";
 import { type Clock, errorMessage, isSkeinError, SkeinError, wait } from "@skein/kernel";
-import type { Answer, ChangeHints, Exchange, Outcome, Request, SqlLink } from "./exchange.js";
+import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink } from "./exchange.js";
 import type { READS } from "./reads.js";
 import { RequestBatches } from "./request-batches.js";
 import type { WRITES } from "./run-exchange.js";
@@ -129,7 +129,7 @@ export class SqlSession {
 		});
 	}
 
-	async #exchange(requests: readonly Request[]): Promise<readonly Answer[]> {
+	async #exchange(requests: readonly Request[]): Promise<readonly Reply[]> {
 		this.#exchanges += 1;
 		this.#isUrgent &&= this.#writes.size > 0;
 		const exchange = { owner: this.#owner, number: this.#exchanges, requests, ...this.claimer?.plan() };
@@ -144,7 +144,7 @@ export class SqlSession {
 		}
 		this.claimer?.accept(outcome, exchange);
 		if (outcome.hints.changed.length > 0) this.#notify({ ...outcome.hints, hasWork: false });
-		return outcome.answers;
+		return outcome.replies;
 	}
 
 	#notify(hints: ChangeHints): void {

@@ -50,7 +50,7 @@ export class RunMemory {
 			new Promise((resolve, reject) =>
 				road.toStore(() => {
 					query().then(
-						(answer) => road.toNode(() => resolve(answer)),
+						(reply) => road.toNode(() => resolve(reply)),
 						(error: unknown) => road.toNode(() => reject(error)),
 					);
 				}),

@@ -1,7 +1,7 @@
 /** Runs exchanges and reads on an SQLite database, one at a time. Each of them ends within one turn of the loop. */
 import { beginSoon, type Database, isSkeinError, SkeinError } from "@skein/kernel";
 import type { Queries, Transaction, Value } from "../sql/database.js";
-import type { Answer, Exchange, Outcome, Request, StoreTimes } from "../sql/exchange.js";
+import type { Exchange, Outcome, Reply, Request, StoreTimes } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { INDEXES, TABLES, type Table } from "../sql/tables.js";
@@ -52,7 +52,7 @@ export class SqliteHost {
 		});
 	}
 
-	read(requests: readonly Request[]): Promise<readonly Answer[]> {
+	read(requests: readonly Request[]): Promise<readonly Reply[]> {
 		return this.#inTransaction("read", (now) => runReads(this.#queries, now, requests));
 	}
 

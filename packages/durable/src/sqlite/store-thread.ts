@@ -3,8 +3,8 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
-import type { Answer, ChangeHints, Exchange, Outcome, Request, StoreTimes } from "../sql/exchange.js";
-import { type DatabaseOptions, FILE, flushAhead, openDatabase, openDoorbell } from "./open-folder.js";
+import type { ChangeHints, Exchange, Outcome, Reply, Request, StoreTimes } from "../sql/exchange.js";
+import { type DatabaseOptions, FILE, flushAhead, openDatabase, openDoorbell } from "./open-directory.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
 
 export type ThreadData = DatabaseOptions & StoreTimes;
@@ -14,8 +14,8 @@ export type ThreadRequest = { readonly number: number } & (
 	| { readonly reads: readonly Request[] }
 );
 
-/** The answer with the number 0 says whether the file could be opened. Hints are in JSON, as they are stored. */
-export type ThreadMessage = Answer | { readonly hints: readonly string[] };
+/** The reply with the number 0 says whether the file could be opened. Hints are in JSON, as they are stored. */
+export type ThreadMessage = Reply | { readonly hints: readonly string[] };
 
 /** In milliseconds. A ring of the doorbell can be missed. */
 const POLL_INTERVAL_MS = 1_000;
@@ -43,7 +43,7 @@ const hasHints = ({ hints }: Outcome): boolean => hints.hasWork || hints.changed
 
 function serve(): void {
 	const database = openDatabase(options);
-	let checkLog = guardLog(join(options.folder, FILE));
+	let checkLog = guardLog(join(options.directory, FILE));
 	const origin = randomUUID();
 	const host = new SqliteHost({ ...options, database, now: realDate, beforeCommit: storeHints });
 	const lastHintNumber = (): number =>
@@ -66,7 +66,7 @@ function serve(): void {
 				lastRead,
 			);
 		} catch {
-			// The next look reads them, and a request that fails for the same reason reports it.
+			// The next poll reads them, and a request that fails for the same reason reports it.
 			return;
 		}
 		if (rows.length === 0) return;
@@ -76,15 +76,15 @@ function serve(): void {
 		if (hints.length > 0) post({ hints });
 	}
 
-	const doorbell = openDoorbell(options.folder, readHints);
-	const countWrites = flushAhead(options.folder);
+	const doorbell = openDoorbell(options.directory, readHints);
+	const countWrites = flushAhead(options.directory);
 	const lookAgain = (): void => {
 		checkLog();
 		readHints();
 		realClock.schedule(POLL_INTERVAL_MS, lookAgain);
 	};
 
-	async function answer(asked: ThreadRequest): Promise<void> {
+	async function respond(asked: ThreadRequest): Promise<void> {
 		const { number } = asked;
 		checkLog();
 		if ("reads" in asked) return post({ number, value: await host.read(asked.reads) });
@@ -92,11 +92,11 @@ function serve(): void {
 		if (outcome.hasWritten) checkLog();
 		if (hasHints(outcome)) doorbell.ring();
 		post({ number, value: outcome });
-		countWrites(outcome.answers.length);
+		countWrites(outcome.replies.length);
 	}
 
 	receiveRequests((asked: ThreadRequest | "close") => {
-		if (asked !== "close") return void answer(asked).catch((error: unknown) => replyWithError(asked.number, error));
+		if (asked !== "close") return void respond(asked).catch((error: unknown) => replyWithError(asked.number, error));
 		// The last process that closes the file deletes its log, and requests may still follow.
 		checkLog = () => undefined;
 		doorbell.close();

@@ -91,9 +91,9 @@ export function controlCases(it: Declare): void {
 		for (const name of ["send", "other"]) await first.write({ group: "step", name, failed: true });
 		await first.step("log");
 		await first.fail();
-		const answers: boolean[] = [];
-		for (const step of ["log", "unknown", "send", "send"]) answers.push(await world.store.retryStep(id, step));
-		expect(answers).toEqual([false, false, true, false]);
+		const results: boolean[] = [];
+		for (const step of ["log", "unknown", "send", "send"]) results.push(await world.store.retryStep(id, step));
+		expect(results).toEqual([false, false, true, false]);
 		await world.store.retry(id);
 		const journal = await (await world.expectNext(node, id)).open();
 		expect(journal).toMatchObject([{ name: "other" }, { name: "log" }, { group: "redo", name: error }]);

@@ -1,4 +1,4 @@
-/** What lets a run go on for years, and be watched: restarts, requests to cancel, wakes, and its stream and state. */
+/** What lets a run continue for years, and be watched: restarts, requests to cancel, wakes, and its stream and state. */
 import { expect } from "vitest";
 import { CANCEL_SIGNAL } from "../../src/run-records.js";
 import type { OutputItem } from "../../src/run-store.js";

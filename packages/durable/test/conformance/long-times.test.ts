@@ -62,7 +62,7 @@ it("a key is free after keep although no node has pruned its run", () =>
 		expect(await world.status(await world.add("k"))).toBe("waiting");
 	}));
 
-it("pruning goes on until nothing is left, and a later run inherits nothing", () =>
+it("pruning continues until nothing is left, and a later run inherits nothing", () =>
 	simulate(async (world, pass) => {
 		const ids = await Promise.all(Array.from({ length: 1_200 }, () => world.add()));
 		await Promise.all(ids.map((id) => world.store.cancel(id)));
@@ -114,7 +114,7 @@ it.each(["sleeps", "has failed"])("the ends of children are retained while their
 	}),
 );
 
-it("the end of a foreign run is retained until the run that waits for it has gone on", () =>
+it("the end of a foreign run is retained until the run that waits for it has continued", () =>
 	simulate(async (world, pass) => {
 		const node = await world.node();
 		const [waiter, foreign] = [await world.start(node), await world.start(node)];
@@ -240,7 +240,7 @@ it("a cancelled run whose attempt does not stop frees its slot under a limit aft
 		expect(await world.status(next)).toBe("running");
 	}));
 
-it("a cancelled schedule makes no more runs, and its last run goes on", () =>
+it("a cancelled schedule makes no more runs, and its last run continues", () =>
 	simulate(async (world, pass) => {
 		const node = await world.node();
 		const id = await world.add("report", hourly({ overlap: "queue" }));

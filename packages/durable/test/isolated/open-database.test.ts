@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { networkOf } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import { STATE } from "../../src/sql/tables.js";
-import { type Database, openDatabase } from "../../src/sqlite/open-folder.js";
+import { type Database, openDatabase } from "../../src/sqlite/open-directory.js";
 import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
 import { valueBytes } from "../../src/stored-record.js";
 import { textOf } from "../conformance/fake-node.js";
@@ -26,10 +26,10 @@ interface Row {
 it("runs in a file of version 1 are read: one that waits, one that has ended with its result, and its steps", ({
 	onTestFinished,
 }) => {
-	const folder = mkdtempSync(join(tmpdir(), "skein-version-1-"));
-	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-	copyFileSync(join(import.meta.dirname, "../fixtures/runs-1.sqlite"), join(folder, "runs.sqlite"));
-	const database = openDatabase({ folder, sync: "normal" });
+	const directory = mkdtempSync(join(tmpdir(), "skein-version-1-"));
+	onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+	copyFileSync(join(import.meta.dirname, "../fixtures/runs-1.sqlite"), join(directory, "runs.sqlite"));
+	const database = openDatabase({ directory, sync: "normal" });
 	const rowIn = (state: number) =>
 		database.prepare("SELECT head, args, result FROM runs WHERE state = ?").all(state)[0] as Row;
 	const waiting = rowIn(STATE.waiting);
@@ -43,28 +43,28 @@ it.each([
 	["normal", 1],
 	["full", 2],
 ] as const)("with sync: %s, SQLite waits for the disk as it is asked to", (sync, synchronous) => {
-	const folder = mkdtempSync(join(tmpdir(), "skein-sync-"));
-	const database = openDatabase({ folder, sync });
+	const directory = mkdtempSync(join(tmpdir(), "skein-sync-"));
+	const database = openDatabase({ directory, sync });
 	expect(database.prepare("PRAGMA synchronous").all()).toEqual([{ synchronous }]);
 	expect(database.prepare("PRAGMA fullfsync").all()).toEqual([{ fullfsync: sync === "full" ? 1 : 0 }]);
 	database.close();
-	rmSync(folder, { recursive: true });
+	rmSync(directory, { recursive: true });
 });
 
-it("a folder on a network file system is refused, and a server is named", ({ onTestFinished }) => {
-	const folder = mkdtempSync(join(tmpdir(), "skein-remote-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
+it("a directory on a network file system is refused, and a server is named", ({ onTestFinished }) => {
+	const directory = mkdtempSync(join(tmpdir(), "skein-remote-"));
+	onTestFinished(() => rmSync(directory, { recursive: true }));
 	vi.mocked(networkOf).mockReturnValueOnce("NFS");
-	expect(() => openDatabase({ folder, sync: "normal" })).toThrow(/network file system \(NFS\).*durable: { server/);
+	expect(() => openDatabase({ directory, sync: "normal" })).toThrow(/network file system \(NFS\).*durable: { server/);
 });
 
 it("both kinds of SQLite read and write one file", async (context) => {
 	if (process.getBuiltinModule?.("node:sqlite") === undefined) context.skip("this Node has no SQLite of its own");
-	const folder = mkdtempSync(join(tmpdir(), "skein-two-kinds-"));
-	context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-	const own = openDatabase({ folder, sync: "normal" });
+	const directory = mkdtempSync(join(tmpdir(), "skein-two-kinds-"));
+	context.onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+	const own = openDatabase({ directory, sync: "normal" });
 	const Libsql = createRequire(import.meta.url)("libsql") as new (file: string) => Database;
-	const other = new Libsql(join(folder, "runs.sqlite"));
+	const other = new Libsql(join(directory, "runs.sqlite"));
 	const [first, second] = [own, other].map(
 		(database) => new SqliteHost({ database, now: () => 1, lease: 9, keep: 9 }),
 	) as [SqliteHost, SqliteHost];

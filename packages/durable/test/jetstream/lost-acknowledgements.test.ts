@@ -10,7 +10,7 @@ import type { NewRun } from "../../src/run-store.js";
 import { NEVER, NOTHING, openNats } from "./open-nats.js";
 
 /** Lets the request fail after the server has stored its first write to the stream. */
-async function loseAnswer(queue: RunQueue, stream: StreamName, request: () => Promise<unknown>): Promise<void> {
+async function loseResponse(queue: RunQueue, stream: StreamName, request: () => Promise<unknown>): Promise<void> {
 	const put = queue.put.bind(queue);
 	using _ = vi.spyOn(queue, "put").mockImplementation(async (...args) => {
 		const number = await put(...args);
@@ -24,7 +24,7 @@ it("a signal without a key is stored once, and the next equal one is stored too"
 	const { uri, queue, store, add } = await openNats(context);
 	const [id, other] = [await add("order"), await add("other")];
 	const signal = { name: "paid", bytes: NOTHING };
-	await loseAnswer(queue, "signals", () => store.signal(id, signal));
+	await loseResponse(queue, "signals", () => store.signal(id, signal));
 	// The server must still know the id after the signals of another run were purged.
 	await store.signal(other, { ...signal });
 	await store.cancel(other);
@@ -42,7 +42,7 @@ it("a signal that the run has taken is not stored again after a restart of the s
 	const { queue, store, add } = await openNats(context, { server: nats.uri });
 	const id = await add("order");
 	const signal = { name: "paid", bytes: NOTHING };
-	await loseAnswer(queue, "signals", () => store.signal(id, signal));
+	await loseResponse(queue, "signals", () => store.signal(id, signal));
 	const [taken] = await runSignals.list(queue, id, 0);
 	await runSignals.take(queue, id, taken!.number);
 	await nats.kill().then(() => nats.restart());
@@ -60,7 +60,7 @@ it("a repeated signal to a run that has ended meanwhile says whether the run has
 		{ name: "paid", bytes: NOTHING },
 		{ name: "sent", bytes: NOTHING },
 	];
-	await loseAnswer(queue, "signals", () => store.signal(id, stored));
+	await loseResponse(queue, "signals", () => store.signal(id, stored));
 	vi.spyOn(queue, "put").mockRejectedValueOnce(new Error("the connection was closed"));
 	await expect(store.signal(id, dropped)).rejects.toThrow("closed");
 	await run.complete(NOTHING, true);
@@ -75,7 +75,7 @@ it.for([
 	const { queue, store, startNode } = await openNats(context);
 	const head = { function: "f", key: "sync", retries: 0 };
 	const call: NewRun = { id: runId("sync", "f"), head, args: NOTHING, aliases: [], ...options };
-	await loseAnswer(queue, stream, () => store.add(call));
+	await loseResponse(queue, stream, () => store.add(call));
 	const { run } = await (await startNode()).begin();
 	await run.complete(NOTHING, false);
 	expect(await store.add(call)).toBe(run.id);

@@ -1,4 +1,4 @@
-// Tests that what belongs to a run stays while the run can go on, and no longer. The server is a real one.
+// Tests that what belongs to a run stays while the run can continue, and no longer. The server is a real one.
 import { Objm } from "@nats-io/obj";
 import { expect, it } from "vitest";
 import { findIn } from "../../src/jetstream/locate-run.js";

@@ -33,7 +33,7 @@ async function expectToWork(link: SqlLink): Promise<void> {
 	expect(found).toMatchObject([{ value: { key: run.head.key, status: "running" } }]);
 }
 
-const dataFolder = async (): Promise<string> => String((await sql("SHOW data_directory"))[0]!.data_directory);
+const dataDirectory = async (): Promise<string> => String((await sql("SHOW data_directory"))[0]!.data_directory);
 
 it("nodes that start together create the tables once, in the schema skein", async () => {
 	const links = await Promise.all(Array.from({ length: 5 }, () => openLink(server.uri)));
@@ -74,7 +74,7 @@ it("a role that can create nothing uses the printed tables, with the rights that
 });
 
 it("a wrong password, database or address fails at once, and no error has the password", async () => {
-	const rules = join(await dataFolder(), "pg_hba.conf");
+	const rules = join(await dataDirectory(), "pg_hba.conf");
 	writeFileSync(rules, `host all ann 127.0.0.1/32 scram-sha-256\n${readFileSync(rules, "utf8")}`);
 	await sql("CREATE ROLE ann SUPERUSER LOGIN PASSWORD 'right'; SELECT pg_reload_conf()");
 	const as = (login: string): string => address.replace("skein@", `${login}@`);
@@ -96,15 +96,18 @@ it("a wrong password, database or address fails at once, and no error has the pa
 it("sslmode encrypts, and a certificate that is not trusted is refused", async () => {
 	const secure = `${address.replace("127.0.0.1", "localhost")}&sslmode=verify-full`;
 	await expect(openLink(secure)).rejects.toThrow(/does not support SSL.*sslmode/);
-	const folder = await dataFolder();
+	const directory = await dataDirectory();
 	const names = ["-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost"];
 	const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "server.key"];
-	execFileSync("openssl", ["req", "-x509", ...key, ...names, "-out", "server.crt"], { cwd: folder, stdio: "ignore" });
-	chownSync(join(folder, "server.key"), statSync(folder).uid, statSync(folder).gid);
+	execFileSync("openssl", ["req", "-x509", ...key, ...names, "-out", "server.crt"], {
+		cwd: directory,
+		stdio: "ignore",
+	});
+	chownSync(join(directory, "server.key"), statSync(directory).uid, statSync(directory).gid);
 	await sql("ALTER SYSTEM SET ssl = on");
 	await sql("SELECT pg_reload_conf()");
 	await expect.poll(() => openLink(secure).catch(String)).toMatch(/self.signed certificate.*sslrootcert/);
-	await expectToWork(await openLink(`${secure}&sslrootcert=${join(folder, "server.crt")}`));
+	await expectToWork(await openLink(`${secure}&sslrootcert=${join(directory, "server.crt")}`));
 	expect(await sql("SELECT FROM pg_stat_ssl WHERE ssl")).not.toEqual([]);
 });
 
@@ -202,8 +205,8 @@ it("a request sees every committed run of a long inbox, and runs keep their orde
 	for (const { text, values } of runs.map(link.addStatement!)) await sql(text, values);
 	await sql("COMMIT");
 	const cancel = { number: 0, operation: "cancel", values: [{ id: runs.at(-1)!.id }] };
-	const { answers, claims } = await link.exchange({ ...adding([], 2_000), requests: [cancel] });
-	expect(answers).toEqual([{ number: 0, value: true }]);
+	const { replies, claims } = await link.exchange({ ...adding([], 2_000), requests: [cancel] });
+	expect(replies).toEqual([{ number: 0, value: true }]);
 	expect(claims.map(({ id }) => id)).toEqual(runs.slice(0, -1).map(({ id }) => id));
 });
 

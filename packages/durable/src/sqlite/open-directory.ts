@@ -1,9 +1,9 @@
-/** The files of a folder with runs: the database with its log, and the doorbell by which its processes wake each other. */
+/** The files of a directory with runs: the database with its log, and the doorbell by which its processes wake each other. */
 import { closeSync, constants, type FSWatcher, mkdirSync, openSync, watch, writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { type Database, networkOf, nextTurn, openSqlite, realDate, SkeinError } from "@skein/kernel";
-import { migrateFolder } from "./migrate-folder.js";
+import { migrateDirectory } from "./migrate-directory.js";
 import { CREATE_TABLES } from "./sqlite-host.js";
 
 export type { Database };
@@ -17,16 +17,16 @@ CREATE TABLE news (number INTEGER PRIMARY KEY, origin TEXT NOT NULL, body TEXT N
 PRAGMA user_version = ${FORMAT};`;
 
 export interface DatabaseOptions {
-	readonly folder: string;
+	readonly directory: string;
 	/** `full` also keeps the last commits when the machine loses power. */
 	readonly sync: "normal" | "full";
 }
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED */
-export function openDatabase({ folder, sync }: DatabaseOptions): Database {
-	mkdirSync(folder, { recursive: true });
-	refuseRemote(folder);
-	const database = openSqlite(join(folder, FILE), { sync, missing });
+export function openDatabase({ directory, sync }: DatabaseOptions): Database {
+	mkdirSync(directory, { recursive: true });
+	refuseRemote(directory);
+	const database = openSqlite(join(directory, FILE), { sync, missing });
 	// A checkpoint waits for the disk twice, so there are fewer than by default.
 	if (database.checkpoint === undefined) database.exec("PRAGMA wal_autocheckpoint = 4000");
 	// Of several processes that make the file at the same time, one creates the tables.
@@ -36,7 +36,7 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 	}[];
 	try {
 		if (version < FORMAT) database.exec(TABLES);
-		if (version === 1) migrateFolder(database, realDate());
+		if (version === 1) migrateDirectory(database, realDate());
 		database.exec("COMMIT");
 	} catch (error) {
 		// libsql keeps the transaction and its lock after `close`, as long as a statement is not collected.
@@ -54,7 +54,7 @@ export function openDatabase({ folder, sync }: DatabaseOptions): Database {
 	database.close();
 	throw new SkeinError(
 		"SKEIN_DURABLE_FORMAT",
-		`${folder} has workflow runs of version ${version}; this release reads versions up to ${FORMAT}`,
+		`${directory} has workflow runs of version ${version}; this release reads versions up to ${FORMAT}`,
 	);
 }
 
@@ -63,12 +63,12 @@ function missing(cause: unknown): SkeinError {
 	return new SkeinError("SKEIN_DURABLE_UNCONFIGURED", message, { cause });
 }
 
-function refuseRemote(folder: string): void {
-	const system = networkOf(folder);
+function refuseRemote(directory: string): void {
+	const system = networkOf(directory);
 	if (system === undefined) return;
 	throw new SkeinError(
 		"SKEIN_DURABLE_UNCONFIGURED",
-		`${folder} is on a network file system (${system}), where several machines would corrupt the runs; set a server instead, durable: { server: "nats://host:4222" }, or a local directory as durable.store`,
+		`${directory} is on a network file system (${system}), where several machines would corrupt the runs; set a server instead, durable: { server: "nats://host:4222" }, or a local directory as durable.store`,
 	);
 }
 
@@ -79,11 +79,11 @@ const FLUSH_AFTER = 1_000;
  * Returns a function that counts writes, and flushes the write-ahead log in the background. A checkpoint must flush it while all
  * requests wait, and then finds little to do. SQLite has no locks on this file, so closing it drops none.
  */
-export function flushAhead(folder: string): (writes: number) => void {
+export function flushAhead(directory: string): (writes: number) => void {
 	let count = 0;
 	let isFlushing = false;
 	const flush = async (): Promise<void> => {
-		const log = await open(join(folder, `${FILE}-wal`), "r+");
+		const log = await open(join(directory, `${FILE}-wal`), "r+");
 		await log.datasync().finally(() => log.close());
 	};
 	return (writes) => {
@@ -106,12 +106,12 @@ export interface Doorbell {
 }
 
 /**
- * How the processes of a folder tell each other that they have stored something: each writes to a small file, which all of them
+ * How the processes of a directory tell each other that they have stored something: each writes to a small file, which all of them
  * watch. Watching the database itself would wake them for each page, and before the commit can be read.
  * @param onRing is called after any process has rung, including this one
  */
-export function openDoorbell(folder: string, onRing: () => void): Doorbell {
-	const path = join(folder, DOORBELL_FILE);
+export function openDoorbell(directory: string, onRing: () => void): Doorbell {
+	const path = join(directory, DOORBELL_FILE);
 	const file = openSync(path, constants.O_WRONLY | constants.O_CREAT);
 	let isDue = false;
 	let isClosed = false;

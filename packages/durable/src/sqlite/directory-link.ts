@@ -1,13 +1,13 @@
-/** The way to the store in a folder of this machine, through the thread that has its file. */
+/** The way to the store in a directory of this machine, through the thread that has its file. */
 import type { Worker } from "node:worker_threads";
 import { SkeinError, startSqliteThread, warnOfLostLog } from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
-import type { Answer, ChangeHints, Exchange, Outcome, Request, SqlLink } from "../sql/exchange.js";
+import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink } from "../sql/exchange.js";
 import type { ThreadData, ThreadMessage, ThreadRequest } from "./store-thread.js";
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
-export async function openFolderLink(options: ThreadData): Promise<SqlLink> {
-	const link = new FolderLink(options);
+export async function openDirectoryLink(options: ThreadData): Promise<SqlLink> {
+	const link = new DirectoryLink(options);
 	await link.open();
 	return link;
 }
@@ -17,7 +17,7 @@ interface Pending {
 	readonly reject: (error: SkeinError) => void;
 }
 
-class FolderLink implements SqlLink {
+class DirectoryLink implements SqlLink {
 	readonly batchSize: number | undefined;
 	readonly #options: ThreadData;
 	readonly #pending = new InFlight<Pending>();
@@ -36,7 +36,7 @@ class FolderLink implements SqlLink {
 		return this.#ask({ number: ++this.#count, exchange });
 	}
 
-	read(reads: readonly Request[]): Promise<readonly Answer[]> {
+	read(reads: readonly Request[]): Promise<readonly Reply[]> {
 		return this.#ask({ number: ++this.#count, reads });
 	}
 
@@ -68,7 +68,7 @@ class FolderLink implements SqlLink {
 
 	async #start(): Promise<Worker> {
 		const worker = startSqliteThread(new URL("./store-thread.js", import.meta.url), "skein-durable", this.#options);
-		warnOfLostLog(worker, this.#options.folder);
+		warnOfLostLog(worker, this.#options.directory);
 		let fault: unknown = "it was closed";
 		worker.on("error", (error) => {
 			fault = error;
@@ -95,7 +95,7 @@ class FolderLink implements SqlLink {
 		return worker;
 	}
 
-	#settle({ number, value, error }: Answer): void {
+	#settle({ number, value, error }: Reply): void {
 		const { resolve, reject } = this.#pending.get(number)!;
 		this.#pending.delete(number);
 		if (error === undefined) resolve(value as never);

@@ -5,25 +5,25 @@ import { join } from "node:path";
 import { type Database, openSqlite } from "@skein/kernel";
 import { expect, it, onTestFinished } from "vitest";
 import { STATE } from "../src/sql/tables.js";
-import { openDatabase } from "../src/sqlite/open-folder.js";
+import { openDatabase } from "../src/sqlite/open-directory.js";
 import { valueBytes, writeRecord } from "../src/stored-record.js";
 
 const FUTURE = Date.UTC(2100, 0);
 const HEAD = { function: "sell", key: "key", retries: 0 };
 
 /** Returns a copy of a real database of 0.3.0, and a function that adds a record to it and returns the record's number. */
-function oldFolder(): {
+function oldDirectory(): {
 	readonly old: Database;
 	put(stream: string, id: string, head: object, value?: unknown): number;
 	open(): Database;
 } {
-	const folder = mkdtempSync(join(tmpdir(), "skein-version-1-"));
-	copyFileSync(join(import.meta.dirname, "fixtures/runs-1.sqlite"), join(folder, "runs.sqlite"));
-	const old = openSqlite(join(folder, "runs.sqlite"), { sync: "normal", missing: (cause) => cause as Error });
+	const directory = mkdtempSync(join(tmpdir(), "skein-version-1-"));
+	copyFileSync(join(import.meta.dirname, "fixtures/runs-1.sqlite"), join(directory, "runs.sqlite"));
+	const old = openSqlite(join(directory, "runs.sqlite"), { sync: "normal", missing: (cause) => cause as Error });
 	const opened = [old];
 	onTestFinished(() => {
 		for (const database of opened) database.close();
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	});
 	const insert = old.prepare("INSERT INTO records (stream, id, since, bytes, due) VALUES (?, ?, 1, ?, ?)");
 	return {
@@ -33,7 +33,7 @@ function oldFolder(): {
 				insert.run(stream, id, writeRecord(head, valueBytes.ofResult(value)), "due" in head ? head.due : 0)
 					.lastInsertRowid,
 			),
-		open: () => opened[opened.push(openDatabase({ folder, sync: "normal" })) - 1]!,
+		open: () => opened[opened.push(openDatabase({ directory, sync: "normal" })) - 1]!,
 	};
 }
 
@@ -46,7 +46,7 @@ const column = (database: Database, name: string): Record<string, unknown> =>
 	);
 
 it("a run with records in several streams becomes one row, in the state that 0.3.0 would have given it", () => {
-	const { put, open } = oldFolder();
+	const { put, open } = oldDirectory();
 	for (const id of ["ended", "asleep"]) put("runs", id, HEAD);
 	put("ends", "ended", { ...HEAD, status: "completed" });
 	put("waits", "asleep", { ...HEAD, due: FUTURE });
@@ -61,7 +61,7 @@ it("a run with records in several streams becomes one row, in the state that 0.3
 });
 
 it("a parent becomes a waiter of its open and its ended children, and a run with an unread signal is due", () => {
-	const { put, open } = oldFolder();
+	const { put, open } = oldDirectory();
 	const parked = { ...HEAD, due: FUTURE, isParked: true };
 	for (const id of ["parent", "signalled"]) put("waits", id, parked);
 	put("runs", "open", { ...HEAD, parent: "parent" });
@@ -78,7 +78,7 @@ it("a parent becomes a waiter of its open and its ended children, and a run with
 });
 
 it("a record that cannot be read is named, and the database stays as it was", () => {
-	const { old, put, open } = oldFolder();
+	const { old, put, open } = oldDirectory();
 	const number = put("runs", "later", { ...HEAD, version: 99 });
 	expect(open).toThrow(`record ${number} of later cannot be read`);
 	expect(old.prepare("PRAGMA user_version").all()).toEqual([{ user_version: 1 }]);

@@ -34,7 +34,7 @@ interface OldRow {
  * Must be called in a transaction, after the new tables were created.
  * @throws SKEIN_DURABLE_FORMAT if a record cannot be read
  */
-export function migrateFolder(database: Database, now: number): void {
+export function migrateDirectory(database: Database, now: number): void {
 	// Fencing tokens were the numbers of records.
 	const [last] = database.prepare("SELECT seq FROM sqlite_sequence WHERE name = 'records'").all() as { seq: number }[];
 	database.prepare("UPDATE settings SET value = ? WHERE name = 'token'").run(String(last?.seq ?? 0));
