@@ -74,28 +74,30 @@ export type RowBuilder = (fields: readonly unknown[], converters: readonly unkno
 
 /** An object literal is faster than assignments by name. */
 export function compileBuilder(names: readonly string[], converters: readonly unknown[]): RowBuilder {
-	const row = objectLiteral(names, converters, (index) => `fields[${index}]`);
-	return compileOnce(`return ${row};`, ["fields", "converters"]);
+	const row = objectLiteral(names, (index) =>
+		converters[index] === undefined ? `fields[${index}]` : `converters[${index}](fields[${index}])`,
+	);
+	return compileOnce(`return (fields, converters) => (${row});`);
 }
 
-/** Returns the code that makes a row, with a variable `converters`. Names enter it only as JSON strings. */
-export function objectLiteral(
-	names: readonly string[],
-	converters: readonly unknown[],
-	fieldAt: (index: number) => string,
-): string {
+/** Returns the code that makes a row. Names enter it only as JSON strings. */
+export function objectLiteral(names: readonly string[], valueCodeAt: (index: number) => string): string {
 	const properties = names.map((name, index) => {
 		// Unless it is computed, this key sets the prototype.
 		const key = name === "__proto__" ? '["__proto__"]' : JSON.stringify(name);
-		return `${key}: ${converters[index] === undefined ? "" : `converters[${index}]`}(${fieldAt(index)})`;
+		return `${key}: ${valueCodeAt(index)}`;
 	});
 	return `{ ${properties.join(", ")} }`;
 }
 
 const compiled = new BoundedMap<string, unknown>(8);
 
-/** Partitions with the same columns share their functions, which stay optimised. */
-export function compileOnce<F>(body: string, parameters: readonly string[]): F {
-	if (!compiled.has(body)) compiled.set(body, compileFunction(body, parameters));
+/**
+ * Partitions with the same columns share their functions, which stay optimised.
+ * @param body returns the function
+ * @param scope the constants that it uses
+ */
+export function compileOnce<F>(body: string, scope: object = {}): F {
+	if (!compiled.has(body)) compiled.set(body, compileFunction(body, Object.keys(scope))(...Object.values(scope)));
 	return compiled.get(body) as F;
 }

@@ -13,12 +13,23 @@ import type { Batches, Shuffle } from "./task.js";
 /** Groups are passed on after exactly this many rows, which bounds their memory and is the same in each run. */
 const MAX_COMBINED_ROWS = 2 ** 18;
 
-type Group = [key: unknown, value: unknown];
+/** V8 would move the objects of a literal to the old generation, and compile the loop again each time it decides that. */
+class Group {
+	readonly key: unknown;
+	value: unknown;
+
+	constructor(key: unknown, value: unknown) {
+		this.key = key;
+		this.value = value;
+	}
+}
+
 type Groups = Map<unknown, Group>;
 
 interface KeyedBatch {
 	readonly rows: readonly unknown[];
-	readonly keys: readonly unknown[];
+	/** Empty unless the key function has returned a promise. Then it has the keys from that row on. */
+	readonly keys: unknown[];
 	next: number;
 	end: number;
 }
@@ -35,15 +46,15 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 	const groups: Groups = new Map();
 	let combined = 0;
 	for await (const rows of batches) {
-		const batch = { rows, keys: await keysOf(rows, keyOf), next: 0, end: 0 };
+		const batch = { rows, keys: [], next: 0, end: 0 };
 		while (batch.next < rows.length) {
 			const start = batch.next;
 			batch.end = Math.min(rows.length, start + MAX_COMBINED_ROWS - (combined % MAX_COMBINED_ROWS));
-			const waiting = addRows(batch, groups, { initial, add });
-			if (waiting !== undefined) waiting[1] = await waiting[1];
+			const waiting = addRows(batch, groups, { keyOf, initial, add });
+			if (waiting !== undefined) await waiting;
 			throwIfAborted();
 			combined += batch.next - start;
-			if (combined % MAX_COMBINED_ROWS === 0) yield drain(groups);
+			if (batch.next > start && combined % MAX_COMBINED_ROWS === 0) yield drain(groups);
 		}
 	}
 	yield drain(groups);
@@ -97,31 +108,41 @@ function interleave(keys: readonly unknown[], rows: readonly unknown[]): unknown
 
 function drain(groups: Groups): unknown[] {
 	const entries: unknown[] = [];
-	for (const group of groups.values()) entries.push(group[0], group[1]);
+	for (const group of groups.values()) entries.push(group.key, group.value);
 	groups.clear();
 	return entries;
 }
 
-/** Stops at a group whose value is a promise, and returns it. V8 optimizes this loop better outside of a generator. */
+/** Stops at a key or value that is a promise, and then returns one. V8 optimizes this loop better outside of a generator. */
 function addRows(
 	batch: KeyedBatch,
 	groups: Groups,
-	{ initial, add }: Record<"initial" | "add", AnyFunction>,
-): Group | undefined {
+	{ keyOf, initial, add }: Record<"keyOf" | "initial" | "add", AnyFunction>,
+): Promise<unknown> | undefined {
 	const { rows, keys, end } = batch;
 	while (batch.next < end) {
-		const key = keys[batch.next];
-		let group = groups.get(identityOf(key));
-		if (group === undefined) {
-			// A substring would retain the whole text that it was cut from. This copies it.
-			group = [typeof key === "string" ? ` ${key}`.slice(1) : key, initial()];
-			groups.set(identityOf(group[0]), group);
+		const key = keys.length === 0 ? keyOf(rows[batch.next]) : keys[batch.next];
+		if (isThenable(key)) {
+			keys[batch.next] = key;
+			return awaitKeys(rows, keyOf, keys);
 		}
-		group[1] = add(group[1], rows[batch.next++]);
-		if (isThenable(group[1])) return group;
+		const group = groups.get(identityOf(key)) ?? addGroup(groups, key, initial());
+		group.value = add(group.value, rows[batch.next++]);
+		if (isThenable(group.value)) return awaitValue(group);
 		checkpointAt(batch.next);
 	}
 	return undefined;
+}
+
+function addGroup(groups: Groups, key: unknown, value: unknown): Group {
+	// A substring would retain the whole text that it was cut from. This copies it.
+	const group = new Group(typeof key === "string" ? ` ${key}`.slice(1) : copyKey(key), value);
+	groups.set(identityOf(group.key), group);
+	return group;
+}
+
+async function awaitValue(group: Group): Promise<void> {
+	group.value = await group.value;
 }
 
 /** Merges the entries of each key of a `groupBy`. Those of a `sortBy` stay as they are. */
@@ -135,10 +156,10 @@ export async function* mergeEntries(batches: Batches, { fold }: Shuffle): AsyncG
 			const value = entries[at + 1];
 			const identity = identityOf(key);
 			const group = groups.get(identity);
-			if (group === undefined) groups.set(identity, [key, value]);
+			if (group === undefined) groups.set(identity, new Group(key, value));
 			else {
-				const merged = merge(group[1], value);
-				group[1] = isThenable(merged) ? await merged : merged;
+				const merged = merge(group.value, value);
+				group.value = isThenable(merged) ? await merged : merged;
 			}
 		}
 	}

@@ -1,7 +1,10 @@
 import fc from "fast-check";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
+import { loadText } from "../../src/formats/csv/plain-rows.js";
 import { RowParser } from "../../src/formats/csv/row-parser.js";
 import { read, useScratchFiles } from "../formats/scratch-files.js";
+
+vi.mock("../../src/formats/csv/plain-rows.js", { spy: true });
 
 const { save, write } = useScratchFiles();
 const RUNS = { numRuns: 150, seed: 1 };
@@ -82,15 +85,22 @@ it("does not take a table inside a quoted field for rows, however many partition
 });
 
 it("gives the same rows and problems with and without the fast path", () => {
-	const text = fc.string({ unit: fc.constantFrom(...'111,,,\n\n"a \u00a0東', "\r\n"), maxLength: 30, size: "max" });
-	const property = fc.property(text, fc.subarray(["a", "b", "c"], { minLength: 1 }), (text, names) => {
-		const layout = { names, separator: ",", quotes: true, trim: false, offset: 0, isPointAmbiguous: false };
-		const parse = (firstLine: string) => {
-			const parser = new RowParser(layout, { columns: { b: "number" } }, 1);
-			return [parser.push(`${firstLine} \n${text}`), parser.problems, parser.isOpen];
-		};
-		// A CR without an LF turns the fast path off.
-		expect(parse("\n")).toEqual(parse("\r"));
+	const unit = fc.constantFrom(...'111,,,\n\n\r\t\0"a \u00a0東', "\r\n", '"1"', '"a,""b"', "1,1\n");
+	const text = fc.string({ unit, maxLength: 30, size: "max" });
+	const dialect = fc.record({
+		names: fc.subarray(["a", "b", "c"], { minLength: 1 }),
+		separator: fc.constantFrom(...",,,\t\0東1"),
+		quotes: fc.constantFrom(true, true, false),
 	});
-	fc.assert(property, { numRuns: 3_000 });
+	const property = fc.property(text, dialect, (text, dialect) => {
+		const layout = { ...dialect, trim: false, offset: 0, isPointAmbiguous: false };
+		const parse = () => {
+			const parser = new RowParser(layout, { columns: { b: "number" } }, 1);
+			return [parser.push(text.replaceAll(",", dialect.separator)), parser.problems, parser.isOpen];
+		};
+		const fast = parse();
+		vi.mocked(loadText).mockReturnValueOnce(false);
+		expect(fast).toEqual(parse());
+	});
+	fc.assert(property, { numRuns: 5_000 });
 });

@@ -27,13 +27,12 @@ export type Converter = (field: string) => unknown;
 /** The converter throws a `BadValue`. */
 export function createConverter(column: string, type: Exclude<ColumnType, "string">, notation: Notation): Converter {
 	const parse = { number: parseNumber, bigint: parseBigint, boolean: parseBoolean, date: parseDate }[type];
-	const convert = (field: string): unknown => {
+	return (field) => {
 		const text = field.trim();
 		const value = text === "" ? null : parse(text, notation);
 		if (!(value instanceof BadValue)) return value;
 		throw new BadValue(`"${excerpt(text)}" in the column "${column}" ${value.reason}`, value.isFatal);
 	};
-	return type === "number" ? (field) => smallInteger(field) ?? convert(field) : convert;
 }
 
 /** @param numbers those of the fields that are in numeric columns */
@@ -51,19 +50,6 @@ export function decimalEvidenceOf(
 const WITH_POINT =
 	/^[+−-]?(?=\.?\d)(?:\d*|[1-9]\d{0,2}([, '’\u00a0\u202f])\d{3}(?:\1\d{3})*)(?:\.\d*)?(?:e[+-]?\d+)?$/i;
 const WITH_COMMA = /^[+−-]?(?=,?\d)(?:\d*|[1-9]\d{0,2}([. '’\u00a0\u202f])\d{3}(?:\1\d{3})*)(?:,\d+)?(?:e[+-]?\d+)?$/i;
-/** A double holds this many decimal digits exactly. */
-const EXACT_DIGITS = 15;
-
-function smallInteger(field: string): number | undefined {
-	if (field.length === 0 || field.length > EXACT_DIGITS) return undefined;
-	let value = 0;
-	for (let at = 0; at < field.length; at++) {
-		const digit = field.charCodeAt(at) - 0x30;
-		if (digit < 0 || digit > 9) return undefined;
-		value = value * 10 + digit;
-	}
-	return value;
-}
 
 /** Returns the number as JavaScript writes it. */
 function plainNumber(text: string, { decimal, isPointAmbiguous }: Notation): string | BadValue {

@@ -5,7 +5,7 @@ import { compileBuilder, type RowBuilder } from "../columns.js";
 import type { ReadCsvOptions } from "../options.js";
 import type { Layout } from "./layout.js";
 import { BadValue, type Converter, createConverter } from "./parse-values.js";
-import { compilePlainRowReader, type PlainRowReader } from "./plain-rows.js";
+import { compilePlainRowReader, loadText, type PlainRowReader } from "./plain-rows.js";
 import { endOfOpenRow, RowScanner } from "./row-scanner.js";
 
 /** In characters. A quote that is never closed must not fill the memory. */
@@ -25,17 +25,17 @@ export class RowParser {
 	#line: number;
 
 	constructor(layout: Layout, options: ReadCsvOptions, line: number) {
-		const types = new Map(Object.entries(options.columns ?? {}));
+		const columns = new Map(Object.entries(options.columns ?? {}));
+		const types = layout.names.map((name) => columns.get(name) ?? "string");
 		const notation = { ...options, ...layout };
 		this.#layout = layout;
 		this.#line = line;
 		this.#skipsEmptyRows = options.skipEmptyRows ?? true;
-		this.#converters = layout.names.map((name) => {
-			const type = types.get(name) ?? "string";
-			return type === "string" ? undefined : createConverter(name, type, notation);
-		});
+		this.#converters = types.map((type, index) =>
+			type === "string" ? undefined : createConverter(layout.names[index]!, type, notation),
+		);
 		this.#build = compileBuilder(layout.names, this.#converters);
-		this.#readPlainRows = compilePlainRowReader(layout, this.#converters);
+		this.#readPlainRows = compilePlainRowReader(layout, types);
 	}
 
 	get isOpen(): boolean {
@@ -71,11 +71,11 @@ export class RowParser {
 	/** Nothing follows the loop, because V8 optimises it during the first call, and would deoptimise at its end. */
 	#rowsOf(scanner: RowScanner, text: string): object[] {
 		const rows: object[] = [];
-		const mayBePlain = !this.#layout.trim && !(text.includes("\r") && /\r(?!\n)/.test(text));
+		const mayBePlain = !this.#layout.trim && loadText(text);
 		for (; ; this.#line += scanner.lines) {
 			if (mayBePlain) {
 				const before = rows.length;
-				scanner.position = this.#readPlainRows(text, scanner.position, scanner.nextQuote, rows, this.#converters);
+				scanner.position = this.#readPlainRows(text, scanner.position, rows, this.#converters);
 				this.#line += rows.length - before;
 			}
 			if (!scanner.next()) break;

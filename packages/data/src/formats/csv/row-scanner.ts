@@ -70,12 +70,6 @@ export class RowScanner {
 		return true;
 	}
 
-	/** The position of the next quote, or the end of the text. */
-	get nextQuote(): number {
-		if (this.#quote < this.position) this.#quote = this.#find('"', this.position);
-		return this.#quote;
-	}
-
 	/** Returns the end of the row's last line, or -1 if a quote is not closed. */
 	#readFields(firstLineEnd: number): number {
 		const text = this.#text;
