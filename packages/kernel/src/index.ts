@@ -293,3 +293,4 @@ export {
 	type WatchedPermit,
 	waitWatch,
 } from "./watches.js";
+export { findYoungGeneration } from "./young-generation.js";

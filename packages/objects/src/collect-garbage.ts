@@ -1,5 +1,5 @@
 /** Makes the garbage collector run for memory that V8 does not count. */
-import { nextTurn, realClock } from "@skein/kernel";
+import { findYoungGeneration, nextTurn, realClock } from "@skein/kernel";
 
 /** A buffer of this size is enough to make the collector run. */
 export const GC_TRIGGER_BYTES = 128 * 1024 * 1024;
@@ -33,8 +33,7 @@ const filler: unknown[] = [];
 /** Causes a minor collection by filling the young generation. Node.js has no call for that without a flag. */
 export function collectYoung(): void {
 	hasCollected = true;
-	const spaces = process.getBuiltinModule("node:v8").getHeapSpaceStatistics();
-	const free = spaces.find((space) => space.space_name === "new_space")?.space_available_size ?? 0;
+	const free = findYoungGeneration()?.space_available_size ?? 0;
 	for (let filled = 0; filled <= free; filled += FILLER_LENGTH * 8) filler[0] = new Array(FILLER_LENGTH);
 }
 

@@ -12,7 +12,7 @@
  * M4  a thread that this function alone keeps busy, and that allocates much, takes more tasks only after each delay. Garbage that dies in
  *     the young generation does not count, because all code creates some.
  */
-import { platform, realClock, wait } from "@skein/kernel";
+import { findYoungGeneration, platform, realClock, wait } from "@skein/kernel";
 import type { MemoryRequest, MemoryResponse } from "../channel-messages.js";
 import type { RunningTask } from "./running-task.js";
 
@@ -168,11 +168,7 @@ export function usedBytes(): number {
 	return heap + buffers;
 }
 
-function youngBytes(): number {
-	if (platform.isBun) return 0;
-	const spaces = process.getBuiltinModule("node:v8").getHeapSpaceStatistics();
-	return spaces.find(({ space_name: name }) => name === "new_space")?.space_used_size ?? 0;
-}
+const youngBytes = (): number => findYoungGeneration()?.space_used_size ?? 0;
 
 /** A thread whose tasks never await does not load this module. `process.memoryUsage` would need a free file descriptor. */
 const statistics = () => process.getBuiltinModule("node:v8").getHeapStatistics();
