@@ -3,7 +3,6 @@
  * `Bun.write` hangs, and child processes fail to write. Even `node:assert`, which piscina loads, uses such a stream.
  * So Skein gives the console back its blocking writes, and on Linux the pipe, too.
  */
-import { Console } from "node:console";
 import { constants, fstatSync, writeSync } from "node:fs";
 import { platform, readProc } from "@skein/kernel";
 
@@ -19,6 +18,7 @@ export function keepBunConsoleBlocking(): void {
 	if (![fstatSync(1), fstatSync(2)].some((stats) => stats.isFIFO() || stats.isSocket())) return;
 	makeBlocking();
 	const sink = (fd: number) => ({ write: (text: string) => writeAll(fd, text) }) as unknown as NodeJS.WritableStream;
+	const { Console } = process.getBuiltinModule("node:console");
 	const blocking = new Console({ stdout: sink(1), stderr: sink(2), ignoreErrors: false });
 	for (const [name, method] of Object.entries(blocking))
 		if (String(Reflect.get(console, name)).includes("[native code]")) Reflect.set(console, name, method);
