@@ -26,7 +26,10 @@ export function mapPrivately(file: number, from: number, byteLength: number): Ar
 	return memory;
 }
 
-/** Returns memory that V8 gets straight from the operating system, and unmaps when no thread has it any more. Undefined if there is none. */
+/**
+ * Returns memory that V8 gets straight from the operating system, and unmaps when no thread has it any more. Undefined if there is none.
+ * @param byteLength a multiple of `WEBASSEMBLY_PAGE`
+ */
 export type ReserveMemory = (byteLength: number) => SharedArrayBuffer | undefined;
 
 /** Like `mapPrivately`, in a `SharedArrayBuffer`. Node.js cannot make one from given memory, so the file is mapped over reserved memory. */
@@ -111,7 +114,7 @@ declare const WebAssembly: {
 
 export function reserveWebAssembly(byteLength: number): SharedArrayBuffer | undefined {
 	if (sharedViews >= MAX_SHARED_VIEWS) return undefined;
-	const pages = Math.ceil(byteLength / WEBASSEMBLY_PAGE);
+	const pages = byteLength / WEBASSEMBLY_PAGE;
 	try {
 		const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
 		sharedViews += 1;
