@@ -8,8 +8,9 @@
  * E4  `process.exit()` leaves time only for a warning.
  */
 
-import { emitWarningNow, exploreWatch, KeepAlive, realClock, wait } from "@skein/kernel";
+import { exploreWatch, KeepAlive, realClock, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
+import { warnOfTellsAtExit } from "@skein/runtime/seam";
 import { describeUnknown, sumUnsaved, UNKNOWN_UNSAVED, type Unsaved } from "./actor-call.js";
 import type { HostedSessions } from "./host-actor.js";
 
@@ -113,9 +114,7 @@ export async function endSessions(
 /** Called if the process exits before the node has shut down. */
 export function warnOfMailboxes(hosted: HostedSessions): void {
 	const tells = [...hosted.values()].reduce((sum, { queuedTells }) => sum + (queuedTells?.[0] ?? 0), 0);
-	if (tells === 0 || hasReportedTells) return;
-	const message = `the process exits with ${tells} ${tells === 1 ? "tell" : "tells"} in the mailboxes of its actors, which are lost; await Runtime.current().shutdown({ grace: "10s" }) before process.exit()`;
-	emitWarningNow(message, { code: "SKEIN_ACTOR_GONE" });
+	if (!hasReportedTells) warnOfTellsAtExit(tells, "in the mailboxes of its actors, which are lost");
 }
 
 /** The changes are not saved here, because programs rely on a state being stored only when its actor says so or moves. */

@@ -25,6 +25,7 @@ export { distributed } from "@skein/registry";
 export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores, warnOfNewStore } from "@skein/settings";
 export { type AddressFinder, LateAddress, type Receiver, type ThreadOfNode } from "./call/address.js";
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
+export { warnOfTellsAtExit } from "./call/program-tells.js";
 export { noteDefinition } from "./config/extensions.js";
 export { awaitInGrace } from "./engine/drain-within.js";
 export { fetchInside } from "./kept/fetch-inside.js";

@@ -29,14 +29,18 @@ export class ProgramTells {
 	}
 
 	readonly #onExit = (): void => {
-		const { pending } = this;
-		if (pending === 0) return;
-		const message = `the process exits with ${pending} ${pending === 1 ? "tell" : "tells"} in flight, which may be lost; await Runtime.current().shutdown({ grace: "10s" }) before process.exit()`;
-		emitWarningNow(message, { code: "SKEIN_ACTOR_GONE" });
+		warnOfTellsAtExit(this.pending, "in flight, which may be lost");
 	};
 
 	readonly #onSettled = (): void => {
 		this.pending -= 1;
 		if (this.pending === 0) this.#onNone?.();
 	};
+}
+
+/** Does nothing if there are none. @param state where they are, and what becomes of them */
+export function warnOfTellsAtExit(count: number, state: string): void {
+	if (count === 0) return;
+	const message = `the process exits with ${count} ${count === 1 ? "tell" : "tells"} ${state}; await Runtime.current().shutdown({ grace: "10s" }) before process.exit()`;
+	emitWarningNow(message, { code: "SKEIN_ACTOR_GONE" });
 }
