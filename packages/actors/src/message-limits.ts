@@ -1,5 +1,5 @@
 /** The time limits of an actor's messages: what its class declares, and what each reference has to know of that. */
-import { type Duration, isThenable, parseDuration, SkeinError } from "@skein/kernel";
+import { type Duration, isThenable, MAX_TIMER_MS, parseDuration, SkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 
@@ -8,8 +8,6 @@ const DEFAULT_TIMEOUT_MS = 30_000;
 /** The grace period of a method if its class sets none. */
 const DEFAULT_STOP_GRACE_MS = 5_000;
 const DEFAULT_MAILBOX = 10_000;
-/** Longer times do not fit into one timer of Node, which would fire at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** The options of a class that limit its messages. */
 export interface LimitOptions {

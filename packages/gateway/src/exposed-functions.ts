@@ -2,7 +2,7 @@
  * The functions that a gateway exposes: those of the program that match `gateway.expose`. Their ids are known at once,
  * and their types once the manifest has been read.
  */
-import { nearestName, parseDuration, realClock, SkeinError } from "@skein/kernel";
+import { MAX_TIMER_MS, nearestName, parseDuration, realClock, SkeinError } from "@skein/kernel";
 import { type ManifestFunction, parseTypeText, type TupleModel, type TypeModel } from "@skein/macros/types";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
 import type { JoinHandle, Placer, Runtime, StreamHandle } from "@skein/runtime";
@@ -180,9 +180,6 @@ export function refuseStreamKey(id: string, key: string | undefined): void {
 			`${id} returns a stream, which cannot be replayed for an idempotency key`,
 		);
 }
-
-/** About 24 days. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const ownTimeout = ({ id, options: { timeout } }: RegisteredFunction): number =>
 	timeout === undefined ? Number.POSITIVE_INFINITY : parseDuration(timeout, `${id}: timeout`);

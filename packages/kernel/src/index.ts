@@ -254,7 +254,7 @@ export {
 	withSlashes,
 } from "./paths.js";
 export { platform, readProc, readProcessStat } from "./platform.js";
-export { KeepAlive, keepAliveUntil, realClock, realDate, realRandom } from "./real-world.js";
+export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realRandom } from "./real-world.js";
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";
 export { SchemeTable } from "./scheme-table.js";

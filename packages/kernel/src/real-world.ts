@@ -10,7 +10,7 @@ const { setTimeout, clearTimeout } = globalThis;
 const now = performance.now.bind(performance);
 
 /** The longest delay of a Node.js timer, about 24.8 days. With a longer one, it fires at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const realClock: Clock = {
 	now,

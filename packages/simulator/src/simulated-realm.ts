@@ -9,7 +9,7 @@ import { syncBuiltinESMExports } from "node:module";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
 import { MessagePort } from "node:worker_threads";
-import { realClock, SkeinError, type Timer } from "@skein/kernel";
+import { MAX_TIMER_MS, realClock, SkeinError, type Timer } from "@skein/kernel";
 import { simulatedValues } from "@skein/pool/thread";
 import { timeSource } from "@skein/sync/time-source";
 import type { Machine } from "./machine.js";
@@ -19,9 +19,6 @@ type Callback = (...args: unknown[]) => void;
 type Find = () => Machine | undefined;
 /** The same as a function of the realm, with the machine before its arguments. */
 type Simulated = (machine: Machine, ...args: never[]) => unknown;
-
-/** Node's maximum timer delay. It is used for timers that should never fire. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 class SimulatedTimer {
 	readonly #machine: Machine;
