@@ -59,9 +59,12 @@ export class Deployment implements AsyncDisposable {
 	/** Builds the program with each release. */
 	async build(): Promise<void> {
 		const compilerOptions = { ...COMPILER_OPTIONS, rewriteRelativeImportExtensions: true };
-		const builds = ["old", "new"].map((side) => {
+		const builds = (["old", "new"] as const).map((side) => {
 			const folder = join(this.#root, side);
 			writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, include: ["src"] }));
+			// That release lacks the module, but compiles the workload that imports it.
+			if (this.#releases[side] === "0.3.0")
+				writeFileSync(join(folder, "src/missing.d.ts"), 'declare module "skein/data";');
 			mkdirSync(join(folder, "node_modules/@types"), { recursive: true });
 			for (const name of ["node_modules/ts-morph", "node_modules/@types/node"]) {
 				rmSync(join(folder, name), { recursive: true, force: true });
