@@ -106,7 +106,7 @@ function toBlock(lines: readonly string[]): string {
 		`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}.` +
 			(quick ? " **A quick run: its figures mean nothing.**" : ""),
 		"",
-		`| ${ROWS.toLocaleString("en")} rows | Skein, two threads | against | its figure | ratio (least–most) |`,
+		`| ${ROWS.toLocaleString("en")} rows | Skein, two threads | against | its figure | ratio (min–max) |`,
 		"|---|---|---|---|---|",
 		...lines.map((line) => `| ${line} |`),
 		"",

@@ -14,8 +14,8 @@ export interface Contestant {
 	readonly name: string;
 	/** Why it cannot be measured. */
 	readonly missing?: string | undefined;
-	/** @param folder an empty directory for its data */
-	start(folder: string): Promise<Started>;
+	/** @param directory an empty directory for its data */
+	start(directory: string): Promise<Started>;
 }
 
 export interface Started {
@@ -28,7 +28,7 @@ export interface Turn extends TurnReport {
 	readonly cpuMicros: number;
 }
 
-export type Store = "folder" | "PostgreSQL" | "NATS";
+export type Store = "directory" | "PostgreSQL" | "NATS";
 
 export interface SkeinSettings {
 	/** `durable.concurrency` */
@@ -47,12 +47,13 @@ export function skein(store: Store, { concurrency, filled, earlier }: SkeinSetti
 	if (filled !== undefined) words.push(`2 × ${filled.toLocaleString("en")} runs`);
 	return {
 		name: words.join(", "),
-		async start(folder) {
+		async start(directory) {
 			const files = ["skein.js", "functions.js", "serve-turns.js"].map(beside);
 			const project = createProject(earlier?.() ?? beside("../../.."), files);
 			process.once("exit", () => rmSync(project, { recursive: true, force: true }));
-			const server = store === "folder" ? undefined : await (store === "NATS" ? startNats : startPostgres)(folder);
-			const address = server?.address ?? `file:${folder}`;
+			const server =
+				store === "directory" ? undefined : await (store === "NATS" ? startNats : startPostgres)(directory);
+			const address = server?.address ?? `file:${directory}`;
 			const args = ["skein.js", address, String(concurrency ?? 0)];
 			if (filled !== undefined) {
 				await (await startProgram(args, undefined, project)).stop();
@@ -79,14 +80,14 @@ export const graphile = (concurrency: number): Contestant => ({
 export const temporal = (concurrency: number): Contestant => ({
 	name: "Temporal, development server",
 	missing: missingPeers,
-	start: async (folder) => startProgram([beside("temporal.js"), folder, `${await freePort()}`, `${concurrency}`]),
+	start: async (directory) => startProgram([beside("temporal.js"), directory, `${await freePort()}`, `${concurrency}`]),
 });
 
-function peer(name: string, file: string, serve: (folder: string) => Promise<Server>, setting: number): Contestant {
+function peer(name: string, file: string, serve: (directory: string) => Promise<Server>, setting: number): Contestant {
 	return {
 		name,
-		async start(folder) {
-			const server = await serve(folder);
+		async start(directory) {
+			const server = await serve(directory);
 			return startProgram([beside(file), server.address, String(setting)], server);
 		},
 	};

@@ -12,13 +12,13 @@ interface Database {
 
 /** Adds `count` copies of each of the two runs. */
 export function fillStore(address: string, count: number): void {
-	const total = address.startsWith("file:") ? fillFolder(address.slice(5), count) : fillPostgres(address, count);
+	const total = address.startsWith("file:") ? fillDirectory(address.slice(5), count) : fillPostgres(address, count);
 	if (total !== 2 * count + 2) throw new Error(`${address} has ${total} runs, and should have ${2 * count + 2}`);
 }
 
-function fillFolder(folder: string, count: number): number {
+function fillDirectory(directory: string, count: number): number {
 	const builtIn = (process.getBuiltinModule("node:sqlite") as { DatabaseSync: unknown } | undefined)?.DatabaseSync;
-	const database: Database = new (builtIn ?? createRequire(import.meta.url)("libsql"))(join(folder, "runs.sqlite"));
+	const database: Database = new (builtIn ?? createRequire(import.meta.url)("libsql"))(join(directory, "runs.sqlite"));
 	const columns = database.prepare("SELECT name FROM pragma_table_info('runs')").all();
 	const names = columns.map(({ name }) => String(name));
 	database.exec("PRAGMA cache_size = -1000000");

@@ -71,7 +71,7 @@ const { cores, cpu, node } = describeMachine();
 const block = [
 	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}. Medians of ${ROUNDS} rounds.`,
 	"",
-	"| what | who | time | against | time | ratio (least–most) |",
+	"| what | who | time | against | time | ratio (min–max) |",
 	"|---|---|---|---|---|---|",
 	...lines,
 	"",

@@ -42,13 +42,13 @@ const LONE: Load = { steps: 0, inFlight: 1 };
 const HIGH_CONCURRENCY = 256;
 
 const PARTS: Readonly<Record<string, () => readonly Row[]>> = {
-	folder: () => against("folder", [TRIVIAL, STEPS], [bullmq(25), bullmq(100)]),
+	folder: () => against("directory", [TRIVIAL, STEPS], [bullmq(25), bullmq(100)]),
 	nats: () => against("NATS", [TRIVIAL, STEPS], [bullmq(100)]),
 	dbos: () => against("PostgreSQL", [TRIVIAL, STEPS], [dbos(10), dbos(40)]),
 	graphile: () => against("PostgreSQL", [TRIVIAL, { steps: 0, inFlight: 2_000 }], [graphile(24), graphile(100)]),
-	temporal: () => [{ load: TRIVIAL, ours: skein("folder"), theirs: [temporal(100)] }],
-	lone: () => [lone("folder", "folder"), lone("NATS", "NATS"), lone("PostgreSQL", "folder")],
-	"full-folder": () => full("folder"),
+	temporal: () => [{ load: TRIVIAL, ours: skein("directory"), theirs: [temporal(100)] }],
+	lone: () => [lone("directory", "directory"), lone("NATS", "NATS"), lone("PostgreSQL", "directory")],
+	"full-folder": () => full("directory"),
 	"full-postgres": () => full("PostgreSQL"),
 };
 const USAGE = `usage: npm run bench:durable -- [options]
@@ -90,12 +90,12 @@ async function takeTurns(rows: readonly Row[]): Promise<Map<string, Turn[]>> {
 	);
 	const turns = new Map([...sides.keys()].map((key): [string, Turn[]] => [key, []]));
 	const started = new Map<string, Started>();
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
-	const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 	process.once("exit", remove);
 	try {
 		for (const { who } of sides.values())
-			if (!started.has(who.name)) started.set(who.name, await who.start(mkdtempSync(join(folder, "data-"))));
+			if (!started.has(who.name)) started.set(who.name, await who.start(mkdtempSync(join(directory, "data-"))));
 		for (let round = 0; round <= ROUNDS; round += 1) {
 			for (const [key, { load, who }] of sides) {
 				const turn = await started.get(who.name)!.turn({ ...load, ms: round === 0 ? WARM_UP_MS : ROUND_MS });
@@ -153,7 +153,7 @@ const block = [
 	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, ${versions.join(", ")}. ` +
 		(quick ? "**A quick run: its figures mean little.**" : `Medians of ${ROUNDS} rounds of ${ROUND_MS} ms.`),
 	"",
-	"| what | who | figure | CPU time per run | against | its figure | its CPU time | ratio (least–most) |",
+	"| what | who | figure | CPU time per run | against | its figure | its CPU time | ratio (min–max) |",
 	"|---|---|---|---|---|---|---|---|",
 	...lines,
 	"",

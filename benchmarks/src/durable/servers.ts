@@ -1,5 +1,5 @@
 /**
- * The servers of the benchmark, each with its data in `folder`. Unlike those of the tests, they write to the disk as in production:
+ * The servers of the benchmark, each with its data in `directory`. Unlike those of the tests, they write to the disk as in production:
  * PostgreSQL at each commit, Redis once a second, and NATS every two minutes.
  */
 import { type ChildProcess, execFileSync, type SpawnOptions } from "node:child_process";
@@ -13,31 +13,31 @@ export interface Server {
 	readonly child: ChildProcess;
 }
 
-export async function startNats(folder: string): Promise<Server> {
+export async function startNats(directory: string): Promise<Server> {
 	const port = String(await freePort());
-	const args = ["-js", "-sd", folder, "-a", "127.0.0.1", "-p", port];
+	const args = ["-js", "-sd", directory, "-a", "127.0.0.1", "-p", port];
 	const child = await serve(findNatsServer() ?? "nats-server", args, "Server is ready");
 	return { address: `nats://127.0.0.1:${port}`, child };
 }
 
 /** Its address is only the port. */
-export async function startRedis(folder: string): Promise<Server> {
+export async function startRedis(directory: string): Promise<Server> {
 	const port = String(await freePort());
-	const storage = ["--appendonly", "yes", "--appendfsync", "everysec", "--save", "", "--dir", folder];
+	const storage = ["--appendonly", "yes", "--appendfsync", "everysec", "--save", "", "--dir", directory];
 	const child = await serve("redis-server", ["--port", port, "--bind", "127.0.0.1", ...storage], "Ready to accept");
 	return { address: port, child };
 }
 
-export async function startPostgres(folder: string): Promise<Server> {
+export async function startPostgres(directory: string): Promise<Server> {
 	// The server refuses to run as root.
 	const idOf = (flag: string): number => Number(execFileSync("id", [flag, "postgres"]));
 	const user = process.getuid?.() === 0 ? { uid: idOf("-u"), gid: idOf("-g") } : undefined;
 	if (user !== undefined) {
-		chmodSync(dirname(folder), 0o711);
-		chownSync(folder, user.uid, user.gid);
+		chmodSync(dirname(directory), 0o711);
+		chownSync(directory, user.uid, user.gid);
 	}
-	const options = { ...user, cwd: folder };
-	const data = ["-D", join(folder, "data")];
+	const options = { ...user, cwd: directory };
+	const data = ["-D", join(directory, "data")];
 	const setup = ["-U", "skein", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"];
 	execFileSync(postgresProgram("initdb"), [...data, ...setup], options);
 	const port = String(await freePort());
@@ -48,7 +48,7 @@ export async function startPostgres(folder: string): Promise<Server> {
 		"-h",
 		"127.0.0.1",
 		"-k",
-		folder,
+		directory,
 		"-c",
 		"shared_buffers=1GB",
 		"-c",

@@ -12,7 +12,7 @@ type Table = Pick<Report, "failures" | "skipped"> & { readonly rows: readonly Sh
 
 export function toMarkdown(report: Report): string {
 	const legend =
-		"Ratio: Skein's figure divided by the peer's: the median (least–most) of the rounds. For throughput more is better, for µs less is better." +
+		"Ratio: Skein's figure divided by the peer's: the median (min–max) of the rounds. For throughput more is better, for µs less is better." +
 		(report.rows.some(isNoisy) ? " † More than a third of the turns of this row stayed noisy: take it as a hint." : "");
 	const missing = ["Not measured:", "", ...report.notMeasured.map((line) => `- ${line}`)];
 	return `${[describeRun(report), "", tableOf(report), "", legend, "", ...missing].join("\n")}\n`;

@@ -14,11 +14,11 @@ const OMITTED = {
 	datasets: { columns: ["its figure"], rows: /files, time/ },
 	calls: { columns: ["its figure"] },
 	messages: { columns: ["0.3.0"] },
-	keyed: { columns: ["0.3.0", "ratio (least–most)"], rows: /then active|resident memory|CPU time|new keys/ },
+	keyed: { columns: ["0.3.0", "ratio (min–max)"], rows: /then active|resident memory|CPU time|new keys/ },
 	sockets: { columns: ["plain `ws`"] },
 	durable: {
 		columns: ["CPU time per run", "its figure", "its CPU time"],
-		rows: /^trivial.*folder, concurrency|concurrency 256.*DBOS|000 runs|Temporal/,
+		rows: /^trivial.*directory, concurrency|concurrency 256.*DBOS|000 runs|Temporal/,
 	},
 	starts: { columns: ["its figure"] },
 } satisfies Record<string, Omitted>;

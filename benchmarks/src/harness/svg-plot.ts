@@ -32,7 +32,7 @@ export function toSvg(report: Report): string {
 		`<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="system-ui, sans-serif" font-size="12">`,
 		`<rect width="${width}" height="${height}" fill="#ffffff"/>`,
 		`<text x="12" y="22" font-size="15" font-weight="600" fill="#1f2328">Skein beside its peers: how many times as fast</text>`,
-		`<text x="12" y="40" fill="#59636e">${report.date.slice(0, 10)}, ${report.machine.cores} cores, Node ${report.machine.node}; logarithmic; whiskers: least and most of the rounds; right of 1× Skein is faster</text>`,
+		`<text x="12" y="40" fill="#59636e">${report.date.slice(0, 10)}, ${report.machine.cores} cores, Node ${report.machine.node}; logarithmic; whiskers: min and max of the rounds; right of 1× Skein is faster</text>`,
 		...ticks.map((tick) => tickOf(tick, x(tick), height)),
 		...bars.map((bar, index) => barOf(bar, x, TOP + index * BAR)),
 		"</svg>",

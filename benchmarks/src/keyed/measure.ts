@@ -42,7 +42,7 @@ const block = [
 	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}.` +
 		(quick ? " **A quick run: its figures mean little.**" : ""),
 	"",
-	"| what | Skein | 0.3.0 | ratio (least–most) |",
+	"| what | Skein | 0.3.0 | ratio (min–max) |",
 	"|---|---|---|---|",
 	...lines,
 	"",
@@ -82,7 +82,7 @@ async function saves(): Promise<string[]> {
 async function crash(): Promise<string[]> {
 	const rounds = await inTurns("crash", 90, 3);
 	return [
-		row("one of three nodes with 90 actors is killed: all its actors answer", rounds, ({ ownMs }) => [ownMs, "ms"]),
+		row("one of three nodes with 90 actors is killed: all its actors respond", rounds, ({ ownMs }) => [ownMs, "ms"]),
 		row("as many new keys answer, called at the same time", rounds, ({ newMs }) => [newMs, "ms"]),
 	];
 }

@@ -37,7 +37,7 @@ function toBlock(lines: readonly string[]): string {
 		`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}; piscina ${versionOf("piscina")}, p-map ${versionOf("p-map")}.` +
 			(quick ? " **A quick run: its figures mean nothing.**" : ""),
 		"",
-		"| what | Skein | against | its figure | ratio (least–most) |",
+		"| what | Skein | against | its figure | ratio (min–max) |",
 		"|---|---|---|---|---|",
 		...lines,
 		...(lines.some((line) => line.includes("†"))

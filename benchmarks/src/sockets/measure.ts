@@ -30,7 +30,7 @@ const block = [
 	`Measured ${new Date().toISOString().slice(0, 10)} on ${cores} × ${cpu}, Node ${node}.` +
 		(flags.quick ? " **A quick run: its figures mean little.**" : ""),
 	"",
-	"| what | Skein | plain `ws` | against `ws` (least–most) |",
+	"| what | Skein | plain `ws` | against `ws` (min–max) |",
 	"|---|---|---|---|",
 	...lines,
 	"",
