@@ -29,7 +29,7 @@ it("after a failure, attempts fail at once during the backoff, and then one is l
 	expect(pauses[0]).toBeLessThanOrEqual(900);
 	expect(pauses[3]).toBeGreaterThan(2 * pauses[0]!);
 	expect(Math.max(...pauses)).toBeLessThanOrEqual(30_100);
-	breaker.answered(A);
+	breaker.onResponse(A);
 	expect(isRefused()).toBe(false);
 	breaker.check("tcp://10.0.0.2:7500");
 });

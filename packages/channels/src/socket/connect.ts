@@ -186,7 +186,7 @@ export class Breaker {
 		this.#silent.set(address, { ...silence, until: this.#clock.now() + this.#backoffAfter(silence.failures) });
 	}
 
-	answered(address: string): void {
+	onResponse(address: string): void {
 		this.#silent.delete(address);
 	}
 
@@ -211,7 +211,7 @@ export async function reach(dialled: Dialled): Promise<Socket> {
 	breaker.check(address);
 	try {
 		const socket = withoutDelay(await dialSocket(dialled));
-		breaker.answered(address);
+		breaker.onResponse(address);
 		return socket.on("error", () => socket.destroy());
 	} catch (error) {
 		if (!isUnreachable(error)) throw error;

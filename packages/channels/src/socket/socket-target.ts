@@ -62,11 +62,11 @@ function socketPath(address: string, rest: string): string {
 /** If other users could write to the directory, they could put their own socket there. */
 function ownDirectory(address: string): string {
 	const { uid } = userInfo();
-	const folder = join(process.env.XDG_RUNTIME_DIR ?? tmpdir(), `skein-channels-${uid}`);
-	mkdirSync(folder, { recursive: true, mode: 0o700 });
-	const found = lstatSync(folder);
-	if (found.isDirectory() && (uid < 0 || (found.uid === uid && (found.mode & 0o077) === 0))) return folder;
-	throw refusal(address, `${folder} must be a directory that only this user can access`);
+	const directory = join(process.env.XDG_RUNTIME_DIR ?? tmpdir(), `skein-channels-${uid}`);
+	mkdirSync(directory, { recursive: true, mode: 0o700 });
+	const found = lstatSync(directory);
+	if (found.isDirectory() && (uid < 0 || (found.uid === uid && (found.mode & 0o077) === 0))) return directory;
+	throw refusal(address, `${directory} must be a directory that only this user can access`);
 }
 
 function portOf(
