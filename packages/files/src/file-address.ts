@@ -77,14 +77,14 @@ export const decodeNames = (text: string): string =>
  * Appends a path to a directory's address, escaped as the scheme requires.
  * @throws EINVAL for an invalid address
  */
-export function addressBelow(folder: string, path: string): string {
-	const { scheme } = parseFileAddress(folder);
+export function addressBelow(directory: string, path: string): string {
+	const { scheme } = parseFileAddress(directory);
 	// In a key, every slash counts.
-	if (scheme === "s3") return `${folder.replace(/\/$/, "")}/${path}`;
+	if (scheme === "s3") return `${directory.replace(/\/$/, "")}/${path}`;
 	const names = path.split("/").map(scheme === "web" ? encodeURIComponent : escapeName);
 	// This is the working directory, and a slash would make it the root.
-	if (/^file:$/i.test(folder)) return folder + names.join("/");
-	return `${addressWithSlashes(folder).replace(/\/+$/, "")}/${names.join("/")}`;
+	if (/^file:$/i.test(directory)) return directory + names.join("/");
+	return `${addressWithSlashes(directory).replace(/\/+$/, "")}/${names.join("/")}`;
 }
 
 /** The unescaped path of an address, with slashes. @throws EINVAL */

@@ -19,7 +19,7 @@ export interface ListedEntry extends Omit<FolderEntry, "version"> {
 }
 
 /** The entries are sorted by name. For a file, the result is the file itself. The errors are those of `openFile`. */
-export async function listFolder(
+export async function listDirectory(
 	address: string,
 	{ timeout = "30s", ...options }: { readonly timeout?: Duration } & StoreOptions = {},
 ): Promise<ListedEntry[]> {
@@ -50,8 +50,8 @@ export async function filesBelow(source: FileSource, limit: WaitLimit): Promise<
 	const known = { ...limit, isKnown: true };
 	const hasLinks = /^(?:file|skein):/i.test(limit.address);
 	const top = await withRetries(known, (idleTimer) => source.stat("", idleTimer));
-	const folders = [{ folder: "", parents: [top.version] }];
-	for (const { folder, parents } of folders) {
+	const directories = [{ folder: "", parents: [top.version] }];
+	for (const { folder, parents } of directories) {
 		for (const { name, ...state } of await withRetries(known, (idleTimer) => source.list(folder, idleTimer))) {
 			const path = folder === "" ? name : `${folder}/${name}`;
 			if (hasLinks && isAmong(state, parents))
@@ -59,7 +59,7 @@ export async function filesBelow(source: FileSource, limit: WaitLimit): Promise<
 					`${nameBelow(limit.address, path)} is skipped, because it is a link that forms a cycle`,
 					"SkeinWarning",
 				);
-			else if (state.kind === "folder") folders.push({ folder: path, parents: [...parents, state.version] });
+			else if (state.kind === "folder") directories.push({ folder: path, parents: [...parents, state.version] });
 			if (state.kind === "file") files.push({ path, state });
 			if (state.kind === "other")
 				process.emitWarning(

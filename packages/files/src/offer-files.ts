@@ -20,7 +20,7 @@ import type { DraftTicket } from "./source/local-drafts.js";
 import { LocalSource } from "./source/local-source.js";
 import type { LocalWriting } from "./source/local-writing.js";
 
-type ServedFolder = string | { readonly folder: string; readonly write?: boolean };
+type ServedDirectory = string | { readonly folder: string; readonly write?: boolean };
 
 /** The size limit for one read or write. */
 const MAX_BYTES = 16 * 1024 * 1024;
@@ -31,14 +31,14 @@ export class FilesService implements NodeService {
 	readonly runsOn = "main";
 	readonly hasParts = true;
 	readonly module = import.meta.url;
-	readonly #folders = new Map<string, LocalSource>();
+	readonly #directories = new Map<string, LocalSource>();
 	readonly #writable = new Set<string>();
 
 	/** @param offered the directories, by the names under which they are served */
-	constructor(offered: Readonly<Record<string, ServedFolder>>) {
+	constructor(offered: Readonly<Record<string, ServedDirectory>>) {
 		for (const [name, one] of Object.entries(offered)) {
 			const { folder, write } = typeof one === "string" ? { folder: one, write: false } : one;
-			this.#folders.set(name, new LocalSource(folder, name, { isOffered: true }));
+			this.#directories.set(name, new LocalSource(folder, name, { isOffered: true }));
 			if (write === true) this.#writable.add(name);
 		}
 	}
@@ -46,15 +46,15 @@ export class FilesService implements NodeService {
 	/** The names of the directories that the caller may read. */
 	get names(): string[] {
 		const caller = currentCaller();
-		return [...this.#folders.keys()].filter((name) => caller.mayUsePart(this.name, name));
+		return [...this.#directories.keys()].filter((name) => caller.mayUsePart(this.name, name));
 	}
 
 	/** @throws ENOENT, SKEIN_ACCESS_DENIED */
 	find(path: string): [folder: LocalSource, path: string] {
 		const [name = "", ...rest] = String(path).split("/");
 		currentCaller().checkPart(this.name, name);
-		const folder = this.#folders.get(name);
-		if (folder !== undefined) return [folder, rest.join("/")];
+		const directory = this.#directories.get(name);
+		if (directory !== undefined) return [directory, rest.join("/")];
 		throw fileError(
 			"ENOENT",
 			`no directory is served as "${name}"; the served directories are ${this.names.join(", ")}`,
@@ -96,8 +96,8 @@ export const statOffered = distributed(
 	{ id: "skein/files/stat", ...origin },
 	async (path: string, top?: string): Promise<FileState> => {
 		if (path === "") return ROOT_STATE;
-		const [folder, inner] = currentService<FilesService>().find(path);
-		return (top === undefined ? folder : folder.withLinks(innerOf(top))).stat(inner);
+		const [directory, inner] = currentService<FilesService>().find(path);
+		return (top === undefined ? directory : directory.withLinks(innerOf(top))).stat(inner);
 	},
 );
 
@@ -106,8 +106,8 @@ export const listOffered = distributed(
 	async (path: string, top?: string): Promise<FolderEntry[]> => {
 		const service = currentService<FilesService>();
 		if (path === "") return service.names.map((name) => ({ name, ...ROOT_STATE }));
-		const [folder, inner] = service.find(path);
-		return (top === undefined ? folder : folder.withLinks(innerOf(top))).list(inner);
+		const [directory, inner] = service.find(path);
+		return (top === undefined ? directory : directory.withLinks(innerOf(top))).list(inner);
 	},
 );
 
@@ -126,8 +126,8 @@ async function readLocal(path: string, { version, offset, length, mayGrow }: Rea
 	const areIntegers = [offset, length].every((number) => Number.isSafeInteger(number) && number >= 0);
 	if (!areIntegers || length > MAX_BYTES)
 		throw fileError("EINVAL", `a read must have between 0 and ${MAX_BYTES} bytes, not ${length}`);
-	const [folder, inner] = currentService<FilesService>().find(path);
-	return folder.read(inner, { version, offset, length, mayGrow: mayGrow === true });
+	const [directory, inner] = currentService<FilesService>().find(path);
+	return directory.read(inner, { version, offset, length, mayGrow: mayGrow === true });
 }
 
 const writable = (path: string) => currentService<FilesService>().findForWriting(path);
@@ -135,32 +135,32 @@ const writable = (path: string) => currentService<FilesService>().findForWriting
 export const beginOffered = distributed(
 	{ id: "skein/files/begin", ...origin },
 	async (path: string, replaces: string | null | undefined, mode?: number): Promise<DraftTicket> => {
-		const [folder, inner] = writable(path);
-		return diskSlots.use(() => folder.beginDraft(inner, replaces, mode));
+		const [directory, inner] = writable(path);
+		return diskSlots.use(() => directory.beginDraft(inner, replaces, mode));
 	},
 );
 
 export const writeOffered = distributed(
 	{ id: "skein/files/write", ...origin },
 	async (path: string, ticket: DraftTicket, part: DraftPart): Promise<void> => {
-		const [folder, inner] = writable(path);
-		return diskSlots.use(() => folder.writeDraft(inner, ticket, checked(part)));
+		const [directory, inner] = writable(path);
+		return diskSlots.use(() => directory.writeDraft(inner, ticket, checked(part)));
 	},
 );
 
 export const storeOffered = distributed(
 	{ id: "skein/files/store", ...origin },
 	async (path: string, ticket: DraftTicket, last: DraftPart): Promise<FileState> => {
-		const [folder, inner] = writable(path);
-		return diskSlots.use(() => folder.storeDraft(inner, ticket, checked(last)));
+		const [directory, inner] = writable(path);
+		return diskSlots.use(() => directory.storeDraft(inner, ticket, checked(last)));
 	},
 );
 
 export const discardOffered = distributed(
 	{ id: "skein/files/discard", ...origin },
 	async (path: string, ticket: DraftTicket): Promise<void> => {
-		const [folder, inner] = writable(path);
-		return folder.discardDraft(inner, ticket);
+		const [directory, inner] = writable(path);
+		return directory.discardDraft(inner, ticket);
 	},
 );
 
@@ -168,13 +168,13 @@ export const discardOffered = distributed(
 export const hasLinkOffered = distributed(
 	{ id: "skein/files/hasLink", ...origin },
 	async (path: string, top: string): Promise<boolean> => {
-		const [folder, inner] = writable(path);
-		return folder.hasLinkBelow(writable(top)[1], inner);
+		const [directory, inner] = writable(path);
+		return directory.hasLinkBelow(writable(top)[1], inner);
 	},
 );
 
 /** `top` is the path of the caller's address. */
-export type FolderChange =
+export type DirectoryChange =
 	| { readonly what: "check" }
 	| { readonly what: "makeFolder"; readonly mode?: number | undefined }
 	| { readonly what: "setMode"; readonly mode: number }
@@ -185,24 +185,24 @@ export type FolderChange =
 
 export const changeOffered = distributed(
 	{ id: "skein/files/change", ...origin },
-	async (path: string, change: FolderChange): Promise<unknown> => {
-		const [folder, inner] = writable(path);
+	async (path: string, change: DirectoryChange): Promise<unknown> => {
+		const [directory, inner] = writable(path);
 		switch (change.what) {
 			case "check":
-				return folder.check(inner);
+				return directory.check(inner);
 			case "makeFolder":
-				return folder.makeFolder(inner, undefined, change.mode);
+				return directory.makeFolder(inner, undefined, change.mode);
 			case "setMode":
-				return folder.setMode(inner, change.mode);
+				return directory.setMode(inner, change.mode);
 			case "setModified":
-				return folder.setModified(inner, change.modified, undefined, change.isTop);
+				return directory.setModified(inner, change.modified, undefined, change.isTop);
 			case "makeLink":
-				return folder.makeLink(inner, change.target);
+				return directory.makeLink(inner, change.target);
 			case "remove":
-				return folder.removeBelow(writable(change.top)[1], inner, change.kind);
+				return directory.removeBelow(writable(change.top)[1], inner, change.kind);
 			case "rename": {
 				const [other, to] = writable(change.to);
-				if (other === folder) return folder.rename(inner, to);
+				if (other === directory) return directory.rename(inner, to);
 				throw fileError("EXDEV", `${path} and ${change.to} are in different served directories of the node`);
 			}
 			default:

@@ -5,8 +5,8 @@ import { type FileSource, realClock, SkeinError } from "@skein/kernel";
 import { joinSources, manifestFromFirst } from "./copies/join-sources.js";
 import { pathOf } from "./file-address.js";
 import { fileError } from "./file-error.js";
-import { type FolderManifest, isFolderManifest, type Manifest } from "./manifest/manifest.js";
-import { ManifestFolder } from "./manifest/manifest-folder.js";
+import { type DirectoryManifest, isDirectoryManifest, type Manifest } from "./manifest/manifest.js";
+import { ManifestDirectory } from "./manifest/manifest-folder.js";
 import { fetchManifest } from "./manifest/stored-manifest.js";
 import { loadSources, openSource, sourceOptions, stateOfFile } from "./open-source.js";
 import { OpenedFile } from "./read/opened-file.js";
@@ -119,8 +119,8 @@ async function openForReading(
 }
 
 /** In a directory's manifest, selects the file whose path is the longest suffix of an address. */
-function fileIn(listed: Manifest | FolderManifest | undefined, addresses: readonly string[]): Manifest | undefined {
-	if (listed === undefined || !isFolderManifest(listed)) return listed;
+function fileIn(listed: Manifest | DirectoryManifest | undefined, addresses: readonly string[]): Manifest | undefined {
+	if (listed === undefined || !isDirectoryManifest(listed)) return listed;
 	const paths = addresses.map((address) => `/${pathOf(address)}`);
 	const isSuffix = (path: string): boolean => paths.some((fullPath) => fullPath.endsWith(`/${path}`));
 	const [longest] = [...listed.files.keys()].filter(isSuffix).sort((a, b) => b.length - a.length);
@@ -128,7 +128,7 @@ function fileIn(listed: Manifest | FolderManifest | undefined, addresses: readon
 	throw fileError("ENOENT", `the manifest lists no file ${addresses.join(", ")}`);
 }
 
-async function storedManifest(options: OpenFileOptions): Promise<Manifest | FolderManifest | undefined> {
+async function storedManifest(options: OpenFileOptions): Promise<Manifest | DirectoryManifest | undefined> {
 	const { manifest: address, signer, timeout = "30s" } = options;
 	if (address !== undefined) {
 		await using file = await openFile(address, { timeout });
@@ -148,7 +148,7 @@ export interface FolderOptions extends OpenOptions {
 	readonly signer?: string;
 }
 
-export interface OpenedFolder {
+export interface OpenedDirectory {
 	/** Without a manifest, this can also be a file. */
 	readonly source: FileSource;
 	/** Names the source in errors. */
@@ -161,7 +161,7 @@ export interface OpenedFolder {
  * Opens a directory for mounts and caches: as one source has it, or as a manifest lists it.
  * @param from the addresses of all replicas of the directory. Without a manifest, there can be only one.
  */
-export async function openFolder(from: string | readonly string[], options: FolderOptions): Promise<OpenedFolder> {
+export async function openFolder(from: string | readonly string[], options: FolderOptions): Promise<OpenedDirectory> {
 	const addresses = [...new Set([from].flat())];
 	const [first, ...others] = addresses;
 	if (first === undefined) throw fileError("EINVAL", "no address was given");
@@ -173,8 +173,8 @@ export async function openFolder(from: string | readonly string[], options: Fold
 		if (others.length === 0) return { source: open(first), address: first };
 		throw fileError("EINVAL", "a directory with several sources needs a manifest; create one with `skein manifest`");
 	}
-	if (!isFolderManifest(manifest))
+	if (!isDirectoryManifest(manifest))
 		throw fileError("ENOTDIR", `${options.manifest} is the manifest of a file, not of a directory`);
-	const source = new ManifestFolder({ addresses, manifest, open });
+	const source = new ManifestDirectory({ addresses, manifest, open });
 	return { source, address: addresses.join(", "), block: manifest.block };
 }

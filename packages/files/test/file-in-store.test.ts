@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { noTimeout } from "@skein/testkit";
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { listFolder } from "../src/list-folder.js";
+import { listDirectory } from "../src/list-folder.js";
 import { openFile } from "../src/open-file.js";
 import { fileInStore } from "../src/store/file-in-store.js";
 import { StoreSource } from "../src/store/store-source.js";
@@ -77,19 +77,19 @@ it("folders of a bucket are listed, whatever is in their names, and as many keys
 	writeFileSync(join(folder, "lists", "2026.txt"), "beside");
 	await using store = await startObjectStore(folder);
 	use({ AWS_ENDPOINT_URL: store.url });
-	expect((await listFolder("s3://lists")).map(({ address, kind }) => [address, kind])).toEqual([
+	expect((await listDirectory("s3://lists")).map(({ address, kind }) => [address, kind])).toEqual([
 		["s3://lists/2026", "folder"],
 		["s3://lists/2026.txt", "file"],
 	]);
-	const found = await listFolder("s3://lists/2026/");
+	const found = await listDirectory("s3://lists/2026/");
 	expect(found.map(({ name }) => name)).toEqual(names.flatMap((name) => [name, `${name}.gz`]).sort());
 	for (const { name, kind, address } of found.filter(({ kind }) => kind === "folder")) {
 		await using file = await openFile(`${address}/${name}`);
 		expect([kind, Buffer.from(await file.read(0, 100)).toString()]).toEqual(["folder", name]);
 	}
 	await expect(openFile("s3://lists/2026")).rejects.toMatchObject({ code: "SKEIN_FILES_KIND" });
-	await expect(listFolder("s3://lists/20")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
-	await expect(listFolder("s3://none")).rejects.toThrow("there is no such bucket");
+	await expect(listDirectory("s3://lists/20")).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
+	await expect(listDirectory("s3://none")).rejects.toThrow("there is no such bucket");
 	const none = new StoreSource({ bucket: "none", key: "" }, { maxBytes: 0 });
 	await expect(none.stat("", noTimeout)).rejects.toThrow("there is no such bucket");
 });

@@ -38,7 +38,7 @@ export interface BlockFolder {
 
 export class DiskCache implements BlockFolder {
 	limit: number;
-	readonly #folder: string;
+	readonly #directory: string;
 	/** The size of each block in bytes, least recently used first. */
 	readonly #sizes = new Map<string, number>();
 	#bytes = 0;
@@ -46,15 +46,15 @@ export class DiskCache implements BlockFolder {
 	#writtenSinceScan = 0;
 	#isBroken = false;
 
-	private constructor(folder: string, limit: number) {
-		this.#folder = folder;
+	private constructor(directory: string, limit: number) {
+		this.#directory = directory;
 		this.limit = limit;
 	}
 
 	/** @throws EACCES if other users could read or change the directory */
-	static async open(folder: string, limit: number): Promise<DiskCache> {
+	static async open(directory: string, limit: number): Promise<DiskCache> {
 		const blocks = new DiskCache(
-			join(resolve(withSlashes(folder).replace(/^~(?=\/|$)/, homedir())), `files-${VERSION}`),
+			join(resolve(withSlashes(directory).replace(/^~(?=\/|$)/, homedir())), `files-${VERSION}`),
 			limit,
 		);
 		await blocks.#open();
@@ -62,7 +62,7 @@ export class DiskCache implements BlockFolder {
 	}
 
 	get folder(): string {
-		return this.#folder;
+		return this.#directory;
 	}
 
 	get bytes(): number {
@@ -72,14 +72,14 @@ export class DiskCache implements BlockFolder {
 	/** Another program may have put it there. */
 	has(key: string): boolean {
 		const name = nameOf(key);
-		return this.#sizes.has(name) || existsSync(join(this.#folder, name));
+		return this.#sizes.has(name) || existsSync(join(this.#directory, name));
 	}
 
 	/** Undefined if the block is missing or corrupt. */
 	async find(key: string): Promise<Uint8Array | undefined> {
 		const name = nameOf(key);
 		if (!this.has(key)) return undefined;
-		const file = await diskSlots.use(() => readFile(join(this.#folder, name))).catch(() => undefined);
+		const file = await diskSlots.use(() => readFile(join(this.#directory, name))).catch(() => undefined);
 		const block = file === undefined ? undefined : contentOf(file);
 		if (block === undefined) {
 			await this.remove(name);
@@ -87,17 +87,17 @@ export class DiskCache implements BlockFolder {
 		}
 		this.#add(name, block.length + HEADER_BYTES);
 		const now = new Date();
-		await utimes(join(this.#folder, name), now, now).catch(() => undefined);
+		await utimes(join(this.#directory, name), now, now).catch(() => undefined);
 		return block;
 	}
 
 	async put(key: string, block: Uint8Array): Promise<void> {
 		if (this.#isBroken || block.length + HEADER_BYTES > this.limit) return;
 		const name = nameOf(key);
-		const part = join(this.#folder, `${randomUUID()}.part`);
+		const part = join(this.#directory, `${randomUUID()}.part`);
 		try {
 			await diskSlots.use(() => writeBlock(part, block));
-			await retryWhileOpen(() => rename(part, join(this.#folder, name)));
+			await retryWhileOpen(() => rename(part, join(this.#directory, name)));
 			this.#add(name, block.length + HEADER_BYTES);
 			this.#writtenSinceScan += block.length;
 			if (this.#writtenSinceScan > this.limit / 8) await this.#scan();
@@ -108,7 +108,7 @@ export class DiskCache implements BlockFolder {
 			this.#isBroken = true;
 			await rm(part, { force: true }).catch(() => undefined);
 			process.emitWarning(
-				`the cache in ${this.#folder} has stopped storing blocks: ${(error as Error).message}`,
+				`the cache in ${this.#directory} has stopped storing blocks: ${(error as Error).message}`,
 				"SkeinWarning",
 			);
 		}
@@ -116,26 +116,26 @@ export class DiskCache implements BlockFolder {
 
 	async #open(): Promise<void> {
 		try {
-			await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-			const { uid, mode } = await stat(this.#folder);
+			await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+			const { uid, mode } = await stat(this.#directory);
 			if (uid !== (process.getuid?.() ?? uid)) throw new Error("it belongs to another user");
-			if ((mode & 0o077) !== 0) await chmod(this.#folder, 0o700);
+			if ((mode & 0o077) !== 0) await chmod(this.#directory, 0o700);
 			await this.#scan();
 			await this.#evict();
 		} catch (error) {
-			throw fileError("EACCES", `${this.#folder} cannot be used as a cache: ${(error as Error).message}`);
+			throw fileError("EACCES", `${this.#directory} cannot be used as a cache: ${(error as Error).message}`);
 		}
 	}
 
 	async #scan(): Promise<void> {
 		this.#writtenSinceScan = 0;
-		const names = await readdir(this.#folder);
+		const names = await readdir(this.#directory);
 		// The times of last use matter only if blocks may be evicted before the next scan.
 		const hasSpace = this.#bytes + this.limit / 8 < this.limit;
 		if (hasSpace && this.#bytes > 0 && names.every((name) => this.#sizes.has(name) || name.endsWith(".part"))) return;
 		const found = await Promise.all(
 			names.map(async (name) => {
-				const state = await stat(join(this.#folder, name)).catch(() => undefined);
+				const state = await stat(join(this.#directory, name)).catch(() => undefined);
 				return { name, size: state?.size ?? 0, used: state?.mtimeMs ?? 0 };
 			}),
 		);
@@ -161,7 +161,7 @@ export class DiskCache implements BlockFolder {
 	async remove(name: string): Promise<void> {
 		this.#bytes -= this.#sizes.get(name) ?? 0;
 		this.#sizes.delete(name);
-		await unlink(join(this.#folder, name)).catch(() => undefined);
+		await unlink(join(this.#directory, name)).catch(() => undefined);
 	}
 }
 

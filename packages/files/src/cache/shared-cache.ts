@@ -86,7 +86,7 @@ export async function readCacheKey(file: string): Promise<Buffer> {
 /**
  * Block names depend on the secret too. So the cache does not reveal which files it holds, and other keys find nothing.
  */
-export function encrypted(folder: BlockFolder, secret: Buffer): BlockFolder {
+export function encrypted(directory: BlockFolder, secret: Buffer): BlockFolder {
 	const keyFor = (use: string): Buffer =>
 		Buffer.from(hkdfSync("sha256", secret, "", `skein cache ${VERSION} ${use}`, 32));
 	const [nameKey, contentKey] = [keyFor("names"), keyFor("bytes")];
@@ -94,10 +94,10 @@ export function encrypted(folder: BlockFolder, secret: Buffer): BlockFolder {
 	/** Each block has its own key, so one block cannot be substituted for another. */
 	const keyOf = (key: string): Buffer => createHmac("sha256", contentKey).update(key).digest();
 	return {
-		limit: folder.limit,
-		has: (key) => folder.has(blindedKey(key)),
+		limit: directory.limit,
+		has: (key) => directory.has(blindedKey(key)),
 		async find(key) {
-			const sealed = await folder.find(blindedKey(key));
+			const sealed = await directory.find(blindedKey(key));
 			if (sealed?.[0] !== VERSION) return undefined;
 			try {
 				const cipher = createDecipheriv("aes-256-gcm", keyOf(key), sealed.subarray(1, 1 + NONCE_BYTES), {
@@ -118,7 +118,7 @@ export function encrypted(folder: BlockFolder, secret: Buffer): BlockFolder {
 			const nonce = randomBytes(NONCE_BYTES);
 			const cipher = createCipheriv("aes-256-gcm", keyOf(key), nonce);
 			const parts = [Buffer.of(VERSION), nonce, cipher.update(block), cipher.final(), cipher.getAuthTag()];
-			return folder.put(blindedKey(key), Buffer.concat(parts));
+			return directory.put(blindedKey(key), Buffer.concat(parts));
 		},
 	};
 }

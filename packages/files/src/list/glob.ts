@@ -7,7 +7,7 @@ import { fileError } from "../file-error.js";
 
 export interface Glob {
 	/** The address of the directory to which paths are relative. */
-	readonly folder: string;
+	readonly directory: string;
 	matches(path: string): boolean;
 	/** False if nothing below this directory can match. */
 	enters(path: string): boolean;
@@ -45,7 +45,7 @@ export async function findGlob(
 				"EINVAL",
 				`${address}: a glob cannot have ".." after a wildcard, or "." or ".." in braces; name the directory itself`,
 			);
-		return { folder: index === 0 ? `${root}./` : parent, ...compile(pattern) };
+		return { directory: index === 0 ? `${root}./` : parent, ...compile(pattern) };
 	}
 	return undefined;
 }
@@ -54,7 +54,7 @@ export async function findGlob(
 const decoded = (pattern: string): string =>
 	pattern.replace(/(?:%[0-9a-f]{2})+/gi, (bytes) => decodeNames(bytes).replace(/[*?[\]{},\\]/g, "\\$&"));
 
-function compile(pattern: string): Omit<Glob, "folder"> {
+function compile(pattern: string): Omit<Glob, "directory"> {
 	const segments = pattern.split("/");
 	// After `**`, or braces that contain a slash, segments of the pattern no longer line up with those of a path.
 	const open = segments.findIndex((one) => one.includes("**") || one.split("{").length > one.split("}").length);

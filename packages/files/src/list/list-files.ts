@@ -6,7 +6,7 @@ import { readSettings } from "../read/read-settings.js";
 import { refuseUnknownOptions } from "../unknown-options.js";
 import { absentOn, existsAt, type RequestOptions, request, statAt } from "../with-source.js";
 import { findGlob, type Glob } from "./glob.js";
-import { NOT_A_FILE, walkFolder } from "./walk-folder.js";
+import { NOT_A_FILE, walkDirectory } from "./walk-folder.js";
 
 /** A file that `listFiles` has found. */
 export interface ListedFile {
@@ -70,7 +70,7 @@ export async function* listMatches(
 			({ 0: name, index }) => glob.matches(path.slice(0, index) + name) && omissions.includes(path.slice(index)),
 		);
 	const passOver = (path: string): false => {
-		omissions?.onUnmatched(addressBelow(glob.folder, path));
+		omissions?.onUnmatched(addressBelow(glob.directory, path));
 		return false;
 	};
 	const enters = (path: string): boolean => glob.enters(path) || isInMatch(`${path}/`) || passOver(path);
@@ -100,7 +100,7 @@ async function* filesAt(address: string, options: ListFilesOptions): AsyncGenera
 	const { kind, size, modified, version } = await statAt(address, options);
 	if (kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
 	if (kind === "file") yield { address, size, modified, version };
-	else yield* filesMatching({ folder: address, matches: () => true, enters: () => true }, options);
+	else yield* filesMatching({ directory: address, matches: () => true, enters: () => true }, options);
 }
 
 /** If the server does not support ranges, only a download reveals the size. */
@@ -111,8 +111,8 @@ async function webFile(address: string, options: ListFilesOptions): Promise<Matc
 	return { address, size, modified, version };
 }
 
-async function* filesMatching({ folder, matches, enters }: Glob, options: ListFilesOptions): AsyncGenerator<Match> {
-	for await (const { path, address, state, error } of walkFolder(folder, options, enters)) {
+async function* filesMatching({ directory, matches, enters }: Glob, options: ListFilesOptions): AsyncGenerator<Match> {
+	for await (const { path, address, state, error } of walkDirectory(directory, options, enters)) {
 		if (error !== undefined) throw error;
 		if (state.kind === "folder") continue;
 		// On this machine, a link to a file outside the directory can be opened by its own address.

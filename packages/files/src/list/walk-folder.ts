@@ -24,15 +24,15 @@ const CONCURRENCY = 8;
  * A directory comes before its entries. A link to one of its own parents has the kind `other`.
  * @param enters whether a subdirectory is visited
  */
-export async function* walkFolder(
-	folder: string,
+export async function* walkDirectory(
+	directory: string,
 	access: Access,
 	enters: (path: string) => boolean = () => true,
 ): AsyncGenerator<WalkedEntry, void, undefined> {
-	const { scheme } = parseFileAddress(folder);
-	const source = openSource(folder, sourceOptions(access));
-	const addressOf = (path: string): string => addressBelow(folder, path);
-	const list = (prefix: string): Promise<FolderEntry[]> => sortedEntries(source, prefix, { ...access, folder });
+	const { scheme } = parseFileAddress(directory);
+	const source = openSource(directory, sourceOptions(access));
+	const addressOf = (path: string): string => addressBelow(directory, path);
+	const list = (prefix: string): Promise<FolderEntry[]> => sortedEntries(source, prefix, { ...access, directory });
 	// On a disk, the version of a directory contains its inode number.
 	const hasLinks = scheme === "file" || scheme === "skein";
 
@@ -58,8 +58,8 @@ export async function* walkFolder(
 	}
 
 	try {
-		const top = await request(folder, access, (idleTimer) => source.stat("", idleTimer));
-		if (top.kind !== "folder") throw fileError("ENOTDIR", `${folder} is not a directory`);
+		const top = await request(directory, access, (idleTimer) => source.stat("", idleTimer));
+		if (top.kind !== "folder") throw fileError("ENOTDIR", `${directory} is not a directory`);
 		yield* visit("", await list(""), [top.version]);
 	} finally {
 		await source.close();
@@ -74,9 +74,9 @@ export const isAmong = ({ kind, version }: FileState, parents: readonly string[]
 async function sortedEntries(
 	source: FileSource,
 	prefix: string,
-	{ folder, ...access }: Access & { readonly folder: string },
+	{ directory, ...access }: Access & { readonly directory: string },
 ): Promise<FolderEntry[]> {
-	const entries = await request(addressBelow(folder, prefix), { ...access, isKnown: true }, (idleTimer) =>
+	const entries = await request(addressBelow(directory, prefix), { ...access, isKnown: true }, (idleTimer) =>
 		source instanceof StoreSource ? source.listKeys(prefix, idleTimer) : source.list(prefix.slice(0, -1), idleTimer),
 	);
 	const keyOf = ({ name, kind }: FolderEntry): string => (kind === "folder" ? `${name}/` : name);

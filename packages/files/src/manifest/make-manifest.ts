@@ -5,7 +5,7 @@ import { filesBelow } from "../list-folder.js";
 import { loadSources, openSource } from "../open-source.js";
 import { type OpenOptions, readSettings } from "../read/read-settings.js";
 import { withRetries } from "../with-retries.js";
-import { type FolderManifest, type HashOptions, hashBlocks, type Manifest } from "./manifest.js";
+import { type DirectoryManifest, type HashOptions, hashBlocks, type Manifest } from "./manifest.js";
 import { readPrivateKey, writeManifest } from "./stored-manifest.js";
 
 export interface ManifestOptions extends Pick<OpenOptions, "block" | "timeout"> {
@@ -26,14 +26,14 @@ export async function makeManifest(address: string, { key, ...options }: Manifes
 	try {
 		const state = await withRetries(limit, (idleTimer) => source.stat("", idleTimer));
 		if (state.kind === "other") throw fileError("EINVAL", `${address} is a device, not a regular file`);
-		const list = state.kind === "folder" ? hashFolder : hashBlocks;
+		const list = state.kind === "folder" ? hashDirectory : hashBlocks;
 		return writeManifest(await list({ source, state, block, limit }), signer);
 	} finally {
 		await source.close();
 	}
 }
 
-async function hashFolder({ source, block, limit }: HashOptions): Promise<FolderManifest> {
+async function hashDirectory({ source, block, limit }: HashOptions): Promise<DirectoryManifest> {
 	const queue = (await filesBelow(source, limit)).values();
 	const files: [path: string, Manifest][] = [];
 	const worker = async (): Promise<void> => {

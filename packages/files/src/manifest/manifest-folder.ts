@@ -12,29 +12,29 @@ import { joinSources } from "../copies/join-sources.js";
 import type { ReplicaOrigin } from "../copies/replicas.js";
 import { addressBelow } from "../file-address.js";
 import { fileError } from "../file-error.js";
-import type { FolderManifest } from "./manifest.js";
+import type { DirectoryManifest } from "./manifest.js";
 
-export interface ManifestFolderOptions {
+export interface ManifestDirectoryOptions {
 	/** The addresses of all replicas. */
 	readonly addresses: readonly string[];
-	readonly manifest: FolderManifest;
+	readonly manifest: DirectoryManifest;
 	readonly open: (address: string) => FileSource;
 }
 
 const MAX_CACHED_SOURCES = 1_000;
-const FOLDER: FileState = { kind: "folder", size: 0, modified: 0, version: "" };
+const DIRECTORY: FileState = { kind: "folder", size: 0, modified: 0, version: "" };
 
-export class ManifestFolder implements FileSource {
+export class ManifestDirectory implements FileSource {
 	readonly isHere = false;
-	readonly #options: ManifestFolderOptions;
+	readonly #options: ManifestDirectoryOptions;
 	/** The entries of each directory, by name. */
-	readonly #folders = new Map<string, Map<string, FileState>>([["", new Map()]]);
+	readonly #directories = new Map<string, Map<string, FileState>>([["", new Map()]]);
 	readonly #files = new BoundedMap<string, FileSource>(MAX_CACHED_SOURCES);
 	readonly #replicas: readonly { readonly folder: string; readonly origin: ReplicaOrigin }[];
 	/** The last file that could not be read. */
 	#failed: string | undefined;
 
-	constructor(options: ManifestFolderOptions) {
+	constructor(options: ManifestDirectoryOptions) {
 		this.#options = options;
 		this.#replicas = options.addresses.map((folder) => ({ folder, origin: { cooldownUntil: 0, hasWarned: false } }));
 		for (const [path, { size, modified }] of options.manifest.files)
@@ -42,12 +42,12 @@ export class ManifestFolder implements FileSource {
 	}
 
 	#add(path: string, state: FileState): void {
-		const [folder, name] = splitPath(path);
-		let entries = this.#folders.get(folder);
+		const [directory, name] = splitPath(path);
+		let entries = this.#directories.get(directory);
 		if (entries === undefined) {
 			entries = new Map();
-			this.#folders.set(folder, entries);
-			this.#add(folder, FOLDER);
+			this.#directories.set(directory, entries);
+			this.#add(directory, DIRECTORY);
 		}
 		entries.set(name, state);
 	}
@@ -60,16 +60,16 @@ export class ManifestFolder implements FileSource {
 	async stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		if (path === "") {
 			if (this.#failed !== undefined) await this.#file(this.#failed).stat("", idleTimer);
-			return FOLDER;
+			return DIRECTORY;
 		}
-		const [folder, name] = splitPath(path);
-		const found = this.#folders.get(folder)?.get(name);
+		const [directory, name] = splitPath(path);
+		const found = this.#directories.get(directory)?.get(name);
 		if (found === undefined) throw fileError("ENOENT", `the manifest does not list ${path}`);
 		return found;
 	}
 
 	async list(path: string): Promise<FolderEntry[]> {
-		const entries = this.#folders.get(path);
+		const entries = this.#directories.get(path);
 		if (entries === undefined) throw fileError("ENOTDIR", `the manifest lists no directory ${path}`);
 		return [...entries].map(([name, state]) => ({ name, ...state }));
 	}

@@ -17,14 +17,14 @@ export interface Manifest {
 	readonly parts?: Parts;
 }
 
-export interface FolderManifest {
+export interface DirectoryManifest {
 	/** The size of the blocks of all files. */
 	readonly block: number;
 	/** By path inside the directory, such as `"2026/log.csv"`. */
 	readonly files: ReadonlyMap<string, Manifest>;
 }
 
-export const isFolderManifest = (manifest: Manifest | FolderManifest): manifest is FolderManifest =>
+export const isDirectoryManifest = (manifest: Manifest | DirectoryManifest): manifest is DirectoryManifest =>
 	"files" in manifest;
 
 export interface Parts {

@@ -11,23 +11,23 @@ import { isBlockSize } from "../cache/block-cache.js";
 import { diskSlots } from "../descriptor-slots.js";
 import { fileError } from "../file-error.js";
 import type { OpenedFile } from "../read/opened-file.js";
-import { type FolderManifest, isFolderManifest, isPartCount, type Manifest } from "./manifest.js";
+import { type DirectoryManifest, isDirectoryManifest, isPartCount, type Manifest } from "./manifest.js";
 
 const FILE_VERSION = 1;
-const FOLDER_VERSION = 2;
+const DIRECTORY_VERSION = 2;
 
 /** @param key a private key, which signs the manifest */
-export function writeManifest(manifest: Manifest | FolderManifest, key?: KeyObject): string {
+export function writeManifest(manifest: Manifest | DirectoryManifest, key?: KeyObject): string {
 	const signature = key === undefined ? {} : { signature: signatureOf(manifest, key) };
 	const stored = { what: "skein-manifest", ...versioned(manifest, signature) };
 	return `${JSON.stringify(stored, null, 1)}\n`;
 }
 
-function versioned(manifest: Manifest | FolderManifest, signature: { readonly signature?: string }): object {
+function versioned(manifest: Manifest | DirectoryManifest, signature: { readonly signature?: string }): object {
 	const { block } = manifest;
-	if (isFolderManifest(manifest)) {
+	if (isDirectoryManifest(manifest)) {
 		const files = [...manifest.files].map(([path, { size, modified, hashes }]) => ({ path, size, modified, hashes }));
-		return { version: FOLDER_VERSION, block, ...signature, files };
+		return { version: DIRECTORY_VERSION, block, ...signature, files };
 	}
 	const { size, modified, hashes, parts } = manifest;
 	return { version: FILE_VERSION, size, modified, block, ...signature, hashes, parts };
@@ -41,16 +41,16 @@ export interface ParseOptions {
 }
 
 /** @throws EINVAL if it is not a manifest, EACCES if the signer did not sign it */
-function parseManifest(text: string, { address, signer }: ParseOptions): Manifest | FolderManifest {
+function parseManifest(text: string, { address, signer }: ParseOptions): Manifest | DirectoryManifest {
 	const stored = readJson(text);
 	if (stored?.what !== "skein-manifest") throw fileError("EINVAL", `${address} is not a manifest`);
 	const { version, signature } = stored;
-	if (version !== FILE_VERSION && version !== FOLDER_VERSION)
+	if (version !== FILE_VERSION && version !== DIRECTORY_VERSION)
 		throw fileError(
 			"EINVAL",
-			`${address} has version ${String(version)}; this release reads versions up to ${FOLDER_VERSION}`,
+			`${address} has version ${String(version)}; this release reads versions up to ${DIRECTORY_VERSION}`,
 		);
-	const manifest = version === FILE_VERSION ? fileOf(stored) : folderOf(stored);
+	const manifest = version === FILE_VERSION ? fileOf(stored) : directoryOf(stored);
 	if (manifest === undefined) throw fileError("EINVAL", `${address} is corrupt; recreate it with skein manifest`);
 	if (signer !== undefined && !isSigned(manifest, signature, signer))
 		throw fileError(
@@ -76,7 +76,7 @@ function fileOf({ size, modified, block, hashes, parts }: Json): Manifest | unde
 	return isComplete(manifest) ? manifest : undefined;
 }
 
-function folderOf({ block, files }: Json): FolderManifest | undefined {
+function directoryOf({ block, files }: Json): DirectoryManifest | undefined {
 	const found = new Map<string, Manifest>();
 	for (const file of Array.isArray(files) ? (files as unknown[]) : [undefined]) {
 		const { path, size, modified, hashes } = (file ?? {}) as Json;
@@ -119,7 +119,7 @@ export interface FetchOptions {
 export async function fetchManifest(
 	file: OpenedFile,
 	{ address, signer }: FetchOptions,
-): Promise<Manifest | FolderManifest> {
+): Promise<Manifest | DirectoryManifest> {
 	if (file.size > MAX_BYTES)
 		throw fileError("EFBIG", `${address} has ${file.size} bytes; a manifest has at most ${MAX_BYTES}`);
 	const text = decodeText(await file.read(0, file.size));
@@ -141,10 +141,10 @@ async function readKey(path: string, kind: string, parse: (pem: string) => KeyOb
 }
 
 /** A signature does not depend on the formatting of the JSON. */
-const signatureOf = (manifest: Manifest | FolderManifest, key: KeyObject): string =>
+const signatureOf = (manifest: Manifest | DirectoryManifest, key: KeyObject): string =>
 	sign(hashFor(key), signedPart(manifest), key).toString("base64");
 
-const isSigned = (manifest: Manifest | FolderManifest, signature: unknown, key: KeyObject): boolean =>
+const isSigned = (manifest: Manifest | DirectoryManifest, signature: unknown, key: KeyObject): boolean =>
 	typeof signature === "string" && verify(hashFor(key), signedPart(manifest), key, Buffer.from(signature, "base64"));
 
 /** Ed25519 and Ed448 have a built-in hash. */
@@ -152,9 +152,9 @@ const hashFor = ({ asymmetricKeyType }: KeyObject): string | null =>
 	asymmetricKeyType?.startsWith("ed") === true ? null : "sha256";
 
 /** The canonical form that is signed. It starts with the type tag and the format version. */
-function signedPart(manifest: Manifest | FolderManifest): Buffer {
+function signedPart(manifest: Manifest | DirectoryManifest): Buffer {
 	const { block } = manifest;
-	if (isFolderManifest(manifest)) {
+	if (isDirectoryManifest(manifest)) {
 		// JSON escapes any newline in a path.
 		const files = [...manifest.files].flatMap(([path, file]) => [JSON.stringify(path), ...linesOf(file)]);
 		return Buffer.from(["skein-manifest", 2, block, ...files].join("\n"));

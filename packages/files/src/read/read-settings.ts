@@ -68,9 +68,12 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 		const disk = await viewOf(opened.disk, options, [from].flat().join(" "));
 		return { ...settings, disk, cache: disk === opened.disk ? opened.cache : opened.cache.before(disk) };
 	}
-	const needsFolder = (["share", "cacheKey"] as const).find((name) => options[name] !== undefined);
-	if (needsFolder !== undefined)
-		throw new SkeinError("SKEIN_CONFIG_INVALID", `${needsFolder}: this option needs a cache directory; set \`cache\``);
+	const needsDirectory = (["share", "cacheKey"] as const).find((name) => options[name] !== undefined);
+	if (needsDirectory !== undefined)
+		throw new SkeinError(
+			"SKEIN_CONFIG_INVALID",
+			`${needsDirectory}: this option needs a cache directory; set \`cache\``,
+		);
 	return { ...settings, cache: limit === undefined ? shared : new BlockCache(parseBytes(limit, "limit")) };
 }
 
@@ -85,32 +88,32 @@ function bandwidthOf({ bandwidth }: OpenOptions): Pick<ReadSettings, "bandwidth"
 }
 
 /** If several limits were given for one directory, the last one applies. */
-async function cacheIn(folder: string, limit: number): Promise<{ cache: BlockCache; disk: DiskCache }> {
+async function cacheIn(directory: string, limit: number): Promise<{ cache: BlockCache; disk: DiskCache }> {
 	const opening =
-		diskCaches.get(folder) ??
-		DiskCache.open(folder, limit).then((disk) => ({ disk, cache: new BlockCache(MEMORY_CACHE_BYTES, disk) }));
-	diskCaches.set(folder, opening);
+		diskCaches.get(directory) ??
+		DiskCache.open(directory, limit).then((disk) => ({ disk, cache: new BlockCache(MEMORY_CACHE_BYTES, disk) }));
+	diskCaches.set(directory, opening);
 	try {
 		const opened = await opening;
 		opened.disk.limit = limit;
 		return opened;
 	} catch (error) {
-		diskCaches.delete(folder);
+		diskCaches.delete(directory);
 		throw error;
 	}
 }
 
 async function viewOf(disk: DiskCache, { share, cacheKey }: OpenOptions, reader: string): Promise<BlockFolder> {
 	const secret = cacheKey === undefined ? undefined : await readCacheKey(cacheKey);
-	let folder: BlockFolder = disk;
+	let directory: BlockFolder = disk;
 	if (share !== undefined) {
 		const bytes = parseBytes(share, "share");
 		const id = [disk.folder, reader, bytes].join("\0");
 		if (!shares.has(id)) shares.set(id, openShare(disk, reader, bytes));
-		folder = await shares.get(id)!.catch((error: Error) => {
+		directory = await shares.get(id)!.catch((error: Error) => {
 			shares.delete(id);
 			throw fileError("EACCES", `${disk.folder} cannot be used as a cache: ${error.message}`);
 		});
 	}
-	return secret === undefined ? folder : encrypted(folder, secret);
+	return secret === undefined ? directory : encrypted(directory, secret);
 }

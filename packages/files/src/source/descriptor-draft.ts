@@ -33,8 +33,8 @@ async function findDescriptor(path: string, links = 0): Promise<number | undefin
 	// Whatever is not a readable link is written like any file, which reports its errors.
 	const target = await readlink(path).catch(() => undefined);
 	if (target === undefined || links === MAX_LINKS) return undefined;
-	const folder = await realpath(dirname(path));
-	return folder === `/proc/${process.pid}/fd`
+	const directory = await realpath(dirname(path));
+	return directory === `/proc/${process.pid}/fd`
 		? Number(basename(path))
-		: findDescriptor(resolve(folder, target), links + 1);
+		: findDescriptor(resolve(directory, target), links + 1);
 }

@@ -102,18 +102,18 @@ export async function commitDraft(draft: string, target: string, isNew: boolean)
 const swept = new Map<string, number>();
 
 /** @param now by the file system's clock */
-async function sweepIfDue(folder: string, now: number): Promise<void> {
-	if (now - (swept.get(folder) ?? 0) < ABANDONED_AFTER_MS) return;
+async function sweepIfDue(directory: string, now: number): Promise<void> {
+	if (now - (swept.get(directory) ?? 0) < ABANDONED_AFTER_MS) return;
 	if (swept.size >= 10_000) swept.clear();
-	swept.set(folder, now);
-	await removeDrafts(folder, now - ABANDONED_AFTER_MS);
+	swept.set(directory, now);
+	await removeDrafts(directory, now - ABANDONED_AFTER_MS);
 }
 
 /** Removes the drafts that were last written before this time. One that cannot be removed does not affect writers. */
-export async function removeDrafts(folder: string, before: number): Promise<void> {
-	for (const name of (await fs.readdir(folder).catch(() => [])).filter(isDraft)) {
-		const changed = (await findState(join(folder, name)))?.mtimeMs ?? before;
-		if (Number(changed) < before) await fs.unlink(join(folder, name)).catch(() => undefined);
+export async function removeDrafts(directory: string, before: number): Promise<void> {
+	for (const name of (await fs.readdir(directory).catch(() => [])).filter(isDraft)) {
+		const changed = (await findState(join(directory, name)))?.mtimeMs ?? before;
+		if (Number(changed) < before) await fs.unlink(join(directory, name)).catch(() => undefined);
 	}
 }
 

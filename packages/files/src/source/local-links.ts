@@ -10,22 +10,22 @@ import { staysInMount } from "../links.js";
 import { isDraft, namesOf } from "./local-paths.js";
 
 export interface Boundary {
-	readonly folder: string;
+	readonly directory: string;
 	/** Names the entry in errors. */
 	readonly where: string;
 }
 
 /** @throws EPERM */
-export async function createLink(entry: string, target: string, { folder, where }: Boundary): Promise<void> {
+export async function createLink(entry: string, target: string, { directory, where }: Boundary): Promise<void> {
 	const isPlain = typeof target === "string" && (!platform.isWindows || !/[\\:]/.test(target));
-	if (!isPlain || namesOf(target).some(isDraft) || !staysInMount(target, depthOf(entry, await realpath(folder))))
+	if (!isPlain || namesOf(target).some(isDraft) || !staysInMount(target, depthOf(entry, await realpath(directory))))
 		throw fileError("EPERM", `${where}: a link needs a relative target inside the served directory`);
 	await symlink(target, entry);
 }
 
 /** Only a move towards the root can make a link point outside, so only that searches a directory. @throws EPERM */
-export async function checkMovedLinks(from: string, to: string, { folder, where }: Boundary): Promise<void> {
-	const root = await realpath(folder);
+export async function checkMovedLinks(from: string, to: string, { directory, where }: Boundary): Promise<void> {
+	const root = await realpath(directory);
 	const levels = depthOf(from, root) - depthOf(to, root);
 	if (levels <= 0) return;
 	for await (const link of linksAt(from, await lstat(from))) {

@@ -12,9 +12,9 @@ export const DRAFT_PREFIX = ".skein-draft-";
 export const isDraft = (name: string): boolean => /^\.skein-draft-[0-9a-f-]{36}$/.test(name);
 
 /** The real path, if it is inside the directory. @param where names the path in errors */
-export async function locate(folder: string, path: string, where: string): Promise<string> {
+export async function locate(directory: string, path: string, where: string): Promise<string> {
 	checkNames(path, where);
-	const [root, real] = await Promise.all([realpath(folder), realpath(join(folder, path))]);
+	const [root, real] = await Promise.all([realpath(directory), realpath(join(directory, path))]);
 	if (!isInside(real, root)) throw outside(where);
 	return real;
 }

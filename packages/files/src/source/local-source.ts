@@ -45,18 +45,18 @@ const MAX_APPEND_MS = 64;
 export class LocalSource implements FileSource {
 	readonly isHere = true;
 	readonly writing: LocalWriting;
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #address: string;
 
 	/** @param address names the directory in errors, which do not reveal its real path */
-	constructor(folder: string, address: string, { isOffered = false } = {}) {
-		this.#folder = folder;
+	constructor(directory: string, address: string, { isOffered = false } = {}) {
+		this.#directory = directory;
 		this.#address = address;
-		this.writing = new LocalWriting(folder, address, isOffered);
+		this.writing = new LocalWriting(directory, address, isOffered);
 	}
 
 	nameOf(path: string): string {
-		return `file:${join(this.#folder, path)}`;
+		return `file:${join(this.#directory, path)}`;
 	}
 
 	stat(path: string): Promise<FileState> {
@@ -73,9 +73,9 @@ export class LocalSource implements FileSource {
 
 	list(path: string): Promise<FolderEntry[]> {
 		return this.#withFileErrors(path, async () => {
-			const folder = await this.#locate(path);
-			return entriesOf(folder, async (name) => {
-				const found = await lstat(join(folder, name), { bigint: true });
+			const directory = await this.#locate(path);
+			return entriesOf(directory, async (name) => {
+				const found = await lstat(join(directory, name), { bigint: true });
 				return found.isSymbolicLink() ? this.stat(path === "" ? name : `${path}/${name}`) : stateOf(found);
 			});
 		});
@@ -86,7 +86,7 @@ export class LocalSource implements FileSource {
 		const at = (path: string): MountedPath => {
 			const where = nameBelow(this.#address, path);
 			checkNames(path, where);
-			return { folder: this.#folder, top, path, where };
+			return { folder: this.#directory, top, path, where };
 		};
 		return {
 			isHere: true,
@@ -127,7 +127,7 @@ export class LocalSource implements FileSource {
 	async close(): Promise<void> {}
 
 	#locate(path: string): Promise<string> {
-		return locate(this.#folder, path, nameBelow(this.#address, path));
+		return locate(this.#directory, path, nameBelow(this.#address, path));
 	}
 
 	async #sameVersion(file: FileHandle, path: string, { version, mayGrow }: ReadOrder): Promise<Stats> {
@@ -153,7 +153,7 @@ export class LocalSource implements FileSource {
 			throw asFileError(
 				error,
 				nameBelow(this.#address, path),
-				isLocal ? nearestFileHint(join(this.#folder, path)) : "",
+				isLocal ? nearestFileHint(join(this.#directory, path)) : "",
 			);
 		}
 	}
@@ -167,8 +167,8 @@ async function isGenerated(path: string, found: Stats): Promise<boolean> {
 	return KERNEL_FILE_SYSTEMS.includes((await statfs(path).catch(ignoring("ENOSYS", "ENOTSUP")))?.type);
 }
 
-async function entriesOf(folder: string, statEntry: (name: string) => Promise<FileState>): Promise<FolderEntry[]> {
-	const found = (await readdir(folder)).filter((name) => !isDraft(name));
+async function entriesOf(directory: string, statEntry: (name: string) => Promise<FileState>): Promise<FolderEntry[]> {
+	const found = (await readdir(directory)).filter((name) => !isDraft(name));
 	// This is a link that is broken or points outside, or a file that was deleted in the meantime.
 	const unknown = (): FileState => ({ kind: "other", size: 0, modified: 0, version: "" });
 	const entries: FolderEntry[] = [];

@@ -55,25 +55,25 @@ import {
 export const PART_BYTES = 2 * 1024 * 1024;
 
 export class LocalWriting implements FileWriting {
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #address: string;
 	readonly #isOffered: boolean;
 
 	/** @param address names the directory in errors */
-	constructor(folder: string, address: string, isOffered: boolean) {
+	constructor(directory: string, address: string, isOffered: boolean) {
 		this.#isOffered = isOffered;
-		this.#folder = folder;
+		this.#directory = directory;
 		this.#address = address;
 	}
 
 	check(path: string): Promise<void> {
 		return this.#withFileErrors(path, async () =>
-			fs.access(await locate(this.#folder, path, nameBelow(this.#address, path)), constants.W_OK),
+			fs.access(await locate(this.#directory, path, nameBelow(this.#address, path)), constants.W_OK),
 		);
 	}
 
 	async begin(path: string, replaces: string | null | undefined, timer?: IdleTimer, mode?: number): Promise<FileDraft> {
-		const direct = path === "" && replaces === undefined && (await findDescriptorDraft(this.#folder, this.#address));
+		const direct = path === "" && replaces === undefined && (await findDescriptorDraft(this.#directory, this.#address));
 		if (direct) return direct;
 		const ticket = await diskSlots.use(() => this.beginDraft(path, replaces, mode), timer);
 		return {
@@ -141,7 +141,9 @@ export class LocalWriting implements FileWriting {
 	/** @param isTop whether the caller's address names the path, so that a link there is followed */
 	setModified(path: string, modified: number | undefined, _?: IdleTimer, isTop = path === ""): Promise<TimeChange> {
 		return this.#withFileErrors(path, async () => {
-			const entry = await (isTop ? locate(this.#folder, path, nameBelow(this.#address, path)) : this.#entryPath(path));
+			const entry = await (isTop
+				? locate(this.#directory, path, nameBelow(this.#address, path))
+				: this.#entryPath(path));
 			return withLock(entry, () => changeModified(entry, modified));
 		});
 	}
@@ -182,7 +184,7 @@ export class LocalWriting implements FileWriting {
 			if (kind === "file") return withLock(entry, () => retryWhileOpen(() => fs.unlink(entry)));
 			// Outside mounts, a link to a directory is shown as a directory.
 			const isLink = (await fs.lstat(entry)).isSymbolicLink();
-			const real = await locate(this.#folder, path, nameBelow(this.#address, path));
+			const real = await locate(this.#directory, path, nameBelow(this.#address, path));
 			const names = await fs.readdir(real);
 			if (!names.every(isDraft))
 				throw fileError("ENOTEMPTY", `${nameBelow(this.#address, path)}: the directory is not empty`);
@@ -213,8 +215,8 @@ export class LocalWriting implements FileWriting {
 	}
 
 	#withLinksFixed<T>(path: string, work: (boundary: Boundary) => Promise<T>): Promise<T> {
-		const boundary = { folder: this.#folder, where: nameBelow(this.#address, path) };
-		return this.#withFileErrors(path, () => withLock(`links of ${this.#folder}`, () => work(boundary)));
+		const boundary = { directory: this.#directory, where: nameBelow(this.#address, path) };
+		return this.#withFileErrors(path, () => withLock(`links of ${this.#directory}`, () => work(boundary)));
 	}
 
 	/** The file that readers see at the path, also through a link. */
@@ -254,9 +256,9 @@ export class LocalWriting implements FileWriting {
 
 	/** A `file:` address that names the file itself is not confined to a directory. */
 	#within(path: string): [root: string, path: string] {
-		if (path !== "" || this.#isOffered) return [this.#folder, path];
-		const { root } = parse(this.#folder);
-		return [root, withSlashes(relative(root, this.#folder))];
+		if (path !== "" || this.#isOffered) return [this.#directory, path];
+		const { root } = parse(this.#directory);
+		return [root, withSlashes(relative(root, this.#directory))];
 	}
 
 	async #withFileErrors<T>(path: string, work: () => Promise<T>): Promise<T> {

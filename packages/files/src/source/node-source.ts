@@ -15,8 +15,8 @@ import { errnoOf, fileError } from "../file-error.js";
 import {
 	beginOffered,
 	changeOffered,
+	type DirectoryChange,
 	discardOffered,
-	type FolderChange,
 	hashOffered,
 	hasLinkOffered,
 	listOffered,
@@ -101,7 +101,7 @@ export class NodeSource implements FileSource {
 
 	async close(): Promise<void> {}
 
-	async #change<T>(path: string, change: FolderChange, idleTimer: IdleTimer): Promise<T> {
+	async #change<T>(path: string, change: DirectoryChange, idleTimer: IdleTimer): Promise<T> {
 		try {
 			return (await this.#writeResult(this.#calls.spawnFn(changeOffered, this.#at(path), change), idleTimer)) as T;
 		} catch (error) {

@@ -5,8 +5,8 @@ import { withHttpErrors } from "../source/web-source.js";
 import { fileInStore, type StoreRequest } from "./file-in-store.js";
 import {
 	checkPage,
+	DIRECTORY,
 	elementsOf,
-	FOLDER,
 	type FoundKeys,
 	markerChecker,
 	nameReader,
@@ -59,10 +59,10 @@ export class BucketSnapshot {
 	/** The store lists every directory that ever had a key. Only those that had one at that time are included. */
 	async list(prefix: string, idleTimer: IdleTimer): Promise<FoundKeys> {
 		const entries = new Map<string, FolderEntry>();
-		const folders = new Set<string>();
+		const directories = new Set<string>();
 		let exists = false;
 		for await (const found of this.#walk({ prefix, delimiter: "/" }, idleTimer)) {
-			if (typeof found === "string") folders.add(found);
+			if (typeof found === "string") directories.add(found);
 			else {
 				exists = true;
 				const name = found.key.slice(prefix.length);
@@ -70,11 +70,11 @@ export class BucketSnapshot {
 				entries.set(name, { name, ...stateOf(found.text) });
 			}
 		}
-		const queue = folders.values();
+		const queue = directories.values();
 		const worker = async (): Promise<void> => {
-			for (const folder of queue) {
-				const name = folder.slice(prefix.length, -1);
-				if (await this.has(folder, idleTimer)) entries.set(`${name}/`, { name, ...FOLDER });
+			for (const directory of queue) {
+				const name = directory.slice(prefix.length, -1);
+				if (await this.has(directory, idleTimer)) entries.set(`${name}/`, { name, ...DIRECTORY });
 			}
 		};
 		await Promise.all(Array.from({ length: CONCURRENCY }, worker));
@@ -97,7 +97,7 @@ export class BucketSnapshot {
 			const page = await this.#get(query, idleTimer);
 			checkPage(name, page);
 			const keyIn = nameReader(page, "");
-			for (const folder of elementsOf(page, "CommonPrefixes")) yield keyIn(folder, "Prefix");
+			for (const directory of elementsOf(page, "CommonPrefixes")) yield keyIn(directory, "Prefix");
 			for (const text of page.match(/<(Version|DeleteMarker)>.*?<\/\1>/gs) ?? []) {
 				const time = Date.parse(textIn(text, "LastModified") ?? "");
 				const version = { key: keyIn(text, "Key"), time, text, isDeleteMarker: text.startsWith("<DeleteMarker>") };

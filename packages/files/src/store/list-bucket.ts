@@ -30,10 +30,10 @@ export async function listBucket(
 	let exists = false;
 	for await (const text of pagesOf({ bucket, prefix }, { delimiter: "/", maxKeys }, idleTimer)) {
 		const nameIn = nameReader(text, prefix);
-		for (const folder of elementsOf(text, "CommonPrefixes")) {
+		for (const directory of elementsOf(text, "CommonPrefixes")) {
 			exists = true;
-			const name = nameIn(folder, "Prefix").slice(0, -1);
-			entries.set(`${name}/`, { name, ...FOLDER });
+			const name = nameIn(directory, "Prefix").slice(0, -1);
+			entries.set(`${name}/`, { name, ...DIRECTORY });
 		}
 		for (const file of elementsOf(text, "Contents")) {
 			exists = true;
@@ -109,7 +109,7 @@ export function markerChecker(name: string): (marker: string | undefined) => voi
 	};
 }
 
-export const FOLDER = { kind: "folder", size: 0, modified: 0, version: "" } as const;
+export const DIRECTORY = { kind: "folder", size: 0, modified: 0, version: "" } as const;
 
 /**
  * Programs mark a directory with an empty object, whose key is that of the directory with or without its slash.

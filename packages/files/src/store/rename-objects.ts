@@ -75,14 +75,14 @@ interface KeyMove extends ObjectCopy {
 }
 
 /** The keys of a directory's rename, with the progress of each. */
-export interface FolderRename {
+export interface DirectoryRename {
 	readonly from: StoreAddress;
 	readonly to: StoreAddress;
 	readonly moves: readonly KeyMove[];
 }
 
 /** Lists every key below a directory, including those that a mount does not show. */
-export async function planRename(from: StoreAddress, to: StoreAddress, idleTimer: IdleTimer): Promise<FolderRename> {
+export async function planRename(from: StoreAddress, to: StoreAddress, idleTimer: IdleTimer): Promise<DirectoryRename> {
 	const objects = await keysBelow({ bucket: from.bucket, prefix: `${from.key}/` }, idleTimer);
 	const marker = await findObject(from, idleTimer);
 	if (marker?.state.size === 0) objects.push({ key: from.key, size: 0, tag: marker.tag });
@@ -102,7 +102,7 @@ export async function planRename(from: StoreAddress, to: StoreAddress, idleTimer
 	return { from, to, moves };
 }
 
-export async function renameFolder({ from, moves }: FolderRename, idleTimer: IdleTimer): Promise<void> {
+export async function renameDirectory({ from, moves }: DirectoryRename, idleTimer: IdleTimer): Promise<void> {
 	try {
 		await forEachKey(moves, idleTimer, async (move) => {
 			move.step = "copy";
@@ -127,7 +127,7 @@ async function removeOriginal(move: KeyMove, idleTimer: IdleTimer): Promise<void
 }
 
 /** Rolls back (R3), or finishes and returns true (R4). If that fails too, a warning names the complete directory. */
-export async function recover({ from, to, moves }: FolderRename, idleTimer: IdleTimer): Promise<boolean> {
+export async function recover({ from, to, moves }: DirectoryRename, idleTimer: IdleTimer): Promise<boolean> {
 	let [complete, partial] = [to, from];
 	try {
 		if (!(await restoreOriginals(moves, idleTimer))) {

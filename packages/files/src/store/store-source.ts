@@ -5,7 +5,7 @@ import type { WebResponse } from "../source/web-request.js";
 import { WebSource, type WebSourceOptions, withHttpErrors } from "../source/web-source.js";
 import { BucketSnapshot } from "./bucket-snapshot.js";
 import { fileInStore, type StoreAddress, type StoreRequest } from "./file-in-store.js";
-import { FOLDER, type FoundKeys, isName, listBucket, stateOfObject } from "./list-bucket.js";
+import { DIRECTORY, type FoundKeys, isName, listBucket, stateOfObject } from "./list-bucket.js";
 import { findObject, type StoredObject } from "./object-requests.js";
 import { ARCHIVED, falseIfDenied } from "./store-errors.js";
 import { StoreWriting } from "./store-writing.js";
@@ -44,17 +44,19 @@ export class StoreSource implements FileSource {
 	async stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		const { bucket, key } = this.#at(path);
 		// The bucket itself is checked too: it may not exist, or the credentials may be wrong.
-		const isFolder = async () => (await this.#hasKeys(prefixOf(key), idleTimer)) || key === "";
+		const isDirectory = async () => (await this.#hasKeys(prefixOf(key), idleTimer)) || key === "";
 		if (/(?:^|\/)$/.test(key)) {
-			if (await isFolder()) return FOLDER;
+			if (await isDirectory()) return DIRECTORY;
 			throw fileError("ENOENT", `s3://${bucket}/${key}: no key has this prefix`);
 		}
 		try {
 			const state = await this.#use(path, idleTimer, (file) => file.stat("", idleTimer));
 			// An empty object with keys below it is a directory marker.
-			return state.size === 0 && !this.#isOpened(path) && (await isFolder().catch(falseIfDenied)) ? FOLDER : state;
+			return state.size === 0 && !this.#isOpened(path) && (await isDirectory().catch(falseIfDenied))
+				? DIRECTORY
+				: state;
 		} catch (error) {
-			if (errnoOf(error) === "ENOENT" && (await isFolder())) return FOLDER;
+			if (errnoOf(error) === "ENOENT" && (await isDirectory())) return DIRECTORY;
 			if (httpFailureOf(error).refusal !== ARCHIVED) throw error;
 			// Browsing a directory must not start a restore.
 			if (!this.#isOpened(path)) return archivedState(await this.#request(path, idleTimer), idleTimer);
@@ -101,13 +103,13 @@ export class StoreSource implements FileSource {
 	}
 
 	/** A mount cannot show a file and a directory with the same name. The file wins, as it does in `stat`. */
-	#validPaths(entries: readonly FolderEntry[], folder: string): FolderEntry[] {
+	#validPaths(entries: readonly FolderEntry[], directory: string): FolderEntry[] {
 		const files = new Set(entries.filter(({ kind }) => kind === "file").map(({ name }) => name));
 		const isValid = ({ name, kind }: FolderEntry): boolean => isName(name) && (kind === "file" || !files.has(name));
 		const hidden = entries.find((entry) => !isValid(entry));
 		if (hidden !== undefined && !this.#hasWarned) {
 			this.#hasWarned = true;
-			const example = JSON.stringify(folder + hidden.name + (hidden.kind === "folder" ? "/" : ""));
+			const example = JSON.stringify(directory + hidden.name + (hidden.kind === "folder" ? "/" : ""));
 			process.emitWarning(
 				`keys that are not valid paths are not shown, such as ${example}; listFiles finds them`,
 				"SkeinWarning",

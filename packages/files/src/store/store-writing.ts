@@ -15,7 +15,14 @@ import {
 	WRITE_ID_HEADER,
 } from "./object-headers.js";
 import { EMPTY_FILE, findObject, headObject, nameOf, retryStep, type StoredObject, send } from "./object-requests.js";
-import { copyObject, type FolderRename, planRename, recover, removeUnchanged, renameFolder } from "./rename-objects.js";
+import {
+	copyObject,
+	type DirectoryRename,
+	planRename,
+	recover,
+	removeUnchanged,
+	renameDirectory,
+} from "./rename-objects.js";
 import { StoreDraft } from "./store-draft.js";
 import { falseIfDenied } from "./store-errors.js";
 
@@ -28,7 +35,7 @@ export class StoreWriting implements FileWriting {
 	/** The headers of recently renamed objects, by their previous paths, oldest first. */
 	readonly #renamed = new Map<string, { readonly headers: ObjectHeaders; readonly until: number }>();
 	/** The renames of directories that have not succeeded, by their old paths. */
-	readonly #unfinished = new Map<string, FolderRename & { readonly replacesFolder: boolean }>();
+	readonly #unfinished = new Map<string, DirectoryRename & { readonly replacesFolder: boolean }>();
 
 	constructor(source: FileSource, at: (path: string) => StoreAddress) {
 		this.#source = source;
@@ -61,7 +68,7 @@ export class StoreWriting implements FileWriting {
 		const address = this.#at(path);
 		if ((await findObject(address, idleTimer)) !== undefined || (await hasKeysBelow(address, idleTimer)))
 			throw fileError("EEXIST", `${nameOf(address)}: it already exists`);
-		await retryStep(address, idleTimer, () => send(folderKey(address), EMPTY_FILE, idleTimer));
+		await retryStep(address, idleTimer, () => send(directoryKey(address), EMPTY_FILE, idleTimer));
 	}
 
 	async remove(path: string, kind: "file" | "folder", idleTimer: IdleTimer): Promise<void> {
@@ -72,7 +79,7 @@ export class StoreWriting implements FileWriting {
 				// A marker without a slash would remain as an empty file.
 				if ((await findObject(address, idleTimer))?.state.size === 0)
 					await send(address, { method: "DELETE" }, idleTimer);
-				await send(folderKey(address), { method: "DELETE" }, idleTimer);
+				await send(directoryKey(address), { method: "DELETE" }, idleTimer);
 			});
 		} else await send(address, { method: "DELETE" }, idleTimer);
 		if (path !== "") await keepParent(address, idleTimer);
@@ -86,7 +93,7 @@ export class StoreWriting implements FileWriting {
 			const replacesFolder = await checkEmpty(to, idleTimer);
 			const plan = await planRename(from, to, idleTimer);
 			this.#unfinished.set(path, { ...plan, replacesFolder });
-			await renameFolder(plan, idleTimer);
+			await renameDirectory(plan, idleTimer);
 			this.#unfinished.delete(path);
 			return keepParent(from, idleTimer);
 		}
@@ -104,7 +111,7 @@ export class StoreWriting implements FileWriting {
 		this.#unfinished.delete(path);
 		const isFinished = await recover(plan, idleTimer);
 		if (isFinished) await keepParent(plan.from, idleTimer);
-		else if (plan.replacesFolder) await keepParent(folderKey(plan.to), idleTimer);
+		else if (plan.replacesFolder) await keepParent(directoryKey(plan.to), idleTimer);
 		return isFinished;
 	}
 
@@ -152,11 +159,11 @@ async function keepParent({ bucket, key }: StoreAddress, idleTimer: IdleTimer): 
 	const parent = { bucket, key: key.replace(/\/?[^/]*$/, "") };
 	if (parent.key === "") return;
 	await retryStep(parent, idleTimer, async () => {
-		if (!(await hasKeysBelow(parent, idleTimer))) await send(folderKey(parent), EMPTY_FILE, idleTimer);
+		if (!(await hasKeysBelow(parent, idleTimer))) await send(directoryKey(parent), EMPTY_FILE, idleTimer);
 	});
 }
 
 const hasKeysBelow = ({ bucket, key }: StoreAddress, idleTimer: IdleTimer): Promise<boolean> =>
 	listBucket({ bucket, prefix: `${key}/` }, idleTimer, 1).then(({ exists }) => exists, falseIfDenied);
 
-const folderKey = ({ bucket, key }: StoreAddress): StoreAddress => ({ bucket, key: `${key}/` });
+const directoryKey = ({ bucket, key }: StoreAddress): StoreAddress => ({ bucket, key: `${key}/` });

@@ -76,7 +76,7 @@ export function createCsiDriver(grpc: typeof Grpc, mounts: VolumeMounts, version
 
 function createVolume(request: RequestMessage): ResponseMessage {
 	const name = request.text(1, "name");
-	if (!isFolder(request.messages(3, "volume_capabilities"))) throw fileError("EINVAL", NO_BLOCKS);
+	if (!isDirectory(request.messages(3, "volume_capabilities"))) throw fileError("EINVAL", NO_BLOCKS);
 	if (request.messages(6).length > 0) throw fileError("EINVAL", "a volume cannot be populated from another volume");
 	const parameters = ownParameters(request.map(4));
 	readVolume(parameters);
@@ -86,7 +86,7 @@ function createVolume(request: RequestMessage): ResponseMessage {
 
 function validate(request: RequestMessage): ResponseMessage {
 	request.text(1, "volume_id");
-	if (!isFolder(request.messages(3, "volume_capabilities"))) return { 2: NO_BLOCKS };
+	if (!isDirectory(request.messages(3, "volume_capabilities"))) return { 2: NO_BLOCKS };
 	const { address, write } = { ...request.map(4), ...request.map(2) };
 	// The context is optional, and without it nothing is known about the volume.
 	const unsupported = findUnsupported(request.messages(3), address === undefined || write === "true");
@@ -97,7 +97,7 @@ function validate(request: RequestMessage): ResponseMessage {
 async function publish(request: RequestMessage, mounts: VolumeMounts): Promise<ResponseMessage> {
 	const name = request.text(1, "volume_id");
 	const capabilities = request.messages(5, "volume_capability");
-	if (!isFolder(capabilities)) throw fileError("EINVAL", NO_BLOCKS);
+	if (!isDirectory(capabilities)) throw fileError("EINVAL", NO_BLOCKS);
 	const context = request.map(8);
 	// Otherwise, anyone who may start a pod could read everything that the driver may read.
 	if (context["csi.storage.k8s.io/ephemeral"] === "true")
@@ -140,7 +140,7 @@ function warn(volume: string, problems: readonly string[]): void {
 const NOT_WRITABLE =
 	'its access mode allows writing, but it is read-only; use ReadOnlyMany, or the parameter write: "true"';
 const NO_BLOCKS = "only file system volumes are supported, not block devices";
-const isFolder = (capabilities: readonly RequestMessage[]): boolean =>
+const isDirectory = (capabilities: readonly RequestMessage[]): boolean =>
 	capabilities.every((one) => one.messages(2).length > 0);
 
 /** Kubernetes adds keys of its own, which have a slash. */

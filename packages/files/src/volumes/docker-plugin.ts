@@ -16,9 +16,9 @@ interface PluginRequest {
 	readonly ID?: string;
 }
 
-/** @param folder holds a file and a mount point for each volume */
-export function createDockerPlugin(mounts: VolumeMounts, folder: string): Server {
-	const volumes = new DockerVolumes(mounts, folder);
+/** @param directory holds a file and a mount point for each volume */
+export function createDockerPlugin(mounts: VolumeMounts, directory: string): Server {
+	const volumes = new DockerVolumes(mounts, directory);
 	return createServer(async (request, response) => {
 		let [status, reply]: [number, object] = [200, {}];
 		try {
@@ -34,13 +34,13 @@ export function createDockerPlugin(mounts: VolumeMounts, folder: string): Server
 
 class DockerVolumes {
 	readonly #mounts: VolumeMounts;
-	readonly #folder: string;
+	readonly #directory: string;
 	/** The containers that use each volume. */
 	readonly #users = new Map<string, Set<string>>();
 
-	constructor(mounts: VolumeMounts, folder: string) {
+	constructor(mounts: VolumeMounts, directory: string) {
 		this.#mounts = mounts;
-		this.#folder = folder;
+		this.#directory = directory;
 	}
 
 	async handle(path: string, { Name: name = "", Opts, ID: id = "" }: PluginRequest): Promise<object | undefined> {
@@ -76,8 +76,8 @@ class DockerVolumes {
 
 	async #create(name: string, options: VolumeParameters): Promise<object> {
 		readVolume(options);
-		await mkdir(join(this.#folder, "volumes"), { recursive: true, mode: 0o700 });
-		const [file, draft] = [this.#pathOf("volumes", name), join(this.#folder, "volumes", `.${name}`)];
+		await mkdir(join(this.#directory, "volumes"), { recursive: true, mode: 0o700 });
+		const [file, draft] = [this.#pathOf("volumes", name), join(this.#directory, "volumes", `.${name}`)];
 		await writeFile(draft, JSON.stringify({ version: VERSION, options }));
 		await rename(draft, file);
 		return {};
@@ -90,7 +90,7 @@ class DockerVolumes {
 		try {
 			const options = await this.#load(name);
 			// All users in a container may read a volume, but other users of the host must not reach it.
-			await mkdir(join(this.#folder, "mounts"), { recursive: true, mode: 0o700 });
+			await mkdir(join(this.#directory, "mounts"), { recursive: true, mode: 0o700 });
 			await this.#mounts.open(Mountpoint, options);
 			return { Mountpoint };
 		} catch (error) {
@@ -109,13 +109,13 @@ class DockerVolumes {
 	}
 
 	async #names(): Promise<string[]> {
-		await mkdir(join(this.#folder, "volumes"), { recursive: true, mode: 0o700 });
-		return (await readdir(join(this.#folder, "volumes"))).filter((name) => !name.startsWith("."));
+		await mkdir(join(this.#directory, "volumes"), { recursive: true, mode: 0o700 });
+		return (await readdir(join(this.#directory, "volumes"))).filter((name) => !name.startsWith("."));
 	}
 
 	#describe(name: string): { Name: string; Mountpoint: string } {
-		const folder = this.#pathOf("mounts", name);
-		return { Name: name, Mountpoint: this.#mounts.has(folder) ? folder : "" };
+		const directory = this.#pathOf("mounts", name);
+		return { Name: name, Mountpoint: this.#mounts.has(directory) ? directory : "" };
 	}
 
 	#usersOf(name: string): Set<string> {
@@ -125,7 +125,7 @@ class DockerVolumes {
 	}
 
 	#pathOf(kind: "volumes" | "mounts", name: string): string {
-		if (/^[a-z0-9][\w.-]{0,250}$/i.test(name)) return join(this.#folder, kind, name);
+		if (/^[a-z0-9][\w.-]{0,250}$/i.test(name)) return join(this.#directory, kind, name);
 		throw fileError("EINVAL", `a volume name may contain only letters, digits, "_", "." and "-", not "${name}"`);
 	}
 }

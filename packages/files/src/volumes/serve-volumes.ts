@@ -59,8 +59,8 @@ export async function serveVolumes({
 	}
 }
 
-async function serveDocker(mounts: VolumeMounts, socket: string, folder: string): Promise<() => void> {
-	const server = createDockerPlugin(mounts, folder).listen(socket);
+async function serveDocker(mounts: VolumeMounts, socket: string, directory: string): Promise<() => void> {
+	const server = createDockerPlugin(mounts, directory).listen(socket);
 	await once(server, "listening");
 	return () => server.close().closeAllConnections();
 }

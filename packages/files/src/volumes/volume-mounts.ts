@@ -38,55 +38,55 @@ export class VolumeMounts {
 		this.#options = options;
 	}
 
-	has(folder: string): boolean {
-		return this.#mounts.has(folder);
+	has(directory: string): boolean {
+		return this.#mounts.has(directory);
 	}
 
 	/** Also creates the mount point. Idempotent. @throws EEXIST if it is mounted with different options */
-	open(folder: string, volume: VolumeParameters): Promise<void> {
-		return this.#withLock(folder, async () => {
-			if (this.#isClosed) throw fileError("EIO", `${folder} was not mounted, because the volume server is stopping`);
+	open(directory: string, volume: VolumeParameters): Promise<void> {
+		return this.#withLock(directory, async () => {
+			if (this.#isClosed) throw fileError("EIO", `${directory} was not mounted, because the volume server is stopping`);
 			const fingerprint = JSON.stringify(Object.entries(volume).sort());
-			const known = this.#mounts.get(folder);
+			const known = this.#mounts.get(directory);
 			if (known?.fingerprint === fingerprint) return;
-			if (known !== undefined) throw fileError("EEXIST", `${folder} is already mounted with different options`);
+			if (known !== undefined) throw fileError("EEXIST", `${directory} is already mounted with different options`);
 			const { address, options } = readVolume(volume);
-			await prepareIfExists(folder);
-			await mkdir(folder, { recursive: true });
-			const view = await mount(address, folder, { ...this.#options, ...options, isForOthers: true });
-			this.#mounts.set(folder, { view, fingerprint });
-			void view.ended.then(() => this.#mounts.get(folder)?.view === view && this.#mounts.delete(folder));
+			await prepareIfExists(directory);
+			await mkdir(directory, { recursive: true });
+			const view = await mount(address, directory, { ...this.#options, ...options, isForOthers: true });
+			this.#mounts.set(directory, { view, fingerprint });
+			void view.ended.then(() => this.#mounts.get(directory)?.view === view && this.#mounts.delete(directory));
 		});
 	}
 
 	/** Removes the mount point, and a stale mount that an earlier process has left there. Idempotent. */
-	close(folder: string): Promise<void> {
-		return this.#withLock(folder, async () => {
-			await this.#mounts.get(folder)?.view.close();
-			this.#mounts.delete(folder);
-			if (await prepareIfExists(folder)) await rmdir(folder);
+	close(directory: string): Promise<void> {
+		return this.#withLock(directory, async () => {
+			await this.#mounts.get(directory)?.view.close();
+			this.#mounts.delete(directory);
+			if (await prepareIfExists(directory)) await rmdir(directory);
 		});
 	}
 
 	async closeAll(): Promise<void> {
 		this.#isClosed = true;
 		// Each waits only for the requests for its own mount point.
-		const folders = [...new Set([...this.#mounts.keys(), ...this.#locks.keys()])];
+		const directories = [...new Set([...this.#mounts.keys(), ...this.#locks.keys()])];
 		await Promise.all(
-			folders.map((folder) => this.#withLock(folder, async () => this.#mounts.get(folder)?.view.close())),
+			directories.map((directory) => this.#withLock(directory, async () => this.#mounts.get(directory)?.view.close())),
 		);
 	}
 
-	#withLock(folder: string, work: () => Promise<void>): Promise<void> {
-		const result = (this.#locks.get(folder) ?? Promise.resolve()).then(work, work);
-		this.#locks.set(folder, result);
-		return result.finally(() => this.#locks.get(folder) === result && this.#locks.delete(folder));
+	#withLock(directory: string, work: () => Promise<void>): Promise<void> {
+		const result = (this.#locks.get(directory) ?? Promise.resolve()).then(work, work);
+		this.#locks.set(directory, result);
+		return result.finally(() => this.#locks.get(directory) === result && this.#locks.delete(directory));
 	}
 }
 
-async function prepareIfExists(folder: string): Promise<boolean> {
+async function prepareIfExists(directory: string): Promise<boolean> {
 	try {
-		await prepareMountPoint(folder);
+		await prepareMountPoint(directory);
 		return true;
 	} catch (error) {
 		if (errnoOf(error) !== "ENOENT") throw error;

@@ -102,14 +102,14 @@ async function modeFor(to: string, mode: number | undefined, writing: RequestOpt
 const OWNER_BITS = 0o700;
 
 /** Returns the mode that the directory must get once it is filled, if that mode would prevent filling it. */
-export async function copyFolder(
+export async function copyDirectory(
 	{ from, to, isEmpty }: Copy & { readonly isEmpty: boolean },
 	{ reading, writing }: CopySettings,
 ): Promise<number | undefined> {
 	const mode = isOnDisk(to) ? await findMode(from, reading) : undefined;
 	// Writing a file creates its directories.
 	if (mode === undefined && !isEmpty) return undefined;
-	const current = await ensureFolder(to, writing, mode === undefined ? undefined : mode | OWNER_BITS);
+	const current = await ensureDirectory(to, writing, mode === undefined ? undefined : mode | OWNER_BITS);
 	if (mode === undefined || (mode & OWNER_BITS) === OWNER_BITS) return undefined;
 	if (current === undefined) return mode;
 	if (current.mode !== mode) return undefined;
@@ -121,13 +121,17 @@ export const setMode = (address: string, mode: number, writing: RequestOptions):
 	withSource(address, writing, async (source, idleTimer) => writingOf(source, address).setMode?.("", mode, idleTimer));
 
 /** Returns the state of the directory if it already exists. */
-async function ensureFolder(folder: string, writing: RequestOptions, mode?: number): Promise<FileState | undefined> {
-	const current = await statAt(folder, writing).catch(absentOn("ENOENT"));
+async function ensureDirectory(
+	directory: string,
+	writing: RequestOptions,
+	mode?: number,
+): Promise<FileState | undefined> {
+	const current = await statAt(directory, writing).catch(absentOn("ENOENT"));
 	if (current?.kind === "folder") return current;
-	if (current !== undefined) throw fileError("ENOTDIR", `${folder} exists and is not a directory`);
-	const address = folder.replace(/(?:\/\.?)+$/, "");
+	if (current !== undefined) throw fileError("ENOTDIR", `${directory} exists and is not a directory`);
+	const address = directory.replace(/(?:\/\.?)+$/, "");
 	const parent = address.replace(/[^/]*$/, "");
-	if (parent !== "" && !isInStore(address) && pathOf(address).includes("/")) await ensureFolder(parent, writing);
+	if (parent !== "" && !isInStore(address) && pathOf(address).includes("/")) await ensureDirectory(parent, writing);
 	// Another copy may be creating the same directory.
 	await withSource(address, writing, (source, idleTimer) =>
 		writingOf(source, address).makeFolder("", idleTimer, mode),

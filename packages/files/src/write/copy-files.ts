@@ -10,7 +10,7 @@ import { forEachConcurrently } from "../for-each-concurrently.js";
 import { loadSources, type StoreOptions } from "../open-source.js";
 import { refuseUnknownOptions } from "../unknown-options.js";
 import type { RequestOptions } from "../with-source.js";
-import { copyFile, copyFolder, setMode } from "./copy-entry.js";
+import { copyDirectory, copyFile, setMode } from "./copy-entry.js";
 import { type CopyPlan, type CopySettings, type Failure, inStages, planCopy, withoutPassword } from "./plan-copy.js";
 
 /** The options of `copyFiles`. `at` and `restore` apply to the files that are read. */
@@ -65,7 +65,7 @@ export async function copyFiles(
 	const settings = { recursive, reading, writing: { timeout, ...(signal && { signal }) } };
 	await loadSources([...sources, to]);
 	const plan = await planCopy(sources, to, settings);
-	const isOneFile = plan.files.size === 1 && plan.folders.length + plan.failures.length === 0;
+	const isOneFile = plan.files.size === 1 && plan.directories.length + plan.failures.length === 0;
 	await runPlan(plan, settings, onProgress);
 	if (plan.failures.length > 0) throw incomplete(plan.failures, isOneFile);
 }
@@ -86,11 +86,11 @@ async function runPlan(
 	};
 	onProgress?.({ ...progress });
 	const finalModes: (() => Promise<void>)[] = [];
-	for (const folder of plan.folders)
-		await attempt(folder.from, async () => {
-			const mode = await copyFolder(folder, settings);
+	for (const directory of plan.directories)
+		await attempt(directory.from, async () => {
+			const mode = await copyDirectory(directory, settings);
 			if (mode !== undefined)
-				finalModes.push(() => attempt(folder.from, () => setMode(folder.to, mode, settings.writing)));
+				finalModes.push(() => attempt(directory.from, () => setMode(directory.to, mode, settings.writing)));
 		});
 	const copy = (file: (typeof files)[number]): Promise<void> =>
 		attempt(file.from, async () => {

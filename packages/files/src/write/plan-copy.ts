@@ -4,7 +4,7 @@ import { addressWithSlashes, type FileState, findFileNameProblem, pathKey } from
 import { addressBelow, hasDotSegment, parseFileAddress, pathOf } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
 import { findGlob, type Glob } from "../list/glob.js";
-import { NOT_A_FILE, type WalkedEntry, walkFolder } from "../list/walk-folder.js";
+import { NOT_A_FILE, type WalkedEntry, walkDirectory } from "../list/walk-folder.js";
 import { type Access, absentOn, existsAt, statAt, withSource } from "../with-source.js";
 import { writingOf } from "./written-file.js";
 
@@ -22,7 +22,7 @@ export interface CopyPlan {
 	/** By destination. The size of a file on a web server is 0 here. */
 	readonly files: Map<string, Copy & { readonly size: number }>;
 	/** Parents come first. */
-	readonly folders: (Copy & { readonly isEmpty: boolean })[];
+	readonly directories: (Copy & { readonly isEmpty: boolean })[];
 	readonly failures: Failure[];
 }
 
@@ -41,7 +41,7 @@ export async function planCopy(sources: readonly string[], target: string, setti
 	const isInto = to.endsWith("/") || (await statAt(to, writing).catch(absentOn("ENOENT", "EACCES")))?.kind === "folder";
 	if (!isInto && sources.length > 1)
 		throw fileError("ENOTDIR", `${to} is not a directory; add a trailing slash to create it`);
-	const plan: CopyPlan = { files: new Map(), folders: [], failures: [] };
+	const plan: CopyPlan = { files: new Map(), directories: [], failures: [] };
 	for (const from of sources.map(addressWithSlashes)) {
 		const found = await resolve(from, reading);
 		const name = nameIn(from);
@@ -54,7 +54,7 @@ export async function planCopy(sources: readonly string[], target: string, setti
 			addFile(plan, copy, found.size);
 			if (recursive && isInStore(from) && (await existsAt(`${from}/`, reading)))
 				refuse(plan, `${from}/`, "has the same name as a file; copy it separately, with its trailing slash");
-		} else if (recursive) await addFolder(plan, copy, reading);
+		} else if (recursive) await addDirectory(plan, copy, reading);
 		else throw needsRecursive(from);
 	}
 	return plan;
@@ -110,10 +110,10 @@ async function resolve(address: string, reading: Access): Promise<Pick<FileState
 	}
 }
 
-async function addFolder(plan: CopyPlan, copy: Copy, reading: Access): Promise<void> {
+async function addDirectory(plan: CopyPlan, copy: Copy, reading: Access): Promise<void> {
 	const top = { ...copy, isEmpty: true };
-	plan.folders.push(top);
-	for await (const entry of walkFolder(copy.from, reading)) {
+	plan.directories.push(top);
+	for await (const entry of walkDirectory(copy.from, reading)) {
 		top.isEmpty = false;
 		addEntry(plan, entry, copy.to);
 	}
@@ -138,12 +138,12 @@ async function addMatches(
 		if (glob.enters(path)) return true;
 		if (glob.matches(path)) {
 			hasMatch = true;
-			const address = addressBelow(glob.folder, path);
+			const address = addressBelow(glob.directory, path);
 			plan.failures.push({ address, error: needsRecursive(address) });
 		}
 		return false;
 	};
-	for await (const entry of walkFolder(glob.folder, reading, enters)) {
+	for await (const entry of walkDirectory(glob.directory, reading, enters)) {
 		seen.add(entry.path);
 		if (!(recursive && glob.matches(entry.path)) && !(await isSelected(entry, glob, reading))) continue;
 		hasMatch = true;
@@ -152,7 +152,7 @@ async function addMatches(
 	if (!hasMatch) throw fileError("ENOENT", `${from}: no file has this name or matches it`);
 	for (const path of glob.namedPaths?.() ?? []) {
 		if (seen.has(path.replace(/\/$/, ""))) continue;
-		const address = addressBelow(glob.folder, path);
+		const address = addressBelow(glob.directory, path);
 		plan.failures.push({ address, error: fileError("ENOENT", `${address}: no such file or directory`) });
 	}
 }
@@ -165,10 +165,10 @@ async function isSelected({ address, path, state, error }: WalkedEntry, glob: Gl
 	return (await statAt(address, reading).catch(absentOn("ENOENT", "ENOTDIR", "EACCES")))?.kind === "folder";
 }
 
-function addEntry(plan: CopyPlan, entry: WalkedEntry, folder: string): void {
+function addEntry(plan: CopyPlan, entry: WalkedEntry, directory: string): void {
 	const { address, path, state, error, isEmpty = false } = entry;
-	const copy = { from: address, to: addressBelow(folder, path) };
-	const obstacle = findObstacle(entry, folder);
+	const copy = { from: address, to: addressBelow(directory, path) };
+	const obstacle = findObstacle(entry, directory);
 	if (error !== undefined) plan.failures.push({ address, error });
 	else if (obstacle !== undefined) {
 		// The files of a directory are reported one by one.
@@ -178,18 +178,18 @@ function addEntry(plan: CopyPlan, entry: WalkedEntry, folder: string): void {
 		const file = plan.files.get(keyOf(copy));
 		if (file !== undefined) refuse(plan, file.from, "has the same name as a directory; copy it separately");
 		plan.files.delete(keyOf(copy));
-		plan.folders.push({ ...copy, isEmpty });
+		plan.directories.push({ ...copy, isEmpty });
 	}
 }
 
-function findObstacle({ path, state }: WalkedEntry, folder: string): string | undefined {
+function findObstacle({ path, state }: WalkedEntry, directory: string): string | undefined {
 	const names = path.split("/");
 	if (state.kind === "other") return `is ${NOT_A_FILE}`;
 	if (hasDotSegment(path)) return 'has a "." or ".." segment, which cannot be requested over HTTP';
 	if (names.at(-1) === "") return "ends with an empty name, which no file or directory can have";
-	if (isInStore(folder)) return undefined;
+	if (isInStore(directory)) return undefined;
 	if (names.includes("")) return "has an empty segment, which only a bucket can store; copy it separately";
-	const problem = isLocal(folder) ? names.map(findFileNameProblem).find(Boolean) : undefined;
+	const problem = isLocal(directory) ? names.map(findFileNameProblem).find(Boolean) : undefined;
 	return problem && `cannot be copied: ${problem}`;
 }
 

@@ -31,11 +31,11 @@ export async function removeFile(address: string, options: RemoveFileOptions = {
 async function remove(address: string, options: RequestOptions): Promise<void> {
 	const { scheme } = parseFileAddress(address);
 	// A store confirms the deletion of any key, even of a missing one or a prefix.
-	const isFolder =
+	const isDirectory =
 		scheme === "s3"
 			? (await statAt(address, options)).kind === "folder"
 			: scheme !== "web" && addressWithSlashes(address).endsWith("/");
-	if (isFolder) throw fileError("EISDIR", `${address} is a directory; remove the files that listFiles finds in it`);
+	if (isDirectory) throw fileError("EISDIR", `${address} is a directory; remove the files that listFiles finds in it`);
 	await withSource(address, options, (source, idleTimer) =>
 		writingOf(source, source.nameOf("")).remove("", "file", idleTimer),
 	);

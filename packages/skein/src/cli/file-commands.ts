@@ -1,7 +1,7 @@
 /** `skein ls`, `cat`, `manifest` and `split` work with files of nodes, stores and web servers. */
 import { promisify } from "node:util";
 import { MessageChannel } from "node:worker_threads";
-import { listFolder, makeManifest, openFile, splitFile } from "@skein/files";
+import { listDirectory, makeManifest, openFile, splitFile } from "@skein/files";
 import { addressWithSlashes } from "@skein/kernel";
 import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
@@ -29,7 +29,7 @@ export async function listCommand(args: string[]): Promise<number> {
 		throw new UsageError(
 			`${address === undefined ? "missing directory" : `expected one directory, but also got "${rest[0]}"`}\n${LIST_USAGE}`,
 		);
-	const entries = await withFiles(flags, [address], () => listFolder(address, storeOptions(flags)));
+	const entries = await withFiles(flags, [address], () => listDirectory(address, storeOptions(flags)));
 	if (flags.json === true) printJson(entries, 2);
 	else if (flags.long === true)
 		printTable(
