@@ -29,7 +29,7 @@ export const hasCpuQuota = (root = "/"): boolean => groupsOf(root).some((group) 
 
 /** The directory of a control group, and the version of its files. */
 interface Group {
-	readonly folder: string;
+	readonly directory: string;
 	readonly version: 1 | 2;
 }
 
@@ -43,29 +43,29 @@ function groupsOf(root: string): readonly Group[] {
 		const [, kinds, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
 		if (kinds === undefined || path === undefined) return [];
 		const version = kinds === "" ? 2 : 1;
-		const folders = path.split("/").map((_, i, names) => names.slice(0, i + 1).join("/"));
-		if (version === 2) return folders.map((folder) => ({ folder: join(top, folder), version }));
+		const directories = path.split("/").map((_, i, names) => names.slice(0, i + 1).join("/"));
+		if (version === 2) return directories.map((directory) => ({ directory: join(top, directory), version }));
 		const tops = [kinds, ...kinds.split(",")].filter((kind) => /\b(cpu|memory)\b/.test(kind));
-		return tops.flatMap((kind) => folders.map((folder) => ({ folder: join(top, kind, folder), version })));
+		return tops.flatMap((kind) => directories.map((directory) => ({ directory: join(top, kind, directory), version })));
 	});
 }
 
 /** What a group does not limit is NaN or 0 here. */
-function limitsOf({ folder, version }: Group): Machine {
+function limitsOf({ directory, version }: Group): Machine {
 	if (version === 2) {
-		const [quota, period] = (read(folder, "cpu.max") ?? "").split(" ").map(Number);
-		return { cores: quota! / period!, memory: Number(read(folder, "memory.max")?.trim()) };
+		const [quota, period] = (read(directory, "cpu.max") ?? "").split(" ").map(Number);
+		return { cores: quota! / period!, memory: Number(read(directory, "memory.max")?.trim()) };
 	}
-	const number = (file: string): number => Number(read(folder, file)?.trim());
+	const number = (file: string): number => Number(read(directory, file)?.trim());
 	return {
 		cores: number("cpu.cfs_quota_us") / number("cpu.cfs_period_us"),
 		memory: number("memory.limit_in_bytes"),
 	};
 }
 
-function read(folder: string, file: string): string | undefined {
+function read(directory: string, file: string): string | undefined {
 	try {
-		return readFileSync(join(folder, file), "utf8");
+		return readFileSync(join(directory, file), "utf8");
 	} catch {
 		return undefined;
 	}

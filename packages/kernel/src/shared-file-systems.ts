@@ -21,8 +21,8 @@ const MAYBE_SHARED =
 	/^(?:9p|virtiofs|vboxsf|prl_fs|fakeowner|gfs2|ocfs2|gpfs|beegfs|nfs4?|cifs|smb3|ceph|lustre|smbfs|afpfs|webdav|macfuse|fuse|fuse\.(?!fuse-overlayfs).+)$/;
 
 /** Returns the name of the network file system on which the directory is, or undefined. */
-export const networkOf = (folder: string): string | undefined =>
-	platform.isLinux ? REMOTE.get(statfsSync(folder).type >>> 0) : undefined;
+export const networkOf = (directory: string): string | undefined =>
+	platform.isLinux ? REMOTE.get(statfsSync(directory).type >>> 0) : undefined;
 
 /** Warns if another machine, or the host of this virtual machine, may have the file too. */
 export function warnIfShared(file: string): void {

@@ -17,13 +17,13 @@ const [STARTING_MS, ASK_AGAIN_MS] = [1_000, 50];
 /** Says whether the path is free now, is used by a live listener, or has a file that is not ours to remove. */
 export async function clearPath(path: string): Promise<"free" | "listened on" | "no socket"> {
 	// A named pipe ends with its process.
-	if (platform.isWindows) return (await isAnswered(path)) ? "listened on" : "free";
+	if (platform.isWindows) return (await acceptsConnections(path)) ? "listened on" : "free";
 	const before = findFile(path);
 	if (before === undefined) return "free";
 	if (!before.isSocket()) return "no socket";
 	const age = Math.abs(realDate() - before.ctimeMs);
 	for (let left = STARTING_MS - age; ; left -= ASK_AGAIN_MS) {
-		if (await isAnswered(path)) return "listened on";
+		if (await acceptsConnections(path)) return "listened on";
 		if (left <= 0) break;
 		await keepAliveUntil(wait(realClock, ASK_AGAIN_MS));
 	}
@@ -37,7 +37,7 @@ export async function clearPath(path: string): Promise<"free" | "listened on" | 
 const findFile = (path: string): Stats | undefined => lstatSync(path, { throwIfNoEntry: false });
 
 /** Only a plain refusal shows that nobody listens. After any other error there may be a listener that is only busy. */
-function isAnswered(path: string): Promise<boolean> {
+function acceptsConnections(path: string): Promise<boolean> {
 	return new Promise((resolve) => {
 		const socket = connect({ path });
 		socket.once("connect", () => {

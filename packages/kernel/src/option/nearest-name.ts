@@ -38,9 +38,9 @@ export function nearestFileHint(missing: string): string {
 	return nearest === undefined ? "" : `; did you mean ${nearest}?`;
 }
 
-function filesIn(folder: string): string[] {
+function filesIn(directory: string): string[] {
 	try {
-		return readdirSync(folder);
+		return readdirSync(directory);
 	} catch {
 		return [];
 	}
