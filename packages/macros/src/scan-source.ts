@@ -126,8 +126,8 @@ function idsOf(
 const ROOTS = /^(?:(?:src|source|lib|dist|build|out|output)\/)+/;
 
 /** The path of a file in its package, without the extension. */
-const placeOf = (file: string, packageFolder: string): string =>
-	relative(packageFolder, file)
+const placeOf = (file: string, packageDirectory: string): string =>
+	relative(packageDirectory, file)
 		.replaceAll("\\", "/")
 		.replace(ROOTS, "")
 		.replace(/\.[^./]+$/, "");

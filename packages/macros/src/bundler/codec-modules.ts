@@ -5,10 +5,10 @@
  */
 import type { UnpluginOptions } from "unplugin";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
-import { CODEC_FOLDER, type CodecModule, codecModule, shareCodecs } from "../emit/shared-codecs.js";
+import { CODEC_DIRECTORY, type CodecModule, codecModule, shareCodecs } from "../emit/shared-codecs.js";
 import type { ProjectFile } from "../project/describe-project.js";
 
-const SPECIFIER = new RegExp(`^\\./(${CODEC_FOLDER}/[0-9a-f]{16})\\.js$`);
+const SPECIFIER = new RegExp(`^\\./(${CODEC_DIRECTORY}/[0-9a-f]{16})\\.js$`);
 
 /** Other plugins skip a module with such an id. */
 const idOf = (name: string): string => `\0${name}.js`;

@@ -72,8 +72,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					const effects = files.flatMap((file) => effectImports(file, decodeText(readFileSync(file))));
 					const entries = { files: new Set(files), effects: new Set(effects) };
 					const plugins = (options.plugins ?? []).map((plugin) => again(plugin, entries));
-					for (const folder of new Set(outputs.map(([file]) => dirname(file)))) {
-						const made = await build.esbuild.build(secondBuild({ ...options, plugins }, modules, folder));
+					for (const directory of new Set(outputs.map(([file]) => dirname(file)))) {
+						const made = await build.esbuild.build(secondBuild({ ...options, plugins }, modules, directory));
 						outputFiles?.push(...(made.outputFiles ?? []));
 					}
 				});
@@ -92,7 +92,7 @@ function functionsUrl(options: BuildOptions): string {
 	return `${own}.replace(/[^\\/\\\\]*$/, ${JSON.stringify(name)})`;
 }
 
-function secondBuild(options: BuildOptions, modules: readonly string[], folder: string): BuildOptions {
+function secondBuild(options: BuildOptions, modules: readonly string[], directory: string): BuildOptions {
 	const { entryPoints: _, outdir: _1, outExtension: _2, entryNames: _3, splitting: _4, ...others } = options;
 	return {
 		...others,
@@ -102,6 +102,6 @@ function secondBuild(options: BuildOptions, modules: readonly string[], folder: 
 			sourcefile: "skein-functions-entry.js",
 			resolveDir: resolve(options.absWorkingDir ?? ""),
 		},
-		outfile: join(folder, fileName(options)),
+		outfile: join(directory, fileName(options)),
 	};
 }

@@ -11,7 +11,7 @@ import { decodeText } from "@skein/kernel";
 import MagicString from "magic-string";
 import type { UnpluginOptions } from "unplugin";
 import { warnOfSkippedStartUp } from "../diagnose/find-skipped-set-up.js";
-import { CODEC_FOLDER } from "../emit/shared-codecs.js";
+import { CODEC_DIRECTORY } from "../emit/shared-codecs.js";
 import { isUserFile } from "../project/nearest-package.js";
 import { importsOf } from "../reach/known-functions.js";
 import { type ServerModules, serveModules, threadEnvironment, type ViteServer } from "../served/serve-modules.js";
@@ -94,7 +94,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		options({ external, plugins }: { readonly external?: unknown; readonly plugins?: unknown }): undefined {
 			const names = [plugins].flat().map((one) => (one as { name?: string } | undefined)?.name);
 			isNitro = NITRO_PLUGINS.every((name) => names.includes(name));
-			isAlone = isExternal(external, `./${CODEC_FOLDER}/0000000000000000.js`);
+			isAlone = isExternal(external, `./${CODEC_DIRECTORY}/0000000000000000.js`);
 		},
 		// Nitro would put its helpers into one chunk with the server, which a thread would then start again.
 		outputOptions: (options: object) =>

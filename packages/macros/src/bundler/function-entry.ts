@@ -113,10 +113,10 @@ function keepLocation(options: Compiler["options"], isModule: boolean): void {
 	};
 }
 
-function filesOf(entries: Entries, folder: string): string[] {
+function filesOf(entries: Entries, directory: string): string[] {
 	const resolve = createImportResolver();
 	const requests = Object.values(entries).flatMap((entry) => entry.import ?? []);
-	return requests.flatMap((request) => resolve(request, join(folder, "entry.js")) ?? []).filter(isUserFile);
+	return requests.flatMap((request) => resolve(request, join(directory, "entry.js")) ?? []).filter(isUserFile);
 }
 
 /** The modules in which functions are declared, or which call `sendable`. */

@@ -95,7 +95,7 @@ export function findCopies(engine: TypeEngine, described: readonly ProjectFile[]
 			if (statement.type !== "ImportDeclaration" || statement.source.value !== NAME) return [];
 			const entry = engine.resolve(file, NAME);
 			if (entry === undefined) return [];
-			const copy = folderOfCopy(entry);
+			const copy = directoryOfCopy(entry);
 			first ??= copy;
 			if (copy === first) return [];
 			const { start, end } = statement.source;
@@ -113,6 +113,6 @@ export function findCopies(engine: TypeEngine, described: readonly ProjectFile[]
 }
 
 /** The types of a copy are somewhere in its `dist` directory. */
-const folderOfCopy = (entry: string): string => entry.replace(/^(.*)[\\/]dist[\\/].*$/, "$1");
+const directoryOfCopy = (entry: string): string => entry.replace(/^(.*)[\\/]dist[\\/].*$/, "$1");
 
 const depthOf = (file: string): number => file.split(/[\\/]/).length;

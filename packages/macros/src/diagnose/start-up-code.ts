@@ -17,10 +17,10 @@ export interface StartUpCode {
 	readonly loadedWith?: (file: string) => readonly string[];
 }
 
-/** @param folder the directory of a project of Next.js */
-export function startUpOfNext(folder: string, functions: readonly string[]): StartUpCode {
+/** @param directory the directory of a project of Next.js */
+export function startUpOfNext(directory: string, functions: readonly string[]): StartUpCode {
 	const names = ["instrumentation.ts", "instrumentation.js", "src/instrumentation.ts", "src/instrumentation.js"];
-	const modules = names.map((name) => join(folder, name)).filter((file) => existsSync(file));
+	const modules = names.map((name) => join(directory, name)).filter((file) => existsSync(file));
 	return { modules, hooks: new Map(modules.map((file) => [file, "register"])), functions };
 }
 

@@ -17,7 +17,7 @@ export interface CodecModule {
 	readonly text: string;
 }
 
-export const CODEC_FOLDER = "skein-codecs";
+export const CODEC_DIRECTORY = "skein-codecs";
 
 /** Returns the modules for the codecs that several of these files use, by the source text of each codec. */
 export function shareCodecs(
@@ -38,5 +38,5 @@ export function shareCodecs(
 
 export function codecModule(codec: string, isScript = false): CodecModule {
 	const text = `${isScript ? '"use strict";\nexports.codec' : "export const codec"} = ${codec};\n`;
-	return { name: `${CODEC_FOLDER}/${createHash("sha256").update(text).digest("hex").slice(0, 16)}`, text };
+	return { name: `${CODEC_DIRECTORY}/${createHash("sha256").update(text).digest("hex").slice(0, 16)}`, text };
 }

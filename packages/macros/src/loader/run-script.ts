@@ -13,7 +13,7 @@ interface ScriptModule extends NodeJS.Module {
 }
 interface ScriptLoader {
 	new (file: string): ScriptModule;
-	_nodeModulePaths(folder: string): string[];
+	_nodeModulePaths(directory: string): string[];
 }
 
 const Script = nodeModule as unknown as ScriptLoader;

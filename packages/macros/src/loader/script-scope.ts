@@ -11,13 +11,13 @@ import { isMainThread } from "node:worker_threads";
 import { mainScript } from "@skein/kernel";
 
 const file = fileURLToPath(new URL(import.meta.url).searchParams.get("of") ?? import.meta.url);
-const folder = dirname(file);
+const directory = dirname(file);
 const scriptRequire = createRequire(file);
 const exported = {};
 const scriptModule = {
 	id: file,
 	filename: file,
-	path: folder,
+	path: directory,
 	exports: exported,
 	loaded: false,
 	require: scriptRequire,
@@ -36,9 +36,9 @@ function isProgram(started: string | undefined): boolean {
 }
 
 export {
+	directory as __dirname,
 	exported as exports,
 	file as __filename,
-	folder as __dirname,
 	scriptModule as module,
 	scriptRequire as require,
 };

@@ -37,12 +37,12 @@ export interface Manifest {
 /** It ignores line endings and a byte order mark, which a checkout may change. */
 export const sourceHash = (text: string): string => hash("sha256", text.replace(/^\uFEFF|\r/g, ""), "hex").slice(0, 16);
 
-export function manifestOf(functions: readonly ProjectFunction[], folder: string): Manifest {
+export function manifestOf(functions: readonly ProjectFunction[], directory: string): Manifest {
 	const listed = functions.map(
 		({ id, name, file, line, contract, signature, options }): ManifestFunction => ({
 			id,
 			name,
-			file: withSlashes(relative(folder, file)),
+			file: withSlashes(relative(directory, file)),
 			line,
 			contract: contract.hash,
 			type: signature.text,

@@ -28,7 +28,7 @@ export interface BuildInput {
 
 /** Returns all files to be written, the manifest last. It writes nothing itself, so a failed build leaves no files behind. */
 export function buildProject({ engine, config, described, lock, referred = [] }: BuildInput): EmittedFile[] {
-	const folder = dirname(config);
+	const directory = dirname(config);
 	const own = described.flatMap((one) => one.functions);
 	const types = generateAllTypes(own, lock);
 	const byFile = new Map(described.map((one) => [one.file, one]));
@@ -45,8 +45,8 @@ export function buildProject({ engine, config, described, lock, referred = [] }:
 	const listed = [...referred, ...described].filter((one) => one.functions.length > 0);
 	const functions = listed.flatMap((one) => one.functions);
 	const sources = [...new Set(listed.map(({ scanned }) => sourceHash(scanned.module.code)))].sort();
-	const manifest = `${JSON.stringify({ ...manifestOf(functions, folder), sources }, null, "\t")}\n`;
-	const output = emitted.length === 0 ? folder : commonFolder(emitted.map(({ path }) => path));
+	const manifest = `${JSON.stringify({ ...manifestOf(functions, directory), sources }, null, "\t")}\n`;
+	const output = emitted.length === 0 ? directory : commonDirectory(emitted.map(({ path }) => path));
 	return [...emitted, { path: join(output, "skein.manifest.json"), text: manifest }];
 }
 
@@ -76,10 +76,10 @@ function placeCodecs(
 	const formOf = (one: ProjectFile): string => `${isScript(engine, one)} ${extensionOf(one.file)} ${kindOf(one.file)}`;
 	for (const group of groupBy(described, formOf).values()) {
 		const { file } = group[0]!;
-		const folder = commonFolder(sources.get(kindOf(file))!);
+		const directory = commonDirectory(sources.get(kindOf(file))!);
 		const placed = new Map<string, string>();
 		for (const [codec, { name, text }] of shareCodecs(group, types, isScript(engine, group[0]!))) {
-			const path = join(folder, name + extensionOf(file));
+			const path = join(directory, name + extensionOf(file));
 			placed.set(codec, path);
 			files.push({ path, text });
 		}
@@ -139,7 +139,7 @@ export function generateTypes(
 }
 
 /** The innermost directory that contains all these files. There must be at least one. */
-function commonFolder(files: readonly string[]): string {
+function commonDirectory(files: readonly string[]): string {
 	let common = dirname(files[0]!);
 	for (const path of files) while (!isInside(path, common) && common !== dirname(common)) common = dirname(common);
 	return common;

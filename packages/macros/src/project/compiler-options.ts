@@ -29,16 +29,16 @@ const MAX_CHAIN_LENGTH = 20;
 
 /** @throws SKEIN_MACRO_PROJECT */
 export function compilerOptionsFor(file: string, cache: CompilerOptionsCache = new Map()): CompilerOptions {
-	return inFolder(dirname(file), cache);
+	return inDirectory(dirname(file), cache);
 }
 
-function inFolder(folder: string, cache: CompilerOptionsCache): CompilerOptions {
-	const known = cache.get(folder);
+function inDirectory(directory: string, cache: CompilerOptionsCache): CompilerOptions {
+	const known = cache.get(directory);
 	if (known !== undefined) return known;
-	const path = join(folder, "tsconfig.json");
-	const parent = dirname(folder);
-	const found = existsSync(path) ? readConfig(path) : parent === folder ? {} : inFolder(parent, cache);
-	cache.set(folder, found);
+	const path = join(directory, "tsconfig.json");
+	const parent = dirname(directory);
+	const found = existsSync(path) ? readConfig(path) : parent === directory ? {} : inDirectory(parent, cache);
+	cache.set(directory, found);
 	return found;
 }
 

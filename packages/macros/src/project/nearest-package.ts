@@ -18,19 +18,19 @@ const NAMELESS = "app";
 
 /** Finds the package of a file: the nearest `package.json` upwards that has a name. */
 export function nearestPackage(file: string, cache: PackageCache = new Map()): NearestPackage {
-	return inFolder(dirname(file), cache);
+	return inDirectory(dirname(file), cache);
 }
 
 /** The name of that package, or `"app"`. */
 export const nearestPackageName = (file: string, cache?: PackageCache): string => nearestPackage(file, cache).name;
 
-function inFolder(folder: string, cache: PackageCache): NearestPackage {
+function inDirectory(folder: string, cache: PackageCache): NearestPackage {
 	const known = cache.get(folder);
 	if (known !== undefined) return known;
 	const parent = dirname(folder);
 	const here = readManifest(join(folder, "package.json"));
 	const above = (): NearestPackage =>
-		parent === folder ? { name: NAMELESS, folder, type: undefined } : inFolder(parent, cache);
+		parent === folder ? { name: NAMELESS, folder, type: undefined } : inDirectory(parent, cache);
 	const named = (): Omit<NearestPackage, "type"> => (here?.name === undefined ? above() : { name: here.name, folder });
 	const found = here === undefined ? above() : { ...named(), type: here.type };
 	cache.set(folder, found);

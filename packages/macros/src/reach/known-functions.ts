@@ -181,7 +181,7 @@ const SCRIPT = /\.[cm]?jsx?$/;
 const RUNTIME = /^(?:skein|@skein\/.*)$/;
 const FIELDS = ["dependencies", "peerDependencies", "optionalDependencies"] as const;
 
-const answers = new Map<string, boolean>();
+const byDirectory = new Map<string, boolean>();
 
 /**
  * Whether a file can have distributed functions. These are the user's own files, and those of installed packages that
@@ -189,17 +189,17 @@ const answers = new Map<string, boolean>();
  */
 function mayHoldFunctions(file: string): boolean {
 	if (isUserFile(file)) return true;
-	const folder = SCRIPT.test(file) ? PACKAGE.exec(file)?.[0] : undefined;
-	if (folder === undefined) return false;
-	const known = answers.get(folder) ?? dependsOnRuntime(folder);
-	answers.set(folder, known);
+	const directory = SCRIPT.test(file) ? PACKAGE.exec(file)?.[0] : undefined;
+	if (directory === undefined) return false;
+	const known = byDirectory.get(directory) ?? dependsOnRuntime(directory);
+	byDirectory.set(directory, known);
 	return known;
 }
 
-function dependsOnRuntime(folder: string): boolean {
+function dependsOnRuntime(directory: string): boolean {
 	let manifest: Readonly<Record<string, unknown>>;
 	try {
-		manifest = JSON.parse(readFileSync(`${folder}package.json`, "utf8"));
+		manifest = JSON.parse(readFileSync(`${directory}package.json`, "utf8"));
 	} catch {
 		// Node reads this file, too, and reports the problem when the package is loaded.
 		return false;

@@ -20,8 +20,9 @@ export function isBuilt(file: string, code: string, scanned: ScannedSource | und
 	return isDone && JAVASCRIPT.test(file) && !COMPUTED_IMPORT.test(code) && isInOutput(dirname(file));
 }
 
-const isInOutput = (folder: string): boolean =>
-	existsSync(join(folder, "skein.manifest.json")) || (folder !== dirname(folder) && isInOutput(dirname(folder)));
+const isInOutput = (directory: string): boolean =>
+	existsSync(join(directory, "skein.manifest.json")) ||
+	(directory !== dirname(directory) && isInOutput(dirname(directory)));
 
 /**
  * Whether Node finds and loads an import by its own rules. The loader also adds extensions, and reads JSON and TypeScript.

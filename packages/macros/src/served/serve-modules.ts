@@ -36,7 +36,7 @@ interface Events {
  */
 export const THREADS = "skein";
 
-let folder: string | undefined;
+let directory: string | undefined;
 let servers = 0;
 
 /** What vite's module runner asks. */
@@ -70,10 +70,10 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 	const runner = findRunner([join(config.root, "package.json"), import.meta.url]);
 	if (hot?.handleInvoke === undefined || runner === undefined) return undefined;
 	servers += 1;
-	folder ??= makeFolder();
-	const path = socketEndpoint(join(folder, `${servers}.sock`));
+	directory ??= makeDirectory();
+	const path = socketEndpoint(join(directory, `${servers}.sock`));
 	const packages: PackageCache = new Map();
-	const answer = (payload: Invocation): object | Promise<object> => {
+	const respond = (payload: Invocation): object | Promise<object> => {
 		const { name, data } = payload.data;
 		const file = name === "fetchModule" ? fileOf(String(data[0]), config.root) : "";
 		if (!outside.test(file)) return hot.handleInvoke!(payload);
@@ -92,7 +92,7 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 		const lines = Readable.from(splitLines(socket)).on("error", () => undefined);
 		lines.on("data", async (line: string) => {
 			const { id, payload } = JSON.parse(line) as { id: number; payload: Invocation };
-			send({ id, answer: await answer(payload) });
+			send({ id, answer: await respond(payload) });
 		});
 	};
 	createServer(serve).listen(path).unref();
@@ -110,7 +110,7 @@ function fileOf(url: string, root: string): string {
 }
 
 /** Only this user can open the sockets in it. */
-function makeFolder(): string {
+function makeDirectory(): string {
 	const made = mkdtempSync(join(tmpdir(), "skein-vite-"));
 	onProcessEvent("exit", () => rmSync(made, { recursive: true, force: true }));
 	return made;

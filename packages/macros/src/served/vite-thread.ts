@@ -21,7 +21,7 @@ interface Message {
 const { searchParams } = new URL(import.meta.url);
 const { ModuleRunner, ESModulesEvaluator } = (await import(searchParams.get("runner")!)) as RunnerModule;
 const socket = connect(searchParams.get("path")!).unref();
-const waiting = new Map<number, (answer: object) => void>();
+const waiting = new Map<number, (settle: object) => void>();
 let asked = 0;
 /** The files that were loaded, and the end of their loading. */
 const loaded = new Map<string, Promise<unknown>>();
@@ -38,7 +38,7 @@ lines.on("data", (line: string) => {
 	waiting.delete(id!);
 });
 socket.on("close", () => {
-	for (const answer of waiting.values()) answer({ error: { name: "Error", message: "the Vite server has stopped" } });
+	for (const settle of waiting.values()) settle({ error: { name: "Error", message: "the Vite server has stopped" } });
 	waiting.clear();
 });
 

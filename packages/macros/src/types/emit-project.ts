@@ -22,7 +22,7 @@ export interface Declarations {
 }
 
 /** The options with which a project is compiled, from its own. */
-export function outputOptions(options: ts.CompilerOptions, configFolder: string): ts.CompilerOptions {
+export function outputOptions(options: ts.CompilerOptions, configDirectory: string): ts.CompilerOptions {
 	const { tsBuildInfoFile: _, ...others } = options;
 	return {
 		...others,
@@ -35,7 +35,7 @@ export function outputOptions(options: ts.CompilerOptions, configFolder: string)
 		inlineSourceMap: false,
 		incremental: false,
 		composite: false,
-		outDir: options.outDir ?? `${configFolder}/dist`,
+		outDir: options.outDir ?? `${configDirectory}/dist`,
 	};
 }
 
@@ -49,7 +49,7 @@ export function emitCode(
 	{ textOf, added }: { readonly textOf: SourceOf; readonly added: readonly EmittedFile[] },
 ): EmittedFile[] {
 	const imported = importedFiles(original, how);
-	const files = added.map(({ path, text }) => ({ path: join(imported.folderOf(path), basename(path)), text }));
+	const files = added.map(({ path, text }) => ({ path: join(imported.directoryOf(path), basename(path)), text }));
 	const { after = [] } = runnableImports(imported);
 	const compile = (program: ts.Program, name: string, source: ReturnType<SourceOf>): void => {
 		const write = (path: string, text: string): void =>
@@ -148,7 +148,7 @@ function importedFiles(program: ts.Program, { settings, fileOf, outputOf }: Emit
 	return {
 		fileOf,
 		outputOf,
-		folderOf: (file) => join(settings.outDir!, relative(commonFolder(program), dirname(file))),
+		directoryOf: (file) => join(settings.outDir!, relative(commonDirectory(program), dirname(file))),
 		isScript: (file) => becomesScript(file, settings),
 	};
 }
@@ -168,7 +168,7 @@ function withOptions<T>(program: ts.Program, settings: ts.CompilerOptions, work:
 }
 
 /** The directory that becomes the output directory. The compiler's declarations do not have this method. */
-const commonFolder = (program: ts.Program): string =>
+const commonDirectory = (program: ts.Program): string =>
 	(program as unknown as { getCommonSourceDirectory(): string }).getCommonSourceDirectory();
 
 /** With `node16` and later, the compiler decides for each file, as Node does. */

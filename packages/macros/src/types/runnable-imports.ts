@@ -12,7 +12,7 @@ export interface ImportedFiles {
 	/** The compiled file of another project, to which an import leads that Node would not find. */
 	readonly outputOf: (importer: string, specifier: string) => string | undefined;
 	/** The directory into which a file of the project is compiled. */
-	readonly folderOf: (file: string) => string;
+	readonly directoryOf: (file: string) => string;
 	/** Whether the output for a file is CommonJS. */
 	readonly isScript: (file: ts.SourceFile) => boolean;
 }
@@ -20,7 +20,7 @@ export interface ImportedFiles {
 /** Without one of these in its text, an ES module names others only in its statements at the top level. */
 const IMPORTS_INSIDE = /\brequire\b|\bimport\s*[(/.]/;
 
-export function runnableImports({ fileOf, outputOf, folderOf, isScript }: ImportedFiles): ts.CustomTransformers {
+export function runnableImports({ fileOf, outputOf, directoryOf, isScript }: ImportedFiles): ts.CustomTransformers {
 	const transform = (context: ts.TransformationContext, source: ts.SourceFile): ts.SourceFile => {
 		const script = isScript(source);
 		const isDeep = script || source.isDeclarationFile || IMPORTS_INSIDE.test(source.text);
@@ -36,7 +36,7 @@ export function runnableImports({ fileOf, outputOf, folderOf, isScript }: Import
 			if (!ts.isStringLiteral(node)) return visit(node);
 			const { fileName } = source;
 			const output = outputOf(fileName, node.text);
-			if (output !== undefined) return ts.factory.createStringLiteral(pathTo(output, folderOf(fileName)));
+			if (output !== undefined) return ts.factory.createStringLiteral(pathTo(output, directoryOf(fileName)));
 			const file = isForNode(node.text, script) ? undefined : fileOf(fileName, node.text);
 			return file === undefined ? node : ts.factory.createStringLiteral(pathTo(file, dirname(fileName)));
 		};
@@ -65,8 +65,8 @@ const isForNode = (specifier: string, script: boolean): boolean =>
 		(script || /\.(?:[cm]?jsx?|json|node)$/.test(specifier)));
 
 /** The specifier with which the output in a directory imports the output of a file. */
-function pathTo(file: string, folder: string): string {
-	const path = withSlashes(relative(folder, file));
+function pathTo(file: string, directory: string): string {
+	const path = withSlashes(relative(directory, file));
 	const written = path.replace(/\.([cm]?)tsx?$/, ".$1js");
 	return written.startsWith(".") ? written : `./${written}`;
 }

@@ -124,7 +124,7 @@ function outputOfReferred(program: ts.Program, { fileName }: ts.SourceFile): str
 function isInstalled(specifier: string, importer: string): boolean {
 	const name = /^(?:@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? specifier;
 	const paths = createRequire(importer).resolve.paths(name) ?? [];
-	return !specifier.startsWith(".") && paths.some((folder) => existsSync(join(folder, name)));
+	return !specifier.startsWith(".") && paths.some((directory) => existsSync(join(directory, name)));
 }
 
 const isOfProject = (program: ts.Program, file: ts.SourceFile): boolean =>
