@@ -36,12 +36,12 @@ let asker: Worker | undefined;
 let idle: Timer | undefined;
 
 export const askThreads: AskThreads = async (threadIds) => {
-	const answers = new Map<number, BlockingTask>();
+	const responses = new Map<number, BlockingTask>();
 	try {
 		asker ??= startAsker();
 	} catch {
 		// The operating system cannot create a thread. `OverdueTasks` can decide without responses.
-		return answers;
+		return responses;
 	}
 	const { port1: here, port2: port } = new MessageChannel();
 	asker.postMessage({ threadIds, port } satisfies AskRequest, [port]);
@@ -51,12 +51,12 @@ export const askThreads: AskThreads = async (threadIds) => {
 		asker = undefined;
 	});
 	here.on("message", (tasks: readonly BlockingTask[]) => {
-		for (const task of tasks) answers.set(task.thread, task);
+		for (const task of tasks) responses.set(task.thread, task);
 	});
 	here.unref();
 	// The port also closes if the thread ends.
 	await new Promise((resolve) => here.once("close", resolve));
-	return answers;
+	return responses;
 };
 
 function startAsker(): Worker {

@@ -98,7 +98,7 @@ class FailedImports {
 	}
 
 	/** The reply for a call of the function. Undefined if a thread may try to import it. */
-	answer(target: number): Frame | undefined {
+	findReply(target: number): Frame | undefined {
 		const failure = this.#failures.get(target);
 		return failure !== undefined && this.#clock.now() < failure.at + failure.delayMs
 			? copyOf(failure.reply)
@@ -133,7 +133,7 @@ export function takeUnstarted(
 	channel: WorkerChannel,
 	lost: SkeinError | undefined,
 	imports: FailedImports,
-	answer: (call: PoolCall, frame: Frame) => void,
+	respond: (call: PoolCall, frame: Frame) => void,
 ): UnstartedCalls {
 	const [calls, frames]: [PoolCall[], Frame[]] = [[], []];
 	let loading = lost === undefined ? -1 : channel.endedLoading;
@@ -142,15 +142,15 @@ export function takeUnstarted(
 		const isLoading = call.target === loading;
 		// Calls after this one may be for the same function, and they go to another thread.
 		if (isLoading) loading = -1;
-		if (call.aborted === true) answer(call, bareFrame(FrameKind.cancelled, call.id));
+		if (call.aborted === true) respond(call, bareFrame(FrameKind.cancelled, call.id));
 		else if (isLoading) {
 			const { message, cause } = lost!;
 			const error = new SkeinError("SKEIN_FUNCTION_LOAD", message, { cause });
 			const reply = failureFrame(FrameKind.refused, error, call.id);
 			imports.failed(call.target, reply, channel.since);
-			answer(call, reply);
+			respond(call, reply);
 		} else if (lost !== undefined && call.returns > RETURNS) {
-			answer(call, failureFrame(FrameKind.lost, lost, call.id, LostCause.neverBegan));
+			respond(call, failureFrame(FrameKind.lost, lost, call.id, LostCause.neverBegan));
 		} else {
 			calls.push(call);
 			frames.push(frame);

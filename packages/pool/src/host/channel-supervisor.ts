@@ -208,8 +208,8 @@ export class ChannelSupervisor {
 	 * too many threads have lost.
 	 */
 	#reclaim(channel: WorkerChannel, lost?: SkeinError): void {
-		const answer = (call: PoolCall, frame: Frame): void => this.#pool.calls.answer(call, frame);
-		const { calls, frames } = takeUnstarted(channel, lost, this.#pool.failures.imports, answer);
+		const respond = (call: PoolCall, frame: Frame): void => this.#pool.calls.respond(call, frame);
+		const { calls, frames } = takeUnstarted(channel, lost, this.#pool.failures.imports, respond);
 		this.#pool.queued.putBack(calls, frames);
 		this.#pool.pumpSoon();
 	}

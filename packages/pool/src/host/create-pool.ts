@@ -106,7 +106,7 @@ class ThreadPool implements PoolOfThreads {
 		const refuse = (call: PoolCall): boolean => failures.imports.size > 0 && this.#refuse(call);
 		const queued = new QueuedCalls({ ...options, failing: failures.channels, estimate: this.#estimate, refuse });
 		const calls = new OpenCalls(
-			{ dequeue: (call) => queued.forget(call), onStopped: (call) => this.#overdue.answered(call) },
+			{ dequeue: (call) => queued.forget(call), onStopped: (call) => this.#overdue.onResponse(call) },
 			options.callClock ?? clock,
 		);
 		this.#failures = failures;
@@ -146,7 +146,7 @@ class ThreadPool implements PoolOfThreads {
 		stationWatch.pass?.("pool");
 		call.id = this.#calls.table.add(call);
 		if (this.#closed !== undefined) {
-			this.#calls.answer(call, failureFrame(FrameKind.refused, this.#closed, call.id));
+			this.#calls.respond(call, failureFrame(FrameKind.refused, this.#closed, call.id));
 			return;
 		}
 		if (this.#failures.imports.size > 0 && this.#refuse(call)) return;
@@ -269,7 +269,7 @@ class ThreadPool implements PoolOfThreads {
 			classModules: this.#owner.classModules ?? new Set(),
 			find: (id) => table.get(id),
 			take: (id) => table.delete(id),
-			answered: (channel, call, reply) => this.#answered(channel, call, reply),
+			onResponse: (channel, call, reply) => this.#onResponse(channel, call, reply),
 			channels: () => this.#channels.all(),
 			onUpcall: (origin, frame) => this.#stealer.onUpcall(origin, frame),
 			onPreloaded: (channel, reply) => this.#channels.onPreloaded(channel, reply),
@@ -287,10 +287,10 @@ class ThreadPool implements PoolOfThreads {
 		this.#balancer.onTurn(channel);
 	}
 
-	#answered(channel: WorkerChannel, call: PoolCall, reply: Frame): void {
+	#onResponse(channel: WorkerChannel, call: PoolCall, reply: Frame): void {
 		call.phase = "done";
 		this.#completed += 1;
-		if (call.aborted === true) this.#overdue.answered(call);
+		if (call.aborted === true) this.#overdue.onResponse(call);
 		if (this.#calls.runTimeouts.timers.size > 0) this.#calls.runTimeouts.clear(call);
 		const { memory } = this.#queued;
 		const isPaced = memory.of[call.target]?.isPaced === true;
@@ -306,8 +306,8 @@ class ThreadPool implements PoolOfThreads {
 
 	/** Returns false if a thread may try to import the module of the call's function. */
 	#refuse(call: PoolCall): boolean {
-		const failure = this.#failures.imports.answer(call.target);
-		if (failure !== undefined) this.#calls.answer(call, failure);
+		const failure = this.#failures.imports.findReply(call.target);
+		if (failure !== undefined) this.#calls.respond(call, failure);
 		return failure !== undefined;
 	}
 }

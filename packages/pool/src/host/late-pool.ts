@@ -51,7 +51,7 @@ class LatePool implements Pool {
 	}
 
 	abort(call: PoolCall, grace?: number): void {
-		if (this.#waiting.has(call)) this.#answer(call, bareFrame(FrameKind.cancelled, 0));
+		if (this.#waiting.has(call)) this.#respond(call, bareFrame(FrameKind.cancelled, 0));
 		else this.#pool?.abort(call, grace);
 	}
 
@@ -97,15 +97,15 @@ class LatePool implements Pool {
 		try {
 			pool.submit(call, frame);
 		} catch (error) {
-			this.#answer(call, failureFrame(FrameKind.refused, asSkeinError(error)));
+			this.#respond(call, failureFrame(FrameKind.refused, asSkeinError(error)));
 		}
 	}
 
 	#refuse(error: SkeinError): void {
-		for (const call of [...this.#waiting.keys()]) this.#answer(call, failureFrame(FrameKind.refused, error));
+		for (const call of [...this.#waiting.keys()]) this.#respond(call, failureFrame(FrameKind.refused, error));
 	}
 
-	#answer(call: PoolCall, frame: Frame): void {
+	#respond(call: PoolCall, frame: Frame): void {
 		this.#waiting.delete(call);
 		call.phase = "done";
 		call.onReply(frame);

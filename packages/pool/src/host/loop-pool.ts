@@ -88,7 +88,7 @@ class LoopPool implements PoolOfLoop {
 
 	abort(call: PoolCall): void {
 		call.aborted = true;
-		if (this.#ready.delete(call)) this.#answer(call, bareFrame(FrameKind.cancelled, call.id));
+		if (this.#ready.delete(call)) this.#respond(call, bareFrame(FrameKind.cancelled, call.id));
 		else this.#tasks.abort(call.id);
 	}
 
@@ -103,7 +103,7 @@ class LoopPool implements PoolOfLoop {
 			"SKEIN_TASK_LOST",
 			"the call was killed; its function may still be running on its node's main thread",
 		);
-		this.#answer(call, failureFrame(FrameKind.lost, error, call.id));
+		this.#respond(call, failureFrame(FrameKind.lost, error, call.id));
 	}
 
 	find(call: number): PoolCall | undefined {
@@ -126,7 +126,7 @@ class LoopPool implements PoolOfLoop {
 		for (const call of this.#calls.values()) {
 			this.#tasks.abort(call.id);
 			const kind = this.#ready.delete(call) ? FrameKind.refused : FrameKind.lost;
-			this.#answer(call, failureFrame(kind, error, call.id));
+			this.#respond(call, failureFrame(kind, error, call.id));
 		}
 	}
 
@@ -151,12 +151,12 @@ class LoopPool implements PoolOfLoop {
 		const call = this.#calls.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
 		if (kind >= FrameKind.items) call.onStream(frame);
-		else if (kind !== FrameKind.started) this.#answer(call, frame);
+		else if (kind !== FrameKind.started) this.#respond(call, frame);
 		else if (frameTarget(frame.view, frame.start) === TaskEvent.runs)
 			this.#runTimeouts.set(call, frameRemaining(frame.view, frame.start));
 	}
 
-	#answer(call: PoolCall, frame: Frame): void {
+	#respond(call: PoolCall, frame: Frame): void {
 		this.#calls.delete(call.id);
 		if (this.#runTimeouts.timers.size > 0) this.#runTimeouts.clear(call);
 		this.#completed += 1;

@@ -32,7 +32,7 @@ export class OpenCalls {
 		this.runTimeouts = new RunTimeouts(callClock);
 	}
 
-	answer(call: PoolCall, frame: Frame): void {
+	respond(call: PoolCall, frame: Frame): void {
 		this.table.delete(call.id);
 		call.phase = "done";
 		call.channel = undefined;
@@ -45,7 +45,7 @@ export class OpenCalls {
 	cancel(call: PoolCall): boolean {
 		if (call.phase === "queued") this.#owner.dequeue(call);
 		else if ((call.channel as WorkerChannel | undefined)?.withdraw(call) !== true) return false;
-		this.answer(call, bareFrame(FrameKind.cancelled, call.id));
+		this.respond(call, bareFrame(FrameKind.cancelled, call.id));
 		return true;
 	}
 
@@ -62,7 +62,7 @@ export class OpenCalls {
 			const kind = call.phase === "queued" ? FrameKind.refused : FrameKind.lost;
 			if (call.phase === "queued") this.#owner.dequeue(call);
 			const isUnread = (call.channel as WorkerChannel | undefined)?.withdraw(call) === true;
-			this.answer(call, failureFrame(kind, error, call.id, isUnread ? LostCause.neverBegan : LostCause.mayHaveRun));
+			this.respond(call, failureFrame(kind, error, call.id, isUnread ? LostCause.neverBegan : LostCause.mayHaveRun));
 		}
 	}
 
@@ -72,7 +72,7 @@ export class OpenCalls {
 			if (call.channel !== channel) continue;
 			// The thread may not have exited yet. Only a call that was withdrawn will certainly never start.
 			const cause = call.key === undefined && channel.withdraw(call) ? LostCause.neverBegan : LostCause.mayHaveRun;
-			this.answer(call, failureFrame(FrameKind.lost, error, call.id, cause));
+			this.respond(call, failureFrame(FrameKind.lost, error, call.id, cause));
 		}
 	}
 }

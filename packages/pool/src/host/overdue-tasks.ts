@@ -35,7 +35,7 @@ const MAX_DELAY_MS = 2_000;
 const ABANDONED_GRACE_MS = 10_000;
 
 /** O5 applies after this many consecutive queries without a response. On a loaded machine, a single one may time out. */
-const MIN_UNANSWERED = 2;
+const MIN_MISSED_PROBES = 2;
 
 /** A call that was asked to stop. */
 interface Stopping {
@@ -48,7 +48,7 @@ interface Stopping {
 interface Stall {
 	readonly heartbeat: number;
 	readonly since: number;
-	unanswered: number;
+	missedProbes: number;
 	isReported?: boolean;
 }
 
@@ -116,7 +116,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 	}
 
 	/** Called when a call that was asked to stop is answered. */
-	answered(call: PoolCall): void {
+	onResponse(call: PoolCall): void {
 		this.#stopping.delete(call);
 	}
 
@@ -192,7 +192,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 					? (task?.left ?? 0) >= ABANDONED_GRACE_MS || (begun.length > 0 && begun.every(isOver))
 					: isOver(blocks);
 			const stall = this.#stallOf(channel);
-			stall.unanswered = task === undefined && blocks === undefined ? stall.unanswered + 1 : 0;
+			stall.missedProbes = task === undefined && blocks === undefined ? stall.missedProbes + 1 : 0;
 			const overdue = begun.filter(isOver);
 			const isHeld = this.#isHeldByNativeCode(channel, overdue);
 			const isAbandoned = begun.length === 0 && sent.length > 0 && this.#isHeldByAbandonedTask(channel);
@@ -208,8 +208,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 
 	/** O5. */
 	#isHeldByNativeCode(channel: L, overdue: readonly PoolCall[]): boolean {
-		const { since, unanswered } = this.#stallOf(channel);
-		if (unanswered < MIN_UNANSWERED) return false;
+		const { since, missedProbes } = this.#stallOf(channel);
+		if (missedProbes < MIN_MISSED_PROBES) return false;
 		const blockedMs = this.#clock.now() - since;
 		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace);
 	}
@@ -217,8 +217,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 	/** O7. */
 	#isHeldByAbandonedTask(channel: L): boolean {
 		const { left, watchAfter = 0 } = channel.ring;
-		const { since, unanswered } = this.#stallOf(channel);
-		const isStalled = unanswered >= MIN_UNANSWERED && this.#clock.now() - since >= ABANDONED_GRACE_MS;
+		const { since, missedProbes } = this.#stallOf(channel);
+		const isStalled = missedProbes >= MIN_MISSED_PROBES && this.#clock.now() - since >= ABANDONED_GRACE_MS;
 		return isStalled && left > 0 && watchAfter === 0;
 	}
 
@@ -226,7 +226,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		const { heartbeat } = channel.ring;
 		const known = this.#stalls.get(channel);
 		if (known?.heartbeat === heartbeat) return known;
-		const stall = { heartbeat, since: this.#clock.now(), unanswered: 0 };
+		const stall = { heartbeat, since: this.#clock.now(), missedProbes: 0 };
 		this.#stalls.set(channel, stall);
 		return stall;
 	}

@@ -9,17 +9,17 @@ export function serveInput(): MessagePort {
 		if (!isReading) return;
 		isReading = false;
 		const { stdin } = process;
-		stdin.off("data", onData).off("end", onEnd).off("error", answer);
+		stdin.off("data", onData).off("end", onEnd).off("error", respond);
 		// A flowing stdin keeps the process alive, and drops data that nobody reads.
 		if (stdin.listenerCount("data") === 0) stdin.pause();
 	};
-	const answer = (message: Uint8Array | Error | null): void => {
+	const respond = (message: Uint8Array | Error | null): void => {
 		stop();
 		port.postMessage(message);
 	};
 	// A small buffer is a view of a pool, which would be copied whole.
-	const onData = (chunk: Buffer | string): void => answer(new Uint8Array(Buffer.from(chunk)));
-	const onEnd = (): void => answer(null);
+	const onData = (chunk: Buffer | string): void => respond(new Uint8Array(Buffer.from(chunk)));
+	const onEnd = (): void => respond(null);
 	let isRaw = false;
 	const setRawMode = (wanted: boolean): void => {
 		if (isRaw !== wanted) process.stdin.setRawMode(wanted);
@@ -35,7 +35,7 @@ export function serveInput(): MessagePort {
 		else if (!process.stdin.readable) onEnd();
 		else if (!isReading) {
 			isReading = true;
-			process.stdin.on("data", onData).on("end", onEnd).on("error", answer).resume();
+			process.stdin.on("data", onData).on("end", onEnd).on("error", respond).resume();
 		}
 	});
 	port.unref();

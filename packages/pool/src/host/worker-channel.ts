@@ -55,7 +55,7 @@ export interface ChannelOwner {
 	find(id: number): PoolCall | undefined;
 	/** Removes and returns the call, because it is being answered now. */
 	take(id: number): PoolCall | undefined;
-	answered(channel: WorkerChannel, call: PoolCall, reply: Frame): void;
+	onResponse(channel: WorkerChannel, call: PoolCall, reply: Frame): void;
 	onUpcall(channel: WorkerChannel, frame: Frame): void;
 	channels(): readonly WorkerChannel[];
 	onPreloaded(channel: WorkerChannel, reply: PreloadReply): void;
@@ -318,7 +318,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.progress += 1;
 		this.gone(call);
 		if (call.epoch !== undefined) this.#owner.adaptive!.onFinished(this, call);
-		this.#owner.answered(this, call, frame);
+		this.#owner.onResponse(this, call, frame);
 		if (call.isReleased !== true) call.onReply(frame);
 	}
 }

@@ -20,6 +20,6 @@ export function reportPreload({ loader, sender }: Thread, preload: number): void
 export async function reportMemory({ loader, sender, tasks }: Thread, request: MemoryRequest): Promise<void> {
 	const fn = loader.get(request.target);
 	const measured = tasks.of(fn === undefined || fn instanceof SkeinError ? "" : fn.id);
-	sender.send(encodeJsonFrame(FrameKind.control, await tasks.memory.answer(request, measured)));
+	sender.send(encodeJsonFrame(FrameKind.control, await tasks.memory.respond(request, measured)));
 	sender.flush();
 }

@@ -68,7 +68,7 @@ export class TaskMemory {
 			this.#empty = { tasks: 0, bytes: usedBytes(), at };
 	}
 
-	async answer({ target, limit }: MemoryRequest, tasks: MeasuredTasks): Promise<MemoryResponse> {
+	async respond({ target, limit }: MemoryRequest, tasks: MeasuredTasks): Promise<MemoryResponse> {
 		this.#known[target] ??= {};
 		const known = this.#known[target];
 		const next = await (known.until === undefined

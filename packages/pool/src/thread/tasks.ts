@@ -288,10 +288,10 @@ export class Tasks {
 
 	/** Ends the task before its function has ended. Returns false if the call needs no other answer. */
 	#leave(task: RunningTask): boolean {
-		const needsAnswer = this.#finish(task, 0);
+		const needsResponse = this.#finish(task, 0);
 		task.leftAt = this.#host.clock.now();
 		this.#host.countLeft(1);
-		return needsAnswer;
+		return needsResponse;
 	}
 
 	/**
