@@ -6,7 +6,7 @@ import { openMounts, type RuntimeMetrics } from "./runtime-metrics.js";
 /** @param engine absent while the runtime starts */
 export function readMetrics(engine: Engine | undefined, deadLetters: number): RuntimeMetrics {
 	const stats = engine?.stats();
-	const figures = engine?.log.figures ?? new CallStatistics();
+	const statistics = engine?.log.figures ?? new CallStatistics();
 	const open = engine?.dispatcher.pending.values() ?? [];
 	const certificateEnds = engine?.certificateEnds();
 	const direct = engine?.direct ?? { open: 0, completed: 0 };
@@ -27,8 +27,8 @@ export function readMetrics(engine: Engine | undefined, deadLetters: number): Ru
 		deadLetters,
 		mounts: [...openMounts].map((mount) => mount.metrics()),
 		queued: stats?.queued ?? 0,
-		functions: figures.functions(open.map(({ entry }) => entry)),
-		...figures.times,
+		functions: statistics.functions(open.map(({ entry }) => entry)),
+		...statistics.times,
 		services: engine?.serviceMetrics() ?? {},
 	};
 }

@@ -204,7 +204,7 @@ function findInUse(pattern: string, { services, folders }: KnownNames): string |
 	if (known === undefined) return `there is no such service${hint(service, names)}`;
 	if (known.hasParts !== true) return `the service ${known.name} has no parts, so write "${known.name}"`;
 	const part = rest.join("/");
-	if (folders.length === 0 || folders.some((folder) => fits(part, folder))) return undefined;
+	if (folders.length === 0 || folders.some((directory) => fits(part, directory))) return undefined;
 	return `this node serves no such directory${hint(part, folders)}`;
 }
 

@@ -185,19 +185,21 @@ export class CallLog {
 }
 
 /** The error of a task is read from its reply. If it cannot be read, the caller gets the same error about that. */
-function errorIn(status: EndedAs, answer: Frame | Error | undefined): Error | undefined {
-	if (answer === undefined || answer instanceof Error) return answer;
+function errorIn(status: EndedAs, response: Frame | Error | undefined): Error | undefined {
+	if (response === undefined || response instanceof Error) return response;
 	if (status !== "threw") return undefined;
 	try {
-		return decodeFailure(answer);
+		return decodeFailure(response);
 	} catch (error) {
 		return error as Error;
 	}
 }
 
-function outOfTime({ timeout, plan }: OutgoingCall, answer: Frame | Error | undefined): Error {
+function outOfTime({ timeout, plan }: OutgoingCall, response: Frame | Error | undefined): Error {
 	const isRunTimeout =
-		answer !== undefined && "view" in answer && frameTarget(answer.view, answer.start) === CancelCause.runTimeout;
+		response !== undefined &&
+		"view" in response &&
+		frameTarget(response.view, response.start) === CancelCause.runTimeout;
 	const message = isRunTimeout
 		? `it exceeded its runTimeout of ${plan.runTimeout} ms`
 		: `it did not finish within ${Math.ceil(timeout)} ms`;

@@ -85,7 +85,7 @@ export class CallMover {
 		}
 	}
 
-	/** Called with the kind of a frame for which `answersWithdrawal` is true. An answer to no request changes nothing. */
+	/** Called with the kind of a frame for which `isWithdrawalResponse` is true. A response to no request changes nothing. */
 	onAnswer(call: OutgoingCall, kind: number): void {
 		if (call.extras.move?.state !== "asked") return;
 		if (kind === FrameKind.started) this.#onDeclined(call);
@@ -158,7 +158,7 @@ export class CallMover {
 	}
 }
 
-export function answersWithdrawal({ view, start }: Frame): boolean {
+export function isWithdrawalResponse({ view, start }: Frame): boolean {
 	const kind = frameKind(view, start);
 	return (
 		kind === FrameKind.started || (kind === FrameKind.cancelled && frameTarget(view, start) === CancelCause.withdrawn)

@@ -27,7 +27,7 @@ import {
 import type { ReplySink } from "@skein/node";
 import { keepResult } from "../kept/keep-result.js";
 import { LinkStreams } from "../stream/link-streams.js";
-import { answersWithdrawal, CallMover } from "./call-mover.js";
+import { CallMover, isWithdrawalResponse } from "./call-mover.js";
 import { CallPlacing } from "./call-placing.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import { GangCalls } from "./gang-calls.js";
@@ -164,7 +164,7 @@ export class Dispatcher implements ReplySink {
 			call.ownExtras().hasSpoken = true;
 			call.onStream(frame);
 			return;
-		} else if (kind !== FrameKind.ok && answersWithdrawal(frame)) {
+		} else if (kind !== FrameKind.ok && isWithdrawalResponse(frame)) {
 			this.mover.onAnswer(call, kind);
 		} else {
 			// The callee has read the whole call, so none of it is still being written.

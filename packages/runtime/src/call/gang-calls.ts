@@ -91,7 +91,7 @@ export class GangCalls {
 	onReserved(link: Link, id: number, reason: string): void {
 		const asked = this.#asked.get(id);
 		if (asked === undefined || asked.reserved.link !== link) return;
-		this.#answered(asked.gang, asked.reserved, reason);
+		this.#onResponse(asked.gang, asked.reserved, reason);
 	}
 
 	/** What was reserved on that node is lost with the link. This also affects a gang that is asking another node by now. */
@@ -201,7 +201,7 @@ export class GangCalls {
 		}
 	}
 
-	#answered(gang: Gang, reserved: Reservation, reason: string): void {
+	#onResponse(gang: Gang, reserved: Reservation, reason: string): void {
 		if (reason !== "") {
 			this.#holdsNothing(reserved);
 			this.#letGo(gang);

@@ -126,7 +126,7 @@ export class SpawnedCall extends OutgoingCall {
 	}
 
 	#onKept(said: KeptOffer | string | undefined): void {
-		if (typeof said === "string") this.#owner.send(this, (this.inputs ?? new CallInputs()).answerLost(said, this));
+		if (typeof said === "string") this.#owner.send(this, (this.inputs ?? new CallInputs()).respondToLost(said, this));
 		else if (this.kept === undefined || said === undefined) this.#owner.send(this, declineFrame(this.call));
 		else this.kept.offered(said);
 	}

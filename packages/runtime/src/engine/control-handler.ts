@@ -55,7 +55,7 @@ export class ControlHandler {
 	/** Returns true if it has handled the message. */
 	receive(peer: Member, message: NodeUpdate | NodeRequest): message is NodeRequest {
 		if (message.kind === "manage") this.change(message.change, peer.name);
-		else if (message.kind === "explain") void this.#answer(peer, message);
+		else if (message.kind === "explain") void this.#respond(peer, message);
 		else if (message.kind === "explained") this.#pending.get(message.request)?.(message.text);
 		else {
 			message satisfies NodeUpdate;
@@ -150,7 +150,7 @@ export class ControlHandler {
 		return isAsked ? questions(peer.name) : undefined;
 	}
 
-	async #answer(peer: Member, { request, task, relayed }: Extract<NodeRequest, { kind: "explain" }>): Promise<void> {
+	async #respond(peer: Member, { request, task, relayed }: Extract<NodeRequest, { kind: "explain" }>): Promise<void> {
 		const own = this.#options.explain(task);
 		const others = this.#options.membership().peers();
 		const asked = others.filter((other) => other !== peer);
@@ -185,20 +185,21 @@ export class ControlHandler {
 					left -= 1;
 					if (text !== "" || left === 0) over(text);
 				});
-				const answer = (text: unknown): void => this.#pending.get(request)?.(isText(text) ? text : "");
+				const respond = (text: unknown): void => this.#pending.get(request)?.(isText(text) ? text : "");
 				const client = this.#clientFor(peer);
 				if (client === undefined) peer.connection.tell({ kind: "explain", request, task, relayed });
 				else
-					client.explain(task, names, relayed).then(answer, (error: unknown) => {
+					client.explain(task, names, relayed).then(respond, (error: unknown) => {
 						if (isSkeinError(error, "SKEIN_ACCESS_DENIED")) denial ??= error;
-						answer("");
+						respond("");
 					});
 			}
 		});
 	}
 }
 
-const isText = (answer: unknown): answer is string => typeof answer === "string" && answer.length <= MAX_EXPLANATION;
+const isText = (response: unknown): response is string =>
+	typeof response === "string" && response.length <= MAX_EXPLANATION;
 
 /** The response of another node is untrusted input. */
 function readExplanation(text: string): TaskExplanation | undefined {

@@ -48,8 +48,8 @@ export class Heartbeats {
 		const port = this.#options.portOf(peer);
 		if (port === undefined) return undefined;
 		const host = (peer.address === "" ? undefined : hostAt(peer.address)) ?? LOOPBACK;
-		const answer = await probeHeartbeat({ host, port, instance: peer.instance, clock: this.#options.clock });
-		return answer === "gone" && !this.#isOnSameMachine(peer) ? undefined : answer;
+		const response = await probeHeartbeat({ host, port, instance: peer.instance, clock: this.#options.clock });
+		return response === "gone" && !this.#isOnSameMachine(peer) ? undefined : response;
 	}
 
 	close(): void {

@@ -140,7 +140,7 @@ export class LinkRouter implements ReplySink {
 		try {
 			this.#options.dispatcher.streams.send(this.#link, frame);
 		} catch (error) {
-			this.#answer(call, FrameKind.threw, error as SkeinError);
+			this.#respond(call, FrameKind.threw, error as SkeinError);
 			this.#stop(call, AbortMode.abort);
 		}
 	}
@@ -153,7 +153,7 @@ export class LinkRouter implements ReplySink {
 			if (this.#options.dispatcher.streams.holdReply(this.#link, frame)) return;
 			this.#isFull = !sendFrame(this.#link, frame);
 		} catch (error) {
-			this.#answer(frameCall(frame.view, frame.start), FrameKind.threw, error as SkeinError);
+			this.#respond(frameCall(frame.view, frame.start), FrameKind.threw, error as SkeinError);
 		}
 	}
 
@@ -205,8 +205,8 @@ export class LinkRouter implements ReplySink {
 
 	#refuse({ view, start }: Frame, why: string): void {
 		const message = `node ${this.#peer.name} exceeded the limits of its link: ${why}`;
-		this.#answerUnasked();
-		this.#answer(frameCall(view, start), FrameKind.refused, new SkeinError("SKEIN_NODE_OVERLOADED", message));
+		this.#countUnreadReply();
+		this.#respond(frameCall(view, start), FrameKind.refused, new SkeinError("SKEIN_NODE_OVERLOADED", message));
 	}
 
 	#abort(frame: Frame): void {
@@ -221,7 +221,7 @@ export class LinkRouter implements ReplySink {
 		else if (mode === AbortMode.keep) held.isKept = true;
 		else {
 			this.#held.remove(call);
-			this.#answerUnasked();
+			this.#countUnreadReply();
 			this.reply(bareFrame(FrameKind.cancelled, call));
 		}
 	}
@@ -230,7 +230,7 @@ export class LinkRouter implements ReplySink {
 	#withdraw(call: number): void {
 		const admitted = this.admitted.find(call);
 		if (admitted === undefined && this.#held.remove(call) === undefined) return;
-		this.#answerUnasked();
+		this.#countUnreadReply();
 		if (admitted === undefined) this.reply(bareFrame(FrameKind.cancelled, call, CancelCause.withdrawn));
 		else if (!this.#options.node.withdraw(admitted)) {
 			this.#isFull = !sendFrame(this.#link, bareFrame(FrameKind.started, call));
@@ -251,7 +251,7 @@ export class LinkRouter implements ReplySink {
 	}
 
 	/** Counts the reply to a call that never ran. A peer that does not read its replies could otherwise fill this node's memory with them. */
-	#answerUnasked(): void {
+	#countUnreadReply(): void {
 		if (this.#isFull) this.#held.countUnread();
 	}
 
@@ -281,7 +281,7 @@ export class LinkRouter implements ReplySink {
 
 	#refused(call: number, error: SkeinError): void {
 		this.#open -= 1;
-		this.#answer(call, FrameKind.refused, error);
+		this.#respond(call, FrameKind.refused, error);
 	}
 
 	#admitStreams({ bytes, view, start }: Frame, { call, isServed }: AdmittedCall): SkeinError | undefined {
@@ -292,7 +292,7 @@ export class LinkRouter implements ReplySink {
 		return new SkeinError("SKEIN_NODE_OVERLOADED", message);
 	}
 
-	#answer(call: number, kind: typeof FrameKind.refused | typeof FrameKind.threw, error: SkeinError): void {
+	#respond(call: number, kind: typeof FrameKind.refused | typeof FrameKind.threw, error: SkeinError): void {
 		// A peer that does not read its replies would not read this either.
 		if (kind === FrameKind.refused && !this.#isFull)
 			this.#link.control({ kind: "state", state: this.#options.node.state() });

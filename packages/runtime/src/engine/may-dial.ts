@@ -82,8 +82,8 @@ export async function hasEnded(uri: string, clock: Clock, wasBrokenOff = false):
 	const target = findTarget(uri, wasBrokenOff);
 	if (target === undefined) return false;
 	for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-		const answer = await probe(target, clock);
-		if (answer !== "hung up") return answer === "nobody";
+		const result = await probe(target, clock);
+		if (result !== "hung up") return result === "nobody";
 	}
 	return false;
 }
@@ -102,13 +102,13 @@ function probe(target: NetConnectOpts, clock: Clock): Promise<"nobody" | "hung u
 			resolve("alive");
 			socket.destroy();
 		});
-		let answer: "nobody" | "hung up" = "hung up";
+		let result: "nobody" | "hung up" = "hung up";
 		socket.on("error", ({ code }: NodeJS.ErrnoException) => {
-			if (code === "ECONNREFUSED" || code === "ENOENT") answer = "nobody";
+			if (code === "ECONNREFUSED" || code === "ENOENT") result = "nobody";
 		});
 		socket.on("close", () => {
 			timer.cancel();
-			resolve(answer);
+			resolve(result);
 		});
 		socket.resume().unref();
 	});

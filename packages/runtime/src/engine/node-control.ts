@@ -33,10 +33,10 @@ export class NodeControl implements ServiceOf<never> {
 	];
 	readonly runsOn = "main";
 	readonly module: string = import.meta.url;
-	readonly answers: () => ControlRequests;
+	readonly handlers: () => ControlRequests;
 
-	constructor(answers: () => ControlRequests) {
-		this.answers = answers;
+	constructor(handlers: () => ControlRequests) {
+		this.handlers = handlers;
 	}
 
 	start(): void {}
@@ -44,24 +44,24 @@ export class NodeControl implements ServiceOf<never> {
 	async close(): Promise<void> {}
 }
 
-const answers = (): ControlRequests => currentService<NodeControl>().answers();
+const handlers = (): ControlRequests => currentService<NodeControl>().handlers();
 
 const changeNode = distributed({ id: "$skein/changeNode", ...own }, (change: NodeChange, by?: string): void =>
-	answers().change(change, by),
+	handlers().change(change, by),
 );
 
 const explainTask = distributed(
 	{ id: "$skein/explainTask", ...own },
 	(task: string, known: readonly string[], relayed: boolean): Promise<string> =>
-		answers().explainFor(task, known, relayed),
+		handlers().explainFor(task, known, relayed),
 );
 
 const callsRead = distributed({ id: "$skein/callsRead", ...own }, (first: string): number =>
-	answers().callsRead(first),
+	handlers().callsRead(first),
 );
 
 const callsUnbegun = distributed({ id: "$skein/callsUnbegun", ...own }, (first: string): readonly number[] =>
-	answers().callsUnbegun(first),
+	handlers().callsUnbegun(first),
 );
 
 /** Whether the node answers such calls. Nodes older than 0.2.0 are asked by control messages. */

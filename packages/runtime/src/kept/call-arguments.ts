@@ -47,7 +47,7 @@ export class CallInputs {
 	args: SentArguments | undefined;
 	#tries = 0;
 	/** What the task learns about lost objects, by their ids (I2). */
-	#answers: Map<string, LostArgumentResponse> | undefined;
+	#responses: Map<string, LostArgumentResponse> | undefined;
 
 	/** Called each time the call is sent with shared values. */
 	hold(call: OutgoingCall, values: SentValues, frame: Frame): void {
@@ -70,11 +70,11 @@ export class CallInputs {
 	}
 
 	/** Returns the frame for a task that cannot read the object with this id (I2). */
-	answerLost(id: string, call: OutgoingCall): Frame {
+	respondToLost(id: string, call: OutgoingCall): Frame {
 		const writer = new ByteWriter(256);
 		const before = kindsWritten;
 		try {
-			encodeValue(writer, this.#findAnswer(id, call), "the answer");
+			encodeValue(writer, this.#findResponse(id, call), "the answer");
 		} catch (error) {
 			// The value was freed or lost again, or the error has fields that cannot be sent.
 			encodeValue(writer, ValueNotReady.in(error) === undefined ? ["fail"] : this.#await(id), "the answer");
@@ -84,8 +84,8 @@ export class CallInputs {
 		return endFrame(TO_CALLEE.end, call.call, KEPT_STREAM, copyBytes(writer.bytes, 0, writer.position));
 	}
 
-	#findAnswer(id: string, call: OutgoingCall): LostArgumentResponse {
-		const known = this.#answers?.get(id);
+	#findResponse(id: string, call: OutgoingCall): LostArgumentResponse {
+		const known = this.#responses?.get(id);
 		if (known !== undefined) return known;
 		const resources = this.values?.get(id)?.recipe?.resources;
 		// The call for the value might wait forever for resources that the gang holds.
@@ -94,13 +94,13 @@ export class CallInputs {
 	}
 
 	#await(id: string): LostArgumentResponse {
-		this.#answers ??= new Map();
+		this.#responses ??= new Map();
 		const value = this.values!.get(id)!;
 		value.ready().then(
-			() => this.#answers!.set(id, ["value", value]),
-			(error: unknown) => this.#answers!.set(id, ["error", error]),
+			() => this.#responses!.set(id, ["value", value]),
+			(error: unknown) => this.#responses!.set(id, ["error", error]),
 		);
-		this.#answers.set(id, ["wait"]);
+		this.#responses.set(id, ["wait"]);
 		return ["wait"];
 	}
 

@@ -136,8 +136,8 @@ class MapIterator<V> implements AsyncIterableIterator<V> {
 		if (step !== undefined) return Promise.resolve(step);
 		const later = this.#wait(this.#pending);
 		const pending = later.then(
-			() => this.#answered(pending),
-			() => this.#answered(pending),
+			() => this.#onSettled(pending),
+			() => this.#onSettled(pending),
 		) as Promise<unknown>;
 		this.#pending = pending;
 		return later;
@@ -150,7 +150,7 @@ class MapIterator<V> implements AsyncIterableIterator<V> {
 		return DONE;
 	}
 
-	#answered(pending: Promise<unknown>): void {
+	#onSettled(pending: Promise<unknown>): void {
 		if (this.#pending === pending) this.#pending = undefined;
 	}
 
