@@ -11,11 +11,11 @@ export type Reply = { readonly value: unknown } | { readonly error: string };
 export interface Operation {
 	readonly method: string;
 	readonly args: readonly unknown[];
-	/** The interval in which it took effect. `answered` is infinite if it may also have had no effect. */
+	/** The interval in which it took effect. `repliedAt` is infinite if it may also have had no effect. */
 	readonly sent: number;
-	readonly answered: number;
+	readonly repliedAt: number;
 	/** Undefined if any response is acceptable. */
-	readonly answer: Reply | undefined;
+	readonly reply: Reply | undefined;
 }
 
 export interface History {
@@ -32,7 +32,7 @@ interface StartedMessage extends Initiator {
 	readonly args: readonly unknown[] | undefined;
 	readonly begun: number;
 	/** Set when it has ended, if the answer can be copied. */
-	answer?: Reply | undefined;
+	reply?: Reply | undefined;
 	/** The other messages that ran concurrently in its instance. */
 	readonly beside: StartedMessage[];
 }
@@ -85,17 +85,17 @@ export class ActorHistories {
 			if (hasMoved ? !all.some(({ message }) => message.hasState) : all.every(({ beside }) => beside.length === 0))
 				return [];
 			if (key === undefined || this.#timed.has(id) || all.some(({ args }) => args === undefined)) return [];
-			const operations = all.map(({ message, args, begun, answer, beside, ...doer }): Operation => {
+			const operations = all.map(({ message, args, begun, reply, beside, ...doer }): Operation => {
 				const call = message.kind === "call" ? made.get(idOf(doer)) : undefined;
-				const isAnswered = call !== undefined && isAlive(call) && isOwnOutcome(call.call) && answer !== undefined;
+				const hasReply = call !== undefined && isAlive(call) && isOwnOutcome(call.call) && reply !== undefined;
 				// A reentrant method is meant to see the partial effects of an ordinary one.
-				const isSeen = isAnswered && !beside.some((other) => isOrdinary(other.message));
+				const isSeen = hasReply && !beside.some((other) => isOrdinary(other.message));
 				return {
 					method: message.method,
 					args: args!,
 					sent: call?.sent ?? (message.kind === "tell" ? 0 : begun),
-					answered: isAnswered ? call.answered : Number.POSITIVE_INFINITY,
-					answer: isSeen ? answer : undefined,
+					repliedAt: hasReply ? call.repliedAt : Number.POSITIVE_INFINITY,
+					reply: isSeen ? reply : undefined,
 				};
 			});
 			const make = (): object => new (cell.of as new (key: string) => object)(key);
@@ -112,9 +112,9 @@ export class ActorHistories {
 		for (const other of running) other.beside.push(one);
 		running.add(one);
 		if (this.#startedMessages.get(cell.id)?.push(one) === undefined) this.#startedMessages.set(cell.id, [one]);
-		const end = (answer: Reply | undefined): void => {
+		const end = (reply: Reply | undefined): void => {
 			running.delete(one);
-			one.answer = answer;
+			one.reply = reply;
 			if (cell.timers > 0) this.#timed.add(cell.id);
 		};
 		const gave = (value: unknown): void => end(copyOf(value));

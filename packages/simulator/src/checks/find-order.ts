@@ -25,25 +25,25 @@ export async function findViolation(history: History): Promise<string | undefine
 	try {
 		if (await search.from([], search.make())) return undefined;
 		// A module may hold state, for example.
-		if (!isDeepStrictEqual(await search.answers(), await search.answers())) return undefined;
+		if (!isDeepStrictEqual(await search.replies(), await search.replies())) return undefined;
 	} catch (error) {
 		if (error instanceof Undecided) return undefined;
 		throw error;
 	}
-	const { order, operation, answer } = search.furthest!;
+	const { order, operation, reply } = search.furthest!;
 	const before = order
 		.slice(-MAX_SHOWN_MESSAGES)
-		.map((one) => `${callOf(one)}${one.answer ? ` ${endOf(one.answer)}` : ""}`);
+		.map((one) => `${callOf(one)}${one.reply ? ` ${endOf(one.reply)}` : ""}`);
 	const after =
 		order.length === 0
 			? "As its first message"
 			: `After ${order.length > MAX_SHOWN_MESSAGES ? "…, " : ""}${before.join(", ")}`;
-	return `no single order of its messages explains the replies of ${history.name}. ${after}: ${callOf(operation)} ${endOf(operation.answer!)}, but an actor that loses nothing ${endOf(answer)}. Save what a method changes before it replies, and do not let reentrant methods change the same data`;
+	return `no single order of its messages explains the replies of ${history.name}. ${after}: ${callOf(operation)} ${endOf(operation.reply!)}, but an actor that loses nothing ${endOf(reply)}. Save what a method changes before it replies, and do not let reentrant methods change the same data`;
 }
 
 class Search {
 	/** The longest order that fits, and the first response after it that does not. */
-	furthest: { readonly order: readonly Operation[]; readonly operation: Operation; readonly answer: Reply } | undefined;
+	furthest: { readonly order: readonly Operation[]; readonly operation: Operation; readonly reply: Reply } | undefined;
 	readonly #history: History;
 	#calls = 0;
 
@@ -55,26 +55,26 @@ class Search {
 	async from(order: readonly Operation[], given: Instance): Promise<boolean> {
 		const done = new Set(order);
 		const left = this.#history.operations.filter((one) => !done.has(one));
-		const limit = Math.min(...left.map(({ answered }) => answered));
+		const limit = Math.min(...left.map(({ repliedAt }) => repliedAt));
 		if (limit === Number.POSITIVE_INFINITY) return true;
 		let unused: Instance | undefined = given;
 		for (const operation of left.filter(({ sent }) => sent < limit)) {
 			const instance: Instance = unused ?? (await this.#after(order));
 			unused = undefined;
-			const answer = await this.#ask(instance, operation);
-			if (operation.answer === undefined || isDeepStrictEqual(answer, operation.answer)) {
+			const reply = await this.#ask(instance, operation);
+			if (operation.reply === undefined || isDeepStrictEqual(reply, operation.reply)) {
 				if (await this.from([...order, operation], instance)) return true;
-			} else if (order.length > (this.furthest?.order.length ?? -1)) this.furthest = { order, operation, answer };
+			} else if (order.length > (this.furthest?.order.length ?? -1)) this.furthest = { order, operation, reply };
 		}
 		return false;
 	}
 
 	/** The responses of a new instance, in the order in which the messages started. */
-	async answers(): Promise<readonly Reply[]> {
+	async replies(): Promise<readonly Reply[]> {
 		const instance = this.make();
-		const answers: Reply[] = [];
-		for (const operation of this.#history.operations) answers.push(await this.#ask(instance, operation));
-		return answers;
+		const replies: Reply[] = [];
+		for (const operation of this.#history.operations) replies.push(await this.#ask(instance, operation));
+		return replies;
 	}
 
 	make(): Instance {
@@ -96,19 +96,19 @@ class Search {
 
 	async #ask(instance: Instance, { method, args }: Operation): Promise<Reply> {
 		this.#calls += 1;
-		let answer: Reply | undefined;
+		let reply: Reply | undefined;
 		try {
-			if (this.#calls <= MAX_CALLS) answer = copyOf(await instance[method]!(...structuredClone(args)));
+			if (this.#calls <= MAX_CALLS) reply = copyOf(await instance[method]!(...structuredClone(args)));
 		} catch (error) {
 			// A SkeinError means that the method needs a real actor.
-			if (!isSkeinError(error)) answer = { error: errorMessage(error) };
+			if (!isSkeinError(error)) reply = { error: errorMessage(error) };
 		}
-		if (answer === undefined) throw new Undecided();
-		return answer;
+		if (reply === undefined) throw new Undecided();
+		return reply;
 	}
 }
 
 const show = (value: unknown): string => inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxArrayLength: 12 });
 const callOf = ({ method, args }: Operation): string => `${method}(${args.map(show).join(", ")})`;
-const endOf = (answer: Reply): string =>
-	"error" in answer ? `throws ${show(answer.error)}` : `returns ${show(answer.value)}`;
+const endOf = (reply: Reply): string =>
+	"error" in reply ? `throws ${show(reply.error)}` : `returns ${show(reply.value)}`;

@@ -12,9 +12,9 @@ export interface Initiator {
 
 export interface MadeCall extends Initiator {
 	readonly call: WatchedCall;
-	/** Logical timestamps, which count the starts and ends of all calls. `answered` is infinite while there is no outcome. */
+	/** Logical timestamps, which count the starts and ends of all calls. `repliedAt` is infinite while there is no outcome. */
 	readonly sent: number;
-	answered: number;
+	repliedAt: number;
 }
 
 export const currentInitiator = (): Initiator => ({ machine: Machine.here(), task: findCurrentTask() });
@@ -63,22 +63,22 @@ export class ProgramCalls {
 		}
 		// Skein itself makes these.
 		if (entry.service !== undefined || /^\$?skein\//.test(entry.id) || plan.overrides?.fence !== undefined) return;
-		const made = { ...currentInitiator(), call, sent: this.now(), answered: Number.POSITIVE_INFINITY };
+		const made = { ...currentInitiator(), call, sent: this.now(), repliedAt: Number.POSITIVE_INFINITY };
 		this.all.push(made);
 		this.open.add(made);
 		onSettled(call, () => {
-			made.answered = this.now();
+			made.repliedAt = this.now();
 			this.open.delete(made);
 		});
 	}
 
 	/** Returns a promise of the same response, which records whether it is awaited. */
-	asked<T>(method: string, answer: Promise<T>): Promise<T> {
+	asked<T>(method: string, response: Promise<T>): Promise<T> {
 		const request = { ...currentInitiator(), method };
 		this.#unawaited.add(request);
-		answer.catch(() => undefined);
+		response.catch(() => undefined);
 		// `await` and `then` both read this.
-		return Object.defineProperty(answer, "constructor", {
+		return Object.defineProperty(response, "constructor", {
 			get: () => {
 				this.#unawaited.delete(request);
 				return Promise;

@@ -64,7 +64,7 @@ export class OutsideWorld {
 		);
 	}
 
-	#ask(method: string, answer: (...args: unknown[]) => unknown, given: readonly unknown[]): Promise<unknown> {
+	#ask(method: string, respond: (...args: unknown[]) => unknown, given: readonly unknown[]): Promise<unknown> {
 		const { machine, program, story } = this.#options;
 		const caller = Machine.here() ?? machine;
 		if (caller.isOver) return new Promise(() => undefined);
@@ -74,8 +74,8 @@ export class OutsideWorld {
 			machine.schedule(this.#way(), () => {
 				this.#calls.get(method)!.push(args);
 				call?.arrived();
-				const answered = program.run(async () => answer(...args));
-				answered.then(
+				const response = program.run(async () => respond(...args));
+				response.then(
 					(value) => {
 						const isLost = call?.isLost() === true;
 						caller.schedule(this.#way(), () => (isLost ? reject(lost(method)) : resolve(copyOf(value))));

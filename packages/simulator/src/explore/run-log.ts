@@ -160,6 +160,6 @@ function textOf(event: Action | Fault): string {
 	const again = isAgain ? " again" : "";
 	const calls = asked.size === 0 ? "" : `, which calls ${[...asked].join(", ")}${again}`;
 	const late = onTheWay.length === 0 ? "" : `; the call of ${onTheWay.join(", ")} was still in flight at the end`;
-	const unanswered = lost.length === 0 ? "" : `; the reply of ${lost.join(", ")} is lost`;
-	return `${task.node} runs ${name}${again}${calls}${unanswered}${late}`;
+	const lostReplies = lost.length === 0 ? "" : `; the reply of ${lost.join(", ")} is lost`;
+	return `${task.node} runs ${name}${again}${calls}${lostReplies}${late}`;
 }
