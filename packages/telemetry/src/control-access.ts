@@ -22,9 +22,9 @@ import { writeNodeLog } from "@skein/runtime/seam";
 export async function createControlServer(
 	{ isOwn, written, port }: HttpAddress,
 	certificate: ControlCertificate | undefined,
-	answer: RequestListener,
+	respond: RequestListener,
 ): Promise<Server> {
-	if (isOwn) return createServer(answer);
+	if (isOwn) return createServer(respond);
 	if (certificate === undefined) {
 		throw new SkeinError(
 			"SKEIN_TRANSPORT_INSECURE",
@@ -33,7 +33,7 @@ export async function createControlServer(
 	}
 	try {
 		const texts = await read(certificate);
-		const server = createEncrypted({ ...texts, minVersion: "TLSv1.2" }, answer);
+		const server = createEncrypted({ ...texts, minVersion: "TLSv1.2" }, respond);
 		follow(server, certificate, texts);
 		return server;
 	} catch (cause) {

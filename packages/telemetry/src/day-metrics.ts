@@ -109,15 +109,15 @@ const days = new WeakMap<Runtime, DayMetrics>();
  */
 export function recordDay(runtime: Runtime, control: string, clock: Clock = realClock): () => void {
 	const { port } = parseHttpAddress("control", control);
-	const figures = openDay(port === 0 ? undefined : `.skein/figures-${port}.jsonl`);
-	days.set(runtime, figures);
+	const metrics = openDay(port === 0 ? undefined : `.skein/figures-${port}.jsonl`);
+	days.set(runtime, metrics);
 	let hasWarned = false;
 	const add = (): void => {
 		timer = clock.schedule(STEP, add);
 		try {
 			const { running, queued } = runtime.metrics();
 			const memory = Math.round(process.memoryUsage.rss() / 2 ** 20);
-			figures.add(runtime.insight?.symptoms().functions ?? [], [running, queued, memory], realDate());
+			metrics.add(runtime.insight?.symptoms().functions ?? [], [running, queued, memory], realDate());
 		} catch (error) {
 			// The disk may be full. The next step tries again.
 			if (!hasWarned) warn(error);

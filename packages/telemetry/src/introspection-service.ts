@@ -67,8 +67,8 @@ async function inspectEach(
 export async function inspectCluster(runtime: Runtime, filter: TaskFilter = {}): Promise<TaskSnapshots> {
 	const [self, ...others] = runtime.nodes();
 	const known = [self?.name ?? "", ...others.map(({ name }) => name)];
-	const answers = await inspectEach(runtime, others, filter, known);
-	return { ...answers, snapshots: [...new Map(answers.snapshots.map((one) => [one.key, one])).values()] };
+	const responses = await inspectEach(runtime, others, filter, known);
+	return { ...responses, snapshots: [...new Map(responses.snapshots.map((one) => [one.key, one])).values()] };
 }
 
 /**

@@ -8,8 +8,8 @@ import type { Report } from "./diagnostic-queries.js";
 /** The maximum number of entries in each list. */
 const MAX_ROWS = 100;
 
-export function mergeFunctionDetails(answers: readonly NodeResponse<FunctionDetails | undefined>[]): FunctionDetails {
-	const snapshots = answers.flatMap(({ answer }) => answer ?? []);
+export function mergeFunctionDetails(responses: readonly NodeResponse<FunctionDetails | undefined>[]): FunctionDetails {
+	const snapshots = responses.flatMap(({ answer }) => answer ?? []);
 	const history = snapshots
 		.flatMap((one) => one.history ?? [])
 		.reduce(addHistory, undefined as HistoryView | undefined);

@@ -32,7 +32,7 @@ export class ProbeResponses {
 	}
 
 	/** Undefined for any other path. */
-	async answer(path: string): Promise<ControlResponse | undefined> {
+	async respond(path: string): Promise<ControlResponse | undefined> {
 		if (path === "/health") return [200, "ok"];
 		if (path === "/ready") return this.#readiness();
 		if (path !== "/metrics") return undefined;
@@ -67,11 +67,11 @@ export async function serveHealth(
 	findProblem?: () => string | undefined,
 ): Promise<HealthServer> {
 	const place = parseHttpAddress("health", address);
-	const answers = new ProbeResponses(runtime, findProblem);
+	const responses = new ProbeResponses(runtime, findProblem);
 	const server = createServer(async ({ method, url = "" }, response) => {
 		const isRead = method === "GET" || method === "HEAD";
 		const [status, body, headers] = isRead
-			? ((await answers.answer(url.split("?", 1)[0]!)) ?? [404, "This address serves /health, /ready and /metrics."])
+			? ((await responses.respond(url.split("?", 1)[0]!)) ?? [404, "This address serves /health, /ready and /metrics."])
 			: [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
 		response.writeHead(status, { ...pageHeaders, "content-type": "text/plain; charset=utf-8", ...headers });
 		response.end(status === 200 && body.endsWith("\n") ? body : `${body}\n`);
@@ -83,7 +83,7 @@ export async function serveHealth(
 		return {
 			origin,
 			async close() {
-				answers.close();
+				responses.close();
 				const closed = once(server, "close");
 				server.close();
 				server.closeAllConnections();
@@ -91,7 +91,7 @@ export async function serveHealth(
 			},
 		};
 	} catch (error) {
-		answers.close();
+		responses.close();
 		throw error;
 	}
 }

@@ -48,10 +48,10 @@ export async function serveControl(
 		return handler;
 	};
 	const server = await createControlServer(place, certificate, async (request, response) => {
-		const answer = await answerTo(request);
-		if (answer === "call") await (await functions()).call(request.url!, request, response);
-		else if (answer === "events") view.watch(request, response, pageHeaders);
-		else send(response, answer);
+		const result = await respondTo(request);
+		if (result === "call") await (await functions()).call(request.url!, request, response);
+		else if (result === "events") view.watch(request, response, pageHeaders);
+		else send(response, result);
 	});
 	server.on("connect", (_request, socket) => {
 		// The client may have left before it reads this.
@@ -68,7 +68,7 @@ export async function serveControl(
 	process.stderr.write(`skein: the dashboard is at ${dashboard}\n`);
 
 	/** Returns the response, or the name of the part that answers the request itself. */
-	async function answerTo(request: IncomingMessage): Promise<ControlResponse | "events" | "call"> {
+	async function respondTo(request: IncomingMessage): Promise<ControlResponse | "events" | "call"> {
 		const { headers, method, url = "" } = request;
 		const foreign = refuseForeign(headers, undefined, scheme);
 		if (foreign !== undefined) return [403, foreign];
@@ -78,20 +78,20 @@ export async function serveControl(
 		if (method === "POST" && (change !== undefined || path.startsWith(CALL))) {
 			if (!token.isIn(headers)) return [401, UNKNOWN];
 			noteAction(runtime.nodes()[0]?.name ?? "", request);
-			return change === undefined ? "call" : answered(change(asked));
+			return change === undefined ? "call" : toResponse(change(asked));
 		}
 		if (method !== "GET" && method !== "HEAD") return [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
-		const ofMachine = await machines.answer(path);
+		const ofMachine = await machines.respond(path);
 		if (ofMachine !== undefined) return ofMachine;
 		if (path === "/" && token.matches(asked.get("token") ?? ""))
 			return [303, "The dashboard is at /", { location: "/", "set-cookie": token.setCookie }];
 		if (!token.isIn(headers)) return [401, UNKNOWN];
 		if (path === "/events") return "events";
-		if (path === "/task") return answered(runtime.explainTask(asked.get("id") ?? ""));
+		if (path === "/task") return toResponse(runtime.explainTask(asked.get("id") ?? ""));
 		if (path === "/tasks") return json(runtime.tasks(filterIn(asked)));
 		if (path === "/openapi.json") return describeFunctions();
 		const handler = queries?.get(path);
-		if (handler !== undefined) return answered(handler(asked));
+		if (handler !== undefined) return toResponse(handler(asked));
 		const file = pageFiles.get(path);
 		return file === undefined ? [404, "Not found."] : [200, file.text, { "content-type": file.type }];
 	}
@@ -117,9 +117,9 @@ export async function serveControl(
 	};
 }
 
-async function answered(answer: Promise<unknown>): Promise<ControlResponse> {
+async function toResponse(result: Promise<unknown>): Promise<ControlResponse> {
 	try {
-		return json((await answer) ?? null);
+		return json((await result) ?? null);
 	} catch (error) {
 		return [503, (error as Error).message];
 	}

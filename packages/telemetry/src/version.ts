@@ -26,11 +26,11 @@ export function versionOfProgram(): Manifest {
 	return program;
 }
 
-function nearest(folder: URL): Manifest {
+function nearest(directory: URL): Manifest {
 	try {
-		return JSON.parse(readFileSync(new URL("package.json", folder), "utf8"));
+		return JSON.parse(readFileSync(new URL("package.json", directory), "utf8"));
 	} catch {
-		const above = new URL("..", folder);
-		return above.href === folder.href ? {} : nearest(above);
+		const above = new URL("..", directory);
+		return above.href === directory.href ? {} : nearest(above);
 	}
 }
