@@ -170,7 +170,7 @@ export class Endpoint {
 			const [all, own] = [this.#subject("here"), this.#subject("link", this.#id, createToken())];
 			const search = new Search({ session: this.#session, clock, random, all, own, name, onFound });
 			this.#searches.add(search);
-			await search.answers();
+			await search.waitForResponses();
 			return () => {
 				this.#searches.delete(search);
 				search.close();
@@ -220,12 +220,12 @@ export class Endpoint {
 	/** Whether a node listens on the subject. Undefined if there is no response at all. */
 	async #claim(listener: string): Promise<boolean | undefined> {
 		const token = createToken();
-		const answer = new Promise<boolean | undefined>((resolve, reject) =>
+		const response = new Promise<boolean | undefined>((resolve, reject) =>
 			this.#claims.set(token, { listener, resolve, reject }),
 		);
 		const timer = this.#options.clock.schedule(CLAIM_TIMEOUT_MS, () => this.#claims.get(token)?.resolve(undefined));
 		this.#session.publish(listener, createMessage({ type: MessageType.claim }), this.#subject("link", this.#id, token));
-		return answer.finally(() => {
+		return response.finally(() => {
 			timer.cancel();
 			this.#claims.delete(token);
 		});
@@ -260,12 +260,12 @@ export class Endpoint {
 		const opening = this.#openings.get(token);
 		const stream = this.#streams.get(token);
 		if (message.type === MessageType.held) this.#claims.get(token)?.resolve(true);
-		else if (opening !== undefined) this.#onAnswer(token, opening, { message, reply });
+		else if (opening !== undefined) this.#onResponse(token, opening, { message, reply });
 		else if (stream !== undefined) stream.receive(message);
 		else if (message.type === MessageType.data || message.type === MessageType.resume) this.#refuse(reply);
 	}
 
-	#onAnswer(token: string, opening: Opening, { message, reply }: { message: NatsMessage; reply: string }): void {
+	#onResponse(token: string, opening: Opening, { message, reply }: { message: NatsMessage; reply: string }): void {
 		if (!isOpening(message, MessageType.accept)) return;
 		this.#openings.delete(token);
 		opening.stream.open(reply, message);

@@ -220,10 +220,10 @@ export class NatsStream implements ByteStream {
 
 	/** A peer that lives gets more time with the next message that cannot be delivered. The link limits this time. */
 	async #endGrace(grace: Timer | undefined): Promise<void> {
-		const answer = await this.#askPeer?.();
+		const response = await this.#askPeer?.();
 		if (this.#grace !== grace) return;
 		this.#grace = undefined;
-		if (answer === undefined || answer === "gone")
+		if (response === undefined || response === "gone")
 			this.#close(new Error(`the peer has been disconnected from the server for ${PEER_GRACE} ms`));
 	}
 
@@ -248,12 +248,12 @@ export class NatsStream implements ByteStream {
 	}
 
 	/**
-	 * Asks the peer for everything after the last delivered message. With `wantsAnswer`, the peer asks this side for the
+	 * Asks the peer for everything after the last delivered message. With `wantsResponse`, the peer asks this side for the
 	 * same.
 	 */
-	#askAgain(wantsAnswer: boolean): void {
+	#askAgain(wantsResponse: boolean): void {
 		this.#gapReportedAt = this.#incoming.arrived;
-		this.#send({ type: MessageType.resume, flag: wantsAnswer }, this.#options.wire.connectionId);
+		this.#send({ type: MessageType.resume, flag: wantsResponse }, this.#options.wire.connectionId);
 	}
 
 	#settle(): void {

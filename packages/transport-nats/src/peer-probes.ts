@@ -76,15 +76,15 @@ export interface Probe<T> {
  */
 export function ask<T>({ session, clock, subject }: Asker, { to, text = "", read }: Probe<T>): Promise<T | undefined> {
 	return new Promise((resolve) => {
-		const end = (answer: T | undefined): void => {
+		const end = (response: T | undefined): void => {
 			timer.cancel();
 			unsubscribe();
-			resolve(answer);
+			resolve(response);
 		};
 		const timer = clock.schedule(PROBE_TIMEOUT_MS, () => end(undefined));
 		const unsubscribe = session.subscribe(subject, (message) => {
-			const answer = read(Buffer.from(message.data).toString("utf8"));
-			if (answer !== undefined || isNoResponders(message)) end(answer);
+			const response = read(Buffer.from(message.data).toString("utf8"));
+			if (response !== undefined || isNoResponders(message)) end(response);
 		});
 		session.publish(to, Buffer.from(text), subject);
 	});

@@ -56,7 +56,7 @@ export class Search {
 	}
 
 	/** Resolves when the other nodes have had time to respond. */
-	answers(): Promise<void> {
+	waitForResponses(): Promise<void> {
 		return wait(this.#options.clock, RESPONSE_WINDOW_MS);
 	}
 
@@ -79,13 +79,13 @@ export class Search {
 		session.publish(subject, createTextMessage({ type: MessageType.here, flag: asks }, name), own);
 	}
 
-	#receive({ data, reply }: Msg, isAnswer: boolean): void {
+	#receive({ data, reply }: Msg, isResponse: boolean): void {
 		const { own, name, onFound } = this.#options;
 		const message = readMessage(data);
 		if (message?.type !== MessageType.here || reply === undefined || reply === own) return;
 		const other = textIn(message);
-		const asks = message.flag && !isAnswer;
+		const asks = message.flag && !isResponse;
 		if (asks && name !== "") this.#announce(reply, false);
-		else if (NAME.test(other) && (isAnswer || name < other)) onFound(other);
+		else if (NAME.test(other) && (isResponse || name < other)) onFound(other);
 	}
 }

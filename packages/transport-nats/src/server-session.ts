@@ -217,15 +217,15 @@ export class ServerSession implements Wire {
 	 */
 	#ping(connection: NatsConnection): void {
 		const { clock } = this.#options;
-		let answered = false;
+		let hasResponded = false;
 		const onPong = () => {
-			answered = true;
+			hasResponded = true;
 		};
 		connection.flush().then(onPong, () => {});
 		const due = clock.now() + PING_INTERVAL;
 		this.#timer = clock.schedule(PING_INTERVAL, () => {
 			if (this.#connection !== connection) return;
-			if (answered || clock.now() - due > PING_INTERVAL / 2) this.#ping(connection);
+			if (hasResponded || clock.now() - due > PING_INTERVAL / 2) this.#ping(connection);
 			else void connection.close();
 		});
 	}
