@@ -122,11 +122,11 @@ class Watch implements KeepAlive {
 		if (this.asking || askPeer === undefined) return;
 		this.asking = true;
 		const asked = clock.now();
-		void askPeer().then((answer) => {
+		void askPeer().then((response) => {
 			this.asking = false;
 			if (this.stopped || this.lastReceivedAt >= asked) return;
-			if (answer === "gone") onGone();
-			if (answer !== "busy") return;
+			if (response === "gone") onGone();
+			if (response !== "busy") return;
 			this.lastVouched = clock.now();
 			this.setBusy(true);
 		});

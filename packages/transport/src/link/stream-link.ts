@@ -182,7 +182,7 @@ class StreamLink implements Link {
 
 	private onLinkFrame(kind: number, payload: Uint8Array): void {
 		if (kind === FrameKind.control) this.onControl(decodeControl(payload));
-		else if (kind === FrameKind.ping) this.answerPing();
+		else if (kind === FrameKind.ping) this.respondToPing();
 		else if (kind !== FrameKind.pong) {
 			throw new SkeinError("SKEIN_LINK_FRAME", "a second handshake on an open link", { details: { kind } });
 		}
@@ -203,7 +203,7 @@ class StreamLink implements Link {
 	}
 
 	/** Without this check, the answers to a peer that sends pings and does not read would fill the memory. */
-	private answerPing(): void {
+	private respondToPing(): void {
 		if (!this.output.isCrowded) this.sendOwn(FrameKind.pong);
 	}
 
