@@ -46,21 +46,21 @@ async function measureCalls({
 	const body = "[1,2]";
 	const head = `POST /call/benchmark/add HTTP/1.1\r\nhost: ${host}\r\ncontent-type: application/json`;
 	const request = `${head}\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
-	let answers = 0;
+	let responses = 0;
 	const sockets = Array.from({ length: CONNECTIONS }, () => connect(Number(port), hostname));
 	const since = performance.now();
 	for (const socket of sockets) {
 		socket.on("data", (data: Buffer) => {
 			if (!data.toString("latin1").endsWith("\r\n\r\n3")) throw new Error(data.toString());
-			answers += 1;
+			responses += 1;
 			socket.write(request);
 		});
 		socket.write(request);
 	}
 	await new Promise((over) => setTimeout(over, ROUND));
-	const rate = (answers / (performance.now() - since)) * 1_000;
+	const rate = (responses / (performance.now() - since)) * 1_000;
 	for (const socket of sockets) socket.destroy();
-	return [rate, (processorTime(child) - before) / answers];
+	return [rate, (processorTime(child) - before) / responses];
 }
 
 /** Milliseconds for one megabyte there and back. */
@@ -92,8 +92,8 @@ const client = new Service(gateway.grpc, credentials.createInsecure(), limits);
 async function byGrpc(): Promise<ArrayLike<number>> {
 	const value = { json: '[{"@buffer":0,"type":"Float64Array"}]', buffers: [Buffer.from(NUMBERS.buffer)] };
 	const { result } = await new Promise<{ result: { buffers: Buffer[] } }>((resolve, reject) => {
-		client.Call!({ function: "benchmark/same", arguments: value }, (error: Error | null, answer: never) =>
-			error === null ? resolve(answer) : reject(error),
+		client.Call!({ function: "benchmark/same", arguments: value }, (error: Error | null, response: never) =>
+			error === null ? resolve(response) : reject(error),
 		);
 	});
 	return new Float64Array(new Uint8Array(result.buffers[0]!).buffer);

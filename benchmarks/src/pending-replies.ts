@@ -3,7 +3,7 @@
 export class PendingReplies {
 	/** The slot of the call that was added last. */
 	slot = 0;
-	readonly #resolvers: (((answer: unknown) => void) | undefined)[] = [];
+	readonly #resolvers: (((response: unknown) => void) | undefined)[] = [];
 	readonly #free: number[] = [];
 
 	add(): Promise<unknown> {
@@ -11,14 +11,14 @@ export class PendingReplies {
 		return new Promise(this.#keep);
 	}
 
-	settle(slot: number, answer: unknown): void {
+	settle(slot: number, response: unknown): void {
 		const resolve = this.#resolvers[slot]!;
 		this.#resolvers[slot] = undefined;
 		this.#free.push(slot);
-		resolve(answer);
+		resolve(response);
 	}
 
-	readonly #keep = (resolve: (answer: unknown) => void): void => {
+	readonly #keep = (resolve: (response: unknown) => void): void => {
 		this.#resolvers[this.slot] = resolve;
 	};
 }

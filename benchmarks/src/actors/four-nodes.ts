@@ -8,7 +8,7 @@ export async function open(): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: () => runtime.spawnFn(add, 1, 2),
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: () => runtime.shutdown(),
 	};
 }

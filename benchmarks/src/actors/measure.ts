@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { buildDirectory, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { isNoisy } from "../harness/markdown.js";
@@ -80,7 +80,7 @@ function installedVersion(who: string): string {
 function copyToEarlierRelease(): string {
 	const files = ["with-skein.js", "skein-work.js", "workloads.js", "chain-loops.js"];
 	const paths = files.map((name) => fileURLToPath(new URL(name, import.meta.url)));
-	return createProject(flags.earlier ?? buildFolder(EARLIER_COMMIT), paths);
+	return createProject(flags.earlier ?? buildDirectory(EARLIER_COMMIT), paths);
 }
 
 async function measureRow(name: string): Promise<void> {

@@ -8,7 +8,7 @@ export async function open({ workload, threads }: ContestantOptions): Promise<Co
 	const runtime = await createRuntime({ pool: { threads: Number(threads) } });
 	const close = (): Promise<void> => runtime.shutdown();
 	if (workload === "lone")
-		return { kind: "calls", call: () => runtime.spawnFn(add, 1, 2), accepts: (answer) => answer === 3, close };
+		return { kind: "calls", call: () => runtime.spawnFn(add, 1, 2), accepts: (response) => response === 3, close };
 	return repeatBatch(workload as Workload, await BATCHES[workload as Workload](runtime, Number(threads)), close);
 }
 

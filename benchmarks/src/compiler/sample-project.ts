@@ -23,9 +23,9 @@ const plain = (i: number): string =>
 	`export const g${i} = (a: number, b: { x: string; y?: number[] }): string => b.x + [1, 2].map((q) => q * a).join();\n`;
 
 export function createSampleProject(): SampleProject {
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-"));
 	const write = (name: string, text: string): string => {
-		const path = join(folder, name);
+		const path = join(directory, name);
 		mkdirSync(dirname(path), { recursive: true });
 		writeFileSync(path, text);
 		return path;
@@ -33,9 +33,9 @@ export function createSampleProject(): SampleProject {
 	const compilerOptions = { target: "es2022", module: "nodenext", strict: true, lib: ["es2023"], types: [] };
 	write("package.json", JSON.stringify({ name: "bench-app", type: "module" }));
 	const config = write("tsconfig.json", JSON.stringify({ compilerOptions, include: ["src"] }));
-	mkdirSync(join(folder, "node_modules"));
+	mkdirSync(join(directory, "node_modules"));
 	const skein = dirname(dirname(fileURLToPath(import.meta.resolve("skein"))));
-	symlinkSync(skein, join(folder, "node_modules/skein"));
+	symlinkSync(skein, join(directory, "node_modules/skein"));
 	write("src/shape.ts", "export interface Shape { width: number; tags: string[]; at: Map<string, Date> }\n");
 	const files = Array.from({ length: FILES - 1 }, (_, i) =>
 		i < WITH_FUNCTION ? write(`src/f${i}.ts`, ours(i, "number")) : write(`src/g${i}.ts`, plain(i)),
@@ -48,6 +48,6 @@ export function createSampleProject(): SampleProject {
 			edits += 1;
 			return write("src/f0.ts", ours(0, `${edits}`));
 		},
-		close: () => rmSync(folder, { recursive: true, force: true }),
+		close: () => rmSync(directory, { recursive: true, force: true }),
 	};
 }

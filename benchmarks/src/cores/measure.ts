@@ -55,8 +55,8 @@ async function round(runtime: Runtime, threads: number, { milliseconds, bytes }:
 	let calls = 0;
 	const loop = async (): Promise<void> => {
 		for (; performance.now() < end; calls += 1) {
-			const answer = await runtime.spawnFn(holdThread, milliseconds, argument);
-			if (answer !== bytes) throw new Error(`a wrong answer: ${answer}`);
+			const response = await runtime.spawnFn(holdThread, milliseconds, argument);
+			if (response !== bytes) throw new Error(`a wrong answer: ${response}`);
 		}
 	};
 	await Promise.all(Array.from({ length: AHEAD * threads }, loop));

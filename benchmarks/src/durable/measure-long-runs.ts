@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { buildDirectory, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
@@ -46,7 +46,7 @@ const ROUNDS = quick ? 1 : 3;
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 function measure({ args, isEarlier }: Side): number {
-	const installed = isEarlier ? (earlier ?? buildFolder(EARLIER_COMMIT)) : beside("../../..");
+	const installed = isEarlier ? (earlier ?? buildDirectory(EARLIER_COMMIT)) : beside("../../..");
 	const cwd = createProject(installed, [beside("long-runs.js")]);
 	try {
 		const command = [join(cwd, "node_modules/skein/bin/skein.js"), "run", "long-runs.js", "--", ...args.map(String)];

@@ -8,7 +8,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildFolder, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { buildDirectory, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
@@ -67,7 +67,7 @@ function against(store: Store, loads: readonly Load[], theirs: readonly Contesta
 }
 
 function lone(store: Store, earlierStore: Store): Row {
-	const theirs = [skein(earlierStore, { earlier: () => earlier ?? buildFolder(EARLIER_COMMIT) })];
+	const theirs = [skein(earlierStore, { earlier: () => earlier ?? buildDirectory(EARLIER_COMMIT) })];
 	return { load: LONE, ours: skein(store), theirs };
 }
 

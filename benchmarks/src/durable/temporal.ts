@@ -2,6 +2,6 @@
 import { startTemporal } from "../peers/temporal.js";
 import { serveTurns } from "./serve-turns.js";
 
-const [folder, port, concurrency] = process.argv.slice(2);
-const call = await startTemporal(folder!, Number(port), Number(concurrency));
+const [directory, port, concurrency] = process.argv.slice(2);
+const call = await startTemporal(directory!, Number(port), Number(concurrency));
 serveTurns((_steps, value) => call(value));

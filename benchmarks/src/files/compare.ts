@@ -1,7 +1,7 @@
 /** Reads 1 GiB side by side with 0.3.0 and rclone, and prints a table: `npm run bench:files`. */
 import { existsSync } from "node:fs";
 import type { Caller } from "../harness/contestant.js";
-import { buildFolder, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { buildDirectory, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatRatio, formatSpread } from "../harness/format-figure.js";
 import { median } from "../harness/median.js";
 import { readPartFlags } from "../harness/read-part-flags.js";
@@ -26,7 +26,7 @@ const USAGE = `usage: npm run bench:files -- [options]
   --quick       3 rounds instead of 5
   --earlier dir a project in which 0.3.0 is installed; default: it is built once from the git history`;
 
-const { only, quick, earlier = buildFolder(EARLIER_COMMIT) } = readPartFlags(Object.keys(PARTS), USAGE);
+const { only, quick, earlier = buildDirectory(EARLIER_COMMIT) } = readPartFlags(Object.keys(PARTS), USAGE);
 const missing = lacks("rclone");
 if (missing !== undefined) console.error(`skipped: ${missing}`);
 console.log("| what | Skein | against | its figure | ratio |\n|---|---|---|---|---|");

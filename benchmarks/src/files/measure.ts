@@ -21,8 +21,8 @@ const SIZE = 256 * MEBIBYTE;
 const SPARSE = 10 * 1024 * MEBIBYTE;
 const SMALL_READS = 4_000;
 
-const folder = mkdtempSync(join(tmpdir(), "skein-files-"));
-const [data, mounted, cache, copy] = ["data", "mounted", "cache", "copy"].map((name) => join(folder, name)) as [
+const directory = mkdtempSync(join(tmpdir(), "skein-files-"));
+const [data, mounted, cache, copy] = ["data", "mounted", "cache", "copy"].map((name) => join(directory, name)) as [
 	string,
 	string,
 	string,
@@ -34,7 +34,7 @@ const log = join(data, "log");
 writeFileSync(log, Buffer.concat(Array.from({ length: SIZE / MEBIBYTE }, (_, i) => linesFrom(i * 16_384))));
 writeFileSync(join(data, "sparse"), "");
 truncateSync(join(data, "sparse"), SPARSE);
-writeFileSync(join(folder, "skein.config.json"), JSON.stringify({ files: { data: "data" } }));
+writeFileSync(join(directory, "skein.config.json"), JSON.stringify({ files: { data: "data" } }));
 
 function linesFrom(first: number): Buffer {
 	return Buffer.from(Array.from({ length: 16_384 }, (_, i) => line(first + i)).join(""));
@@ -43,7 +43,7 @@ function linesFrom(first: number): Buffer {
 const skein = fileURLToPath(new URL("../../../node_modules/skein/bin/skein.js", import.meta.url));
 /** Starts a program and waits for its first line. */
 async function start(program: string, ...args: readonly string[]): Promise<ChildProcess> {
-	const child = spawn(program, args, { cwd: folder, stdio: ["ignore", "pipe", "inherit"] });
+	const child = spawn(program, args, { cwd: directory, stdio: ["ignore", "pipe", "inherit"] });
 	await once(child.stdout!, "data");
 	child.stdout!.resume();
 	return child;
@@ -54,9 +54,9 @@ async function end(child: ChildProcess): Promise<void> {
 	await exited;
 }
 
-const at = `unix://${join(folder, "far")}`;
+const at = `unix://${join(directory, "far")}`;
 const far = await start(process.execPath, skein, "node", "--name", "far", "--transport", at, "--threads", "0");
-const socket = join(folder, "plain");
+const socket = join(directory, "plain");
 const serve = `require("net").createServer((to) => require("fs").createReadStream("${log}", { highWaterMark: ${MEBIBYTE} }).pipe(to))
 	.listen("${socket}", () => console.log("ready"))`;
 const plain = await start(process.execPath, "-e", serve);
@@ -69,7 +69,7 @@ async function timeOf(work: () => unknown): Promise<number> {
 	return performance.now() - begin;
 }
 const shell = async (command: string): Promise<void> => {
-	const [code] = await once(spawn("sh", ["-c", command], { cwd: folder }), "exit");
+	const [code] = await once(spawn("sh", ["-c", command], { cwd: directory }), "exit");
 	if (code !== 0) throw new Error(`${command} ended with ${code}`);
 };
 
@@ -137,4 +137,4 @@ for (const [what, figures] of Object.entries(seen)) {
 }
 await runtime.shutdown();
 await Promise.all([end(far), end(plain)]);
-rmSync(folder, { recursive: true });
+rmSync(directory, { recursive: true });

@@ -31,18 +31,18 @@ export const open: OpenContestant = async (options) => {
 	const server = createServer(bucketWith(bytes)).listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-files-"));
-	const [at, copy, node] = [join(folder, "at"), join(folder, "copy"), `unix://${join(folder, "node")}`];
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-files-"));
+	const [at, copy, node] = [join(directory, "at"), join(directory, "copy"), `unix://${join(directory, "node")}`];
 	mkdirSync(at);
 	const keys = { AWS_ACCESS_KEY_ID: "bench", AWS_SECRET_ACCESS_KEY: "bench", AWS_EC2_METADATA_DISABLED: "true" };
-	const env = { PATH: process.env.PATH, HOME: folder, AWS_ENDPOINT_URL: origin, ...keys };
+	const env = { PATH: process.env.PATH, HOME: directory, AWS_ENDPOINT_URL: origin, ...keys };
 	const start = ([program, ...words]: readonly string[], output: "pipe" | "ignore" = "ignore"): ChildProcess =>
-		spawn(program!, words, { cwd: folder, env, stdio: ["ignore", output, "inherit"] });
+		spawn(program!, words, { cwd: directory, env, stdio: ["ignore", output, "inherit"] });
 	const rclone = ["rclone", "--quiet", "--s3-provider", "Other", "--s3-endpoint", origin];
 	let serving: ChildProcess | undefined;
 	if (way === "catNode") {
 		writeFileSync(join(at, "file"), bytes);
-		writeFileSync(join(folder, "skein.config.json"), JSON.stringify({ files: { at } }));
+		writeFileSync(join(directory, "skein.config.json"), JSON.stringify({ files: { at } }));
 		serving = start([...skein, "node", "--name", "far", "--transport", node, "--threads", "0"], "pipe");
 		await once(serving.stdout!.resume(), "data");
 	} else if (way === "mount" || way === "rcloneMount" || way === "rcloneCached") {
@@ -52,7 +52,7 @@ export const open: OpenContestant = async (options) => {
 				? [...skein, "mount", "s3://bucket", at, "--limit", "1Gi"]
 				: [...rclone, "mount", ":s3:bucket", at, "--vfs-cache-poll-interval", "1s", ...cache],
 		);
-		while (serving.exitCode === null && (await stat(at)).dev === statSync(folder).dev) await setTimeout(50);
+		while (serving.exitCode === null && (await stat(at)).dev === statSync(directory).dev) await setTimeout(50);
 	}
 	const commandFor = (file: number): string[] => {
 		if (way === "curl") return ["curl", "--silent", "--fail", `${origin}/bucket/${file}`];
@@ -79,7 +79,7 @@ export const open: OpenContestant = async (options) => {
 		async close() {
 			if (serving?.kill() === true) await once(serving, "exit");
 			server.close().closeAllConnections();
-			rmSync(folder, { recursive: true });
+			rmSync(directory, { recursive: true });
 		},
 	};
 };

@@ -7,7 +7,7 @@ import { pinned } from "./pinned.js";
 import type { Entrant, Measure } from "./subject.js";
 
 /** After this many milliseconds without an answer, a contestant is stopped. */
-const ANSWER_TIME = 60_000;
+const RESPONSE_TIME = 60_000;
 const main = fileURLToPath(new URL("./contestant-main.js", import.meta.url));
 
 export interface ContestantProcess extends AsyncDisposable {
@@ -38,7 +38,7 @@ export async function openContestant(
 	const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
 	const close = async (): Promise<void> => {
 		if (child.connected) child.send("close");
-		const timer = setTimeout(() => child.kill("SIGKILL"), ANSWER_TIME / 4);
+		const timer = setTimeout(() => child.kill("SIGKILL"), RESPONSE_TIME / 4);
 		await ended;
 		clearTimeout(timer);
 	};
@@ -70,8 +70,8 @@ function nextReport(child: ChildProcess, name: string): Promise<ContestantReport
 		const onError = (error: Error): void => settle(() => reject(new Error(`${name}: ${error.message}`)));
 		const timer = setTimeout(() => {
 			child.kill("SIGKILL");
-			settle(() => reject(new Error(`${name}: no answer for ${ANSWER_TIME / 1000} s`)));
-		}, ANSWER_TIME);
+			settle(() => reject(new Error(`${name}: no answer for ${RESPONSE_TIME / 1000} s`)));
+		}, RESPONSE_TIME);
 		const settle = (how: () => void): void => {
 			clearTimeout(timer);
 			child.off("message", onMessage);

@@ -5,7 +5,7 @@ export interface Caller {
 	readonly kind: "calls";
 	call(): PromiseLike<unknown>;
 	/** Whether the answer is correct. This is called for every answer, so it must be fast. */
-	accepts(answer: unknown): boolean;
+	accepts(response: unknown): boolean;
 	/** Prepares the next call of a latency round. This time is not measured. */
 	rest?(): Promise<void>;
 	close(): Promise<void> | void;

@@ -28,38 +28,38 @@ export function findCommit(name: string): string {
  * @throws Error if the commit cannot be built
  */
 export function buildCommit(hash: string): (subject: Subject) => Subject {
-	const folder = buildFolder(hash);
+	const directory = buildDirectory(hash);
 	return (subject) => {
-		const file = join(folder, "benchmarks/dist", subject.ours.module);
+		const file = join(directory, "benchmarks/dist", subject.ours.module);
 		if (!existsSync(file)) return { ...subject, missing: `${hash} has no such row` };
 		return { ...subject, against: [{ ...subject.ours, name: `Skein at ${hash}`, module: pathToFileURL(file).href }] };
 	};
 }
 
 /** Returns the folder in which the commit and its benchmarks are built. */
-export function buildFolder(hash: string): string {
-	const folder = join(tmpdir(), `skein-bench-${hash}`);
-	const done = join(folder, "built");
+export function buildDirectory(hash: string): string {
+	const directory = join(tmpdir(), `skein-bench-${hash}`);
+	const done = join(directory, "built");
 	if (!existsSync(done)) {
-		console.error(`building ${hash} in ${folder}`);
-		mkdirSync(folder, { recursive: true });
-		execFileSync("tar", ["-x", "-C", folder], { input: git("archive", hash) });
+		console.error(`building ${hash} in ${directory}`);
+		mkdirSync(directory, { recursive: true });
+		execFileSync("tar", ["-x", "-C", directory], { input: git("archive", hash) });
 		// The standard output is for the table.
 		for (const args of [["install"], ["run", "build:bench"]])
-			execFileSync("npm", args, { cwd: folder, stdio: [0, 2, 2] });
+			execFileSync("npm", args, { cwd: directory, stdio: [0, 2, 2] });
 		writeFileSync(done, "");
 	}
-	return folder;
+	return directory;
 }
 
 /** Returns a new temporary project with copies of `files`, which import the Skein that is installed in `project`. */
 export function createProject(project: string, files: readonly string[]): string {
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
-	writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-	mkdirSync(join(folder, "node_modules"));
-	symlinkSync(resolve(project, "node_modules/skein"), join(folder, "node_modules/skein"));
-	for (const file of files) copyFileSync(file, join(folder, basename(file)));
-	return folder;
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	writeFileSync(join(directory, "package.json"), '{ "type": "module" }');
+	mkdirSync(join(directory, "node_modules"));
+	symlinkSync(resolve(project, "node_modules/skein"), join(directory, "node_modules/skein"));
+	for (const file of files) copyFileSync(file, join(directory, basename(file)));
+	return directory;
 }
 
 const git = (...args: string[]): Buffer =>

@@ -12,9 +12,9 @@ export async function measureLatency(caller: Caller, milliseconds: number): Prom
 	await caller.rest?.();
 	const end = performance.now() + milliseconds;
 	for (let before = performance.now(); before < end && calls < MAX_SAMPLES; calls += 1) {
-		const answer = await caller.call();
+		const response = await caller.call();
 		const after = performance.now();
-		if (!caller.accepts(answer)) throw new Error(`a wrong answer: ${String(answer)}`);
+		if (!caller.accepts(response)) throw new Error(`a wrong answer: ${String(response)}`);
 		samples[calls] = after - before;
 		if (caller.rest === undefined) before = after;
 		else {

@@ -16,8 +16,8 @@ export async function measureThroughput(caller: Caller, inFlight: number, millis
 	}, milliseconds);
 	const keepOneInFlight = async (): Promise<void> => {
 		while (open) {
-			const answer = await caller.call();
-			if (!caller.accepts(answer)) throw new Error(`a wrong answer: ${String(answer)}`);
+			const response = await caller.call();
+			if (!caller.accepts(response)) throw new Error(`a wrong answer: ${String(response)}`);
 			calls += 1;
 		}
 	};

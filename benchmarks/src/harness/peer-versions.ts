@@ -16,12 +16,12 @@ export function peerVersions(): Record<string, string> {
 
 export function versionOf(name: string): string {
 	const entry = new URL(import.meta.resolve(name));
-	for (let folder = new URL("./", entry); ; folder = new URL("../", folder)) {
+	for (let directory = new URL("./", entry); ; directory = new URL("../", directory)) {
 		try {
-			const manifest = JSON.parse(readFileSync(new URL("package.json", folder), "utf8"));
+			const manifest = JSON.parse(readFileSync(new URL("package.json", directory), "utf8"));
 			if (manifest.name === name) return manifest.version;
 		} catch {
-			if (folder.pathname === "/") return "unknown";
+			if (directory.pathname === "/") return "unknown";
 		}
 	}
 }

@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { startPostgres } from "@skein/testkit";
-import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { buildDirectory, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { describeMachine } from "../harness/machine.js";
 import { median } from "../harness/median.js";
@@ -28,13 +28,15 @@ const { only, quick, earlier, docs } = readPartFlags(Object.keys(PARTS), USAGE);
 
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 const files = ["scenarios.js", "cluster.js", "player.js", "heap-probe.js"].map(beside);
-const projects = [beside("../../.."), earlier ?? buildFolder(EARLIER_COMMIT)].map((one) => createProject(one, files));
+const projects = [beside("../../.."), earlier ?? buildDirectory(EARLIER_COMMIT)].map((one) =>
+	createProject(one, files),
+);
 const scale = quick ? 0.1 : 1;
 const lines: string[] = [];
 try {
 	for (const part of only) lines.push(...(await PARTS[part as keyof typeof PARTS]()));
 } finally {
-	for (const folder of projects) rmSync(folder, { recursive: true });
+	for (const directory of projects) rmSync(directory, { recursive: true });
 }
 
 const { cores, cpu, node } = describeMachine();

@@ -97,8 +97,8 @@ async function crash(actors: number): Promise<Record<"ownMs" | "newMs", number>>
 		const start = performance.now();
 		await victim.stop("SIGKILL");
 		const timeOf = async (called: typeof players, expected: number): Promise<number> => {
-			const answers = await Promise.all(called.map(readAfterCrash));
-			if (answers.some(({ score }) => score !== expected)) throw new Error("a wrong score");
+			const responses = await Promise.all(called.map(readAfterCrash));
+			if (responses.some(({ score }) => score !== expected)) throw new Error("a wrong score");
 			return performance.now() - start;
 		};
 		const [ownMs, newMs] = await Promise.all([timeOf(own, 1), timeOf(fresh, 0)]);

@@ -15,10 +15,10 @@ export function open(): Caller {
 		kind: "calls",
 		call: async () => {
 			worker = new Worker(module);
-			const [answer] = await once(worker, "message");
-			return answer;
+			const [response] = await once(worker, "message");
+			return response;
 		},
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		rest: end,
 		close: end,
 	};

@@ -15,14 +15,14 @@ export interface ManyFunctions {
 }
 
 export async function importManyFunctions(count: number): Promise<ManyFunctions> {
-	const folder = mkdtempSync(fileURLToPath(new URL("../many-functions-", import.meta.url)));
+	const directory = mkdtempSync(fileURLToPath(new URL("../many-functions-", import.meta.url)));
 	const modules = Array.from({ length: count / FUNCTIONS_PER_MODULE }, (_, index) => {
-		const file = join(folder, `module-${index}.mjs`);
+		const file = join(directory, `module-${index}.mjs`);
 		writeFileSync(file, moduleText(index));
 		return pathToFileURL(file).href;
 	});
 	const loaded = (await Promise.all(modules.map((module) => import(module)))) as { f7: ManyFunctions["add"] }[];
-	return { add: loaded[loaded.length >> 1]!.f7, close: () => rmSync(folder, { recursive: true }) };
+	return { add: loaded[loaded.length >> 1]!.f7, close: () => rmSync(directory, { recursive: true }) };
 }
 
 function moduleText(index: number): string {

@@ -9,7 +9,7 @@ import type { Caller, ContestantOptions } from "../harness/contestant.js";
 import { type Order, order } from "../samples.js";
 
 const ORDERS = 100_000;
-const accepts = (answer: unknown): boolean => answer === ORDERS;
+const accepts = (response: unknown): boolean => response === ORDERS;
 
 export async function open({ way }: ContestantOptions): Promise<Caller> {
 	const text = JSON.stringify(order);

@@ -17,5 +17,5 @@ export function open({ threads, tasksPerThread, task }: ContestantOptions): Call
 	const echo = { name: "echo" };
 	return task === "echo"
 		? { kind: "calls", call: () => pool.run(order, echo), accepts: isOrder, close }
-		: { kind: "calls", call: () => pool.run([1, 2]), accepts: (answer) => answer === 3, close };
+		: { kind: "calls", call: () => pool.run([1, 2]), accepts: (response) => response === 3, close };
 }

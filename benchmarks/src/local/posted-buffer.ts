@@ -23,7 +23,7 @@ export function open({ bytes, moved }: ContestantOptions): Caller {
 				worker.once("message", resolve);
 				worker.postMessage(buffer, moved === true ? [buffer] : []);
 			}),
-		accepts: (answer) => answer === MARK,
+		accepts: (response) => response === MARK,
 		rest: async () => {
 			if (moved === true) buffer = make();
 		},

@@ -22,13 +22,13 @@ export function open({ iterations }: ContestantOptions): Caller {
 	return {
 		kind: "calls",
 		call: () => {
-			const answer = pending.add();
+			const response = pending.add();
 			const thread = threads.reduce((least, other) => (other.tasks < least.tasks ? other : least));
 			thread.tasks += 1;
 			thread.worker.postMessage([pending.slot, iterations]);
-			return answer;
+			return response;
 		},
-		accepts: (answer) => answer === expected,
+		accepts: (response) => response === expected,
 		close: async () => void (await Promise.all(threads.map(({ worker }) => worker.terminate()))),
 	};
 }

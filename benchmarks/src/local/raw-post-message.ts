@@ -10,11 +10,11 @@ export function open(): Caller {
 	return {
 		kind: "calls",
 		call: () => {
-			const answer = pending.add();
+			const response = pending.add();
 			worker.postMessage([pending.slot, 1, 2]);
-			return answer;
+			return response;
 		},
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: async () => void (await worker.terminate()),
 	};
 }

@@ -12,7 +12,7 @@ export async function open({ functions }: ContestantOptions): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: () => runtime.spawnFn(add, 1, 2),
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		rest: async () => {
 			await runtime.shutdown();
 			runtime = await createRuntime({ pool: { threads: 1 } });

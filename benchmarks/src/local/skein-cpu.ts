@@ -15,7 +15,7 @@ export async function open({ iterations }: ContestantOptions): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: () => runtime.spawnFn(burnOnThread, count),
-		accepts: (answer) => answer === result,
+		accepts: (response) => response === result,
 		close: () => runtime.shutdown(),
 	};
 }

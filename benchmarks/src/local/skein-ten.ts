@@ -24,7 +24,7 @@ export async function open(): Promise<Caller> {
 			turn = (turn + 1) % calls.length;
 			return calls[turn]!();
 		},
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: () => runtime.shutdown(),
 	};
 }

@@ -20,7 +20,7 @@ export async function open({ bytes }: ContestantOptions): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: () => runtime.spawnFn(lastByteOf, transfer(next)),
-		accepts: (answer) => answer === MARK,
+		accepts: (response) => response === MARK,
 		rest: async () => {
 			next = make();
 		},

@@ -9,7 +9,7 @@ export function open(): Caller {
 	return {
 		kind: "calls",
 		call: () => threads.exec("add", [1, 2]) as PromiseLike<unknown>,
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: async () => void (await threads.terminate()),
 	};
 }

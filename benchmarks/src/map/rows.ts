@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildFolder, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
+import { buildDirectory, createProject, EARLIER_COMMIT } from "../harness/earlier-commit.js";
 import { formatFigure, formatRatio, formatSpread } from "../harness/format-figure.js";
 import { isNoisy } from "../harness/markdown.js";
 import { median } from "../harness/median.js";
@@ -110,16 +110,20 @@ export function peakMemory({ quick, rounds }: MapOptions): Cells[] {
 	return [[what, `${whole(ours)} MiB`, `${whole(few)} objects`, `${whole(theirs)} MiB`, ratio]];
 }
 
-export function allocation({ rounds, earlier = buildFolder(EARLIER_COMMIT) }: MapOptions): Cells[] {
-	const folder = createProject(earlier, ["allocation.js", "plain-add.js"].map(beside));
+export function allocation({ rounds, earlier = buildDirectory(EARLIER_COMMIT) }: MapOptions): Cells[] {
+	const directory = createProject(earlier, ["allocation.js", "plain-add.js"].map(beside));
 	try {
 		const flags = ["--expose-gc", "--min-semi-space-size=128", "--max-semi-space-size=128"];
 		const bytes = (file: string) => (): number => printedBy(...flags, file);
-		const [ours, theirs, ratio] = inTurns(rounds, bytes(beside("allocation.js")), bytes(join(folder, "allocation.js")));
+		const [ours, theirs, ratio] = inTurns(
+			rounds,
+			bytes(beside("allocation.js")),
+			bytes(join(directory, "allocation.js")),
+		);
 		const what = "allocated for each `spawnFn(add, 1, 2)`, one thread, 1,000 in flight";
 		return [[what, `${whole(ours)} bytes`, "Skein 0.3.0", `${whole(theirs)} bytes`, ratio]];
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 }
 

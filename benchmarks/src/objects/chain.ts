@@ -18,7 +18,7 @@ export async function open({ nodes, kept }: ContestantOptions): Promise<Caller> 
 	return {
 		kind: "calls",
 		call: () => (kept === true ? keptChain(runtime) : fetchedChain(runtime)),
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: async () => {
 			await runtime.shutdown();
 			await Promise.all(children.map((node) => node.close()));

@@ -7,7 +7,12 @@ import type { Caller, ContestantOptions } from "../harness/contestant.js";
 export function open({ work }: ContestantOptions): Caller {
 	const run = work === "chain" ? chain : copyOf(makeNumbers(LENGTH).fill(3));
 	// The timer that ends a round needs a turn of the event loop.
-	return { kind: "calls", call: () => nextTurn().then(run), accepts: (answer) => answer === 3, close: () => undefined };
+	return {
+		kind: "calls",
+		call: () => nextTurn().then(run),
+		accepts: (response) => response === 3,
+		close: () => undefined,
+	};
 }
 
 const chain = (): number => lastOf(halveNumbers(shiftNumbers(growNumbers(makeNumbers(LENGTH)))));

@@ -14,7 +14,7 @@ export async function open({ read }: ContestantOptions): Promise<Caller> {
 			await using shared = await runtime.run(() => share(numbers));
 			return read === true ? (await runtime.spawnFn(lastOf, shared)) === 3 : shared.byteLength > numbers.byteLength;
 		},
-		accepts: (answer) => answer === true,
+		accepts: (response) => response === true,
 		close: () => runtime.shutdown(),
 	};
 }

@@ -20,12 +20,12 @@ exports.call = (value) => proxyActivities({ startToCloseTimeout: "1m" }).addOne(
 
 /** Returns a function that runs a workflow, which adds 1 to its argument. */
 export async function startTemporal(
-	folder: string,
+	directory: string,
 	port: number,
 	concurrency: number,
 ): Promise<(value: number) => Promise<number>> {
 	const address = `127.0.0.1:${port}`;
-	const place = ["--ip", "127.0.0.1", "--port", String(port), "--db-filename", join(folder, "temporal.db")];
+	const place = ["--ip", "127.0.0.1", "--port", String(port), "--db-filename", join(directory, "temporal.db")];
 	const server = spawn(join(PEERS, "bin/temporal"), ["server", "start-dev", "--headless", ...place], {
 		env: { ...process.env, TEMPORAL_VERSION_CHECK_DISABLED: "1", VERSION_CHECK_DISABLED: "1" },
 		stdio: ["ignore", "pipe", "ignore"],

@@ -20,7 +20,7 @@ export interface Sum {
 }
 
 export interface AdderClient extends Client {
-	add(pair: Pair, answer: (error: ServiceError | null, sum: Sum) => void): void;
+	add(pair: Pair, respond: (error: ServiceError | null, sum: Sum) => void): void;
 }
 
 export interface Adder {

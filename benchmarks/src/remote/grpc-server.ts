@@ -5,8 +5,8 @@ import { loadAdder, type Pair, type Sum } from "./grpc-adder.js";
 const path = process.argv[2]!;
 const server = new Server();
 server.addService(loadAdder().service, {
-	add: ({ request: { a, b } }: ServerUnaryCall<Pair, Sum>, answer: sendUnaryData<Sum>) =>
-		answer(null, { value: a + b }),
+	add: ({ request: { a, b } }: ServerUnaryCall<Pair, Sum>, respond: sendUnaryData<Sum>) =>
+		respond(null, { value: a + b }),
 });
 server.bindAsync(`unix://${path}`, ServerCredentials.createInsecure(), (error) => {
 	if (error !== null) throw error;

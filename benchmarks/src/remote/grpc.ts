@@ -6,13 +6,13 @@ import { credentials } from "@grpc/grpc-js";
 import type { Caller } from "../harness/contestant.js";
 import { loadAdder } from "./grpc-adder.js";
 import { startServer } from "./server-process.js";
-import { createSocketFolder } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-folder.js";
 
 const pair = { a: 1, b: 2 };
 
 export async function open(): Promise<Caller> {
-	const folder = createSocketFolder();
-	const server = await startServer(new URL("./grpc-server.js", import.meta.url), [folder.path("grpc")]);
+	const directory = createSocketDirectory();
+	const server = await startServer(new URL("./grpc-server.js", import.meta.url), [directory.path("grpc")]);
 	const { Client } = loadAdder();
 	const client = new Client(`unix://${server.address}`, credentials.createInsecure());
 	const call = (): Promise<number> =>
@@ -22,11 +22,11 @@ export async function open(): Promise<Caller> {
 	return {
 		kind: "calls",
 		call,
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: async () => {
 			client.close();
 			await server.close();
-			folder.close();
+			directory.close();
 		},
 	};
 }

@@ -18,7 +18,7 @@ export async function open(): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: () => broker.call("adder.add", params),
-		accepts: (answer) => answer === 3,
+		accepts: (response) => response === 3,
 		close: async () => {
 			await broker.stop();
 			await server.close();

@@ -22,7 +22,7 @@ export async function open({ bytes }: ContestantOptions): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: () => connection.request("echo", payload, { timeout: TIMEOUT }),
-		accepts: (answer) => (answer as { data: Uint8Array }).data.length === payload.length,
+		accepts: (response) => (response as { data: Uint8Array }).data.length === payload.length,
 		close: async () => {
 			await connection.close();
 			const ended = once(child, "exit");

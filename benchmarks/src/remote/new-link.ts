@@ -21,7 +21,7 @@ export async function open({ trust }: ContestantOptions): Promise<Caller> {
 	return {
 		kind: "calls",
 		call: dialAndClose,
-		accepts: (answer) => answer === "far",
+		accepts: (response) => response === "far",
 		async close() {
 			await listener.close();
 			close();

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { createSocketFolder } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-folder.js";
 
 const skein = fileURLToPath(new URL("bin/skein.js", import.meta.resolve("skein/package.json")));
 const functions = fileURLToPath(new URL("../functions.js", import.meta.url));
@@ -14,14 +14,14 @@ export interface NodeProcess {
 }
 
 export async function startNode(threads = 1): Promise<NodeProcess> {
-	const folder = createSocketFolder();
+	const directory = createSocketDirectory();
 	const args = [
 		skein,
 		"node",
 		"--entry",
 		functions,
 		"--transport",
-		`unix://${folder.path("node")}`,
+		`unix://${directory.path("node")}`,
 		"--threads",
 		String(threads),
 	];
@@ -34,7 +34,7 @@ export async function startNode(threads = 1): Promise<NodeProcess> {
 			const ended = once(child, "close");
 			child.kill("SIGTERM");
 			await ended;
-			folder.close();
+			directory.close();
 		},
 	};
 }

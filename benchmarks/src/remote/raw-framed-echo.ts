@@ -14,11 +14,11 @@ import { HEADER, Kind, writeFrameHeader } from "./frame.js";
 import { FrameReader } from "./frame-reader.js";
 import { FrameWriter } from "./frame-writer.js";
 import { type ServerProcess, startServer } from "./server-process.js";
-import { createSocketFolder } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-folder.js";
 
 export async function open({ transport, bytes, take, thread }: ContestantOptions): Promise<Caller> {
-	const folder = createSocketFolder();
-	const target = transport === "tcp" ? "0" : folder.path("echo");
+	const directory = createSocketDirectory();
+	const target = transport === "tcp" ? "0" : directory.path("echo");
 	const server = await startServer(new URL("./echo-server.js", import.meta.url), [
 		target,
 		...(thread === true ? ["thread"] : []),
@@ -32,7 +32,7 @@ export async function open({ transport, bytes, take, thread }: ContestantOptions
 		kind: "calls",
 		call: callOn(socket, take === true ? Kind.take : Kind.echo, payload),
 		accepts: (length) => length === (take === true ? HEADER : HEADER + payload.length),
-		close: () => close(server, socket, folder.close),
+		close: () => close(server, socket, directory.close),
 	};
 }
 
@@ -43,16 +43,16 @@ function callOn(socket: Socket, kind: number, payload: Buffer): () => Promise<un
 	const reader = new FrameReader((bytes, start, end) => pending.settle(bytes.readUInt32LE(start + 8), end - start));
 	socket.on("data", (chunk) => reader.push(chunk));
 	return () => {
-		const answer = pending.add();
+		const response = pending.add();
 		const { bytes, position } = writer.reserve(HEADER);
 		writeFrameHeader(bytes, position, [HEADER + payload.length, kind, pending.slot]);
 		writer.payload(payload);
-		return answer;
+		return response;
 	};
 }
 
-async function close(server: ServerProcess, socket: Socket, removeFolder: () => void): Promise<void> {
+async function close(server: ServerProcess, socket: Socket, removeDirectory: () => void): Promise<void> {
 	socket.destroy();
 	await server.close();
-	removeFolder();
+	removeDirectory();
 }

@@ -10,15 +10,15 @@ import { createRuntime, type Runtime } from "skein";
 import { add, echo, echoAny, lastOf } from "../functions.js";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
 import { floats, isOrder, MEGABYTE_OF_FLOATS, order } from "../samples.js";
-import { createSocketFolder } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-folder.js";
 import { createTrustSettings } from "./trust-settings.js";
 
 const skein = fileURLToPath(new URL("bin/skein.js", import.meta.resolve("skein/package.json")));
 const functions = fileURLToPath(new URL("../functions.js", import.meta.url));
 
 export async function open({ transport, task, trust }: ContestantOptions): Promise<Caller> {
-	const folder = createSocketFolder();
-	const uri = transport === "tcp" ? "tcp://127.0.0.1:0" : `unix://${folder.path("node")}`;
+	const directory = createSocketDirectory();
+	const uri = transport === "tcp" ? "tcp://127.0.0.1:0" : `unix://${directory.path("node")}`;
 	const { secret, tls, close } = await createTrustSettings(trust);
 	const args = [...process.execArgv, skein, "node", "--entry", functions, "--transport", uri, "--threads", "1"];
 	const env = {
@@ -42,7 +42,7 @@ export async function open({ transport, task, trust }: ContestantOptions): Promi
 			const ended = once(node, "close");
 			node.kill("SIGTERM");
 			await ended;
-			folder.close();
+			directory.close();
 			close();
 		},
 	};
@@ -54,7 +54,7 @@ function callsOf(task: string, runtime: Runtime): Pick<Caller, "call" | "accepts
 	if (task === "take") {
 		const values = floats(MEGABYTE_OF_FLOATS);
 		const last = values.at(-1);
-		return { call: () => runtime.spawnFn(lastOf, values), accepts: (answer) => answer === last };
+		return { call: () => runtime.spawnFn(lastOf, values), accepts: (response) => response === last };
 	}
-	return { call: () => runtime.spawnFn(add, 1, 2), accepts: (answer) => answer === 3 };
+	return { call: () => runtime.spawnFn(add, 1, 2), accepts: (response) => response === 3 };
 }

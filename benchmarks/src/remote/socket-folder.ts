@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-export interface SocketFolder {
+export interface SocketDirectory {
 	/** Returns a path in the folder that is short enough for a socket. */
 	path(name: string): string;
 	close(): void;
 }
 
-export function createSocketFolder(): SocketFolder {
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
-	return { path: (name) => join(folder, name), close: () => rmSync(folder, { recursive: true, force: true }) };
+export function createSocketDirectory(): SocketDirectory {
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	return { path: (name) => join(directory, name), close: () => rmSync(directory, { recursive: true, force: true }) };
 }

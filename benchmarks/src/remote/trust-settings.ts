@@ -18,9 +18,9 @@ export interface BenchmarkTrust {
 export async function createTrustSettings(trust: unknown): Promise<BenchmarkTrust> {
 	if (trust === "secret") return { secret: "the secret of the benchmarks", close() {} };
 	if (trust !== "certificates") return { close() {} };
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-tls-"));
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-tls-"));
 	for (const args of [["init"], ["issue", "node"]])
-		await promisify(execFile)(process.execPath, [CLI, "certs", ...args, "--out", folder]);
-	const tls = { ca: join(folder, "ca.pem"), cert: join(folder, "node.pem"), key: join(folder, "node.key") };
-	return { tls, close: () => rmSync(folder, { recursive: true }) };
+		await promisify(execFile)(process.execPath, [CLI, "certs", ...args, "--out", directory]);
+	const tls = { ca: join(directory, "ca.pem"), cert: join(directory, "node.pem"), key: join(directory, "node.key") };
+	return { tls, close: () => rmSync(directory, { recursive: true }) };
 }

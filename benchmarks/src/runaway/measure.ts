@@ -33,8 +33,8 @@ async function throughput({ isValid, countRows }: Contestant, seconds: number): 
 		while (performance.now() < until) {
 			made += 1;
 			const isEndless = made % SHARE === 0;
-			const answer = await isValid(isEndless ? ENDLESS : SHORT).then(undefined, () => undefined);
-			if (answer === false) good += 1;
+			const response = await isValid(isEndless ? ENDLESS : SHORT).then(undefined, () => undefined);
+			if (response === false) good += 1;
 			else if (!isEndless) failed += 1;
 		}
 	};
@@ -60,8 +60,8 @@ if (part === "throughput" || part === "memory") {
 		: memory(contestant, given, Number(holds)));
 	process.send!(figures, () => process.exit());
 } else {
-	const folder = mkdtempSync(join(tmpdir(), "skein-bench-"));
-	const path = join(folder, "rows.json");
+	const directory = mkdtempSync(join(tmpdir(), "skein-bench-"));
+	const path = join(directory, "rows.json");
 	writeFileSync(
 		path,
 		JSON.stringify(Array.from({ length: 50_000 }, (_, id) => ({ id, name: `n${id}`, tags: [`a${id}`, `b${id}`] }))),
@@ -84,7 +84,7 @@ if (part === "throughput" || part === "memory") {
 			}
 		}
 	}
-	rmSync(folder, { recursive: true });
+	rmSync(directory, { recursive: true });
 	for (const [key, figures] of measured) {
 		const { median: middle, min, max } = median(figures);
 		console.log(`${key}: ${Math.round(middle)} (${Math.round(min)}–${Math.round(max)})`);

@@ -26,10 +26,10 @@ export async function holdLoops(runtime: Runtime, bytes: number, calls: number):
 		new Uint8Array(buffer)[bytes - 1] = MARK;
 		const before = await runtime.spawnFn(activeTime);
 		const { active } = performance.eventLoopUtilization();
-		const answer = await runtime.spawnFn(lastByteOf, transfer(buffer));
+		const response = await runtime.spawnFn(lastByteOf, transfer(buffer));
 		const held = performance.eventLoopUtilization().active - active;
 		const after = await runtime.spawnFn(activeTime);
-		if (answer !== MARK) throw new Error("a wrong answer");
+		if (response !== MARK) throw new Error("a wrong answer");
 		if (call < 0) continue;
 		caller.push(held);
 		thread.push(after - before);

@@ -23,11 +23,11 @@ Object.assign(globalThis, { WebSocket });
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 export async function startSkein(): Promise<Contender> {
-	const folder = createProject(pathOf("../../.."), [pathOf("../../src/sockets/room.ts")]);
-	writeFileSync(join(folder, "package.json"), '{ "name": "bench", "type": "module" }');
+	const directory = createProject(pathOf("../../.."), [pathOf("../../src/sockets/room.ts")]);
+	writeFileSync(join(directory, "package.json"), '{ "name": "bench", "type": "module" }');
 	const exposed = ["say", "residentBytes"].flatMap((method) => ["--expose-actor", `bench/Room#${method}`]);
 	const args = ["gateway", "--entry", "room.ts", "--http", "127.0.0.1:0", "--threads", "1", ...exposed];
-	const { url, kill } = await startServer(join(folder, "node_modules/skein/bin/skein.js"), args, folder);
+	const { url, kill } = await startServer(join(directory, "node_modules/skein/bin/skein.js"), args, directory);
 	const clients = [connect(url)];
 	const { say, residentBytes } = clients[0]!.actor<Room>("bench/Room", "lobby");
 	return {
@@ -44,7 +44,7 @@ export async function startSkein(): Promise<Contender> {
 		async stop() {
 			for (const client of clients) client.close();
 			await kill();
-			rmSync(folder, { recursive: true });
+			rmSync(directory, { recursive: true });
 		},
 	};
 }

@@ -28,18 +28,18 @@ export type CommandName = keyof typeof COMMANDS;
 
 export function open({ command }: ContestantOptions): Caller {
 	const { files, args, says } = COMMANDS[command as CommandName];
-	const folder = writeProject(files);
+	const directory = writeProject(files);
 	let child: ChildProcess | undefined;
 	let ended: Promise<unknown> | undefined;
 	const rest = async (): Promise<void> => {
 		child?.kill();
 		await ended;
-		rmSync(join(folder, "dist"), { recursive: true, force: true });
+		rmSync(join(directory, "dist"), { recursive: true, force: true });
 	};
 	return {
 		kind: "calls",
 		async call() {
-			child = spawn(process.execPath, args, { cwd: folder, stdio: ["ignore", "pipe", "inherit"] });
+			child = spawn(process.execPath, args, { cwd: directory, stdio: ["ignore", "pipe", "inherit"] });
 			ended = once(child, "close");
 			let output = "";
 			for await (const piece of child.stdout!.iterator({ destroyOnReturn: false })) {
@@ -54,15 +54,15 @@ export function open({ command }: ContestantOptions): Caller {
 		rest,
 		async close() {
 			await rest();
-			rmSync(folder, { recursive: true });
+			rmSync(directory, { recursive: true });
 		},
 	};
 }
 
 /** The folder is inside of this package, where its files find `skein`, `tsx` and the types of Node. */
 function writeProject(files: number): string {
-	const folder = mkdtempSync(fileURLToPath(new URL("../start-project-", import.meta.url)));
-	const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);
+	const directory = mkdtempSync(fileURLToPath(new URL("../start-project-", import.meta.url)));
+	const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
 	const output = { declaration: true, sourceMap: true, rootDir: "src", outDir: "dist" };
 	const checks = { strict: true, skipLibCheck: true, types: ["node"] };
 	const compilerOptions = { target: "es2022", module: "nodenext", ...checks, ...output };
@@ -74,7 +74,7 @@ function writeProject(files: number): string {
 		"app.ts",
 		'import { spawnFn } from "skein";\nimport { job0 } from "./src/jobs-0.js";\nconsole.log(String(await spawnFn(job0, { id: 2, name: "a" }, 3)));',
 	);
-	mkdirSync(join(folder, "src"));
+	mkdirSync(join(directory, "src"));
 	for (let file = 0; file < files; file += 1) {
 		const functions = Array.from(
 			{ length: 10 },
@@ -83,5 +83,5 @@ function writeProject(files: number): string {
 		);
 		write(`src/jobs-${file}.ts`, `import { distributed } from "skein";\n${functions.join("\n")}\n`);
 	}
-	return folder;
+	return directory;
 }
