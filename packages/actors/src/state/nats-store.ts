@@ -79,7 +79,7 @@ class NatsStore implements StateStore {
 			try {
 				return await request(await this.#open());
 			} catch (error) {
-				const mayReturn = this.#info?.cluster !== undefined && isUnanswered(error);
+				const mayReturn = this.#info?.cluster !== undefined && isNoResponse(error);
 				if (!mayReturn || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
 			}
 			await wait(realClock, RETRY_DELAY_MS);
@@ -118,7 +118,7 @@ function openBucket(connection: NatsConnection): Promise<KV> {
 }
 
 /** The names of the client's errors for requests that no server has answered. */
-const UNANSWERED = /^(?:TimeoutError|RequestError|ClosedConnectionError|NoResponders(?:Error)?|JetStreamNotEnabled)$/;
+const NO_RESPONSE = /^(?:TimeoutError|RequestError|ClosedConnectionError|NoResponders(?:Error)?|JetStreamNotEnabled)$/;
 
-const isUnanswered = (error: unknown): boolean =>
-	error instanceof JetStreamApiError ? error.code === NO_LEADER : UNANSWERED.test((error as Error).name);
+const isNoResponse = (error: unknown): boolean =>
+	error instanceof JetStreamApiError ? error.code === NO_LEADER : NO_RESPONSE.test((error as Error).name);
