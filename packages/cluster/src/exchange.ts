@@ -60,8 +60,8 @@ export class Exchange {
 		const linked = peers();
 		if (linked.length === 0) return;
 		this.start();
-		const answering = linked.filter(({ dialsLate, address }) => dialsLate && address !== "");
-		const peer = answering[Math.floor(random.next() * answering.length)];
+		const dialable = linked.filter(({ dialsLate, address }) => dialsLate && address !== "");
+		const peer = dialable[Math.floor(random.next() * dialable.length)];
 		peer?.connection.tell({ kind: "members", members: [], digest: this.#digest() });
 	}
 

@@ -94,7 +94,7 @@ export class Gossip {
 
 	/** This is called when the last link of a peer has ended. With an error, the peer was lost. */
 	left(peer: Member, error: Error | undefined): void {
-		this.#answered(peer);
+		this.#onResponse(peer);
 		if (error !== undefined) this.#lost(peer);
 		else if (!peer.dialsLate && peer.address !== "") {
 			const { instance, saidName: name, address } = peer;
@@ -110,14 +110,14 @@ export class Gossip {
 		const { instance, address = () => "", mayDial, findPeer, onDiscovered } = this.#options;
 		// Nobody dials a node that does not listen. A node older than 0.2.0 does not know that this one exists.
 		const isAtOnce = this.#expected.has(peer) || address() === "";
-		const answers: MemberUpdate[] = [];
+		const responses: MemberUpdate[] = [];
 		const living: string[] = [];
 		for (const reported of members) {
 			if (reported.instance !== instance && reported.address === address()) continue;
 			const linked = findPeer(reported.instance);
 			if (reported.instance !== instance && linked === undefined && !mayDial(reported, peer)) continue;
-			const answer = this.#learn(reported, peer);
-			if (answer !== undefined) answers.push(answer);
+			const response = this.#learn(reported, peer);
+			if (response !== undefined) responses.push(response);
 			if (linked !== undefined) this.#vouchFor(linked);
 			else living.push(reported.instance);
 		}
@@ -128,11 +128,11 @@ export class Gossip {
 		}
 		const { link } = peer.connection;
 		if (peer.dialsLate && link !== undefined && !this.isProgram) {
-			if (answers.length > 0) this.#sendUpdates(link, answers);
+			if (responses.length > 0) this.#sendUpdates(link, responses);
 			if (digest !== undefined) this.#exchange.receive(link, digest, members.length === 0);
 		}
 		// A full message is followed by a further one.
-		if (members.length < MAX_MEMBERS) this.#answered(peer);
+		if (members.length < MAX_MEMBERS) this.#onResponse(peer);
 		this.#watch();
 	}
 
@@ -174,7 +174,7 @@ export class Gossip {
 		this.#exchange.close();
 		for (const peer of this.#options.peers()) {
 			this.sayIfLeft(peer.connection.link!);
-			this.#answered(peer);
+			this.#onResponse(peer);
 		}
 	}
 
@@ -201,16 +201,16 @@ export class Gossip {
 		}
 	}
 
-	#answered(peer: Member): void {
+	#onResponse(peer: Member): void {
 		this.#expected.get(peer)?.resolve();
 		this.#expected.delete(peer);
 	}
 
 	#learn(reported: MemberUpdate, by?: Member): MemberUpdate | undefined {
 		this.#speaker = by;
-		const answer = this.roster.learn(reported, this.#options.clock.now());
+		const response = this.roster.learn(reported, this.#options.clock.now());
 		this.#speaker = undefined;
-		return answer;
+		return response;
 	}
 
 	/** A node older than 0.2.0 does not announce itself. The nodes that have a link to it do this. */

@@ -171,7 +171,7 @@ export class Network {
 	readonly #found = new Map<string, Seed>();
 	/** What became of the last node that was forgotten. */
 	#forgotten: { readonly fate: Fate; readonly at: number } | undefined;
-	#hasAnswered = false;
+	#hasResponded = false;
 	#end: (() => void) | undefined;
 	#timer: Timer | undefined;
 	#closed = false;
@@ -187,7 +187,7 @@ export class Network {
 
 	/** One node is enough. A network or a name that leads to this node alone counts as met. */
 	get fate(): Fate {
-		if (!this.#hasAnswered) return this.lastError === undefined ? { state: "known" } : fateOfError(this.lastError);
+		if (!this.#hasResponded) return this.lastError === undefined ? { state: "known" } : fateOfError(this.lastError);
 		const fates = [...this.#found.values()].map(({ fate }) => fate);
 		const { fate, at } = this.#forgotten ?? { at: Number.NEGATIVE_INFINITY };
 		if (fate !== undefined && this.#options.clock.now() - at < RETENTION_MS) fates.push(fate);
@@ -207,7 +207,7 @@ export class Network {
 		try {
 			this.#end = await this.#options.discover(this.uri, (address) => this.#want(address));
 			this.lastError = new Error("no other node was found there");
-			this.#hasAnswered = true;
+			this.#hasResponded = true;
 			if (this.#closed) this.#end();
 		} catch (error) {
 			this.lastError = error;

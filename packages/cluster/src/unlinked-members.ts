@@ -30,13 +30,13 @@ export class UnlinkedMembers {
 		return this.#dial(member, true);
 	}
 
-	async #dial(member: Member, mustAnswer: boolean): Promise<void> {
+	async #dial(member: Member, mustRespond: boolean): Promise<void> {
 		const update = this.#gossip.roster.find(member.instance);
 		if (update === undefined || member.connection.link !== undefined) return;
 		await this.#contacts.reach(update);
 		if (member.connection.link !== undefined) return;
 		const isReplaced = this.#contacts.isLinked(update);
-		if (!mustAnswer && !isReplaced) return;
+		if (!mustRespond && !isReplaced) return;
 		this.#gossip.suspect(member.instance);
 		this.#onSuspected();
 	}
