@@ -56,11 +56,11 @@ export async function serveAgent(
 			});
 			responses.add(responded);
 		}
-		const answered = Promise.all(responses);
+		const allResponses = Promise.all(responses);
 		// No call starts before the types are known, which can take longer than the timeout in a large project.
-		await Promise.race([answered, Promise.allSettled([client.functions.all(), client.actors.ready])]);
+		await Promise.race([allResponses, Promise.allSettled([client.functions.all(), client.actors.ready])]);
 		const timer = clock.schedule(DRAIN_TIMEOUT_MS, () => ended.abort());
-		await answered;
+		await allResponses;
 		timer.cancel();
 	};
 	await Promise.race([serve(), untilAborted(ended.signal)]);
