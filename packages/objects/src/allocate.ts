@@ -85,7 +85,7 @@ async function keepBytes(placer: Placer, name: string, size: number): Promise<Re
 	const here = callHere(placer);
 	const { at, node } = await openByName(placer, name, size);
 	const calls = callAt({ node }, {}, placer);
-	const answerOf = async <T>(call: PromiseLike<T>): Promise<T> => {
+	const resultOf = async <T>(call: PromiseLike<T>): Promise<T> => {
 		try {
 			return await call;
 		} catch (error) {
@@ -97,10 +97,10 @@ async function keepBytes(placer: Placer, name: string, size: number): Promise<Re
 		byteLength: size,
 		isKept: true,
 		isOver: () => false,
-		read: (offset, length) => answerOf(calls.spawnFn(readKept, name, offset, length)),
-		write: (offset, bytes) => answerOf(calls.spawnFn(writeKept, name, offset, bytes)),
+		read: (offset, length) => resultOf(calls.spawnFn(readKept, name, offset, length)),
+		write: (offset, bytes) => resultOf(calls.spawnFn(writeKept, name, offset, bytes)),
 		free: async () => {
-			await answerOf(calls.spawnFn(removeMemory, name));
+			await resultOf(calls.spawnFn(removeMemory, name));
 			await here.spawnFn(tellOfMemory, name, at, false);
 		},
 	});

@@ -20,14 +20,14 @@ export interface StoredBytes {
 export class DiskSpace {
 	readonly limit: number;
 	taken = 0;
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #ranges = new FileRanges();
 	#file: FileHandle | undefined;
 	/** Only one write changes the length of the file at a time. */
 	#turn: Promise<unknown> = Promise.resolve();
 
-	constructor(folder: string, limit: number) {
-		this.#folder = resolve(folder);
+	constructor(directory: string, limit: number) {
+		this.#directory = resolve(directory);
 		this.limit = limit;
 	}
 
@@ -39,7 +39,7 @@ export class DiskSpace {
 		const stored = this.#createStored(bytes.length, ranges);
 		try {
 			await this.#inTurn(async () => {
-				this.#file ??= await openUnnamed(this.#folder);
+				this.#file ??= await openUnnamed(this.#directory);
 				for (const { part, at } of partsOf(ranges, 0, bytes)) await writeWhole(this.#file, part, at);
 			});
 		} catch (error) {
@@ -112,9 +112,9 @@ function* partsOf(
  * The file has its name only for a moment. If a process is killed in that moment, an empty file stays, and the next
  * process that needs one removes it.
  */
-async function openUnnamed(folder: string): Promise<FileHandle> {
-	const path = join(folder, "spilled");
-	await mkdir(folder, { recursive: true, mode: 0o700 });
+async function openUnnamed(directory: string): Promise<FileHandle> {
+	const path = join(directory, "spilled");
+	await mkdir(directory, { recursive: true, mode: 0o700 });
 	for (;;) {
 		try {
 			const file = await open(path, "wx+", 0o600);

@@ -38,7 +38,7 @@ export function notifyCaller(task: RunningTask, notification: KeptOffer | string
 }
 
 /** The pending requests of each task, oldest first (A1). */
-const requests = new WeakMap<RunningTask, ((answer: Frame) => void)[]>();
+const requests = new WeakMap<RunningTask, ((response: Frame) => void)[]>();
 
 function ask(task: RunningTask, id: string): Promise<LostArgumentResponse> {
 	const open = requests.get(task) ?? [];
@@ -51,16 +51,16 @@ function ask(task: RunningTask, id: string): Promise<LostArgumentResponse> {
 		open.push((frame) => {
 			timer.cancel();
 			task.signal.removeEventListener("abort", fail);
-			task.enter(() => decodeAnswer(frame)).then(resolve, reject);
+			task.enter(() => decodeResponse(frame)).then(resolve, reject);
 		});
 		notifyCaller(task, id);
 	});
 }
 
 /** The value in it is read like an argument, so the task asks again if that is lost, too. */
-async function decodeAnswer(frame: Frame): Promise<LostArgumentResponse> {
+async function decodeResponse(frame: Frame): Promise<LostArgumentResponse> {
 	const { bytes, start, end } = findPayload(frame);
-	const answer = decodeValue(bytes, start, end) as LostArgumentResponse;
+	const response = decodeValue(bytes, start, end) as LostArgumentResponse;
 	const late = takeLate();
-	return late === undefined ? answer : completeValue(answer, late);
+	return late === undefined ? response : completeValue(response, late);
 }

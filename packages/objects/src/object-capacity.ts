@@ -8,7 +8,7 @@ import { MemoryNotes, PersistentMemory } from "./persistent-memory.js";
 /** The part of the machine's memory that is the default limit. */
 const SHARE = 0.3;
 const DISK = 10 * 1024 ** 3;
-const FOLDER = "./.skein/objects";
+const DIRECTORY = "./.skein/objects";
 /** In milliseconds. */
 const FULL_TIMEOUT_MS = 30_000;
 
@@ -28,7 +28,7 @@ export class ObjectCapacity {
 	constructor({
 		memory = defaultMemory(),
 		disk = DISK,
-		folder = FOLDER,
+		folder = DIRECTORY,
 		wait = FULL_TIMEOUT_MS,
 	}: ServiceSettings["objects"] = {}) {
 		this.#wait = wait;

@@ -8,7 +8,7 @@ import { type FileHandle, open, readlink, statfs, unlink } from "node:fs/promise
 import { descriptorPath, platform, readProc } from "@skein/kernel";
 import { readWhole, writeWhole } from "./byte-parts.js";
 
-const FOLDER = "/dev/shm";
+const DIRECTORY = "/dev/shm";
 /** The operating system does not accept more than 2 GiB at once. */
 const MAX_IO_BYTES = 64 * 1024 * 1024;
 
@@ -48,9 +48,9 @@ export const isNear = (other: Neighbour | undefined): other is Neighbour =>
 
 /** The file exists until `use` has ended. @throws the system error, or one that says that there is too little space */
 export async function withFileOf(bytes: Uint8Array, use: (file: PassedFile) => Promise<unknown>): Promise<void> {
-	const { bavail, bsize } = await statfs(FOLDER);
+	const { bavail, bsize } = await statfs(DIRECTORY);
 	// Other programs need space there too, and containers have little.
-	if (2 * bytes.length > bavail * bsize) throw new Error(`${FOLDER} has no space for ${bytes.length} bytes`);
+	if (2 * bytes.length > bavail * bsize) throw new Error(`${DIRECTORY} has no space for ${bytes.length} bytes`);
 	const id = randomUUID();
 	const file = await open(pathOf(id), "wx", 0o600);
 	try {
@@ -79,7 +79,7 @@ export async function readFileOf(owner: Neighbour, { file: number, id }: PassedF
 	}
 }
 
-const pathOf = (id: string): string => `${FOLDER}/skein-object-${id}`;
+const pathOf = (id: string): string => `${DIRECTORY}/skein-object-${id}`;
 
 async function moveAll(file: FileHandle, bytes: Uint8Array, move: typeof readWhole): Promise<void> {
 	for (let at = 0; at < bytes.length; at += MAX_IO_BYTES) await move(file, bytes.subarray(at, at + MAX_IO_BYTES), at);

@@ -25,12 +25,12 @@ const persistentBytes = ({ size, birthtimeMs }: Stats): PersistentBytes => ({ by
 const isCode = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code;
 
 export class PersistentMemory {
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #limit: number;
 
 	/** @param limit the maximum total size in bytes */
-	constructor(folder: string, limit: number) {
-		this.#folder = resolve(folder, `memory-${VERSION}`);
+	constructor(directory: string, limit: number) {
+		this.#directory = resolve(directory, `memory-${VERSION}`);
 		this.#limit = limit;
 	}
 
@@ -50,7 +50,7 @@ export class PersistentMemory {
 	async open(name: string, size: number): Promise<PersistentBytes> {
 		const known = await this.find(name);
 		if (known !== undefined) return known;
-		await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+		await mkdir(this.#directory, { recursive: true, mode: 0o700 });
 		await this.#checkCapacity(size);
 		const file = await open(this.#pathOf(name), "a", 0o600);
 		try {
@@ -99,8 +99,8 @@ export class PersistentMemory {
 
 	async #checkCapacity(size: number): Promise<void> {
 		let taken = 0;
-		for (const name of await readdir(this.#folder))
-			taken += await stat(join(this.#folder, name)).then(
+		for (const name of await readdir(this.#directory))
+			taken += await stat(join(this.#directory, name)).then(
 				(found) => found.size,
 				() => 0,
 			);
@@ -111,7 +111,7 @@ export class PersistentMemory {
 
 	/** The name cannot lead out of the directory, because it has no slash and does not end with a dot. */
 	#pathOf(name: string): string {
-		return join(this.#folder, `${encodeURIComponent(name)}.memory`);
+		return join(this.#directory, `${encodeURIComponent(name)}.memory`);
 	}
 }
 
@@ -133,10 +133,10 @@ export interface MemoryAddress {
  * node.
  */
 export class MemoryNotes {
-	readonly #folder: string;
+	readonly #directory: string;
 
-	constructor(folder: string) {
-		this.#folder = resolve(folder, `memory-notes-${NOTES_VERSION}`);
+	constructor(directory: string) {
+		this.#directory = resolve(directory, `memory-notes-${NOTES_VERSION}`);
 	}
 
 	/** Undefined if there is no note, or only a part of one, because its writer was killed. */
@@ -150,7 +150,7 @@ export class MemoryNotes {
 	}
 
 	async write(name: string, { node, since }: MemoryAddress): Promise<void> {
-		await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+		await mkdir(this.#directory, { recursive: true, mode: 0o700 });
 		await writeFile(this.#pathOf(name), JSON.stringify({ node, since }), { mode: 0o600 });
 	}
 
@@ -163,6 +163,6 @@ export class MemoryNotes {
 	}
 
 	#pathOf(name: string): string {
-		return join(this.#folder, `${encodeURIComponent(name)}.json`);
+		return join(this.#directory, `${encodeURIComponent(name)}.json`);
 	}
 }

@@ -113,13 +113,13 @@ async function find(name: string, { nodes, exclude, silent: before }: Keepers): 
 			return [];
 		}
 	});
-	const answers = (await Promise.all(asked)).flat();
+	const responses = (await Promise.all(asked)).flat();
 	// S2
-	const [newest] = answers.flatMap(({ node, since }) => (since === undefined ? [] : [{ node, since }])).sort(byAge);
+	const [newest] = responses.flatMap(({ node, since }) => (since === undefined ? [] : [{ node, since }])).sort(byAge);
 	// A note about a node that is there is out of date if the node does not have the memory.
-	const [noted] = answers
-		.flatMap((answer) => answer.noted ?? [])
-		.filter(({ node }) => !answers.some(({ self }) => self === node))
+	const [noted] = responses
+		.flatMap((response) => response.noted ?? [])
+		.filter(({ node }) => !responses.some(({ self }) => self === node))
 		.sort(byAge);
 	if (newest !== undefined && newest.since >= (noted?.since ?? 0)) return { node: newest.node };
 	const away = noted?.node ?? silent[0];
