@@ -41,14 +41,16 @@ const WINDOWS_EXTENSIONS = [
 
 /** The paths at which the program may be, in the order of the search. */
 function candidatesFor(program: string, cwd: string): string[] {
-	const paths = (isPath(program) ? [cwd] : searchPath()).map((folder) => resolve(folder, program));
+	const paths = (isPath(program) ? [cwd] : searchPath()).map((directory) => resolve(directory, program));
 	if (!platform.isWindows || /\.(?:com|exe|bat|cmd)$/i.test(program)) return paths;
 	return WINDOWS_EXTENSIONS.flatMap((group) => paths.flatMap((path) => group.map((extension) => path + extension)));
 }
 
 function searchPath(): string[] {
 	const { PATH = "" } = process.env;
-	return (platform.isWindows ? PATH.replaceAll('"', "") : PATH).split(delimiter).filter((folder) => folder !== "");
+	return (platform.isWindows ? PATH.replaceAll('"', "") : PATH)
+		.split(delimiter)
+		.filter((directory) => directory !== "");
 }
 
 function canRun(path: string): boolean {

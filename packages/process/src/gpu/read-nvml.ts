@@ -82,9 +82,9 @@ async function open(): Promise<Library | undefined> {
 }
 
 function numberOf(library: Library, query: Query, ...of: readonly bigint[]): number | undefined {
-	const [answer, second] = [new Uint32Array(1), new Uint32Array(1)];
-	const found = query === "isSliced" ? library.isSliced(...of, answer, second) : library[query](...of, answer);
-	return found === 0 ? answer[0]! : undefined;
+	const [value, second] = [new Uint32Array(1), new Uint32Array(1)];
+	const found = query === "isSliced" ? library.isSliced(...of, value, second) : library[query](...of, value);
+	return found === 0 ? value[0]! : undefined;
 }
 
 function handleOf(ask: (...args: unknown[]) => number, ...of: readonly unknown[]): bigint | undefined {
