@@ -34,8 +34,8 @@ export class Chooser {
 			// Most programs have no other node, so there is nothing to compare.
 			return plan.accepts(node!) ? ONLY : undefined;
 		}
-		const answer = this.#indexes.use(plan, state, searchGroups);
-		return answer === undefined ? this.#scanAll(plan, nodes) : answer.found;
+		const result = this.#indexes.use(plan, state, searchGroups);
+		return result === undefined ? this.#scanAll(plan, nodes) : result.found;
 	}
 
 	#scanAll(plan: Plan, nodes: readonly NodeView[]): Readonly<Choice> | undefined {
