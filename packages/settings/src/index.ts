@@ -27,7 +27,7 @@ export {
 	yesNo,
 } from "./kinds.js";
 export { warnOfNewStore } from "./new-store.js";
-export { anchorFile, checkOwnFolder, checkPath, path, paths } from "./paths.js";
+export { anchorFile, checkOwnDirectory, checkPath, path, paths } from "./paths.js";
 export { DEFAULT_ACTOR_STORE, stateStores } from "./sections.js";
 export { serviceFunctions } from "./service-functions.js";
 export {

@@ -28,14 +28,14 @@ export function checkPath(written: string, source: string, key: string): string 
 }
 
 /** Also warns if it is a directory that Skein cannot create when it needs it. @throws SKEIN_CONFIG_INVALID */
-export function checkOwnFolder(written: string, source: string, key: string): string {
-	const folder = resolve(fromUrlPath(checkPath(written, source, key).replace(/^file:/, "")));
-	let place = folder;
+export function checkOwnDirectory(written: string, source: string, key: string): string {
+	const directory = resolve(fromUrlPath(checkPath(written, source, key).replace(/^file:/, "")));
+	let place = directory;
 	// On Windows, the drive itself may be missing.
 	while (!existsSync(place) && place !== dirname(place)) place = dirname(place);
 	if (!mayWriteTo(place))
 		warn(
-			`${source}: ${key}: ${folder} cannot be used, because ${place} is not a directory that this user can write to`,
+			`${source}: ${key}: ${directory} cannot be used, because ${place} is not a directory that this user can write to`,
 		);
 	return written;
 }
@@ -65,7 +65,7 @@ export const paths = (options: Pick<Setting, "flag"> = {}): Setting<string | rea
 type Offered = string | { readonly folder: string; readonly write?: boolean };
 type Folders = Readonly<Record<string, Offered>>;
 
-const folderOf = (offered: Offered): string => (typeof offered === "string" ? offered : offered.folder);
+const directoryOf = (offered: Offered): string => (typeof offered === "string" ? offered : offered.folder);
 
 function isOffered(value: unknown): boolean {
 	if (!isRecord(value)) return typeof value === "string" && value !== "";
@@ -83,16 +83,16 @@ export const folders: Setting<Folders, Folders | undefined> = {
 	anchor: (written, anchor) =>
 		Object.fromEntries(
 			Object.entries(written).map(([name, one]) => {
-				const folder = anchored(folderOf(one), anchor);
+				const folder = anchored(directoryOf(one), anchor);
 				return [name, typeof one === "string" ? folder : { ...one, folder }];
 			}),
 		),
 	resolve(written, source, key) {
 		for (const [name, one] of Object.entries(written)) {
-			const folder = checkPath(folderOf(one), source, `${key}.${name}`);
+			const directory = checkPath(directoryOf(one), source, `${key}.${name}`);
 			// Somebody may mount it later, so this is no error.
-			if (!existsSync(folder))
-				warn(`${source}: ${key}.${name}: there is no directory ${folder}${nearestFileHint(folder)}`);
+			if (!existsSync(directory))
+				warn(`${source}: ${key}.${name}: there is no directory ${directory}${nearestFileHint(directory)}`);
 		}
 		return written;
 	},

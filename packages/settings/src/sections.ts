@@ -3,7 +3,7 @@ import { isRecord, SchemeTable, SkeinError, type StateStore, type StateStoreKind
 import { parseAddress } from "@skein/transport";
 import type { NatsOptions } from "@skein/transport-nats";
 import { bytes, choice, duration, refined, text, whole } from "./kinds.js";
-import { anchorFile, checkOwnFolder, checkPath, path } from "./paths.js";
+import { anchorFile, checkOwnDirectory, checkPath, path } from "./paths.js";
 import { HIDDEN, invalid, type Setting, type Values } from "./setting.js";
 
 export interface ActorSettings {
@@ -40,7 +40,7 @@ const stateStore: Setting<string | StateStore, string | StateStore | undefined> 
 			const added = stateStores.all.map(({ scheme }) => `, "${scheme}:…"`).join("");
 			throw invalid(source, key, `"file:" and a directory${added}, "nats://host:port" or "memory:"`, written);
 		}
-		return (written.startsWith("file:") ? checkOwnFolder : checkPath)(written, source, key);
+		return (written.startsWith("file:") ? checkOwnDirectory : checkPath)(written, source, key);
 	},
 };
 
@@ -84,7 +84,7 @@ export const durableTable = {
 		const wanted = '"file:" and a directory, "postgres://…", or "memory:"; for a NATS server, set durable.server';
 		if (!/^(?:memory:|file:.|postgres(?:ql)?:\/\/)/.test(store))
 			throw invalid(source, key, wanted, /@|password/i.test(store) ? HIDDEN : store);
-		return store.startsWith("file:") ? checkOwnFolder(store, source, key) : store;
+		return store.startsWith("file:") ? checkOwnDirectory(store, source, key) : store;
 	}),
 	/** A NATS server with JetStream that stores the runs instead, for nodes on several machines: `nats://host:port`. */
 	server: refined(text({ removes: true }), (server) => {
@@ -140,7 +140,7 @@ export const objectTable = {
 	/** The disk space, in bytes, to which objects spill when that memory is full. Default 10 GiB. */
 	disk: bytes(),
 	/** The directory for spilled objects. Default `./.skein/objects`. */
-	folder: refined(path({ removes: true }), checkOwnFolder),
+	folder: refined(path({ removes: true }), checkOwnDirectory),
 	/** How long a kept result waits for space when memory and disk are full and nothing is freed. Default 30 s. */
 	wait: duration(),
 };

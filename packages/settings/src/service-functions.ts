@@ -3,8 +3,8 @@
  * them to others before it has loaded the service, so the list cannot live with their code.
  */
 
-const under = (folder: string, ...lines: readonly string[]): readonly string[] =>
-	lines.flatMap((line) => line.split(" ")).map((name) => `${folder}/${name}`);
+const under = (directory: string, ...lines: readonly string[]): readonly string[] =>
+	lines.flatMap((line) => line.split(" ")).map((name) => `${directory}/${name}`);
 
 /** Ids that begin with `$skein/` are the diagnostic queries that nodes send each other. */
 export const serviceFunctions = {
