@@ -31,7 +31,7 @@ export interface ClusterResponse {
 const seedsOf = ({ seed }: FlagValues): readonly string[] => configFromFlags({ seed }).discovery?.static ?? [];
 
 /** `use` gets the nodes while the links to them exist. */
-export async function askCluster<T>(flags: FlagValues, use: (answer: ClusterResponse) => T | Promise<T>): Promise<T> {
+export async function askCluster<T>(flags: FlagValues, use: (response: ClusterResponse) => T | Promise<T>): Promise<T> {
 	// This node exists only briefly, so it does not start the programs that the configuration allows a node to
 	// start, and it does not matter on which side of a network partition it is.
 	const { processes: _, split: __, ...config } = await loadConfig({ file: flags.config as string | undefined });

@@ -4,7 +4,7 @@
  */
 import { rmSync } from "node:fs";
 import { type Clock, KeepAlive, platform, type Random, wait } from "@skein/kernel";
-import { beginFault, endFault, faultFolder, isAlive, requireCluster } from "./cluster-file.js";
+import { beginFault, endFault, faultDirectory, isAlive, requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { sendStop } from "./stop-signal.js";
 import { print } from "./terminal.js";
@@ -76,7 +76,7 @@ export async function withFaults(
 	{ clock, stopped }: Pick<FaultPlan, "clock" | "stopped">,
 	cause: (striker: Striker) => Promise<void>,
 ): Promise<void> {
-	rmSync(faultFolder(), { recursive: true, force: true });
+	rmSync(faultDirectory(), { recursive: true, force: true });
 	const alive = new KeepAlive();
 	alive.hold();
 	let isOver = false;
@@ -120,7 +120,7 @@ export async function withFaults(
 	try {
 		await cause({ isOver: () => isOver, pause, strike, stop });
 	} finally {
-		rmSync(faultFolder(), { recursive: true, force: true });
+		rmSync(faultDirectory(), { recursive: true, force: true });
 		alive.close();
 	}
 }

@@ -62,8 +62,8 @@ async function issue(given: string, flags: FlagValues): Promise<void> {
 
 /** @throws UsageError if the files exist already, or if those of the authority are missing */
 function pathsOf(name: string, flags: FlagValues, isThere = false): CertificateWithKey {
-	const folder = (flags.out as string | undefined) ?? "certs";
-	const paths = { cert: join(folder, `${name}.pem`), key: join(folder, `${name}.key`) };
+	const directory = (flags.out as string | undefined) ?? "certs";
+	const paths = { cert: join(directory, `${name}.pem`), key: join(directory, `${name}.key`) };
 	const found = Object.values(paths).find((path) => existsSync(path) !== isThere);
 	if (found === undefined || (!isThere && flags.force === true)) return paths;
 	throw new UsageError(

@@ -243,8 +243,8 @@ class DrainedNode {
 
 	/** Whether `moveActors` stops waiting for busy actors when the grace period is over. */
 	async honorsGrace(): Promise<boolean> {
-		const answer = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(countRemains).outcome();
-		return answer.status === "ok" && answer.value.honorsGrace === true;
+		const response = await this.#calls(SLOW_REQUEST_TIMEOUT_MS).spawnFn(countRemains).outcome();
+		return response.status === "ok" && response.value.honorsGrace === true;
 	}
 
 	/** Whether the node stopped running calls, or left, within the time. */
@@ -265,9 +265,9 @@ class DrainedNode {
 	async #remains(): Promise<Remains> {
 		const reported = { actors: 0, calls: this.#view()?.running ?? 0 };
 		if (reported.calls === 0 || !this.#haveActorsMoved) return reported;
-		const answer = await this.#calls(REQUEST_TIMEOUT_MS).spawnFn(countRemains).outcome();
+		const response = await this.#calls(REQUEST_TIMEOUT_MS).spawnFn(countRemains).outcome();
 		// A node that is busy or leaving does not respond. The request is repeated.
-		return answer.status === "ok" ? answer.value : reported;
+		return response.status === "ok" ? response.value : reported;
 	}
 
 	#view(): NodeView | undefined {

@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { realClock, retryWhileOpenSync } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 
-const FOLDER = ".skein";
+const DIRECTORY = ".skein";
 const VERSION = 1;
 
 export interface ClusterFile {
@@ -26,12 +26,12 @@ export interface ClusterFile {
 	readonly nodes: readonly { readonly name: string; readonly address: string; readonly pid: number | undefined }[];
 }
 
-const file = (): string => join(FOLDER, "cluster.json");
-export const clusterLog = (): string => join(FOLDER, "cluster.log");
+const file = (): string => join(DIRECTORY, "cluster.json");
+export const clusterLog = (): string => join(DIRECTORY, "cluster.log");
 
 /** Readers always find either the whole old file or the whole new one. */
 export function writeClusterFile(state: Omit<ClusterFile, "version">): void {
-	mkdirSync(FOLDER, { recursive: true });
+	mkdirSync(DIRECTORY, { recursive: true });
 	writeFileSync(`${file()}.new`, `${JSON.stringify({ version: VERSION, ...state }, undefined, "\t")}\n`);
 	retryWhileOpenSync(() => renameSync(`${file()}.new`, file()));
 }
@@ -64,10 +64,10 @@ export function requireCluster(): ClusterFile {
 }
 
 export function removeClusterFiles(): void {
-	for (const path of [file(), clusterLog(), faultFolder()])
+	for (const path of [file(), clusterLog(), faultDirectory()])
 		retryWhileOpenSync(() => rmSync(path, { force: true, recursive: true }));
 	try {
-		rmdirSync(FOLDER);
+		rmdirSync(DIRECTORY);
 	} catch {
 		// The directory has files of other programs.
 	}
@@ -94,31 +94,31 @@ const POLL_MS = 50;
 /**
  * This directory has a file for each fault of a node. `skein cluster chaos` writes them, and nodes poll it.
  */
-export const faultFolder = (): string => join(".skein", "faults");
+export const faultDirectory = (): string => join(".skein", "faults");
 
-const fileOf = (fault: InjectedFault, node: string): string => join(faultFolder(), `${fault} ${node}`);
+const fileOf = (fault: InjectedFault, node: string): string => join(faultDirectory(), `${fault} ${node}`);
 
 export function beginFault(fault: InjectedFault, node: string, text = ""): void {
-	mkdirSync(faultFolder(), { recursive: true });
+	mkdirSync(faultDirectory(), { recursive: true });
 	writeFileSync(fileOf(fault, node), text);
 }
 
 export const endFault = (fault: InjectedFault, node: string): void => rmSync(fileOf(fault, node), { force: true });
 
 /** The grace period of a node that is stopped as a fault. Undefined if somebody else has stopped it. */
-export function findStopGrace(folder: string, node: string): number | undefined {
-	const file = join(folder, `stop ${node}`);
+export function findStopGrace(directory: string, node: string): number | undefined {
+	const file = join(directory, `stop ${node}`);
 	return existsSync(file) ? Number(readFileSync(file, "utf8")) : undefined;
 }
 
 /** The faults as a node sees them. */
 export class KnownFaults {
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #onChange: () => void;
 	#files: ReadonlySet<string> = new Set();
 
-	constructor(folder: string, onChange: () => void) {
-		this.#folder = folder;
+	constructor(directory: string, onChange: () => void) {
+		this.#directory = directory;
 		this.#onChange = onChange;
 		this.#poll();
 	}
@@ -128,7 +128,7 @@ export class KnownFaults {
 	}
 
 	readonly #poll = (): void => {
-		const files = new Set(filesIn(this.#folder));
+		const files = new Set(filesIn(this.#directory));
 		const isSame = files.size === this.#files.size && [...files].every((file) => this.#files.has(file));
 		this.#files = files;
 		if (!isSame) this.#onChange();
@@ -137,9 +137,9 @@ export class KnownFaults {
 }
 
 /** The directory exists only while there are faults. */
-function filesIn(folder: string): string[] {
+function filesIn(directory: string): string[] {
 	try {
-		return readdirSync(folder);
+		return readdirSync(directory);
 	} catch {
 		return [];
 	}

@@ -21,11 +21,11 @@ import { JobFiles } from "./offer-entries.js";
 /** The delay between two attempts to reach a partitioned node. */
 const RETRY_DELAY_MS = 50;
 
-/** @param folder where the command writes the faults */
-export function startFaultyNode(config: Parameters<typeof machineEnvironment>[0], folder: string): Runtime {
+/** @param directory where the command writes the faults */
+export function startFaultyNode(config: Parameters<typeof machineEnvironment>[0], directory: string): Runtime {
 	const { name } = config.node;
 	const streams = new Map<PartitionedStream, string>();
-	const faults = new KnownFaults(folder, () => {
+	const faults = new KnownFaults(directory, () => {
 		for (const [stream, peer] of streams) stream.cut(isPartitioned(peer));
 	});
 	/** Nodes with the fault reach each other, and so do those without it. */

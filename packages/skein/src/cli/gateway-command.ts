@@ -66,9 +66,9 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	warnOfProgramReads(config.node.name, { files, functions });
 	const { Clients, closeAgentOutput, openAgentOutput, readProgram, Sessions, serveAgent, serveGrpc, serveHttp } =
 		await import("@skein/gateway");
-	const answers = wholeNumber(flags["answers-to"], "answers-to");
+	const responseFd = wholeNumber(flags["answers-to"], "answers-to");
 	const requests = wholeNumber(flags["requests-from"], "requests-from");
-	const output = answers === undefined ? undefined : openAgentOutput(answers);
+	const output = responseFd === undefined ? undefined : openAgentOutput(responseFd);
 	const settings = config.gateway!;
 	if (httpAddress?.isOwn === false) requireAuthentication(settings, httpAddress);
 	const program = readProgram({ files, functions }, settings, (message) => printError(`skein: ${message}`));

@@ -31,9 +31,9 @@ export async function actorsCommand(args: string[]): Promise<number> {
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${ACTORS_USAGE}`);
 	const isWanted = ({ class: id }: ActorView): boolean =>
 		flags.class === undefined || id === flags.class || id.endsWith(`/${flags.class}`);
-	return askCluster(flags, (answer) =>
+	return askCluster(flags, (response) =>
 		eachSecond(flags.watch === true, async () => {
-			const { answers, ...others } = await askAround<ActorList>(answer.runtime, "$skein/actors");
+			const { answers, ...others } = await askAround<ActorList>(response.runtime, "$skein/actors");
 			const rows = answers
 				.flatMap(({ node, answer: { actors } }) => actors.map((one) => ({ node, ...one })))
 				.filter(isWanted)
@@ -44,7 +44,7 @@ export async function actorsCommand(args: string[]): Promise<number> {
 			for (const { node, answer: list } of answers)
 				for (const thread of list.silent)
 					printError(`thread ${thread} of ${plainText(node)} is busy and did not respond`);
-			return complain(answer, others);
+			return complain(response, others);
 		}),
 	);
 }
@@ -91,21 +91,21 @@ export async function channelsCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CHANNELS_USAGE}`);
-	return askCluster(flags, async (answer) => {
+	return askCluster(flags, async (response) => {
 		const look = async (): Promise<Sample> => {
-			const { answers, ...others } = await askAround<readonly ChannelView[]>(answer.runtime, "$skein/channels");
+			const { answers, ...others } = await askAround<readonly ChannelView[]>(response.runtime, "$skein/channels");
 			const rows = answers.flatMap(({ node, answer: channels }) => channels.map((one) => ({ node, ...one })));
 			return { at: realClock.now(), rows, ...others };
 		};
 		let before = await look();
-		if (answer.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
+		if (response.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
 		return eachSecond(flags.watch === true, async () => {
 			const now = await look();
 			const rows = now.rows.map((row) => ({ ...row, ...ratesOf(row, before, now.at) }));
 			if (flags.json === true) printJson(rows, flags.watch === true ? undefined : 2);
 			else printChannels(rows);
 			before = now;
-			return complain(answer, now);
+			return complain(response, now);
 		});
 	});
 }
@@ -162,14 +162,14 @@ export async function objectsCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${OBJECTS_USAGE}`);
-	return askCluster(flags, async (answer) => {
-		const { answers, ...others } = await askAround<readonly ObjectView[]>(answer.runtime, "$skein/objects");
+	return askCluster(flags, async (response) => {
+		const { answers, ...others } = await askAround<readonly ObjectView[]>(response.runtime, "$skein/objects");
 		const rows = answers
 			.flatMap(({ node, answer: objects }) => objects.map((object) => ({ node, ...object })))
 			.sort((a, b) => b.byteLength - a.byteLength);
 		if (flags.json === true) printJson(rows, 2);
 		else if (answers.length > 0) printObjects(rows);
-		return complain(answer, others);
+		return complain(response, others);
 	});
 }
 

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { backoff, findMachine, platform, realClock, type Timer, toUrlPath } from "@skein/kernel";
 import { hasLostWrite, openRunFile, runFileOrder } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
-import { faultFolder, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
+import { faultDirectory, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { LOCAL_GRACE_MS } from "./stop-requested.js";
 import { receiveStop, stopChild } from "./stop-signal.js";
@@ -51,7 +51,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 		const environment = { ...program, SKEIN_LOCAL_NODES: String(options.nodes) };
 		return { environment, nodes: [], stop: () => Promise.resolve() };
 	}
-	const directory = createSocketFolder(`node-${options.nodes}.sock`);
+	const directory = createSocketDirectory(`node-${options.nodes}.sock`);
 	const nodes: SupervisedNode[] = [];
 	let surroundings = options.args && openRunFile(join(directory, "surroundings"), options.args);
 	// On a server that others use as well, the nodes of this run must find each other and nobody else.
@@ -255,7 +255,7 @@ const MAX_SOCKET_PATH_BYTES = 103;
  * be longer.
  * @param longest the longest name of a socket in the directory
  */
-function createSocketFolder(longest: string): string {
+function createSocketDirectory(longest: string): string {
 	const fits = (parent: string): boolean =>
 		Buffer.byteLength(join(parent, "skein-123456", longest)) <= MAX_SOCKET_PATH_BYTES;
 	const wanted = tmpdir();
@@ -284,7 +284,7 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 		entry,
 		transport: "unix",
 		config: undefined,
-		faults: faultFolder(),
+		faults: faultDirectory(),
 	});
 	let written = "";
 	const write = (): void => {

@@ -39,10 +39,10 @@ export async function mountCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	const addresses = positionals.slice(0, -1);
-	const folder = positionals.at(-1);
-	if (folder === undefined || addresses.length === 0)
+	const directory = positionals.at(-1);
+	if (directory === undefined || addresses.length === 0)
 		throw new UsageError(
-			`${folder === undefined ? "missing directory" : "expected a directory and a mount point"}\n${MOUNT_USAGE}`,
+			`${directory === undefined ? "missing directory" : "expected a directory and a mount point"}\n${MOUNT_USAGE}`,
 		);
 	const stop = new MountStop();
 	const options: MountOptions = {
@@ -66,7 +66,7 @@ export async function mountCommand(args: string[]): Promise<number> {
 					? await (await import("@skein/telemetry")).serveHealth(runtime, flags.health, findProblem)
 					: undefined;
 			try {
-				await using mounted = await mount(addresses, folder, options);
+				await using mounted = await mount(addresses, directory, options);
 				view = mounted;
 				// The heap is small and blocks count against its limit, so V8 would run a full collection for each 16 MiB
 				// that is read. A changed flag invalidates Node's code cache, so it is set after the start.

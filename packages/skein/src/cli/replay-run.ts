@@ -168,10 +168,10 @@ const moduleOf = (id: string, functions: readonly KnownFunction[]): string | und
 		(one) => one.id === id || one.fullId === id || (one.options.aliases as string[] | undefined)?.includes(id),
 	)?.module;
 
-function sourcesIn(folder: string): string[] {
-	return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+function sourcesIn(directory: string): string[] {
+	return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
 		if (entry.name === "node_modules" || entry.name.startsWith(".")) return [];
-		const path = join(folder, entry.name);
+		const path = join(directory, entry.name);
 		if (entry.isDirectory()) return sourcesIn(path);
 		return entry.isFile() && SOURCE.test(entry.name) ? [path] : [];
 	});

@@ -26,7 +26,7 @@ export async function askStore<T>(
 	alive.hold();
 	const connection = openStore(durable);
 	try {
-		const answer = await connection.use(async (store) => {
+		const response = await connection.use(async (store) => {
 			try {
 				return { value: await query(store) };
 			} catch (error) {
@@ -35,8 +35,8 @@ export async function askStore<T>(
 				return { refusal: error };
 			}
 		}, CONNECT_TIMEOUT_MS);
-		if ("refusal" in answer) throw answer.refusal;
-		return answer.value;
+		if ("refusal" in response) throw response.refusal;
+		return response.value;
 	} finally {
 		await connection.close();
 		alive.close();

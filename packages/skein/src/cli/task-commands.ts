@@ -37,12 +37,12 @@ export async function tasksCommand(args: string[]): Promise<number> {
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${TASKS_USAGE}`);
 	const filter = readFilter(flags);
-	return askCluster(flags, (answer) =>
+	return askCluster(flags, (response) =>
 		eachSecond(flags.watch === true, async () => {
-			const { snapshots, ...others } = await inspectCluster(answer.runtime, filter);
+			const { snapshots, ...others } = await inspectCluster(response.runtime, filter);
 			if (flags.json === true) printTasksAsJson(snapshots, filter, flags.watch === true);
 			else printTasks(snapshots, filter);
-			return complain(answer, others);
+			return complain(response, others);
 		}),
 	);
 }

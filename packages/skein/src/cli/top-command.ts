@@ -36,12 +36,12 @@ export async function topCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${USAGE}`);
-	return askCluster(flags, async (answer) => {
-		const { runtime } = answer;
+	return askCluster(flags, async (response) => {
+		const { runtime } = response;
 		const look = async () => ({ ...(await inspectCluster(runtime, { most: 0 })), at: realClock.now() });
 		let before = await look();
 		// The first rates are those of a second, too.
-		if (answer.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
+		if (response.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
 		return eachSecond(process.stdout.isTTY && flags.json !== true, async () => {
 			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
 			const activity = measureActivity(runtime.nodes().slice(1), before, now);
@@ -49,7 +49,7 @@ export async function topCommand(args: string[]): Promise<number> {
 			before = now;
 			if (flags.json === true) {
 				printJson({ troubles: problems, changes, ...activity, maps }, 2);
-				return complain(answer, now);
+				return complain(response, now);
 			}
 			for (const { text, remedy } of problems) print(plainText(`! ${text}${remedy ? ` Suggestion: ${remedy}.` : ""}`));
 			if (problems.length === 0 && answers.length > 0) print(describeHealthy(answers));
@@ -58,7 +58,7 @@ export async function topCommand(args: string[]): Promise<number> {
 			printNodes(activity);
 			printMaps(maps);
 			printFunctions(activity);
-			return complain(answer, now);
+			return complain(response, now);
 		});
 	});
 }

@@ -35,7 +35,7 @@ const modules = {
 };
 
 /** The default directory of durable runs. */
-const folderOf = ({ store }: { readonly store: string }): string => store.slice("file:".length);
+const directoryOf = ({ store }: { readonly store: string }): string => store.slice("file:".length);
 
 addPlaceVerb("allocate", async (placer, size: number | string | AllocateOptions) =>
 	(await modules.objects()).allocateBy(placer, size),
@@ -131,18 +131,19 @@ provideService({
 	// Users know these calls as runs and steps.
 	isUnlisted: true,
 	isEager: ({ durable, leavesMachine }) =>
-		durable?.isChosen === true || (durable !== undefined && leavesMachine === false && existsSync(folderOf(durable))),
+		durable?.isChosen === true ||
+		(durable !== undefined && leavesMachine === false && existsSync(directoryOf(durable))),
 	// Another process of this directory may make the first durable call.
 	startsLater({ durable, leavesMachine }, start) {
 		if (durable === undefined || leavesMachine !== false) return () => undefined;
-		const folder = folderOf(durable);
-		const stop = (): void => unwatchFile(folder, look);
+		const directory = directoryOf(durable);
+		const stop = (): void => unwatchFile(directory, look);
 		const look = (): void => {
-			if (!existsSync(folder)) return;
+			if (!existsSync(directory)) return;
 			stop();
 			start();
 		};
-		watchFile(folder, { persistent: false, interval: 1_000 }, look);
+		watchFile(directory, { persistent: false, interval: 1_000 }, look);
 		return stop;
 	},
 	load: async (settings) => new (await modules.durableService()).DurableService(settings),
