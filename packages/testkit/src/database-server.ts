@@ -32,17 +32,17 @@ interface Start {
 
 /** Returns the path of the server's program, or undefined if it is not installed. */
 export function findPostgres(): string | undefined {
-	const folders = existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : [];
+	const directories = existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : [];
 	return find(
 		"postgres",
-		folders.map((version) => `/usr/lib/postgresql/${version}/bin`),
+		directories.map((version) => `/usr/lib/postgresql/${version}/bin`),
 	);
 }
 
 export async function startPostgres(): Promise<DatabaseServer> {
 	const program = findPostgres();
 	if (program === undefined) return absent("missing postgres: not installed");
-	const { folder, user } = folderOfPostgres();
+	const { folder, user } = directoryOfPostgres();
 	const data = join(folder, "data");
 	const words = ["-D", data, "-U", "skein", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"];
 	const made = spawnSync(program.replace(/postgres$/, "initdb"), words, { ...user, cwd: folder, encoding: "utf8" });
@@ -58,7 +58,7 @@ export async function startPgBouncer(postgres: DatabaseServer): Promise<Database
 	const program = find("pgbouncer") ?? find("pgbouncer", ["/usr/sbin"]);
 	if (postgres.missing !== undefined) return absent(postgres.missing);
 	if (program === undefined) return absent("missing pgbouncer: not installed");
-	const { folder, user } = folderOfPostgres();
+	const { folder, user } = directoryOfPostgres();
 	const address = new URL(postgres.uri);
 	const database = `* = host=127.0.0.1 port=${address.port} user=${address.username}`;
 	address.port = `${await freePort()}`;
@@ -87,7 +87,7 @@ export async function startRedis(): Promise<DatabaseServer> {
 }
 
 /** PostgreSQL and PgBouncer refuse to run as root. */
-function folderOfPostgres(): Pick<Start, "folder" | "user"> {
+function directoryOfPostgres(): Pick<Start, "folder" | "user"> {
 	const folder = mkdtempSync(join(tmpdir(), "skein-postgres-"));
 	const user = process.getuid?.() === 0 ? userOf("postgres") : undefined;
 	if (user !== undefined) chownSync(folder, user.uid, user.gid);
@@ -149,8 +149,8 @@ async function serve(uri: string, start: Start): Promise<DatabaseServer> {
 	};
 }
 
-const find = (name: string, folders: readonly string[] = (process.env.PATH ?? "").split(delimiter)) =>
-	folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+const find = (name: string, directories: readonly string[] = (process.env.PATH ?? "").split(delimiter)) =>
+	directories.map((directory) => join(directory, name)).find((path) => existsSync(path));
 
 function userOf(name: string): { readonly uid: number; readonly gid: number } {
 	const line = readFileSync("/etc/passwd", "utf8")

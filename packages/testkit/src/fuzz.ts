@@ -127,10 +127,10 @@ export interface CorpusEntry {
  * Reads a directory of inputs that are tried first. Each file has hexadecimal bytes, with `#` comments that say what is
  * special about them.
  */
-export function readCorpus(folder: string): readonly CorpusEntry[] {
-	const files = readdirSync(folder).filter((file) => file.endsWith(".hex"));
+export function readCorpus(directory: string): readonly CorpusEntry[] {
+	const files = readdirSync(directory).filter((file) => file.endsWith(".hex"));
 	return files.sort().map((file) => {
-		const text = readFileSync(join(folder, file), "utf8").replace(/#.*$/gm, "").replace(/\s+/g, "");
+		const text = readFileSync(join(directory, file), "utf8").replace(/#.*$/gm, "").replace(/\s+/g, "");
 		return { name: file.slice(0, -".hex".length), bytes: Buffer.from(text, "hex") };
 	});
 }

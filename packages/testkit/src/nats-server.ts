@@ -35,9 +35,9 @@ export interface NatsServerOptions {
 export async function startNatsServer(options: NatsServerOptions = {}): Promise<NatsServer> {
 	const { configuration = "", host = "127.0.0.1", program = findNatsServer() } = options;
 	if (program === undefined) return createAbsent("missing nats-server: not on PATH");
-	const folder = mkdtempSync(join(tmpdir(), "skein-nats-"));
-	const file = join(folder, "server.conf");
-	writeFileSync(file, `jetstream { store_dir: "${folder}", max_mem: 16M, max_file: 64M }\n${configuration}\n`);
+	const directory = mkdtempSync(join(tmpdir(), "skein-nats-"));
+	const file = join(directory, "server.conf");
+	writeFileSync(file, `jetstream { store_dir: "${directory}", max_mem: 16M, max_file: 64M }\n${configuration}\n`);
 	let child: ChildProcess | undefined;
 	const onExit = () => child?.kill("SIGKILL");
 	process.once("exit", onExit);
@@ -66,7 +66,7 @@ export async function startNatsServer(options: NatsServerOptions = {}): Promise<
 		async stop() {
 			process.off("exit", onExit);
 			await kill();
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(directory, { recursive: true, force: true });
 		},
 	};
 }
@@ -124,41 +124,41 @@ export function unpackNatsServer(): string | undefined {
 		console.log(`Unpacking from Debian ${RELEASE} into ${PROGRAM_CACHE}, for the tests: nats-server`);
 		mkdirSync(dirname(program), { recursive: true });
 		// Other tests may do the same now.
-		const folder = mkdtempSync(`${program}-`);
-		unpackInto(folder);
-		const unpacked = findIn([join(folder, "usr/bin"), join(folder, "usr/sbin")]);
+		const directory = mkdtempSync(`${program}-`);
+		unpackInto(directory);
+		const unpacked = findIn([join(directory, "usr/bin"), join(directory, "usr/sbin")]);
 		if (unpacked !== undefined) renameSync(unpacked, program);
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 	return existsSync(program) && isRecent(program) ? program : undefined;
 }
 
-const findIn = (folders: readonly string[]): string | undefined =>
-	folders.map((folder) => join(folder, "nats-server")).find((path) => existsSync(path));
+const findIn = (directories: readonly string[]): string | undefined =>
+	directories.map((directory) => join(directory, "nats-server")).find((path) => existsSync(path));
 
 function isRecent(program: string): boolean {
 	const [, major, minor] = /v(\d+)\.(\d+)/.exec(run(program, ["--version"])) ?? [];
 	return Number(major) > 2 || (Number(major) === 2 && Number(minor) >= 11);
 }
 
-function unpackInto(folder: string): void {
+function unpackInto(directory: string): void {
 	// The machine's own sources say where its packages come from.
 	const mirror = /'(\S+\/debian)\/dists\//.exec(run("apt-get", ["--print-uris", "update"]))?.[1];
 	if (mirror === undefined) return;
-	for (const name of ["lists/partial", "archives/partial"]) mkdirSync(join(folder, name), { recursive: true });
-	const sources = join(folder, "sources.list");
+	for (const name of ["lists/partial", "archives/partial"]) mkdirSync(join(directory, name), { recursive: true });
+	const sources = join(directory, "sources.list");
 	writeFileSync(sources, `deb [signed-by=${KEYS}] ${mirror} ${RELEASE} main\n`);
 	const options = [
 		`Dir::Etc::sourcelist=${sources}`,
 		"Dir::Etc::sourceparts=/dev/null",
-		`Dir::State::lists=${join(folder, "lists")}`,
-		`Dir::Cache=${folder}`,
+		`Dir::State::lists=${join(directory, "lists")}`,
+		`Dir::Cache=${directory}`,
 		"Acquire::Retries=3",
 	].flatMap((option) => ["-o", option]);
-	run("apt-get", [...options, "update"], folder);
-	run("apt-get", [...options, "download", "nats-server"], folder);
-	const archive = readdirSync(folder).find((name) => name.endsWith(".deb"));
-	if (archive !== undefined) run("dpkg-deb", ["-x", archive, "."], folder);
+	run("apt-get", [...options, "update"], directory);
+	run("apt-get", [...options, "download", "nats-server"], directory);
+	const archive = readdirSync(directory).find((name) => name.endsWith(".deb"));
+	if (archive !== undefined) run("dpkg-deb", ["-x", archive, "."], directory);
 }
 
 const run = (program: string, options: readonly string[], cwd?: string): string =>

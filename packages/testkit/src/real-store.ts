@@ -37,16 +37,16 @@ export async function startRealStore(): Promise<RealStore> {
 }
 
 async function start(attempts = 3): Promise<{ url: string; stop(): Promise<void> }> {
-	const folder = mkdtempSync(join(tmpdir(), "skein-minio-"));
+	const directory = mkdtempSync(join(tmpdir(), "skein-minio-"));
 	const address = `127.0.0.1:${await freePort()}`;
 	const env = {
-		HOME: folder,
+		HOME: directory,
 		MINIO_ROOT_USER: USER,
 		MINIO_ROOT_PASSWORD: PASSWORD,
 		MINIO_UPDATE: "off",
 		MINIO_BROWSER: "off",
 	};
-	const child = spawn(PROGRAM, ["server", "--quiet", "--address", address, join(folder, "data")], {
+	const child = spawn(PROGRAM, ["server", "--quiet", "--address", address, join(directory, "data")], {
 		env,
 		stdio: "ignore",
 	});
@@ -54,7 +54,7 @@ async function start(attempts = 3): Promise<{ url: string; stop(): Promise<void>
 	const stop = async (): Promise<void> => {
 		child.kill("SIGKILL");
 		await exited;
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(directory, { recursive: true, force: true });
 	};
 	const url = `http://${address}`;
 	while (child.exitCode === null && child.signalCode === null) {

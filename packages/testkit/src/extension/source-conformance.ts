@@ -32,7 +32,7 @@ export interface SourceSuiteOptions {
 	readonly isWritable?: boolean;
 }
 
-type Case = (tested: SourceUnderTest, folder: string) => Promise<void>;
+type Case = (tested: SourceUnderTest, directory: string) => Promise<void>;
 
 const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
@@ -53,10 +53,10 @@ const changes: Readonly<Record<string, (path: string) => Promise<void>>> = {
 };
 
 const fileCases: Readonly<Record<string, Case>> = {
-	async "says how large a file is, and gives any part of it"(tested, folder) {
+	async "says how large a file is, and gives any part of it"(tested, directory) {
 		const source = tested.open("digits.txt");
 		const { kind, size, version, modified } = await source.stat("", noTimeout);
-		const { mtimeMs } = await stat(join(folder, "digits.txt"));
+		const { mtimeMs } = await stat(join(directory, "digits.txt"));
 		assert.deepEqual([kind, size, Math.abs(modified - mtimeMs) < 2_000], ["file", 10, true]);
 		const read = (offset: number, length: number) => source.read("", { version, offset, length }, noTimeout);
 		const parts = await Promise.all([read(0, 10), read(3, 4), read(8, 100), read(0, 0)]);
@@ -87,8 +87,8 @@ const fileCases: Readonly<Record<string, Case>> = {
 	...Object.fromEntries(
 		Object.entries(changes).map(([how, change]): [string, Case] => [
 			`never mixes a file with what it is when it was ${how}`,
-			async (tested, folder) => {
-				const path = join(folder, "changing.txt");
+			async (tested, directory) => {
+				const path = join(directory, "changing.txt");
 				await writeFile(path, "first version");
 				const source = tested.open("changing.txt");
 				const { version, size } = await source.stat("", noTimeout);
@@ -105,7 +105,7 @@ const fileCases: Readonly<Record<string, Case>> = {
 	),
 };
 
-const folderCases: Readonly<Record<string, Case>> = {
+const directoryCases: Readonly<Record<string, Case>> = {
 	async "lists folders"(tested) {
 		const source = tested.open("");
 		const found = await source.list("", noTimeout);
@@ -142,7 +142,7 @@ const folderCases: Readonly<Record<string, Case>> = {
 const lastPart = (text: string) => ({ index: 0, offset: 0, bytes: new TextEncoder().encode(text) });
 
 const writingCases: Readonly<Record<string, Case>> = {
-	async "shows a file only when all of it is stored, also if each request comes twice"(tested, folder) {
+	async "shows a file only when all of it is stored, also if each request comes twice"(tested, directory) {
 		const source = tested.open("");
 		const before = await source.list("", noTimeout);
 		const draft = await source.writing!.begin("digits.txt", undefined, noTimeout);
@@ -153,9 +153,9 @@ const writingCases: Readonly<Record<string, Case>> = {
 		await draft.store(last, noTimeout);
 		const { version } = await draft.store(last, noTimeout);
 		assert.equal(version, (await source.stat("digits.txt", noTimeout)).version);
-		assert.ok((await readFile(join(folder, "digits.txt"))).equals(Buffer.concat([first.bytes, last.bytes])));
+		assert.ok((await readFile(join(directory, "digits.txt"))).equals(Buffer.concat([first.bytes, last.bytes])));
 	},
-	async "stores the file of the first of two writers, and leaves nothing of the other"(tested, folder) {
+	async "stores the file of the first of two writers, and leaves nothing of the other"(tested, directory) {
 		const { writing } = tested.open("");
 		const begin = () => writing!.begin("made/new", undefined, noTimeout);
 		const [first, second] = [await begin(), await begin()];
@@ -167,11 +167,11 @@ const writingCases: Readonly<Record<string, Case>> = {
 			writing!.begin("made/new", null, noTimeout).then((draft) => draft.store(lastPart("third"), noTimeout)),
 		);
 		assert.deepEqual(
-			[await readdir(join(folder, "made")), await readFile(join(folder, "made/new"), "utf8")],
+			[await readdir(join(directory, "made")), await readFile(join(directory, "made/new"), "utf8")],
 			[["new"], "first"],
 		);
 	},
-	async "makes, renames and removes, but nothing outside"(tested, folder) {
+	async "makes, renames and removes, but nothing outside"(tested, directory) {
 		const writing = tested.open("").writing!;
 		await writing.check("", noTimeout);
 		await writing.makeFolder("made", noTimeout);
@@ -187,25 +187,25 @@ const writingCases: Readonly<Record<string, Case>> = {
 		}
 		await writing.remove("made/moved", "file", noTimeout);
 		await writing.remove("made", "folder", noTimeout);
-		await failsWith("ENOENT", stat(join(folder, "made")));
+		await failsWith("ENOENT", stat(join(directory, "made")));
 	},
 };
 
 /** Creates a directory with files. Next to it there are secrets that the source must not return. */
-async function makeFolder(): Promise<string> {
+async function makeDirectory(): Promise<string> {
 	const outer = await mkdtemp(join(tmpdir(), "skein-source-"));
-	const folder = join(outer, "offered");
-	await mkdir(join(folder, "inner folder"), { recursive: true });
-	await writeFile(join(folder, "digits.txt"), "0123456789");
-	await writeFile(join(folder, "empty"), "");
-	await writeFile(join(folder, "inner folder", "grün & 100%.txt"), "green");
+	const directory = join(outer, "offered");
+	await mkdir(join(directory, "inner folder"), { recursive: true });
+	await writeFile(join(directory, "digits.txt"), "0123456789");
+	await writeFile(join(directory, "empty"), "");
+	await writeFile(join(directory, "inner folder", "grün & 100%.txt"), "green");
 	await writeFile(join(outer, "secret.txt"), "secret");
 	await writeFile(join(outer, "offered-too.txt"), "secret");
-	await symlink("../secret.txt", join(folder, "outside.txt"));
-	await symlink("../offered-too.txt", join(folder, "beside.txt"));
-	await symlink("..", join(folder, "up"));
-	await symlink("digits.txt", join(folder, "inside.txt"));
-	return folder;
+	await symlink("../secret.txt", join(directory, "outside.txt"));
+	await symlink("../offered-too.txt", join(directory, "beside.txt"));
+	await symlink("..", join(directory, "up"));
+	await symlink("digits.txt", join(directory, "inside.txt"));
+	return directory;
 }
 
 /** Defines the conformance tests for a custom file source. */
@@ -213,17 +213,17 @@ export function sourceConformance({ describe, it }: TestRunner, name: string, op
 	describe(`files of ${name}`, () => {
 		for (const [behaviour, run] of Object.entries({
 			...fileCases,
-			...(options.hasFolders !== false && folderCases),
+			...(options.hasFolders !== false && directoryCases),
 			...(options.isWritable === true && writingCases),
 		})) {
 			it(behaviour, async () => {
-				const folder = await makeFolder();
-				const tested = await options.start(folder);
+				const directory = await makeDirectory();
+				const tested = await options.start(directory);
 				try {
-					await run(tested, folder);
+					await run(tested, directory);
 				} finally {
 					await tested.close?.();
-					await rm(join(folder, ".."), { recursive: true });
+					await rm(join(directory, ".."), { recursive: true });
 				}
 			});
 		}
