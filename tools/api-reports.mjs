@@ -15,24 +15,24 @@ import { readTypes, specifierOf, targetOf } from "./read-types.mjs";
 
 const { values, positionals } = parseArgs({ options: { check: { type: "boolean" } }, allowPositionals: true });
 const root = resolve(positionals[0] ?? fileURLToPath(new URL("..", import.meta.url)));
-const folder = join(root, "api");
+const directory = join(root, "api");
 const { checker, releases, isOurs } = readTypes(join(root, "dist/types"));
 const [entries] = /** @type {[import("./read-types.mjs").Entries]} */ (releases);
 const exported = new Set([...entries.values()].flatMap((exports) => [...exports.values()]));
 const printer = ts.createPrinter({ removeComments: true, newLine: ts.NewLineKind.LineFeed });
 
 const reports = new Map([...entries].map(([entry, exports]) => [`${entry}.api.md`, reportOf(entry, exports)]));
-mkdirSync(folder, { recursive: true });
-const stale = [...new Set([...reports.keys(), ...readdirSync(folder)])].filter((file) => {
-	const path = join(folder, file);
+mkdirSync(directory, { recursive: true });
+const stale = [...new Set([...reports.keys(), ...readdirSync(directory)])].filter((file) => {
+	const path = join(directory, file);
 	return reports.get(file) !== (existsSync(path) ? readFileSync(path, "utf8").replaceAll("\r\n", "\n") : undefined);
 });
 for (const file of stale) {
 	const report = reports.get(file);
 	if (values.check)
 		console.error(`api/${file} does not match the built package. Run \`npm run api\`, and review the diff`);
-	else if (report === undefined) rmSync(join(folder, file));
-	else writeFileSync(join(folder, file), report);
+	else if (report === undefined) rmSync(join(directory, file));
+	else writeFileSync(join(directory, file), report);
 }
 console.log(`public API: ${reports.size} reports, ${stale.length} ${values.check ? "out of date" : "changed"}`);
 if (values.check && stale.length > 0) process.exitCode = 1;

@@ -108,8 +108,8 @@ async function bundle() {
 			if (other !== undefined)
 				throw new Error(`${id} is in two files, so its state would exist twice: ${other}, ${file.fileName}`);
 			places.set(id, file.fileName);
-			const folder = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0];
-			if (folder !== undefined) taken.set(folder, (taken.get(folder) ?? new Set()).add(id));
+			const directory = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0];
+			if (directory !== undefined) taken.set(directory, (taken.get(directory) ?? new Set()).add(id));
 		}
 	}
 }
@@ -130,8 +130,8 @@ async function bundleClient() {
 function licences() {
 	/** @type {Map<string, string>} */
 	const titles = new Map();
-	for (const [folder, modules] of [...taken].sort()) {
-		const { title, text } = licenceOf(folder, modules);
+	for (const [directory, modules] of [...taken].sort()) {
+		const { title, text } = licenceOf(directory, modules);
 		titles.set(text, `${titles.get(text) ?? ""}${title}\n`);
 	}
 	return [...titles].map(([text, title]) => `${title}\n${text}`).join("\n\n");
@@ -139,14 +139,14 @@ function licences() {
 
 /**
  * Returns the licence of a package, from a file or from a comment above the code.
- * @param {string} folder
+ * @param {string} directory
  * @param {Set<string>} modules
  */
-function licenceOf(folder, modules) {
-	const { name, version, license } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-	const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice)/i.test(file));
+function licenceOf(directory, modules) {
+	const { name, version, license } = JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
+	const files = readdirSync(directory).filter((file) => /^(?:licen[cs]e|notice)/i.test(file));
 	const heads = [...modules].map((file) => /^(?:\/\/.*\n)+/.exec(readFileSync(file, "utf8"))?.[0] ?? "");
-	const texts = files.length > 0 ? files.map((file) => readFileSync(join(folder, file), "utf8")) : new Set(heads);
+	const texts = files.length > 0 ? files.map((file) => readFileSync(join(directory, file), "utf8")) : new Set(heads);
 	return { title: `${name} ${version} (${license})`, text: [...texts].join("\n\n") };
 }
 

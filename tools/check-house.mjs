@@ -20,8 +20,8 @@ const longFiles = { "packages/kernel/src/index.ts": "only lists the exports that
 const emptyNames = ["util", "utils", "helper", "helpers", "common", "misc", "manager", "base", "impl"];
 
 const root = process.argv[2] ?? ".";
-const sources = ["packages", "tests", "examples", "benchmarks", "tools"].flatMap((folder) =>
-	sourceFiles(join(root, folder)),
+const sources = ["packages", "tests", "examples", "benchmarks", "tools"].flatMap((directory) =>
+	sourceFiles(join(root, directory)),
 );
 const packages = readdirSync(join(root, "packages"));
 const problems = [
@@ -34,11 +34,11 @@ for (const problem of problems) console.error(problem);
 console.log(`house rules: ${sources.length} files, ${packages.length} packages, ${problems.length} problems`);
 process.exitCode = problems.length > 0 ? 1 : 0;
 
-/** @param {string} folder @returns {string[]} */
-function sourceFiles(folder) {
-	if (!existsSync(folder)) return [];
-	return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-		const path = join(folder, entry.name);
+/** @param {string} directory @returns {string[]} */
+function sourceFiles(directory) {
+	if (!existsSync(directory)) return [];
+	return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+		const path = join(directory, entry.name);
 		if (entry.isDirectory())
 			return /^(node_modules|dist|generated|fixtures)$/.test(entry.name) ? [] : sourceFiles(path);
 		return /\.(ts|mts|js|mjs)$/.test(entry.name) ? [path] : [];

@@ -11,7 +11,7 @@ import { ts } from "ts-morph";
 import { createTsMorphEngine, describeProject, diagnoseProject } from "../packages/macros/dist/project.js";
 
 const modules = resolve("node_modules");
-const folder = mkdtempSync(join(tmpdir(), "skein-alarms-"));
+const directory = mkdtempSync(join(tmpdir(), "skein-alarms-"));
 
 /** Finds the typed packages that can be imported here. */
 function typedPackages() {
@@ -32,21 +32,21 @@ function typedPackages() {
 const compilerOptions = { target: "es2022", module: "nodenext", strict: true, skipLibCheck: true, types: ["node"] };
 /** @param {string} name @param {string} text */
 const write = (name, text) => {
-	mkdirSync(join(folder, "src"), { recursive: true });
-	writeFileSync(join(folder, name), text);
+	mkdirSync(join(directory, "src"), { recursive: true });
+	writeFileSync(join(directory, name), text);
 };
 write("package.json", '{ "name": "alarms", "type": "module" }');
 write("tsconfig.json", JSON.stringify({ compilerOptions, include: ["src"] }));
-symlinkSync(modules, join(folder, "node_modules"));
+symlinkSync(modules, join(directory, "node_modules"));
 
 /** Returns the names of the exported functions by package, according to the types. @param {readonly string[]} names */
 function exportedFunctions(names) {
-	const file = join(folder, "src/packages.ts");
+	const file = join(directory, "src/packages.ts");
 	write(
 		"src/packages.ts",
 		names.map((name, i) => `import * as m${i} from ${JSON.stringify(name)};\nm${i};`).join("\n"),
 	);
-	const { options } = ts.parseJsonConfigFileContent({ compilerOptions }, ts.sys, folder);
+	const { options } = ts.parseJsonConfigFileContent({ compilerOptions }, ts.sys, directory);
 	const program = ts.createProgram([file], options);
 	const checker = program.getTypeChecker();
 	const statements = program.getSourceFile(file)?.statements.filter(ts.isExpressionStatement) ?? [];
@@ -73,10 +73,10 @@ for (const [i, functions] of exportedFunctions(names).entries()) {
 	for (const one of functions) lines.push(`export const f${count++} = distributed(m${i}.${one});`);
 }
 write("src/all.ts", lines.join("\n"));
-const engine = createTsMorphEngine({ config: join(folder, "tsconfig.json") });
+const engine = createTsMorphEngine({ config: join(directory, "tsconfig.json") });
 const described = describeProject(engine);
 const found = diagnoseProject({ engine, described, entries: [] });
-rmSync(folder, { recursive: true, force: true });
+rmSync(directory, { recursive: true, force: true });
 
 /** @type {Map<string, number>} */
 const kinds = new Map();

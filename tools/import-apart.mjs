@@ -8,7 +8,7 @@ import { parseSync } from "oxc-parser";
 import { TRACED } from "./list-for-tracers.mjs";
 
 const FILE = "import-module.js";
-const FOLDER = "internal/";
+const DIRECTORY = "internal/";
 
 /** @returns {import("rolldown").Plugin} */
 export function importApart() {
@@ -16,7 +16,7 @@ export function importApart() {
 		name: "import() in a file of its own",
 		renderChunk(code, { fileName }) {
 			// Other files are small. They are in another folder, from which paths lead elsewhere.
-			if (!fileName.startsWith(FOLDER)) return null;
+			if (!fileName.startsWith(DIRECTORY)) return null;
 			const { dynamicImports } = parseSync(fileName, code).module;
 			if (dynamicImports.length === 0) return null;
 			// Rollup warns about a second argument that it cannot read, in each build of a Nitro server.
@@ -31,7 +31,7 @@ export function importApart() {
 			const source = `export const importModule = (name) => import(name);
 export function forTracers() { return new URL("./${TRACED}", import.meta.url); }
 `;
-			this.emitFile({ type: "asset", fileName: FOLDER + FILE, source });
+			this.emitFile({ type: "asset", fileName: DIRECTORY + FILE, source });
 		},
 	};
 }

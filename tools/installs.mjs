@@ -24,7 +24,7 @@ await far.shutdown();
 await node.shutdown();
 console.log(sums.join(" "));
 `;
-const ANSWER = "3 2 7";
+const RESPONSE = "3 2 7";
 
 const work = mkdtempSync(join(tmpdir(), "skein-installs-"));
 const tools = join(work, "tools/node_modules");
@@ -53,40 +53,40 @@ try {
 		for (const [manager, command] of Object.entries(MANAGERS)) check(`Node ${version}, ${manager}`, command, path);
 	}
 	const { PATH: path = "" } = process.env;
-	checkProgram("Deno", ["deno", "run", "-A", "app.js"], path, ANSWER);
-	checkProgram("Bun", ["bun", "--preload", "skein/register", "app.js"], path, ANSWER);
+	checkProgram("Deno", ["deno", "run", "-A", "app.js"], path, RESPONSE);
+	checkProgram("Bun", ["bun", "--preload", "skein/register", "app.js"], path, RESPONSE);
 } finally {
 	rmSync(work, { recursive: true, force: true });
 }
 process.exitCode = failed === 0 ? 0 : 1;
 
 /** @param {string[]} names */
-function npm(/** @type {string} */ folder, ...names) {
-	mkdirSync(join(work, folder));
-	const args = ["install", "--no-save", "--ignore-scripts", "--prefix", join(work, folder), ...names];
+function npm(/** @type {string} */ directory, ...names) {
+	mkdirSync(join(work, directory));
+	const args = ["install", "--no-save", "--ignore-scripts", "--prefix", join(work, directory), ...names];
 	execFileSync("npm", args, { stdio: ["ignore", "ignore", "inherit"] });
 }
 
 /** @param {readonly string[]} command */
 function check(/** @type {string} */ name, command, /** @type {string} */ path) {
-	const folder = join(work, "app");
-	rmSync(folder, { recursive: true, force: true });
-	mkdirSync(folder);
-	writeFileSync(join(folder, "package.json"), '{ "name": "app", "private": true, "type": "module" }');
-	writeFileSync(join(folder, "app.js"), PROGRAM);
-	writeFileSync(join(folder, ".yarnrc.yml"), "nodeLinker: node-modules\nenableTelemetry: false\n");
-	if (name.endsWith("Yarn 4")) writeFileSync(join(folder, "yarn.lock"), "");
+	const directory = join(work, "app");
+	rmSync(directory, { recursive: true, force: true });
+	mkdirSync(directory);
+	writeFileSync(join(directory, "package.json"), '{ "name": "app", "private": true, "type": "module" }');
+	writeFileSync(join(directory, "app.js"), PROGRAM);
+	writeFileSync(join(directory, ".yarnrc.yml"), "nodeLinker: node-modules\nenableTelemetry: false\n");
+	if (name.endsWith("Yarn 4")) writeFileSync(join(directory, "yarn.lock"), "");
 	const { code, text } = run(command, path);
 	const complaint = text.split("\n").find((line) => COMPLAINS.test(line));
 	if (code !== 0 || complaint !== undefined) tell(name, complaint ?? text);
-	else checkProgram(name, ["node", "app.js"], path, ANSWER);
+	else checkProgram(name, ["node", "app.js"], path, RESPONSE);
 }
 
 /** Runs the program in the folder that was installed last. @param {readonly string[]} command */
-function checkProgram(/** @type {string} */ name, command, /** @type {string} */ path, /** @type {string} */ answer) {
+function checkProgram(/** @type {string} */ name, command, /** @type {string} */ path, /** @type {string} */ response) {
 	const { code, text } = run(command, path);
 	if (code === undefined) console.log(`${name}: not on the path`);
-	else tell(name, text.includes(answer) ? undefined : `the program says: ${text}`);
+	else tell(name, text.includes(response) ? undefined : `the program says: ${text}`);
 }
 
 /** @param {readonly string[]} command */

@@ -6,7 +6,7 @@
 import { declaredPackages } from "./declared-packages.mjs";
 import { layers, testLayers } from "./layers.mjs";
 
-const folder = (/** @type {string[]} */ names) => `^packages/(${names.join("|")})/`;
+const directory = (/** @type {string[]} */ names) => `^packages/(${names.join("|")})/`;
 const declared = (/** @type {string} */ name) =>
 	layers[name]?.filter((other) => declaredPackages(".", name).includes(other)) ?? [];
 
@@ -16,14 +16,14 @@ const layerRules = Object.entries(layers).flatMap(([name, allowed]) => [
 		comment: `${name} may import ${allowed.join(", ") || "no package of ours"} (tools/layers.mjs), once its package.json names it.`,
 		severity: "error",
 		from: { path: `^packages/${name}/`, pathNot: `^packages/${name}/test/` },
-		to: { path: "^packages/", pathNot: folder([name, ...declared(name)]) },
+		to: { path: "^packages/", pathNot: directory([name, ...declared(name)]) },
 	},
 	{
 		name: `layer-${name}-test`,
 		comment: `Tests of ${name} may import what ${name} may, and ${testLayers.join(", ")}.`,
 		severity: "error",
 		from: { path: `^packages/${name}/test/` },
-		to: { path: "^packages/", pathNot: folder([name, ...allowed, ...testLayers]) },
+		to: { path: "^packages/", pathNot: directory([name, ...allowed, ...testLayers]) },
 	},
 ]);
 
@@ -66,7 +66,7 @@ export default {
 				path: "^tests/(e2e|hosts|chaos|support)/",
 				pathNot: "/(dial-stranger|envelope.test|hostile-streams.test).ts$",
 			},
-			to: { path: "^packages/", pathNot: folder(["skein", "testkit"]) },
+			to: { path: "^packages/", pathNot: directory(["skein", "testkit"]) },
 		},
 		{
 			name: "scheduler-is-pure",

@@ -25,7 +25,7 @@ await node.shutdown();
 console.log(process.version, process.arch, got.join(" "));
 process.exit(0);
 `;
-const ANSWER = / 1 2 3 400000\n$/;
+const RESPONSE = / 1 2 3 400000\n$/;
 /** The release of Debian whose Node is new enough. */
 const RELEASE = "trixie";
 
@@ -42,29 +42,33 @@ try {
 }
 
 function node26() {
-	const folder = join(work, "node26");
-	run("micromamba", ["create", "-y", "-q", "-p", folder, "--override-channels", "-c", "conda-forge", "nodejs=26"]);
-	return [join(folder, "bin/node")];
+	const directory = join(work, "node26");
+	run("micromamba", ["create", "-y", "-q", "-p", directory, "--override-channels", "-c", "conda-forge", "nodejs=26"]);
+	return [join(directory, "bin/node")];
 }
 
 /** Debian's Node with all that it needs. The packages of this machine stay as they are. */
 function nodeOnArm() {
-	const folder = join(work, "debian");
-	for (const name of ["lists/partial", "archives/partial"]) mkdirSync(join(folder, name), { recursive: true });
+	const directory = join(work, "debian");
+	for (const name of ["lists/partial", "archives/partial"]) mkdirSync(join(directory, name), { recursive: true });
 	const mirror = /'(\S+\/debian)\/dists\//.exec(run("apt-get", ["--print-uris", "update"]))?.[1];
 	const keys = "/usr/share/keyrings/debian-archive-keyring.gpg";
-	writeFileSync(join(folder, "sources.list"), `deb [signed-by=${keys}] ${mirror} ${RELEASE} main\n`);
-	writeFileSync(join(folder, "status"), "");
+	writeFileSync(join(directory, "sources.list"), `deb [signed-by=${keys}] ${mirror} ${RELEASE} main\n`);
+	writeFileSync(join(directory, "status"), "");
 	const options = [
 		...["APT::Architecture=arm64", "APT::Architectures=arm64", "Dir::Etc::sourceparts=/dev/null"],
-		...[`Dir::Etc::sourcelist=${folder}/sources.list`, `Dir::State=${folder}`, `Dir::State::status=${folder}/status`],
-		`Dir::Cache=${folder}`,
+		...[
+			`Dir::Etc::sourcelist=${directory}/sources.list`,
+			`Dir::State=${directory}`,
+			`Dir::State::status=${directory}/status`,
+		],
+		`Dir::Cache=${directory}`,
 	].flatMap((option) => ["-o", option]);
 	run("apt-get", [...options, "update"]);
 	run("apt-get", [...options, "install", "-y", "--download-only", "--no-install-recommends", "nodejs"]);
-	const root = join(folder, "root");
-	for (const name of readdirSync(join(folder, "archives")))
-		if (name.endsWith(".deb")) run("dpkg-deb", ["-x", join(folder, "archives", name), root]);
+	const root = join(directory, "root");
+	for (const name of readdirSync(join(directory, "archives")))
+		if (name.endsWith(".deb")) run("dpkg-deb", ["-x", join(directory, "archives", name), root]);
 	run("ln", ["-s", "usr/lib", join(root, "lib")]);
 	return ["qemu-aarch64", "-L", root, join(root, "usr/bin/node")];
 }
@@ -82,7 +86,7 @@ function check(cpu, [program = "", ...args]) {
 		env: { ...process.env, SKEIN_POOL_THREADS: "1" },
 		timeout: 600_000,
 	});
-	const isRight = status === 0 && stderr === "" && ANSWER.test(stdout);
+	const isRight = status === 0 && stderr === "" && RESPONSE.test(stdout);
 	console.log(isRight ? `ok: ${stdout.trim()}` : `FAILED on ${cpu}: ${error?.message ?? stdout + stderr}`);
 	if (!isRight) process.exitCode = 1;
 }

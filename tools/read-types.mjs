@@ -11,12 +11,12 @@ import ts from "typescript";
  */
 
 /**
- * @param {string[]} folders each one is the `dist/types` of a release
+ * @param {string[]} directories each one is the `dist/types` of a release
  * @returns {{ checker: ts.TypeChecker, releases: Entries[], isOurs: (node: ts.Node) => boolean }}
  */
-export function readTypes(...folders) {
-	const files = folders.map((folder) =>
-		readdirSync(folder).flatMap((file) => (file.endsWith(".d.ts") ? [join(folder, file)] : [])),
+export function readTypes(...directories) {
+	const files = directories.map((directory) =>
+		readdirSync(directory).flatMap((file) => (file.endsWith(".d.ts") ? [join(directory, file)] : [])),
 	);
 	const program = ts.createProgram(files.flat(), {
 		strict: true,
@@ -31,7 +31,7 @@ export function readTypes(...folders) {
 		if (module === undefined) throw new Error(`${file} is not a module`);
 		return new Map(checker.getExportsOfModule(module).map((symbol) => [symbol.name, targetOf(checker, symbol)]));
 	};
-	const prefixes = folders.map((folder) => `${folder.replaceAll("\\", "/")}/`);
+	const prefixes = directories.map((directory) => `${directory.replaceAll("\\", "/")}/`);
 	return {
 		checker,
 		releases: files.map((entries) => new Map(entries.map((file) => [basename(file, ".d.ts"), exportsOf(file)]))),

@@ -8,12 +8,12 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * @param {string} folder
+ * @param {string} directory
  * @param {readonly string[]} names
  */
-export function writeRequired(folder, names) {
-	mkdirSync(folder);
-	copyFileSync(new URL("share-classes.cjs", import.meta.url), join(folder, "share-classes.cjs"));
+export function writeRequired(directory, names) {
+	mkdirSync(directory);
+	copyFileSync(new URL("share-classes.cjs", import.meta.url), join(directory, "share-classes.cjs"));
 	for (const name of names) {
 		const lines = [
 			'"use strict";',
@@ -24,6 +24,6 @@ export function writeRequired(folder, names) {
 			"// Tools that trace the files of a deployment follow only this form.",
 			`void (() => require("../${name}.js"));`,
 		];
-		writeFileSync(join(folder, `${name}.cjs`), `${lines.join("\n")}\n`);
+		writeFileSync(join(directory, `${name}.cjs`), `${lines.join("\n")}\n`);
 	}
 }

@@ -4,5 +4,5 @@ import { distributed } from "skein";
 
 export const answer = distributed(
 	{ id: "strangers/answer", module: import.meta.url },
-	/** @param {number} question */ (question) => question,
+	/** @param {number} request */ (request) => request,
 );

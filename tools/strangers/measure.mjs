@@ -109,18 +109,18 @@ async function echoOf(port) {
 	const socket = connect({ port, host: "127.0.0.1", noDelay: true });
 	await once(socket, "connect");
 	socket.write("echo");
-	const question = Buffer.alloc(36);
+	const request = Buffer.alloc(36);
 	/** @type {(() => void)[]} */
 	const waiting = [];
 	let heard = 0;
 	socket.on("data", ({ length }) => {
-		for (heard += length; heard >= question.length; heard -= question.length) waiting.shift()?.();
+		for (heard += length; heard >= request.length; heard -= request.length) waiting.shift()?.();
 	});
 	return () =>
 		/** @type {Promise<void>} */ (
 			new Promise((resolve) => {
 				waiting.push(resolve);
-				socket.write(question);
+				socket.write(request);
 			})
 		);
 }
