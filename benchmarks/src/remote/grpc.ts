@@ -6,7 +6,7 @@ import { credentials } from "@grpc/grpc-js";
 import type { Caller } from "../harness/contestant.js";
 import { loadAdder } from "./grpc-adder.js";
 import { startServer } from "./server-process.js";
-import { createSocketDirectory } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-directory.js";
 
 const pair = { a: 1, b: 2 };
 

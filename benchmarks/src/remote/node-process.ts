@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { createSocketDirectory } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-directory.js";
 
 const skein = fileURLToPath(new URL("bin/skein.js", import.meta.resolve("skein/package.json")));
 const functions = fileURLToPath(new URL("../functions.js", import.meta.url));

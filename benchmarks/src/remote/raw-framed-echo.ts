@@ -14,7 +14,7 @@ import { HEADER, Kind, writeFrameHeader } from "./frame.js";
 import { FrameReader } from "./frame-reader.js";
 import { FrameWriter } from "./frame-writer.js";
 import { type ServerProcess, startServer } from "./server-process.js";
-import { createSocketDirectory } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-directory.js";
 
 export async function open({ transport, bytes, take, thread }: ContestantOptions): Promise<Caller> {
 	const directory = createSocketDirectory();

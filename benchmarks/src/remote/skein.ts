@@ -10,7 +10,7 @@ import { createRuntime, type Runtime } from "skein";
 import { add, echo, echoAny, lastOf } from "../functions.js";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";
 import { floats, isOrder, MEGABYTE_OF_FLOATS, order } from "../samples.js";
-import { createSocketDirectory } from "./socket-folder.js";
+import { createSocketDirectory } from "./socket-directory.js";
 import { createTrustSettings } from "./trust-settings.js";
 
 const skein = fileURLToPath(new URL("bin/skein.js", import.meta.resolve("skein/package.json")));

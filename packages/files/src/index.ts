@@ -3,7 +3,7 @@ export { parseFileAddress } from "./file-address.js";
 export { FileUseService } from "./files-in-use.js";
 export { forEachConcurrently } from "./for-each-concurrently.js";
 export { type ListedFile, type ListFilesOptions, listFiles, listMatches, type Match } from "./list/list-files.js";
-export { type ListedEntry, listDirectory } from "./list-folder.js";
+export { type ListedEntry, listDirectory } from "./list-directory.js";
 export { makeManifest } from "./manifest/make-manifest.js";
 export { type Mount, type MountOptions, mount } from "./mount/mount.js";
 export { FilesService } from "./offer-files.js";

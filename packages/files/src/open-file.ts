@@ -6,7 +6,7 @@ import { joinSources, manifestFromFirst } from "./copies/join-sources.js";
 import { pathOf } from "./file-address.js";
 import { fileError } from "./file-error.js";
 import { type DirectoryManifest, isDirectoryManifest, type Manifest } from "./manifest/manifest.js";
-import { ManifestDirectory } from "./manifest/manifest-folder.js";
+import { ManifestDirectory } from "./manifest/manifest-directory.js";
 import { fetchManifest } from "./manifest/stored-manifest.js";
 import { loadSources, openSource, sourceOptions, stateOfFile } from "./open-source.js";
 import { OpenedFile } from "./read/opened-file.js";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { noTimeout } from "@skein/testkit";
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { listDirectory } from "../src/list-folder.js";
+import { listDirectory } from "../src/list-directory.js";
 import { openFile } from "../src/open-file.js";
 import { fileInStore } from "../src/store/file-in-store.js";
 import { StoreSource } from "../src/store/store-source.js";

@@ -1,7 +1,7 @@
 /** Prefetches a file or a whole directory into a cache, so that later reads do not wait. */
 import { realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { filesBelow } from "../list-folder.js";
+import { filesBelow } from "../list-directory.js";
 import { type FolderOptions, openFolder } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";

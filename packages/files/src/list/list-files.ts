@@ -6,7 +6,7 @@ import { readSettings } from "../read/read-settings.js";
 import { refuseUnknownOptions } from "../unknown-options.js";
 import { absentOn, existsAt, type RequestOptions, request, statAt } from "../with-source.js";
 import { findGlob, type Glob } from "./glob.js";
-import { NOT_A_FILE, walkDirectory } from "./walk-folder.js";
+import { NOT_A_FILE, walkDirectory } from "./walk-directory.js";
 
 /** A file that `listFiles` has found. */
 export interface ListedFile {

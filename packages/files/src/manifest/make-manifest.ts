@@ -1,7 +1,7 @@
 /** Creates the manifest of a file or a directory, as a string that can be stored. */
 import { realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { filesBelow } from "../list-folder.js";
+import { filesBelow } from "../list-directory.js";
 import { loadSources, openSource } from "../open-source.js";
 import { type OpenOptions, readSettings } from "../read/read-settings.js";
 import { withRetries } from "../with-retries.js";

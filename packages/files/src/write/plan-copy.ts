@@ -4,7 +4,7 @@ import { addressWithSlashes, type FileState, findFileNameProblem, pathKey } from
 import { addressBelow, hasDotSegment, parseFileAddress, pathOf } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
 import { findGlob, type Glob } from "../list/glob.js";
-import { NOT_A_FILE, type WalkedEntry, walkDirectory } from "../list/walk-folder.js";
+import { NOT_A_FILE, type WalkedEntry, walkDirectory } from "../list/walk-directory.js";
 import { type Access, absentOn, existsAt, statAt, withSource } from "../with-source.js";
 import { writingOf } from "./written-file.js";
 

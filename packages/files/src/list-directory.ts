@@ -10,7 +10,7 @@ import {
 } from "@skein/kernel";
 import { addressBelow } from "./file-address.js";
 import { nameBelow } from "./file-error.js";
-import { isAmong } from "./list/walk-folder.js";
+import { isAmong } from "./list/walk-directory.js";
 import { loadSources, openSource, type StoreOptions, sourceOptions } from "./open-source.js";
 import { type WaitLimit, withRetries } from "./with-retries.js";
 
