@@ -50,16 +50,16 @@ export async function filesBelow(source: FileSource, limit: WaitLimit): Promise<
 	const known = { ...limit, isKnown: true };
 	const hasLinks = /^(?:file|skein):/i.test(limit.address);
 	const top = await withRetries(known, (idleTimer) => source.stat("", idleTimer));
-	const directories = [{ folder: "", parents: [top.version] }];
-	for (const { folder, parents } of directories) {
-		for (const { name, ...state } of await withRetries(known, (idleTimer) => source.list(folder, idleTimer))) {
-			const path = folder === "" ? name : `${folder}/${name}`;
+	const directories = [{ directory: "", parents: [top.version] }];
+	for (const { directory, parents } of directories) {
+		for (const { name, ...state } of await withRetries(known, (idleTimer) => source.list(directory, idleTimer))) {
+			const path = directory === "" ? name : `${directory}/${name}`;
 			if (hasLinks && isAmong(state, parents))
 				process.emitWarning(
 					`${nameBelow(limit.address, path)} is skipped, because it is a link that forms a cycle`,
 					"SkeinWarning",
 				);
-			else if (state.kind === "folder") directories.push({ folder: path, parents: [...parents, state.version] });
+			else if (state.kind === "folder") directories.push({ directory: path, parents: [...parents, state.version] });
 			if (state.kind === "file") files.push({ path, state });
 			if (state.kind === "other")
 				process.emitWarning(

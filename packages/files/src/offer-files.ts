@@ -50,7 +50,7 @@ export class FilesService implements NodeService {
 	}
 
 	/** @throws ENOENT, SKEIN_ACCESS_DENIED */
-	find(path: string): [folder: LocalSource, path: string] {
+	find(path: string): [directory: LocalSource, path: string] {
 		const [name = "", ...rest] = String(path).split("/");
 		currentCaller().checkPart(this.name, name);
 		const directory = this.#directories.get(name);
@@ -62,7 +62,7 @@ export class FilesService implements NodeService {
 	}
 
 	/** @throws ENOENT, EROFS, SKEIN_ACCESS_DENIED */
-	findForWriting(path: string): [folder: LocalWriting, path: string] {
+	findForWriting(path: string): [directory: LocalWriting, path: string] {
 		const name = String(path).split("/")[0] ?? "";
 		if (name === "")
 			throw fileError("EROFS", "only the directories that a node serves can be written; name one of them");

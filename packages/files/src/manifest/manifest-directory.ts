@@ -30,13 +30,16 @@ export class ManifestDirectory implements FileSource {
 	/** The entries of each directory, by name. */
 	readonly #directories = new Map<string, Map<string, FileState>>([["", new Map()]]);
 	readonly #files = new BoundedMap<string, FileSource>(MAX_CACHED_SOURCES);
-	readonly #replicas: readonly { readonly folder: string; readonly origin: ReplicaOrigin }[];
+	readonly #replicas: readonly { readonly directory: string; readonly origin: ReplicaOrigin }[];
 	/** The last file that could not be read. */
 	#failed: string | undefined;
 
 	constructor(options: ManifestDirectoryOptions) {
 		this.#options = options;
-		this.#replicas = options.addresses.map((folder) => ({ folder, origin: { cooldownUntil: 0, hasWarned: false } }));
+		this.#replicas = options.addresses.map((directory) => ({
+			directory,
+			origin: { cooldownUntil: 0, hasWarned: false },
+		}));
 		for (const [path, { size, modified }] of options.manifest.files)
 			this.#add(path, { kind: "file", size, modified, version: "" });
 	}
@@ -93,8 +96,8 @@ export class ManifestDirectory implements FileSource {
 		const known = this.#files.get(path);
 		if (known !== undefined) return known;
 		const { manifest, open } = this.#options;
-		const replicas = this.#replicas.map(({ folder, origin }) => {
-			const address = addressBelow(folder, path);
+		const replicas = this.#replicas.map(({ directory, origin }) => {
+			const address = addressBelow(directory, path);
 			return { address, source: open(address), origin };
 		});
 		const file = joinSources(replicas, manifest.files.get(path));
@@ -103,7 +106,7 @@ export class ManifestDirectory implements FileSource {
 	}
 }
 
-function splitPath(path: string): readonly [folder: string, name: string] {
+function splitPath(path: string): readonly [directory: string, name: string] {
 	const end = path.lastIndexOf("/");
 	return [path.slice(0, Math.max(0, end)), path.slice(end + 1)];
 }
