@@ -28,6 +28,8 @@ const EXACT_DIGITS = 15;
 /** A copy of the current text, followed by a zero. A loop over it finds the end of a short field faster than `indexOf`. */
 const codes = new Uint16Array(128 * 1024);
 const bytesOfCodes = Buffer.from(codes.buffer);
+/** Where each field of the current row starts, and where a further one would. */
+const starts = new Int32Array(codes.length + 2);
 
 /** Returns false if the scanner has to read the whole text. */
 export function loadText(text: string): boolean {
@@ -57,12 +59,30 @@ function endOfAnyField(start: number, separator: number): number {
 	return at;
 }
 
-function unquote(text: string, start: number, end: number): string {
-	const field = text.slice(start + 1, end - 1);
-	return field.includes('"') ? field.replaceAll('""', '"') : field;
+/** Fills `starts`, and returns the start of the next line, or -1 if this one is not a row with `width` fields. */
+function findFields(start: number, width: number, separator: number, quotes: boolean): number {
+	let at = start;
+	let count = 0;
+	do {
+		starts[count++] = at;
+		at = quotes && codes[at]! <= QUOTE ? endOfAnyField(at, separator) : endOfField(at, separator);
+	} while (codes[at++] === separator && count < width);
+	starts[count] = at;
+	if (codes[at - 1] === CR) at += 1;
+	return count === width && codes[at - 1] === LF ? at : -1;
 }
 
-function smallInteger(start: number, end: number): number | undefined {
+function textAt(text: string, index: number, quotes: boolean): string {
+	const start = starts[index]!;
+	const end = starts[index + 1]! - 1;
+	return quotes && codes[start] === QUOTE ? unquote(text.slice(start + 1, end - 1)) : text.slice(start, end);
+}
+
+const unquote = (field: string): string => (field.includes('"') ? field.replaceAll('""', '"') : field);
+
+function smallIntegerAt(index: number): number | undefined {
+	const start = starts[index]!;
+	const end = starts[index + 1]! - 1;
 	if (end === start || end - start > EXACT_DIGITS) return undefined;
 	let value = 0;
 	for (let at = start; at < end; at += 1) {
@@ -73,33 +93,28 @@ function smallInteger(start: number, end: number): number | undefined {
 	return value;
 }
 
-/** Returns the code for the value of a column, from the variables `start`, `end0`, `end1` and so on. */
-function valueCode(index: number, type: ColumnType, quotes: boolean): string {
-	const start = index === 0 ? "start" : `end${index - 1} + 1`;
-	const range = `${start}, end${index}`;
-	const field = `${quotes} && codes[${start}] === ${QUOTE} ? unquote(text, ${range}) : text.slice(${range})`;
-	if (type === "string") return field;
-	return `${type === "number" ? `smallInteger(${range}) ?? ` : ""}converters[${index}](${field})`;
-}
-
+/** The code has only calls for each column. With variables for each, V8 needs gigabytes to optimise it for a wide file. */
 export function compilePlainRowReader(layout: Layout, types: readonly ColumnType[]): PlainRowReader {
 	const { names, quotes } = layout;
 	const separator = layout.separator.charCodeAt(0);
-	const end = `${quotes} && codes[at] <= ${QUOTE} ? endOfAnyField(at, ${separator}) : endOfField(at, ${separator})`;
-	const ends = names.map((_, index) => `const end${index} = at = ${end};`);
+	const row = objectLiteral(names, (index) => {
+		const field = `textAt(text, ${index}, ${quotes})`;
+		if (types[index] === "string") return field;
+		return `${types[index] === "number" ? `smallIntegerAt(${index}) ?? ` : ""}converters[${index}](${field})`;
+	});
 	const body = `return (text, start, rows, converters) => {
-		for (let at = start; ; start = at) {
-			const first = codes[at];
-			if (first <= ${SPACE} || first === ${separator} || (first >= 0x80 && text[at].trim() === "")) return start;
-			${ends.join(`if (codes[at++] !== ${separator}) return start;`)}
-			if (codes[at] === ${CR}) at += 1;
-			if (codes[at++] !== ${LF} || at > text.length) return start;
+		for (;;) {
+			const first = codes[start];
+			if (first <= ${SPACE} || first === ${separator} || (first >= 0x80 && text[start].trim() === "")) return start;
+			const next = findFields(start, ${names.length}, ${separator}, ${quotes});
+			if (next < 0 || next > text.length) return start;
 			try {
-				rows.push(${objectLiteral(names, (index) => valueCode(index, types[index]!, quotes))});
+				rows[rows.length] = ${row};
 			} catch {
 				return start;
 			}
+			start = next;
 		}
 	};`;
-	return compileOnce(body, { codes, endOfField, endOfAnyField, unquote, smallInteger });
+	return compileOnce(body, { codes, findFields, textAt, smallIntegerAt });
 }
