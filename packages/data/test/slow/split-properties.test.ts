@@ -85,8 +85,10 @@ it("does not take a table inside a quoted field for rows, however many partition
 });
 
 it("gives the same rows and problems with and without the fast path", () => {
-	const unit = fc.constantFrom(...'111,,,\n\n\r\t\0"a \u00a0東', "\r\n", '"1"', '"a,""b"', "1,1\n");
-	const text = fc.string({ unit, maxLength: 30, size: "max" });
+	const unit = fc.constantFrom(...'111\r\t\0"a  \u00a0東', '"1"', '"a,""b"', '"\n"');
+	const fields = fc.array(fc.string({ unit, maxLength: 2 }), { maxLength: 4 });
+	const line = fc.tuple(fields, fc.constantFrom("\n", "\n", "\r\n", "")).map(([all, ending]) => all.join() + ending);
+	const text = fc.string({ unit: line, maxLength: 8, size: "max" });
 	const dialect = fc.record({
 		names: fc.subarray(["a", "b", "c"], { minLength: 1 }),
 		separator: fc.constantFrom(...",,,\t\0東1"),
