@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { isSkeinError, nearestName, parseBytes, parseDuration, parseQuantity } from "@skein/kernel";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 const part = fc.integer({ min: 0, max: 500 });
 
@@ -23,6 +23,11 @@ describe("durations", () => {
 		["2H", 7_200_000],
 	])("%j is %d ms", (text, expected) => {
 		expect(parseDuration(text, "x")).toBe(expected);
+	});
+	it("warns once that a lone M is minutes", () => {
+		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+		expect(["3m", "0H3M", "3M", "3 M"].map((text) => parseDuration(text, "keep"))).toEqual(Array(4).fill(180_000));
+		expect(warnings.mock.calls).toEqual([[expect.stringContaining('keep: "3M" means minutes'), "SkeinWarning"]]);
 	});
 	it.each([-1, Number.NaN, Number.POSITIVE_INFINITY, "", "5", "5 weeks", "-3s", "ms", "1s 2s", "1s1m", "1,500ms"])(
 		"%j is refused",

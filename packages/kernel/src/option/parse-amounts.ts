@@ -18,7 +18,7 @@ const UNITS: readonly (readonly [milliseconds: number, names: RegExp])[] = [
  * @throws SKEIN_CONFIG_INVALID
  */
 export function parseDuration(value: Duration, where: string): number {
-	const milliseconds = typeof value === "number" ? value : readDuration(value);
+	const milliseconds = typeof value === "number" ? value : readDuration(value, where);
 	if (typeof milliseconds === "number" && Number.isFinite(milliseconds) && milliseconds >= 0) return milliseconds;
 	throw new SkeinError(
 		"SKEIN_CONFIG_INVALID",
@@ -27,9 +27,15 @@ export function parseDuration(value: Duration, where: string): number {
 	);
 }
 
-function readDuration(value: unknown): number | undefined {
+let hasWarnedOfMonths = false;
+
+function readDuration(value: unknown, where: string): number | undefined {
 	const parts = typeof value === "string" && bothMeanings(value) === undefined ? readAmounts(value) : undefined;
 	if (parts === undefined) return undefined;
+	if (parts[0]?.unit === "M" && parts.length === 1 && !hasWarnedOfMonths) {
+		hasWarnedOfMonths = true;
+		process.emitWarning(`${where}: "${value}" means minutes, not months; use "min", or "d" for days`, "SkeinWarning");
+	}
 	let sum = 0;
 	let longer = -1;
 	for (const { amount, unit } of parts) {
