@@ -54,6 +54,18 @@ describe("while a task is in a system call", () => {
 		await pipe.release();
 	});
 
+	it("a warning says why the process cannot exit", async () => {
+		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+		await using pipe = makePipe();
+		await using runtime = await createRuntime(ONE_THREAD);
+		const stuck = runtime.spawnFn(readPipe, pipe.path);
+		await pipe.opened();
+		stuck.kill();
+		await stuck.outcome();
+		await expect.poll(() => warnings.mock.calls.join(), { timeout: 30_000 }).toMatch(/readPipe.* cannot exit/);
+		await pipe.release();
+	});
+
 	it("shutdown() resolves", async () => {
 		await using pipe = makePipe();
 		const runtime = await createRuntime(ONE_THREAD);

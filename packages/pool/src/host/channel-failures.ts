@@ -164,7 +164,8 @@ export function whyEnded({ endedLoading, verdict }: WorkerChannel, cause: Error,
 	if (verdict !== undefined) return verdict;
 	let message = `the worker thread that ran the call exited: ${cause.message}`;
 	if ((cause as NodeJS.ErrnoException).code === "ERR_WORKER_OUT_OF_MEMORY") {
-		message += "; set the function's option `tasks: 1` to run one of its tasks at a time in each thread";
+		message +=
+			"; raise pool.resourceLimits.maxOldGenerationSizeMb, or, if tasks share the thread, set the function's option `tasks: 1`";
 	}
 	if (endedLoading >= 0) {
 		const { id, module } = owner.function(endedLoading);

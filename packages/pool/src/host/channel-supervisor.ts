@@ -23,6 +23,7 @@ import type { WorkerChannel } from "./worker-channel.js";
 const REAP_DELAY_MS = 50;
 /** A thread that runs JavaScript exits sooner than this after it was terminated (P8). */
 const EXIT_TIMEOUT_MS = 250;
+const EXIT_WARNING_MS = 5_000;
 
 export interface SupervisorOptions extends ThreadHostOptions {
 	readonly clock: Clock;
@@ -123,6 +124,7 @@ export class ChannelSupervisor {
 		if (openHere !== undefined) return;
 		clock.schedule(EXIT_TIMEOUT_MS, () => {
 			channel.poll();
+			if (!channel.closed) clock.schedule(EXIT_WARNING_MS, () => warnIfRunning(channel));
 			this.#onClosed(channel, channel.verdict!);
 		});
 	}
@@ -222,4 +224,13 @@ export class ChannelSupervisor {
 		this.warmUp.fail(error);
 		this.#pool.calls.failAll(error);
 	}
+}
+
+function warnIfRunning({ worker, verdict }: WorkerChannel): void {
+	// The id is -1 after the thread has exited.
+	if (worker === undefined || worker.threadId < 0) return;
+	process.emitWarning(
+		`${verdict!.message}, but a native call still blocks it, and this process cannot exit before that returns; run such work with spawnProcess, which can be killed`,
+		"SkeinWarning",
+	);
 }
