@@ -58,4 +58,6 @@ it("an actor moves to another store with all that it has stored, and can be show
 	});
 	expect(await skein("delete", id, KEY)).toMatchObject({ code: 0 });
 	expect(await skein("show", id, KEY)).toMatchObject({ code: 1, stderr: expect.stringContaining("has nothing of") });
+	const mistyped = await skein("export", "--namespace", "typo");
+	expect(mistyped).toMatchObject({ code: 1, stderr: expect.stringContaining("has no states or reminders") });
 });

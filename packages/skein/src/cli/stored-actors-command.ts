@@ -61,7 +61,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 				count += 1;
 				if (!process.stdout.write(`${line}\n`)) await once(process.stdout, "drain");
 			}
-			if (count === 0 && entry !== undefined) return reportMissing(request);
+			if (count === 0) return reportMissing(request);
 			printError(`exported ${count} states and reminders from ${request.address}`);
 			return 0;
 		},
@@ -117,7 +117,11 @@ export async function storedActorsCommand(args: string[]): Promise<number> {
 
 const identityIn = ({ words: [entry = "", key = ""] }: Request) => ({ entry, key });
 
-function reportMissing({ address, words: [entry = "", key] }: Request): number {
+function reportMissing({ address, words: [entry, key] }: Request): number {
+	if (entry === undefined) {
+		printError(`${address} has no states or reminders; check --store and --namespace`);
+		return 1;
+	}
 	const hint = entry.includes("/") ? "" : `; name the class by its id, such as my-app/${entry}`;
 	printError(`${address} has nothing of ${entry}${key === undefined ? "" : ` ${JSON.stringify(key)}`}${hint}`);
 	return 1;
