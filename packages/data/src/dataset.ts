@@ -44,7 +44,7 @@ export interface Dataset<T> extends AsyncIterable<T> {
 	/**
 	 * Runs the dataset, and reduces its rows to one value.
 	 * @param initial each partition starts with a copy, so it must be neutral, as 0 is for a sum
-	 * @param add adds a row to a value, which it may change
+	 * @param add adds a row to a value, which it may change, and returns the result
 	 * @param merge combines the values of earlier and later rows
 	 */
 	reduce<A>(

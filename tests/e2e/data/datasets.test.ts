@@ -33,6 +33,7 @@ import {
 	sortedByKey,
 	spelled,
 	waiting,
+	withoutReturn,
 } from "../fixtures/dataset-steps.js";
 import { logged } from "../fixtures/datasets.js";
 
@@ -69,6 +70,10 @@ describe("steps", () => {
 		const table = new Map(range(20_000).map((n) => [n, `#${n}`]));
 		expect(await lookedUp(fromItems(range(70), { partitionSize: 1 }), table)).toEqual(range(70).map((n) => `#${n}`));
 		expect(await lookedUp(fromItems([]), new Map())).toEqual([]);
+	});
+
+	it.each([0, 1])("fail if a reducer does not return its object (%i)", async (n) => {
+		await expect(withoutReturn(fromItems([n])).toArray()).rejects.toThrow(/reduce: .* returned nothing/);
 	});
 
 	it("get a copy of each item, whether it is plain, large or cyclic", async () => {

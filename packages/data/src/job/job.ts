@@ -127,7 +127,9 @@ export class Job {
 	}
 
 	async sendFold({ initial, add, merge }: Fold<UserFunction>): Promise<Fold> {
-		return { initial, add: await this.send(add), merge: await this.send(merge) };
+		const mustReturn = typeof initial === "object" && initial !== null;
+		const send = async (fn: UserFunction): Promise<SentFunction> => ({ ...(await this.send(fn)), mustReturn });
+		return { initial, add: await send(add), merge: await send(merge) };
 	}
 
 	/** Frees the blocks of the input afterwards. */

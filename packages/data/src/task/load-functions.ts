@@ -2,6 +2,7 @@
  * Gives a task the functions of its steps. A task names them only by id. Its own node knows their modules, so a caller
  * cannot make a thread import anything else.
  */
+import { isThenable } from "@skein/kernel";
 import { type AnyFunction, findFunctionById, type RegisteredFunction } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import {
@@ -12,6 +13,7 @@ import {
 	type NodeService,
 	serviceFunctions,
 } from "@skein/runtime/seam";
+import { invalid } from "../check-arguments.js";
 import { decode } from "./blocks.js";
 import { checkCode, markLaterThreads } from "./code-hashes.js";
 import type { Fold, Refusal, SentFunction, Shuffle, Task } from "./task.js";
@@ -64,11 +66,17 @@ export async function loadFunctions({ input, steps, output, check }: Task): Prom
 }
 
 /** Returns a loaded function with its captured values. */
-export function bind({ id, captured, encoded }: SentFunction): AnyFunction {
+export function bind({ id, captured, encoded, mustReturn }: SentFunction): AnyFunction {
 	const { fn, owner } = findFunctionById(id)!;
 	const values = captured.map((value, at) => (encoded.includes(at) ? decode(value as Uint8Array) : value));
 	// V8 inlines a function only while each partition calls the same one.
-	return owner === undefined && captured.length === 0 ? fn : fn.bind(owner, ...values);
+	const bound: AnyFunction = owner === undefined && captured.length === 0 ? fn : fn.bind(owner, ...values);
+	return mustReturn === true ? (value: unknown, row: unknown) => requireResult(bound(value, row)) : bound;
+}
+
+function requireResult(result: unknown): unknown {
+	if (result === undefined) throw invalid("reduce", "a function returned nothing; return the value that it changes");
+	return isThenable(result) ? Promise.resolve(result).then(requireResult) : result;
 }
 
 export const functionsOfShuffle = <F>(shuffle: Shuffle<F> | undefined): F[] =>

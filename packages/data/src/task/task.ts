@@ -22,6 +22,8 @@ export interface SentFunction {
 	readonly captured: readonly unknown[];
 	/** The indexes of the values that each task decodes for itself. */
 	readonly encoded: readonly number[];
+	/** True for a reducer of objects, which may have changed its argument and forgotten to return it. */
+	readonly mustReturn?: boolean;
 }
 
 export type Step<F = SentFunction> =
