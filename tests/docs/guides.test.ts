@@ -26,6 +26,25 @@ it("processes a folder, reports the file that fails, and skips what is done", as
 	expect(gunzipSync(readFileSync(join(project.folder, "logs/may/new.log.gz"))).toString()).toBe("new");
 });
 
+it("fails the example of a channel if its producer throws", async () => {
+	const example = examplesOf("CHANNELS")[0]!.replace("slot.commit();", '$& throw new Error("no camera");');
+	using project = userProject({ "main.ts": `const use = () => console.log("frame");\n${example}` });
+	expect(await project.skein("run", "main.ts")).toMatchObject({ code: 1, stdout: "frame\n" });
+});
+
+it("fails the example of mpsc if a producer throws", async () => {
+	using project = userProject({
+		"main.ts": `import { readFileSync } from "node:fs";
+			import { distributed, spawnFn } from "skein";
+			import { mpsc } from "skein/sync";
+			const readLines = distributed((path, sender) => sender.send(readFileSync(path, "utf8")));
+			const paths = ["found", "missing"];
+			${examplesOf("TOKIO").find((code) => code.includes("readLines"))}`,
+		found: "line",
+	});
+	expect(await project.skein("run", "main.ts")).toMatchObject({ code: 1, stdout: "line\n" });
+});
+
 it("shows the log of a task that throws", async () => {
 	using project = userProject({ "total.ts": examplesOf("DEBUG-A-TASK")[0]! });
 	expect(await project.skein("run", "total.ts")).toMatchObject({ code: 0, stdout: "parsing {}\nthrew\n", stderr: "" });

@@ -15,7 +15,8 @@ export interface ActorState<T> {
 	value: T;
 	/**
 	 * Changes the value and saves it, or does neither. `change` returns the new value, or mutates its argument and
-	 * returns nothing. If this rejects, all states of the actor are reset to their stored values.
+	 * returns nothing. To store `undefined`, set `value` and call `save()`.
+	 * If this rejects, all states of the actor are reset to their stored values.
 	 *
 	 * @throws SKEIN_ACTOR_DEADLOCK if `change` waits for another `update`, `save` or `clear` of the same actor
 	 * @example await this.items.update((items) => [...items, "pear"]);
@@ -27,7 +28,10 @@ export interface ActorState<T> {
 	 * and the next call sees what the other one saved
 	 */
 	save(): Promise<void>;
-	/** Removes the saved value. `value` is then the initial one again, or the stored one if this rejects. */
+	/**
+	 * Removes the saved value. `value` is then the initial one again, or the stored one if this rejects.
+	 * Clearing the last saved state of an actor also removes those of fields that only other releases of its class have.
+	 */
 	clear(): Promise<void>;
 }
 
