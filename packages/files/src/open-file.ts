@@ -138,7 +138,7 @@ async function storedManifest(options: OpenFileOptions): Promise<Manifest | Dire
 	throw new SkeinError("SKEIN_CONFIG_INVALID", "signer: only a manifest can be signed; set `manifest`, too");
 }
 
-export interface FolderOptions extends OpenOptions {
+export interface DirectoryOptions extends OpenOptions {
 	/**
 	 * The address of the directory's manifest, from `skein manifest`. The directory then contains what the manifest
 	 * lists, and all reads are verified against it.
@@ -161,7 +161,10 @@ export interface OpenedDirectory {
  * Opens a directory for mounts and caches: as one source has it, or as a manifest lists it.
  * @param from the addresses of all replicas of the directory. Without a manifest, there can be only one.
  */
-export async function openFolder(from: string | readonly string[], options: FolderOptions): Promise<OpenedDirectory> {
+export async function openDirectory(
+	from: string | readonly string[],
+	options: DirectoryOptions,
+): Promise<OpenedDirectory> {
 	const addresses = [...new Set([from].flat())];
 	const [first, ...others] = addresses;
 	if (first === undefined) throw fileError("EINVAL", "no address was given");

@@ -7,7 +7,7 @@ import { realClock } from "@skein/kernel";
 import { afterAll, describe, expect, it } from "vitest";
 import { warmCache } from "../src/cache/warm-cache.js";
 import { makeManifest } from "../src/manifest/make-manifest.js";
-import { type FolderOptions, openFile, openFolder } from "../src/open-file.js";
+import { type DirectoryOptions, openDirectory, openFile } from "../src/open-file.js";
 import { withRetries } from "../src/with-retries.js";
 
 const place = mkdtempSync(join(tmpdir(), "skein-folder-"));
@@ -24,7 +24,7 @@ const store = async (name: string, text: Promise<string>): Promise<string> => {
 	writeFileSync(join(place, name), await text);
 	return `file:${join(place, name)}`;
 };
-const readText = async (address: string, options: FolderOptions): Promise<string> => {
+const readText = async (address: string, options: DirectoryOptions): Promise<string> => {
 	await using file = await openFile(address, options);
 	return Buffer.from(await file.read(0, file.size)).toString();
 };
@@ -32,7 +32,7 @@ const readText = async (address: string, options: FolderOptions): Promise<string
 describe("the manifest of a folder", () => {
 	it("lists all files by their paths, and each is read by its address", async () => {
 		const manifest = await store("manifest", makeManifest(`file:${folder}`));
-		const opened = await openFolder(`file:${copy}`, { manifest });
+		const opened = await openDirectory(`file:${copy}`, { manifest });
 		const list = (path: string) =>
 			withRetries({ clock: realClock, timeout: 10_000, address: path }, (idleTimer) =>
 				opened.source.list(path, idleTimer),
@@ -61,9 +61,11 @@ describe("the manifest of a folder", () => {
 		const text = await makeManifest(`file:${folder}`, { key: join(place, "key") });
 		const signer = join(import.meta.dirname, "fixtures", "manifest-2.pem");
 		const manifest = await store("signed", Promise.resolve(text));
-		await expect(openFolder(`file:${copy}`, { manifest, signer })).rejects.toThrow("was signed with a different key");
+		await expect(openDirectory(`file:${copy}`, { manifest, signer })).rejects.toThrow(
+			"was signed with a different key",
+		);
 		const out = await store("out", Promise.resolve(text.replace('"a.txt"', '"../one/a.txt"')));
-		await expect(openFolder(`file:${copy}`, { manifest: out })).rejects.toThrow("is corrupt");
+		await expect(openDirectory(`file:${copy}`, { manifest: out })).rejects.toThrow("is corrupt");
 	});
 });
 
@@ -72,7 +74,7 @@ it("a folder is read from several copies, and a file that was changed in one com
 	writeFileSync(join(copy, "a.txt"), "this is A.txt");
 	rmSync(join(copy, "in"), { recursive: true });
 	const copies = [`file:${copy}`, `file:${folder}`];
-	await expect(openFolder(copies, {})).rejects.toThrow("needs a manifest");
+	await expect(openDirectory(copies, {})).rejects.toThrow("needs a manifest");
 	const warmed = await warmCache(copies, { manifest, cache: join(place, "cache") });
 	expect(warmed.files).toBe(NAMES.length);
 	expect(warmed.done).toBe(warmed.total);

@@ -3,7 +3,7 @@ import { constants } from "node:os";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { Op } from "../src/mount/fuse-protocol.js";
-import { MountedFolder } from "../src/mount/mounted-folder.js";
+import { MountedDirectory } from "../src/mount/mounted-directory.js";
 import type { MountedTree } from "../src/mount/mounted-tree.js";
 
 /** Returns what the kernel gets for the link `folder/link`: its text, or the number of an error. */
@@ -12,7 +12,7 @@ async function readLink(link: string): Promise<string | number> {
 	const stat = async (path: string) =>
 		path === "folder" ? { ...state, kind: "folder" } : { ...state, kind: "other", link };
 	let answer = Buffer.alloc(0);
-	const mounted = new MountedFolder({
+	const mounted = new MountedDirectory({
 		tree: { stat } as MountedTree,
 		owner: { user: 0, group: 0, mayWrite: false },
 		recovery: undefined,

@@ -2,12 +2,12 @@
 import { realClock } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { filesBelow } from "../list-directory.js";
-import { type FolderOptions, openFolder } from "../open-file.js";
+import { type DirectoryOptions, openDirectory } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
 import { withRetries } from "../with-retries.js";
 
-export interface WarmOptions extends FolderOptions {
+export interface WarmOptions extends DirectoryOptions {
 	readonly cache: string;
 	/** Called after each chunk. */
 	readonly onProgress?: (progress: WarmProgress) => void;
@@ -30,7 +30,7 @@ export async function warmCache(
 	{ onProgress, ...options }: WarmOptions,
 ): Promise<WarmProgress> {
 	const { disk, ...settings } = await readSettings(options, from);
-	const { source, address, block = settings.block } = await openFolder(from, options);
+	const { source, address, block = settings.block } = await openDirectory(from, options);
 	const limit = { clock: realClock, timeout: settings.timeout, address };
 	try {
 		const state = await withRetries(limit, (idleTimer) => source.stat("", idleTimer));

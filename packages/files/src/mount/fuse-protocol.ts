@@ -131,7 +131,7 @@ const KINDS = { file: 8, folder: 4, other: 0 } as const;
 function writeAttributes(to: Buffer, at: number, inode: number, state: FileState, owner: Owner): void {
 	const { kind, modified, link } = state;
 	const size = link === undefined ? state.size : Buffer.byteLength(link);
-	const isFolder = kind === "folder";
+	const isDirectory = kind === "folder";
 	to.writeBigUInt64LE(BigInt(inode), at);
 	to.writeBigUInt64LE(BigInt(size), at + 8);
 	to.writeBigUInt64LE(BigInt(Math.ceil(size / 512)), at + 16);
@@ -142,7 +142,7 @@ function writeAttributes(to: Buffer, at: number, inode: number, state: FileState
 		to.writeUInt32LE(rest, at + 48 + 4 * i);
 	}
 	to.writeUInt32LE(((kindOf(state) || KINDS.file) << 12) | modeOf(state, owner), at + 60);
-	to.writeUInt32LE(isFolder ? 2 : 1, at + 64);
+	to.writeUInt32LE(isDirectory ? 2 : 1, at + 64);
 	to.writeUInt32LE(owner.user, at + 68);
 	to.writeUInt32LE(owner.group, at + 72);
 	to.writeUInt32LE(4096, at + 80);

@@ -42,7 +42,7 @@ export interface OpenFile {
 	isAtEnd?: boolean;
 }
 
-export interface OpenFolder {
+export interface DirectoryHandle {
 	readonly entries: readonly FolderEntry[];
 	readonly sequence: number;
 	wasRead?: boolean;
@@ -50,7 +50,7 @@ export interface OpenFolder {
 
 export class Inodes {
 	readonly files = new Map<number, OpenFile>();
-	readonly folders = new Map<number, OpenFolder>();
+	readonly folders = new Map<number, DirectoryHandle>();
 	readonly #byNumber = new Map<number, Inode>();
 	readonly #byPath = new Map<string, Inode>();
 	#lastInode = 0;
@@ -166,7 +166,7 @@ export class Inodes {
 	}
 
 	/** Returns the new handle's number. It is odd if this process has opened the file: see `read-requests.ts`. */
-	addHandle(open: OpenFile | OpenFolder, isOwn = false): number {
+	addHandle(open: OpenFile | DirectoryHandle, isOwn = false): number {
 		this.#lastHandle += 2;
 		const number = this.#lastHandle + (isOwn ? 1 : 0);
 		if ("entries" in open) this.folders.set(number, open);

@@ -3,18 +3,18 @@ import { resolve } from "node:path";
 import { KeepAlive, onProcessEvent, platform, realClock } from "@skein/kernel";
 import { type MountMetrics, openMounts } from "@skein/runtime/seam";
 import { fileError } from "../file-error.js";
-import type { FolderOptions } from "../open-file.js";
+import type { DirectoryOptions } from "../open-file.js";
 import { beforeFatalSignal } from "./fatal-signals.js";
 import { openKernelMount } from "./kernel-mount.js";
 import { prepareMountPoint } from "./mount-device.js";
 import { MountMonitor } from "./mount-monitor.js";
-import { MountedFolder } from "./mounted-folder.js";
+import { MountedDirectory } from "./mounted-directory.js";
 import { type MountedTree, openTree } from "./mounted-tree.js";
 import { isOwnThread } from "./own-threads.js";
 import { leadsInto, Recovery } from "./recovery.js";
 
 /** The options of `mount`. */
-export interface MountOptions extends FolderOptions {
+export interface MountOptions extends DirectoryOptions {
 	/** Whether other users of this machine may read the files, too. Default false. */
 	readonly allowOthers?: boolean;
 	/** Whether programs may change files, too. A file is stored as a whole when it is closed. Default false. */
@@ -79,14 +79,14 @@ export async function mount(
 		clock: realClock,
 		log: (message) => openMounts.has(monitor) && log(message),
 	});
-	const { recovery: recoveryFolder, isForOthers: _, onUnstored: __, ...treeOptions } = options;
+	const { recovery: recoveryDirectory, isForOthers: _, onUnstored: __, ...treeOptions } = options;
 	const tree = await openTree(from, treeOptions, monitor);
 	let recovery: Recovery | undefined;
 	try {
 		await prepareMountPoint(at);
-		if (tree.localFolder !== undefined && (await leadsInto(resolve(tree.localFolder), at)))
+		if (tree.localDirectory !== undefined && (await leadsInto(resolve(tree.localDirectory), at)))
 			throw fileError("EINVAL", `a mount at ${at} would hide its own source; choose another mount point`);
-		recovery = tree.writing && new Recovery({ folder: recoveryFolder, mountPoint: at, log });
+		recovery = tree.writing && new Recovery({ folder: recoveryDirectory, mountPoint: at, log });
 		await recovery?.open();
 		return await serve({ name: [from].flat()[0] ?? "", folder: at, tree, monitor, recovery, log }, options);
 	} catch (error) {
@@ -127,7 +127,7 @@ async function serve(
 		kernel.closeSync();
 	};
 	let ignoreSignals: (() => void) | undefined;
-	const mounted = new MountedFolder({
+	const mounted = new MountedDirectory({
 		tree,
 		owner: { user: process.getuid?.() ?? 0, group: process.getgid?.() ?? 0, ...options.owner, mayWrite: write },
 		recovery,

@@ -12,14 +12,14 @@ import {
 	realDate,
 } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import { type FolderOptions, openFolder, READ_OPTIONS } from "../open-file.js";
+import { type DirectoryOptions, openDirectory, READ_OPTIONS } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
 import type { TimeChange } from "../source/local-attributes.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "../write/written-file.js";
-import { FolderTimes } from "./folder-times.js";
+import { DirectoryTimes } from "./directory-times.js";
 import type { MountMonitor } from "./mount-monitor.js";
 import { SourceHealth } from "./mount-monitor.js";
 
@@ -35,7 +35,7 @@ export interface MountedTree {
 	/** The idle timeout of a request, in milliseconds. */
 	readonly timeout: number;
 	/** The directory, if the source is `file:`. */
-	readonly localFolder: string | undefined;
+	readonly localDirectory: string | undefined;
 	/** Undefined for a read-only mount. */
 	readonly writing: TreeWriting | undefined;
 	close(): Promise<void>;
@@ -62,12 +62,12 @@ export interface TreeWriting {
 
 export async function openTree(
 	from: string | readonly string[],
-	options: FolderOptions & { readonly write?: boolean; readonly links?: boolean },
+	options: DirectoryOptions & { readonly write?: boolean; readonly links?: boolean },
 	monitor: MountMonitor,
 ): Promise<MountedTree> {
 	warnOfUnknownOptions("mount", options, [...READ_OPTIONS, "allowOthers", "links", "owner", "recovery", "write"]);
 	const settings = await readSettings(options, from);
-	const { source: plain, address, block = settings.block } = await openFolder(from, options);
+	const { source: plain, address, block = settings.block } = await openDirectory(from, options);
 	const origin = options.write === true || options.links === true ? (plain.withLinks?.() ?? plain) : plain;
 	const source = monitor.wrap(origin);
 	const { counts } = monitor;
@@ -90,7 +90,7 @@ export async function openTree(
 	const background = { inBackground: true, signal: closing.signal };
 	const isChecked = options.manifest !== undefined;
 	const known = { ...limit, ...background, isKnown: true };
-	const times = new FolderTimes(realDate);
+	const times = new DirectoryTimes(realDate);
 	const request = <T>(work: (idleTimer: IdleTimer) => Promise<T>) => health.use(() => withRetries(known, work));
 	return {
 		stat: async (path) => times.withTime(path, await request((idleTimer) => source.stat(path, idleTimer))),
@@ -99,7 +99,7 @@ export async function openTree(
 			return entries.map((entry) => times.withTime(path === "" ? entry.name : `${path}/${entry.name}`, entry));
 		},
 		timeout: settings.timeout,
-		localFolder: /^file:(.*)/s.exec(source.nameOf(""))?.[1],
+		localDirectory: /^file:(.*)/s.exec(source.nameOf(""))?.[1],
 		async readUncached(path, order) {
 			await settings.bandwidth?.take(order.length);
 			return request((idleTimer) => source.read(path, order, idleTimer));
@@ -140,7 +140,7 @@ export async function openTree(
 function treeWritingOf(
 	writing: FileWriting,
 	limit: WaitLimit,
-	{ counts, times }: { readonly counts: MountMonitor["counts"]; readonly times: FolderTimes },
+	{ counts, times }: { readonly counts: MountMonitor["counts"]; readonly times: DirectoryTimes },
 ): TreeWriting {
 	const retrying = <T>(work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> => withRetries(limit, work);
 	return {

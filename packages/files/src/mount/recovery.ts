@@ -59,7 +59,7 @@ export class Recovery {
 	/** @throws ENOSPC, EACCES, EIO */
 	createFile(): WorkingFile {
 		const { mountPoint = "", log } = this.#options;
-		return this.#inWorkingFolder((parent) => {
+		return this.#inWorkingDirectory((parent) => {
 			const folder = fs.mkdtempSync(join(parent, `skein-working-1-${this.#id}-`));
 			try {
 				return new WorkingFile({ folder, mountPoint, log }, "wx+");
@@ -72,7 +72,7 @@ export class Recovery {
 
 	/** No file can be larger than the free space for its working copy. */
 	freeBytes(): number {
-		const { bavail, bsize } = this.#inWorkingFolder((parent) => fs.statfsSync(parent));
+		const { bavail, bsize } = this.#inWorkingDirectory((parent) => fs.statfsSync(parent));
 		return bavail * bsize;
 	}
 
@@ -88,7 +88,7 @@ export class Recovery {
 			throw fileError("EINVAL", `the recovery directory ${preferred} must be outside the mount`);
 	}
 
-	#inWorkingFolder<T>(work: (parent: string) => T): T {
+	#inWorkingDirectory<T>(work: (parent: string) => T): T {
 		let failure: Error | undefined;
 		// TMPDIR may have been set because the home directory is too small.
 		const prefersTemporary = this.#options.folder === undefined && Boolean(process.env.TMPDIR);

@@ -17,7 +17,7 @@ interface RenamesOptions {
 
 export class Renames {
 	/** Each promise resolves with whether its rename has succeeded. */
-	readonly #running = new Map<Promise<boolean>, Rename & { readonly isFolder: boolean }>();
+	readonly #running = new Map<Promise<boolean>, Rename & { readonly isDirectory: boolean }>();
 	readonly #options: RenamesOptions;
 	#failed: { readonly thread: number; readonly nested: string; readonly error: Error } | undefined;
 
@@ -29,9 +29,9 @@ export class Renames {
 		const { path, to, thread } = rename;
 		// If its rollback fails, a rename leaves its destination. `mv` would move the directory into it, and exit with 0.
 		if (this.#failed?.thread === thread && this.#failed.nested === to) throw this.#failed.error;
-		const isFolder = this.#options.inodes.findAt(path)?.seen?.kind === "folder";
+		const isDirectory = this.#options.inodes.findAt(path)?.seen?.kind === "folder";
 		const renaming = work().catch((error: Error) => {
-			if (isFolder && !/^(?:ENOTEMPTY|EEXIST|EPERM)$/.test(errnoOf(error) ?? "")) {
+			if (isDirectory && !/^(?:ENOTEMPTY|EEXIST|EPERM)$/.test(errnoOf(error) ?? "")) {
 				this.#failed = { thread, nested: below(to, posix.basename(path)), error };
 				this.#options.warn(`the rename of ${path} to ${to} failed: ${error.message}`);
 			}
@@ -41,7 +41,7 @@ export class Renames {
 			this.#running.delete(settled);
 			return status === "fulfilled";
 		});
-		this.#running.set(settled, { ...rename, isFolder });
+		this.#running.set(settled, { ...rename, isDirectory });
 		return renaming;
 	}
 
@@ -55,7 +55,7 @@ export class Renames {
 
 	/** Waits for the renames of directories, and returns how many have failed. The source's timeout ends the wait. */
 	async finish(): Promise<number> {
-		const folders = [...this.#running].filter(([, { isFolder }]) => isFolder);
+		const folders = [...this.#running].filter(([, { isDirectory }]) => isDirectory);
 		for (const [, { path, to }] of folders)
 			this.#options.warn(`finishing the rename of ${path} to ${to}, although its program gets an error`);
 		return (await Promise.all(folders.map(([settled]) => settled))).filter((isDone) => !isDone).length;

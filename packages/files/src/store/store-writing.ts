@@ -35,7 +35,7 @@ export class StoreWriting implements FileWriting {
 	/** The headers of recently renamed objects, by their previous paths, oldest first. */
 	readonly #renamed = new Map<string, { readonly headers: ObjectHeaders; readonly until: number }>();
 	/** The renames of directories that have not succeeded, by their old paths. */
-	readonly #unfinished = new Map<string, DirectoryRename & { readonly replacesFolder: boolean }>();
+	readonly #unfinished = new Map<string, DirectoryRename & { readonly replacesDirectory: boolean }>();
 
 	constructor(source: FileSource, at: (path: string) => StoreAddress) {
 		this.#source = source;
@@ -90,9 +90,9 @@ export class StoreWriting implements FileWriting {
 		const { kind } = await this.#source.stat(path, idleTimer);
 		if (from.key === to.key) return;
 		if (kind === "folder") {
-			const replacesFolder = await checkEmpty(to, idleTimer);
+			const replacesDirectory = await checkEmpty(to, idleTimer);
 			const plan = await planRename(from, to, idleTimer);
-			this.#unfinished.set(path, { ...plan, replacesFolder });
+			this.#unfinished.set(path, { ...plan, replacesDirectory });
 			await renameDirectory(plan, idleTimer);
 			this.#unfinished.delete(path);
 			return keepParent(from, idleTimer);
@@ -111,7 +111,7 @@ export class StoreWriting implements FileWriting {
 		this.#unfinished.delete(path);
 		const isFinished = await recover(plan, idleTimer);
 		if (isFinished) await keepParent(plan.from, idleTimer);
-		else if (plan.replacesFolder) await keepParent(directoryKey(plan.to), idleTimer);
+		else if (plan.replacesDirectory) await keepParent(directoryKey(plan.to), idleTimer);
 		return isFinished;
 	}
 

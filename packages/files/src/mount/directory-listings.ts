@@ -1,23 +1,23 @@
 /** Handles the FUSE requests that list a directory. */
 import type { FileState } from "@skein/kernel";
 import { fileError } from "../file-error.js";
-import type { FolderChanges } from "./folder-changes.js";
+import type { DirectoryChanges } from "./directory-changes.js";
 import { direntLength, encodeDirent, numberAt, type Owner, openReply, type VisibleState } from "./fuse-protocol.js";
-import { below, type Inode, type Inodes, type OpenFolder } from "./inodes.js";
+import { below, type DirectoryHandle, type Inode, type Inodes } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
 
-export interface FolderListingsOptions {
+export interface DirectoryListingsOptions {
 	readonly tree: MountedTree;
 	readonly owner: Owner;
 	readonly inodes: Inodes;
 	/** Undefined for a read-only mount. */
-	readonly changes: FolderChanges | undefined;
+	readonly changes: DirectoryChanges | undefined;
 }
 
-export class FolderListings {
-	readonly #options: FolderListingsOptions;
+export class DirectoryListings {
+	readonly #options: DirectoryListingsOptions;
 
-	constructor(options: FolderListingsOptions) {
+	constructor(options: DirectoryListingsOptions) {
 		this.#options = options;
 	}
 
@@ -34,7 +34,7 @@ export class FolderListings {
 		let remainingBytes = body.readUInt32LE(16);
 		const reply: Buffer[] = [];
 		for (let i = numberAt(body, 8); i < handle.entries.length + 2; i += 1) {
-			const { name, ...state } = handle.entries[i - 2] ?? { ...FOLDER, name: i === 0 ? "." : ".." };
+			const { name, ...state } = handle.entries[i - 2] ?? { ...DIRECTORY, name: i === 0 ? "." : ".." };
 			remainingBytes -= direntLength(name);
 			if (remainingBytes < 0) break;
 			const known = i < 2 ? undefined : this.#known(below(folder.path, name), state, handle.sequence);
@@ -43,7 +43,7 @@ export class FolderListings {
 		return Buffer.concat(reply);
 	}
 
-	async #fetch({ path }: Inode): Promise<OpenFolder> {
+	async #fetch({ path }: Inode): Promise<DirectoryHandle> {
 		const { inodes, tree, changes } = this.#options;
 		const sequence = inodes.nextSequence();
 		// Taken first: a file that is stored during the request may be neither in the response nor dirty after it.
@@ -66,4 +66,4 @@ export class FolderListings {
 	}
 }
 
-const FOLDER = { kind: "folder", size: 0, modified: 0, version: "" } as const;
+const DIRECTORY = { kind: "folder", size: 0, modified: 0, version: "" } as const;

@@ -23,7 +23,7 @@ import { Renames } from "./renames.js";
 import type { WorkingCopy } from "./working-copy.js";
 import { isForWriting, WrittenFiles } from "./written-files.js";
 
-export interface FolderChangesOptions extends AttributeChangesOptions {
+export interface DirectoryChangesOptions extends AttributeChangesOptions {
 	readonly isOwn: (thread: number) => boolean;
 	/** Replies with a file's current attributes. */
 	readonly attributes: (inode: Inode) => Promise<Uint8Array>;
@@ -31,15 +31,15 @@ export interface FolderChangesOptions extends AttributeChangesOptions {
 
 const MUTATING_OPS: readonly number[] = [Op.create, Op.setattr, Op.mkdir, Op.symlink, Op.unlink, Op.rmdir, Op.rename];
 
-export class FolderChanges {
+export class DirectoryChanges {
 	readonly files: WrittenFiles;
 	/** The sequence number of the last removal or rename. Earlier listings may have stale names. */
 	changedAt = 0;
 	readonly renames: Renames;
-	readonly #options: FolderChangesOptions;
+	readonly #options: DirectoryChangesOptions;
 	readonly #attributes: AttributeChanges;
 
-	constructor(options: FolderChangesOptions) {
+	constructor(options: DirectoryChangesOptions) {
 		this.#options = options;
 		this.renames = new Renames(options);
 		this.files = new WrittenFiles(options, (inode, copy) => this.#attributes.afterStore(inode, copy));

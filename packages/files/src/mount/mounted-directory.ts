@@ -12,8 +12,8 @@ import { constants } from "node:os";
 import type { Clock, FileState } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
-import { FolderChanges } from "./folder-changes.js";
-import { FolderListings } from "./folder-listings.js";
+import { DirectoryChanges } from "./directory-changes.js";
+import { DirectoryListings } from "./directory-listings.js";
 import {
 	attributesReply,
 	EMPTY_REPLY,
@@ -37,7 +37,7 @@ import { mayHaveGrown, StoredReads } from "./stored-reads.js";
 import { WorkingCopy } from "./working-copy.js";
 import { isForWriting } from "./written-files.js";
 
-export interface MountedFolderOptions {
+export interface MountedDirectoryOptions {
 	readonly tree: MountedTree;
 	readonly owner: Owner;
 	readonly recovery: Recovery | undefined;
@@ -54,15 +54,15 @@ export interface MountedFolderOptions {
 /** Undefined if the kernel expects no reply. */
 type Reply = Uint8Array | undefined | Promise<Uint8Array>;
 
-export class MountedFolder {
-	readonly #options: MountedFolderOptions;
+export class MountedDirectory {
+	readonly #options: MountedDirectoryOptions;
 	readonly #inodes = new Inodes();
-	readonly #changes: FolderChanges | undefined;
-	readonly #listings: FolderListings;
+	readonly #changes: DirectoryChanges | undefined;
+	readonly #listings: DirectoryListings;
 	readonly #reads: StoredReads;
 	#logged: unknown;
 
-	constructor(options: MountedFolderOptions) {
+	constructor(options: MountedDirectoryOptions) {
 		this.#options = options;
 		const { tree, owner, recovery } = options;
 		const invalidate = ({ number }: Inode) => options.write(invalidation(number));
@@ -70,7 +70,7 @@ export class MountedFolder {
 		this.#changes =
 			tree.writing &&
 			recovery &&
-			new FolderChanges({
+			new DirectoryChanges({
 				...options,
 				recovery,
 				writing: tree.writing,
@@ -80,7 +80,7 @@ export class MountedFolder {
 				log: (error) => this.#log(error),
 				warn: (message) => options.log(new Error(message)),
 			});
-		this.#listings = new FolderListings({ tree, owner, inodes: this.#inodes, changes: this.#changes });
+		this.#listings = new DirectoryListings({ tree, owner, inodes: this.#inodes, changes: this.#changes });
 	}
 
 	/** Waits for the stores and renames in flight, and returns how many changes were left unstored. */

@@ -6,7 +6,7 @@ import { nextTurn, wait } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { numberAt, Op } from "../src/mount/fuse-protocol.js";
-import { MountedFolder } from "../src/mount/mounted-folder.js";
+import { MountedDirectory } from "../src/mount/mounted-directory.js";
 import type { MountedTree } from "../src/mount/mounted-tree.js";
 import { Recovery } from "../src/mount/recovery.js";
 
@@ -22,7 +22,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}) {
 	const newRecovery = () => new Recovery({ folder, mountPoint: "/mnt", log: (line) => lines.push(line) });
 	const recovery = newRecovery();
 	let reply = Buffer.alloc(0);
-	const mounted = new MountedFolder({
+	const mounted = new MountedDirectory({
 		tree: {
 			list,
 			stat: async () => FILE,

@@ -5,10 +5,10 @@
 import { BoundedMap, type FileState } from "@skein/kernel";
 
 /** A directory that is evicted gets a later time, which is harmless. */
-const MAX_FOLDERS = 100_000;
+const MAX_DIRECTORIES = 100_000;
 
-export class FolderTimes {
-	readonly #times = new BoundedMap<string, number>(MAX_FOLDERS);
+export class DirectoryTimes {
+	readonly #times = new BoundedMap<string, number>(MAX_DIRECTORIES);
 	readonly #now: () => number;
 
 	/** @param now in milliseconds since 1970 */
