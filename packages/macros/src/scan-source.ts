@@ -19,7 +19,7 @@ export interface ScanInput {
 	readonly file: string;
 	readonly packageName: string;
 	/** The directory of the package. Without it, no function gets a `fullId`. */
-	readonly packageFolder?: string | undefined;
+	readonly packageDirectory?: string | undefined;
 	readonly registerImport?: string | undefined;
 	/** Whether a result is needed even if nothing is found in the file. Default false. */
 	readonly always?: boolean;
@@ -84,7 +84,7 @@ export function scanSource(input: ScanInput): ScannedSource | undefined {
 	const found = isTransformed ? findOwnRegistrations(module) : findFunctions(module, input.leavesStrays);
 	const errorClasses = (isTransformed ? [] : findErrorClasses(module.program)).map((one) => ({
 		...one,
-		fullId: `${input.packageName}/${placeOf(file, input.packageFolder ?? dirname(file))}/${one.name}`,
+		fullId: `${input.packageName}/${placeOf(file, input.packageDirectory ?? dirname(file))}/${one.name}`,
 	}));
 	const sendables = findSendables(module.program);
 	if (!always && found.length + errorClasses.length + sendables.length === 0) return undefined;
@@ -108,7 +108,7 @@ export const rootOffsets = ({ found, errorClasses, sendables }: ScannedSource): 
 
 /** Undefined for a function that registers itself under an id which is known only at run time. */
 function idsOf(
-	{ file, packageName, packageFolder }: ScanInput,
+	{ file, packageName, packageDirectory }: ScanInput,
 	found: FoundFunction,
 	defaults: ReadonlySet<string>,
 ): Pick<NamedFunction, "id" | "fullId"> | undefined {
@@ -117,8 +117,8 @@ function idsOf(
 	// The static methods and closures of a default export belong to it. Actors keep their id, by which their state is saved.
 	const isDefault = defaults.has(found.name.replace(/[.~].*/, "")) && found.kind !== "actor" && found.kind !== "method";
 	const hasFullId =
-		found.explicitId === undefined && packageFolder !== undefined && (isDefault || found.isStep === true);
-	const fullId = hasFullId ? `${packageName}/${placeOf(file, packageFolder)}/${found.name}` : undefined;
+		found.explicitId === undefined && packageDirectory !== undefined && (isDefault || found.isStep === true);
+	const fullId = hasFullId ? `${packageName}/${placeOf(file, packageDirectory)}/${found.name}` : undefined;
 	return { id, fullId };
 }
 

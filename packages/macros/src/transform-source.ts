@@ -31,7 +31,7 @@ export interface TransformInput {
 	readonly file: string;
 	readonly packageName: string;
 	/** The directory of the package. It is needed for the ids of default exports. */
-	readonly packageFolder?: string | undefined;
+	readonly packageDirectory?: string | undefined;
 	/** Keeps only the distributed functions and what they need. Default false. */
 	readonly slice?: boolean | undefined;
 	/** True if the program's entry imports the file without using a name from it, and this is a thread. Default false. */

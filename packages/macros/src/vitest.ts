@@ -66,7 +66,7 @@ export function skein({ threads = false }: VitestOptions = {}): SkeinPlugin {
 				code,
 				file,
 				packageName: name,
-				packageFolder: folder,
+				packageDirectory: folder,
 				// A thread must not run the tests. Test files are also separate programs, which may use the same names.
 				slice: sliceAsked(id) || (isTest && this.environment?.name === THREADS),
 				moduleSuffix: isTest ? SLICE_QUERY : "",

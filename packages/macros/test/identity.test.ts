@@ -63,7 +63,7 @@ describe("the id of a function", () => {
 		const code = `${HEAD}export default distributed(() => 1);`;
 		const index = createIdIndex({ exists: () => true });
 		const transform = (file: string): string =>
-			transformSource({ code, file: `/p/${file}`, packageName: "my-app", packageFolder: "/p", index })!.code;
+			transformSource({ code, file: `/p/${file}`, packageName: "my-app", packageDirectory: "/p", index })!.code;
 		for (const file of ["src/jobs/resize.ts", "jobs/invoice.js", "dist/src/jobs/other.v2.mjs"]) {
 			const full = /fullId: "(.*?)"/.exec(transform(file))?.[1];
 			expect(full).toBe(`my-app/${file.replace(/^(dist\/)?(src\/)?/, "").replace(/\.[a-z]+$/, "")}/default`);
@@ -76,7 +76,7 @@ describe("the id of a function", () => {
 		["named later", "const run = distributed(() => 1);\nexport default run;"],
 		["renamed", "const run = distributed(() => 1);\nexport { run as default };"],
 	])("has the file in it for a default export that has a name: %s", (_, code) => {
-		const input = { code: HEAD + code, file: "/p/jobs/a.ts", packageName: "my-app", packageFolder: "/p" };
+		const input = { code: HEAD + code, file: "/p/jobs/a.ts", packageName: "my-app", packageDirectory: "/p" };
 		expect(transformSource(input)!.code).toContain('id: "my-app/run", fullId: "my-app/jobs/a/run"');
 	});
 
@@ -88,7 +88,7 @@ describe("the id of a function", () => {
 		["people", "const run = d(() => 1);\nmodule.exports = run;", "run"],
 	])("has the file in it for a default export as %s writes CommonJS", (_, code, name) => {
 		const text = `const { distributed: d } = require("skein");\n${code}`;
-		const input = { code: text, file: "/p/jobs/a.js", packageName: "my-app", packageFolder: "/p" };
+		const input = { code: text, file: "/p/jobs/a.js", packageName: "my-app", packageDirectory: "/p" };
 		expect(transformSource(input)!.code).toContain(`id: "my-app/${name}", fullId: "my-app/jobs/a/${name}"`);
 	});
 

@@ -40,11 +40,11 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 	const printed: Set<string> = new Set();
 	const codecs = new CodecModules();
 	const macro: BundlerMacro = (code, file, { isAlone = false, entries, ...placing }) => {
-		const { name: packageName, folder: packageFolder } = nearestPackage(file, packages);
+		const { name: packageName, folder: packageDirectory } = nearestPackage(file, packages);
 		if (isRuntimeBuild(file, packageName)) return undefined;
 		const isEntry = placing.slice;
 		const generated = project?.generated;
-		const input = { code, file, packageName, packageFolder, index, types: generated, isBundled: true, isEntry };
+		const input = { code, file, packageName, packageDirectory, index, types: generated, isBundled: true, isEntry };
 		const importOf = isAlone ? undefined : (codec: string) => codecs.importOf(codec);
 		const made = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));

@@ -76,7 +76,7 @@ function createUnloggedLoader(inThread: boolean): SourceLoader {
 				url,
 				code: original,
 				packageName: name,
-				packageFolder: folder,
+				packageDirectory: folder,
 				index,
 				leavesStrays: inThread,
 				isInThread: inThread,
@@ -108,7 +108,7 @@ function createUnloggedLoader(inThread: boolean): SourceLoader {
 			url,
 			code,
 			packageName: name,
-			packageFolder: folder,
+			packageDirectory: folder,
 			index,
 			leavesStrays: inThread || format === "commonjs",
 			isInThread: inThread,
@@ -137,7 +137,7 @@ interface MacroInput {
 	readonly url: string;
 	readonly code: string;
 	readonly packageName: string;
-	readonly packageFolder: string;
+	readonly packageDirectory: string;
 	readonly index: IdIndex;
 	readonly leavesStrays: boolean;
 	readonly isInThread: boolean;

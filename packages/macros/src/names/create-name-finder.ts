@@ -70,8 +70,8 @@ function scanFile(file: string, packages: PackageCache, isProgram: boolean): Sca
 	if (!existsSync(file)) return NOTHING;
 	const code = decodeText(readFileSync(file));
 	try {
-		const { name: packageName, folder: packageFolder } = nearestPackage(file, packages);
-		const scanned = scanSource({ code, file, packageName, packageFolder, leavesStrays: true });
+		const { name: packageName, folder: packageDirectory } = nearestPackage(file, packages);
+		const scanned = scanSource({ code, file, packageName, packageDirectory, leavesStrays: true });
 		for (const one of isProgram && scanned !== undefined ? findLeftOut({ file, scanned }) : []) {
 			console.warn(formatDiagnostic(one, code));
 		}

@@ -36,7 +36,7 @@ export interface ProjectFunction {
 export interface ProjectFile {
 	readonly file: string;
 	readonly packageName: string;
-	readonly packageFolder: string;
+	readonly packageDirectory: string;
 	readonly scanned: ScannedSource;
 	readonly functions: readonly ProjectFunction[];
 }
@@ -127,8 +127,8 @@ export function textsOf(engine: TypeEngine, files: readonly string[]): Map<strin
 }
 
 function describeFile(engine: TypeEngine, file: string, packages: PackageCache): ProjectFile | undefined {
-	const { name: packageName, folder: packageFolder } = nearestPackage(file, packages);
-	const scanned = scanSource({ code: engine.read(file), file, packageName, packageFolder });
+	const { name: packageName, folder: packageDirectory } = nearestPackage(file, packages);
+	const scanned = scanSource({ code: engine.read(file), file, packageName, packageDirectory });
 	if (scanned === undefined) return undefined;
 	// A class of actors has no types of its own. Its methods do.
 	const typed = scanned.functions.filter(({ kind }) => kind !== "actor");
@@ -145,7 +145,7 @@ function describeFile(engine: TypeEngine, file: string, packages: PackageCache):
 		return describeFunction(file, found, withCaptures(signatures[at]!, captures, types));
 	});
 	const inherited = scanned.functions.flatMap((found) => describeInherited(engine, file, found));
-	return { file, packageName, packageFolder, scanned, functions: [...own, ...inherited] };
+	return { file, packageName, packageDirectory, scanned, functions: [...own, ...inherited] };
 }
 
 /** The methods that have no contract, because their class registers itself. */

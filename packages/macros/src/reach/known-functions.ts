@@ -134,10 +134,10 @@ interface ReadModule {
 function createScan(packages: PackageCache): (reached: Reached, code: string) => ReadModule {
 	const index = createIdIndex();
 	return ({ file, isEntry }, code) => {
-		const { name: packageName, folder: packageFolder } = nearestPackage(file, packages);
+		const { name: packageName, folder: packageDirectory } = nearestPackage(file, packages);
 		const url = pathToFileURL(file).href;
 		const module = `${url}${isEntry ? SLICE_QUERY : ""}`;
-		const scanned = scanSource({ code, file, packageName, packageFolder });
+		const scanned = scanSource({ code, file, packageName, packageDirectory });
 		// Installed packages register their functions themselves, or were built with the macro.
 		const found = isUserFile(file) ? (scanned?.functions ?? []) : [];
 		index.record(file, found);

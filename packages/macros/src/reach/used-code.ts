@@ -87,9 +87,9 @@ export class CodeReader {
 	#parse(file: string): ReadModule | undefined {
 		const code = this.codeOf(file);
 		if (code === undefined) return undefined;
-		const { name: packageName, folder: packageFolder } = nearestPackage(file, this.#packages);
+		const { name: packageName, folder: packageDirectory } = nearestPackage(file, this.#packages);
 		try {
-			const scanned = scanSource({ code, file, packageName, packageFolder, always: true, leavesStrays: true })!;
+			const scanned = scanSource({ code, file, packageName, packageDirectory, always: true, leavesStrays: true })!;
 			return { scanned, units: sliceUnits(scanned.module.program) };
 		} catch (error) {
 			if (!isSkeinError(error)) throw error;

@@ -24,8 +24,8 @@ import { NotAType, TypeTextReader, typeText } from "./type-text.js";
 
 /** @param file an absolute path */
 export function functionsInSource(file: string, code: string): readonly ManifestFunction[] {
-	const { name: packageName, folder: packageFolder } = nearestPackage(file);
-	const scanned = scanSource({ code, file, packageName, packageFolder, leavesStrays: true });
+	const { name: packageName, folder: packageDirectory } = nearestPackage(file);
+	const scanned = scanSource({ code, file, packageName, packageDirectory, leavesStrays: true });
 	if (scanned === undefined) return [];
 	const { module } = scanned;
 	const reader = new SourceReader(module);
