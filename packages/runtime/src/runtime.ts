@@ -38,13 +38,13 @@ import type { Engine } from "./engine/create-engine.js";
 import { closeEngine } from "./engine/drain-within.js";
 import type { Environment } from "./engine/environment.js";
 import { findTargets } from "./find-targets.js";
-import { Insight } from "./insight.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
 import type { AddressedSpawns, GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
 import { prepareEngine } from "./prepare-engine.js";
 import { readMetrics } from "./read-metrics.js";
 import { RuntimeCaller } from "./runtime-caller.js";
+import { RuntimeDiagnostics } from "./runtime-diagnostics.js";
 import type { RuntimeMetrics } from "./runtime-metrics.js";
 import { findServed } from "./service/current-service.js";
 import { Spawner } from "./spawner.js";
@@ -293,8 +293,8 @@ export class Runtime implements AsyncDisposable {
 	 * @internal Diagnostic queries. Undefined while the runtime starts.
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
-	get insight(): Insight | undefined {
-		return this.#engine && new Insight(this.#engine, this.#listed(), this.#caller.maps);
+	get insight(): RuntimeDiagnostics | undefined {
+		return this.#engine && new RuntimeDiagnostics(this.#engine, this.#listed(), this.#caller.maps);
 	}
 
 	/**

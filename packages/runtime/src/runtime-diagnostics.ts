@@ -71,7 +71,7 @@ export interface InsideNode {
 /** The maximum length of each list. */
 const MAX_ENTRIES = 100;
 
-export class Insight {
+export class RuntimeDiagnostics {
 	readonly #engine: Engine;
 	readonly #listed: ListedCalls;
 	readonly #maps: MapList;
