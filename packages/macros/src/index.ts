@@ -3,7 +3,7 @@ export { warnOfSkippedStatements } from "./diagnose/find-skipped-set-up.js";
 export { runCheck } from "./diagnose/run-check.js";
 export type { FunctionKind } from "./find/found-function.js";
 export { createIdIndex, type IdEntry, type IdIndex, type IdIndexOptions } from "./id-index.js";
-export { type InstallOptions, installHooks, takeOrders } from "./install-hooks.js";
+export { type InstallOptions, installHooks, takeRunSettings } from "./install-hooks.js";
 export { findFileVersion, LOAD_LOG, type LoadRecord } from "./load-log.js";
 export { recordSources } from "./loaded-sources.js";
 export { parseJsonc } from "./project/compiler-options.js";

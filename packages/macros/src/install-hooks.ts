@@ -116,8 +116,8 @@ function hookRequire(options: { readonly inThread: boolean }): void {
  * `skein run` passes settings for this process alone, such as its name, in an environment variable. They are moved to
  * where the configuration reads them, so that programs which this process starts do not inherit them.
  */
-export function takeOrders(): void {
-	const orders = findGlobalFlag("skein.orders") ?? process.env.SKEIN_ORDERS;
-	if (orders !== undefined) setGlobalFlag("skein.orders", orders);
+export function takeRunSettings(): void {
+	const runSettings = findGlobalFlag("skein.orders") ?? process.env.SKEIN_ORDERS;
+	if (runSettings !== undefined) setGlobalFlag("skein.orders", runSettings);
 	delete process.env.SKEIN_ORDERS;
 }

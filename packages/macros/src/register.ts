@@ -1,13 +1,13 @@
 /** `node --import skein/register app.ts` adds TypeScript and the macro to this thread and to the threads that it starts. */
 import { workerData } from "node:worker_threads";
 import { findGlobalFlag, setGlobalFlag, useCompileCache } from "@skein/kernel";
-import { installHooks, takeOrders } from "./install-hooks.js";
+import { installHooks, takeRunSettings } from "./install-hooks.js";
 
 if (findGlobalFlag("skein.register") === undefined) {
 	// This tells the runtime that the thread has the macro, and what further threads must `--import`.
 	setGlobalFlag("skein.register", import.meta.url);
 	useCompileCache();
-	takeOrders();
+	takeRunSettings();
 	process.setSourceMapsEnabled(true);
 	await installHooks({ slicedEntries: slicedEntries() });
 }

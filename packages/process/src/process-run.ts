@@ -73,7 +73,7 @@ export interface ProcessLimits {
 }
 
 /** The description of a program that a node receives. */
-export interface ProgramOrder {
+export interface ProgramRequest {
 	/** Chosen by the caller, who later uses it to name the program. */
 	readonly id: string;
 	readonly program: string;

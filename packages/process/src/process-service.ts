@@ -14,7 +14,7 @@ import {
 	type NodeService,
 	serviceFunctions,
 } from "@skein/runtime/seam";
-import type { ProgramControl, ProgramEnd, ProgramEvent, ProgramInput, ProgramOrder } from "./process-run.js";
+import type { ProgramControl, ProgramEnd, ProgramEvent, ProgramInput, ProgramRequest } from "./process-run.js";
 import { type Cgroups, ownCgroups } from "./program-cgroup.js";
 import { ProgramLimits } from "./program-limits.js";
 import { Reaper } from "./reaper.js";
@@ -58,19 +58,19 @@ const origin = { module: import.meta.url, service: "process" };
 
 export const runProgram = distributed(
 	{ id: "skein/process/run", ...origin },
-	async function* (order: ProgramOrder, input?: ProgramInput): AsyncGenerator<ProgramEvent, ProgramEnd> {
+	async function* (request: ProgramRequest, input?: ProgramInput): AsyncGenerator<ProgramEvent, ProgramEnd> {
 		const { node, gpus, signal } = currentTask();
 		const { allow, cgroups, pipes, programs, reaper } = currentService<ProcessService>();
 		// This is not the caller's id, because that may be any text.
 		const name = randomUUID();
 		const limits = new ProgramLimits(cgroups, name, currentAmounts());
 		const start = { node, allow, gpus, mark: reaper.open(name), limits, pipes, hasInput: input !== undefined };
-		const child = await startProgram(order, start).catch((error: unknown) => {
+		const child = await startProgram(request, start).catch((error: unknown) => {
 			limits.discard();
 			throw error;
 		});
-		const program = new RunningProgram(child, { name, timeout: order.timeout }, { limits, reaper });
-		programs.set(order.id, program);
+		const program = new RunningProgram(child, { name, timeout: request.timeout }, { limits, reaper });
+		programs.set(request.id, program);
 		const letGo = (): void => {
 			if (!program.isDetached) program.end();
 		};
@@ -85,7 +85,7 @@ export const runProgram = distributed(
 			letGo();
 			program.output.discard();
 			await program.ended.catch(() => undefined);
-			programs.delete(order.id);
+			programs.delete(request.id);
 		}
 	},
 );

@@ -12,7 +12,7 @@ import type {
 	ProgramControl,
 	ProgramEnd,
 	ProgramEvent,
-	ProgramOrder,
+	ProgramRequest,
 	ProgramStart,
 } from "./process-run.js";
 import { steerProgram } from "./process-service.js";
@@ -40,7 +40,7 @@ export class RemoteRun implements ProcessRun {
 	/** It is true if somebody will get an error. */
 	#isWatched = false;
 
-	constructor({ id, program, timeout }: ProgramOrder, call: StreamHandle<ProgramEvent, ProgramEnd>, by: Placer) {
+	constructor({ id, program, timeout }: ProgramRequest, call: StreamHandle<ProgramEvent, ProgramEnd>, by: Placer) {
 		this.stdout = new BufferedOutput(() => this.#watch(), `the output of "${program}"`);
 		this.#id = id;
 		this.#call = call;

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { type Duration, type GpuRequest, nearestName, parseDuration, reserveInput, SkeinError } from "@skein/kernel";
 import type { Placer } from "@skein/runtime";
 import { addPlaceVerb, place } from "@skein/runtime/seam";
-import type { ProcessRun, ProgramInput, ProgramOrder } from "./process-run.js";
+import type { ProcessRun, ProgramInput, ProgramRequest } from "./process-run.js";
 import { runProgram } from "./process-service.js";
 import { RemoteRun } from "./remote-run.js";
 
@@ -35,7 +35,7 @@ function spawnBy(
 	args: readonly string[] = [],
 	options: ProcessOptions = {},
 ): ProcessRun {
-	const order = { ...orderOf(program, args, options), id: randomUUID() };
+	const request = { ...requestOf(program, args, options), id: randomUUID() };
 	const { cpu, memory, gpu } = options;
 	const held = Object.entries({ cpu, memory, gpu }).filter(([, amount]) => amount !== undefined);
 	const placer = held.length === 0 ? where : where.withResources(Object.fromEntries(held));
@@ -43,9 +43,9 @@ function spawnBy(
 	try {
 		const call =
 			stdin === undefined
-				? placer.spawnStream(runProgram, order)
-				: placer.spawnStream(runProgram, order, inPieces(stdin));
-		const run = new RemoteRun(order, call, where);
+				? placer.spawnStream(runProgram, request)
+				: placer.spawnStream(runProgram, request, inPieces(stdin));
+		const run = new RemoteRun(request, call, where);
 		if (options.sigpipe === true) run.enableSigpipe();
 		run.onSettled(release);
 		return run;
@@ -113,7 +113,7 @@ const FORMS: Readonly<Record<keyof ProcessOptions, readonly [fits: (value: unkno
 };
 
 /** @throws SKEIN_PROCESS_OPTIONS, SKEIN_CONFIG_INVALID */
-function orderOf(program: string, args: readonly string[], options: ProcessOptions): Omit<ProgramOrder, "id"> {
+function requestOf(program: string, args: readonly string[], options: ProcessOptions): Omit<ProgramRequest, "id"> {
 	if (!isText(program) || program === "") throw wrong("the program", "a name or a path", program);
 	if (!Array.isArray(args)) throw wrong(`${program}: the arguments`, "an array of strings", args);
 	const at = args.findIndex((arg) => !isText(arg));

@@ -6,7 +6,7 @@ import { pathKey, platform, SkeinError } from "@skein/kernel";
 import { findInOwnMount, findProgram, isPath } from "./find-program.js";
 import { programGpus } from "./gpu/read-gpus.js";
 import { entersOwnMount, isInOwnMount } from "./own-mounts.js";
-import type { ProgramOrder } from "./process-run.js";
+import type { ProgramRequest } from "./process-run.js";
 import type { ProgramLimits } from "./program-limits.js";
 import { MARK } from "./reaper.js";
 import type { StdioPipes } from "./stdio-pipes.js";
@@ -29,10 +29,10 @@ export interface StartOptions {
  * The program gets a process group of its own. Its arguments do not pass through a shell.
  * @throws SKEIN_PROCESS_DENIED, SKEIN_PROCESS_START
  */
-export async function startProgram(order: ProgramOrder, options: StartOptions): Promise<ChildProcess> {
-	const { program, args, env } = order;
+export async function startProgram(request: ProgramRequest, options: StartOptions): Promise<ChildProcess> {
+	const { program, args, env } = request;
 	const { node, allow, gpus, mark, limits, pipes, hasInput } = options;
-	const cwd = resolve(order.cwd ?? ".");
+	const cwd = resolve(request.cwd ?? ".");
 	const fail = (cause: Error): never => {
 		throw failed(program, node, cause.message, cause);
 	};
@@ -45,15 +45,15 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 		throw failed(program, node, "it or its directory is in a mount that this process serves; use `sh -c` to go there");
 	if (file === undefined) throw failed(program, node, "no such executable was found");
 	if (entersOwnMount(cwd) || !existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
-	const lack = findLack(file, order, limits);
+	const lack = findLack(file, request, limits);
 	if (lack !== undefined) throw failed(program, node, lack);
-	const writes = order.cwd === undefined ? undefined : cwd;
+	const writes = request.cwd === undefined ? undefined : cwd;
 	const own = await programGpus(gpus);
 	const sandbox = { node, writes, gpus: own.files };
 	// An executable stands for Node.js only by that spelling of its path.
 	const isNode = [process.execPath, "node"].includes(program) && file === resolve(process.execPath);
 	const command = [isNode ? process.execPath : file, args] as const;
-	const inner = order.sandbox === true ? sandboxCommand(command, sandbox) : command;
+	const inner = request.sandbox === true ? sandboxCommand(command, sandbox) : command;
 	const [started, given] = limits.command(...inner);
 	try {
 		return await pipes.spawn(hasInput, (stdio) =>
@@ -61,7 +61,7 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 				...(started === file && !platform.isWindows ? { argv0: program } : {}),
 				cwd,
 				env: {
-					...programEnvironment(env, order.sandbox === true ? own.visibleAlone : own.visible),
+					...programEnvironment(env, request.sandbox === true ? own.visibleAlone : own.visible),
 					[MARK]: mark,
 				},
 				// On Windows, a detached program would outlive its node. A hidden console keeps Ctrl-C away from it.
@@ -76,7 +76,7 @@ export async function startProgram(order: ProgramOrder, options: StartOptions): 
 }
 
 /** Says what the program needs that this operating system does not have. */
-function findLack(file: string, { sandbox }: ProgramOrder, { inForce }: ProgramLimits): string | undefined {
+function findLack(file: string, { sandbox }: ProgramRequest, { inForce }: ProgramLimits): string | undefined {
 	if (sandbox === true && !platform.isLinux) return `a sandbox needs Linux, and the node runs on ${platform.name}`;
 	if (!platform.isWindows) return undefined;
 	if (inForce.memory !== undefined) return "its memory cannot be limited on Windows; leave out the option `memory`";

@@ -14,5 +14,5 @@ export {
 	openRunFile,
 	type ProgramState,
 	readProgramState,
-	runFileOrder,
+	runFileSetting,
 } from "./config/run-file.js";

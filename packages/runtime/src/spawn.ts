@@ -4,7 +4,7 @@ import { type Clock, SkeinError } from "@skein/kernel";
 import { findCurrentTask } from "@skein/pool/thread";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import type { JoinHandle } from "./call/task-handle.js";
-import { findOrders, publishProgramState } from "./config/run-file.js";
+import { findRunSettings, publishProgramState } from "./config/run-file.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
 import type { GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
 import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
@@ -13,7 +13,7 @@ import type { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 
 // The nodes of `skein run` may resume stored work before the program starts a runtime. The top of its entry runs in this turn.
-if (findOrders() !== undefined) setImmediate(publishProgramState, false);
+if (findRunSettings() !== undefined) setImmediate(publishProgramState, false);
 
 /**
  * Runs a distributed function on a worker thread of this node or of another, as the scheduler decides, and returns its

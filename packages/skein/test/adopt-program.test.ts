@@ -2,7 +2,7 @@
 import { appendFileSync, closeSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openRunFile, runFileOrder } from "@skein/runtime/config";
+import { openRunFile, runFileSetting } from "@skein/runtime/config";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { adoptProgram } from "../src/cli/adopt-program.js";
 
@@ -11,7 +11,7 @@ function startProgram(code: string) {
 	const folder = mkdtempSync(join(tmpdir(), "skein-adopt-"));
 	const file = openRunFile(join(folder, "surroundings"), ["serve"]);
 	writeFileSync(join(folder, "app.js"), code);
-	vi.stubGlobal(Symbol.for("skein.orders"), JSON.stringify(runFileOrder("readSurroundings", file, file)));
+	vi.stubGlobal(Symbol.for("skein.orders"), JSON.stringify(runFileSetting("readSurroundings", file, file)));
 	const publish = (record: object): void => appendFileSync(file, `${JSON.stringify({ args: ["serve"], ...record })}\n`);
 	publish({ env: process.env, hasRuntime: false });
 	onTestFinished(() => {

@@ -25,7 +25,7 @@ import { inFull, mergeConfig } from "./merge-config.js";
 import { settings } from "./own-settings.js";
 import { resolveConfig } from "./resolve-config.js";
 import type { ResolvedConfig } from "./resolved-config.js";
-import { findOrders } from "./run-file.js";
+import { findRunSettings } from "./run-file.js";
 import type { SkeinConfig } from "./skein-config.js";
 
 export const CONFIG_FILES: readonly string[] = ["ts", "js", "mjs", "json"].map((kind) => `skein.config.${kind}`);
@@ -78,11 +78,13 @@ async function readFile(options: LoadOptions): Promise<{ file: string | undefine
 	return { file, written: anchored(written, file) };
 }
 
-const byRun = (): SkeinConfig => (findOrders() === undefined ? {} : capabilitiesOfRun);
+const byRun = (): SkeinConfig => (findRunSettings() === undefined ? {} : capabilitiesOfRun);
 
 function environment(): NodeJS.ProcessEnv {
-	const orders = findOrders();
-	return orders === undefined ? process.env : { ...process.env, ...(JSON.parse(orders) as NodeJS.ProcessEnv) };
+	const runSettings = findRunSettings();
+	return runSettings === undefined
+		? process.env
+		: { ...process.env, ...(JSON.parse(runSettings) as NodeJS.ProcessEnv) };
 }
 
 const warn = (message: string, code: ErrorCode = "SKEIN_CONFIG_UNKNOWN_KEY"): void =>

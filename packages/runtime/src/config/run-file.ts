@@ -20,11 +20,11 @@ export interface ProgramState {
 	readonly umask?: number;
 }
 
-/** The keys of the orders that name the file. Their values are `descriptor:inode`. */
+/** The keys of the settings that name the file. Their values are `descriptor:inode`. */
 type Role = "writeSurroundings" | "readSurroundings";
 
 /** What `skein run` has passed to this process only. `skein/register` has stored it. */
-export const findOrders = (): string | undefined => findGlobalFlag("skein.orders");
+export const findRunSettings = (): string | undefined => findGlobalFlag("skein.orders");
 
 /** Creates the file, and unlinks it. Returns its descriptor. */
 export function openRunFile(path: string, args: readonly string[]): number {
@@ -34,18 +34,18 @@ export function openRunFile(path: string, args: readonly string[]): number {
 	return file;
 }
 
-/** The orders for a child process that inherits `file` as the descriptor `inheritedAs`. */
-export const runFileOrder = (role: Role, file: number, inheritedAs: number): Record<string, string> => ({
+/** The settings for a child process that inherits `file` as the descriptor `inheritedAs`. */
+export const runFileSetting = (role: Role, file: number, inheritedAs: number): Record<string, string> => ({
 	[role]: `${inheritedAs}:${fstatSync(file).ino}`,
 });
 
 /** Undefined if this process does not have the file. */
 export function findRunFile(role: Role): number | undefined {
-	const order = (JSON.parse(findOrders() ?? "{}") as Partial<Record<Role, string>>)[role];
-	if (order === undefined) return undefined;
-	const [file = -1, inode] = order.split(":").map(Number);
+	const setting = (JSON.parse(findRunSettings() ?? "{}") as Partial<Record<Role, string>>)[role];
+	if (setting === undefined) return undefined;
+	const [file = -1, inode] = setting.split(":").map(Number);
 	try {
-		// A process in between, such as `node --watch-path`, passes on the orders but not the descriptor.
+		// A process in between, such as `node --watch-path`, passes on the settings but not the descriptor.
 		return fstatSync(file).ino === inode ? file : undefined;
 	} catch {
 		return undefined;

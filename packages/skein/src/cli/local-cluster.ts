@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { backoff, findMachine, platform, realClock, type Timer, toUrlPath } from "@skein/kernel";
-import { hasLostWrite, openRunFile, runFileOrder } from "@skein/runtime/config";
+import { hasLostWrite, openRunFile, runFileSetting } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultDirectory, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
@@ -144,7 +144,7 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 	if (options.config !== undefined) args.push("--config", options.config);
 	for (const seed of seeds) args.push("--seed", seed);
 	const environment = Object.entries(process.env).filter(([key]) => !PER_PROCESS.test(key));
-	const order = surroundings === undefined ? {} : runFileOrder("readSurroundings", surroundings, 4);
+	const runFile = surroundings === undefined ? {} : runFileSetting("readSurroundings", surroundings, 4);
 	// The addresses `control` and `health` of the configuration are for the program, because only one process can use a port.
 	return fork(CLI, args, {
 		// The tasks of a node that works for one program may read its input.
@@ -152,7 +152,7 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 		execArgv: [...(options.nodeFlags ?? process.execArgv)],
 		env: {
 			...Object.fromEntries(environment),
-			SKEIN_ORDERS: JSON.stringify({ ...prefix, ...order, SKEIN_CONTROL: "", SKEIN_HEALTH: "" }),
+			SKEIN_ORDERS: JSON.stringify({ ...prefix, ...runFile, SKEIN_CONTROL: "", SKEIN_HEALTH: "" }),
 		},
 		// Ctrl-C reaches the whole process group of the terminal. Nodes have groups of their own, so that the parent
 		// can decide the order in which they end. On Windows they would lose the console, so there they ignore Ctrl-C instead.

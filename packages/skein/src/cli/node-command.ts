@@ -3,7 +3,7 @@ import "../internal/services.js";
 import "../internal/control.js";
 import { spawn } from "node:child_process";
 import { type Clock, findExecutable, KeepAlive, parseDuration, platform, realClock } from "@skein/kernel";
-import { recordSources, takeOrders } from "@skein/macros";
+import { recordSources, takeRunSettings } from "@skein/macros";
 import { threadsNeedTime } from "@skein/pool";
 import { forwardLogs, outliveOutput } from "@skein/pool/thread";
 import { GpuService, readGpus } from "@skein/process/gpus";
@@ -44,7 +44,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	}
 	const grace = parseDuration((flags.grace as string | undefined) ?? "10s", "--grace");
 	outliveOutput();
-	takeOrders();
+	takeRunSettings();
 	const programArgs = adoptProgram(listOf(flags.entry));
 	// On Windows, the nodes of `skein run` share the console with the program, whose handler for Ctrl-C may still need them.
 	const stop = stopRequested({ ignoresConsole: platform.isWindows && programArgs !== undefined });

@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { resolveModulePath } from "@skein/kernel";
-import { CONFIG_FILES, loadConfig, runFileOrder } from "@skein/runtime/config";
+import { CONFIG_FILES, loadConfig, runFileSetting } from "@skein/runtime/config";
 import { startLocalCluster } from "./local-cluster.js";
 import { envFilesOf, loadEnvFiles, type NodeFlags, takeNodeFlags } from "./node-flags.js";
 import { configFlags, listOf, noFile, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
@@ -142,15 +142,15 @@ async function runWithNodes(run: Run, { stop, log, restart, processes }: RunCont
 	const surroundings = cluster?.surroundings;
 	let code: number;
 	try {
-		const orders = {
+		const runSettings = {
 			...cluster?.environment,
-			...(surroundings === undefined ? {} : runFileOrder("writeSurroundings", surroundings, 3)),
+			...(surroundings === undefined ? {} : runFileSetting("writeSurroundings", surroundings, 3)),
 			// A program without nodes of its own uses the nodes that are on the server.
 			...(nodes === 0 && transport.startsWith("nats://") ? { SKEIN_DISCOVERY_STATIC: transport } : {}),
 			...(config === undefined ? {} : { SKEIN_CONFIG: resolve(config) }),
 			...(settings === undefined ? {} : { SKEIN_CONTROL: settings.control ?? DASHBOARD }),
 		};
-		const env = { ...process.env, SKEIN_ORDERS: JSON.stringify(orders) };
+		const env = { ...process.env, SKEIN_ORDERS: JSON.stringify(runSettings) };
 		const onStart = (pid: number): void => void processes?.set(pid, "program");
 		code = await runProgram({ entry, args, nodeFlags: nodeFlags.program, env, surroundings, restart, onStart }, stop);
 	} finally {
