@@ -17,7 +17,7 @@ import type { RunHead } from "./run-records.js";
 import type { RunSlots, Slot } from "./run-slots.js";
 import type { ClaimedRun, StoreAccess } from "./run-store.js";
 import type { ShortRuns } from "./short-runs.js";
-import { DEFAULT_POLICY, pauseAfter } from "./step-policy.js";
+import { DEFAULT_POLICY, retryDelayAfter } from "./step-policy.js";
 import { valueBytes } from "./stored-record.js";
 
 /** After this many milliseconds, a run that no node could run is tried again. */
@@ -222,7 +222,7 @@ export class RunAttempt {
 			return this.putBack({ problem: error.message + hint }, CHANGED);
 		}
 		const policy = { ...DEFAULT_POLICY, retries: run.head.retries };
-		const pause = pauseAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
+		const pause = retryDelayAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
 		if (pause !== undefined && this.usesJournal && (await run.isFinal()))
 			return this.#failed(error, node ?? "", { advice: await this.#whyNotRetried(true) });
 		const wasRetried = pause === undefined && this.usesJournal && (run.head.failures ?? 0) > 0;

@@ -33,7 +33,7 @@ export interface StepPolicy {
 export const DEFAULT_POLICY: StepPolicy = { retries: 0, from: 1_000, to: 300_000, timeout: 0 };
 
 /** In milliseconds: a year. */
-const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
+const MAX_DELAY_MS = 366 * 24 * 3_600_000;
 
 /**
  * An error that ends the retries of its step, and those of its run.
@@ -96,7 +96,7 @@ export function checkStepOptions(
  * The milliseconds until the next attempt, or undefined if there is none.
  * @param failures how many attempts have failed, including this one
  */
-export function pauseAfter(
+export function retryDelayAfter(
 	error: unknown,
 	failures: number,
 	{ retries, from, to }: Omit<StepPolicy, "timeout">,
@@ -106,5 +106,5 @@ export function pauseAfter(
 	if (failures > retries || marks.isNonRetryable === true) return undefined;
 	const asked = marks.isRetryAfter === true ? Number(marks.retryAfterMs) : Number.NaN;
 	const pause = asked >= 0 ? asked : withJitter(backoff(failures - 1, from, Math.max(from, to)), random);
-	return Math.min(pause, MAX_PAUSE_MS);
+	return Math.min(pause, MAX_DELAY_MS);
 }

@@ -9,7 +9,7 @@ import { OwnWork } from "./journal/own-work.js";
 import type { TaskJournal } from "./journal/task-journal.js";
 import { WaitUse } from "./journal/wait-use.js";
 import { StepAttempt } from "./step-attempt.js";
-import { checkStepOptions, DEFAULT_POLICY, pauseAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
+import { checkStepOptions, DEFAULT_POLICY, retryDelayAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
@@ -53,7 +53,7 @@ async function runPlainly(name: string, body: () => unknown, policy: StepPolicy)
 		try {
 			return await new StepAttempt({ ...options, attempt, round: attempt }).run(body);
 		} catch (error) {
-			const pause = pauseAfter(error, attempt + 1, policy);
+			const pause = retryDelayAfter(error, attempt + 1, policy);
 			if (pause === undefined) throw error;
 			await waitUntil(realDate() + pause);
 			if (task?.aborted === true) throw error;

@@ -112,7 +112,7 @@ function sleep(milliseconds: number): void {
 }
 
 /** How often `beginSoon` asks for the lock, and the milliseconds between two tries. */
-const [QUICK_TRIES, QUICK_PAUSE_MS] = [20, 0.15];
+const [QUICK_TRIES, QUICK_DELAY_MS] = [20, 0.15];
 
 /** Begins a write transaction. SQLite would sleep for 1, 2 and then 5 ms if another process has the lock, which is longer than most hold it. */
 export function beginSoon(database: Pick<Database, "exec">): void {
@@ -124,7 +124,7 @@ export function beginSoon(database: Pick<Database, "exec">): void {
 				return;
 			} catch {
 				// The last try reports the error.
-				sleep(QUICK_PAUSE_MS);
+				sleep(QUICK_DELAY_MS);
 			}
 		}
 	} finally {

@@ -11,7 +11,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { realDate, SkeinError } from "@skein/kernel";
 import { StepAttempt } from "../step-attempt.js";
-import { pauseAfter, type StepPolicy } from "../step-policy.js";
+import { retryDelayAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
@@ -227,7 +227,7 @@ export class RunSteps {
 			const mayRepeat = !isCancelled && outer?.isOver !== true;
 			if (mayRepeat && this.#interruptions.excuses(attempt, error))
 				return this.#note(name, [failures, round, realDate()]);
-			const pause = mayRepeat ? pauseAfter(error, failures + 1, policy) : undefined;
+			const pause = mayRepeat ? retryDelayAfter(error, failures + 1, policy) : undefined;
 			if (pause !== undefined) return this.#note(name, [failures + 1, round + 1, realDate() + pause]);
 			outcome = failure(isCancelled ? attempt.abortedFor : error);
 		}

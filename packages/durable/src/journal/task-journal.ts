@@ -6,11 +6,11 @@ import type { MadeCall } from "../run-records.js";
 import type { Channel } from "../run-store.js";
 import { DEFAULT_POLICY, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
-import { AskOrder } from "./ask-order.js";
 import { whenAvailable } from "./attempt-calls.js";
 import { type Call, ChildCalls, type Position } from "./child-calls.js";
 import { Execution } from "./execution.js";
 import type { OwnWork } from "./own-work.js";
+import { RequestSequencer } from "./request-sequencer.js";
 import { RunOutput } from "./run-output.js";
 import { RunPatches } from "./run-patches.js";
 import { RunSends } from "./run-sends.js";
@@ -34,7 +34,7 @@ export class TaskJournal {
 	readonly #counts = new Map<string, number>();
 	/** What is asked for once, and gives the same result after that. */
 	readonly #known = new Map<string, Promise<unknown>>();
-	readonly #order = new AskOrder();
+	readonly #sequencer = new RequestSequencer();
 	#sends: RunSends | undefined;
 	/** How many children are not stored yet. */
 	#starting = 0;
@@ -111,7 +111,7 @@ export class TaskJournal {
 		const decide = (step: string, applies: () => boolean): Promise<unknown> =>
 			this.#once(step, async () => applies() && this.step(step, () => true));
 		if (outer === undefined)
-			return this.#order.keepPosition(this.execution.journal.load(), () =>
+			return this.#sequencer.keepPosition(this.execution.journal.load(), () =>
 				decide(name, () => this.#patches.applies(name)),
 			);
 		const place = ` in ${JSON.stringify(outer)}`;
@@ -236,7 +236,7 @@ export class TaskJournal {
 	}
 
 	#inOrder(ask: () => Promise<unknown>): Promise<unknown> {
-		return this.isInStep ? ask() : this.#order.ask(ask);
+		return this.isInStep ? ask() : this.#sequencer.ask(ask);
 	}
 
 	#flushOwnOutput(): Promise<unknown> | undefined {

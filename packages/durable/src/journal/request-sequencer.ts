@@ -6,7 +6,7 @@
 /** Resolves when all callbacks of promises have run, but in the same turn. */
 const drained = (): Promise<void> => new Promise((over) => process.nextTick(over));
 
-export class AskOrder {
+export class RequestSequencer {
 	/** What other branches have asked for since a branch began to wait for its result. */
 	#held: (() => void)[] | undefined;
 
