@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { type BlockFolder, DiskCache, nameOf } from "../src/cache/disk-cache.js";
+import { type BlockDirectory, DiskCache, nameOf } from "../src/cache/disk-cache.js";
 import { encrypted, openShare } from "../src/cache/shared-cache.js";
 import { warmCache } from "../src/cache/warm-cache.js";
 import { openFile } from "../src/open-file.js";
@@ -60,7 +60,7 @@ it("an encrypted block of form 1 is read, but not with another key, and not when
 			Buffer.from("01b04247e6213d368f5df05149ab85dd14925b84fc0b5597493315fb26807d01", "hex"),
 		],
 	]);
-	const folder = { find: async (key: string) => blocks.get(key) } as unknown as BlockFolder;
+	const folder = { find: async (key: string) => blocks.get(key) } as unknown as BlockDirectory;
 	expect(await encrypted(folder, SECRET).find("a")).toEqual(Uint8Array.of(1, 2, 3));
 	expect(await encrypted(folder, Buffer.alloc(32)).find("a")).toBeUndefined();
 	for (const bytes of blocks.values()) bytes[14]! ^= 1;

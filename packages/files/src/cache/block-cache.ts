@@ -5,7 +5,7 @@
  * C2  a block that several readers want is fetched only once.
  * C3  blocks that arrived in one range share its buffer, so they are evicted together.
  */
-import type { BlockFolder } from "./disk-cache.js";
+import type { BlockDirectory } from "./disk-cache.js";
 
 /** With more writes to disk in flight, readers wait, because the blocks would otherwise fill the memory. */
 const MAX_PENDING_WRITES = 16;
@@ -25,7 +25,7 @@ interface RangeOptions {
 
 export class BlockCache {
 	readonly limit: number;
-	readonly #disk: BlockFolder | undefined;
+	readonly #disk: BlockDirectory | undefined;
 	readonly #writes = new Set<Promise<void>>();
 	/** Least recently used first. */
 	readonly #blocks: Map<string, Uint8Array>;
@@ -35,7 +35,7 @@ export class BlockCache {
 	/** @param limit the memory limit in bytes */
 	constructor(
 		limit: number,
-		disk?: BlockFolder,
+		disk?: BlockDirectory,
 		memory: Memory = { blocks: new Map(), parts: new WeakMap(), bytes: 0 },
 	) {
 		this.#memory = memory;
@@ -49,7 +49,7 @@ export class BlockCache {
 	}
 
 	/** Returns a cache that shares this one's memory, in front of another disk cache. */
-	before(disk: BlockFolder): BlockCache {
+	before(disk: BlockDirectory): BlockCache {
 		return new BlockCache(this.limit, disk, this.#memory);
 	}
 
@@ -104,7 +104,7 @@ export class BlockCache {
 		return pending;
 	}
 
-	async #fetch(key: string, fetch: () => Promise<Uint8Array>, disk: BlockFolder | undefined): Promise<Uint8Array> {
+	async #fetch(key: string, fetch: () => Promise<Uint8Array>, disk: BlockDirectory | undefined): Promise<Uint8Array> {
 		try {
 			const found = await disk?.find(key);
 			const block = found ?? (await fetch());

@@ -27,7 +27,7 @@ export const HEADER_BYTES = 16;
 const MAGIC = 0x6c626b73;
 
 /** The persistent tier of a block cache. */
-export interface BlockFolder {
+export interface BlockDirectory {
 	/** In bytes. */
 	readonly limit: number;
 	has(key: string): boolean;
@@ -36,7 +36,7 @@ export interface BlockFolder {
 	put(key: string, block: Uint8Array): Promise<void>;
 }
 
-export class DiskCache implements BlockFolder {
+export class DiskCache implements BlockDirectory {
 	limit: number;
 	readonly #directory: string;
 	/** The size of each block in bytes, least recently used first. */

@@ -4,13 +4,13 @@ import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path";
 import { diskSlots } from "../descriptor-slots.js";
 import { asFileError, fileError } from "../file-error.js";
-import { type BlockFolder, type DiskCache, HEADER_BYTES, nameOf } from "./disk-cache.js";
+import { type BlockDirectory, type DiskCache, HEADER_BYTES, nameOf } from "./disk-cache.js";
 
 /**
  * Applies a quota to what one reader adds to the cache. Beyond it, the reader's own blocks are evicted. For each block,
  * an empty marker file in `files-1-shares/<reader>` records who added it, so that the quota survives a restart.
  */
-export async function openShare(disk: DiskCache, reader: string, limit: number): Promise<BlockFolder> {
+export async function openShare(disk: DiskCache, reader: string, limit: number): Promise<BlockDirectory> {
 	const markers = join(`${disk.folder}-shares`, nameOf(reader));
 	await mkdir(markers, { recursive: true, mode: 0o700 });
 	/** Least recently used first. */
@@ -86,7 +86,7 @@ export async function readCacheKey(file: string): Promise<Buffer> {
 /**
  * Block names depend on the secret too. So the cache does not reveal which files it holds, and other keys find nothing.
  */
-export function encrypted(directory: BlockFolder, secret: Buffer): BlockFolder {
+export function encrypted(directory: BlockDirectory, secret: Buffer): BlockDirectory {
 	const keyFor = (use: string): Buffer =>
 		Buffer.from(hkdfSync("sha256", secret, "", `skein cache ${VERSION} ${use}`, 32));
 	const [nameKey, contentKey] = [keyFor("names"), keyFor("bytes")];

@@ -2,7 +2,7 @@
 import { type Duration, parseBytes, parseDuration, realClock, SkeinError } from "@skein/kernel";
 import { openTracing } from "@skein/runtime/seam";
 import { BlockCache, isBlockSize } from "../cache/block-cache.js";
-import { type BlockFolder, DiskCache } from "../cache/disk-cache.js";
+import { type BlockDirectory, DiskCache } from "../cache/disk-cache.js";
 import { encrypted, openShare, readCacheKey } from "../cache/shared-cache.js";
 import { fileError } from "../file-error.js";
 import type { StoreOptions } from "../open-source.js";
@@ -32,7 +32,7 @@ export interface OpenOptions extends StoreOptions {
 export interface ReadSettings {
 	readonly cache: BlockCache;
 	/** The disk cache behind `cache`, if there is one. */
-	readonly disk?: BlockFolder;
+	readonly disk?: BlockDirectory;
 	/** Bytes. */
 	readonly block: number;
 	/** Milliseconds. */
@@ -49,7 +49,7 @@ const shared = new BlockCache(MEMORY_CACHE_BYTES);
 const diskCaches = new Map<string, Promise<{ cache: BlockCache; disk: DiskCache }>>();
 
 /** The same for quotas. */
-const shares = new Map<string, Promise<BlockFolder>>();
+const shares = new Map<string, Promise<BlockDirectory>>();
 
 /**
  * @param from the addresses that are read
@@ -103,9 +103,9 @@ async function cacheIn(directory: string, limit: number): Promise<{ cache: Block
 	}
 }
 
-async function viewOf(disk: DiskCache, { share, cacheKey }: OpenOptions, reader: string): Promise<BlockFolder> {
+async function viewOf(disk: DiskCache, { share, cacheKey }: OpenOptions, reader: string): Promise<BlockDirectory> {
 	const secret = cacheKey === undefined ? undefined : await readCacheKey(cacheKey);
-	let directory: BlockFolder = disk;
+	let directory: BlockDirectory = disk;
 	if (share !== undefined) {
 		const bytes = parseBytes(share, "share");
 		const id = [disk.folder, reader, bytes].join("\0");
