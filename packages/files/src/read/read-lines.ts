@@ -102,13 +102,17 @@ export async function findCompression(file: TextFile): Promise<Compression | und
 /** Detection takes milliseconds, and all ranges of a file have the same head. */
 let latest: { readonly head: Buffer; readonly label: string | undefined; readonly encoding: TextEncoding } | undefined;
 
+/** Of open files that are read in ranges. */
+const heads = new WeakMap<TextFile, Buffer>();
+
 /** Undefined if no line can begin in the range. */
 async function findText(file: TextFile, options: TextOptions): Promise<EncodedText | undefined> {
 	const { name, size } = file;
 	const { start = 0, end = Number.POSITIVE_INFINITY, once = false } = options;
 	checkRange(name, start, end);
 	if (start >= Math.min(end, size)) return undefined;
-	const head = await headOf(file.chunks(0, HEAD_BYTES, once));
+	const head = heads.get(file) ?? (await headOf(file.chunks(0, HEAD_BYTES, once)));
+	if (start > 0) heads.set(file, head);
 	/** Reads ahead up to `expectedEnd`, and beyond it in growing steps for as long as the caller goes on. */
 	async function* read(offset: number, expectedEnd = size): AsyncGenerator<Uint8Array> {
 		if (offset < head.length) yield head.subarray(offset);

@@ -107,14 +107,17 @@ export class LocalSource implements FileSource {
 	#read(path: string, order: ReadOrder): Promise<Uint8Array> {
 		const { offset, length } = order;
 		return this.#withFileErrors(path, async () => {
-			const real = await this.#locate(path);
+			// A source that is one file has no directory to stay inside, and L1 takes half of the calls of a read.
+			const isBelow = path !== "";
+			const real = isBelow ? await this.#locate(path) : this.#directory;
 			if (!(await statOf(real)).isFile())
 				throw fileError("EISDIR", `${nameBelow(this.#address, path)} is not a regular file`);
-			const file = await open(real, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+			const file = await open(real, constants.O_RDONLY | constants.O_NONBLOCK | (isBelow ? constants.O_NOFOLLOW : 0));
 			try {
 				const opened = await this.#sameVersion(file, path, order);
 				const size = Math.max(0, Math.min(length, Number(opened.size) - offset));
-				const [bytes, current] = await Promise.all([readExactly(file, offset, size), this.#locate(path).then(statOf)]);
+				const located = isBelow ? this.#locate(path).then(statOf) : opened;
+				const [bytes, current] = await Promise.all([readExactly(file, offset, size), located]);
 				if (current.dev !== opened.dev || current.ino !== opened.ino) throw this.#changed(path);
 				await this.#sameVersion(file, path, order);
 				return bytes;
