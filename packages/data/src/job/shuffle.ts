@@ -54,6 +54,9 @@ export class Shuffler {
 		this.#progress ??= this.#job.track("shuffle");
 		this.#progress.setTotal(this.#splits);
 		const split = await collect(mapInOrder(bundles, (bundle) => this.#split(bundle, cuts), this.#job.summaryLimits));
+		// Splitting merges groups, so they may all fit now.
+		if (this.#shuffle.fold !== undefined && this.#bundle(split.flat()).length === 1)
+			return yield this.#pieceOf(split.flat());
 		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flat().filter(({ range }) => range === at));
 	}
 

@@ -7,7 +7,12 @@ import type { Block } from "./task.js";
 export const BATCH_VALUES = 1024;
 const MAX_PACKED_BYTES = 1024 * 1024;
 /** The first byte of each segment of a block. */
-const SEGMENT = { packed: 0, single: 1 } as const;
+const SEGMENT = { packed: 0, single: 1, json: 2 } as const;
+const MAX_JSON_STRING_LENGTH = 128;
+
+/** Whether JSON writes the value exactly, quickly and in few bytes. */
+export const suitsJson = (value: unknown): boolean =>
+	typeof value === "string" ? value.length <= MAX_JSON_STRING_LENGTH : Number.isFinite(value) && !Object.is(value, -0);
 
 export class BlockWriter {
 	count = 0;
@@ -35,18 +40,30 @@ export class BlockWriter {
 		return this;
 	}
 
+	/**
+	 * JSON is native, so it is fast at once, while a thread needs about 100,000 values to optimise the codec.
+	 * @param values at most `BATCH_VALUES`, each of which `suitsJson`
+	 */
+	addAsJson(values: readonly unknown[]): void {
+		this.#flush();
+		this.#addSegment(SEGMENT.json, Buffer.from(JSON.stringify(values)));
+		this.count += values.length;
+	}
+
 	finish(): Block {
 		this.#flush();
 		return { bytes: this.#writer.bytes.subarray(0, this.#writer.position), ends: Uint32Array.from(this.#ends) };
 	}
 
 	#flush(): void {
-		if (this.#packer.count > 0) {
-			this.#append([SEGMENT.packed]);
-			this.#append(this.#packer.bytes());
-			this.#ends.push(this.#writer.position);
-		}
+		if (this.#packer.count > 0) this.#addSegment(SEGMENT.packed, this.#packer.bytes());
 		this.#packer.clear();
+	}
+
+	#addSegment(kind: number, bytes: Uint8Array): void {
+		this.#append([kind]);
+		this.#append(bytes);
+		this.#ends.push(this.#writer.position);
 	}
 
 	#append(bytes: ArrayLike<number>): void {
@@ -61,12 +78,16 @@ export function* readBlocks(blocks: readonly Block[]): Generator<unknown[]> {
 	for (const { bytes, ends } of blocks) {
 		for (const [at, end] of ends.entries()) {
 			const start = ends[at - 1] ?? 0;
-			const segment = bytes.subarray(start + 1, end);
-			batch.push(...(bytes[start] === SEGMENT.packed ? unpackValues(segment) : [decode(segment)]));
+			batch.push(...readSegment(bytes[start]!, bytes.subarray(start + 1, end)));
 			if (batch.length >= BATCH_VALUES) yield batch.splice(0, BATCH_VALUES);
 		}
 	}
 	if (batch.length > 0) yield batch;
+}
+
+function readSegment(kind: number, bytes: Uint8Array): unknown[] {
+	if (kind === SEGMENT.json) return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
+	return kind === SEGMENT.packed ? unpackValues(bytes) : [decode(bytes)];
 }
 
 /** @param what names the value in errors */

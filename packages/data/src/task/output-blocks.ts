@@ -4,7 +4,7 @@
  */
 import { crc32 } from "node:zlib";
 import { findCurrentTask, openObjectStore, SMALL } from "@skein/runtime/seam";
-import { BlockWriter } from "./blocks.js";
+import { BATCH_VALUES, BlockWriter, suitsJson } from "./blocks.js";
 import { type Compare, comparerOf } from "./keys.js";
 import type { Batches, Block, Cut, OfferReport, Output, OutputBlock } from "./task.js";
 
@@ -51,6 +51,16 @@ export async function toEntryBlocks(
 		if (keys.length > 0) blocks.push({ ...(await finish(writer)), range, keys: sample(keys, compare) });
 	};
 	for await (const entries of batches) {
+		if (shuffle.fold !== undefined && cuts.length === 0 && entries.every(suitsJson)) {
+			for (let at = 0; at < entries.length; at += BATCH_VALUES) {
+				const { writer, keys } = ranges[0]!;
+				const batch = entries.slice(at, at + BATCH_VALUES);
+				keys.push(...batch.filter((_, index) => index % 2 === 0));
+				writer.addAsJson(batch);
+				if (writer.byteLength >= blockBytes) await flush(0);
+			}
+			continue;
+		}
 		for (let at = 0; at < entries.length; at += 2) {
 			const range = rangeOf(entries[at], cuts, compare);
 			const { writer, keys } = ranges[range]!;
