@@ -1,6 +1,16 @@
 // Tests clean-up on a node that stops and has no other, in simulated time.
-import { expect, it } from "vitest";
-import { actor, actorOf, distributed, place, spawnActor, spawnBlocking, spawnFn, spawnMap } from "../src/index.js";
+import { expect, it, vi } from "vitest";
+import {
+	actor,
+	actorOf,
+	currentTask,
+	distributed,
+	place,
+	spawnActor,
+	spawnBlocking,
+	spawnFn,
+	spawnMap,
+} from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 const audit = distributed({ id: "last/audit", module: import.meta.url }, (): void => undefined);
@@ -59,4 +69,20 @@ it.each(["map", "calls", "resources"] as const)("a task finishes its %s while th
 	const early = result;
 	await Promise.all([stopped, cluster.advance("70s")]);
 	expect(early).toMatchObject({ status: "ok", value: [1, 2, 3] });
+});
+
+const stopsEarly = distributed({ id: "last/stopsEarly", module: import.meta.url }, async (): Promise<string> => {
+	await new Promise((resolve) => currentTask().signal.addEventListener("abort", resolve));
+	return "partial";
+});
+
+it("a result after the signal of a shutdown stands, with a warning if the function has read the signal", async () => {
+	using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.advance("5s");
+	const results = Promise.all([cluster.program.spawnFn(stopsEarly), cluster.program.spawnFn(slow, 1)]);
+	await cluster.advance(100);
+	await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace: "1s" }), cluster.advance("5s")]);
+	expect(await results).toEqual(["partial", 1]);
+	expect(warnings.mock.calls).toEqual([[expect.stringContaining("last/stopsEarly returned after"), "SkeinWarning"]]);
 });

@@ -66,7 +66,7 @@ export class RunningTask implements CurrentTask {
 	declare hasInterruptedCall: true | undefined;
 	/** Called in the async context that has made that call. Returns true if the code there must not get the error. */
 	declare hidesInterruption: (() => boolean) | undefined;
-	/** Set when the function of an attempt, or of a call for a run, has read `signal`. */
+	/** Set when the function has read `signal`. */
 	declare isSignalTaken: true | undefined;
 	/** Set only if the call has a `runTimeout`. */
 	declare runTimer: RunTimer | undefined;
@@ -172,7 +172,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get signal(): AbortSignal {
-		if (this.fence !== undefined || this.isForRun) this.isSignalTaken = true;
+		this.isSignalTaken = true;
 		return this.stepSignal?.() ?? this.ownSignal;
 	}
 

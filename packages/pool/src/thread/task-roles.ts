@@ -7,7 +7,10 @@ export interface CurrentTask {
 	readonly id: string;
 	/** The name of the node that runs the task. */
 	readonly node: string;
-	/** Fires when the task is aborted. */
+	/**
+	 * Fires when the task is aborted, and shortly before its node shuts down. In a shutdown, a returned value still counts as the
+	 * result, so stop with `signal.throwIfAborted()`.
+	 */
 	readonly signal: AbortSignal;
 	/** How many milliseconds were left when the task arrived. Undefined without a deadline. */
 	readonly deadline: number | undefined;

@@ -29,6 +29,7 @@ import {
 import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
 import { createInvoker, invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
+import { warnOfPartialResult } from "./partial-result.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask } from "./running-task.js";
@@ -261,7 +262,10 @@ export class Tasks {
 				} else if (!this.#finish(task, microseconds)) return;
 				else if (value === TAKEN) this.#replies.taken(task.call, microseconds);
 				else if (mayBePartial) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
-				else this.#replies.ok(task.call, value, codec, microseconds);
+				else {
+					if (task.isSignalTaken && task.isInterrupted) warnOfPartialResult(task.function);
+					this.#replies.ok(task.call, value, codec, microseconds);
+				}
 			},
 			(error: unknown) => {
 				if (!this.#finish(task, microseconds)) return;
