@@ -206,7 +206,8 @@ describe("skein cordon, drain and uncordon", () => {
 		const gate = join(folder, "drained");
 		const handles = await startOnBoth(() => program.spawnFn(stoppableUntil, gate));
 		expect(handles.some(({ node }) => node === "a")).toBe(true);
-		expect((await skein("drain", "a", "--grace", "100ms")).code).toBe(0);
+		const stderr = expect.stringMatching(/stopping \d+ calls? on a/);
+		expect(await skein("drain", "a", "--grace", "100ms")).toMatchObject({ code: 0, stderr });
 		writeFileSync(gate, "");
 		const runs = await Promise.all(handles);
 		expect(new Set(runs.map(({ node }) => node))).toEqual(new Set(["b"]));

@@ -11,6 +11,7 @@ import {
 	SkeinError,
 	type Standing,
 	type Taint,
+	UNSCHEDULABLE,
 } from "@skein/kernel";
 import { type AdmittedCall, createNode, type Node } from "@skein/node";
 import { evictionDelay, formatTaint, quotasOf } from "@skein/scheduler";
@@ -134,7 +135,8 @@ export class Evictor {
 	#verdict(): SkeinError {
 		const { name, taints } = this.#options.node.description;
 		const which = taints.filter(({ effect }) => effect === "NoExecute").map(formatTaint);
-		const message = `node ${name} has the taint ${which.join(", ")}, which the call does not tolerate (any longer)`;
+		const hint = which.includes(`${UNSCHEDULABLE}:NoExecute`) ? "; `skein drain` sets it when its --grace is over" : "";
+		const message = `node ${name} has the taint ${which.join(", ")}, which the call does not tolerate (any longer)${hint}`;
 		return new SkeinError("SKEIN_TASK_EVICTED", message);
 	}
 }

@@ -225,6 +225,11 @@ class DrainedNode {
 			else if ((await this.#listSpawned()).length > 0) loss = describeLoss({ states: 0, isPartial: true });
 		} else if ((await this.#listSpawned()).some(({ messages }) => messages > 1))
 			return `${name} is not drained, because its spawned actors have queued messages. Stop it with SIGTERM, which lets them handle these`;
+		const { calls } = await this.#remains();
+		if (calls > 0)
+			printError(
+				`the grace period is over; stopping ${count(calls, "call")} on ${name}. Those that are not idempotent are lost`,
+			);
 		await this.#runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoExecute" }] });
 		await this.isIdle(undefined);
 		return loss && `the grace period was over, so the actors on ${name} were evicted. This dropped ${loss}`;
