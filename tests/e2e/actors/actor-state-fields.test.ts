@@ -101,10 +101,12 @@ it("the only saved state goes to the first field if its own is gone, with one wa
 		for (const key of ["a", "b"]) expect(await actorOf(TaggedOrder, key).read()).toEqual(["pear"]);
 		expect(await actorOf(LazyOrder, "a").add("plum")).toEqual(["pear", "plum"]);
 		// That record has no name.
+		await actorOf(Order, "a").read();
 		await actorOf(EarlierOrder, "b").add("fig");
 		expect(await warnings.take()).toEqual([
 			expect.stringMatching(/TaggedOrder has no field items, so the field tags gets .* declare items again/),
 			expect.stringMatching(/LazyOrder has no field items, so its unnamed state gets /),
+			expect.stringMatching(/Order has a saved state without a name, so its first field, items, gets it/),
 		]);
 	}));
 

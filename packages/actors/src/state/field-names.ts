@@ -16,30 +16,44 @@ export function findValue({ only, named, versions }: SavedParts, name: string | 
 	return bytes && { bytes, version: versions?.[[...named.keys()].indexOf(name!)] ?? 1 };
 }
 
-const warnedOfRename = new WeakSet<ActorClass>();
+const warned = {
+	rename: new WeakSet<ActorClass>(),
+	heir: new WeakSet<ActorClass>(),
+	unnamed: new WeakSet<ActorClass>(),
+};
+
+function warnOnce(classes: WeakSet<ActorClass>, of: ActorClass, message: string): void {
+	if (!classes.has(of)) process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" });
+	classes.add(of);
+}
 
 /** The store has a value for a field that is gone, and none for others. That may also be one removed field and one new field. */
 export function warnOfRename({ name, of }: ActorCell, gone: string, empty: readonly string[]): void {
-	if (warnedOfRename.has(of)) return;
-	warnedOfRename.add(of);
-	process.emitWarning(
+	warnOnce(
+		warned.rename,
+		of,
 		`${name} has no field ${gone}, but the store has a state of that name, and none for ${empty.join(", ")}. If you have renamed the field, declare ${gone} again and move its value in onStart. It stays in the store`,
-		{ type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" },
 	);
 }
-
-const warnedOfHeir = new WeakSet<ActorClass>();
 
 /**
  * The only value of a record goes to the first field, because its own is gone. That is right after a rename, and wrong after a removal.
  * @param heir undefined if the state has no name
  */
 export function warnOfHeir({ name, of }: ActorCell, gone: string, heir: string | undefined): void {
-	if (warnedOfHeir.has(of)) return;
-	warnedOfHeir.add(of);
-	process.emitWarning(
+	warnOnce(
+		warned.heir,
+		of,
 		`${name} has no field ${gone}, so ${heir === undefined ? "its unnamed state" : `the field ${heir}`} gets the only saved state, which has that name. If you have renamed the field, this is right, and the next save of each actor drops the old name. If you have removed it, declare ${gone} again, and clear it in onStart`,
-		{ type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" },
+	);
+}
+
+/** Releases up to 0.3.0 stored a single state without its name. */
+export function warnOfUnnamed({ name, of }: ActorCell, first: string): void {
+	warnOnce(
+		warned.unnamed,
+		of,
+		`${name} has a saved state without a name, so its first field, ${first}, gets it. If it belongs to another field, declare that one first. The next save of each actor stores the names`,
 	);
 }
 

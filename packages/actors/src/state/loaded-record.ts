@@ -3,7 +3,7 @@ import { SkeinError } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
 import { identityOf } from "../identity/identity.js";
 import { type CompactBytes, compact } from "./compact-bytes.js";
-import { findValue, knownNames, warnOfHeir } from "./field-names.js";
+import { findValue, knownNames, warnOfHeir, warnOfUnnamed } from "./field-names.js";
 import { unnamedError } from "./state-errors.js";
 import { readRecord, type SavedParts } from "./state-record.js";
 import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
@@ -77,7 +77,8 @@ export class LoadedRecord {
 
 	/** Warns if the record has only one value, and none of these fields has its name. */
 	checkOwner(names: readonly string[]): void {
-		const { field } = this.#parts;
+		const { field, only } = this.#parts;
+		if (field === undefined && only !== undefined && names.length > 1) warnOfUnnamed(this.#cell, names[0]!);
 		if (field !== undefined && !names.includes(field)) warnOfHeir(this.#cell, field, names[0]);
 	}
 
