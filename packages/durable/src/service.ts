@@ -10,6 +10,7 @@ export {
 	journalLines,
 	LOOKUP,
 	linkStep,
+	nameEffectsAfter,
 	readPurpose,
 	splitEntries,
 } from "./journal/stored-journal.js";

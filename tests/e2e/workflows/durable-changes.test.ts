@@ -144,9 +144,10 @@ it("one step is tried again, although the function has dealt with its error in a
 console.log(await (await durable({ key: "17" }).spawnFn(send)).result().catch(String));`),
 	});
 	expect((await project.skein("run", "main.ts")).stdout).toBe("sorry\nError: no stock\n");
-	expect((await project.skein("durable", "retry", "17", "--step", "send")).code).toBe(0);
+	const warned = { code: 0, stderr: expect.stringMatching(/stays recorded.*step "apologise"/) };
+	expect(await project.skein("durable", "retry", "17", "--step", "send")).toMatchObject(warned);
 	expect((await project.skein("run", "main.ts")).stdout).toBe("Error: no stock\n");
 	writeFileSync(`${project.folder}/stock`, "");
-	expect((await project.skein("durable", "retry", "17", "--step", "send")).code).toBe(0);
+	expect(await project.skein("durable", "retry", "17", "--step", "send")).toMatchObject(warned);
 	expect((await project.skein("run", "main.ts")).stdout).toBe("sent\n");
 });

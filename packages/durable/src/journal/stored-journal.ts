@@ -151,6 +151,19 @@ export function nameSkippedStep(entries: readonly JournalEntry[]): string | unde
 	return skipped && idOf(skipped);
 }
 
+/** Names the steps, children and sends that have succeeded since a step failed, also before earlier retries of steps. They may have undone work. */
+export function nameEffectsAfter(entries: readonly JournalEntry[], step: string): readonly string[] {
+	const first = entries.reduce((least, { group, name, failed, number }) => {
+		if (group === "redo") return Math.min(least, Number(name));
+		return group === "step" && name === step && failed === true ? Math.min(least, number) : least;
+	}, Number.POSITIVE_INFINITY);
+	return entries
+		.filter(
+			({ group, number, failed }) => number > first && failed !== true && ["step", "call", "send"].includes(group),
+		)
+		.map(idOf);
+}
+
 /** What had failed, according to the `final` note. Those of earlier releases do not say. */
 export function nameFinalError(entries: readonly JournalEntry[]): string {
 	const last = entries.at(-1);

@@ -13,9 +13,15 @@ export interface Filters {
 interface Choice {
 	/** Whether finished runs are included. */
 	readonly all: boolean;
-	/** How many runs of each kind are returned if there is no filter. */
-	readonly limit: number;
+	/** How many runs of each kind are returned. Default: 100, or all if there is a filter. */
+	readonly limit: number | undefined;
 	readonly filters: Filters;
+}
+
+interface Chosen {
+	readonly runs: readonly FoundRun[];
+	/** Whether the limit has left some out. */
+	readonly hasMore: boolean;
 }
 
 type Kind = readonly RunQuery["status"][];
@@ -24,21 +30,25 @@ const LISTED: readonly Kind[] = [["running", "waiting"], ["sleeping"], ["failed"
 const FINISHED: Kind = ["completed", "cancelled", "dismissed"];
 
 /** The runs that match the filters, without duplicates. */
-export async function chosenRuns(store: RunStore, { all, limit, filters }: Choice): Promise<readonly FoundRun[]> {
-	const most = Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : limit;
+export async function chosenRuns(store: RunStore, { all, limit, filters }: Choice): Promise<Chosen> {
+	const most = limit ?? (Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : 100);
+	// The store can only select by status.
+	const toRead = (filters.function ?? filters.search) === undefined ? most + 1 : Number.POSITIVE_INFINITY;
 	const isWanted = (status: Kind[number]): boolean =>
 		filters.status === undefined || filters.status === (status === "dismissed" ? "failed" : status);
 	const matches = (run: FoundRun): boolean =>
 		run.function === (filters.function ?? run.function) &&
 		`${run.key}\n${run.problem ?? ""}\n${run.errors?.at(-1)?.message ?? ""}`.includes(filters.search ?? "");
 	const found = new Map<string, FoundRun>();
+	let hasMore = false;
 	for (const kind of all ? [...LISTED, FINISHED] : LISTED) {
 		const runs: FoundRun[] = [];
-		for await (const run of runsWith(store, kind.filter(isWanted), most)) if (matches(run)) runs.push(run);
+		for await (const run of runsWith(store, kind.filter(isWanted), toRead)) if (matches(run)) runs.push(run);
 		if (kind === FINISHED) runs.sort((one, other) => Date.parse(one.since) - Date.parse(other.since));
+		hasMore ||= runs.length > most;
 		for (const run of runs.slice(0, most)) found.set(run.id, run);
 	}
-	return [...found.values()];
+	return { runs: [...found.values()], hasMore };
 }
 
 /**

@@ -2,6 +2,7 @@
 import {
 	hasRuns,
 	journalLines,
+	nameEffectsAfter,
 	type RunStore,
 	requireRun,
 	runsWith,
@@ -27,17 +28,23 @@ const FLAGS = {
 	status: { type: "string", help: "list, retry, cancel: only runs with this status, such as failed" },
 	function: { type: "string", help: "list, retry, cancel: only runs of this function" },
 	search: { type: "string", help: "list, retry, cancel: only runs whose key or last error contains this text" },
-	step: { type: "string", help: "retry: also retry this step, even if the function caught its error" },
+	step: {
+		type: "string",
+		help: "retry: also retry this step, even if the function caught its error; later steps, such as compensations, stay recorded",
+	},
 	force: { type: "boolean", help: "cancel: end a run with onCancel at once, without letting it undo its work" },
 	entry: {
 		type: "string",
 		multiple: true,
 		help: "replay: the module that declares the function; default: `entry` of the configuration, or else the files in this directory",
 	},
-	limit: { type: "string", help: "list: the maximum number of runs of each kind, oldest first; default 100" },
+	limit: {
+		type: "string",
+		help: "list: the maximum number of runs of each kind, oldest first; default 100, or all with a filter. retry, cancel: the maximum number of matching runs to change",
+	},
 	to: { type: "string", help: "move: the target, file:<directory> or postgres://…" },
 	timeout: { type: "string", help: "move: how long to wait for running runs; default 10m" },
-	json: { type: "boolean", help: "print JSON" },
+	json: { type: "boolean", help: "list, show, move: print JSON" },
 } as const;
 
 const USAGE = `usage: skein durable <command> [options]
@@ -55,6 +62,20 @@ const USAGE = `usage: skein durable <command> [options]
 
 <run> is an id or a key. With --status, --function or --search instead, retry and cancel apply to all matching runs.`;
 
+type FlagNames = readonly (keyof typeof FLAGS)[];
+
+const STORE_FLAGS = ["config", "server", "store"];
+/** These apply to `list`, and to commands for all matching runs. */
+const CHOICE_FLAGS: FlagNames = ["all", "status", "function", "search", "limit"];
+const OWN_FLAGS: Readonly<Record<string, FlagNames>> = {
+	list: [...CHOICE_FLAGS, "json"],
+	show: ["json"],
+	retry: ["step"],
+	cancel: ["force"],
+	replay: ["entry"],
+	move: ["to", "timeout", "json"],
+};
+
 const DRAIN_POLL_MS = 500;
 
 interface Asked {
@@ -64,7 +85,7 @@ interface Asked {
 	readonly json: boolean;
 	readonly all: boolean;
 	readonly force: boolean;
-	readonly limit: number;
+	readonly limit: number | undefined;
 	readonly filters: Filters;
 	readonly step: string | undefined;
 }
@@ -74,10 +95,12 @@ type Later = (config: ResolvedConfig, entries: readonly string[]) => Promise<num
 
 const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined>>> = {
 	async list({ store, json, ...asked }) {
-		const runs = await chosenRuns(store, asked);
+		const all = asked.all || asked.filters.status === "completed" || asked.filters.status === "cancelled";
+		const { runs, hasMore } = await chosenRuns(store, { ...asked, all });
 		if (await store.isDrained()) printError("the queue is drained: nodes take no runs until `skein durable resume`");
 		if (json) printJson(runs.map(shownRun), 2);
 		else printTable(runs.map(rowOf));
+		if (hasMore) printError("skein: there are more runs; raise --limit to list them");
 	},
 	async show({ store, id, json }) {
 		const run = await requireRun(store, id);
@@ -95,10 +118,7 @@ const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined
 		print(`${id}: signal sent`);
 	},
 	async retry({ store, id, step }) {
-		if (step !== undefined && (await requireRun(store, id)).status === "running")
-			throw new UsageError(`${id} is running; a step can be retried only while the run is failed or sleeping`);
-		if (step !== undefined && !(await store.retryStep(id, step)))
-			throw new UsageError(`${id} has no failed step ${JSON.stringify(step)}`);
+		if (step !== undefined) await retryStep(store, id, step);
 		await store.retry(id);
 		print(`${id}: retry scheduled`);
 	},
@@ -158,6 +178,10 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const isForMany =
 		Object.values(filters).some((one) => one !== undefined) && name === undefined && MANY.includes(verb);
 	if (!isRight && !isForMany) throw new UsageError(USAGE);
+	const used = [...STORE_FLAGS, ...(OWN_FLAGS[verb] ?? []), ...(isForMany ? CHOICE_FLAGS : [])];
+	for (const flag of Object.keys(flags))
+		if (!used.includes(flag))
+			printError(`skein: durable ${verb}${name === undefined ? "" : " <run>"} ignores --${flag}`);
 	const { server, store } = flags as { readonly server?: string; readonly store?: string };
 	const config = await loadConfig({
 		file: flags.config as string | undefined,
@@ -175,7 +199,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 			`there are no durable runs in ${durable?.store}; go to the directory in which the program was started, or use --store or --server`,
 		);
 	if (run === undefined) return moveCommand(durable, flags as MoveFlags);
-	const limit = wholeNumber(flags.limit, "limit") ?? 100;
+	const limit = wholeNumber(flags.limit, "limit");
 	const step = flags.step as string | undefined;
 	const signal = { name: rest[0] ?? "", bytes: valueBytes.ofResult(signalValue(rest[1] ?? "")) };
 	const asked = {
@@ -187,15 +211,32 @@ export async function durableCommand(args: string[]): Promise<number> {
 		filters,
 		step,
 	};
+	// The query is repeated after a lost connection, and the limit holds for all tries together.
+	let left = limit ?? Number.POSITIVE_INFINITY;
 	const later = await askStore(durable, async (store) => {
-		const found = isForMany ? (await chosenRuns(store, asked)).map(({ id }) => id) : [];
-		const ids = isForMany ? found : [name === undefined ? "" : await idOf(store, name)];
-		let last: Later | undefined;
-		for (const id of ids) last = await run({ store, id, ...asked });
-		if (ids.length === 0) print("no matching runs");
-		return last;
+		if (!isForMany) return run({ store, id: name === undefined ? "" : await idOf(store, name), ...asked });
+		const { runs, hasMore } = await chosenRuns(store, asked);
+		const chosen = runs.slice(0, left);
+		for (const { id } of chosen) {
+			left -= 1;
+			await run({ store, id, ...asked });
+		}
+		if (hasMore || chosen.length < runs.length) printError("skein: more runs match, which --limit has left unchanged");
+		else if (runs.length === 0) print("no matching runs");
+		return undefined;
 	});
 	return later === undefined ? 0 : later(config, flags.entry === undefined ? config.entry : listOf(flags.entry));
+}
+
+async function retryStep(store: RunStore, id: string, step: string): Promise<void> {
+	if ((await requireRun(store, id)).status === "running")
+		throw new UsageError(`${id} is running; a step can be retried only while the run is failed or sleeping`);
+	const effects = nameEffectsAfter((await store.history(id))?.journal ?? [], step);
+	if (!(await store.retryStep(id, step))) throw new UsageError(`${id} has no failed step ${JSON.stringify(step)}`);
+	if (effects.length > 0)
+		printError(
+			`skein: ${id}: what the run did after the failure stays recorded: ${effects.join(", ")}. If that undid earlier steps, the run continues without their effects, because they are not repeated; in that case cancel it, or restore those effects`,
+		);
 }
 
 /** Whether a node has a run, or had one when it was lost. */

@@ -1,0 +1,21 @@
+// Tests that `skein durable` follows its flags, or says that it does not.
+import { expect, it } from "vitest";
+import { userProject } from "../../support/user-project.js";
+
+it("lists and bulk changes keep to --limit and --status, and ignored flags are named", async () => {
+	using project = userProject({
+		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";
+export const later = distributed({ idempotent: true }, () => 1);
+await durable.many(Array.from({ length: 102 }, () => [later]), { delay: "1d" });`,
+	});
+	await project.node("app.js");
+	const list = async (...flags: string[]): Promise<unknown> => {
+		const { stdout, stderr } = await project.skein("durable", "list", "--json", ...flags);
+		return [JSON.parse(stdout).length, stderr];
+	};
+	expect.soft(await list()).toEqual([100, expect.stringContaining("more runs")]);
+	const cancelled = await project.skein("durable", "cancel", "--status", "sleeping", "--limit", "2", "--step", "a");
+	expect.soft(cancelled.stdout.match(/cancelled/g)?.length).toBe(2);
+	expect.soft(cancelled.stderr).toMatch(/ignores --step\n.*more runs/);
+	expect.soft(await list("--status", "cancelled", "--limit", "2")).toEqual([2, ""]);
+});
