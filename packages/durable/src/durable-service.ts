@@ -7,6 +7,7 @@ import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import "./inspect-runs.js";
 import { openStore } from "./open-store.js";
 import { QueueCounter } from "./queue-counter.js";
+import { ResultWatch } from "./result-watch.js";
 import type { NewRun, Report, RunEnd, RunStore, Signal } from "./run-store.js";
 import { RunWorker } from "./run-worker.js";
 import { addSchedule } from "./schedule-keys.js";
@@ -30,6 +31,7 @@ export class DurableService implements NodeService {
 	#connection: StoreConnection | undefined;
 	/** Undefined on a node without threads. */
 	#worker: RunWorker | undefined;
+	#results: ResultWatch | undefined;
 	#counter: QueueCounter | undefined;
 
 	/** @param memory opens a store in memory that is used instead of the one in the settings */
@@ -46,6 +48,7 @@ export class DurableService implements NodeService {
 		if (durable.server === undefined) void warnOfNewStore(runtime, "durable.store", durable.store);
 		const connection = openStore(durable, this.#memory);
 		this.#connection = connection;
+		this.#results = new ResultWatch(connection, realClock);
 		DirectCalls.offer(runtime, this);
 		const threads = runtime.nodes()[0]?.threads ?? 0;
 		if (threads === 0) return;
@@ -85,7 +88,9 @@ export class DurableService implements NodeService {
 			waiter === undefined
 				? store.ended(id, signal, isKnown)
 				: checkSharedLimit(store, waiter, id).then(() => store.ended(id, signal, isKnown));
-		return this.persist(ask, signal);
+		const end = this.persist(ask, signal);
+		this.#results?.add(id, end);
+		return end;
 	}
 
 	/** The node that has claimed the run may not have stored yet that it sleeps. */
@@ -156,6 +161,7 @@ export class DurableService implements NodeService {
 
 	async close(): Promise<void> {
 		const connection = this.#connection;
+		this.#results?.close();
 		this.#counter?.close();
 		connection?.stopWaiting();
 		if (this.#worker !== undefined) await connection?.untilEnd(this.#worker.close());
