@@ -64,7 +64,11 @@ async function replay(run: DurableRun, cluster: TestCluster, change = (): unknow
 
 async function itemsOf(run: DurableRun, from = 0): Promise<unknown[]> {
 	const items: unknown[] = [];
-	for await (const { value, discardFrom } of run.stream!({ from })) items.push(value ?? { discardFrom });
+	try {
+		for await (const { value, discardFrom } of run.stream!({ from })) items.push(value ?? { discardFrom });
+	} catch (error) {
+		await expect(run.result()).rejects.toThrow((error as Error).message);
+	}
 	return items;
 }
 

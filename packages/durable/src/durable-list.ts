@@ -5,6 +5,7 @@ import { durableCalls } from "./durable-calls.js";
 import { idsOf, type KeyedRun, runOf } from "./durable-run.js";
 import { refusal } from "./refusal.js";
 import type { RunStatus } from "./run-records.js";
+import { unknownOptionCheck } from "./unknown-options.js";
 
 /** Which runs `durable.list` returns. */
 export interface RunFilter<A extends unknown[] = never[], R = unknown> {
@@ -27,6 +28,8 @@ export interface ListedRun<T = unknown> extends KeyedRun<T> {
 /** In the order in which runs usually get them, so that a run that moves on is still found. */
 const STATUSES: readonly RunStatus[] = ["sleeping", "waiting", "running", "failed", "cancelled", "completed"];
 
+const warnOfFilter = unknownOptionCheck<{ [K in keyof RunFilter]: unknown }>({ fn: true, status: true });
+
 /**
  * Lists the retained runs, status by status. Pages are read as the loop needs them. No run appears twice, but one whose
  * status changes meanwhile may be missed. A failed run that was cancelled is not listed. In a workflow, use it in a step.
@@ -39,6 +42,7 @@ export function list<A extends unknown[] = never[], R = unknown>(
 ): AsyncIterable<ListedRun<Arrived<Awaited<R>>>> {
 	if (typeof filter !== "object" || filter === null)
 		throw refusal("filter", "an object such as { fn, status }", typeof filter, "durable.list()");
+	warnOfFilter(filter, "durable.list()");
 	const { fn, status = STATUSES } = filter;
 	const wanted = [status].flat();
 	for (const one of wanted)

@@ -5,6 +5,7 @@ import { refusal } from "./refusal.js";
 import type { CronRule, LimitRule, RunHead } from "./run-records.js";
 import type { NewRun } from "./run-store.js";
 import { checkStepOptions, type StepOptions } from "./step-policy.js";
+import { unknownOptionCheck } from "./unknown-options.js";
 import { checkTransaction, type DurableTransaction } from "./user-transaction.js";
 
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */
@@ -32,7 +33,8 @@ export interface DurableOptions {
 	 */
 	readonly debounce?: Duration;
 	/**
-	 * How often the run is retried after the function throws, with exponential backoff from 1 s to 5 minutes. Default: 0.
+	 * How often the run is retried after the function throws, with exponential backoff from 1 s to 5 minutes. Default: 0,
+	 * whatever `retries` the function has in `distributed()`.
 	 */
 	readonly retries?: number;
 	/** The default options of the run's steps. Its children do not inherit them. Default: those of `step`. */
@@ -51,8 +53,8 @@ export interface DurableOptions {
 	readonly limit?: DurableLimit;
 	/**
 	 * Creates a schedule instead of a single run. The five fields are minute, hour, day of month, month and day of week:
-	 * `"0 9 * * mon-fri"`. Creating the same schedule again changes nothing. A different expression replaces the schedule
-	 * with the same key, or with the same function and arguments.
+	 * `"0 9 * * mon-fri"`. A schedule is identified by its key, or else by its function and arguments. Creating it again
+	 * replaces its arguments and options, and keeps its next time unless `cron` or `timeZone` differs.
 	 */
 	readonly cron?: string;
 	/** The time zone of `cron`, such as `"Europe/Berlin"`. Default `"UTC"`. */
@@ -96,10 +98,29 @@ export interface CheckedOptions extends Pick<NewRun, "reuse" | "isDebounced"> {
 	readonly rules: Pick<RunHead, "steps" | "onCancel">;
 }
 
+const warnOfOptions = unknownOptionCheck<DurableOptions>({
+	key: true,
+	reuse: true,
+	debounce: true,
+	retries: true,
+	steps: true,
+	onCancel: true,
+	delay: true,
+	priority: true,
+	limit: true,
+	cron: true,
+	timeZone: true,
+	missed: true,
+	overlap: true,
+	transaction: true,
+});
+const warnOfLimit = unknownOptionCheck<DurableLimit>({ key: true, concurrency: true, rate: true, per: true });
+
 /** @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID */
 export function checkOptions(options: DurableOptions): CheckedOptions {
 	const { key, retries = 0, delay = 0, cron, timeZone = "UTC", missed = "run", priority = 0, limit } = options;
 	const { overlap, transaction } = options;
+	warnOfOptions(options, "durable()");
 	if (key !== undefined) warnOfHalfCharacter(checkKey(key, "key"));
 	if (!Number.isInteger(retries) || retries < 0) throw refusal("retries", "a whole number of 0 or more", retries);
 	if (!Number.isSafeInteger(priority)) throw refusal("priority", "a whole number", priority);
@@ -176,10 +197,12 @@ function checkedRules({ steps, onCancel }: DurableOptions): CheckedOptions["rule
 	};
 }
 
-function checkedLimit({ key, concurrency, rate, per = "1s" }: DurableLimit): LimitRule {
+function checkedLimit(limit: DurableLimit): LimitRule {
+	const { key, concurrency, rate, per = "1s" } = limit;
 	const isCount = (count: number | undefined, most: number): boolean =>
 		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
 	checkKey(key, "limit.key");
+	warnOfLimit(limit, "durable(): limit");
 	if (!isCount(concurrency, MAX_LIMITED_STARTS))
 		throw refusal("limit.concurrency", `from 1 to ${MAX_LIMITED_STARTS}`, concurrency);
 	if (!isCount(rate, MAX_LIMITED_STARTS)) throw refusal("limit.rate", `from 1 to ${MAX_LIMITED_STARTS}`, rate);

@@ -8,13 +8,13 @@ import { checkKey } from "./durable-options.js";
 import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
 import { awaitOtherRun } from "./journal/release-slot.js";
-import { cancelledRun } from "./journal/run-facts.js";
 import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
-import { itemsOf, type StreamItem, stateOf } from "./read-output.js";
+import { failureOf, itemsOf, type StreamItem, stateOf } from "./read-output.js";
 import { refusal } from "./refusal.js";
 import { checkedId } from "./run-lists.js";
 import { isReceipt, type MadeCall, type RunStatus, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
+import { unknownOptionCheck } from "./unknown-options.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
 export interface DurableRun<T = unknown> {
@@ -27,7 +27,7 @@ export interface DurableRun<T = unknown> {
 	result(): Promise<T>;
 	/**
 	 * What the function reports with `currentTask().report()`: the latest report, then later ones until the run ends.
-	 * Reports in quick succession may be skipped.
+	 * Reports in quick succession may be skipped. The loop also ends normally if the run fails, so await `result()` after it.
 	 *
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
@@ -94,8 +94,9 @@ export interface KeyedRun<T = unknown> extends DurableRun<T> {
 	state<S = unknown>(): Promise<S | undefined>;
 	/**
 	 * The items of `currentRun().write()` in their order: those that are stored, and then new ones until the run has ended.
+	 * If the run has failed or was cancelled, the loop throws the error of `result()` after the last item.
 	 * A reader that pauses until the run has expired fails, even if a later run of the key has taken the id.
-	 * @throws SKEIN_DURABLE_UNKNOWN, SKEIN_FUNCTION_OPTIONS
+	 * @throws SKEIN_DURABLE_CANCELLED, SKEIN_DURABLE_UNKNOWN, SKEIN_FUNCTION_OPTIONS
 	 */
 	stream<V = unknown>(options?: StreamOptions): AsyncIterableIterator<StreamItem<V>>;
 }
@@ -155,6 +156,9 @@ interface Target {
 	readonly position?: MadeCall["position"] | undefined;
 }
 
+const warnOfSignalOptions = unknownOptionCheck<SignalOptions>({ key: true });
+const warnOfStreamOptions = unknownOptionCheck<StreamOptions>({ from: true });
+
 export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key" | "function"> {
 	const target = isReceipt(id) ? { find: async () => spawnBlocking(durableCalls.findByReceipt, id) } : given;
 	const find = target.find ?? (() => id);
@@ -165,11 +169,15 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 		journal: async () => journalLines(await spawnBlocking(durableCalls.journal, await find())),
 		status: async () => spawnBlocking(durableCalls.status, await find()),
 		state: () => stateOf(find),
-		stream: (options) => itemsOf(find, options),
+		stream: (options) => {
+			warnOfStreamOptions(options, "stream()");
+			return itemsOf(find, { from: options?.from, throwsFailure: true });
+		},
 		signal: (name, value, options = {}) =>
 			OwnWork.apart(async () => {
 				if (typeof options !== "object" || options === null)
 					throw refusal("options", "an object such as { key }", options, "signal()");
+				warnOfSignalOptions(options, "signal()");
 				const key = options.key === undefined ? undefined : checkKey(options.key, "key", "signal()");
 				const bytes = valueBytes.ofResult(value);
 				const what = `signal ${JSON.stringify([id, name, key])}`;
@@ -206,8 +214,7 @@ async function resultOf(
 	const direct = DirectCalls.find()?.end(isKnown ? run : checkedId(run), isKnown);
 	const end = await (direct ?? spawnBlocking(durableCalls.end, run, isKnown));
 	if (end.status === "completed") return valueBytes.toValue(end.bytes);
-	if (end.status === "failed") throw valueBytes.toValue(end.bytes);
-	throw cancelledRun(run, end.function);
+	throw failureOf(run, end);
 }
 
 async function* reportsOf(find: () => string | Promise<string>): AsyncGenerator<unknown, void> {

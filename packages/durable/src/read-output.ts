@@ -2,8 +2,10 @@
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
 import { awaitOtherRun } from "./journal/release-slot.js";
+import { cancelledRun } from "./journal/run-facts.js";
 import { unfinishedWrites } from "./journal/stored-journal.js";
 import { refusal } from "./refusal.js";
+import type { RunEnd } from "./run-store.js";
 import { valueBytes } from "./stored-record.js";
 
 /** An item of a run's stream: a value, or a mark that takes earlier values back. */
@@ -31,6 +33,16 @@ export type StreamItem<V = unknown> =
 
 type Find = () => string | Promise<string>;
 
+interface ReadOptions {
+	readonly from?: number | undefined;
+	/** Whether the error of a failed or cancelled run follows the last item. The gateway reports the end by itself. */
+	readonly throwsFailure?: boolean;
+}
+
+/** The error of a run that has failed or was cancelled. */
+export const failureOf = (id: string, end: RunEnd): unknown =>
+	end.status === "failed" ? valueBytes.toValue(end.bytes) : cancelledRun(id, end.function);
+
 export async function stateOf<S>(find: Find): Promise<S | undefined> {
 	const last = await spawnBlocking(durableCalls.lastOutput, await find(), "state");
 	return last && (valueBytes.toValue(last.bytes) as S);
@@ -43,7 +55,7 @@ export async function stateOf<S>(find: Find): Promise<S | undefined> {
  */
 export async function* itemsOf<V>(
 	find: Find,
-	{ from = 0 }: { readonly from?: number } = {},
+	{ from = 0, throwsFailure = false }: ReadOptions = {},
 	signal?: AbortSignal,
 	known?: number,
 ): AsyncGenerator<StreamItem<V>, void> {
@@ -55,7 +67,15 @@ export async function* itemsOf<V>(
 		const abort = (): void => call.abort();
 		signal?.addEventListener("abort", abort);
 		const page = await awaitOtherRun(call).finally(() => signal?.removeEventListener("abort", abort));
-		if (page === undefined) return yield* missingMarks(id, next, generation);
+		if (page === undefined) {
+			if ((await spawnBlocking(durableCalls.status, id, generation)) === "completed") return;
+			if (!throwsFailure) return yield* missingMarks(id, next);
+			const end = await awaitOtherRun(spawnBlocking(durableCalls.end, id, false));
+			// The run was retried meanwhile, and may have written more.
+			if (end.status === "completed") continue;
+			yield* missingMarks(id, next);
+			throw failureOf(id, end);
+		}
 		cursor = page.cursor;
 		generation ??= page.generation;
 		for (const { offset, step, discardFrom, bytes } of page.items) {
@@ -67,12 +87,8 @@ export async function* itemsOf<V>(
 }
 
 /** An attempt that was cancelled, timed out or crashed could not store its marks. A retry of the run stores them at these offsets. */
-async function* missingMarks(
-	id: string,
-	from: number,
-	generation: number | undefined,
-): AsyncGenerator<StreamItem<never>, void> {
-	if (from === 0 || (await spawnBlocking(durableCalls.status, id, generation)) === "completed") return;
+async function* missingMarks(id: string, from: number): AsyncGenerator<StreamItem<never>, void> {
+	if (from === 0) return;
 	const journal = await spawnBlocking(durableCalls.journal, id, true);
 	let offset = (await spawnBlocking(durableCalls.lastOutput, id, "stream"))?.offset ?? from;
 	// The run was retried meanwhile.

@@ -2,6 +2,7 @@
 import { registerErrorClass } from "@skein/codec";
 import { backoff, type Duration, parseDuration, realDate, realRandom, withJitter } from "@skein/kernel";
 import { refusal } from "./refusal.js";
+import { unknownOptionCheck } from "./unknown-options.js";
 
 /** The retry policy and timeout of a step. */
 export interface StepOptions {
@@ -17,7 +18,7 @@ export interface StepOptions {
 		/** The longest pause. */
 		readonly to?: Duration;
 	};
-	/** How long one call of `body` may take. Then its signal fires, and its result is ignored. Default: no limit. */
+	/** How long one call of `body` may take. Then its signal fires, and its result is ignored. Default: 0, which means no limit. */
 	readonly timeout?: Duration;
 }
 
@@ -71,18 +72,21 @@ export class RetryAfterError extends Error {
 registerErrorClass("skein/NonRetryableError", NonRetryableError);
 registerErrorClass("skein/RetryAfterError", RetryAfterError);
 
+const warnOfOptions = unknownOptionCheck<StepOptions>({ retries: true, backoff: true, timeout: true });
+const warnOfBackoff = unknownOptionCheck<NonNullable<StepOptions["backoff"]>>({ from: true, to: true });
+
 /**
  * Returns only what the options have set.
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
  */
-export function checkStepOptions(
-	{ retries, backoff: pauses, timeout }: StepOptions,
-	asked: string,
-): Partial<StepPolicy> {
+export function checkStepOptions(options: StepOptions, asked: string): Partial<StepPolicy> {
+	const { retries, backoff: pauses, timeout } = options;
+	warnOfOptions(options, asked);
 	if (retries !== undefined && (!Number.isInteger(retries) || retries < 0))
 		throw refusal("retries", "a whole number of 0 or more", retries, asked);
 	if (pauses !== undefined && (typeof pauses !== "object" || pauses === null))
 		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', pauses, asked);
+	if (pauses !== undefined) warnOfBackoff(pauses, `${asked}: backoff`);
 	const policy: { -readonly [K in keyof StepPolicy]?: number } = retries === undefined ? {} : { retries };
 	if (timeout !== undefined) policy.timeout = parseDuration(timeout, `${asked}: timeout`);
 	if (pauses?.from !== undefined) policy.from = parseDuration(pauses.from, `${asked}: backoff.from`);

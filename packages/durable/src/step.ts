@@ -10,6 +10,7 @@ import type { TaskJournal } from "./journal/task-journal.js";
 import { WaitUse } from "./journal/wait-use.js";
 import { StepAttempt } from "./step-attempt.js";
 import { checkStepOptions, DEFAULT_POLICY, retryDelayAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
+import { unknownOptionCheck } from "./unknown-options.js";
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
@@ -98,6 +99,7 @@ export const sleep = (duration: Duration): Promise<void> =>
 /**
  * Waits for `durableRun(id).signal(name, value)`, and returns the value. Signals of one name are queued, and each
  * `waitFor` takes one. The workflow is suspended meanwhile and holds no thread. By default there is no timeout.
+ * A timeout of 0 passes at once, unlike that of a step.
  *
  * @throws SKEIN_DURABLE_TIMEOUT, SKEIN_DURABLE_OUTSIDE in a call that is not durable
  * @example const approval = await waitFor<Approval>("approval", { timeout: "3d" });
@@ -109,8 +111,11 @@ export function waitFor<T = unknown>(name: string, options: { readonly timeout?:
 	return result;
 }
 
+const warnOfOptions = unknownOptionCheck<{ readonly timeout?: Duration }>({ timeout: true });
+
 async function nextSignal<T>(name: string, options: { readonly timeout?: Duration }, use: WaitUse): Promise<T> {
 	if (typeof name !== "string" || name === "") throw refusal("waitFor(): the name must be a non-empty string", name);
+	warnOfOptions(options, "waitFor()");
 	const { timeout } = options;
 	const journal = requireJournal(`waitFor(${JSON.stringify(name)})`);
 	const until = timeout === undefined ? undefined : realDate() + parseDuration(timeout, "waitFor(): timeout");
