@@ -8,5 +8,5 @@ export const refund = distributed({ idempotent: true }, async (cents: number, wi
 	await currentRun().setState("waiting for approval");
 	const isApproved = await Promise.race([waitFor<boolean>("approval"), sleep(within)]);
 	if (isApproved === undefined) return "expired";
-	return isApproved ? step("pay", () => request(`pay ${cents}`)) : "declined";
+	return isApproved === true ? step("pay", () => request(`pay ${cents}`)) : "declined";
 });

@@ -18,7 +18,10 @@ const runs = {
 };
 
 await runs.approved.signal("approval", true, { key: "ann" });
-while (((await durableRun(subscribe, "ann").state<number>()) ?? 0) < 3) await pause(100);
+// The race throws if the subscription fails before its third payment.
+const ended = runs.subscription.result().then(() => true);
+while (!(await Promise.race([ended, pause(100)])))
+	if (((await durableRun(subscribe, "ann").state<number>()) ?? 0) >= 3) break;
 await runs.subscription.signal("stop", undefined, { key: "once" });
 
 for (const [name, run] of Object.entries(runs))

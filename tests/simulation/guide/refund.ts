@@ -6,7 +6,7 @@ export const bank = { pay: async (cents: number): Promise<string> => `paid ${cen
 
 export const refund = distributed({ idempotent: true }, async (cents: number): Promise<string> => {
 	try {
-		await waitFor("approval", { timeout: "3d" });
+		if ((await waitFor("approval", { timeout: "3d" })) !== true) return "declined";
 	} catch (error) {
 		if ((error as { code?: string }).code === "SKEIN_DURABLE_TIMEOUT") return "expired";
 		throw error;

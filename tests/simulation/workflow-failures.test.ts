@@ -1,0 +1,117 @@
+// Tests that a program learns of a run that has failed or cannot continue, and of options that have no effect. The time is simulated.
+import { setTimeout as pause } from "node:timers/promises";
+import { distributed } from "skein";
+import { currentRun, durable, step, waitFor } from "skein/durable";
+import { explore, type TestCluster } from "skein/testing";
+import { expect, it } from "vitest";
+import { withLock } from "../../examples/workflows/mutex.js";
+import { refund } from "./guide/refund.js";
+
+let warnings: string[] = [];
+let body: () => unknown;
+const workflow = distributed({ idempotent: true }, async () => body());
+
+const check = (code: () => unknown, test: (cluster: TestCluster) => Promise<void>): Promise<void> =>
+	explore(
+		async ({ cluster }) => {
+			[warnings, body] = [[], code];
+			// The simulator has replaced it, and restores it.
+			process.emitWarning = (message): void => void warnings.push(String(message));
+			await test(cluster);
+		},
+		{ faults: false, runs: 1 },
+	);
+
+it.each([
+	["failed", { message: "model down" }],
+	["cancelled", { code: "SKEIN_DURABLE_CANCELLED" }],
+])("the stream of a %s run throws after its last item", (status, error) =>
+	check(
+		async () => {
+			await currentRun().write("half");
+			await waitFor("go");
+			throw new Error("model down");
+		},
+		async () => {
+			const run = await durable().spawnFn(workflow);
+			const items = run.stream!();
+			await items.next();
+			await (status === "failed" ? run.signal("go") : run.cancel());
+			await expect(items.next()).rejects.toMatchObject(error);
+			const later = run.stream!();
+			expect((await later.next()).value).toEqual({ offset: 0, value: "half" });
+			await expect(later.next()).rejects.toMatchObject(error);
+		},
+	),
+);
+
+it("each unknown option gets one warning", () =>
+	check(
+		async () => {
+			for (const name of ["a", "b"]) await step(name, () => 1, { retrys: 1, backoff: { form: 1 } } as object);
+			await waitFor("go", "3d" as never);
+		},
+		async () => {
+			const options: object = { timezone: "UTC", absent: undefined, limit: { key: 1, rate: 9, pre: 1 } };
+			const run = await durable(options).spawnFn(workflow);
+			await run.signal("go", 1, { id: 1 } as object);
+			await run.stream!({ offset: 1 } as object).next();
+			durable.list({ state: "failed" } as object);
+			expect(warnings.sort()).toEqual(
+				[
+					/^durable\(\): limit: .*"pre".*"per"/,
+					/^durable\(\): unknown option "timezone" is ignored; did you mean "timeZone"/,
+					/^durable.list\(\): .*"state"/,
+					/^signal\(\): .*"id"/,
+					/^step\(\): backoff: .*"form"/,
+					/^step\(\): .*"retrys".*"retries"/,
+					/^stream\(\): .*"offset".* from$/,
+					/^waitFor\(\): .*a string/,
+				].map((pattern) => expect.stringMatching(pattern)),
+			);
+		},
+	));
+
+it("a program that waits for a run whose code has changed gets one warning", () =>
+	check(
+		() => step("old", () => 1).then(() => waitFor("go")),
+		async (cluster) => {
+			const run = await durable().spawnFn(workflow);
+			const ended = expect(run.result()).rejects.toMatchObject({ code: "SKEIN_DURABLE_CANCELLED" });
+			await pause(6_000);
+			expect(warnings).toEqual([]);
+			await cluster.deploy(() => {
+				body = () => step("new", () => 1);
+			});
+			await run.signal("go");
+			await pause(60_000);
+			expect(warnings).toEqual([expect.stringMatching(`${run.id}.*the journal has step "old"`)]);
+			await run.cancel();
+			await ended;
+		},
+	));
+
+it("the mutex of the examples passes to the next run when its holder is cancelled", () =>
+	check(
+		() => withLock("database", () => waitFor("go")),
+		async () => {
+			const holder = await durable().spawnFn(workflow);
+			await pause(5_000);
+			const next = await durable().spawnFn(workflow);
+			await next.signal("go", "done");
+			const outcome = (): Promise<unknown> => Promise.race([next.result(), pause(10_000, "waits")]);
+			expect(await outcome()).toBe("waits");
+			await holder.cancel();
+			expect(await outcome()).toBe("done");
+		},
+	));
+
+it("the refund of the guide is not paid after a refusal", () =>
+	check(
+		() => undefined,
+		async () => {
+			const run = await durable().spawnFn(refund, 500);
+			await run.signal("approval", false);
+			expect(await run.result()).toBe("declined");
+		},
+	));
