@@ -1,10 +1,5 @@
 /** Warns of options that a function ignores, such as misspelled ones. Earlier releases accepted them, so they are not refused. */
-import { nearestName } from "@skein/kernel";
-
-/** Bounds the memory and the output of a program that passes data as options. */
-const MAX_WARNINGS = 100;
-
-const warned = new Set<string>();
+import { nearestName, warnOnce } from "@skein/kernel";
 
 /**
  * Returns a check that warns once in each thread for each function and option. An option that is `undefined` counts as absent.
@@ -13,11 +8,9 @@ const warned = new Set<string>();
 export function unknownOptionCheck<T>(known: Record<keyof T, true>): (options: T | undefined, asked: string) => void {
 	const names = Object.keys(known);
 	const warn = (problem: string, name?: string): void => {
-		if (warned.has(problem) || warned.size >= MAX_WARNINGS) return;
-		warned.add(problem);
 		const nearest = name && nearestName(name, names);
 		const hint = `${nearest ? `did you mean "${nearest}"? It` : "it"} takes ${names.join(", ")}`;
-		process.emitWarning(`${problem}; ${hint}`, { type: "SkeinWarning", code: "SKEIN_FUNCTION_OPTIONS" });
+		warnOnce(`${problem}; ${hint}`, "SKEIN_FUNCTION_OPTIONS");
 	};
 	return (options, asked) => {
 		if (options === undefined) return;

@@ -2,13 +2,8 @@
  * Reports options that a function does not take, such as misspelled ones. An option whose value is `undefined` counts
  * as absent.
  */
-import { nearestName } from "@skein/kernel";
+import { nearestName, warnOnce } from "@skein/kernel";
 import { fileError } from "./file-error.js";
-
-/** Bounds the memory and the output of a program that passes data as options. */
-const MAX_WARNINGS = 100;
-
-const warned = new Set<string>();
 
 /**
  * Warns once in each thread for each function and option. It is for functions that earlier releases had, whose callers
@@ -16,12 +11,8 @@ const warned = new Set<string>();
  */
 export function warnOfUnknownOptions(fn: string, options: object, known: readonly string[]): void {
 	if (typeof options !== "object" || options === null) return;
-	for (const name of unknownNames(options, known)) {
-		const message = `${fn}: unknown option "${name}" is ignored; ${hintFor(name, known)}`;
-		if (warned.has(message) || warned.size >= MAX_WARNINGS) continue;
-		warned.add(message);
-		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_FILES_INVALID" });
-	}
+	for (const name of unknownNames(options, known))
+		warnOnce(`${fn}: unknown option "${name}" is ignored; ${hintFor(name, known)}`, "SKEIN_FILES_INVALID");
 }
 
 /** @throws EINVAL for an unknown option, or if `options` is not an object */

@@ -280,6 +280,7 @@ export type { ValueOfKind, valueKind } from "./values-sent.js";
 export { CLASS_KIND, platformForms, SHARED_KIND, sendableAdvice } from "./values-sent.js";
 export { SKEIN_VERSION } from "./version.js";
 export { untilAborted, wait, waitAtMost } from "./waiting.js";
+export { warnOnce } from "./warn-once.js";
 export {
 	type CallSpan,
 	type CallTracer,

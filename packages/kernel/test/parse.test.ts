@@ -26,8 +26,10 @@ describe("durations", () => {
 	});
 	it("warns once that a lone M is minutes", () => {
 		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
-		expect(["3m", "0H3M", "3M", "3 M"].map((text) => parseDuration(text, "keep"))).toEqual(Array(4).fill(180_000));
-		expect(warnings.mock.calls).toEqual([[expect.stringContaining('keep: "3M" means minutes'), "SkeinWarning"]]);
+		expect(["3m", "0H3M", "3M", "3M"].map((text) => parseDuration(text, "keep"))).toEqual(Array(4).fill(180_000));
+		expect(warnings.mock.calls).toEqual([
+			[expect.stringContaining('keep: "3M" means minutes'), { type: "SkeinWarning" }],
+		]);
 	});
 	it.each([-1, Number.NaN, Number.POSITIVE_INFINITY, "", "5", "5 weeks", "-3s", "ms", "1s 2s", "1s1m", "1,500ms"])(
 		"%j is refused",

@@ -84,5 +84,7 @@ it("a result after the signal of a shutdown stands, with a warning if the functi
 	await cluster.advance(100);
 	await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace: "1s" }), cluster.advance("5s")]);
 	expect(await results).toEqual(["partial", 1]);
-	expect(warnings.mock.calls).toEqual([[expect.stringContaining("last/stopsEarly returned after"), "SkeinWarning"]]);
+	expect(warnings.mock.calls).toEqual([
+		[expect.stringContaining("last/stopsEarly returned after"), { type: "SkeinWarning" }],
+	]);
 });

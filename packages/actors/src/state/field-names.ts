@@ -22,14 +22,14 @@ const warned = {
 	unnamed: new WeakSet<ActorClass>(),
 };
 
-function warnOnce(classes: WeakSet<ActorClass>, of: ActorClass, message: string): void {
+function warnOnceFor(classes: WeakSet<ActorClass>, of: ActorClass, message: string): void {
 	if (!classes.has(of)) process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" });
 	classes.add(of);
 }
 
 /** The store has a value for a field that is gone, and none for others. That may also be one removed field and one new field. */
 export function warnOfRename({ name, of }: ActorCell, gone: string, empty: readonly string[]): void {
-	warnOnce(
+	warnOnceFor(
 		warned.rename,
 		of,
 		`${name} has no field ${gone}, but the store has a state of that name, and none for ${empty.join(", ")}. If you have renamed the field, declare ${gone} again and move its value in onStart. It stays in the store`,
@@ -41,7 +41,7 @@ export function warnOfRename({ name, of }: ActorCell, gone: string, empty: reado
  * @param heir undefined if the state has no name
  */
 export function warnOfHeir({ name, of }: ActorCell, gone: string, heir: string | undefined): void {
-	warnOnce(
+	warnOnceFor(
 		warned.heir,
 		of,
 		`${name} has no field ${gone}, so ${heir === undefined ? "its unnamed state" : `the field ${heir}`} gets the only saved state, which has that name. If you have renamed the field, this is right, and the next save of each actor drops the old name. If you have removed it, declare ${gone} again, and clear it in onStart`,
@@ -50,7 +50,7 @@ export function warnOfHeir({ name, of }: ActorCell, gone: string, heir: string |
 
 /** Releases up to 0.3.0 stored a single state without its name. */
 export function warnOfUnnamed({ name, of }: ActorCell, first: string): void {
-	warnOnce(
+	warnOnceFor(
 		warned.unnamed,
 		of,
 		`${name} has a saved state without a name, so its first field, ${first}, gets it. If it belongs to another field, declare that one first. The next save of each actor stores the names`,

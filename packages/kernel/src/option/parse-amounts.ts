@@ -1,5 +1,6 @@
 /** These functions read times, sizes and other amounts as people write them. */
 import { SkeinError } from "../skein-error.js";
+import { warnOnce } from "../warn-once.js";
 import type { Duration } from "./distributed-options.js";
 
 /** The longest first, as in `1h30m`. */
@@ -27,15 +28,11 @@ export function parseDuration(value: Duration, where: string): number {
 	);
 }
 
-let hasWarnedOfMonths = false;
-
 function readDuration(value: unknown, where: string): number | undefined {
 	const parts = typeof value === "string" && bothMeanings(value) === undefined ? readAmounts(value) : undefined;
 	if (parts === undefined) return undefined;
-	if (parts[0]?.unit === "M" && parts.length === 1 && !hasWarnedOfMonths) {
-		hasWarnedOfMonths = true;
-		process.emitWarning(`${where}: "${value}" means minutes, not months; use "min", or "d" for days`, "SkeinWarning");
-	}
+	if (parts[0]?.unit === "M" && parts.length === 1)
+		warnOnce(`${where}: "${value}" means minutes, not months; use "min", or "d" for days`);
 	let sum = 0;
 	let longer = -1;
 	for (const { amount, unit } of parts) {

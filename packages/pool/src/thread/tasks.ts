@@ -25,11 +25,11 @@ import {
 	readDevices,
 	SkeinError,
 	SUSPENDED,
+	warnOnce,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
 import { createInvoker, invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
-import { warnOfPartialResult } from "./partial-result.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask } from "./running-task.js";
@@ -314,4 +314,12 @@ export class Tasks {
 		if (task.aborted) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 		return !task.aborted;
 	}
+}
+
+/** Some functions return early at a shutdown on purpose, so the result stands. */
+function warnOfPartialResult(id: string): void {
+	if (id.startsWith("skein/")) return;
+	warnOnce(
+		`${id} returned after the shutdown of its node had fired its signal, and its caller gets that result as a success; if the function stops early, let it throw with signal.throwIfAborted()`,
+	);
 }

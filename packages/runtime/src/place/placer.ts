@@ -144,12 +144,12 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	inZone(zone: ZoneOf<S>): Placer<S>;
 	/**
 	 * Limits the time from the spawn to the result, including time in queues. Then the call fails with
-	 * SKEIN_TASK_DEADLINE and the task is aborted.
+	 * SKEIN_TASK_DEADLINE and the task is aborted. 0 means no limit.
 	 */
 	withTimeout(timeout: Duration): Placer<S>;
 	/**
 	 * Limits the time from the start of the task to its result. Time in a queue does not count. When it has passed, the call
-	 * fails with SKEIN_TASK_DEADLINE and the task is aborted. For `spawnActor`, it limits each call of a method.
+	 * fails with SKEIN_TASK_DEADLINE and the task is aborted. For `spawnActor`, it limits each call of a method. 0 means no limit.
 	 */
 	withRunTimeout(timeout: Duration): Placer<S>;
 	/** The signal aborts the call: before it is sent, while it waits, or while it runs. */
