@@ -25,11 +25,11 @@ import {
 	readDevices,
 	SkeinError,
 	SUSPENDED,
-	warnOnce,
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
 import { createInvoker, invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
+import { discardsPartialResult } from "./partial-result.js";
 import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask } from "./running-task.js";
@@ -245,27 +245,23 @@ export class Tasks {
 	}
 
 	#await(task: RunningTask, result: PromiseLike<unknown>, codec: ReplyCodec, microseconds: number): void {
-		const { isDirect } = this.#host;
-		if (this.#running.size === 0 && !this.#readsInside && !isDirect) this.memory.begins();
+		if (this.#running.size === 0 && !this.#readsInside && !this.#host.isDirect) this.memory.begins();
 		this.#running.set(task.call, task);
 		if (task.reading !== undefined) this.kept.reads(task);
-		if (!isDirect) this.#replies.bare(FrameKind.started, task.call, microseconds);
+		if (!this.#host.isDirect) this.#replies.bare(FrameKind.started, task.call, microseconds);
 		this.#settle(task, result, codec, microseconds);
 	}
 
 	#settle(task: RunningTask, result: PromiseLike<unknown>, codec: ReplyCodec, microseconds: number): void {
 		result.then(
 			(value) => {
-				const mayBePartial = task.hasInterruptedCall || (task.isForRun && task.isSignalTaken && task.isInterrupted);
+				const mayBePartial = task.hasInterruptedCall || (task.isSignalTaken && discardsPartialResult(task));
 				if (!mayBePartial && !task.isOver && !task.aborted && this.kept.take(task.call, value)) {
 					this.#settle(task, this.kept.keep(task, value), codec, microseconds);
 				} else if (!this.#finish(task, microseconds)) return;
 				else if (value === TAKEN) this.#replies.taken(task.call, microseconds);
 				else if (mayBePartial) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
-				else {
-					if (task.isSignalTaken && task.isInterrupted) warnOfPartialResult(task.function);
-					this.#replies.ok(task.call, value, codec, microseconds);
-				}
+				else this.#replies.ok(task.call, value, codec, microseconds);
 			},
 			(error: unknown) => {
 				if (!this.#finish(task, microseconds)) return;
@@ -314,12 +310,4 @@ export class Tasks {
 		if (task.aborted) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 		return !task.aborted;
 	}
-}
-
-/** Some functions return early at a shutdown on purpose, so the result stands. */
-function warnOfPartialResult(id: string): void {
-	if (id.startsWith("skein/")) return;
-	warnOnce(
-		`${id} returned after the shutdown of its node had fired its signal, and its caller gets that result as a success; if the function stops early, let it throw with signal.throwIfAborted()`,
-	);
 }
