@@ -147,7 +147,7 @@ it("stays where it is if no other node takes it, and `skein drain` waits only fo
 		const evicted = await drain("--grace", "100ms");
 		expect(evicted).toMatchObject({ code: 1, stdout: "" });
 		expect(evicted.stderr).toMatch(
-			/^waiting for spawned actors on only \(.*Kiosk\)\..*\n.*This dropped 2 queued tells/,
+			/^waiting for spawned actors on only \(.*Kiosk\)\..*\n.*stopping \d+ calls? on only.*\n.*This dropped 2 queued tells/,
 		);
 	});
 });
