@@ -1,4 +1,5 @@
 /** The functions that this node and the connected ones have, as runs name them. */
+import { warnOnce } from "@skein/kernel";
 import {
 	findFunctionById,
 	learnFunction,
@@ -13,13 +14,9 @@ export class RunFunctions {
 	/** Those of which a run has used its journal on this node. */
 	readonly withJournal = new Set<string>();
 	readonly #runtime: Runtime;
-	readonly #warn: (problem: string) => void;
-	/** Functions that no longer fit some of their stored runs. */
-	readonly #changed = new Set<string>();
 
-	constructor(runtime: Runtime, warn: (problem: string) => void) {
+	constructor(runtime: Runtime) {
 		this.#runtime = runtime;
-		this.#warn = warn;
 	}
 
 	/** Whether a connected node has the function. */
@@ -36,8 +33,7 @@ export class RunFunctions {
 		const entry = findFunctionById(id) ?? learnFunction({ id, contract, calls });
 		if (matchContract({ contract, calls }, entry) !== "incompatible") return entry;
 		const problem = `the types of ${id} have changed since some of its runs were stored; those runs wait for a node with the earlier types`;
-		if (!this.#changed.has(id)) this.#warn(problem);
-		this.#changed.add(id);
+		warnOnce(`workflows: ${problem}`, "SKEIN_DURABLE_CHANGED");
 		return problem;
 	}
 }

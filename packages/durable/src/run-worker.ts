@@ -62,7 +62,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		this.random = random;
 		this.idle = options.idle;
 		this.connection = options.connection;
-		this.functions = new RunFunctions(runtime, (problem) => this.warn(problem));
+		this.functions = new RunFunctions(runtime);
 		this.slots = new RunSlots(options, () => this.#fillSlots());
 		this.#backlog = new Backlog(clock, (overdue) => {
 			this.shortRuns.reset();

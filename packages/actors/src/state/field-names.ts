@@ -1,4 +1,5 @@
 /** Finds the names of the fields under which an actor's states are saved. */
+import { warnOnce } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { ActorCell, ActorTurn } from "../actor-cell.js";
@@ -16,23 +17,12 @@ export function findValue({ only, named, versions }: SavedParts, name: string | 
 	return bytes && { bytes, version: versions?.[[...named.keys()].indexOf(name!)] ?? 1 };
 }
 
-const warned = {
-	rename: new WeakSet<ActorClass>(),
-	heir: new WeakSet<ActorClass>(),
-	unnamed: new WeakSet<ActorClass>(),
-};
-
-function warnOnceFor(classes: WeakSet<ActorClass>, of: ActorClass, message: string): void {
-	if (!classes.has(of)) process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" });
-	classes.add(of);
-}
-
 /** The store has a value for a field that is gone, and none for others. That may also be one removed field and one new field. */
 export function warnOfRename({ name, of }: ActorCell, gone: string, empty: readonly string[]): void {
-	warnOnceFor(
-		warned.rename,
-		of,
+	warnOnce(
 		`${name} has no field ${gone}, but the store has a state of that name, and none for ${empty.join(", ")}. If you have renamed the field, declare ${gone} again and move its value in onStart. It stays in the store`,
+		"SKEIN_ACTOR_STATE",
+		`rename ${of.name}`,
 	);
 }
 
@@ -41,19 +31,19 @@ export function warnOfRename({ name, of }: ActorCell, gone: string, empty: reado
  * @param heir undefined if the state has no name
  */
 export function warnOfHeir({ name, of }: ActorCell, gone: string, heir: string | undefined): void {
-	warnOnceFor(
-		warned.heir,
-		of,
+	warnOnce(
 		`${name} has no field ${gone}, so ${heir === undefined ? "its unnamed state" : `the field ${heir}`} gets the only saved state, which has that name. If you have renamed the field, this is right, and the next save of each actor drops the old name. If you have removed it, declare ${gone} again, and clear it in onStart`,
+		"SKEIN_ACTOR_STATE",
+		`heir ${of.name}`,
 	);
 }
 
 /** Releases up to 0.3.0 stored a single state without its name. */
 export function warnOfUnnamed({ name, of }: ActorCell, first: string): void {
-	warnOnceFor(
-		warned.unnamed,
-		of,
+	warnOnce(
 		`${name} has a saved state without a name, so its first field, ${first}, gets it. If it belongs to another field, declare that one first. The next save of each actor stores the names`,
+		"SKEIN_ACTOR_STATE",
+		`unnamed ${of.name}`,
 	);
 }
 

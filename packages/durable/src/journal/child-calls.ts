@@ -7,7 +7,7 @@
  *     A step need not be deterministic, so there a call with a key takes no other.
  * M3  calls that earlier releases have stored have no notes, and are matched by their order.
  */
-import { wait } from "@skein/kernel";
+import { wait, warnOnce } from "@skein/kernel";
 import { valueBytes } from "../stored-record.js";
 import type { Execution } from "./execution.js";
 import { turn } from "./journal-writer.js";
@@ -38,8 +38,6 @@ interface Noted extends Purpose {
 	/** False if it may have followed from an error that somebody has removed. */
 	readonly isOrdered: boolean;
 }
-
-const warned = new Set<string>();
 
 export class ChildCalls {
 	readonly #execution: Execution;
@@ -127,12 +125,10 @@ export class ChildCalls {
 		if (this.#placeSurely(call, placed)) return;
 		this.#hasGuessed = true;
 		const pair = `${this.#execution.task.function} calls ${call.functions[0]}`;
-		if (!warned.has(pair))
-			process.emitWarning(
-				`workflows: in a replay, ${pair} with other arguments than before, and gets the earlier call; compute values such as times in a step, or concurrent branches may get each other's results`,
-				{ type: "SkeinWarning", code: "SKEIN_DURABLE_CHANGED" },
-			);
-		warned.add(pair);
+		warnOnce(
+			`workflows: in a replay, ${pair} with other arguments than before, and gets the earlier call; compute values such as times in a step, or concurrent branches may get each other's results`,
+			"SKEIN_DURABLE_CHANGED",
+		);
 		placed(this.#take(this.#find(call)!), undefined);
 	}
 

@@ -1,4 +1,5 @@
 /** Warns of mistakes that do not stop a run, but may lose its work or let it hang. */
+import { warnOnce } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { OwnWork } from "./own-work.js";
 import type { RunJournal } from "./run-journal.js";
@@ -6,9 +7,6 @@ import { isNote } from "./stored-journal.js";
 
 /** How many outcomes a journal may have without a warning. */
 const LONG_JOURNAL = 20_000;
-
-/** Each warning comes once for each function of this thread. */
-const warned = new Set<string>();
 
 interface WarnedExecution {
 	readonly run: string;
@@ -111,12 +109,12 @@ export class RunWarnings {
 	}
 
 	#once(kind: string, message: string): void {
-		warnOnce(kind, this.#execution.task, message);
+		warnOfFunction(kind, this.#execution.task, message);
 	}
 }
 
 export const warnOfStall = (task: RunningTask, seconds: number): void =>
-	warnOnce(
+	warnOfFunction(
 		"stall",
 		task,
 		`the run ${task.fence!.run} of ${task.function} has made no progress outside of steps for ${seconds} s. If it waits for a lock or a limiter, a run that was evicted from this thread may still hold that; take the lock inside a step`,
@@ -127,7 +125,7 @@ export function warnOfOverdueTask(task: RunningTask, minutes: number, evicted: R
 		task.fence === undefined
 			? `a call of ${task.function} has not ended`
 			: `the run ${task.fence.run} of ${task.function} has not finished a step`;
-	warnOnce(
+	warnOfFunction(
 		"overdue",
 		task,
 		`${what} for ${minutes} minutes. If it waits for a lock or a limiter, a sleeping run of ${[...evicted].join(" or ")} that was evicted from this thread may still hold that, and will never free it; in that case restart the node, and take the lock inside a step of that workflow`,
@@ -140,11 +138,9 @@ export const warnOfMove = (task: RunningTask, seconds: number): void =>
 		`the run ${task.fence!.run} of ${task.function} is replayed in a new thread, because it has made no progress for ${seconds} s and may wait for a lock that an evicted run holds; take locks inside a step, and put long work into a step, too`,
 	);
 
-function warnOnce(kind: string, task: RunningTask, message: string): void {
-	const key = `${kind} ${task.function}`;
-	if (!warned.has(key)) warn(message);
-	warned.add(key);
-}
+/** Each kind comes once for each function of this thread. */
+const warnOfFunction = (kind: string, task: RunningTask, message: string): void =>
+	warnOnce(`workflows: ${message}`, "SKEIN_DURABLE_STEP", `${kind} ${task.function}`);
 
 const warn = (message: string): void =>
 	process.emitWarning(`workflows: ${message}`, { type: "SkeinWarning", code: "SKEIN_DURABLE_STEP" });
