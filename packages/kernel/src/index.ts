@@ -197,6 +197,7 @@ export {
 	TYPED_VALUE,
 } from "./frame/streams.js";
 export { findPayload, splitTail } from "./frame/tail.js";
+export { fullDiskHint } from "./full-disk.js";
 export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";

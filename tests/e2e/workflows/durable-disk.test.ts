@@ -9,6 +9,9 @@ import pg from "pg";
 import { createRuntime } from "skein";
 import { durable } from "skein/durable";
 import { expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
+import { userProject } from "../../support/user-project.js";
 import { doubleText } from "../fixtures/invoices.js";
 import { echoAsChild, signalInStep } from "../fixtures/keyed-runs.js";
 
@@ -62,6 +65,21 @@ it("no stored call is lost when the server's disk is full, and calls go on when 
 	});
 	await runtime.shutdown();
 	await server.stop();
+});
+
+it("the errors of SQLite stores name a disk that is full", async (context) => {
+	const disk = await mountDisk();
+	if (disk === undefined) return context.skip("missing: the right to mount a disk");
+	disk.end();
+	using project = userProject({ "disk/.keep": "" });
+	// SQLite resolves the links in a path, so it must run in the namespace of the mount.
+	const script = `mount -t tmpfs -o size=64k none disk && head -c 64k /dev/zero > disk/fill && touch disk/states || exit
+"$@" durable list --store file:./disk
+"$@" actors export --store sqlite:./disk/states`;
+	const args = ["--mount", "sh", "-c", script, "sh", process.execPath, CLI];
+	const { stderr } = await runCommand("unshare", args, { cwd: project.folder });
+	expect(stderr).toMatch(/workflow store.*disk has no free space/);
+	expect(stderr).toMatch(/actor store.*disk has no free space/);
 });
 
 it.for([

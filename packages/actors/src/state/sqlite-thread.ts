@@ -5,7 +5,16 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { type Database, guardLog, inOneCommit, networkOf, openSqlite, receiveRequests } from "@skein/kernel";
+import {
+	type Database,
+	errorMessage,
+	fullDiskHint,
+	guardLog,
+	inOneCommit,
+	networkOf,
+	openSqlite,
+	receiveRequests,
+} from "@skein/kernel";
 
 export interface StoreRequest {
 	readonly number: number;
@@ -36,6 +45,8 @@ CREATE TABLE IF NOT EXISTS skein_states (
 )`;
 
 const port = parentPort!;
+
+const explain = (error: unknown): string => errorMessage(error) + fullDiskHint(dirname(workerData as string));
 
 class Missing extends Error {}
 
@@ -71,7 +82,8 @@ function serve(file: string): void {
 				requests.map((request) => ({ number: request.number, reply: handle(request) })),
 			);
 		} catch (error) {
-			return requests.map(({ number }) => ({ number, failed: (error as Error).message }));
+			const failed = explain(error);
+			return requests.map(({ number }) => ({ number, failed }));
 		}
 	};
 	let waiting: StoreRequest[] = [];
@@ -96,6 +108,6 @@ try {
 	serve(workerData as string);
 	port.postMessage("open");
 } catch (error) {
-	port.postMessage({ missing: error instanceof Missing, why: (error as Error).message });
+	port.postMessage({ missing: error instanceof Missing, why: explain(error) });
 	port.close();
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
+import { fullDiskHint, guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, StoreTimes } from "../sql/exchange.js";
 import { type DatabaseOptions, FILE, flushAhead, openDatabase, openDoorbell } from "./open-directory.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
@@ -36,7 +36,7 @@ const post = (message: ThreadMessage): void => port.postMessage(message);
 
 function replyWithError(number: number, error: unknown): void {
 	const { code, message } = storeError(error);
-	post({ number, error: { code, message } });
+	post({ number, error: { code, message: message + fullDiskHint(options.directory) } });
 }
 
 const hasHints = ({ hints }: Outcome): boolean => hints.hasWork || hints.changed.length > 0;

@@ -39,7 +39,9 @@ export async function moveCommand(from: Settings, { to, timeout = "10m", json }:
 		else printReport(report);
 		return report.missing === 0 && report.isSettled ? 0 : 1;
 	} catch (error) {
-		printError("the move has stopped, and may have left both stores drained; repeat it, or run `skein durable resume`");
+		printError(
+			"the move has stopped, and may have left both stores drained; correct the error below and repeat it, or run `skein durable resume`",
+		);
 		throw error;
 	} finally {
 		await Promise.all(connections.map((one) => one.close()));
