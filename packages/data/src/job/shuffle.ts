@@ -53,11 +53,11 @@ export class Shuffler {
 		this.#splits += bundles.length;
 		this.#progress ??= this.#job.track("shuffle");
 		this.#progress.setTotal(this.#splits);
-		const split = await collect(mapInOrder(bundles, (bundle) => this.#split(bundle, cuts), this.#job.summaryLimits));
+		const parts = mapInOrder(bundles, (bundle) => this.#split(bundle, cuts), this.#job.summaryLimits);
+		const split = (await collect(parts)).flat();
 		// Splitting merges groups, so they may all fit now.
-		if (this.#shuffle.fold !== undefined && this.#bundle(split.flat()).length === 1)
-			return yield this.#pieceOf(split.flat());
-		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.flat().filter(({ range }) => range === at));
+		if (this.#shuffle.fold !== undefined && this.#bundle(split).length === 1) return yield this.#pieceOf(split);
+		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.filter(({ range }) => range === at));
 	}
 
 	async #split(bundle: readonly StoredBlock[], cuts: readonly Cut[]): Promise<readonly StoredBlock[]> {

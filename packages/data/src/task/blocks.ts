@@ -41,7 +41,7 @@ export class BlockWriter {
 	}
 
 	/**
-	 * JSON is native, so it is fast at once, while a thread needs about 100,000 values to optimise the codec.
+	 * JSON is native, so it is fast at once, while each thread must first optimise the codec.
 	 * @param values at most `BATCH_VALUES`, each of which `suitsJson`
 	 */
 	addAsJson(values: readonly unknown[]): void {
