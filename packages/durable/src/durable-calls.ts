@@ -134,7 +134,7 @@ export const durableCalls = {
 		{ id: "skein/durable/output", ...origin },
 		(id: string, from: number, cursor: number, generation?: number): Promise<OutputPage | undefined> => {
 			const { signal } = currentTask();
-			return service().persist((store) => store.output(checkedId(id), from, cursor, signal, generation), signal);
+			return service().awaitRun(id, (store) => store.output(checkedId(id), from, cursor, signal, generation), signal);
 		},
 	),
 	/** The latest report if it is later than `after`. Undefined when the run has ended and there is none. */

@@ -88,9 +88,14 @@ export class DurableService implements NodeService {
 			waiter === undefined
 				? store.ended(id, signal, isKnown)
 				: checkSharedLimit(store, waiter, id).then(() => store.ended(id, signal, isKnown));
-		const end = this.persist(ask, signal);
-		this.#results?.add(id, end);
-		return end;
+		return this.awaitRun(id, ask, signal);
+	}
+
+	/** Like `persist`, for a query that waits until the run gets further. It warns if no node will continue the run. */
+	awaitRun<T>(id: string, query: (store: RunStore) => Promise<T>, signal?: AbortSignal): Promise<T> {
+		const response = this.persist(query, signal);
+		this.#results?.add(id, response);
+		return response;
 	}
 
 	/** The node that has claimed the run may not have stored yet that it sleeps. */
@@ -102,7 +107,7 @@ export class DurableService implements NodeService {
 	}
 
 	progress(id: string, after: number, signal: AbortSignal): Promise<Report | undefined> {
-		return this.persist((store) => store.progress(id, after, signal), signal);
+		return this.awaitRun(id, (store) => store.progress(id, after, signal), signal);
 	}
 
 	signals(id: string, after: number, signal: AbortSignal): Promise<readonly Signal[]> {

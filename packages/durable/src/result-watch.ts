@@ -1,4 +1,4 @@
-/** Warns a process that waits for the result of a run if the store says that no node will continue that run for now. */
+/** Warns a process that waits for the result, the stream or the progress of a run if the store says that no node will continue that run for now. */
 import { backoff, type Clock, errorMessage, type Timer } from "@skein/kernel";
 import { InFlight } from "./in-flight.js";
 import type { RunStore, StoreAccess } from "./run-store.js";

@@ -5,7 +5,7 @@
  * T2  a run that could not start uses up no attempt, and one that a stopping node has ended does not count as lost.
  */
 import { inspect } from "node:util";
-import { errorMessage, isSkeinError, parseDuration, type Random, realDate, SkeinError } from "@skein/kernel";
+import { errorMessage, isSkeinError, parseDuration, type Random, realDate, SkeinError, warnOnce } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
@@ -217,7 +217,8 @@ export class RunAttempt {
 			return void (await this.#host.connection.use((store) => store.cancel(run.id, true)));
 		// Its code may be that of another release, which some node still has.
 		if (isSkeinError(error, "SKEIN_DURABLE_CHANGED")) {
-			if (error.cause !== undefined) this.#host.warn(`${run.head.function}: ${error.message}`);
+			const { function: id } = run.head;
+			warnOnce(`workflows: the run ${run.id} of ${id} is paused: ${error.message}`, error.code, id);
 			const hint = run.head.onCancel === undefined ? "" : " with --force, because it cannot undo its work";
 			return this.putBack({ problem: error.message + hint }, CHANGED);
 		}

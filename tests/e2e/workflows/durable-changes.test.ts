@@ -44,9 +44,8 @@ const run = await durable({ key: "17" }).spawnFn(sell);
 console.log(run.id, await run.result());`),
 	});
 	const id = (await project.skein("run", "first.ts")).stdout.trim();
-	expect((await project.skein("run", "step.ts", "--", id)).stdout).toContain(
-		'the journal has step "charge", but the function asks for step "pay"',
-	);
+	const cause = expect.stringContaining('the journal has step "charge", but the function asks for step "pay"');
+	expect(await project.skein("run", "step.ts", "--", id)).toMatchObject({ stdout: cause, stderr: cause });
 	expect((await project.skein("durable", "retry", "17")).code).toBe(0);
 	expect((await project.skein("run", "other.ts")).stdout).toBe(
 		"[ 1, 'own' ]\nno node has the function shop/sell; import its module when the program starts, or if it was renamed, add the old id to its aliases\n",

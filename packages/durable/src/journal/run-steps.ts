@@ -214,7 +214,7 @@ export class RunSteps {
 			if (waits.isCancelling) attempt.abort(cancelledRun(execution.run, execution.task.function));
 			const value = await this.#call(attempt, step, policy.retries - failures);
 			this.#throwIfPartial(attempt);
-			outcome = success(value);
+			outcome = success(value, name);
 			const flushing = outcome.failed ? this.#options.discardOutput(name) : this.#options.flushOutput();
 			if (flushing !== undefined) await flushing;
 		} catch (error) {

@@ -1,4 +1,5 @@
 /** The journal of a run as it is stored: what the run has waited for and how that ended, in this order. */
+import { isSkeinError, SkeinError } from "@skein/kernel";
 import type { MadeCall } from "../run-records.js";
 import { valueBytes } from "../stored-record.js";
 
@@ -210,11 +211,13 @@ export type Outcome = Pick<NewEntry, "failed" | "bytes">;
 export const failure = (error: unknown): Outcome => ({ failed: true, bytes: valueBytes.ofError(error) });
 
 /** A value that cannot be stored is a failure. */
-export function success(value: unknown): Outcome {
+export function success(value: unknown, step?: string): Outcome {
 	try {
 		return { bytes: valueBytes.ofResult(value) };
 	} catch (error) {
-		return failure(error);
+		if (step === undefined || !isSkeinError(error)) return failure(error);
+		const message = `the step ${JSON.stringify(step)} has run, but its result cannot be stored, so a retry of the run repeats it: ${error.message}`;
+		return failure(new SkeinError(error.code, message, error));
 	}
 }
 

@@ -35,7 +35,10 @@ const OPEN = ["sleeping", "waiting", "running"] as const;
 /** Returns a warning for each function and each reason. */
 export async function checkStoredRuns(projects: readonly OpenedProject[], lock: Lock): Promise<readonly string[]> {
 	const { durable } = await loadConfig({ flags: {} });
-	if (durable === undefined || !hasRuns(durable)) return [];
+	if (durable === undefined || !hasRuns(durable))
+		return [
+			`no stored runs were checked, because there is no store at ${durable?.store}; name the deployed one in SKEIN_DURABLE_STORE`,
+		];
 	return askStore(durable, (store) => checkRuns(store, projects, lock));
 }
 
