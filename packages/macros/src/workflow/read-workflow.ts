@@ -13,6 +13,7 @@ import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import { field, forEachChild, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import type { DeclaredValue, TypeEngine } from "../types/type-engine.js";
+import { findLostChanges } from "./find-lost-changes.js";
 import { findRisks, type Risk } from "./find-risks.js";
 
 export interface WorkflowAsk {
@@ -122,7 +123,7 @@ class FunctionText {
 
 	/** Returns the arguments that are not part of the function. */
 	#call(node: CallExpression): readonly SyntaxNode[] {
-		const { file, isOwn } = this.#place;
+		const { file, isOwn, around } = this.#place;
 		const callee = unwrapExpression(node.callee);
 		const word = this.#durableApiOf(callee) ?? "";
 		const group = Object.hasOwn(GROUPS, word) ? GROUPS[word] : undefined;
@@ -138,6 +139,8 @@ class FunctionText {
 				file,
 				span,
 			});
+			const body = word === "step" ? node.arguments[1] : undefined;
+			if (body !== undefined) this.#read.risks.push(...findLostChanges(file, body, [...around, ...this.#path]));
 			return node.arguments;
 		}
 		if (isConsole(callee)) return node.arguments;

@@ -35,6 +35,9 @@ it("a durable function is warned of non-deterministic code, and of work that a w
 		"new Date()": "await step('a', () => 1); return new Date();",
 		"Math.random()": "if (Math.random() < 0.5) await step('a', () => 1);",
 		"fetch(id)": "const page = await fetch(id); await step('a', () => page.ok);",
+		"ids.push(id)": "const ids: string[] = []; await step('a', () => { ids.push(id); }); return ids;",
+		"paid = id": "let paid; await step('a', () => { paid = id; }); await step('b', () => paid);",
+		"seen.add(id)": "const seen = new Set(); await step('a', () => { seen.add(id); }); return seen;",
 		"work()": "await Promise.race([waitFor('a'), work()]);\nasync function work() {}",
 		"waitFor('a')": "for (;;) if (await Promise.race([waitFor('a'), sleep('1d')])) return;",
 	};
@@ -55,6 +58,10 @@ it("a durable function without such things gets no warning", async () => {
 		const approval = waitFor("approval");
 		const now = await step("now", () => Date.now());
 		console.log(Date.now());
+		let tries = 0;
+		const client = { add: () => 1 };
+		await step("own", () => { const now = []; now.push(tries++); client.add(); });
+		await step("other", () => client.add());
 		const ask = () => fetch(id);
 		await step("ask", ask);
 		for (;;) if (await Promise.race([approval, sleep("1d")])) break;
