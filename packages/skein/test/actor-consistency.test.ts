@@ -367,7 +367,7 @@ describe("a save", () => {
 	it("warns if the callback of update() replaces the state by accident", async () => {
 		const warnings = watchWarnings();
 		await run(() => actorOf(Order, "ann").push());
-		expect(warnings()).toContain("has mutated its argument and returned 1");
+		expect(warnings()).toContain("has mutated its argument and returned another value");
 	});
 });
 

@@ -72,8 +72,8 @@ describe("steps", () => {
 		expect(await lookedUp(fromItems([]), new Map())).toEqual([]);
 	});
 
-	it.each([0, 1])("fail if a reducer does not return its object (%i)", async (n) => {
-		await expect(withoutReturn(fromItems([n])).toArray()).rejects.toThrow(/reduce: .* returned nothing/);
+	it.each([0, 1, 2])("fail if a reducer does not return its object (%i)", async (n) => {
+		await expect(withoutReturn(fromItems([n])).toArray()).rejects.toThrow(/reduce: .* returned (?:nothing|a number)/);
 	});
 
 	it("get a copy of each item, whether it is plain, large or cyclic", async () => {

@@ -8,6 +8,7 @@ import { randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
 import { outliveReader } from "../outlive-abort.js";
+import { isAccidentalResult, warnOfResult } from "./accidental-result.js";
 import { type Fields, findFields } from "./find-fields.js";
 import { isLog, type LogRecord, VERSION } from "./log-record.js";
 import type { SavedField } from "./saved-fields.js";
@@ -151,7 +152,9 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 
 	#apply(event: Uint8Array): void {
 		const next = this.#reduce(this.#value as T, decodeState(event) as E);
-		if (next !== undefined) this.#value = next as T;
+		if (next === undefined) return;
+		if (isAccidentalResult(this.#reduce, this.#value, next)) warnOfResult("actorLog", this.#reduce);
+		this.#value = next as T;
 	}
 
 	/** If the actor then fails to save the snapshot, nothing refers to the new record. */

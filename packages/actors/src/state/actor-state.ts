@@ -1,6 +1,7 @@
 /** The persisted state of a keyed actor. It is a value in memory, which is written to the store when the actor saves it. */
 import { SkeinError } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
+import { isAccidentalResult, warnOfResult } from "./accidental-result.js";
 import { type CompactBytes, compact, expand } from "./compact-bytes.js";
 import { type Fields, findFields } from "./find-fields.js";
 import { isLog } from "./log-record.js";
@@ -121,8 +122,7 @@ class SavedState<T> implements ActorState<T>, SavedField {
 			const before = this.value;
 			const changed = await change(before);
 			if (changed === undefined) return;
-			const isAccident = typeof before === "object" && before !== null && /^(number|boolean)$/.test(typeof changed);
-			if (isAccident && this.isChanged(this.#fields.find(this.#number))) warnOfResult(changed);
+			if (isAccidentalResult(change, before, changed)) warnOfResult("update", change);
 			this.value = changed;
 		});
 	}
@@ -136,12 +136,6 @@ class SavedState<T> implements ActorState<T>, SavedField {
 			this.value = decodeState(expand(this.#initial)) as T;
 		});
 	}
-}
-
-/** Without types, `(items) => items.push(item)` is an easy mistake. */
-function warnOfResult(result: unknown): void {
-	const message = `the callback of update() has mutated its argument and returned ${result}, which replaces the state; put its body in braces, so that it returns nothing`;
-	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE" });
 }
 
 /** Instances of sendable classes keep their class, as they do in a state that is saved. */

@@ -288,10 +288,11 @@ export class SavedFields {
 			void cell.stop(false, task);
 			throw new SkeinError(
 				"SKEIN_ACTOR_STATE_CONFLICT",
-				`${entry} "${key}": another activation has saved the state in the meantime; this activation stops, and the next call loads the saved state`,
+				`${entry} "${key}": another activation has saved the state in the meantime, or the store has lost a save; this activation stops, and the next call loads the saved state. Programs that share an actor store must be nodes of one cluster`,
 			);
 		}
 		this.#revision = revision;
+		if (record === undefined) this.#others = NO_OTHERS;
 		this.#stored = values.map((bytes) => bytes && compact(bytes));
 	}
 

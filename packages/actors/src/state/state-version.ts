@@ -1,5 +1,6 @@
 /** The version of a state's shape, and the migration of values that earlier releases of the program stored. */
 import { errorMessage, isThenable, SkeinError } from "@skein/kernel";
+import { ADVICE, isAccidentalResult } from "./accidental-result.js";
 import { isLog } from "./log-record.js";
 import { decodeState, encodeState } from "./state-record.js";
 
@@ -59,7 +60,10 @@ export function migrateValue(
 		const old = decodeState(bytes);
 		if (isLog(old)) throw new TypeError("the store has an event log, which only an actorLog can read");
 		const result = migrate(old, from);
-		if (!isThenable(result)) return encodeState(result === undefined ? old : result);
+		if (result === undefined) return encodeState(old);
+		if (isAccidentalResult(migrate, old, result) && !isThenable(result))
+			throw new TypeError(`migrate has mutated its argument and returned another value; ${ADVICE}`);
+		if (!isThenable(result)) return encodeState(result);
 		// The error below reports the cause. A rejection must not also crash the actor.
 		result.then(undefined, () => undefined);
 		throw new TypeError("migrate must be synchronous, but returned a promise");

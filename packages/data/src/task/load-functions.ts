@@ -75,7 +75,11 @@ export function bind({ id, captured, encoded, mustReturn }: SentFunction): AnyFu
 }
 
 function requireResult(result: unknown): unknown {
-	if (result === undefined) throw invalid("reduce", "a function returned nothing; return the value that it changes");
+	if (typeof result !== "object")
+		throw invalid(
+			"reduce",
+			`a function returned ${result === undefined ? "nothing" : `a ${typeof result}`}, but the initial value is an object; return the value that it changes`,
+		);
 	return isThenable(result) ? Promise.resolve(result).then(requireResult) : result;
 }
 

@@ -1,0 +1,30 @@
+// Tests that a migration whose result is only the value of a mutation is refused, and no other.
+import { runInThisContext } from "node:vm";
+import { expect, it } from "vitest";
+import { decodeState, encodeState } from "../src/state/state-record.js";
+import { migrateValue } from "../src/state/state-version.js";
+
+function migrate(source: string): unknown {
+	const stored = { bytes: encodeState({ count: 1, items: [] }), version: 1 };
+	const options = { version: 2, migrate: runInThisContext(source) };
+	return decodeState(migrateValue(stored, options, { subject: "Cart", node: "a" }));
+}
+
+it.for([
+	"o=>o.tags=[]",
+	"(old, from) => (old.tags ??= [])",
+	"(old) => old['count'] += 1",
+	"(old) => old.address = { city: 1, street: 2 }",
+	"(old) => old.items.push(1, 2)",
+	"(old) => old.count++",
+	"(old) => delete old.count",
+])("%s is refused", (source) => expect(() => migrate(source)).toThrow("put its body in braces"));
+
+it.for([
+	["(old) => old.count", 1],
+	["(old) => old.count === 1", true],
+	["(old) => old.count >= 1", true],
+	["o=>(o.items=[2],o.items)", [2]],
+	["(old) => { old.items.push(2); return old.items; }", [2]],
+	["(old) => old.items = undefined", { count: 1 }],
+] as const)("%s is accepted", ([source, value]) => expect(migrate(source)).toEqual(value));
