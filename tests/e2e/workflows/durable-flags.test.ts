@@ -18,4 +18,12 @@ await durable.many(Array.from({ length: 102 }, () => [later]), { delay: "1d" });
 	expect.soft(cancelled.stdout.match(/cancelled/g)?.length).toBe(2);
 	expect.soft(cancelled.stderr).toMatch(/ignores --step\n.*more runs/);
 	expect.soft(await list("--status", "cancelled", "--limit", "2")).toEqual([2, ""]);
+	const [{ id }] = JSON.parse((await project.skein("durable", "list", "--json")).stdout);
+	expect
+		.soft(await project.skein("durable", "cancel", id, "--status", "failed"))
+		.toMatchObject({ code: 2, stdout: "" });
+	expect.soft((await project.skein("durable", "cancel", id, "--status", "sleeping")).stdout).toContain("cancelled");
+	expect
+		.soft((await project.skein("durable", "cancel", "--search", "", "--limit", "1")).stderr)
+		.toContain("--search is empty");
 });

@@ -29,6 +29,18 @@ type Kind = readonly RunQuery["status"][];
 const LISTED: readonly Kind[] = [["running", "waiting"], ["sleeping"], ["failed"]];
 const FINISHED: Kind = ["completed", "cancelled", "dismissed"];
 
+const matches = (run: FoundRun, { function: id = run.function, search = "" }: Filters): boolean =>
+	run.function === id && `${run.key}\n${run.problem ?? ""}\n${run.errors?.at(-1)?.message ?? ""}`.includes(search);
+
+/** For a command that names a run and has filters, too. */
+export async function requireMatch(store: RunStore, id: string, filters: Filters): Promise<void> {
+	const run = await requireRun(store, id);
+	if (!matches(run, filters) || run.status !== (filters.status ?? run.status))
+		throw new UsageError(
+			`${id} is a ${run.status} run of ${plainText(run.function)} that does not match the filters; nothing was changed`,
+		);
+}
+
 /** The runs that match the filters, without duplicates. */
 export async function chosenRuns(store: RunStore, { all, limit, filters }: Choice): Promise<Chosen> {
 	const most = limit ?? (Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : 100);
@@ -36,14 +48,11 @@ export async function chosenRuns(store: RunStore, { all, limit, filters }: Choic
 	const toRead = (filters.function ?? filters.search) === undefined ? most + 1 : Number.POSITIVE_INFINITY;
 	const isWanted = (status: Kind[number]): boolean =>
 		filters.status === undefined || filters.status === (status === "dismissed" ? "failed" : status);
-	const matches = (run: FoundRun): boolean =>
-		run.function === (filters.function ?? run.function) &&
-		`${run.key}\n${run.problem ?? ""}\n${run.errors?.at(-1)?.message ?? ""}`.includes(filters.search ?? "");
 	const found = new Map<string, FoundRun>();
 	let hasMore = false;
 	for (const kind of all ? [...LISTED, FINISHED] : LISTED) {
 		const runs: FoundRun[] = [];
-		for await (const run of runsWith(store, kind.filter(isWanted), toRead)) if (matches(run)) runs.push(run);
+		for await (const run of runsWith(store, kind.filter(isWanted), toRead)) if (matches(run, filters)) runs.push(run);
 		if (kind === FINISHED) runs.sort((one, other) => Date.parse(one.since) - Date.parse(other.since));
 		hasMore ||= runs.length > most;
 		for (const run of runs.slice(0, most)) found.set(run.id, run);

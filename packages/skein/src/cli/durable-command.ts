@@ -13,7 +13,7 @@ import {
 import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
-import { chosenRuns, type Filters, idOf } from "./chosen-runs.js";
+import { chosenRuns, type Filters, idOf, requireMatch } from "./chosen-runs.js";
 import { type MoveFlags, moveCommand } from "./move-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
@@ -27,7 +27,10 @@ const FLAGS = {
 	all: { type: "boolean", help: "list: include finished runs" },
 	status: { type: "string", help: "list, retry, cancel: only runs with this status, such as failed" },
 	function: { type: "string", help: "list, retry, cancel: only runs of this function" },
-	search: { type: "string", help: "list, retry, cancel: only runs whose key or last error contains this text" },
+	search: {
+		type: "string",
+		help: "list, retry, cancel: only runs whose key or last error contains this text; an empty one matches all",
+	},
 	step: {
 		type: "string",
 		help: "retry: also retry this step, even if the function caught its error; later steps, such as compensations, stay recorded",
@@ -52,7 +55,7 @@ const USAGE = `usage: skein durable <command> [options]
   list                         list runs
   show <run>                   print a run and its journal
   signal <run> <name> [value]  send a signal; the value is JSON, or else a string
-  retry <run>                  retry a failed run, or wake a sleeping one
+  retry <run>                  retry a failed run, or end its delay or backoff; a sleep() keeps its time
   cancel <run>                 cancel a run
   replay <run>                 replay the journal locally, for debugging; nothing is sent or stored
   drain                        stop nodes from taking runs, and wait until none is running
@@ -175,13 +178,14 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const { status, function: ofFunction, search } = flags as Filters;
 	if (status !== undefined && !STATUSES.includes(status)) throw unknownArgument(status, STATUSES, USAGE);
 	const filters = { status, function: ofFunction, search };
-	const isForMany =
-		Object.values(filters).some((one) => one !== undefined) && name === undefined && MANY.includes(verb);
+	const isFiltered = Object.values(filters).some((one) => one !== undefined) && MANY.includes(verb);
+	const isForMany = isFiltered && name === undefined;
 	if (!isRight && !isForMany) throw new UsageError(USAGE);
-	const used = [...STORE_FLAGS, ...(OWN_FLAGS[verb] ?? []), ...(isForMany ? CHOICE_FLAGS : [])];
+	const used = [...STORE_FLAGS, ...(OWN_FLAGS[verb] ?? []), ...(isFiltered ? CHOICE_FLAGS : [])];
 	for (const flag of Object.keys(flags))
 		if (!used.includes(flag))
 			printError(`skein: durable ${verb}${name === undefined ? "" : " <run>"} ignores --${flag}`);
+	if (isForMany && search === "") printError("skein: --search is empty, and so matches every run");
 	const { server, store } = flags as { readonly server?: string; readonly store?: string };
 	const config = await loadConfig({
 		file: flags.config as string | undefined,
@@ -214,7 +218,11 @@ export async function durableCommand(args: string[]): Promise<number> {
 	// The query is repeated after a lost connection, and the limit holds for all tries together.
 	let left = limit ?? Number.POSITIVE_INFINITY;
 	const later = await askStore(durable, async (store) => {
-		if (!isForMany) return run({ store, id: name === undefined ? "" : await idOf(store, name), ...asked });
+		if (!isForMany) {
+			const id = name === undefined ? "" : await idOf(store, name);
+			if (isFiltered) await requireMatch(store, id, filters);
+			return run({ store, id, ...asked });
+		}
 		const { runs, hasMore } = await chosenRuns(store, asked);
 		const chosen = runs.slice(0, left);
 		for (const { id } of chosen) {
