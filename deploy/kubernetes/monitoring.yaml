@@ -1,6 +1,6 @@
 # Metrics and autoscaling, for clusters that have the Prometheus operator and prometheus-adapter. The adapter needs this rule:
 #   externalRules:
-#     - seriesQuery: 'skein_calls_waiting'
+#     - seriesQuery: '{__name__=~"skein_calls_waiting|skein_tasks_queued"}'
 #       metricsQuery: 'sum(<<.Series>>{<<.LabelMatchers>>})'
 #       resources: { overrides: { namespace: { resource: namespace } } }
 apiVersion: monitoring.coreos.com/v1
@@ -28,6 +28,11 @@ spec:
     - type: External
       external:
         metric: { name: skein_calls_waiting }
+        target: { type: AverageValue, averageValue: "10" }
+    # The same for calls that request no resources, which wait for a thread on their node.
+    - type: External
+      external:
+        metric: { name: skein_tasks_queued }
         target: { type: AverageValue, averageValue: "10" }
     # Keeps the nodes while they are busy, because no call waits then.
     - type: Resource
