@@ -22,8 +22,10 @@ addPlaceVerb("spawnProcess", (placer, program: string, args?: readonly string[],
  * Starts a program on a node whose configuration allows it. The arguments do not pass through a shell. The program and
  * everything that it has started end together with this process, unless `detach()` was called.
  *
- * @example const run = spawnProcess("python3", ["train.py"], { memory: "4Gi" }); for await (const chunk of run.stdout)
- * process.stdout.write(chunk); const { code } = await run;
+ * @example
+ * const run = spawnProcess("python3", ["train.py"], { memory: "4Gi" });
+ * for await (const chunk of run.stdout) process.stdout.write(chunk);
+ * const { code } = await run;
  * @throws SKEIN_PROCESS_OPTIONS, SKEIN_CONFIG_INVALID
  */
 export const spawnProcess = (program: string, args?: readonly string[], options?: ProcessOptions): ProcessRun =>

@@ -43,8 +43,9 @@ function has(labels: Labels, key: string): boolean {
 
 /**
  * Returns a message for each problem of a label requirement. The list is empty if it is valid.
- * @example validateRequirement({ key: "zone", operator: "In", values: [] }) // ['values: [] must hold at least one
- * value for In and NotIn']
+ * @example
+ * validateRequirement({ key: "zone", operator: "In", values: [] });
+ * // ['values: [] must hold at least one value for In and NotIn']
  */
 export function validateRequirement(requirement: NodeRequirement): string[] {
 	return requirementProblems(requirement).map(describeProblem);

@@ -152,8 +152,10 @@ export class LiveState implements ClusterState {
  * Placing a call in a view of this state costs about the same with a thousand nodes as with ten thousand, because a
  * scheduler looks again only at the nodes that have changed.
  *
- * @example const state = createClusterState(nodes); const placement = scheduler.place(request, state.view); state.set({
- * ...state.get("a")!, running: 4 });
+ * @example
+ * const state = createClusterState(nodes);
+ * const placement = scheduler.place(request, state.view);
+ * state.set({ ...state.get("a")!, running: 4 });
  */
 export function createClusterState(nodes: readonly NodeView[] = []): ClusterState {
 	return new LiveState(nodes);

@@ -38,9 +38,10 @@ export interface BatchScheduler extends Scheduler {
  * contents.
  *
  * @throws SKEIN_SCHEDULER_INVALID for invalid options; `place` throws it for invalid requests
- * @example const scheduler = createScheduler({ seed: 7 }); const placement = scheduler.place({ resources: { gpu: 1 } },
- * { nodes }); if (!placement.ok) console.log(placement.explain().summary); // 0/3 nodes fit: 3 lack gpu (need 1, have
- * 0)
+ * @example
+ * const scheduler = createScheduler({ seed: 7 });
+ * const placement = scheduler.place({ resources: { gpu: 1 } }, { nodes });
+ * if (!placement.ok) console.log(placement.explain().summary); // 0/3 nodes fit: 3 lack gpu (need 1, have 0)
  */
 export function createScheduler(options: SchedulerOptions = {}): BatchScheduler {
 	const plans = new PlanCache(readSettings(options));

@@ -36,7 +36,9 @@ export class Mutex<T = undefined> {
 	}
 
 	/**
-	 * Tasks get the lock in the order in which they asked for it. @example using guard = await mutex.lock();
+	 * Tasks get the lock in the order in which they asked for it.
+	 * @example
+	 * using guard = await mutex.lock();
 	 * guard.value += 1;
 	 */
 	async lock(waiting?: Waiting): Promise<MutexGuard<T>> {

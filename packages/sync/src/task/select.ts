@@ -33,8 +33,12 @@ export interface SelectOptions extends Waiting {
  * received, locked or joined by then is given back. `() => handle` aborts a task that loses; `async () => await handle`
  * leaves it running.
  *
- * @example const next = await select({ message: (signal) => receiver.receive({ signal }), idle: (signal) =>
- * sleep("30s", { signal }), }); if (next.branch === "message") print(next.value);
+ * @example
+ * const next = await select({
+ *   message: (signal) => receiver.receive({ signal }),
+ *   idle: (signal) => sleep("30s", { signal }),
+ * });
+ * if (next.branch === "message") print(next.value);
  * @throws SKEIN_SYNC_EMPTY if every branch returned `noMatch`, or there are no branches
  */
 export async function select<const B extends Branches>(branches: B, options: SelectOptions = {}): Promise<Selected<B>> {

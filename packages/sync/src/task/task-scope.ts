@@ -105,8 +105,12 @@ export class TaskScope implements AsyncDisposable {
  * Runs `block` with a `TaskScope`. When the block ends, tasks that are still running are aborted. Resolves with the
  * block's result once all of them have stopped.
  *
- * @example const pages = await taskScope(async (scope) => { const first = scope.spawn((signal) => fetch(a, { signal
- * })); const second = scope.spawn(() => spawnFn(render, b)); return [await first, await second]; });
+ * @example
+ * const pages = await taskScope(async (scope) => {
+ *   const first = scope.spawn((signal) => fetch(a, { signal }));
+ *   const second = scope.spawn(() => spawnFn(render, b));
+ *   return [await first, await second];
+ * });
  */
 export async function taskScope<T>(block: (scope: TaskScope) => T | PromiseLike<T>, waiting?: Waiting): Promise<T> {
 	const scope = new TaskScope(waiting);
