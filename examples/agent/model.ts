@@ -44,6 +44,7 @@ export async function ask(
 	let content = "";
 	const calls: ToolCall[] = [];
 	for await (const line of createInterface(Readable.fromWeb(response.body as ReadableStream))) {
+		if (line === "data: [DONE]") return { role: "assistant", content, ...(calls.length > 0 && { tool_calls: calls }) };
 		if (!line.startsWith("data: {")) continue;
 		const { choices } = JSON.parse(line.slice("data: ".length)) as { choices: { delta: Piece }[] };
 		const { delta } = choices[0] ?? { delta: {} };
@@ -58,5 +59,5 @@ export async function ask(
 			calls[index] = { id: known?.id ?? id ?? "", type: "function", function: { name, arguments: args } };
 		}
 	}
-	return { role: "assistant", content, ...(calls.length > 0 && { tool_calls: calls }) };
+	throw new Error("the response of the model was cut off");
 }

@@ -38,6 +38,6 @@ async function use({ id, function: { name, arguments: text } }: ToolCall): Promi
 	}
 	await tell({ id, question: `Buy ${count} × ${item} at ${shop}?` });
 	// This may take days. No thread waits meanwhile.
-	if (!(await waitFor<boolean>(`answer ${id}`))) return "They do not want that.";
+	if ((await waitFor(`answer ${id}`)) !== true) return "They do not want that.";
 	return step(`buy ${id}`, () => order({ id, item, shop, count }));
 }

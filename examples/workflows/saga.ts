@@ -1,5 +1,5 @@
 /** A saga: if a booking fails, or the run is cancelled, the earlier bookings are undone. Start it with `onCancel: "throw"`. */
-import { distributed } from "skein";
+import { distributed, isSkeinError } from "skein";
 import { NonRetryableError, step } from "skein/durable";
 import { request } from "./services.js";
 
@@ -13,10 +13,18 @@ export const bookTrip = distributed({ idempotent: true }, async (parts: string[]
 		}
 		return "booked";
 	} catch (error) {
-		for (const part of toUndo) await step(`release ${part}`, () => request(`release ${part}`), { retries: 10 });
+		for (const part of toUndo) await undo(`release ${part}`, () => request(`release ${part}`));
 		throw error;
 	}
 });
+
+/** A cancel may arrive while a failure is being undone. It is thrown only once, so the step is then repeated. */
+async function undo(name: string, body: () => unknown): Promise<void> {
+	const attempt = () => step(name, body, { retries: 10 });
+	await attempt().catch((error) =>
+		isSkeinError(error, "SKEIN_DURABLE_CANCELLED") ? attempt() : Promise.reject(error),
+	);
+}
 
 function book(part: string): Promise<string> {
 	if (part === "yacht") throw new NonRetryableError("no yacht is free");
