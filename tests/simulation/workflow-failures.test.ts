@@ -1,11 +1,15 @@
 // Tests that a program learns of a run that has failed or cannot continue, and of options that have no effect. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
 import { distributed } from "skein";
-import { currentRun, durable, step, waitFor } from "skein/durable";
+import { continueAsNew, currentRun, currentStep, durable, step, waitFor } from "skein/durable";
 import { explore, type TestCluster } from "skein/testing";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { withLock } from "../../examples/workflows/mutex.js";
+import { bookTrip } from "../../examples/workflows/saga.js";
+import { request } from "../../examples/workflows/services.js";
 import { refund } from "./guide/refund.js";
+
+vi.mock("../../examples/workflows/services.js");
 
 let warnings: string[] = [];
 let body: () => unknown;
@@ -72,7 +76,7 @@ it("each unknown option gets one warning", () =>
 		},
 	));
 
-it("a program that waits for a run whose code has changed gets one warning", () =>
+it("a program that waits for a run whose code has changed gets one warning, and so does the node", () =>
 	check(
 		() => step("old", () => 1).then(() => waitFor("go")),
 		async (cluster) => {
@@ -85,7 +89,13 @@ it("a program that waits for a run whose code has changed gets one warning", () 
 			});
 			await run.signal("go");
 			await pause(60_000);
-			expect(warnings).toEqual([expect.stringMatching(`${run.id}.*the journal has step "old"`)]);
+			expect
+				.soft(warnings)
+				.toEqual(
+					[`the run ${run.id}.* is paused`, `still waiting for the run ${run.id}`].map((start) =>
+						expect.stringMatching(`${start}.*the journal has step "old"`),
+					),
+				);
 			await run.cancel();
 			await ended;
 		},
@@ -105,6 +115,50 @@ it("the mutex of the examples passes to the next run when its holder is cancelle
 			expect(await outcome()).toBe("done");
 		},
 	));
+
+it("a retry of the run does not resume work whose mutex was unlocked", () => {
+	let attempts = 0;
+	return check(
+		() =>
+			withLock("database", () =>
+				step("work", () => (attempts++ === 0 ? Promise.reject(new Error("503")) : "unlocked")),
+			),
+		async () => expect((await durable({ retries: 2 }).spawnFn(workflow)).result()).rejects.toThrow("503"),
+	);
+});
+
+it("the saga of the examples releases all parts if it is cancelled while it undoes a failure", () =>
+	check(
+		() => undefined,
+		async () => {
+			const run = await durable({ onCancel: "throw" }).spawnFn(bookTrip, ["flight", "yacht"]);
+			vi.mocked(request).mockImplementation(async (what) => {
+				if (what === "release yacht") await pause(10_000, undefined, { signal: currentStep().signal });
+				return what;
+			});
+			await pause(5_000);
+			await run.cancel();
+			await expect(run.result()).rejects.toThrow("no yacht");
+			expect(vi.mocked(request).mock.calls.flat()).toEqual([
+				"book flight",
+				"release yacht",
+				"release yacht",
+				"release flight",
+			]);
+		},
+	));
+
+it("continueAsNew continues the run even if the function does not await it", () => {
+	let months = 0;
+	return check(
+		async () => {
+			const month = await step("charge", () => ++months);
+			if (month < 3) void continueAsNew();
+			return month;
+		},
+		async () => expect(await (await durable().spawnFn(workflow)).result()).toBe(3),
+	);
+});
 
 it("the refund of the guide is not paid after a refusal", () =>
 	check(

@@ -1,5 +1,5 @@
 /** The time limits of an actor's messages: what its class declares, and what each reference has to know of that. */
-import { type Duration, isThenable, MAX_TIMER_MS, parseDuration, SkeinError } from "@skein/kernel";
+import { type Duration, isThenable, MAX_TIMER_MS, parseDuration, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 
@@ -87,11 +87,28 @@ export function classLimits(of: ActorClass): ClassLimits {
 	return limits;
 }
 
+type OtherOption = "restart" | "idleTimeout" | "staleReads" | "id" | "module";
+
+const warnOfOptions = unknownOptionCheck<LimitOptions & Partial<Record<OtherOption, unknown>>>({
+	restart: true,
+	idleTimeout: true,
+	staleReads: true,
+	timeout: true,
+	runTimeout: true,
+	stopGrace: true,
+	reentrant: true,
+	mailbox: true,
+	id: true,
+	module: true,
+});
+
 /** @throws SKEIN_CONFIG_INVALID for an invalid duration or mailbox size */
 export function readLimits(
 	name: string,
-	{ timeout, runTimeout, stopGrace, mailbox = DEFAULT_MAILBOX }: LimitOptions,
+	options: LimitOptions,
 ): Readonly<Record<"timeout" | "runTimeout" | "stopGrace", number | undefined>> {
+	const { timeout, runTimeout, stopGrace, mailbox = DEFAULT_MAILBOX } = options;
+	warnOfOptions(options, `actor(${name})`);
 	if (!(mailbox >= 1 && (Number.isInteger(mailbox) || mailbox === Number.POSITIVE_INFINITY)))
 		throw new SkeinError("SKEIN_CONFIG_INVALID", `${name}: mailbox must be an integer from 1, but is ${mailbox}`);
 	const read = (time: Duration | undefined, what: string): number | undefined =>

@@ -75,7 +75,7 @@ export const patched = (id: string): Promise<boolean> =>
  * @example if (month === 12) return continueAsNew(customer, 0);
  */
 export const continueAsNew = (...args: unknown[]): Promise<never> =>
-	OwnWork.apart(async () => outsideSteps(requireJournal("continueAsNew()")).continueAsNew(await encodeArguments(args)));
+	OwnWork.apart(async () => outsideSteps(requireJournal("continueAsNew()")).continueAsNew(encodeArguments(args)));
 
 offerBinding(currentRun, patched, continueAsNew);
 

@@ -1,11 +1,12 @@
 /** `durable.list` finds runs by their function and status. */
+
+import { unknownOptionCheck } from "@skein/kernel";
 import { requireFunction } from "@skein/registry";
 import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
 import { idsOf, type KeyedRun, runOf } from "./durable-run.js";
 import { refusal } from "./refusal.js";
 import type { RunStatus } from "./run-records.js";
-import { unknownOptionCheck } from "./unknown-options.js";
 
 /** Which runs `durable.list` returns. */
 export interface RunFilter<A extends unknown[] = never[], R = unknown> {

@@ -1,11 +1,10 @@
 /** The options of `durable`, and their checks. */
-import { type Duration, parseDuration } from "@skein/kernel";
+import { type Duration, parseDuration, unknownOptionCheck } from "@skein/kernel";
 import { findCronMistake, nextTick } from "@skein/kernel/next-tick";
 import { refusal } from "./refusal.js";
 import type { CronRule, LimitRule, RunHead } from "./run-records.js";
 import type { NewRun } from "./run-store.js";
 import { checkStepOptions, type StepOptions } from "./step-policy.js";
-import { unknownOptionCheck } from "./unknown-options.js";
 import { checkTransaction, type DurableTransaction } from "./user-transaction.js";
 
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */

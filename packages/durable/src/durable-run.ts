@@ -1,4 +1,6 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
+
+import { unknownOptionCheck } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { offerBindingOfMethods } from "./bind-to-run.js";
@@ -14,7 +16,6 @@ import { refusal } from "./refusal.js";
 import { checkedId } from "./run-lists.js";
 import { isReceipt, type MadeCall, type RunStatus, runId } from "./run-records.js";
 import { valueBytes } from "./stored-record.js";
-import { unknownOptionCheck } from "./unknown-options.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
 export interface DurableRun<T = unknown> {

@@ -19,12 +19,14 @@ const STORE_TIMEOUT = 60_000;
 /** The same for commands that inspect the runs. */
 const INSPECT_TIMEOUT = 3_000;
 
+type Settings = Pick<ServiceSettings, "durable" | "functions" | "leavesMachine">;
+
 export class DurableService implements NodeService {
 	readonly name = "durable";
 	readonly functions = serviceFunctions.durable;
 	readonly runsOn = "main";
 	readonly module = new URL("./durable-calls.js", import.meta.url).href;
-	readonly #settings: Pick<ServiceSettings, "durable" | "leavesMachine">;
+	readonly #settings: Settings;
 	readonly #memory: (() => Promise<RunStore>) | undefined;
 	/** Undefined until the service starts. */
 	runtime: Runtime | undefined;
@@ -35,7 +37,7 @@ export class DurableService implements NodeService {
 	#counter: QueueCounter | undefined;
 
 	/** @param memory opens a store in memory that is used instead of the one in the settings */
-	constructor(settings: Pick<ServiceSettings, "durable" | "leavesMachine">, memory?: () => Promise<RunStore>) {
+	constructor(settings: Settings, memory?: () => Promise<RunStore>) {
 		this.#settings = settings;
 		this.#memory = memory;
 	}
@@ -48,9 +50,9 @@ export class DurableService implements NodeService {
 		if (durable.server === undefined) void warnOfNewStore(runtime, "durable.store", durable.store);
 		const connection = openStore(durable, this.#memory);
 		this.#connection = connection;
-		this.#results = new ResultWatch(connection, realClock);
 		DirectCalls.offer(runtime, this);
 		const threads = runtime.nodes()[0]?.threads ?? 0;
+		this.#results = new ResultWatch(connection, realClock, threads > 0);
 		if (threads === 0) return;
 		const { concurrency, idle } = durable;
 		this.#worker = new RunWorker({
@@ -58,6 +60,7 @@ export class DurableService implements NodeService {
 			connection,
 			threads,
 			concurrency,
+			functions: this.#settings.functions,
 			idle,
 			clock: realClock,
 			random: realRandom,

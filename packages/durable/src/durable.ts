@@ -182,7 +182,12 @@ async function many<const L extends readonly AnyCall[]>(
 	options: Omit<DurableOptions, "key" | "reuse" | "debounce" | "cron" | "timeZone" | "missed" | "overlap"> = {},
 ): Promise<{ readonly [I in keyof L]: DurableRun<Arrived<Awaited<ReturnType<L[I][0]>>>> }> {
 	if ("key" in options || "cron" in options)
-		throw refusal("key or cron", "omitted when several calls are started together", "set");
+		throw refusal(
+			"key or cron",
+			"given to a single run",
+			"to several calls that are started together",
+			"durable.many()",
+		);
 	const spawns = durable(options);
 	if (options.transaction !== undefined) {
 		// One by one, so that no statement is sent after an error, when the client may have another user.

@@ -1,6 +1,7 @@
 /** Warns a process that waits for the result, the stream or the progress of a run if the store says that no node will continue that run for now. */
 import { backoff, type Clock, errorMessage, type Timer } from "@skein/kernel";
 import { InFlight } from "./in-flight.js";
+import { runsWith } from "./run-lists.js";
 import type { RunStore, StoreAccess } from "./run-store.js";
 
 /** The time between checks doubles for as long as there are waits. */
@@ -10,10 +11,12 @@ const MAX_PERIOD_MS = 30_000;
 const MAX_READS = 20;
 const MAX_WARNINGS = 100;
 const DRAINED = "the queue is drained, and nodes take no runs until `skein durable resume`";
+const NO_WORKER = "this node has no worker threads, and no other node is running a run of this store";
 
 export class ResultWatch {
 	readonly #connection: Pick<StoreAccess, "use">;
 	readonly #clock: Clock;
+	readonly #takesRuns: boolean;
 	/** The ids of the runs, under ascending keys. */
 	readonly #waits = new InFlight<string>();
 	/** The causes that were reported. Many runs may have the same one. */
@@ -24,7 +27,8 @@ export class ResultWatch {
 	#timer: Timer | undefined;
 	#isClosed = false;
 
-	constructor(connection: Pick<StoreAccess, "use">, clock: Clock) {
+	constructor(connection: Pick<StoreAccess, "use">, clock: Clock, takesRuns = true) {
+		this.#takesRuns = takesRuns;
 		this.#connection = connection;
 		this.#clock = clock;
 	}
@@ -63,11 +67,12 @@ export class ResultWatch {
 
 	async #read(store: RunStore, keys: readonly number[]): Promise<void> {
 		const isDrained = await store.isDrained();
+		const isIdle = !this.#takesRuns && (await runsWith(store, ["running"], 1).next()).done === true;
 		for (const key of keys) {
 			const id = this.#waits.get(key);
 			const run = id === undefined ? undefined : await store.find(id);
 			if (run?.status !== "waiting" && run?.status !== "sleeping") continue;
-			const cause = isDrained ? DRAINED : run.problem;
+			const cause = isDrained ? DRAINED : (run.problem ?? (isIdle && run.status === "waiting" ? NO_WORKER : undefined));
 			if (cause !== undefined) this.#warn(`still waiting for the run ${id} of ${run.function}`, cause);
 		}
 	}

@@ -134,11 +134,13 @@ export class RunAttempt {
 		if (this.#isAborted) return this.putBack();
 		const { token, args } = begun;
 		this.token = token;
-		const limit = parseDuration(options.timeout ?? 0, `${id}: timeout`);
+		const configured = functions.configured[id];
+		const limit = parseDuration(configured?.timeout ?? options.timeout ?? 0, `${id}: timeout`);
 		// The thread ends a function in time, unless that blocks it.
 		const timeout = limit === 0 ? 0 : limit + BLOCKED;
 		// The wait for a slot would count towards a time limit.
-		this.#mayLend = limit === 0 && options.runTimeout === undefined && this.#host.mayPrefetch(this.run);
+		this.#mayLend =
+			limit === 0 && (configured?.runTimeout ?? options.runTimeout) === undefined && this.#host.mayPrefetch(this.run);
 		// This saves the request for an empty journal.
 		const isNew = this.run.isNew && functions.withJournal.has(id);
 		this.usesJournal = isNew;
@@ -147,7 +149,7 @@ export class RunAttempt {
 			attempt: this.#number,
 			run: this.run.id,
 			timeout,
-			...writeFacts(this.run.head, idle, isNew),
+			...writeFacts(this.run.head, idle, isNew, configured?.timeout),
 		};
 		const { trace } = this.run.head;
 		let call: JoinHandle<unknown>;
@@ -208,7 +210,7 @@ export class RunAttempt {
 	/** Without a node the function never ran. */
 	async #threw(error: unknown, node: string | undefined): Promise<void> {
 		const { run } = this;
-		if (node === undefined && isSkeinError(error)) return this.putBack({}, LATER);
+		if (node === undefined && isSkeinError(error)) return this.putBack({ problem: error.message }, LATER);
 		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) return this.#suspended(error.details as unknown as Parked);
 		// A node of an earlier release cannot read the call or the journal.
 		if (node !== this.#host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))

@@ -1,5 +1,5 @@
 /** The functions that this node and the connected ones have, as runs name them. */
-import { warnOnce } from "@skein/kernel";
+import { type DistributedOptions, warnOnce } from "@skein/kernel";
 import {
 	findFunctionById,
 	learnFunction,
@@ -10,12 +10,17 @@ import {
 import type { Runtime } from "@skein/runtime";
 import type { RunHead } from "./run-records.js";
 
+export type ConfiguredFunctions = Readonly<Record<string, DistributedOptions>>;
+
 export class RunFunctions {
 	/** Those of which a run has used its journal on this node. */
 	readonly withJournal = new Set<string>();
+	/** The setting `functions`. */
+	readonly configured: ConfiguredFunctions;
 	readonly #runtime: Runtime;
 
-	constructor(runtime: Runtime) {
+	constructor(runtime: Runtime, configured: ConfiguredFunctions = {}) {
+		this.configured = configured;
 		this.#runtime = runtime;
 	}
 

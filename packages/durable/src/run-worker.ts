@@ -4,7 +4,7 @@ import type { Runtime } from "@skein/runtime";
 import { Backlog } from "./backlog.js";
 import { InFlight } from "./in-flight.js";
 import { type AttemptHost, RunAttempt } from "./run-attempt.js";
-import { RunFunctions } from "./run-functions.js";
+import { type ConfiguredFunctions, RunFunctions } from "./run-functions.js";
 import { RunSlots } from "./run-slots.js";
 import type { ClaimedRun, Claims, QueueKind, RunConsumer } from "./run-store.js";
 import { ShortRuns } from "./short-runs.js";
@@ -26,6 +26,7 @@ export interface RunWorkerOptions {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly threads: number;
+	readonly functions?: ConfiguredFunctions | undefined;
 	readonly concurrency: number | undefined;
 	/** `durable.idle` in milliseconds. */
 	readonly idle: number;
@@ -62,7 +63,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		this.random = random;
 		this.idle = options.idle;
 		this.connection = options.connection;
-		this.functions = new RunFunctions(runtime);
+		this.functions = new RunFunctions(runtime, options.functions);
 		this.slots = new RunSlots(options, () => this.#fillSlots());
 		this.#backlog = new Backlog(clock, (overdue) => {
 			this.shortRuns.reset();

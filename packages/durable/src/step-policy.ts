@@ -1,8 +1,15 @@
 /** When a step is retried: its options, and the errors that change that. */
 import { registerErrorClass } from "@skein/codec";
-import { backoff, type Duration, parseDuration, realDate, realRandom, withJitter } from "@skein/kernel";
+import {
+	backoff,
+	type Duration,
+	parseDuration,
+	realDate,
+	realRandom,
+	unknownOptionCheck,
+	withJitter,
+} from "@skein/kernel";
 import { refusal } from "./refusal.js";
-import { unknownOptionCheck } from "./unknown-options.js";
 
 /** The retry policy and timeout of a step. */
 export interface StepOptions {

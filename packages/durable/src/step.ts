@@ -1,6 +1,15 @@
 /** What a function can use while it runs as a durable call: steps that run once, sleeps and signals, which hold no thread. */
 import { randomUUID } from "node:crypto";
-import { type Duration, KeepAlive, parseDuration, realClock, realDate, SkeinError, wait } from "@skein/kernel";
+import {
+	type Duration,
+	KeepAlive,
+	parseDuration,
+	realClock,
+	realDate,
+	SkeinError,
+	unknownOptionCheck,
+	wait,
+} from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { offerBinding } from "./bind-to-run.js";
 import { findJournal } from "./journal/find-journal.js";
@@ -10,7 +19,6 @@ import type { TaskJournal } from "./journal/task-journal.js";
 import { WaitUse } from "./journal/wait-use.js";
 import { StepAttempt } from "./step-attempt.js";
 import { checkStepOptions, DEFAULT_POLICY, retryDelayAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
-import { unknownOptionCheck } from "./unknown-options.js";
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
@@ -18,7 +26,7 @@ const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
 /**
  * Runs `body` and records its result or error in the run's journal. When the workflow is replayed, after a wait, a
  * retry or a lost node, the step returns the recorded outcome without calling `body`. Put all side effects and
- * non-deterministic code into steps.
+ * non-deterministic code into steps. Return what the workflow needs: a replay loses what `body` assigned to outer variables.
  *
  * A step runs again if its node is lost before the outcome is recorded. Outside a workflow, this only calls `body`.
  *
@@ -34,6 +42,8 @@ export function step<T>(name: string, body: () => T, options: StepOptions = {}):
 function beginStep(name: string, body: () => unknown, options: StepOptions): Promise<unknown> {
 	try {
 		if (typeof name !== "string" || name === "") throw refusal("step(): the name must be a non-empty string", name);
+		if (typeof body !== "function")
+			throw refusal(`step(${JSON.stringify(name)}): the body must be a function, such as () => charge()`, body);
 		const policy = checkStepOptions(options, "step()");
 		return findJournal()?.step(name, body, policy) ?? runPlainly(name, body, { ...DEFAULT_POLICY, ...policy });
 	} catch (error) {
@@ -124,7 +134,7 @@ async function nextSignal<T>(name: string, options: { readonly timeout?: Duratio
 
 /**
  * Returns a URL path through which a webhook can signal this run without an API key. Prefix it with the address of your
- * gateway. It accepts a POST request with JSON, a form or text, and is valid until the run ends or continues as new.
+ * gateway, including its `prefix`. It accepts a POST request with JSON, a form or text, and is valid until the run ends or continues as new.
  *
  * @throws SKEIN_DURABLE_OUTSIDE
  * @example const link = `https://app.example${await signalLink("paid")}`;

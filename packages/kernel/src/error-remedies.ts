@@ -22,7 +22,8 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_ACTOR_STATE_FORMAT:
 		"Upgrade this node to the release that wrote the state. If the state is older than the program, convert it in `migrate`.",
 	SKEIN_ACTOR_STATE_UNCONFIRMED: "Check the state store, and call the method again. It has not run.",
-	SKEIN_ACTOR_STATE_UNSAVED: "Check the state store, or give the node a longer grace period with `--grace`.",
+	SKEIN_ACTOR_STATE_UNSAVED:
+		"Save each change with `update()` or `save()`. If a save was in flight, check the state store, or give the node a longer grace period with `--grace`.",
 	SKEIN_CHANNEL_BLOCKING:
 		"Use the asynchronous methods on the main thread, or move the work into a distributed function.",
 	SKEIN_CHANNEL_CLOSED: "Send before `close()`, or open the channel again.",

@@ -239,6 +239,7 @@ export type {
 	TopologySpread,
 } from "./option/placement.js";
 export { formatRequirement } from "./option/placement.js";
+export { unknownOptionCheck } from "./option/unknown-options.js";
 export {
 	addressWithSlashes,
 	findFileNameProblem,

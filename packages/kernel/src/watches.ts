@@ -13,8 +13,11 @@ export interface WaitWatch {
 	begin: (() => (() => void) | undefined) | undefined;
 	/** Called in place of the function of a durable run, which is `body`. */
 	attempt?: (task: object, body: () => unknown) => unknown;
-	/** Called when a durable run makes a call. The result, if there is one, is called when that call has ended. */
-	call?: (abort: () => void) => (() => void) | undefined;
+	/**
+	 * Called when a durable run makes a call. The result, if there is one, is called when that call has ended.
+	 * @param effect the id of the function, unless it is idempotent
+	 */
+	call?: (abort: () => void, effect?: string) => (() => void) | undefined;
 	/** Lets a new thread take the next calls, while this one finishes its tasks. Absent if tasks run in the main thread. */
 	replaceThread?: () => void;
 	/** The tasks of this thread that await something. Absent if tasks run in the main thread. */

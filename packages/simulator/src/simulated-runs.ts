@@ -31,13 +31,13 @@ export class SimulatedRuns {
 	}
 
 	/** What a node needs for durable calls. It starts when the first one is made anywhere in the cluster. */
-	serviceOf(node: Machine, { durable }: Pick<ServiceSettings, "durable">): LazyService {
+	serviceOf(node: Machine, { durable, functions }: Pick<ServiceSettings, "durable" | "functions">): LazyService {
 		const { lease, keep } = durable!;
 		const open = () => {
 			this.#memory ??= new RunMemory({ now: () => this.#machine.date(), lease, keep });
 			return this.#memory.open(realClock, this.#roadOf(node));
 		};
-		const service = new DurableService({ durable: durable!, leavesMachine: false }, open);
+		const service = new DurableService({ durable: durable!, functions, leavesMachine: false }, open);
 		return {
 			name: service.name,
 			functions: service.functions,

@@ -2,19 +2,49 @@
 import { expect, it } from "vitest";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
-const program = (body: string): string => `import { distributed } from "skein";
+const program = (body: string, settings = {}): string => `import { createRuntime, distributed } from "skein";
 import { durable, step } from "skein/durable";
 export const sell = distributed({ idempotent: true }, () => step("charge", () => new WeakMap()));
+await (await createRuntime(${JSON.stringify(settings)})).run(async () => {
 const run = await durable().spawnFn(sell);
-${body}`;
+${body}
+});`;
 
-it("a program that only reads a run's stream is told that the queue is drained", async () => {
+it.concurrent("a program that only reads a run's stream is told that the queue is drained", async () => {
 	using project = userProject({
 		".skein/durable/.keep": "",
 		"main.ts": program('process.on("warning", () => process.exit(0));\nfor await (const item of run.stream());'),
 	});
 	expect((await project.skein("durable", "drain")).code).toBe(0);
 	expect((await project.skein("run", "main.ts")).stderr).toMatch(/still waiting for the run .* the queue is drained/);
+});
+
+it.concurrent.for([
+	{ settings: { functions: { "my-app/sell": { nodeSelector: { zone: "eu" } } } }, cause: "zone" },
+	{ settings: { pool: { threads: 0 } }, cause: "no worker threads" },
+])("a program is told why no node takes its run: $cause", async ({ settings, cause }) => {
+	using project = userProject({
+		"main.ts": program(`process.on("warning", () => process.exit(0));\nawait run.result();`, settings),
+	});
+	expect((await project.skein("run", "main.ts")).stderr).toMatch(new RegExp(`still waiting for the run .*${cause}`));
+});
+
+it("the setting `functions` shortens and extends the timeout of a run, and needs whole ids", async () => {
+	using project = userProject({
+		"skein.config.ts":
+			'export default { functions: { "my-app/short": { timeout: 20 }, "my-app/long": { timeout: "1h" }, plain: { timeout: 1 } } };',
+		"main.ts": `import { setTimeout } from "node:timers/promises";
+import { distributed } from "skein";
+import { durable } from "skein/durable";
+export const short = distributed({ idempotent: true }, () => setTimeout(10_000, "done", { ref: false }));
+export const long = distributed({ idempotent: true, timeout: 1 }, () => setTimeout(50, "done"));
+export const plain = distributed({ idempotent: true }, () => "done");
+for (const fn of [short, long, plain]) console.log(await (await durable().spawnFn(fn)).result().catch(({ code }) => code));`,
+	});
+	expect(await project.skein("run", "main.ts")).toMatchObject({
+		stdout: "SKEIN_TASK_DEADLINE\ndone\ndone\n",
+		stderr: expect.stringContaining('"plain" do not apply to my-app/plain'),
+	});
 });
 
 it("the error for a result that cannot be stored names the step, and says that it has run", async () => {
@@ -30,4 +60,30 @@ it("check --durable says that it has found no store", async () => {
 		"src/main.ts": "export {};",
 	});
 	expect((await project.skein("check", "--durable")).stderr).toMatch(/no stored runs were checked.*durable/);
+});
+
+it("calls that a replay would repeat, a timestamp as a delay, and a misspelled actor option get warnings", async () => {
+	using project = userProject({
+		"main.ts": `import { actor, actorOf, distributed, spawnFn, tell } from "skein";
+import { durable, sleep, step } from "skein/durable";
+@actor({ idleTimout: 1 }) export class Account { add() {} }
+export const mail = distributed(() => 1);
+export const square = distributed({ idempotent: true }, () => 1);
+export const calls = distributed({ idempotent: true }, async () => { await actorOf(Account, "a").add(); await sleep(1); });
+export const tells = distributed({ idempotent: true }, async () => { tell(actorOf(Account, "b")).add(); await sleep(1); });
+export const spawns = distributed({ idempotent: true }, async () => { await spawnFn(mail); await sleep(1); });
+export const right = distributed({ idempotent: true }, async () => {
+	await spawnFn(square);
+	await step("add", () => actorOf(Account, "c").add());
+	await spawnFn(mail);
+});
+for (const fn of [calls, tells, spawns, right]) await (await durable().spawnFn(fn)).result();
+durable({ delay: Date.now() });
+await step("charge", Promise.resolve()).catch((error) => console.error(error.message));`,
+	});
+	const { stderr } = await project.skein("run", "main.ts");
+	expect.soft(stderr.match(/\w+(?= calls \S+ outside of a step)/g)).toEqual(["calls", "tells", "spawns"]);
+	expect.soft(stderr).toContain("delay: the number looks like a timestamp");
+	expect.soft(stderr).toContain('did you mean "idleTimeout"');
+	expect.soft(stderr).toContain('step("charge"): the body must be a function');
 });

@@ -5,6 +5,7 @@ import { StepAttempt } from "../step-attempt.js";
 import { createAttached } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
+import { noteUnrecordedCall } from "./run-warnings.js";
 import { watchForStall } from "./stall-watch.js";
 import { TaskJournal } from "./task-journal.js";
 
@@ -18,7 +19,11 @@ const usesJournal = new Map<string, boolean>();
 /** In milliseconds. A function that has worked for so long without its journal counts as a plain job. */
 const JOB_MS = 1_000;
 
-waitWatch.call = (abort) => OwnWork.beginCall() ?? StepAttempt.find()?.beginCall(abort);
+waitWatch.call = (abort, effect) => {
+	const endOutsideSteps = OwnWork.beginCall();
+	if (endOutsideSteps !== undefined && effect !== undefined) noteUnrecordedCall(findCurrentTask()!, effect);
+	return endOutsideSteps ?? StepAttempt.find()?.beginCall(abort);
+};
 
 waitWatch.attempt = (attempt, body) => {
 	const task = attempt as RunningTask;

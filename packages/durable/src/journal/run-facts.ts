@@ -1,5 +1,5 @@
 /** What the node that has claimed a run sends to the thread of its attempt, and what the thread returns when its call ends early. */
-import { type Fence, isSkeinError, SkeinError } from "@skein/kernel";
+import { type Duration, type Fence, isSkeinError, SkeinError } from "@skein/kernel";
 import type { RunHead } from "../run-records.js";
 
 export interface RunFacts
@@ -13,6 +13,8 @@ export interface RunFacts
 	/** Set if the journal is known to be empty. */
 	readonly isNew?: true;
 	readonly worksAside?: true;
+	/** The `timeout` that the setting `functions` gives the function on the claiming node. */
+	readonly configuredTimeout?: Duration;
 }
 
 /** Why a call has ended although its run has not. */
@@ -41,13 +43,15 @@ export function writeFacts(
 	head: RunHead,
 	idle: number,
 	isNew: boolean,
+	configuredTimeout?: Duration,
 ): Pick<Fence, "facts" | "needsFacts" | "thread"> {
 	const { generation, restarts, steps, onCancel, home, worksAside, stalls } = head;
 	const isPlain = head.hasOwnKey === true && (head.parent ?? head.attempts ?? steps ?? onCancel) === undefined;
-	if (isPlain && idle === DEFAULT_IDLE_MS) return isNew ? { facts: '{"isNew":true}' } : {};
+	if (isPlain && idle === DEFAULT_IDLE_MS && configuredTimeout === undefined)
+		return isNew ? { facts: '{"isNew":true}' } : {};
 	const facts = JSON.stringify({
 		key: head.hasOwnKey === true && head.parent === undefined ? undefined : head.key,
-		...{ generation, restarts, steps, onCancel, worksAside, stalls },
+		...{ generation, restarts, steps, onCancel, worksAside, stalls, configuredTimeout },
 		isNew: isNew || undefined,
 		resumes: home?.token,
 		idle: idle === DEFAULT_IDLE_MS ? undefined : idle,

@@ -8,6 +8,13 @@ import { isNote } from "./stored-journal.js";
 /** How many outcomes a journal may have without a warning. */
 const LONG_JOURNAL = 20_000;
 
+/** By the task that has begun the function. */
+const unrecordedCalls = new WeakMap<RunningTask, string>();
+
+/** Notes a call outside of steps that is not idempotent. It gets a warning if an outcome follows, after which a replay may come. */
+export const noteUnrecordedCall = (task: RunningTask, id: string): void =>
+	void unrecordedCalls.set(task.first ?? task, id);
+
 interface WarnedExecution {
 	readonly run: string;
 	readonly task: RunningTask;
@@ -101,6 +108,12 @@ export class RunWarnings {
 	/** Called with each new outcome. */
 	stored(): void {
 		const { journal, task, run } = this.#execution;
+		const called = unrecordedCalls.get(task.first ?? task);
+		if (called !== undefined)
+			this.#once(
+				"call",
+				`${task.function} calls ${called} outside of a step, so each replay repeats that call; move it into a step`,
+			);
 		this.#outcomes = (this.#outcomes ?? journal.entries!.filter((entry) => !isNote(entry)).length) + 1;
 		if (this.#outcomes === LONG_JOURNAL)
 			warn(

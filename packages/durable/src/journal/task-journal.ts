@@ -43,6 +43,7 @@ export class TaskJournal {
 	#signals: SignalWaits | undefined;
 	readonly #patches: RunPatches;
 	#hasReturned = false;
+	#continuing: Promise<never> | undefined;
 
 	constructor(task: RunningTask, own: OwnWork | undefined) {
 		this.execution = new Execution(task, {
@@ -179,7 +180,13 @@ export class TaskJournal {
 	}
 
 	/** Ends the call, and has the run start again with these arguments. */
-	async continueAsNew(args: Uint8Array): Promise<never> {
+	continueAsNew(args: Uint8Array | Promise<Uint8Array>): Promise<never> {
+		this.#continuing = this.#restart(args).finally(() => (this.#continuing = undefined));
+		return this.#continuing;
+	}
+
+	async #restart(encoded: Uint8Array | Promise<Uint8Array>): Promise<never> {
+		const args = await encoded;
 		const { execution } = this;
 		const entries = await execution.journal.load();
 		await execution.awake();
@@ -204,6 +211,8 @@ export class TaskJournal {
 	}
 
 	#ending(hasFailed: boolean, error: unknown): Promise<unknown> | undefined {
+		// The function has not awaited `continueAsNew`.
+		if (!hasFailed && this.#continuing !== undefined) return this.#continuing;
 		this.execution.journal.hasFailed = hasFailed;
 		if (hasFailed) this.#patches.threw(error);
 		else {

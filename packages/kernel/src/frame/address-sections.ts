@@ -46,7 +46,7 @@ export interface Fence {
 	readonly attempt: number;
 	/** The id of the run. It is empty if a node older than 0.2.0 made the call. */
 	readonly run: string;
-	/** JSON that only the workflow engine reads. */
+	/** JSON for the workflow engine. The thread itself reads only `configuredTimeout`. */
 	readonly facts?: string | undefined;
 	/** Whether a node that cannot read `facts` must refuse the call. */
 	readonly needsFacts?: boolean;

@@ -18,7 +18,7 @@ export interface DistributedOptions {
 	readonly id?: string;
 	/** The module that a worker thread imports to find the function: `import.meta.url`. Needed only without the macro. */
 	readonly module?: string;
-	/** Earlier ids under which callers may still call the function. */
+	/** Earlier ids under which callers may still call the function. Each is a whole id, such as `"shop/sell"`. */
 	readonly aliases?: readonly string[];
 	/** A label for your own use. It has no effect on calls: contracts decide which versions are compatible. */
 	readonly version?: string;

@@ -1,4 +1,5 @@
 /** These functions read times, sizes and other amounts as people write them. */
+import { realDate } from "../real-world.js";
 import { SkeinError } from "../skein-error.js";
 import { warnOnce } from "../warn-once.js";
 import type { Duration } from "./distributed-options.js";
@@ -12,6 +13,8 @@ const UNITS: readonly (readonly [milliseconds: number, names: RegExp])[] = [
 	[1, /^(?:ms|msecs?|milliseconds?)$/i],
 ];
 
+const YEAR_MS = 365 * 86_400_000;
+
 /**
  * Returns the milliseconds of a duration: a finite number of 0 or more, or text such as `"250ms"`, `"1.5s"`, `"1h 30m"`
  * or `"7 days"`. Every part of Skein uses this parser.
@@ -19,6 +22,11 @@ const UNITS: readonly (readonly [milliseconds: number, names: RegExp])[] = [
  * @throws SKEIN_CONFIG_INVALID
  */
 export function parseDuration(value: Duration, where: string): number {
+	if (typeof value === "number" && value > YEAR_MS && Math.abs(value - realDate()) < 2 * YEAR_MS)
+		warnOnce(
+			`${where}: the number looks like a timestamp, but is taken as a duration of ${Math.round(value / YEAR_MS)} years; subtract Date.now()`,
+			"SKEIN_CONFIG_INVALID",
+		);
 	const milliseconds = typeof value === "number" ? value : readDuration(value, where);
 	if (typeof milliseconds === "number" && Number.isFinite(milliseconds) && milliseconds >= 0) return milliseconds;
 	throw new SkeinError(

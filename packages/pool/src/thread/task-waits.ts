@@ -2,6 +2,8 @@
 import {
 	bareFrame,
 	type Clock,
+	type Duration,
+	type Fence,
 	type Frame,
 	FrameKind,
 	parseDuration,
@@ -73,6 +75,7 @@ export function watchWaits(current: () => WaitingTask | undefined): void {
 
 /** The members of `RunningTask` that this file uses. */
 interface Attempt {
+	readonly fence: Fence | undefined;
 	readonly clock: Clock;
 	readonly ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined;
 	workTime: WorkTime | undefined;
@@ -83,13 +86,17 @@ interface Attempt {
 	fail(error: unknown): void;
 }
 
+/** Few attempts have one, so the facts of the others are not parsed. */
+const configuredTimeout = (facts = ""): Duration | undefined =>
+	facts.includes('"configuredTimeout"') ? JSON.parse(facts).configuredTimeout : undefined;
+
 /** The outcome of an attempt at a durable run, which may have to store something before it ends. */
 export async function endOf(
 	task: Attempt,
 	{ id, options }: RegisteredFunction,
 	result: PromiseLike<unknown>,
 ): Promise<unknown> {
-	const { timeout = 0 } = options;
+	const timeout = configuredTimeout(task.fence?.facts) ?? options.timeout ?? 0;
 	const limit = parseDuration(timeout, `${id}: timeout`);
 	const late = (): SkeinError =>
 		new SkeinError("SKEIN_TASK_DEADLINE", `${id} did not finish within its timeout of ${timeout}`);

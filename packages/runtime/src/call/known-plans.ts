@@ -1,5 +1,5 @@
 /** Compiles the plans of calls for one configuration, and caches them. */
-import type { DistributedOptions } from "@skein/kernel";
+import { type DistributedOptions, warnOnce } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { type CallPlan, compilePlan, withFence } from "./call-plan.js";
 import type { PlanOverrides } from "./merge-options.js";
@@ -23,17 +23,25 @@ export class KnownPlans {
 		this.configured = configured;
 	}
 
+	#optionsOf({ id }: RegisteredFunction): DistributedOptions | undefined {
+		const options = this.configured[id];
+		const name = id.slice(id.lastIndexOf("/") + 1);
+		if (options === undefined && Object.hasOwn(this.configured, name) && !id.startsWith("skein/"))
+			warnOnce(`functions: the options for "${name}" do not apply to ${id}; use its whole id`, "SKEIN_CONFIG_INVALID");
+		return options;
+	}
+
 	/** A plan that is not cached. */
 	compile(entry: RegisteredFunction, overrides: PlanOverrides): CallPlan {
 		if (overrides.fence !== undefined) return withFence(this.default(entry), overrides.fence, overrides);
-		return compilePlan(entry, this.configured[entry.id], overrides);
+		return compilePlan(entry, this.#optionsOf(entry), overrides);
 	}
 
 	default(entry: RegisteredFunction): CallPlan {
 		const known = this.#defaults[entry.index];
 		// A function that was registered again has another entry.
 		if (known?.entry === entry) return known.plan;
-		const plan = compilePlan(entry, this.configured[entry.id]);
+		const plan = compilePlan(entry, this.#optionsOf(entry));
 		this.#defaults[entry.index] = { entry, plan };
 		return plan;
 	}

@@ -1,5 +1,5 @@
 /** A service is what a capability adds to a node: functions that the node answers itself, and not its worker threads. */
-import type { LogLevel } from "@skein/kernel";
+import type { DistributedOptions, LogLevel } from "@skein/kernel";
 import type { CapabilitySettings } from "@skein/settings";
 
 /** @typeParam R what the service is started with: the runtime of the node */
@@ -68,6 +68,8 @@ export interface ServiceSettings extends CapabilitySettings {
 	readonly logs?: "text" | "json" | undefined;
 	/** The level, file and rotation of the node's log. */
 	readonly log?: LogSettings | undefined;
+	/** The options that the configuration gives functions, by id. */
+	readonly functions?: Readonly<Record<string, DistributedOptions>> | undefined;
 	/** The name of the cluster, if the configuration has one. */
 	readonly clusterName?: string | undefined;
 	/** Whether the node may have links to other machines. */

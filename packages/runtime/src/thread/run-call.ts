@@ -20,7 +20,7 @@ export class RunCall {
 	constructor(call: OutgoingCall, parent: RunningTask, abort: () => void) {
 		this.#call = call;
 		this.#parent = parent;
-		this.release = parent.fence && waitWatch.call?.(abort);
+		this.release = parent.fence && waitWatch.call?.(abort, call.plan.idempotent ? undefined : call.entry.id);
 		if (!parent.isOver && !call.plan.background) call.ownExtras().isForRun = true;
 	}
 

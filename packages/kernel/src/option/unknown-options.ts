@@ -1,5 +1,6 @@
 /** Warns of options that a function ignores, such as misspelled ones. Earlier releases accepted them, so they are not refused. */
-import { nearestName, warnOnce } from "@skein/kernel";
+import { warnOnce } from "../warn-once.js";
+import { nearestName } from "./nearest-name.js";
 
 /**
  * Returns a check that warns once in each thread for each function and option. An option that is `undefined` counts as absent.
