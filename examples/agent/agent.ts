@@ -1,6 +1,6 @@
 /**
  * An assistant that shops for you: `skein run agent.ts -- buy tea for twenty people`. Kill it whenever you like, and start it
- * again: it goes on where it was, and pays for nothing twice.
+ * again: it goes on where it was, and pays for nothing twice. If it has failed, first run `skein durable retry "<goal>"`.
  *
  * It thinks with a language model at OPENAI_BASE_URL, which is Ollama on this machine if nothing else is set.
  */

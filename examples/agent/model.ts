@@ -46,8 +46,11 @@ export async function ask(
 	for await (const line of createInterface(Readable.fromWeb(response.body as ReadableStream))) {
 		if (line === "data: [DONE]") return { role: "assistant", content, ...(calls.length > 0 && { tool_calls: calls }) };
 		if (!line.startsWith("data: {")) continue;
-		const { choices } = JSON.parse(line.slice("data: ".length)) as { choices: { delta: Piece }[] };
-		const { delta } = choices[0] ?? { delta: {} };
+		const { choices } = JSON.parse(line.slice("data: ".length)) as {
+			choices: { delta: Piece; finish_reason?: string }[];
+		};
+		const { delta, finish_reason } = choices[0] ?? { delta: {} };
+		if (finish_reason === "length" || finish_reason === "content_filter") break;
 		if (delta.content) {
 			content += delta.content;
 			onText(delta.content);

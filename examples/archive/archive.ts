@@ -4,16 +4,21 @@
 import { createReadStream, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { spawnProcess } from "skein/process";
+import { Semaphore } from "skein/sync";
 
 const folder = process.argv[2] ?? ".";
 const files = readdirSync(folder).filter((file) => statSync(join(folder, file)).isFile());
+if (files.length === 0) throw new Error(`${folder} has no files`);
+/** Without a limit, a large folder would use up the file descriptors. */
+const permits = new Semaphore(32);
 
 async function pack(file: string): Promise<{ before: number; after: number; node: string }> {
-	const run = spawnProcess("gzip", ["-9"], { stdin: createReadStream(join(folder, file)), timeout: "1m" });
+	using _permit = await permits.acquire();
+	const run = spawnProcess("gzip", ["-9"], { stdin: createReadStream(join(folder, file)), timeout: "1h" });
 	let after = 0;
 	for await (const piece of run.stdout) after += piece.length;
-	const { code } = await run;
-	if (code !== 0) throw new Error(`gzip ended with ${code} for ${file}`);
+	const { code, signal } = await run;
+	if (code !== 0) throw new Error(`gzip ended with ${signal ?? code} for ${file}`);
 	return { before: statSync(join(folder, file)).size, after, node: run.node! };
 }
 

@@ -38,7 +38,7 @@ async function crawl(first: string, stop: AbortSignal): Promise<Findings> {
 
 	await taskScope(
 		async (scope) => {
-			visit(scope, first);
+			visit(scope, new URL(first).href);
 			await scope.join();
 		},
 		{ signal: stop },
@@ -46,12 +46,14 @@ async function crawl(first: string, stop: AbortSignal): Promise<Findings> {
 	return findings;
 }
 
-/** Returns the links of a page. */
+/** Returns the valid links of a page, without their fragments. */
 async function readPage(address: string, signal: AbortSignal): Promise<string[]> {
 	const response = await fetch(address, { signal });
 	if (!response.ok) throw new Error(`the server answered ${response.status}`);
 	const text = await response.text();
-	return [...text.matchAll(/<a href="([^"]+)"/g)].map(([, link]) => new URL(link as string, address).href);
+	return [...text.matchAll(/<a href="([^"#]+)/g)].flatMap(([, link = ""]) =>
+		URL.canParse(link, address) ? new URL(link, address).href : [],
+	);
 }
 
 const token = new CancellationToken();
@@ -63,3 +65,4 @@ await site?.[Symbol.asyncDispose]();
 
 console.log(`${read} pages read${token.isCancelled() ? ", then stopped" : ""}`);
 for (const line of failed.sort()) console.log(`not read: ${line}`);
+if (read === 0 && failed.length > 0) process.exitCode = 1;

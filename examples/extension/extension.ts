@@ -5,8 +5,7 @@ import { actor, actorOf, actorState, currentTask, distributed, spawnFn } from "s
 class Visits {
 	readonly count = actorState(0);
 	async add(): Promise<number> {
-		this.count.value += 1;
-		await this.count.save();
+		await this.count.update((count) => count + 1);
 		return this.count.value;
 	}
 }

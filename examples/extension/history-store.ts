@@ -7,8 +7,11 @@ import { defineStateStore, type StateStore, type StoredState } from "skein/exten
 export function openHistory(root: string): StateStore {
 	/** The number of the last change, and the state after it. A deleted state is an empty file. */
 	async function last(name: string): Promise<{ change: number; state: StoredState | undefined }> {
-		const files = await readdir(join(root, name)).catch(() => []);
-		const change = Math.max(0, ...files.map(Number).filter(Number.isInteger));
+		const files = await readdir(join(root, name)).catch((error: NodeJS.ErrnoException) => {
+			if (error.code === "ENOENT") return [];
+			throw error;
+		});
+		const change = files.reduce((highest, file) => Math.max(highest, Number(file) || 0), 0);
 		const bytes = change === 0 ? [] : await readFile(join(root, name, String(change)));
 		return { change, state: bytes.length === 0 ? undefined : { bytes: bytes as Uint8Array, revision: change } };
 	}
@@ -18,8 +21,8 @@ export function openHistory(root: string): StateStore {
 		if ((state?.revision ?? 0) !== revision) return undefined;
 		const draft = join(root, name, `draft-${randomUUID()}`);
 		await mkdir(join(root, name), { recursive: true });
-		await writeFile(draft, bytes);
 		try {
+			await writeFile(draft, bytes, { flush: true });
 			// This fails if another process has made the same change meanwhile.
 			await link(draft, join(root, name, String(change + 1)));
 			return change + 1;
@@ -27,7 +30,7 @@ export function openHistory(root: string): StateStore {
 			if ((error as NodeJS.ErrnoException).code === "EEXIST") return undefined;
 			throw error;
 		} finally {
-			await rm(draft);
+			await rm(draft, { force: true });
 		}
 	}
 

@@ -31,6 +31,16 @@ async function brightenAll(gpu: Gpu, frames: Frames, brighter: Frames): Promise<
 	brighter.close();
 }
 
+async function measure(frames: Frames): Promise<void> {
+	let [count, brightness] = [0, 0];
+	for await (const frame of frames) {
+		count += 1;
+		brightness += sum(frame.data) / frame.data.length;
+		frame.release();
+	}
+	console.log(`${count} frames, mean brightness ${brightness / count}`);
+}
+
 function findGpu(): Gpu | undefined {
 	try {
 		return openGpu();
@@ -45,14 +55,5 @@ using gpu = findGpu();
 if (gpu !== undefined) {
 	const of = matrix("f32", HEIGHT, WIDTH);
 	const [frames, brighter] = [channel("memory://frames", { of }), channel("memory://brighter", { of })];
-	spawnFn(record, frames, 100);
-	const done = brightenAll(gpu, frames, brighter);
-	let [count, brightness] = [0, 0];
-	for await (const frame of brighter) {
-		count += 1;
-		brightness += sum(frame.data) / frame.data.length;
-		frame.release();
-	}
-	await done;
-	console.log(`${count} frames, mean brightness ${brightness / count}`);
+	await Promise.all([spawnFn(record, frames, 100), brightenAll(gpu, frames, brighter), measure(brighter)]);
 }

@@ -30,7 +30,11 @@ const startNode = (name: string): ChildProcess =>
 		stdio: ["ignore", "pipe", "inherit"],
 	});
 const nodes = { east: startNode("east"), west: startNode("west") };
-const exits = Object.values(nodes).map((node) => once(node, "exit"));
+const exits = Object.entries(nodes).map(async ([name, node]) => {
+	process.once("exit", () => node.kill());
+	await once(node, "exit");
+	if (!node.killed) throw new Error(`the node ${name} has exited unexpectedly`);
+});
 
 const runtime = await createRuntime({ durable: { store, lease: "2s" }, pool: { threads: 0 } });
 await runtime.run(async () => {

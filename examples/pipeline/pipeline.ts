@@ -49,9 +49,12 @@ async function runWithChannels({ frames, samples }: typeof size): Promise<number
 	const raw = channel("memory://raw", { of, producers: "one", consumers: "one" });
 	const smoothed = channel("memory://smoothed", { of, producers: "one", consumers: "one" });
 	const started = performance.now();
-	const peak = runtime.spawnFn(measure, smoothed);
-	await Promise.all([runtime.spawnFn(smooth, raw, smoothed), runtime.spawnFn(make, raw, frames)]);
-	console.log(`${frames} frames of ${samples} samples, peak ${(await peak).toFixed(1)}`);
+	const [peak] = await Promise.all([
+		runtime.spawnFn(measure, smoothed),
+		runtime.spawnFn(smooth, raw, smoothed),
+		runtime.spawnFn(make, raw, frames),
+	]);
+	console.log(`${frames} frames of ${samples} samples, peak ${peak.toFixed(1)}`);
 	return frames / (performance.now() - started);
 }
 

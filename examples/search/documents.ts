@@ -1,5 +1,5 @@
 /** Reads the Markdown files of a folder, in pieces of similar length. */
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { openFile } from "skein/files";
@@ -16,7 +16,7 @@ export async function* readDocuments(folder: string): AsyncGenerator<Document[]>
 	let piece: Document[] = [];
 	let length = 0;
 	for (const path of readdirSync(folder, { encoding: "utf8", recursive: true }).sort()) {
-		if (!path.endsWith(".md")) continue;
+		if (!path.endsWith(".md") || !statSync(join(folder, path)).isFile()) continue;
 		// Editors save texts in several encodings, which `lines` recognises.
 		await using file = await openFile(pathToFileURL(join(folder, path)).href);
 		let text = "";

@@ -16,6 +16,8 @@ function keyOf(row: Row, column: string): DatasetKey {
 	const cell = row[column] ?? "";
 	if (cell === "") return null;
 	if (typeof cell === "bigint") return cell;
+	// A number would round a long id.
+	if (typeof cell === "string" && /^-?\d{16,}$/.test(cell)) return BigInt(cell);
 	return Number.isNaN(Number(cell)) ? String(cell) : Number(cell);
 }
 

@@ -26,7 +26,8 @@ export async function withLock<T>(name: string, work: () => Promise<T>): Promise
 	const { id } = currentRun();
 	const lock = await durable({ key: name }).spawnFn(mutex, name);
 	if (!(await lock.signal("lock", id))) throw new Error(`the mutex ${name} has failed or was cancelled`);
-	const ticket = await waitFor<string>(`locked ${name}`);
+	// The mutex never completes, so its result only reports that it has failed or was cancelled.
+	const ticket = await Promise.race([waitFor<string>(`locked ${name}`), lock.result()]);
 	try {
 		return await work();
 	} finally {

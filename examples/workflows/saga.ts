@@ -4,16 +4,16 @@ import { NonRetryableError, step } from "skein/durable";
 import { request } from "./services.js";
 
 export const bookTrip = distributed({ idempotent: true }, async (parts: string[]): Promise<string> => {
-	const toUndo: string[] = [];
+	const toUndo: [index: number, part: string][] = [];
 	try {
-		for (const part of parts) {
+		for (const [index, part] of parts.entries()) {
 			// A step that fails may still have had its effect, so the undo is noted first.
-			toUndo.unshift(part);
-			await step(`book ${part}`, () => book(part), { retries: 3 });
+			toUndo.unshift([index, part]);
+			await step(`book ${index}: ${part}`, () => book(part), { retries: 3 });
 		}
 		return "booked";
 	} catch (error) {
-		for (const part of toUndo) await undo(`release ${part}`, () => request(`release ${part}`));
+		for (const [index, part] of toUndo) await undo(`release ${index}: ${part}`, () => request(`release ${part}`));
 		throw error;
 	}
 });

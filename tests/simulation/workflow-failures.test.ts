@@ -1,14 +1,18 @@
 // Tests that a program learns of a run that has failed or cannot continue, and of options that have no effect. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
 import { distributed } from "skein";
-import { continueAsNew, currentRun, currentStep, durable, step, waitFor } from "skein/durable";
+import { continueAsNew, currentRun, currentStep, durable, durableRun, step, waitFor } from "skein/durable";
 import { explore, type TestCluster } from "skein/testing";
 import { expect, it, vi } from "vitest";
-import { withLock } from "../../examples/workflows/mutex.js";
+import { ask } from "../../examples/agent/model.js";
+import { solve } from "../../examples/agent/solve.js";
+import { sendAll } from "../../examples/workflows/fan-out.js";
+import { mutex, withLock } from "../../examples/workflows/mutex.js";
 import { bookTrip } from "../../examples/workflows/saga.js";
 import { request } from "../../examples/workflows/services.js";
 import { refund } from "./guide/refund.js";
 
+vi.mock("../../examples/agent/model.js");
 vi.mock("../../examples/workflows/services.js");
 
 let warnings: string[] = [];
@@ -19,6 +23,7 @@ const check = (code: () => unknown, test: (cluster: TestCluster) => Promise<void
 	explore(
 		async ({ cluster }) => {
 			[warnings, body] = [[], code];
+			vi.mocked(request).mockReset();
 			// The simulator has replaced it, and restores it.
 			process.emitWarning = (message): void => void warnings.push(String(message));
 			await test(cluster);
@@ -116,6 +121,52 @@ it("the mutex of the examples passes to the next run when its holder is cancelle
 		},
 	));
 
+it("a run that requests two mutexes at once enters only the one that is free", () => {
+	const entered: string[] = [];
+	const enter = (name: string) => withLock(name, () => step(name, () => entered.push(name)));
+	return check(
+		async () => ((await waitFor("holds")) ? withLock("b", () => waitFor("go")) : Promise.all([enter("a"), enter("b")])),
+		async () => {
+			const [holder, both] = [await durable().spawnFn(workflow), await durable().spawnFn(workflow)];
+			await holder.signal("holds", true);
+			await pause(5_000);
+			await both.signal("holds", false);
+			await pause(5_000);
+			expect.soft(entered).toEqual(["a"]);
+			await holder.signal("go");
+			expect(await both.result()).toEqual([1, 2]);
+		},
+	);
+});
+
+it("two branches of a run take turns at one mutex", () => {
+	const log: string[] = [];
+	const work = () => pause(2_000, log.push("in")).then(() => log.push("out"));
+	return check(
+		() => Promise.all(["a", "b"].map((name) => withLock("database", () => step(name, work)))),
+		async () => {
+			await Promise.race([(await durable().spawnFn(workflow)).result(), pause(30_000)]);
+			expect(log).toEqual(["in", "out", "in", "out"]);
+		},
+	);
+});
+
+it("a run that waits for a mutex fails when the mutex is cancelled, and its holder finishes", () =>
+	check(
+		() => withLock("database", () => waitFor("go")),
+		async () => {
+			const holder = await durable().spawnFn(workflow);
+			await pause(5_000);
+			const next = await durable().spawnFn(workflow);
+			await pause(5_000);
+			await durableRun(mutex, "database").cancel();
+			await pause(5_000);
+			expect(await next.status()).toBe("failed");
+			await holder.signal("go", "done");
+			expect(await holder.result()).toBe("done");
+		},
+	));
+
 it("a retry of the run does not resume work whose mutex was unlocked", () => {
 	let attempts = 0;
 	return check(
@@ -148,6 +199,23 @@ it("the saga of the examples releases all parts if it is cancelled while it undo
 		},
 	));
 
+it("the saga of the examples books and releases a part that occurs twice", () =>
+	check(
+		() => undefined,
+		async () => {
+			vi.mocked(request).mockResolvedValue("done");
+			const run = await durable({ onCancel: "throw" }).spawnFn(bookTrip, ["hotel", "bus", "bus", "yacht"]);
+			await expect(run.result()).rejects.toThrow("no yacht");
+			expect(vi.mocked(request).mock.calls.flat().slice(-3)).toEqual(["release bus", "release bus", "release hotel"]);
+		},
+	));
+
+it("the fan-out of the examples refuses a window of 0", () =>
+	check(
+		() => undefined,
+		async () => expect((await durable().spawnFn(sendAll, ["ann"], 0)).result()).rejects.toThrow("at least 1"),
+	));
+
 it("continueAsNew continues the run even if the function does not await it", () => {
 	let months = 0;
 	return check(
@@ -167,5 +235,20 @@ it("the refund of the guide is not paid after a refusal", () =>
 			const run = await durable().spawnFn(refund, 500);
 			await run.signal("approval", false);
 			expect(await run.result()).toBe("declined");
+		},
+	));
+
+it('the assistant of the examples does not take the signal "no" for an approval', () =>
+	check(
+		() => undefined,
+		async () => {
+			const buy = { name: "buy", arguments: '{ "item": "tea", "shop": "the market", "count": 1 }' };
+			vi.mocked(ask).mockImplementation(
+				async (messages) =>
+					messages[3] ?? { role: "assistant", content: "", tool_calls: [{ id: "1", type: "function", function: buy }] },
+			);
+			const run = await durable().spawnFn(solve, "tea");
+			await run.signal("answer 1.0", "no");
+			expect(await run.result()).toBe("They do not want that.");
 		},
 	));

@@ -1,5 +1,5 @@
 // Runs the suites for authors of extensions as they do: from the installed package.
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, currentTask, distributed } from "skein";
@@ -16,6 +16,11 @@ const runner = { describe, it };
 const pipes = createPipes(folder);
 
 stateStoreConformance(runner, "the example", { open: () => openHistory(join(folder, "states")) });
+
+it("the store of the example does not take a directory that it cannot read for a new actor", async () => {
+	writeFileSync(join(folder, "file"), "");
+	await expect(openHistory(join(folder, "file")).load("ann")).rejects.toMatchObject({ code: "ENOTDIR" });
+});
 
 let names = 0;
 transportConformance(runner, pipes, { address: () => `pipe://${names++}`, nobody: "pipe://nobody" });

@@ -19,6 +19,17 @@ it("the crawler reads a site, and says what was too slow or broken", async () =>
 	expect(code).toBe(0);
 });
 
+it.each([
+	[500, 1, "0 pages read\nnot read: /: the server answered 500\n"],
+	[200, 0, "2 pages read\n"],
+])("the crawler of a site with the status %i and an invalid link exits with %i", async (status, code, stdout) => {
+	const page = '<a href="http://"></a><a href="#top"></a><a href="/next"></a>';
+	await using server = createServer((_, response) => response.writeHead(status).end(page));
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+	expect(await runCommand(process.execPath, [...crawl, address], { cwd })).toMatchObject({ code, stdout });
+});
+
 it("the crawler stops cleanly on Ctrl-C, in the middle of a request", async () => {
 	const server = createServer();
 	server.listen(0, "127.0.0.1");

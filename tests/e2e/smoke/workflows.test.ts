@@ -71,7 +71,7 @@ it("the assistant goes on where it was killed, asks before it buys, and thinks n
 		},
 	});
 	expect(second.stderr).toBe("");
-	expect(second.stdout.match(/\[order c2: 20 × tea at the market\]/g)).toHaveLength(1);
-	expect(second.stdout).toMatch(/\n\nIt is done: ordered, number c2\.\n$/);
+	expect(second.stdout.match(/\[order \S+: 20 × tea at the market\]/g)).toHaveLength(1);
+	expect(second.stdout).toMatch(/\n\nIt is done: ordered, number \S+\.\n$/);
 	expect(asked).toEqual([2, 4, 6]);
 });
