@@ -6,8 +6,8 @@ ENV NODE_ENV=production
 COPY package*.json *.tgz ./
 RUN npm ci
 COPY . .
-# Actors and durable calls keep their data here, unless the configuration names a server for them.
-RUN mkdir -p .skein/state && chown -R 1000 .skein
+# Mount volumes here, as compose.yaml does, or name a server for actors and workflows. Other files go with the container.
+RUN mkdir -p .skein/state .skein/durable && chown -R 1000 .skein
 USER 1000
 ENV SKEIN_TRANSPORT=tcp://0.0.0.0:7420 SKEIN_HEALTH=0.0.0.0:7401 SKEIN_LOGS=json
 EXPOSE 7420 7401

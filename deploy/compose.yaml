@@ -11,11 +11,14 @@ services:
       SKEIN_SECRET: ${SKEIN_SECRET:?set it in .env to a random text that all nodes share}
       # The name of the service leads to all its containers.
       SKEIN_DISCOVERY_DNS: skein:7420
-      # Actors save their states in the volume, which all containers share and which outlives them.
+      # All containers share the volumes, which outlive them. Remove a line if skein.config.ts names that store.
       SKEIN_ACTORS_STORE: file:/app/.skein/state
+      SKEIN_DURABLE_STORE: file:/app/.skein/durable
     volumes:
       - actor-states:/app/.skein/state
+      - workflow-runs:/app/.skein/durable
     stop_grace_period: 40s
     restart: unless-stopped
 volumes:
   actor-states:
+  workflow-runs:

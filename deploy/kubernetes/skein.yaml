@@ -52,6 +52,9 @@ spec:
             # A Pod's files go with it, so actors need a server: postgres://…, redis://… or nats://…. If no actor saves, use an empty value.
             - name: SKEIN_ACTORS_STORE
               valueFrom: { secretKeyRef: { name: skein, key: actors-store } }
+            # For workflows, add --from-literal=durable-store=postgres://… to the secret. Without a store, durable calls are refused.
+            - name: SKEIN_DURABLE_STORE
+              valueFrom: { secretKeyRef: { name: skein, key: durable-store, optional: true } }
             - { name: SKEIN_TRANSPORT, value: "tcp://0.0.0.0:7420" }
             - { name: SKEIN_DISCOVERY_DNS, value: "skein:7420" }
             - { name: SKEIN_HEALTH, value: "0.0.0.0:7401" }

@@ -143,17 +143,18 @@ describe("the manifests for Kubernetes", () => {
 	});
 });
 
-it("the compose file starts the image with settings that lead the containers to each other and to one store", () => {
+it("the compose file starts the image with settings that lead the containers to each other and to the same stores", () => {
 	const { services, volumes } = parse(read("compose.yaml"));
 	const { environment, build } = services.skein;
-	const [volume, directory] = services.skein.volumes[0].split(":");
-	expect(volumes).toHaveProperty(volume);
+	const mounts = Object.fromEntries(services.skein.volumes.map((mount: string) => mount.split(":")));
+	expect(Object.keys(mounts)).toEqual(Object.keys(volumes));
 	expect(build).toBe(".");
 	expect(environment).toEqual({
 		SKEIN_SECRET: expect.stringMatching(/^\$\{SKEIN_SECRET:\?/),
 		// The name of the service.
 		SKEIN_DISCOVERY_DNS: "skein:7420",
-		SKEIN_ACTORS_STORE: `file:${directory}`,
+		SKEIN_ACTORS_STORE: `file:${mounts["actor-states"]}`,
+		SKEIN_DURABLE_STORE: `file:${mounts["workflow-runs"]}`,
 	});
 });
 
@@ -168,6 +169,10 @@ while True: print(" ".join(listener.recv(4096).decode().split("\\n")), flush=Tru
 
 it("the unit for systemd keeps the node running when a child process is killed for lack of memory", () => {
 	expect(read("skein.service")).toMatch(/^OOMPolicy=continue$/m);
+});
+
+it("the settings for systemd do not override the stores of the configuration file", () => {
+	expect(read("skein.env")).not.toMatch(/^\w+_STORE=/m);
 });
 
 it("the unit for systemd starts a node that says how it is, and reads its configuration again", async (context) => {
