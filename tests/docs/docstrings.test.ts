@@ -24,6 +24,17 @@ it("the main exports have a whole program as their example", () => {
 	expect(programs.map(({ name }) => name)).toEqual(expect.arrayContaining(main));
 });
 
+it("every example parses", () => {
+	const examples = ts.sys
+		.readDirectory(join(ROOT, "packages"), [".ts"], [], ["*/src"])
+		.flatMap((file) => [...readFileSync(file, "utf8").matchAll(/@example\b(.*?)(?=\* @\w+\s|\*\/)/gs)])
+		.map(([, comment = ""]) => comment.replace(/^\s*\* ?|```(ts)?|…/gm, ""));
+	const parses = (code: string) => ts.transpileModule(code, { reportDiagnostics: true }).diagnostics!.length === 0;
+	expect(examples.length).toBeGreaterThan(100);
+	// The example of an option may be an object literal.
+	expect(examples.filter((code) => !parses(code) && !parses(`(${code})`))).toEqual([]);
+});
+
 it.each(programs)("the example of $name prints what its comments say", async ({ source }) => {
 	using project = userProject({ "example.ts": source });
 	const promised = [...source.matchAll(/\/\/ prints (.*)/g)].map(([, line]) => `${line}\n`);

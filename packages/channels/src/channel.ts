@@ -108,7 +108,7 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	blockingReceive(): V | undefined;
 	/**
 	 * Yields a copy of each message until the channel is closed and empty.
-	 * @example for await (const order of orders.values())
+	 * @example for await (const order of orders.values()) ship(order);
 	 */
 	values(): AsyncGenerator<V, undefined>;
 

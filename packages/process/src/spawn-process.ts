@@ -25,7 +25,8 @@ addPlaceVerb("spawnProcess", (placer, program: string, args?: readonly string[],
  * @example
  * const run = spawnProcess("python3", ["train.py"], { memory: "4Gi" });
  * for await (const chunk of run.stdout) process.stdout.write(chunk);
- * const { code } = await run;
+ * const { code, signal } = await run;
+ * if (code !== 0) throw new Error(`train.py has ended with ${signal ?? code}`);
  * @throws SKEIN_PROCESS_OPTIONS, SKEIN_CONFIG_INVALID
  */
 export const spawnProcess = (program: string, args?: readonly string[], options?: ProcessOptions): ProcessRun =>

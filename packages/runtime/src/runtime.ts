@@ -223,8 +223,8 @@ export class Runtime implements AsyncDisposable {
 	 * Yields changes in the cluster's membership from now on, until this runtime is shut down. Reading does not keep the
 	 * process alive.
 	 *
-	 * @example for await (const { kind, node } of runtime.events()) if (kind === "lost") console.warn(`${node} is
-	 * gone`);
+	 * @example
+	 * for await (const { kind, node } of runtime.events()) if (kind === "lost") console.warn(`${node} is gone`);
 	 */
 	events(): AsyncIterableIterator<ClusterEvent> {
 		return this.#events.read();

@@ -58,8 +58,9 @@ function comparesTo(toleration: Toleration, value: string): boolean {
  * With a value, the taint must have the same value. Without one, any value is tolerated. Without an effect, every
  * effect is tolerated.
  *
- * @example parseToleration("dedicated=ml:NoSchedule") // { key: "dedicated", operator: "Equal", value: "ml", effect:
- * "NoSchedule" }
+ * @example
+ * parseToleration("dedicated=ml:NoSchedule")
+ * // { key: "dedicated", operator: "Equal", value: "ml", effect: "NoSchedule" }
  * @example parseToleration("gpu:NoSchedule") // { key: "gpu", operator: "Exists", effect: "NoSchedule" }
  * @example parseToleration("gpu") // { key: "gpu", operator: "Exists" }
  * @throws SKEIN_SCHEDULER_INVALID

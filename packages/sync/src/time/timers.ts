@@ -42,7 +42,7 @@ export function sleepUntil(instant: number, { signal }: Waiting = {}): Promise<v
  * SKEIN_SYNC_TIMEOUT. If the work ends in the same turn as its time, its value is returned. If `work` returns a
  * `JoinHandle`, that task is aborted, too, on whatever node it runs.
  *
- * @example const page = await timeout("5s", (signal) => fetch(url, { signal }));
+ * @example const text = await timeout("5s", (signal) => readFile(path, { encoding: "utf8", signal }));
  */
 export const timeout = <T>(duration: Duration, work: Work<T>, waiting?: Waiting): Promise<T> => {
 	const start = now();
