@@ -1,5 +1,5 @@
 // Runs the examples of the task guides. Those of docs/TEST-A-WORKFLOW.md are in tests/simulation/guide.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, it, vi } from "vitest";
@@ -12,18 +12,19 @@ function examplesOf(page: string): string[] {
 	return [...text.matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code!);
 }
 
-it("processes a folder, reports the file that fails, and skips what is done", async () => {
+it("processes a folder, reports the file that fails, and then repeats only what has changed", async () => {
 	using project = userProject({
 		"compress.ts": examplesOf("PROCESS-A-FOLDER")[0]!,
 		"logs/may/new.log": "new",
 		"logs/done.log": "done",
-		"logs/done.log.gz": "",
 	});
 	mkdirSync(join(project.folder, "logs/bad.log"));
 	const { code, stdout, stderr } = await project.skein("run", "compress.ts");
 	expect(stderr).toContain("logs/bad.log: Error: EISDIR");
-	expect({ code, stdout }).toEqual({ code: 1, stdout: "compressed 1 of 2 files\n" });
-	expect(gunzipSync(readFileSync(join(project.folder, "logs/may/new.log.gz"))).toString()).toBe("new");
+	expect({ code, stdout }).toEqual({ code: 1, stdout: "compressed 2 of 3 files\n" });
+	appendFileSync(join(project.folder, "logs/may/new.log"), " line");
+	expect((await project.skein("run", "compress.ts")).stdout).toBe("compressed 1 of 2 files\n");
+	expect(gunzipSync(readFileSync(join(project.folder, "logs/may/new.log.gz"))).toString()).toBe("new line");
 });
 
 it("fails the example of a channel if its producer throws", async () => {

@@ -1,4 +1,5 @@
 // Tests what docs/POSTGRES.md promises: a run is stored if and only if the application's transaction commits.
+import { readFileSync } from "node:fs";
 import { startPostgres } from "@skein/testkit";
 import { sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
@@ -47,6 +48,21 @@ it("a snapshot that is older than the store's tables can store a run", async () 
 	const run = await own.run(() => durable({ transaction }).spawnFn(doubleText, "early"));
 	await transaction.query("COMMIT");
 	expect(await own.run(() => run.status())).toBe("waiting");
+});
+
+it("the example of the guide rolls back and releases its connection after an error", async () => {
+	const guide = readFileSync(new URL("../../../docs/POSTGRES.md", import.meta.url), "utf8");
+	const [, code] = /```ts\n(.*?)```/s.exec(guide)!;
+	const example = new Function("pool", "durable", "sell", "order", `return (async () => { ${code} })()`);
+	const single = new pg.Pool({ connectionString: server.uri, max: 1 });
+	onTestFinished(() => single.end());
+	const placeOrder = (order: object) => runtime.run(() => example(single, durable, doubleText, order));
+	await expect(placeOrder({ id: "guide", unsendable: new WeakMap() })).rejects.toMatchObject({
+		code: "SKEIN_CODEC_UNSENDABLE",
+	});
+	expect(single.idleCount).toBe(1);
+	await placeOrder({ id: "guide" });
+	expect((await pool.query("SELECT FROM orders WHERE id = 'guide'")).rowCount).toBe(1);
 });
 
 type Transact = (order: string, work: (transaction: DurableTransaction) => Promise<unknown>) => Promise<unknown>;
