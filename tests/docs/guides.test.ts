@@ -1,5 +1,5 @@
 // Runs the examples of the task guides. Those of docs/TEST-A-WORKFLOW.md are in tests/simulation/guide.
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, it, vi } from "vitest";
@@ -24,7 +24,9 @@ it("processes a folder, reports the file that fails, and then repeats only what 
 	expect({ code, stdout }).toEqual({ code: 1, stdout: "compressed 2 of 3 files\n" });
 	appendFileSync(join(project.folder, "logs/may/new.log"), " line");
 	expect((await project.skein("run", "compress.ts")).stdout).toBe("compressed 1 of 2 files\n");
-	expect(gunzipSync(readFileSync(join(project.folder, "logs/may/new.log.gz"))).toString()).toBe("new line");
+	const may = join(project.folder, "logs/may");
+	const archives = readdirSync(may).filter((name) => name.endsWith(".gz"));
+	expect(archives.map((name) => String(gunzipSync(readFileSync(join(may, name))))).sort()).toEqual(["new", "new line"]);
 });
 
 it("fails the example of a channel if its producer throws", async () => {
