@@ -1,5 +1,5 @@
 /** `actor`: declares that instances of a class are actors. The class stays an ordinary class: `new Room()` creates a local instance. */
-import type { Duration } from "@skein/kernel";
+import { type Duration, warnOnce } from "@skein/kernel";
 import { type ActorClass, describeActor, registerActor } from "@skein/registry";
 import { type LimitOptions, readLimits } from "./message-limits.js";
 import type { RestartRule } from "./restart-budget.js";
@@ -44,6 +44,10 @@ export function actor(options?: ActorOptions): ActorDecorator;
 export function actor<C extends ActorClass>(of: C, options?: ActorOptions): C;
 export function actor(first?: ActorClass | ActorOptions, second: ActorOptions = {}): unknown {
 	if (typeof first === "function") return declare(first, second);
+	if (typeof second === "function") {
+		const { name } = second as ActorClass;
+		warnOnce(`actor(options, ${name}) has no effect; write actor(${name}, options)`, "SKEIN_FUNCTION_OPTIONS");
+	}
 	return (of: ActorClass): void => void declare(of, first ?? {});
 }
 

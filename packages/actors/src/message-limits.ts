@@ -1,5 +1,13 @@
 /** The time limits of an actor's messages: what its class declares, and what each reference has to know of that. */
-import { type Duration, isThenable, MAX_TIMER_MS, parseDuration, SkeinError, unknownOptionCheck } from "@skein/kernel";
+import {
+	type Duration,
+	isThenable,
+	MAX_TIMER_MS,
+	parseDuration,
+	SkeinError,
+	unknownOptionCheck,
+	warnOnce,
+} from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 
@@ -83,6 +91,12 @@ export function classLimits(of: ActorClass): ClassLimits {
 			mailbox: options.mailbox ?? DEFAULT_MAILBOX,
 		};
 		known.set(of, limits);
+		for (const method of [options.reentrant ?? []].flat())
+			if (!(method in of.prototype))
+				warnOnce(
+					`actor(${of.name}): reentrant lists "${String(method)}", which is not a method of the class`,
+					"SKEIN_FUNCTION_OPTIONS",
+				);
 	}
 	return limits;
 }

@@ -1,5 +1,5 @@
 /** Counts the restarts of an actor or a supervisor. It allows exactly `limit` of them within any `within` milliseconds. */
-import { backoff, type Duration, parseDuration, SkeinError } from "@skein/kernel";
+import { backoff, type Duration, parseDuration, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import type { ActorEnd } from "./actor-call.js";
 
 /** The end of an instance that has left a stopping or drained node. It is planned, so its restart does not count against the limit. */
@@ -13,13 +13,17 @@ export interface RestartRule {
 	readonly within: Duration;
 }
 
+const warnOfRule = unknownOptionCheck<RestartRule>({ limit: true, within: true });
+
 /** @throws SKEIN_CONFIG_INVALID */
 export class RestartBudget {
 	readonly #limit: number;
 	readonly #within: number;
 	#spent: number[] = [];
 
-	constructor({ limit, within }: RestartRule, of: string) {
+	constructor(rule: RestartRule, of: string) {
+		warnOfRule(rule, `${of}: restart`);
+		const { limit, within } = rule;
 		this.#limit = limit;
 		this.#within = parseDuration(within, `${of}: restart.within`);
 		if (!Number.isInteger(limit) || limit < 0 || this.#within <= 0) {

@@ -1,5 +1,5 @@
 /** The functions that spawn, tell, stop, kill and watch an actor. */
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, unknownOptionCheck, warnOnce } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer } from "@skein/runtime";
 import { addPlaceVerb, findCurrentTask, place, wordsOf } from "@skein/runtime/seam";
@@ -62,6 +62,8 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 	const { restart } = options as ActorOptions;
 	const id = nextId();
 	const words = wordsOf(where);
+	if (words.logs === true) warnOfPlacer(name, "withLogs");
+	if (words.labels !== undefined) warnOfPlacer(name, "withLabels");
 	const limits = withRestarts(callLimits(of, words), restart !== undefined);
 	const remote = new RemoteActor({ id, entry, streams: streamsOf(of), limits, by: where });
 	const thread = Object.keys(words).length === 0 ? findCurrentTask()?.thread : undefined;
@@ -69,6 +71,9 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 	requestSpawn(where, remote, request, args);
 	return createRef(remote);
 }
+
+const warnOfPlacer = (name: string, method: string): void =>
+	warnOnce(`${name}: ${method}() does not apply to an actor or its messages`, "SKEIN_FUNCTION_OPTIONS");
 
 /**
  * Returns the actor's methods as fire-and-forget messages. An error is printed on the actor's node. A message to an
@@ -93,16 +98,18 @@ export function tell<T>(ref: ActorRef<T>): ToldActor<T> {
 const isObject = (value: unknown): boolean =>
 	(typeof value === "object" && value !== null) || typeof value === "function";
 
+const warnOfStopOptions = unknownOptionCheck<{ readonly drain?: boolean }>({ drain: true });
+
 /**
  * Stops an actor gracefully after its current message, and resolves when its `[Symbol.asyncDispose]()` has finished.
  * Messages in the mailbox are rejected with SKEIN_ACTOR_GONE, or handled first with `drain: true`.
  *
  * Stopping an actor that has ended does nothing. An actor that stops itself does not wait for its own end.
  */
-export async function stopActor(
-	ref: ActorRef<unknown>,
-	{ drain = false }: { readonly drain?: boolean } = {},
-): Promise<void> {
+export async function stopActor(ref: ActorRef<unknown>, options: { readonly drain?: boolean } = {}): Promise<void> {
+	// `refs.map(stopActor)` passes an index.
+	if (typeof options !== "number") warnOfStopOptions(options, "stopActor()");
+	const { drain = false } = options;
 	const remote = remoteOf(ref);
 	const turn = findCurrentTask()?.heir;
 	const isItself = turn instanceof ActorTurn && turn.cell.id === remote.id;

@@ -1,5 +1,5 @@
 /** `supervise` starts actors that are restarted and stopped together. */
-import { type Duration, isSkeinError, parseDuration, SkeinError } from "@skein/kernel";
+import { type Duration, isSkeinError, parseDuration, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle } from "@skein/runtime";
 import { callHere, place, wordsOf } from "@skein/runtime/seam";
@@ -124,9 +124,11 @@ type Refs = { readonly [name: string]: unknown };
 type CreateRef = (id: string, of: ActorClass) => unknown;
 
 function describe(
-	{ strategy = "oneForOne", restart: rule = { limit: 1, within: "5s" }, children }: SupervisorOptions,
+	options: SupervisorOptions,
 	create: CreateRef,
 ): { readonly tree: SupervisorRequest; readonly children: Refs } {
+	warnOfOptions(options, "supervise()");
+	const { strategy = "oneForOne", restart: rule = { limit: 1, within: "5s" }, children } = options;
 	if (!STRATEGIES.has(strategy))
 		throw invalid(`strategy must be one of ${[...STRATEGIES].join(", ")}, not ${strategy}`);
 	// The constructor rejects an invalid rule.
@@ -145,9 +147,11 @@ function describe(
 	return { tree: { strategy, rule, restart: "permanent", children: described }, children: refs };
 }
 
-function describeChild(name: string, { actor, restart = "permanent", shutdown = "5s" }: ChildOptions): ChildRequest {
+function describeChild(name: string, options: ChildOptions): ChildRequest {
+	const { actor, restart = "permanent", shutdown = "5s" } = options;
 	if (!isStart(actor))
 		throw invalid(`${name} needs a class and the arguments of its constructor, as in [Room, "lobby"]`);
+	warnOfChild(options, `supervise: ${name}`);
 	if (!RESTARTS.has(restart))
 		throw invalid(`${name}: restart must be one of ${[...RESTARTS].join(", ")}, not ${restart}`);
 	const [of, ...args] = actor;
@@ -156,6 +160,8 @@ function describeChild(name: string, { actor, restart = "permanent", shutdown = 
 	return { id: nextId(), entry, module: findFunction(fn)?.module, restart, shutdown: limit, args };
 }
 
+const warnOfOptions = unknownOptionCheck<SupervisorOptions>({ strategy: true, restart: true, children: true });
+const warnOfChild = unknownOptionCheck<ChildOptions>({ actor: true, restart: true, shutdown: true });
 const STRATEGIES: ReadonlySet<unknown> = new Set<SupervisorStrategy>(["oneForOne", "oneForAll", "restForOne"]);
 const RESTARTS: ReadonlySet<unknown> = new Set<ChildRestart>(["permanent", "transient", "temporary"]);
 const isStart = (child: unknown): child is ActorStart => Array.isArray(child) && child.length > 0;

@@ -36,6 +36,8 @@ export function otherOptions(method: string, options: unknown, names: readonly O
 		const value = others[name];
 		if (value !== undefined && !isValid(value))
 			throw invalid(method, `${name} must be ${expected}, not ${show(value)}`);
+		if (name === "place" && wordsOf(value as Placer)?.logs === true)
+			throw invalid(method, "withLogs() is not supported, because partitions have no handles");
 		delete others[name];
 	}
 	return others;

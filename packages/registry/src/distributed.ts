@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { isMainThread } from "node:worker_threads";
-import { type DistributedOptions, SkeinError } from "@skein/kernel";
+import { type DistributedOptions, SkeinError, warnOnce } from "@skein/kernel";
 import { captureCallSite } from "./call-site.js";
 import { declareFunction, findDeclaration, findFunction, registerFunction } from "./function-registry.js";
 import type { AnyFunction } from "./registration.js";
@@ -45,6 +45,11 @@ export function distributed<F extends CallableFunction>(options: DistributedOpti
 /** Returns a decorator that declares a static method as distributed: `@distributed({ timeout: "30s" })`. */
 export function distributed(options?: DistributedOptions): DistributedDecorator;
 export function distributed(first?: AnyFunction | DistributedOptions, second?: AnyFunction): unknown {
+	if (typeof first === "function" && typeof second === "object" && isMainThread)
+		warnOnce(
+			`distributed(${first.name || "fn"}, options) ignores the options; write distributed(options, fn)`,
+			"SKEIN_FUNCTION_OPTIONS",
+		);
 	if (typeof first === "function") return declare({}, first);
 	if (typeof second === "function") return declare(first ?? {}, second);
 	if (second !== undefined) {

@@ -5,7 +5,7 @@
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type AnyClass, classTable, findHiddenState, isBuiltInPrototype, registerErrorClass } from "@skein/codec";
-import { CLASS_KIND, globalSlot, SkeinError } from "@skein/kernel";
+import { CLASS_KIND, globalSlot, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { captureCallSite, readCallSite } from "./call-site.js";
 
 /** The options of `sendable`: the id of the class, and optionally a custom serialization. */
@@ -41,6 +41,8 @@ interface Registrations {
 	readonly recent: Set<string>;
 }
 
+const warnOfOptions = unknownOptionCheck<SendableOptions<object, unknown>>({ id: true, write: true, read: true });
+
 const registrations: Registrations = globalSlot("skein.sendable-modules", () => ({
 	modules: new Set(),
 	named: new Set(),
@@ -69,6 +71,7 @@ export function sendable(of: AnyClass, options?: SendableOptions<object, unknown
 	}
 	const { prototype, name } = of as AnyClass;
 	const invalid = (why: string): SkeinError => new SkeinError("SKEIN_CONFIG_INVALID", `sendable(${name}): ${why}`);
+	warnOfOptions(options, `sendable(${name})`);
 	const { id = sourceName ?? name, write, read } = options ?? {};
 	if (typeof id !== "string" || id === "") throw invalid('the class needs a name or an id: { id: "my-app/Money" }');
 	const custom = typeof write === "function" && typeof read === "function" ? { write, read } : undefined;

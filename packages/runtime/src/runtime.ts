@@ -15,7 +15,6 @@ import {
 	keepAliveUntil,
 	type NodeChange,
 	type NodeView,
-	parseDuration,
 	realRandom,
 } from "@skein/kernel";
 import { useContext } from "@skein/pool/thread";
@@ -47,6 +46,7 @@ import { RuntimeCaller } from "./runtime-caller.js";
 import { RuntimeDiagnostics } from "./runtime-diagnostics.js";
 import type { RuntimeMetrics } from "./runtime-metrics.js";
 import { findServed } from "./service/current-service.js";
+import { shutdownGrace } from "./shutdown-grace.js";
 import { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
 import { openTracing } from "./trace/open-tracing.js";
@@ -337,7 +337,7 @@ export class Runtime implements AsyncDisposable {
 	 * cleaned up in any case. Idempotent.
 	 */
 	shutdown(options: { grace?: Duration } = {}): Promise<void> {
-		this.#closing ??= keepAliveUntil(this.#shutdown(parseDuration(options.grace ?? 0, "grace")));
+		this.#closing ??= keepAliveUntil(this.#shutdown(shutdownGrace(options)));
 		return this.#closing;
 	}
 

@@ -1,5 +1,5 @@
 /** The version of a state's shape, and the migration of values that earlier releases of the program stored. */
-import { errorMessage, isThenable, SkeinError } from "@skein/kernel";
+import { errorMessage, isThenable, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { ADVICE, isAccidentalResult } from "./accidental-result.js";
 import { isLog } from "./log-record.js";
 import { decodeState, encodeState } from "./state-record.js";
@@ -27,7 +27,9 @@ export interface VersionedValue {
 }
 
 /** @throws SKEIN_CONFIG_INVALID */
-export function checkVersion({ version = 1, migrate }: ActorStateOptions<unknown>): void {
+export function checkVersion(options: ActorStateOptions<unknown>): void {
+	warnOfOptions(options, "actorState()");
+	const { version = 1, migrate } = options;
 	if (!Number.isSafeInteger(version) || version < 1)
 		throw invalid(`version must be an integer from 1, but is ${JSON.stringify(version)}`);
 	if (migrate !== undefined && typeof migrate !== "function") throw invalid("migrate must be a function");
@@ -35,6 +37,7 @@ export function checkVersion({ version = 1, migrate }: ActorStateOptions<unknown
 		throw invalid("migrate would never run, because the state has version 1; set version to 2 or more");
 }
 
+const warnOfOptions = unknownOptionCheck<ActorStateOptions<unknown>>({ version: true, migrate: true });
 const invalid = (why: string): SkeinError => new SkeinError("SKEIN_CONFIG_INVALID", `actorState: ${why}`);
 
 /**

@@ -4,6 +4,8 @@ import { isRecord } from "../type-guards.js";
 import type { DistributedOptions } from "./distributed-options.js";
 import { nearestName } from "./nearest-name.js";
 import { parseDuration, parseQuantity } from "./parse-amounts.js";
+import type { CallAffinity, GpuRequest, Toleration, TopologySpread } from "./placement.js";
+import { unknownOptionCheck } from "./unknown-options.js";
 
 /** @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID; `details.option` or `details.where` names the option */
 export function checkOptions(id: string, options: DistributedOptions): void {
@@ -33,8 +35,23 @@ const duration: Check = (value, where) => void parseDuration(value as number | s
 
 const quantity: Check = (value, where) => void parseQuantity(value as number | string, where);
 
+/** Also warns of unknown fields in the value, or in the objects that it lists. */
+function withFields<T>(check: Check, known: Record<keyof T, true>): Check {
+	const warn = unknownOptionCheck<T>(known);
+	return (value, where) => {
+		const wanted = check(value, where);
+		if (wanted === undefined)
+			for (const one of Array.isArray(value) ? value : [value]) if (isRecord(one)) warn(one as T, where);
+		return wanted;
+	};
+}
+
+const TERMS = { required: true, preferred: true } as const;
+const warnOfGpu = unknownOptionCheck<Partial<GpuRequest>>({ count: true, model: true, memory: true });
+
 const gpu: Check = (value, where) => {
 	if (!isRecord(value)) return quantity(value, where);
+	warnOfGpu(value, where);
 	const { count, model, memory } = value;
 	parseQuantity(count as number, `${where}.count`);
 	if (memory !== undefined) parseQuantity(memory as number | string, `${where}.memory`);
@@ -63,7 +80,10 @@ const isTolerations = (value: unknown): boolean =>
 const isNeighbours = (value: unknown): boolean =>
 	isRecord(value) && [value.required, value.preferred].every((list) => list === undefined || Array.isArray(list));
 
-const neighbours = wants("an object with `required: []` or `preferred: []`", isNeighbours);
+const neighbours = withFields<CallAffinity>(
+	wants("an object with `required: []` or `preferred: []`", isNeighbours),
+	TERMS,
+);
 const yesOrNo = wants("true or false", (value) => typeof value === "boolean");
 const texts = wants("an object of strings", (value) => isRecord(value) && Object.values(value).every(isText));
 
@@ -90,13 +110,22 @@ const CHECKS: Readonly<Record<keyof DistributedOptions, Check>> = {
 	memory: quantity,
 	gpu,
 	nodeSelector: texts,
-	affinity: wants("an object with `required: { terms: [] }` or `preferred: []`", isAffinity),
-	tolerations: wants("a list of tolerations or strings", isTolerations),
+	affinity: withFields(wants("an object with `required: { terms: [] }` or `preferred: []`", isAffinity), TERMS),
+	tolerations: withFields<Toleration>(wants("a list of tolerations or strings", isTolerations), {
+		key: true,
+		operator: true,
+		value: true,
+		effect: true,
+		tolerationSeconds: true,
+	}),
 	spread: wants("one of spread, pack, balanced, locality", (value) => STRATEGIES.includes(value)),
 	priority: wants("a 32-bit integer", isPriority),
 	preemptible: yesOrNo,
 	labels: texts,
-	topologySpread: wants("a list of constraints", (value) => Array.isArray(value) && value.every(isRecord)),
+	topologySpread: withFields<TopologySpread>(
+		wants("a list of constraints", (value) => Array.isArray(value) && value.every(isRecord)),
+		{ maxSkew: true, topologyKey: true, whenUnsatisfiable: true, selector: true, minDomains: true },
+	),
 	callAffinity: neighbours,
 	callAntiAffinity: neighbours,
 	tenant: wants("a name", (value) => isText(value) && value !== ""),

@@ -1,6 +1,6 @@
 /** Compiles the plans of calls for one configuration, and caches them. */
 import { type DistributedOptions, warnOnce } from "@skein/kernel";
-import type { RegisteredFunction } from "@skein/registry";
+import { findActorClass, type RegisteredFunction } from "@skein/registry";
 import { type CallPlan, compilePlan, withFence } from "./call-plan.js";
 import type { PlanOverrides } from "./merge-options.js";
 
@@ -23,12 +23,20 @@ export class KnownPlans {
 		this.configured = configured;
 	}
 
-	#optionsOf({ id }: RegisteredFunction): DistributedOptions | undefined {
+	#optionsOf(entry: RegisteredFunction): DistributedOptions | undefined {
+		const { id } = entry;
 		const options = this.configured[id];
-		const name = id.slice(id.lastIndexOf("/") + 1);
-		if (options === undefined && Object.hasOwn(this.configured, name) && !id.startsWith("skein/"))
-			warnOnce(`functions: the options for "${name}" do not apply to ${id}; use its whole id`, "SKEIN_CONFIG_INVALID");
+		if (options) warnOfUnused(id, options);
+		else if (!id.startsWith("skein/")) {
+			this.#warnOfName(id.slice(id.lastIndexOf("/") + 1), id);
+			for (const alias of entry.options.aliases ?? []) this.#warnOfName(alias, id);
+		}
 		return options;
+	}
+
+	#warnOfName(name: string, id: string): void {
+		if (Object.hasOwn(this.configured, name))
+			warnOnce(`functions: the options for "${name}" do not apply to ${id}; use its whole id`, "SKEIN_CONFIG_INVALID");
 	}
 
 	/** A plan that is not cached. */
@@ -69,4 +77,17 @@ export class KnownPlans {
 		}
 		return plan;
 	}
+}
+
+const ONLY_DECLARED = ["id", "module", "aliases", "service", "checkpoints"] as const;
+/** Messages get their limits from the actor's class. */
+const ONLY_DECLARED_BY_ACTORS = [...ONLY_DECLARED, "timeout", "runTimeout"] as const;
+
+function warnOfUnused(id: string, options: DistributedOptions): void {
+	for (const name of findActorClass(id) === undefined ? ONLY_DECLARED : ONLY_DECLARED_BY_ACTORS)
+		if (options[name] !== undefined)
+			warnOnce(
+				`functions: the option ${name} of ${id} cannot be configured; set it in the declaration`,
+				"SKEIN_CONFIG_INVALID",
+			);
 }
