@@ -75,6 +75,10 @@ describe("skein label and taint", () => {
 		expect([stdout, stderr, code]).toEqual(["b: labels disk=ssd,rack=7; taints none\n", "", 0]);
 		expect((await waits).node).toBe("b");
 		expect((await skein("label", "b", "rack-", "disk-")).stdout).toBe("b: labels none; taints none\n");
+		expect((await skein("label", "b", "rack-", "zone=eu 1")).stderr).toMatch(
+			/no label rack to remove\n.*"zone=eu 1" was not set/,
+		);
+		expect((await skein("taint", "b", "spot-")).stderr).toContain("b has no taint spot to remove");
 		await until(() => Object.keys(seen("b").labels).length === 0);
 		await expect(program.place().withNodeSelector({ disk: "ssd" }).spawnFn(add, 1, 1)).rejects.toMatchObject({
 			code: "SKEIN_UNSCHEDULABLE",

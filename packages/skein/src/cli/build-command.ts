@@ -1,4 +1,6 @@
 /** `skein build` compiles a project, or packs a program for another machine. Only compiling needs a TypeScript compiler. */
+
+import { reportIgnored } from "./ignored-arguments.js";
 import { listOf, parseFlags, UsageError } from "./parse-flags.js";
 import { print } from "./terminal.js";
 import { withTypes } from "./with-tool.js";
@@ -31,7 +33,8 @@ const USAGE = `usage: skein build [options]
        skein build --standalone dist/main.js --out deploy`;
 
 export async function buildCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, BUILD_FLAGS, USAGE);
+	const parsed = parseFlags(args, BUILD_FLAGS, USAGE);
+	const { flags, positionals, help } = parsed;
 	if (help !== undefined) {
 		print(help);
 		return 0;
@@ -41,6 +44,7 @@ export async function buildCommand(args: string[]): Promise<number> {
 	if (form === undefined) {
 		const [stray] = given("out", "include");
 		if (stray !== undefined) throw new UsageError(`--${stray} needs --executable or --standalone\n${USAGE}`);
+		reportIgnored("build", parsed, { extra: positionals });
 		return withTypes(async () => (await import("./project-commands.js")).compileProject(flags));
 	}
 	if (other !== undefined) throw new UsageError(`--${form} cannot be combined with --${other}\n${USAGE}`);
@@ -67,7 +71,9 @@ const CHECK_FLAGS = {
 } as const;
 
 export async function checkCommand(args: string[]): Promise<number> {
-	const { flags, help } = parseFlags(args, CHECK_FLAGS, "usage: skein check [options]");
+	const parsed = parseFlags(args, CHECK_FLAGS, "usage: skein check [options]");
+	const { flags, help } = parsed;
+	reportIgnored("check", parsed, { extra: parsed.positionals });
 	if (help === undefined) return withTypes(async () => (await import("./project-commands.js")).checkProject(flags));
 	print(help);
 	return 0;

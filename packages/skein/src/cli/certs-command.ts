@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText, parseDuration, realDate } from "@skein/kernel";
 import type * as Certificates from "@skein/transport/certificates";
+import { reportIgnored } from "./ignored-arguments.js";
 import { type FlagValues, listOf, parseFlags, UsageError, unknownArgument } from "./parse-flags.js";
 import { print } from "./terminal.js";
 
@@ -24,12 +25,14 @@ const FLAGS = {
 } as const;
 
 export async function certsCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
+	const parsed = parseFlags(args, FLAGS, USAGE);
+	const { flags, positionals, help } = parsed;
 	if (help !== undefined) {
 		print(help);
 		return 0;
 	}
 	const [what, name, ...rest] = positionals;
+	reportIgnored(`certs ${what ?? ""}`, parsed, what === "init" ? { flags: ["out", "days", "force"] } : {});
 	if (what === "init" && name === undefined) await init(flags);
 	else if (what === "issue" && name !== undefined && rest.length === 0) await issue(name, flags);
 	else if (what === undefined || ["init", "issue"].includes(what)) throw new UsageError(USAGE);

@@ -21,7 +21,8 @@ import {
 import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import { formatTaint } from "@skein/scheduler";
-import { askCluster, CLUSTER_FLAGS } from "./ask-cluster.js";
+import { askCluster, CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
+import { reportIgnored, warnOfAbsent } from "./ignored-arguments.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { readLabels, readTaints } from "./placement-arguments.js";
 import { print, printError, printJson } from "./terminal.js";
@@ -65,8 +66,14 @@ function command(form: string, read: Read): (args: string[]) => Promise<number> 
 		const change = read(words, usage);
 		return askCluster(flags, async ({ runtime, nodes, silence }) => {
 			requireNode(name, nodes, silence);
+			if (words.length > 0) warnOfAbsent(nodes.find((node) => node.name === name)!, change);
 			await runtime.changeNode(name, change);
 			const { labels, taints } = runtime.nodes().find((node) => node.name === name)!;
+			for (const [key, value] of Object.entries(change.setLabels ?? {}))
+				if (labels[key] !== value)
+					printError(
+						`skein: the label "${key}=${value}" was not set; use up to 63 letters, digits, and inner "-", "_" or "."`,
+					);
 			if (flags.json === true) printJson({ name, labels, taints });
 			else {
 				const words = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
@@ -100,7 +107,8 @@ const FLAGS = {
 		type: "string",
 		help: "grace period for running calls, which are then stopped, and retried elsewhere if that is safe; default: no limit",
 	},
-	...CLUSTER_FLAGS,
+	...JOIN_FLAGS,
+	json: { type: "boolean", help: "has no effect" },
 } as const;
 
 const USAGE = "usage: skein drain <node> [options]";
@@ -114,7 +122,8 @@ const SLOW_REQUEST_TIMEOUT_MS = 30_000;
 
 /** `skein drain <node>` cordons the node, moves its actors to others, and ends when nothing else runs there any more. */
 export async function drainCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
+	const parsed = parseFlags(args, FLAGS, USAGE);
+	const { flags, positionals, help } = parsed;
 	if (help !== undefined) {
 		print(help);
 		return 0;
@@ -123,6 +132,7 @@ export async function drainCommand(args: string[]): Promise<number> {
 	if (name === undefined || rest.length > 0) {
 		throw new UsageError(`${name === undefined ? "missing node name" : `unexpected "${rest[0]}"`}\n${USAGE}`);
 	}
+	reportIgnored("drain", parsed, { flags: ["grace", ...Object.keys(JOIN_FLAGS)] });
 	const grace = flags.grace === undefined ? undefined : parseDuration(flags.grace as string, "--grace");
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
 		requireNode(name, nodes, silence);

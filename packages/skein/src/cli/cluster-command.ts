@@ -13,6 +13,7 @@ import { parseValue } from "../internal/parse-value.js";
 import { printResult } from "./call-command.js";
 import { causeFaults, FAULTS } from "./cause-faults.js";
 import { clusterLog, findCluster, isAlive, removeClusterFiles, requireCluster } from "./cluster-file.js";
+import { reportIgnored } from "./ignored-arguments.js";
 import { superviseCluster } from "./local-cluster.js";
 import { type FlagValues, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
@@ -65,8 +66,18 @@ const VERBS: Readonly<Record<string, (rest: readonly string[], flags: FlagValues
 	keep: (_, { nodes, entry }) => superviseCluster(Number(nodes), entry as string | undefined),
 };
 
+const OWN_FLAGS: Readonly<Record<string, readonly string[]>> = {
+	start: ["nodes", "entry"],
+	status: ["json"],
+	inject: ["energy", "replicas", "json"],
+	chaos: [...FAULTS, "seed", "replay", "for"],
+	bench: ["for", "json"],
+	stop: [],
+};
+
 export async function clusterCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
+	const parsed = parseFlags(args, FLAGS, USAGE);
+	const { flags, positionals, help } = parsed;
 	if (help !== undefined) {
 		print(help);
 		return 0;
@@ -74,6 +85,7 @@ export async function clusterCommand(args: string[]): Promise<number> {
 	const [verb = "", ...rest] = positionals;
 	if (verb === "") throw new UsageError(`what?\n${USAGE}`);
 	if (!Object.hasOwn(VERBS, verb)) throw unknownArgument(verb, Object.keys(VERBS), USAGE);
+	reportIgnored(`cluster ${verb}`, parsed, { flags: OWN_FLAGS[verb], extra: verb === "inject" ? [] : rest });
 	await VERBS[verb]!(rest, flags);
 	return 0;
 }

@@ -14,6 +14,7 @@ import { nearestName, realClock, wait } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
 import { chosenRuns, type Filters, idOf, requireMatch } from "./chosen-runs.js";
+import { reportIgnored } from "./ignored-arguments.js";
 import { type MoveFlags, moveCommand } from "./move-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
@@ -67,7 +68,6 @@ const USAGE = `usage: skein durable <command> [options]
 
 type FlagNames = readonly (keyof typeof FLAGS)[];
 
-const STORE_FLAGS = ["config", "server", "store"];
 /** These apply to `list`, and to commands for all matching runs. */
 const CHOICE_FLAGS: FlagNames = ["all", "status", "function", "search", "limit"];
 const OWN_FLAGS: Readonly<Record<string, FlagNames>> = {
@@ -163,7 +163,8 @@ const WITHOUT_RUN: readonly string[] = ["list", "drain", "resume", "move", "sche
 const MANY: readonly string[] = ["retry", "cancel"];
 
 export async function durableCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
+	const parsed = parseFlags(args, FLAGS, USAGE);
+	const { flags, positionals, help } = parsed;
 	if (help !== undefined) {
 		print(help);
 		return 0;
@@ -181,11 +182,12 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const isFiltered = Object.values(filters).some((one) => one !== undefined) && MANY.includes(verb);
 	const isForMany = isFiltered && name === undefined;
 	if (!isRight && !isForMany) throw new UsageError(USAGE);
-	const used = [...STORE_FLAGS, ...(OWN_FLAGS[verb] ?? []), ...(isFiltered ? CHOICE_FLAGS : [])];
-	for (const flag of Object.keys(flags))
-		if (!used.includes(flag))
-			printError(`skein: durable ${verb}${name === undefined ? "" : " <run>"} ignores --${flag}`);
-	if (isForMany && search === "") printError("skein: --search is empty, and so matches every run");
+	const source = flags.server && verb !== "schema" ? ["server"] : ["server", "store"];
+	const used = ["config", ...source, ...(OWN_FLAGS[verb] ?? []), ...(isFiltered ? CHOICE_FLAGS : [])];
+	reportIgnored(`durable ${verb}${name === undefined ? "" : " <run>"}`, parsed, {
+		flags: used,
+		isStrict: verb === "move",
+	});
 	const { server, store } = flags as { readonly server?: string; readonly store?: string };
 	const config = await loadConfig({
 		file: flags.config as string | undefined,

@@ -22,6 +22,8 @@ export type FlagValues = Readonly<Record<string, string | boolean | (string | bo
 export interface Parsed {
 	readonly flags: FlagValues;
 	readonly positionals: readonly string[];
+	/** The flags that take one value, and were given different ones. */
+	readonly repeated: readonly string[];
 	/** The text of `--help`, if it was asked for. */
 	readonly help: string | undefined;
 }
@@ -31,8 +33,24 @@ export function parseFlags(args: readonly string[], flags: Readonly<Record<strin
 	const options: NonNullable<ParseArgsConfig["options"]> = { help: { type: "boolean" } };
 	for (const [name, { type, multiple }] of Object.entries(flags)) options[name] = { type, multiple: multiple ?? false };
 	try {
-		const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true, strict: true });
-		return { flags: values as FlagValues, positionals, help: values.help === true ? helpOf(flags, usage) : undefined };
+		const { values, positionals, tokens } = parseArgs({
+			args: [...args],
+			options,
+			allowPositionals: true,
+			strict: true,
+			tokens: true,
+		});
+		const repeated = Object.keys(values).filter(
+			(name) =>
+				typeof values[name] === "string" &&
+				tokens.some((token) => token.kind === "option" && token.name === name && token.value !== values[name]),
+		);
+		return {
+			flags: values as FlagValues,
+			positionals,
+			repeated,
+			help: values.help === true ? helpOf(flags, usage) : undefined,
+		};
 	} catch (error) {
 		const unknown = /'(--?[^' ]+)/.exec((error as Error).message)?.[1] ?? "";
 		const known = Object.keys(options).map((name) => `--${name}`);

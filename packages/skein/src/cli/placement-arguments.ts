@@ -9,7 +9,7 @@ import { type FlagValues, listOf, pairs, UsageError } from "./parse-flags.js";
 /** The scheduler checks the amounts, the labels and the strategy. @throws UsageError, SKEIN_SCHEDULER_INVALID */
 export function placementRequest(flags: FlagValues): PlacementRequest {
 	const text = (name: string): string | undefined => flags[name] as string | undefined;
-	const gpu = text("gpu") ?? ((text("gpu-model") ?? text("gpu-memory") === undefined) ? undefined : "1");
+	const gpu = text("gpu") ?? ((text("gpu-model") ?? text("gpu-memory")) === undefined ? undefined : "1");
 	const resources: Record<string, unknown> = pairs(listOf(flags.resource), "resource");
 	for (const name of ["cpu", "memory"]) if (text(name) !== undefined) resources[name] = text(name);
 	if (gpu !== undefined) {

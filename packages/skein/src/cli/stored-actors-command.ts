@@ -4,6 +4,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { DEFAULT_STORE, deleteActor, exportActors, importActors, openStore, showActor } from "@skein/actors/stored";
 import { KeepAlive, type StateStore, splitLines, withoutLogin } from "@skein/kernel";
 import { loadConfig } from "@skein/runtime/config";
+import { reportIgnored } from "./ignored-arguments.js";
 import { configFlags, type FlagValues, noFile, parseFlags, UsageError, unknownArgument } from "./parse-flags.js";
 import { print, printError, printJsonWithNotes, printValue } from "./terminal.js";
 
@@ -35,6 +36,8 @@ interface Request {
 interface Verb {
 	/** The allowed numbers of arguments. */
 	readonly words: readonly number[];
+	/** The flags that only this command has. */
+	readonly flags?: readonly string[];
 	/** Resolves with the exit code. */
 	run(request: Request): Promise<number>;
 }
@@ -42,6 +45,7 @@ interface Verb {
 const VERBS: Readonly<Record<string, Verb>> = {
 	show: {
 		words: [2],
+		flags: ["json"],
 		async run(request) {
 			const shown = await showActor(request.store, identityIn(request));
 			if (shown === undefined) return reportMissing(request);
@@ -68,6 +72,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 	},
 	import: {
 		words: [1],
+		flags: ["replace"],
 		async run({ store, address, words: [file = ""], flags }) {
 			if (file !== "-" && !existsSync(file)) throw noFile(file);
 			const input = file === "-" ? process.stdin : createReadStream(file);
@@ -88,7 +93,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
 };
 
 export async function storedActorsCommand(args: string[]): Promise<number> {
-	const { flags, positionals, help } = parseFlags(args, FLAGS, USAGE);
+	const parsed = parseFlags(args, FLAGS, USAGE);
+	const { flags, positionals, help } = parsed;
 	if (help !== undefined) {
 		print(help);
 		return 0;
@@ -97,6 +103,10 @@ export async function storedActorsCommand(args: string[]): Promise<number> {
 	if (!Object.hasOwn(VERBS, name)) throw unknownArgument(name, Object.keys(VERBS), USAGE);
 	const verb = VERBS[name]!;
 	if (!verb.words.includes(words.length)) throw new UsageError(USAGE);
+	reportIgnored(`actors ${name}`, parsed, {
+		flags: ["config", "store", "namespace", ...(verb.flags ?? [])],
+		isStrict: name === "import" || name === "delete",
+	});
 	const { store: given, namespace } = flags as { readonly store?: string; readonly namespace?: string };
 	const { actors = { store: DEFAULT_STORE, login: {} } } = await loadConfig({
 		file: flags.config as string | undefined,
