@@ -31,6 +31,7 @@ function fakeBackend() {
 		return Object.assign(items, { abort: () => items.destroy() });
 	});
 	const stored = { generation: 7, isOpen: false };
+	const signal = vi.fn();
 	const backend = {
 		actors: {
 			open: ({ key }: { key: string }) => ({
@@ -44,6 +45,8 @@ function fakeBackend() {
 			},
 		},
 		runs: {
+			signal,
+			hasLink: async () => true,
 			functionOf: async (run: string) => ({
 				id: "stored",
 				function: `app/${run}`,
@@ -59,7 +62,7 @@ function fakeBackend() {
 			state: async (id: string) => id === "stored" && "packed",
 		},
 	} as unknown as Backend;
-	return { backend, listeners, call, stream, stored };
+	return { backend, listeners, call, stream, stored, signal };
 }
 
 /** @param before the program's middleware */

@@ -1,7 +1,8 @@
+import { SkeinError } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import type { HttpResponse } from "../src/http/problems.js";
-import { ResponseCache } from "../src/http/response-cache.js";
+import { ResponseCache, respondOnce } from "../src/http/response-cache.js";
 
 const KIBI = 1_024;
 
@@ -57,4 +58,17 @@ it("new keys are refused while the memory is used up, and those that are known a
 	// Each takes 1 KiB in addition to its body.
 	expect(await Promise.all(["c", "d", "e"].map((key) => ask(key)))).toEqual(["3", "4", "5"]);
 	expect(() => ask("f")).toThrow(expect.objectContaining(refusal));
+});
+
+it.each([
+	["node-1", false, undefined],
+	[undefined, true, "1"],
+])("an error is retryable only if its key is released (node: %s)", async (node, retryable, after) => {
+	const client = { name: "", responses: new ResponseCache({ keepAnswers: 1_000, answerMemory: 100 * KIBI }) };
+	const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the store is down");
+	const call = () =>
+		Object.assign(Promise.reject(error), { node, outcome: async () => ({ status: "threw" }) }) as never;
+	const request = { id: "f", client, key: "k", type: "", body: "", call };
+	const { status, headers, body } = await respondOnce(request, () => expect.unreachable());
+	expect([status, headers["retry-after"], JSON.parse(body as string).retryable]).toEqual([503, after, retryable]);
 });

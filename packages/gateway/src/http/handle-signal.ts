@@ -9,6 +9,7 @@ import type { Client, Clients } from "../clients.js";
 import { parseUntypedJson } from "../json/parse-json.js";
 import type { CallLimits } from "./call-limits.js";
 import { decodeText, readBody } from "./read-body.js";
+import { isUrlEncoded, looksLikeJson, readForm } from "./read-form.js";
 
 export interface SignalRequest {
 	readonly path: string;
@@ -57,29 +58,15 @@ const unknownRun = (run: string): SkeinError =>
 async function readValue(request: IncomingMessage, maxBody: number): Promise<unknown> {
 	const body = await readBody(request, maxBody);
 	const type = request.headers["content-type"] ?? "";
-	if (/^(application\/x-www-form-urlencoded|multipart\/form-data)/i.test(type)) {
-		const fields = await new Response(body, { headers: { "content-type": type } })
-			.formData()
-			.catch((cause: unknown) => {
-				throw new SkeinError(
-					"SKEIN_GATEWAY_BODY",
-					"the body is not valid form data, although its content-type says so",
-					{ cause },
-				);
-			});
-		const values = [...fields].map(async ([name, value]) => [
-			name,
-			typeof value === "string" ? value : new Uint8Array(await value.arrayBuffer()),
-		]);
-		return Object.fromEntries(await Promise.all(values)) as unknown;
-	}
+	const isForm = isUrlEncoded(type) ? !looksLikeJson(body.toString()) : /^multipart\/form-data/i.test(type);
+	if (isForm) return readForm(body, type);
 	const text = decodeText(body, type);
 	if (text === "") return undefined;
 	try {
 		return parseUntypedJson(text);
 	} catch (cause) {
 		if (!(cause instanceof SyntaxError)) throw cause;
-		if (!/json/i.test(type)) return text;
+		if (!/json/i.test(type) && !isUrlEncoded(type)) return text;
 		throw new SkeinError("SKEIN_GATEWAY_BODY", `the body is not valid JSON: ${(cause as Error).message}`, { cause });
 	}
 }

@@ -1,6 +1,7 @@
 /** Recovers a body that the program's own middleware has already read, such as `express.json()`. */
 import type { IncomingMessage } from "node:http";
 import { SkeinError } from "@skein/kernel";
+import { isUrlEncoded, looksLikeJson } from "./read-form.js";
 
 /** Updates the request's `content-type` to describe the returned bytes. @throws SKEIN_GATEWAY_BODY */
 export function parsedBody(request: IncomingMessage & { body?: unknown; rawBody?: unknown }): Buffer {
@@ -16,9 +17,14 @@ export function parsedBody(request: IncomingMessage & { body?: unknown; rawBody?
 		return Buffer.from(body);
 	}
 	if (/^multipart\//i.test(type)) throw refusal("has taken the files out of the form");
+	if (isUrlEncoded(type) && wasJson(Object.entries(Object(body))))
+		throw refusal("has parsed JSON as a form; send it with content-type: application/json");
 	headers["content-type"] = "application/json";
 	return Buffer.from(JSON.stringify(body, refuseRounded));
 }
+
+const wasJson = (fields: readonly [string, unknown][]): boolean =>
+	looksLikeJson(fields.map(([name, value]) => (value === "" ? name : `${name}=`)).join("&"));
 
 function refuseRounded(_key: string, value: unknown): unknown {
 	if (typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;

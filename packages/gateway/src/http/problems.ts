@@ -68,8 +68,7 @@ function endAfterBody(request: IncomingMessage, response: ServerResponse): void 
 	request.once("end", () => response.end()).resume();
 }
 
-export function problemResponse(error: unknown): HttpResponse {
-	const problem = problemOf(error);
+export function problemResponse(error: unknown, problem: Problem = problemOf(error)): HttpResponse {
 	const headers = {
 		"content-type": "application/problem+json",
 		...(error instanceof HttpError ? error.headers : {}),

@@ -10,7 +10,7 @@ import { createHash } from "node:crypto";
 import { type Clock, realClock, SkeinError } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";
 import type { CallHandle } from "../exposed-functions.js";
-import { type HttpResponse, type Problem, problemResponse } from "./problems.js";
+import { type HttpResponse, type Problem, problemOf, problemResponse } from "./problems.js";
 
 export interface KeyedCall {
 	/** The function and the key. */
@@ -145,10 +145,19 @@ export function respondOnce(
 			handle = call();
 			return { response: toResponse(await handle), hasStarted: true };
 		} catch (error) {
-			return { response: problemResponse(error), hasStarted: handle !== undefined && (await mayHaveStarted(handle)) };
+			const hasStarted = handle !== undefined && (await mayHaveStarted(handle));
+			const problem = problemOf(error);
+			return { response: problemResponse(error, hasStarted ? asFinal(problem) : problem), hasStarted };
 		}
 	};
 	return client.responses.getOrRun({ key: `${client.name} ${id} ${key}`, input, run });
+}
+
+/** A retry would only get the cached error again. */
+function asFinal(problem: Problem): Problem {
+	if (problem.retryable !== true) return problem;
+	const detail = `${problem.detail} (the call may have run, so this idempotency key keeps this response; a new key runs it again)`;
+	return { ...problem, detail, retryable: false };
 }
 
 async function mayHaveStarted(handle: CallHandle): Promise<boolean> {
