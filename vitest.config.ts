@@ -59,7 +59,7 @@ export default defineConfig({
 		},
 		projects: testProjects.map(({ name, include, exclude = [], shared = false }) => ({
 			// What is tested here are programs, which have threads.
-			plugins: [skein({ threads: true })],
+			plugins: [skein({ threads: true, stores: "configured" })],
 			test: {
 				...everyProject,
 				name,

@@ -1,7 +1,7 @@
 /** Opens the store that a configuration names: on a server, in a directory, or in memory. */
 import { existsSync } from "node:fs";
 import { realClock, realDate, realRandom, storePath } from "@skein/kernel";
-import { connectNats, type ServiceSettings } from "@skein/runtime/seam";
+import { connectNats, type ServiceSettings, warnOfStoreInTest } from "@skein/runtime/seam";
 import type { RunStore } from "./run-store.js";
 import { SqlStore } from "./sql/sql-store.js";
 import { RunMemory } from "./sqlite/run-memory.js";
@@ -25,6 +25,7 @@ export function openStore(settings: Settings, memory?: () => Promise<RunStore>, 
 	// Each kind of store loads only what it needs.
 	const connect = async (): Promise<RunStore> => {
 		const { server, login, store, lease, keep, sync } = settings;
+		warnOfStoreInTest("workflow", server ?? store);
 		if (server !== undefined) {
 			const connection = await connectNats({ address: server, login, also: cluster, timeout: CONNECT_TIMEOUT });
 			cluster = connection.info?.connect_urls ?? [];

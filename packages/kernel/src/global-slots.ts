@@ -57,6 +57,8 @@ interface Flags {
 	"skein.register": string;
 	/** The URLs of the program's entry files, whose statements this thread must not run. */
 	"skein.slicedEntry": string;
+	/** A test runner runs this thread. Under vitest, the signal fires if the current test times out. */
+	"skein.test": { readonly signal?: AbortSignal | undefined };
 	/** Modules are loaded here only for their functions. The macro adds a check for this before the program's own work. */
 	"skein.thread": true;
 }

@@ -26,6 +26,12 @@ export interface VitestOptions {
 	 * spies and coverage work inside tasks. Arguments and results are encoded either way.
 	 */
 	readonly threads?: boolean;
+	/**
+	 * Where tests store workflow runs and the state of actors. With `"memory"`, each test process starts with empty stores,
+	 * whatever the configuration file and the environment say. With `"configured"`, tests use the application's stores.
+	 * Default: `SKEIN_TEST_STORES`, or else the application's stores, with a warning.
+	 */
+	readonly stores?: "memory" | "configured";
 }
 
 const setupFile = (url: URL): string => fileURLToPath(url);
@@ -34,11 +40,12 @@ const setupFile = (url: URL): string => fileURLToPath(url);
  * The Vitest plugin. It registers distributed functions, and by default runs calls in the test's own thread, so that
  * mocks, spies and coverage work inside tasks.
  *
- * @example export default defineConfig({ plugins: [skein()] });
+ * @example export default defineConfig({ plugins: [skein({ stores: "memory" })] });
  */
-export function skein({ threads = false }: VitestOptions = {}): SkeinPlugin {
+export function skein({ threads = false, stores }: VitestOptions = {}): SkeinPlugin {
 	const setupFiles = [setupFile(new URL("./vitest-setup.js", import.meta.url))];
 	if (!threads) setupFiles.push(setupFile(new URL("./own-thread.js", import.meta.url)));
+	const test = { setupFiles, ...(stores !== undefined && { env: { SKEIN_TEST_STORES: stores } }) };
 	const packages: PackageCache = new Map();
 	const shared = createIdIndex();
 	let server: ViteServer | undefined;
@@ -52,7 +59,7 @@ export function skein({ threads = false }: VitestOptions = {}): SkeinPlugin {
 	return {
 		name: "skein",
 		enforce: "pre",
-		config: (given = {}) => ({ test: { setupFiles }, ...(threads ? threadEnvironment(given) : {}) }),
+		config: (given = {}) => ({ test, ...(threads ? threadEnvironment(given) : {}) }),
 		configureServer(started) {
 			server = started as ViteServer;
 		},

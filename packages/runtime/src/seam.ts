@@ -22,7 +22,14 @@ export {
 	type RunningTask,
 } from "@skein/pool/thread";
 export { distributed } from "@skein/registry";
-export { DEFAULT_ACTOR_STORE, fileSources, serviceFunctions, stateStores, warnOfNewStore } from "@skein/settings";
+export {
+	DEFAULT_ACTOR_STORE,
+	fileSources,
+	serviceFunctions,
+	stateStores,
+	warnOfNewStore,
+	warnOfStoreInTest,
+} from "@skein/settings";
 export { type AddressFinder, LateAddress, type Receiver, type ThreadOfNode } from "./call/address.js";
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
 export { warnOfTellsAtExit } from "./call/program-tells.js";

@@ -45,3 +45,4 @@ export {
 	variableOf,
 	type Written,
 } from "./setting.js";
+export { findTestStores, refuseDatabaseInTest, warnOfStoreInTest } from "./test-stores.js";

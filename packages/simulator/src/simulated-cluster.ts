@@ -224,6 +224,7 @@ export class SimulatedCluster implements TestCluster {
 
 	/** Ends everything at once, as if all machines lost their power. */
 	abandon(): void {
+		this.#closing = Promise.resolve();
 		for (const machine of this.#machines.values()) machine.end();
 		for (const { environment } of this.#processes.values()) environment.abandon();
 		this.#releaseValues();

@@ -112,7 +112,8 @@ let isSimulated = false;
  */
 export function simulateRealm(find: Find): () => void {
 	if (isSimulated) {
-		const message = "this process already has a test cluster; dispose of it first";
+		const message =
+			"this process already has a test cluster; dispose of it first. It may belong to a concurrent test, or to one that has timed out";
 		throw new SkeinError("SKEIN_CONFIG_INVALID", message);
 	}
 	isSimulated = true;

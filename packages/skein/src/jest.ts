@@ -1,5 +1,7 @@
 /** For Jest's `setupFiles`. Calls then run in the thread of the test, so that mocks, spies and coverage work inside tasks. */
 
-(globalThis as unknown as Record<symbol, boolean>)[Symbol.for("skein.ownThread")] = true;
+const realm = globalThis as unknown as Record<symbol, unknown>;
+realm[Symbol.for("skein.ownThread")] = true;
+realm[Symbol.for("skein.test")] = {};
 
 export {};

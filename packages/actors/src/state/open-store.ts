@@ -1,6 +1,6 @@
 /** Opens the store that a configuration names: one of those here, or one that `defineStateStore` has added. */
 import type { StateStore, StateStoreKind, StoredState } from "@skein/kernel";
-import { type ServiceSettings, stateStores } from "@skein/runtime/seam";
+import { type ServiceSettings, stateStores, warnOfStoreInTest } from "@skein/runtime/seam";
 import { batchSaves } from "./batch-saves.js";
 import { openFileStore } from "./file-store.js";
 import { inNamespace } from "./namespace.js";
@@ -13,6 +13,7 @@ export const openStore = async (settings: ActorSettings): Promise<StateStore> =>
 
 async function openBackend({ store, login }: ActorSettings): Promise<StateStore> {
 	if (typeof store !== "string") return store;
+	warnOfStoreInTest("actor", store);
 	const kind = stateStores.find(store) ?? ownKinds(login).find(({ scheme }) => store.startsWith(`${scheme}:`));
 	return kind!.open(store);
 }

@@ -18,7 +18,15 @@ import {
 	withoutLogin,
 	withoutStack,
 } from "@skein/kernel";
-import { capabilitiesOfRun, checkShape, setAt, settingsOf, valueAt } from "@skein/settings";
+import {
+	capabilitiesOfRun,
+	checkShape,
+	findTestStores,
+	refuseDatabaseInTest,
+	setAt,
+	settingsOf,
+	valueAt,
+} from "@skein/settings";
 import { configFromEnvironment } from "./environment.js";
 import { noteConfigFile, noteDefinition } from "./extensions.js";
 import { inFull, mergeConfig } from "./merge-config.js";
@@ -55,8 +63,17 @@ async function load(options: LoadOptions): Promise<ResolvedConfig> {
 	const { written } = await readFile(options);
 	const entry = findExecutable()?.entries;
 	const packed = entry === undefined ? {} : { entry };
-	const merged = mergeConfig(byRun(), written, packed, configFromEnvironment(environment(), warn), options.flags ?? {});
-	return resolveConfig(merged, "configuration");
+	const merged = mergeConfig(
+		byRun(),
+		written,
+		packed,
+		configFromEnvironment(environment(), warn),
+		findTestStores() ?? {},
+		options.flags ?? {},
+	);
+	const resolved = resolveConfig(merged, "configuration");
+	refuseDatabaseInTest(resolved);
+	return resolved;
 }
 
 /** The settings that were set explicitly, with the variable or the file that sets it. @throws as `loadConfig` */

@@ -3,9 +3,18 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { basename } from "node:path";
 import { findExecutable, findMachine, SkeinError } from "@skein/kernel";
-import { checkShape, invalid, resolveCapabilities, settingsOf, type Values, valueAt, valuesOf } from "@skein/settings";
+import {
+	checkShape,
+	findTestStores,
+	invalid,
+	resolveCapabilities,
+	settingsOf,
+	type Values,
+	valueAt,
+	valuesOf,
+} from "@skein/settings";
 import { leavesMachine } from "../engine/may-dial.js";
-import { inFull } from "./merge-config.js";
+import { inFull, mergeConfig } from "./merge-config.js";
 import { clusterTable, logTable, ownTable, settings } from "./own-settings.js";
 import type { ResolvedConfig } from "./resolved-config.js";
 import { labelsWithAge, resolveSplitRules, resolveTrust } from "./resolved-config.js";
@@ -42,6 +51,7 @@ export function resolveConfig(given: SkeinConfig, source: string): ResolvedConfi
 	const { lan: findsOnLan, ...places } = discovery;
 	const lan = findsOnLan ? { lan: findOnLan(config, source) } : {};
 	const { resources, gpus, ...described } = node;
+	const testStores = findTestStores();
 	return {
 		...others,
 		tenants: others.tenants ?? {},
@@ -53,7 +63,7 @@ export function resolveConfig(given: SkeinConfig, source: string): ResolvedConfi
 		...(split === undefined ? {} : { split }),
 		...(cluster.name === undefined ? {} : { clusterName: cluster.name }),
 		discovery: { ...places, ...lan },
-		...resolveCapabilities(config, source, nats),
+		...resolveCapabilities(testStores === undefined ? config : mergeConfig(testStores, config), source, nats),
 		node: {
 			...described,
 			// Containers often have the same host name and process id, so random characters are added.

@@ -19,6 +19,8 @@ export interface Checks {
 	readonly order?: boolean;
 	/** Reports memory that leaks from run to run. It needs 80 runs. */
 	readonly memory?: boolean;
+	/** Reports a workflow run that cannot be replayed for minutes. It is on by default only with the option `workflows`. */
+	readonly replay?: boolean;
 }
 
 export const CHECKS: readonly string[] = [
@@ -27,6 +29,7 @@ export const CHECKS: readonly string[] = [
 	"deadlocks",
 	"order",
 	"memory",
+	"replay",
 ] satisfies (keyof Checks)[];
 
 /** In simulated milliseconds. */

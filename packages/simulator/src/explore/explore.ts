@@ -5,12 +5,14 @@ import { createSeededRandom } from "@skein/testkit";
 import { LeakCheck } from "../checks/leak-check.js";
 import { CHECKS, type Checks, mistake } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
+import { releaseAtTimeout } from "../release-at-timeout.js";
 import { simulateRealm } from "../simulated-realm.js";
+import { warnOfUnknownOptions } from "../unknown-options.js";
 import { describeFailure } from "./describe-failure.js";
 import { createRealWorkWatch, noteRealWork } from "./real-work.js";
 import { type Explored, endOf, kindOf, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";
-import { checkWorkflowOptions, kindsOf, type WorkflowExploreOptions } from "./workflow-faults.js";
+import { checkWorkflowOptions, kindsOf, WORKFLOW_OPTIONS, type WorkflowExploreOptions } from "./workflow-faults.js";
 
 /** The options of `explore`. */
 export interface ExploreOptions {
@@ -56,9 +58,18 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 	const unknown = Object.keys(checks).find((name) => !CHECKS.includes(name));
 	if (unknown !== undefined) throw invalid(`unknown check "${unknown}"; the checks are ${CHECKS.join(", ")}`);
 	checkWorkflowOptions(workflows);
+	const misplaced = WORKFLOW_OPTIONS.find((name) => name in options);
+	if (misplaced !== undefined) throw invalid(`${misplaced} belongs in the option workflows: { ${misplaced}: … }`);
+	warnOfUnknownOptions("explore", options, ["runs", "seed", "nodes", "faults", "checks", "workflows"]);
 	const hasFaults = faults || kindsOf(workflows).length > 0;
 	const restore = simulateRealm(() => Machine.here());
 	const speak = silence();
+	let isOver = false;
+	const release = releaseAtTimeout(() => {
+		isOver = true;
+		speak();
+		restore();
+	});
 	try {
 		const random = createSeededRandom(seed);
 		const given = process.env.SKEIN_TEST_SEED;
@@ -66,7 +77,8 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, draw);
 		const surroundings = { nodes, checks, workflows, hasNodeFaults: faults, isHeld: createRealWorkWatch() };
 		const memory = checks.memory === false ? undefined : new LeakCheck();
-		const run = (next: RunSeed): Promise<RunResult> => runOnce(program, next, surroundings);
+		const run = (next: RunSeed): Promise<RunResult> =>
+			isOver ? Promise.reject(new Error("explore: the test has timed out")) : runOnce(program, next, surroundings);
 		for (const [index, next] of [NO_FAULTS, ...seeds].entries()) {
 			const { started } = lazyImports;
 			let result = await run(next);
@@ -97,8 +109,7 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 			});
 		}
 	} finally {
-		speak();
-		restore();
+		release();
 	}
 }
 

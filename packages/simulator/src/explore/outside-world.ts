@@ -16,8 +16,12 @@ import type { RunLog } from "./run-log.js";
 export type ServiceMethods = Readonly<Record<string, (...args: any[]) => unknown>>;
 
 /** The client of a fake external service: the same methods, each returning a promise. */
-export type ServiceClient<S extends ServiceMethods> = {
-	readonly [K in keyof S]: (...args: Parameters<S[K]>) => Promise<Awaited<ReturnType<S[K]>>>;
+export type ServiceClient<S extends object> = {
+	readonly [K in keyof S]: S[K] extends (...args: infer A) => infer R
+		? (...args: A) => Promise<Awaited<R>>
+		: S[K] extends object
+			? ServiceClient<S[K]>
+			: undefined;
 };
 
 /** The range of the one-way latency. Most latencies are short. */
@@ -42,16 +46,25 @@ export class OutsideWorld {
 		this.#options = options;
 	}
 
-	service<S extends ServiceMethods>(name: string, methods: S): ServiceClient<S> {
-		const client = Object.entries(methods).map(([key, method]) => {
+	service<S extends object>(name: string, methods: S): ServiceClient<S> {
+		return this.#clientOf(name, methods, new Map()) as ServiceClient<S>;
+	}
+
+	/** @param clients of the objects seen so far, because they may refer to each other */
+	#clientOf(name: string, fake: object, clients: Map<unknown, object>): object {
+		const client: Record<string, unknown> = {};
+		clients.set(fake, client);
+		for (const [key, member] of membersOf(fake)) {
 			const full = `${name}.${key}`;
-			if (this.#calls.has(full))
-				throw new SkeinError("SKEIN_CONFIG_INVALID", `explore: two services are named "${name}"`);
-			this.#calls.set(full, []);
-			const { checks } = this.#options;
-			return [key, (...args: unknown[]) => checks.asked(full, () => this.#ask(full, method.bind(methods), args))];
-		});
-		return Object.fromEntries(client) as ServiceClient<S>;
+			if (typeof member === "function") {
+				if (this.#calls.has(full))
+					throw new SkeinError("SKEIN_CONFIG_INVALID", `explore: two services are named "${name}"`);
+				this.#calls.set(full, []);
+				const { checks } = this.#options;
+				client[key] = (...args: unknown[]) => checks.asked(full, () => this.#ask(full, member.bind(fake), args));
+			} else if (isNamespace(member)) client[key] = clients.get(member) ?? this.#clientOf(full, member, clients);
+		}
+		return client;
 	}
 
 	calls(method: string): readonly (readonly unknown[])[] {
@@ -89,6 +102,19 @@ export class OutsideWorld {
 	#way(): number {
 		return MIN_LATENCY_MS * (MAX_LATENCY_MS / MIN_LATENCY_MS) ** (this.#options.random.next() ** 3);
 	}
+}
+
+/** Arrays, maps and the like are a fake's data. */
+const isNamespace = (value: unknown): value is object =>
+	/^\[object (?:Object|Module)\]$/.test(Object.prototype.toString.call(value));
+
+/** Own and inherited members, without those that all objects have. Inherited getters are not called. */
+function membersOf(fake: object): Map<string, unknown> {
+	const members = new Map<string, unknown>(Object.entries(fake));
+	for (let owner = fake; owner !== null && owner !== Function.prototype; owner = Object.getPrototypeOf(owner))
+		for (const [key, { value }] of Object.entries(Object.getOwnPropertyDescriptors(owner)))
+			if (!members.has(key) && !(key in Object.prototype)) members.set(key, value);
+	return members;
 }
 
 /** The same as for a connection that breaks. */

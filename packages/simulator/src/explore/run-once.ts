@@ -4,10 +4,12 @@ import { errorMessage } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { createSeededRandom } from "@skein/testkit";
 import { type Checks, RunChecks } from "../checks/run-checks.js";
+import { findStuckRun, problemsOf } from "../checks/stuck-runs.js";
+import { releaseAtTimeout } from "../release-at-timeout.js";
 import { PROGRAM, SimulatedCluster } from "../simulated-cluster.js";
 import type { TestCluster } from "../test-cluster.js";
 import { Faults } from "./faults.js";
-import { OutsideWorld, type ServiceClient, type ServiceMethods } from "./outside-world.js";
+import { OutsideWorld, type ServiceClient } from "./outside-world.js";
 import { RunLog } from "./run-log.js";
 import type { Harm, NodeFault, RunSeed } from "./run-seed.js";
 import { skipTime } from "./skip-time.js";
@@ -24,11 +26,11 @@ export interface World {
 	readonly cluster: TestCluster;
 	/**
 	 * Creates a fake external service, such as a bank or a database, and returns its client for your program. Responses
-	 * may be delayed.
+	 * may be delayed. The client also has inherited methods, and those of nested objects.
 	 *
 	 * @typeParam S the methods of the service
 	 */
-	service<S extends ServiceMethods>(name: string, methods: S): ServiceClient<S>;
+	service<S extends object>(name: string, methods: S): ServiceClient<S>;
 	/**
 	 * Returns the arguments of each call of a service's method, in order.
 	 * @example expect(world.calls("bank.charge")).toHaveLength(1);
@@ -119,14 +121,27 @@ export async function runOnce(
 	};
 	stepWatch.around = (name, body, retries) => story.step(name, body, retries);
 	stepWatch.stored = (name) => story.stored(name);
+	const release = releaseAtTimeout(() => {
+		stepWatch.around = undefined;
+		stepWatch.stored = undefined;
+		checks.close();
+		cluster.abandon();
+	});
 	try {
 		await cluster.met();
 		faults.start();
 		void checks.early.then(fail);
 		if (options.skipTime === true) cluster.outside.enter(() => skipTime(cluster, checks.calls)).catch(fail);
-		const timeout = cluster.outside.schedule(RUN_TIMEOUT_MS, () =>
-			fail(checks.findDeadlock() ?? endless(world.program, checks.calls.awaitsRun)),
-		);
+		if (wanted.replay ?? Object.keys(options).length > 0)
+			cluster.outside.enter(() => findStuckRun(cluster)).then(fail, fail);
+		const timeout = cluster.outside.schedule(RUN_TIMEOUT_MS, () => {
+			cluster.runs
+				.openRuns()
+				.then(
+					(runs) => fail(checks.findDeadlock() ?? endless(world.program, checks.calls.awaitsRun, problemsOf(runs))),
+					fail,
+				);
+		});
 		const checked = outcomeOf(program, world, cluster).then(async (failure) => {
 			timeout.cancel();
 			const error = failure === undefined ? await checks.atEnd() : checks.findDeadlock();
@@ -142,10 +157,7 @@ export async function runOnce(
 			story: failure === undefined ? [] : story.tell(),
 		};
 	} finally {
-		stepWatch.around = undefined;
-		stepWatch.stored = undefined;
-		checks.close();
-		cluster.abandon();
+		release();
 	}
 }
 
@@ -160,11 +172,11 @@ function outcomeOf(program: Explored, world: World, cluster: SimulatedCluster): 
 	);
 }
 
-function endless(program: Runtime, awaitsRun: boolean): Error {
+function endless(program: Runtime, awaitsRun: boolean, problems: readonly string[]): Error {
 	const names = program
 		.tasks()
 		.tasks.flatMap(({ function: id }) => (id.startsWith("skein/durable/") ? [] : [id.slice(id.lastIndexOf("/") + 1)]));
 	if (awaitsRun) names.push("the result of a durable call");
 	const waits = names.length === 0 ? "" : `, and waits for ${[...new Set(names)].join(", ")}`;
-	return new Error(`the program has not finished after an hour of simulated time${waits}`);
+	return new Error([`the program has not finished after an hour of simulated time${waits}`, ...problems].join("\n"));
 }

@@ -27,6 +27,7 @@ export interface WorkflowFault {
 }
 
 const KINDS = ["deploy", "downtime", "cancel"] as const;
+export const WORKFLOW_OPTIONS: readonly string[] = [...KINDS, "cache", "skipTime"];
 /** So much of a downtime passes in simulated time, in which the program continues. The wall clocks jump over the rest. */
 const MAX_SIMULATED_DOWNTIME_MS = 20_000;
 
@@ -39,7 +40,7 @@ export function checkWorkflowOptions(options: WorkflowExploreOptions): void {
 	if (typeof options !== "object" || options === null) throw invalid(" must be an object, such as { deploy: true }");
 	const { deploy = false, cancel = false, skipTime = false, downtime = 0, cache = "warm", ...others } = options;
 	const [unknown] = Object.keys(others);
-	if (unknown !== undefined) throw invalid(` has no option "${unknown}"; it has ${KINDS.join(", ")}, cache, skipTime`);
+	if (unknown !== undefined) throw invalid(` has no option "${unknown}"; it has ${WORKFLOW_OPTIONS.join(", ")}`);
 	for (const [name, value] of Object.entries({ deploy, cancel, skipTime }))
 		if (typeof value !== "boolean") throw invalid(`.${name} must be true or false, not ${value}`);
 	if (cache !== "warm" && cache !== "cold") throw invalid(`.cache must be "warm" or "cold", not ${cache}`);

@@ -1,0 +1,29 @@
+/** Finds workflow runs that wait for other code, such as those that stopped with SKEIN_DURABLE_CHANGED. */
+import type { FoundRun } from "@skein/durable/service";
+import { wait } from "@skein/kernel";
+import type { SimulatedCluster } from "../simulated-cluster.js";
+import { shortName } from "./program-calls.js";
+import { mistake } from "./run-checks.js";
+
+const POLL_MS = 30_000;
+/** Slow code can look changed. Its second replay starts after a minute, and may take another. */
+const GRACE_MS = 150_000;
+
+export const problemsOf = (runs: readonly FoundRun[]): readonly string[] => [
+	...new Set(runs.filter(hasProblem).map(describe)),
+];
+
+/** Stays pending if there is none. */
+export async function findStuckRun({ outside, runs }: SimulatedCluster): Promise<Error> {
+	for (let since = new Map<string, number>(); ; ) {
+		await wait(outside, POLL_MS);
+		const stopped = (await runs.openRuns()).filter(hasProblem);
+		const now = outside.now();
+		since = new Map(stopped.map(({ id }) => [id, since.get(id) ?? now]));
+		const stuck = stopped.find(({ id, status }) => status !== "running" && now - since.get(id)! >= GRACE_MS);
+		if (stuck !== undefined) return mistake("replay", describe(stuck));
+	}
+}
+
+const hasProblem = ({ problem }: FoundRun): boolean => problem !== undefined;
+const describe = (run: FoundRun): string => `a run of ${shortName(run.function)} cannot continue: ${run.problem}`;
