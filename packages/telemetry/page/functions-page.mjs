@@ -92,9 +92,11 @@ async function call({ path, id }, fields, rest) {
 	const passed = () => time(performance.now() - begun);
 	try {
 		const args = fields.map(({ read }) => read());
+		const further = rest[0]?.read() ?? "[]";
+		if (!further.startsWith("[")) throw new Error("The remaining arguments must be a JSON array.");
+		if (JSON.parse(further).length > 0) args.push(further.slice(1, -1));
 		while (args.length > 0 && args.at(-1) === undefined) args.pop();
-		const further = rest[0]?.read() ?? [];
-		const body = JSON.stringify([...args.map((one) => one ?? null), ...further]);
+		const body = `[${args.map((one) => one ?? "null")}]`;
 		const response = await fetch(path, { method: "POST", headers: { "content-type": "application/json" }, body });
 		const text = await response.text();
 		if (chosen.id !== id) return;
@@ -117,25 +119,26 @@ async function call({ path, id }, fields, rest) {
 }
 
 /**
- * Creates an element for a value of the schema, and a function that reads the value. A value without a suitable input
- * field is written as JSON. If an object is optional, all its parts may be empty. A part can still be necessary when
- * the object is there.
+ * Creates an element for a value of the schema, and a function that reads it as JSON, so that no integer is rounded.
+ * A value without a suitable input field is written as JSON. If an object is optional, all its parts may be empty.
+ * A part can still be necessary when the object is there.
  */
 function fieldOf(name, schema, isRequired, isNeeded = isRequired) {
 	const title = html("span", {}, name, !isNeeded && html("span", { class: "soft" }, " optional"));
 	const hint = schema.description && html("span", { class: "soft small" }, schema.description);
 	const label = (input) => html("label", {}, title, input, hint);
-	if (schema.type === "boolean") {
+	if (schema.type === "boolean" && isRequired) {
 		const input = html("input", { type: "checkbox" });
-		return { element: html("label", { class: "check" }, input, title), read: () => input.checked };
+		return { element: html("label", { class: "check" }, input, title), read: () => String(input.checked) };
 	}
-	if (schema.enum?.every((one) => typeof one === "string")) {
+	// A checkbox could not leave an optional value out.
+	if (schema.type === "boolean" || schema.enum?.every((one) => typeof one === "string")) {
 		const none = isRequired ? [] : [html("option", { value: "" }, "–")];
 		const input = html(
 			"select",
 			{ class: "field" },
 			none,
-			schema.enum.map((one) => html("option", {}, one)),
+			(schema.enum ?? [true, false]).map((one) => html("option", { value: JSON.stringify(one) }, String(one))),
 		);
 		return { element: label(input), read: () => input.value || undefined };
 	}
@@ -146,8 +149,8 @@ function fieldOf(name, schema, isRequired, isNeeded = isRequired) {
 		]);
 		const read = () => {
 			const entries = parts.map(([key, part]) => [key, part.read()]).filter(([, value]) => value !== undefined);
-			const isEmpty = entries.every(([, value]) => value === false);
-			return isEmpty && !isRequired ? undefined : Object.fromEntries(entries);
+			if (entries.length === 0 && !isRequired) return undefined;
+			return `{${entries.map(([key, value]) => `${JSON.stringify(key)}:${value}`)}}`;
 		};
 		const legend = html("legend", {}, title);
 		return {
@@ -169,10 +172,19 @@ function fieldOf(name, schema, isRequired, isNeeded = isRequired) {
 			step: isNumber ? "any" : undefined,
 			required: isRequired && isNumber ? "" : undefined,
 		});
-		const read = () =>
-			input.value === "" && !(isText && isRequired) ? undefined : isText ? input.value : Number(input.value);
+		const read = () => {
+			if (input.value === "" && !(isText && isRequired)) return undefined;
+			if (isText) return JSON.stringify(input.value);
+			return String(/^-?\d+$/.test(input.value) ? BigInt(input.value) : Number(input.value));
+		};
 		return { element: label(input), read };
 	}
 	const input = html("textarea", { class: "field", rows: "3", spellcheck: "false", placeholder: "JSON" });
-	return { element: label(input), read: () => (input.value.trim() === "" ? undefined : JSON.parse(input.value)) };
+	const read = () => {
+		const json = input.value.trim();
+		// Throws unless it is one value.
+		if (json !== "") JSON.parse(json);
+		return json || undefined;
+	};
+	return { element: label(input), read };
 }

@@ -74,8 +74,11 @@ const runCells = ({ id, key, function: name, status, since, due, failures, error
 	};
 	const button = (title, how, more) =>
 		html("button", { type: "button", class: "tool", onclick: change(how, more) }, title);
+	// Rows move under the pointer, so the dialogs name the run.
+	const run = `the run ${key} of ${name}`;
+	const confirmed = (question) => () => (confirm(question) ? {} : undefined);
 	const askForSignal = () => {
-		const name = prompt("Signal name, as passed to waitFor()");
+		const name = prompt(`Signal for ${run}. Its name, as passed to waitFor()`);
 		const value = name ? prompt("Value: JSON or plain text") : null;
 		return value === null ? undefined : { name, value };
 	};
@@ -92,8 +95,8 @@ const runCells = ({ id, key, function: name, status, since, due, failures, error
 			"td",
 			{ class: "num" },
 			isParked && button("Signal", "signal", askForSignal),
-			mayRetry && button("Retry", "retry"),
-			button("Cancel", "cancel"),
+			mayRetry && button("Retry", "retry", confirmed(`Retry ${run} now?`)),
+			button("Cancel", "cancel", confirmed(`Cancel ${run}? This cannot be undone.`)),
 		),
 	];
 };

@@ -7,6 +7,7 @@ const GLYPHS = {
 	silent: "busy",
 	refused: "lost",
 	apart: "degraded",
+	outage: "degraded",
 	waiting: "waiting",
 	failing: "threw",
 	draining: "draining",
@@ -14,7 +15,7 @@ const GLYPHS = {
 	left: "cancelled",
 };
 
-export const keyOf = ({ kind, function: name, node }) => `${kind} ${name} ${node}`;
+export const keyOf = ({ kind, function: name, node, text }) => (kind === "outage" ? text : `${kind} ${name} ${node}`);
 
 export function problemRow({ kind, text, remedy, function: name, node, task }, isOpen = false) {
 	const state = GLYPHS[kind];

@@ -29,6 +29,8 @@ export interface Report extends Symptoms {
 	readonly self?: OwnState;
 	/** Absent in releases before 0.4.0. */
 	readonly maps?: readonly ListedMap[];
+	/** Why services cannot work, as `/ready` says it. Absent in releases before 0.4.0. */
+	readonly outages?: readonly string[];
 }
 
 interface OwnState {
@@ -57,6 +59,7 @@ export const report = distributed({ id: "$skein/report", ...own }, (): Report =>
 		...(self !== undefined && isClusterNode(self) && { self: describeSelf(self) }),
 		...(insight?.symptoms() ?? NOTHING),
 		maps: insight?.maps() ?? [],
+		outages: runtime.serviceChecks?.problems() ?? [],
 		cluster: { nodes: odd, left, ...(apart !== undefined && { apart }) },
 		program: { ...versionOfProgram(), up: process.uptime() * 1000 },
 	};

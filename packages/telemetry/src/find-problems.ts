@@ -9,7 +9,7 @@ import type { Report } from "./diagnostic-queries.js";
 import { listOf, plural, timeInWords } from "./format-amounts.js";
 
 export interface Problem {
-	readonly kind: "lost" | "silent" | "refused" | "apart" | "waiting" | "failing";
+	readonly kind: "lost" | "silent" | "refused" | "apart" | "outage" | "waiting" | "failing";
 	/** One sentence or two. */
 	readonly text: string;
 	/** What would help, if somebody knows it. */
@@ -33,7 +33,13 @@ const MAX_NORMAL_WAIT_MS = 3_000;
 const FAILING_RATE = 0.05;
 
 export function findProblems(reports: readonly NodeResponse<Report>[]): readonly Problem[] {
-	return [...nodesGone(reports), ...waitingForNodes(reports), ...waitingForThreads(reports), ...failing(reports)];
+	return [
+		...nodesGone(reports),
+		...outages(reports),
+		...waitingForNodes(reports),
+		...waitingForThreads(reports),
+		...failing(reports),
+	];
 }
 
 /** @returns the functions that fail or wait first, then the busiest */
@@ -112,6 +118,14 @@ function nodesGone(reports: readonly NodeResponse<Report>[]): Problem[] {
 			return apart === undefined ? [] : [{ kind: "apart", text: `Node ${node} is not in its cluster. ${apart}`, node }];
 		}),
 	];
+}
+
+function outages(reports: readonly NodeResponse<Report>[]): Problem[] {
+	const all = reports.flatMap(({ node, answer }) => (answer.outages ?? []).map((why) => ({ node, why })));
+	return [...groupBy(all, ({ why }) => why)].map(([why, group]) => ({
+		kind: "outage",
+		text: `Not ready: ${listOf(group.map(({ node }) => node))}. ${why}`,
+	}));
 }
 
 function waitingForNodes(reports: readonly NodeResponse<Report>[]): Problem[] {

@@ -31,6 +31,11 @@ describe("what is wrong", () => {
 		);
 	});
 
+	it("is a store that nodes cannot reach, once for all of them", () => {
+		const outages = ["The node cannot reach its workflow store: refused"];
+		expect(textsOf(report("a", { outages }), report("b", { outages }))).toEqual([`Not ready: a and b. ${outages[0]}`]);
+	});
+
 	it("names the resource for which calls of all programs wait", () => {
 		const waiting = {
 			task: "1-1",

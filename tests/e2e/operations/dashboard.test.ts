@@ -74,9 +74,19 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await page.keyboard.press("4");
 	await page.getByRole("button", { name: "greet" }).click();
 	await page.getByLabel("name", { exact: true }).fill("eve");
-	await page.getByLabel("loud").check();
+	await page.getByLabel("loud").selectOption("true");
 	await page.getByRole("button", { name: "Call", exact: true }).click();
 	await page.getByText('"text": "HELLO EVE"').waitFor();
+	await page.getByRole("button", { name: "purge" }).click();
+	const sent = async (): Promise<string | null> => {
+		const call = page.getByRole("button", { name: "Call", exact: true });
+		return (await Promise.all([page.waitForRequest("**/purge"), call.click()]))[0].postData();
+	};
+	await page.getByLabel("account").fill("07");
+	expect.soft(await sent()).toBe("[7]");
+	await page.getByLabel("account").fill("9007199254740993");
+	await page.getByLabel("orders").fill("[9007199254740993]");
+	expect.soft(await sent()).toBe("[9007199254740993,null,[9007199254740993]]");
 
 	await page.getByRole("link", { name: "Placement" }).click();
 	const fitting = page.locator("#fitting");
@@ -119,7 +129,15 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 		.getByRole("row")
 		.filter({ hasText: `${NAME}sendInvoicesleeping` })
 		.waitFor();
-	await page.getByRole("button", { name: "Cancel" }).click();
+	const questions: string[] = [];
+	for (const reply of ["dismiss", "accept"] as const) {
+		page.once("dialog", (dialog) => {
+			questions.push(dialog.message());
+			void dialog[reply]();
+		});
+		await page.getByRole("button", { name: "Cancel" }).click();
+		expect(questions.pop()).toContain(NAME);
+	}
 	await page.getByText("No durable runs are in progress or have failed").waitFor();
 	const stock = join(folder, "stock");
 	for (const log of ["one", "two"])
