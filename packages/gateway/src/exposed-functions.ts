@@ -12,6 +12,7 @@ import type { CallContext } from "./call-context.js";
 import { compileReader } from "./json/compile-reader.js";
 import { MISMATCH, ReadState } from "./json/read-state.js";
 import { isPlainJson } from "./json/write-json.js";
+import { warnOfWorkflow } from "./warn-of-workflow.js";
 
 /** The types of a function or a method. */
 export interface Signature {
@@ -152,6 +153,7 @@ function expose(one: ManifestFunction, place: () => Placer, timeout: number): Ex
 		call: (args, { deadline, trace, key }) => {
 			const entry = realmFunctions.findById(id)!;
 			if (entry !== known) {
+				warnOfWorkflow(entry);
 				timeoutMs = Math.min(ownTimeout(entry), timeout);
 				placer = place().withTimeout(timeoutMs);
 				known = entry;

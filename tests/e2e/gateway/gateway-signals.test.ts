@@ -8,12 +8,14 @@ import { type UserProject, userProject } from "../../support/user-project.js";
 
 const ORDERS = `import { writeFileSync } from "node:fs";
 import { distributed } from "skein";
-import { signalLink, waitFor } from "skein/durable";
+import { durable, signalLink, step, waitFor } from "skein/durable";
 
 export const sell = distributed({ idempotent: true }, async (): Promise<unknown> => {
 	writeFileSync("link", await signalLink("paid"));
 	return [await waitFor("approval"), await waitFor("paid"), await waitFor("paid")];
 });
+export const ship = distributed({ idempotent: true }, (id: string): Promise<string> => step("ship", () => id));
+export const order = distributed(async (id: string): Promise<string> => (await durable({ key: id }).spawnFn(ship, id)).id);
 `;
 const STORE = `import { durable } from "skein/durable";
 import { sell } from "./orders.ts";
@@ -28,11 +30,15 @@ const CONFIG = {
 let project: UserProject;
 let gateway: ChildProcess;
 let origin: string;
+let stderr = "";
 
 beforeAll(async () => {
 	project = userProject({ "orders.ts": ORDERS, "store.ts": STORE, "skein.config.json": JSON.stringify(CONFIG) });
 	const flags = ["--entry", "orders.ts", "--http", "127.0.0.1:0", "--threads", "1"];
-	gateway = fork(CLI, ["gateway", ...flags], { cwd: project.folder, stdio: ["ignore", "ignore", "inherit", "ipc"] });
+	gateway = fork(CLI, ["gateway", ...flags], { cwd: project.folder, stdio: ["ignore", "ignore", "pipe", "ipc"] });
+	gateway.stderr!.on("data", (chunk) => {
+		stderr += chunk;
+	});
 	[{ ready: origin }] = (await once(gateway, "message")) as [{ ready: string }];
 });
 afterAll(async () => {
@@ -72,4 +78,12 @@ it("a run is told something by whoever may call its function, and by its link wi
 	expect([late.status, await late.json()]).toMatchObject([404, { detail: expect.stringContaining(unheard) }]);
 	const byCommand = await project.skein("durable", "signal", "17", "approval");
 	expect(byCommand).toMatchObject({ code: 2, stdout: "", stderr: expect.stringContaining(unheard) });
+});
+
+it("a plain call of a workflow gets a warning, and a function that starts a run does not", async () => {
+	const request = { method: "POST", body: '["18"]', headers: { authorization: `Bearer ${BOSS}` } };
+	for (const name of ["order", "ship"])
+		expect((await fetch(`${origin}/call/my-app/${name}`, request)).status).toBe(200);
+	await expect.poll(() => stderr).toContain("the workflow my-app/ship as a plain function");
+	expect(stderr).not.toMatch(/my-app\/(?:order|sell)/);
 });
