@@ -4,7 +4,7 @@ import { expect, it, vi } from "vitest";
 import { fakeGateway } from "./fake-gateway.js";
 
 const FORM = "application/x-www-form-urlencoded";
-const part = (value: string): string => `--edge\r\ncontent-disposition: form-data; name="n"\r\n\r\n${value}\r\n`;
+const part = (value: string): string => `--edge\r\ncontent-disposition: form-data; name="n[]"\r\n\r\n${value}\r\n`;
 
 async function send(body: string, type = FORM, middleware?: Parameters<typeof fakeGateway>[1]) {
 	const { open, signal } = await fakeGateway({}, middleware);
@@ -17,8 +17,8 @@ it.each([
 	['{"to":"a+b=c&d%20"}', FORM, { to: "a+b=c&d%20" }],
 	["", FORM, {}],
 	["n=a+%2B=ü%C3%BC%&&e=&f", FORM, { n: "a +=üü%", e: "", f: "" }],
-	["n=a&constructor=c&n=b", FORM, { n: ["a", "b"], constructor: "c" }],
-	[`${part("a")}${part("b")}--edge--\r\n`, "multipart/form-data; boundary=edge", { n: ["a", "b"] }],
+	["n[]=a&constructor=c&n[]=b", FORM, { "n[]": ["a", "b"], constructor: "c" }],
+	[`${part("a")}${part("b")}--edge--\r\n`, "multipart/form-data; boundary=edge", { "n[]": ["a", "b"] }],
 	["n=M%FCller+%80", `${FORM}; charset=windows-1252`, { n: "Müller €" }],
 	['"€"', "application/json; charset=windows-1252", "â‚¬"],
 	["n=a", `${FORM}; charset=unknown`, { n: "a" }],
@@ -39,6 +39,7 @@ it("JSON that middleware has parsed as a form is refused", async () => {
 
 it.each([
 	["n=M%FCller", { n: "M\uFFFDller" }, "charset"],
+	["ok=0&ok=1", { ok: "1" }, "last value"],
 	["yes", { yes: "" }, "text/plain"],
 ])("the doubtful form %s is delivered with a warning", async (body, value, advice) => {
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();

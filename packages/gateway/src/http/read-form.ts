@@ -15,7 +15,7 @@ export const charsetOf = (type = ""): string => /charset\s*=\s*"?([^\s";]+)/i.ex
 export const decodeWith = (decoder: InstanceType<typeof TextDecoder>, bytes: Uint8Array): string =>
 	decoder.decode(bytes, { stream: true }) + decoder.decode();
 
-/** A field that occurs several times becomes an array. @throws SKEIN_GATEWAY_BODY */
+/** @throws SKEIN_GATEWAY_BODY */
 export async function readForm(body: Buffer, type: string): Promise<Record<string, unknown>> {
 	const fields = isUrlEncoded(type) ? readUrlEncoded(body, charsetOf(type)) : await readMultipart(body, type);
 	if (fields.flat().some((part) => typeof part === "string" && part.includes("\uFFFD")))
@@ -28,7 +28,18 @@ export async function readForm(body: Buffer, type: string): Promise<Record<strin
 		if (!byName.has(name)) byName.set(name, []);
 		byName.get(name)!.push(value);
 	}
-	return Object.fromEntries([...byName].map(([name, values]) => [name, values.length === 1 ? values[0] : values]));
+	return Object.fromEntries([...byName].map(([name, values]) => [name, valueOfField(name, values)]));
+}
+
+/** The last value counts, because forms put a hidden default before a checkbox. Only a name that ends in `[]` asks for all. */
+function valueOfField(name: string, values: readonly unknown[]): unknown {
+	if (values.length === 1) return values[0];
+	if (name.endsWith("[]")) return values;
+	warnOnce(
+		"gateway: a form repeats a field, and the run gets only its last value; to get all, end its name in []",
+		"SKEIN_GATEWAY_BODY",
+	);
+	return values.at(-1);
 }
 
 /** `URLSearchParams` knows only UTF-8. */
