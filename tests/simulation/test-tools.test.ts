@@ -32,8 +32,8 @@ it("unknown options get a warning, and those of `workflows` are refused outside 
 	await explore(() => undefined, { ...ONCE, seeds: 2 } as never);
 	await createTestCluster({ node: 1 } as never)[Symbol.asyncDispose]();
 	expect(warn.mock.calls.map(([message]) => message)).toEqual([
-		'explore: unknown option "seeds" is ignored; did you mean "seed"?',
-		'createTestCluster: unknown option "node" is ignored; did you mean "nodes"?',
+		expect.stringContaining('explore: unknown option "seeds" is ignored; did you mean "seed"?'),
+		expect.stringContaining('createTestCluster: unknown option "node" is ignored; did you mean "nodes"?'),
 	]);
 	await expect(explore(() => undefined, { ...ONCE, deploy: true } as never)).rejects.toThrow("workflows: { deploy");
 });

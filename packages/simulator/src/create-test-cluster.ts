@@ -1,11 +1,11 @@
 /** Lets a test run its program on a simulated cluster. */
 
+import { unknownOptionCheck } from "@skein/kernel";
 import { Machine } from "./machine.js";
 import { releaseAtTimeout } from "./release-at-timeout.js";
 import { invalid, SimulatedCluster } from "./simulated-cluster.js";
 import { simulateRealm } from "./simulated-realm.js";
 import type { TestCluster, TestClusterOptions } from "./test-cluster.js";
-import { warnOfUnknownOptions } from "./unknown-options.js";
 
 /**
  * Creates a simulated cluster in this process, with a virtual clock and a network that the test controls. The
@@ -33,7 +33,14 @@ export function createTestCluster(options: TestClusterOptions = {}): TestCluster
 		if (!(share >= 0 && share < 100))
 			throw invalid(`${name} must be a percentage of at least 0 and below 100, not ${share}`);
 	}
-	warnOfUnknownOptions("createTestCluster", options, ["nodes", "seed", "loss", "repeats", "split"]);
+	const warnOfOptions = unknownOptionCheck<TestClusterOptions>({
+		nodes: true,
+		seed: true,
+		loss: true,
+		repeats: true,
+		split: true,
+	});
+	warnOfOptions(options, "createTestCluster");
 	let cluster: SimulatedCluster | undefined;
 	const restore = simulateRealm(() => cluster?.machineHere() ?? Machine.here());
 	const onClosed = releaseAtTimeout((hasTimedOut) => {

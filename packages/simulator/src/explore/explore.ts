@@ -1,5 +1,5 @@
 /** Runs a program repeatedly in simulated time, each time with other schedules, delays and faults, until it fails. */
-import { lazyImports, SkeinError } from "@skein/kernel";
+import { lazyImports, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { unawaitedFailures } from "@skein/runtime/environment";
 import { createSeededRandom } from "@skein/testkit";
 import { LeakCheck } from "../checks/leak-check.js";
@@ -7,7 +7,6 @@ import { CHECKS, type Checks, mistake } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
 import { releaseAtTimeout } from "../release-at-timeout.js";
 import { simulateRealm } from "../simulated-realm.js";
-import { warnOfUnknownOptions } from "../unknown-options.js";
 import { describeFailure } from "./describe-failure.js";
 import { createRealWorkWatch, noteRealWork } from "./real-work.js";
 import { type Explored, endOf, kindOf, type RunResult, runOnce } from "./run-once.js";
@@ -60,7 +59,15 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 	checkWorkflowOptions(workflows);
 	const misplaced = WORKFLOW_OPTIONS.find((name) => name in options);
 	if (misplaced !== undefined) throw invalid(`${misplaced} belongs in the option workflows: { ${misplaced}: … }`);
-	warnOfUnknownOptions("explore", options, ["runs", "seed", "nodes", "faults", "checks", "workflows"]);
+	const warnOfOptions = unknownOptionCheck<ExploreOptions>({
+		runs: true,
+		seed: true,
+		nodes: true,
+		faults: true,
+		checks: true,
+		workflows: true,
+	});
+	warnOfOptions(options, "explore");
 	const hasFaults = faults || kindsOf(workflows).length > 0;
 	const restore = simulateRealm(() => Machine.here());
 	const speak = silence();
