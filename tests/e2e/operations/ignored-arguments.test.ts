@@ -5,6 +5,7 @@ import { userProject } from "../../support/user-project.js";
 it.each([
 	["cluster stop node-1 --kill 1", /cluster stop ignores --kill\n.*ignores "node-1"/],
 	["certs init --client --out= --days 0", /ignores --client\n.*--out is empty/],
+	["certs issue ca --force", /would replace those of the CA/],
 	["durable cancel --status failed --status sleeping --store=", /--store is empty\n.*all but the last --status/],
 	["durable drain --store file:a --server b --config missing.js", /ignores --store/],
 	["durable move --to file:b --status failed", /ignores --status; nothing was changed/],

@@ -240,3 +240,11 @@ it("the files of certificates lie beside the file that names them", async () => 
 		revoked: ["b", `file:${join(directory, "gone")}`],
 	});
 });
+
+it("an empty variable that removes the store of the file causes a warning", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	write("skein.config.json", '{ "actors": { "store": "file:./states" } }');
+	for (const variable of ["SKEIN_ACTORS_STORE", "SKEIN_DURABLE_SERVER"]) vi.stubEnv(variable, "");
+	await load();
+	expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining("SKEIN_ACTORS_STORE is empty")]);
+});

@@ -49,6 +49,7 @@ async function init(flags: FlagValues): Promise<void> {
 
 async function issue(given: string, flags: FlagValues): Promise<void> {
 	const file = given.replace(/^\w+:\/\//, "").replace(/[^\w.-]+/g, "-");
+	if (file === "ca") throw new UsageError("the files of that name would replace those of the CA; choose another name");
 	const authority = pathsOf("ca", flags, true);
 	const paths = pathsOf(file, flags);
 	const signing = { cert: decodeText(readFileSync(authority.cert)), key: decodeText(readFileSync(authority.key)) };
