@@ -3,7 +3,7 @@ export type { Checks } from "./checks/run-checks.js";
 export { createTestCluster } from "./create-test-cluster.js";
 export { type ExploreOptions, explore } from "./explore/explore.js";
 export { STOP_GRACE } from "./explore/faults.js";
-export type { ServiceClient, ServiceMethods } from "./explore/outside-world.js";
+export type { NestedServiceClient, ServiceClient, ServiceMethods } from "./explore/outside-world.js";
 export type { World } from "./explore/run-once.js";
 export { type Harm, type NodeFault, readSeed } from "./explore/run-seed.js";
 export type { WorkflowExploreOptions, WorkflowFault } from "./explore/workflow-faults.js";

@@ -13,6 +13,7 @@ export {
 	createTestCluster,
 	type ExploreOptions,
 	explore,
+	type NestedServiceClient,
 	type ServiceClient,
 	type ServiceMethods,
 	type TestCluster,

@@ -16,11 +16,16 @@ import type { RunLog } from "./run-log.js";
 export type ServiceMethods = Readonly<Record<string, (...args: any[]) => unknown>>;
 
 /** The client of a fake external service: the same methods, each returning a promise. */
-export type ServiceClient<S extends object> = {
+export type ServiceClient<S extends ServiceMethods> = {
+	readonly [K in keyof S]: (...args: Parameters<S[K]>) => Promise<Awaited<ReturnType<S[K]>>>;
+};
+
+/** The client of a fake that is a class instance or has nested objects. */
+export type NestedServiceClient<S extends object> = {
 	readonly [K in keyof S]: S[K] extends (...args: infer A) => infer R
 		? (...args: A) => Promise<Awaited<R>>
 		: S[K] extends object
-			? ServiceClient<S[K]>
+			? NestedServiceClient<S[K]>
 			: undefined;
 };
 
@@ -46,8 +51,8 @@ export class OutsideWorld {
 		this.#options = options;
 	}
 
-	service<S extends object>(name: string, methods: S): ServiceClient<S> {
-		return this.#clientOf(name, methods, new Map()) as ServiceClient<S>;
+	service<S extends object>(name: string, methods: S): NestedServiceClient<S> {
+		return this.#clientOf(name, methods, new Map()) as NestedServiceClient<S>;
 	}
 
 	/** @param clients of the objects seen so far, because they may refer to each other */

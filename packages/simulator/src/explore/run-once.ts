@@ -9,7 +9,7 @@ import { releaseAtTimeout } from "../release-at-timeout.js";
 import { PROGRAM, SimulatedCluster } from "../simulated-cluster.js";
 import type { TestCluster } from "../test-cluster.js";
 import { Faults } from "./faults.js";
-import { OutsideWorld, type ServiceClient } from "./outside-world.js";
+import { type NestedServiceClient, OutsideWorld, type ServiceClient, type ServiceMethods } from "./outside-world.js";
 import { RunLog } from "./run-log.js";
 import type { Harm, NodeFault, RunSeed } from "./run-seed.js";
 import { skipTime } from "./skip-time.js";
@@ -26,11 +26,17 @@ export interface World {
 	readonly cluster: TestCluster;
 	/**
 	 * Creates a fake external service, such as a bank or a database, and returns its client for your program. Responses
-	 * may be delayed. The client also has inherited methods, and those of nested objects.
+	 * may be delayed.
 	 *
 	 * @typeParam S the methods of the service
 	 */
-	service<S extends object>(name: string, methods: S): ServiceClient<S>;
+	service<S extends ServiceMethods>(name: string, methods: S): ServiceClient<S>;
+	/**
+	 * The same for a class instance, or for methods in nested objects.
+	 *
+	 * @typeParam S the fake
+	 */
+	service<S extends object>(name: string, methods: S): NestedServiceClient<S>;
 	/**
 	 * Returns the arguments of each call of a service's method, in order.
 	 * @example expect(world.calls("bank.charge")).toHaveLength(1);
@@ -113,7 +119,7 @@ export async function runOnce(
 	const world: World = {
 		program: cluster.program,
 		cluster,
-		service: (name, methods) => outside.service(name, methods),
+		service: outside.service.bind(outside) as World["service"],
 		calls: (method) => outside.calls(method),
 		faults: () => faults.struck.map(({ kind, node }) => ({ kind, node })),
 		workflowFaults: () => [...workflows.injected],
