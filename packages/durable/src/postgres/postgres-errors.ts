@@ -20,6 +20,8 @@ export function storeError(address: string, error: unknown): SkeinError {
 		const message = "durable.store is not a valid address: percent-encode the special characters of its password";
 		return withoutStack(new SkeinError("SKEIN_CONFIG_INVALID", message, { details }));
 	}
+	// A server removes its Unix socket when it stops. A missing certificate has the same code.
+	if (Object(error).syscall === "connect") return unreachable(address, error, "durable.store");
 	const reason = errorMessage(error);
 	const isFromServer = error instanceof Error && "severity" in error;
 	const known = KNOWN.find(([codes, words]) => codes.test(code) || words?.test(reason));

@@ -93,6 +93,12 @@ it("a wrong password, database or address fails at once, and no error has the pa
 	await expectToWork(await openLink(as("ann:right")));
 });
 
+it("a missing Unix socket is an outage, as during a restart of the server", async () => {
+	await expect(openLink(`postgres://app@localhost/shop?host=${import.meta.dirname}`)).rejects.toMatchObject({
+		code: "SKEIN_TRANSPORT_UNREACHABLE",
+	});
+});
+
 it("sslmode encrypts, and a certificate that is not trusted is refused", async () => {
 	const secure = `${address.replace("127.0.0.1", "localhost")}&sslmode=verify-full`;
 	await expect(openLink(secure)).rejects.toThrow(/does not support SSL.*sslmode/);
