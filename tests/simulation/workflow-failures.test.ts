@@ -167,6 +167,21 @@ it("a run that waits for a mutex fails when the mutex is cancelled, and its hold
 		},
 	));
 
+it("a run whose mutex has gone to another run begins no further step", () =>
+	check(
+		() => withLock("database", (locked) => waitFor("go").then(() => locked("write", () => "written"))),
+		async () => {
+			const first = await durable().spawnFn(workflow);
+			await pause(5_000);
+			await durableRun(mutex, "database").cancel();
+			const next = await durable().spawnFn(workflow);
+			await pause(5_000);
+			for (const run of [first, next]) await run.signal("go");
+			await expect(first.result()).rejects.toThrow("has lost the mutex");
+			expect(await next.result()).toBe("written");
+		},
+	));
+
 it("a retry of the run does not resume work whose mutex was unlocked", () => {
 	let attempts = 0;
 	return check(
