@@ -1,5 +1,4 @@
 /** `durable.list` finds runs by their function and status. */
-
 import { unknownOptionCheck } from "@skein/kernel";
 import { requireFunction } from "@skein/registry";
 import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";

@@ -52,7 +52,7 @@ export interface DurableOptions {
 	readonly limit?: DurableLimit;
 	/**
 	 * Creates a schedule instead of a single run. The five fields are minute, hour, day of month, month and day of week:
-	 * `"0 9 * * mon-fri"`. A schedule is identified by its key, or else by its function and arguments. Creating it again
+	 * `"0 9 * * mon-fri"`. A schedule is identified by its function and its key, or else its arguments. Creating it again
 	 * replaces its arguments and options, and keeps its next time unless `cron` or `timeZone` differs.
 	 */
 	readonly cron?: string;

@@ -1,8 +1,7 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
-
 import { unknownOptionCheck } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
-import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { type Arrived, findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { offerBindingOfMethods } from "./bind-to-run.js";
 import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
@@ -10,11 +9,13 @@ import { checkKey } from "./durable-options.js";
 import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
 import { awaitOtherRun } from "./journal/release-slot.js";
+import { noteUnrecordedCall } from "./journal/run-warnings.js";
 import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal.js";
 import { failureOf, itemsOf, type StreamItem, stateOf } from "./read-output.js";
 import { refusal } from "./refusal.js";
 import { checkedId } from "./run-lists.js";
 import { isReceipt, type MadeCall, type RunStatus, runId } from "./run-records.js";
+import { StepAttempt } from "./step-attempt.js";
 import { valueBytes } from "./stored-record.js";
 
 /** A handle to a run: one stored execution of a workflow. Any program can get one with `durableRun(id)`. */
@@ -168,8 +169,8 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 		result: () => OwnWork.apart(() => resultOf(id, target) as Promise<T>, true),
 		progress: reportsOf(find),
 		journal: async () => journalLines(await spawnBlocking(durableCalls.journal, await find())),
-		status: async () => spawnBlocking(durableCalls.status, await find()),
-		state: () => stateOf(find),
+		status: () => unrecorded("status()", async () => spawnBlocking(durableCalls.status, await find())),
+		state: () => unrecorded("state()", () => stateOf(find)),
 		stream: (options) => {
 			warnOfStreamOptions(options, "stream()");
 			return itemsOf(find, { from: options?.from, throwsFailure: true });
@@ -193,6 +194,13 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 		retry: () =>
 			OwnWork.apart(() => change(`retry ${id}`, async () => spawnBlocking(durableCalls.retry, await find()))),
 	};
+}
+
+/** The journal does not record a read, so a replay may get another value. */
+function unrecorded<T>(method: string, read: () => T): T {
+	const task = findCurrentTask();
+	if (task?.fence !== undefined && StepAttempt.find() === undefined) noteUnrecordedCall(task, `${method} of a run`);
+	return read();
 }
 
 /** In a workflow it goes through the journal, and `make` gets a key against repetition. */

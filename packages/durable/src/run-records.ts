@@ -199,7 +199,11 @@ export const isReplaced = (head: Pick<RunHead, "generation">, generation: number
 	generation !== undefined && head.generation !== undefined && head.generation !== generation;
 
 export const unknownRun = (id: string): SkeinError =>
-	new SkeinError("SKEIN_DURABLE_UNKNOWN", `no workflow run ${id} is stored`, { details: { run: id } });
+	new SkeinError(
+		"SKEIN_DURABLE_UNKNOWN",
+		`no workflow run ${id} is stored${isRunId(id) ? "" : "; if that is a key, use durableRun(fn, key)"}`,
+		{ details: { run: id } },
+	);
 
 export const keyOfOpenRun = ({ function: name, key }: RunHead): SkeinError =>
 	new SkeinError(

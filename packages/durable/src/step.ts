@@ -9,6 +9,7 @@ import {
 	SkeinError,
 	unknownOptionCheck,
 	wait,
+	warnOnce,
 } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { offerBinding } from "./bind-to-run.js";
@@ -22,6 +23,8 @@ import { checkStepOptions, DEFAULT_POLICY, retryDelayAfter, type StepOptions, ty
 
 /** In milliseconds. What a run has waited for is kept for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
+/** Seconds since 1970 and durations are smaller numbers. */
+const MIN_TIME = Date.UTC(1974);
 
 /**
  * Runs `body` and records its result or error in the run's journal. When the workflow is replayed, after a wait, a
@@ -87,6 +90,11 @@ async function sleepTo(time: Date | number): Promise<void> {
 	const until = Number(time);
 	if (!Number.isFinite(until) || until - realDate() > MAX_SLEEP_MS)
 		throw refusal("sleepUntil(): the time must be within a year, as a Date or in milliseconds since 1970", time);
+	if (until < MIN_TIME && time !== 0)
+		warnOnce(
+			"sleepUntil(): the time is before 1974, so the sleep ends at once; pass a Date or milliseconds since 1970, not seconds, a duration or null",
+			"SKEIN_FUNCTION_OPTIONS",
+		);
 	await (findJournal()?.sleepUntil(until) ?? waitUntil(until));
 }
 

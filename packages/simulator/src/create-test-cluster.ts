@@ -1,5 +1,4 @@
 /** Lets a test run its program on a simulated cluster. */
-
 import { unknownOptionCheck } from "@skein/kernel";
 import { Machine } from "./machine.js";
 import { releaseAtTimeout } from "./release-at-timeout.js";

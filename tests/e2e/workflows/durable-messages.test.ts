@@ -1,4 +1,5 @@
 // Tests that programs and commands say why a run does not continue, and what they could not check.
+import { startNatsServer } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { COMPILER_OPTIONS, userProject } from "../../support/user-project.js";
 
@@ -65,7 +66,7 @@ it("check --durable says that it has found no store", async () => {
 it("calls that a replay would repeat, a timestamp as a delay, and a misspelled actor option get warnings", async () => {
 	using project = userProject({
 		"main.ts": `import { actor, actorOf, distributed, spawnFn, tell } from "skein";
-import { durable, sleep, step } from "skein/durable";
+import { durable, sleep, sleepUntil, step } from "skein/durable";
 @actor({ idleTimout: 1 }) export class Account { add() {} }
 export const mail = distributed(() => 1);
 export const square = distributed({ idempotent: true }, () => 1);
@@ -77,13 +78,45 @@ export const right = distributed({ idempotent: true }, async () => {
 	await step("add", () => actorOf(Account, "c").add());
 	await spawnFn(mail);
 });
-for (const fn of [calls, tells, spawns, right]) await (await durable().spawnFn(fn)).result();
+export const reads = distributed({ idempotent: true }, async () => { await (await durable().spawnFn(square)).status(); await sleep(1); });
+await sleepUntil(Date.now() / 1000);
+for (const fn of [calls, tells, spawns, reads, right]) await (await durable().spawnFn(fn)).result();
 durable({ delay: Date.now() });
 await step("charge", Promise.resolve()).catch((error) => console.error(error.message));`,
 	});
 	const { stderr } = await project.skein("run", "main.ts");
-	expect.soft(stderr.match(/\w+(?= calls \S+ outside of a step)/g)).toEqual(["calls", "tells", "spawns"]);
+	expect.soft(stderr.match(/\w+(?= calls .+ outside of a step)/g)).toEqual(["calls", "tells", "spawns", "reads"]);
+	expect.soft(stderr).toContain("the sleep ends at once");
 	expect.soft(stderr).toContain("delay: the number looks like a timestamp");
 	expect.soft(stderr).toContain('did you mean "idleTimeout"');
 	expect.soft(stderr).toContain('step("charge"): the body must be a function');
 });
+
+it.for(["a directory", "NATS"])(
+	"a key that starts no run, or replaces one, gets a warning in %s",
+	async (kind, context) => {
+		const server = kind === "NATS" ? await startNatsServer() : undefined;
+		if (server?.missing !== undefined) return context.skip(server.missing);
+		context.onTestFinished(() => server?.stop());
+		using project = userProject({
+			"skein.config.json": JSON.stringify({ durable: { server: server?.uri } }),
+			"main.ts": `import { distributed } from "skein";
+import { durable } from "skein/durable";
+export const job = distributed({ idempotent: true }, () => 1);
+export const poll = distributed({ idempotent: true }, async () => (await durable({ key: "poll" }).spawnFn(poll)).result());
+await (await durable({ key: "report" }).spawnFn(job)).result();
+await durable({ key: "report", cron: "0 0 29 2 *" }).spawnFn(job);
+await durable({ key: "report" }).spawnFn(job);
+for (const delay of ["1d", "2d"]) await (await durable({ key: "remind", delay }).spawnFn(job)).cancel();
+await (await durable({ key: "poll" }).spawnFn(poll)).result().catch(({ message }) => console.log(message));`,
+		});
+		const { stdout, stderr } = await project.skein("run", "main.ts");
+		expect(stdout).toContain("waits for its own result");
+		expect(stderr.match(/(?<=belong\w+ to )[^,]+/g)).toEqual([
+			"a completed run",
+			"a schedule",
+			"a cancelled run",
+			"the calling run itself",
+		]);
+	},
+);

@@ -1,5 +1,6 @@
 /** Stores new runs, and decides what a call gets whose key has been used. */
 import { realDate } from "@skein/kernel";
+import { reuseHolder, warnOfReplacedRun } from "../key-warnings.js";
 import { numberedKey, type RunHead, rankOf, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { writeRecord } from "../stored-record.js";
@@ -30,10 +31,11 @@ async function addWithKey(queue: RunQueue, run: NewRun): Promise<string> {
 	if (head.cron === undefined) {
 		const [last] = earlier.toSorted((one, other) => Date.parse(other.since) - Date.parse(one.since));
 		const holder = earlier.find((one) => isOpen(one) || isSameCall(one, head)) ?? last;
-		if (holder !== undefined && holdsKey(holder, run)) return holder.id;
+		if (holder !== undefined && holdsKey(holder, run)) return idOfHolder(run, holder);
 		return (run.reuse === undefined ? addKeyed : addNext)(queue, run, { earlier, note });
 	}
 	const schedule = earlier.find(isOpen)?.id ?? id;
+	if ((await findIn(queue, "ends", schedule))?.head.status === "completed") warnOfReplacedRun(head);
 	await runSchedule.repeat(queue, schedule, { head: { ...head, cron: head.cron }, body: args });
 	return schedule;
 }
@@ -116,6 +118,9 @@ async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier)
 const isPending = (queue: RunQueue, note: Latest | undefined, isStored: boolean): boolean =>
 	note !== undefined && !isStored && realDate() - note.generation < Math.min(queue.lease, queue.keep);
 
+const idOfHolder = (run: NewRun, { id, head }: Located): string =>
+	reuseHolder(run, { id, isSchedule: head.cron !== undefined, isCancelled: head.status === "cancelled" });
+
 function holdsKey(there: Located, { reuse, head }: NewRun): boolean {
 	if (isOpen(there) || isSameCall(there, head)) return true;
 	if (there.stream === "failed" || there.head.isCopy === true || reuse === "after-end") return false;
@@ -128,7 +133,7 @@ const isSameCall = (there: Located, { call }: RunHead): boolean => call !== unde
 async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<string> {
 	const { id } = run;
 	const first = await locateRun(queue, id, 1);
-	if (first !== undefined && holdsKey(first, run)) return id;
+	if (first !== undefined && holdsKey(first, run)) return idOfHolder(run, first);
 	// The key is free after `durable.keep`, but a caller of the old run still needs its end.
 	if (first?.head.isCopy === true && found !== undefined)
 		return addNext(queue, run, { ...found, earlier: [...found.earlier, first] });
@@ -142,7 +147,7 @@ async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<
 	const isReused = remains.journal.length > 0 || records.some((record) => record !== undefined);
 	if (isReused || (remains.lastSignal ?? remains.lastLink ?? removeOutput) !== undefined) {
 		const there = await locateRun(queue, id, 3);
-		if (there !== undefined && holdsKey(there, run)) return id;
+		if (there !== undefined && holdsKey(there, run)) return idOfHolder(run, there);
 		// The run has ended since its records were read, so there may be more of them.
 		if (
 			there !== undefined &&

@@ -101,7 +101,7 @@ export class RunWarnings {
 		const { task, run } = this.#execution;
 		this.#once(
 			"evicted",
-			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and runs that need it stall for minutes; take the lock inside a step, and put other work into a step, too`,
+			`the sleeping run ${run} of ${task.function} leaves memory with a promise of its own pending. If it waits inside a queue or a lock, that stays taken, and runs that need it stall for minutes; take the lock inside a step, and put other work into a step, too. Its timers are lost, except those of skein/durable`,
 		);
 	}
 

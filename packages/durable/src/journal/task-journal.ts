@@ -1,6 +1,7 @@
 /** What the function of a run can ask its journal for, and the names under which that is stored. */
 import { AsyncResource } from "node:async_hooks";
 import { hash, randomUUID } from "node:crypto";
+import { SkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { MadeCall } from "../run-records.js";
 import type { Channel } from "../run-store.js";
@@ -125,6 +126,8 @@ export class TaskJournal {
 	 */
 	resultOf(run: string, position?: Position): Promise<unknown> {
 		const { journal, waits } = this.execution;
+		if (run === this.run)
+			throw new SkeinError("SKEIN_DURABLE_STEP", `the run ${run} waits for its own result, which would never come`);
 		const place = this.#place();
 		// A run that the function has retried has another result.
 		const retries = this.#counts.get(`retry ${run}${place}`);

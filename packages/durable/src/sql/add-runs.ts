@@ -1,5 +1,6 @@
 /** Stores new runs, and decides what a call gets whose key has been used. */
 import { NOTHING } from "../journal/stored-journal.js";
+import { reuseHolder, warnOfReplacedRun } from "../key-warnings.js";
 import { keyOfOpenRun, numberedKey, type RunHead, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { cancelRow } from "./control-writes.js";
@@ -94,8 +95,8 @@ async function addKeyed(rows: RunRows, run: NewRun, keep: number): Promise<strin
 	if (head.cron !== undefined) return addSchedule(rows, run, found.filter(isOpen));
 	const [last] = found.toSorted((one, other) => other.since - one.since);
 	const holder = found.find((row) => isOpen(row) || isSameCall(row, head));
-	if (holder !== undefined) return holder.id;
-	if (last !== undefined && last.since >= rows.now - keep && holdsKey(last, run)) return last.id;
+	if (holder !== undefined) return idOfHolder(run, holder);
+	if (last !== undefined && last.since >= rows.now - keep && holdsKey(last, run)) return idOfHolder(run, last);
 	const isNext = found.length > 0 && (run.reuse !== undefined || (await heldRuns(rows, found)).size > 0);
 	const row = isNext ? nextRow(rows, run) : await emptyRow(rows, run);
 	// A retry of a failed one would make two open runs.
@@ -112,8 +113,16 @@ async function addSchedule(rows: RunRows, run: NewRun, open: readonly RunRow[]):
 		if (isCommitted !== true) return keyOfOpenRun(head);
 		row = nextRow(rows, run);
 	}
+	if (row === undefined && rows.get(run.id)?.state === STATE.completed) warnOfReplacedRun(head);
 	return saveSchedule(rows, row ?? (await emptyRow(rows, run)), { ...head, cron: head.cron! }, args);
 }
+
+const idOfHolder = (run: NewRun, row: RunRow): string =>
+	reuseHolder(run, {
+		id: row.id,
+		isSchedule: headOf(row).cron !== undefined,
+		isCancelled: row.state === STATE.cancelled,
+	});
 
 /** Whether a run that has ended keeps its key from this call. */
 const holdsKey = ({ state }: RunRow, { reuse }: NewRun): boolean =>

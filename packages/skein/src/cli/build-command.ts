@@ -1,5 +1,4 @@
 /** `skein build` compiles a project, or packs a program for another machine. Only compiling needs a TypeScript compiler. */
-
 import { reportIgnored } from "./ignored-arguments.js";
 import { listOf, parseFlags, UsageError } from "./parse-flags.js";
 import { print } from "./terminal.js";
