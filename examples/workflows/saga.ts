@@ -7,13 +7,18 @@ export const bookTrip = distributed({ idempotent: true }, async (parts: string[]
 	const toUndo: [index: number, part: string][] = [];
 	try {
 		for (const [index, part] of parts.entries()) {
-			// A step that fails may still have had its effect, so the undo is noted first.
+			// A step that fails may still have had its effect, so the undo is noted first. It must accept a missing booking.
 			toUndo.unshift([index, part]);
 			await step(`book ${index}: ${part}`, () => book(part), { retries: 3 });
 		}
 		return "booked";
 	} catch (error) {
-		for (const [index, part] of toUndo) await undo(`release ${index}: ${part}`, () => request(`release ${part}`));
+		const failed: string[] = [];
+		for (const [index, part] of toUndo)
+			await undo(`release ${index}: ${part}`, () => request(`release ${part}`)).catch((why) =>
+				failed.push(`${part} (${why})`),
+			);
+		if (failed.length > 0) throw new NonRetryableError(`after ${error}, these were not released: ${failed.join(", ")}`);
 		throw error;
 	}
 });

@@ -3,7 +3,7 @@ import { distributed, isSkeinError } from "skein";
 import { continueAsNew, currentRun, step, waitFor } from "skein/durable";
 import { request } from "./services.js";
 
-/** @param period in milliseconds. Resolves with the number of payments, after the signal "stop". */
+/** @param period in milliseconds. Resolves with the number of payments, after the signal "stop". The first period is always charged. */
 export const subscribe = distributed({ idempotent: true }, async (period: number, paid: number): Promise<number> => {
 	await step("charge", () => request(`charge period ${paid + 1}`), { retries: 5 });
 	await currentRun().setState(paid + 1);

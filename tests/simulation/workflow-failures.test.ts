@@ -1,7 +1,16 @@
 // Tests that a program learns of a run that has failed or cannot continue, and of options that have no effect. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
 import { distributed } from "skein";
-import { continueAsNew, currentRun, currentStep, durable, durableRun, step, waitFor } from "skein/durable";
+import {
+	continueAsNew,
+	currentRun,
+	currentStep,
+	durable,
+	durableRun,
+	NonRetryableError,
+	step,
+	waitFor,
+} from "skein/durable";
 import { explore, type TestCluster } from "skein/testing";
 import { expect, it, vi } from "vitest";
 import { ask } from "../../examples/agent/model.js";
@@ -229,6 +238,18 @@ it("the fan-out of the examples refuses a window of 0", () =>
 	check(
 		() => undefined,
 		async () => expect((await durable().spawnFn(sendAll, ["ann"], 0)).result()).rejects.toThrow("at least 1"),
+	));
+
+it("the saga of the examples releases the other parts if one release fails", () =>
+	check(
+		() => undefined,
+		async () => {
+			vi.mocked(request).mockImplementation(async (what) =>
+				what === "release yacht" ? Promise.reject(new NonRetryableError("404")) : what,
+			);
+			await expect((await durable().spawnFn(bookTrip, ["flight", "yacht"])).result()).rejects.toThrow(/no yacht.*404/);
+			expect(request).toHaveBeenLastCalledWith("release flight");
+		},
 	));
 
 it("continueAsNew continues the run even if the function does not await it", () => {
