@@ -1,7 +1,7 @@
 /** One call of a step's body, with its signal and its timeout. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setMaxListeners } from "node:events";
-import { realClock, SkeinError } from "@skein/kernel";
+import { realClock, SkeinError, warnOnce } from "@skein/kernel";
 
 /** The attempt of a step that is running. `currentStep()` returns it. */
 export interface CurrentStep {
@@ -27,6 +27,17 @@ export interface AttemptOptions extends Pick<CurrentStep, "name" | "attempt"> {
 	/** Returns a signal that serves as that of the step, unless there is a timeout. */
 	readonly taskSignal: (() => AbortSignal) | undefined;
 }
+
+/** A timer that is later than this was held up by a blocked thread. */
+const LATE_MS = 1_000;
+
+/** The work is done, so a retry would only repeat its effects. */
+const warnOfLateResult = (name: string): void =>
+	warnOnce(
+		`workflows: the step ${JSON.stringify(name)} has outlasted its timeout, which cannot fire while the thread is blocked, and its result counts; make the work asynchronous, or give the workflow's function a runTimeout`,
+		"SKEIN_DURABLE_STEP",
+		"late result",
+	);
 
 const stepCode = new AsyncLocalStorage<StepAttempt>();
 
@@ -118,11 +129,13 @@ export class StepAttempt implements CurrentStep {
 		const late = (): SkeinError =>
 			new SkeinError("SKEIN_TASK_DEADLINE", `the step ${JSON.stringify(name)} did not finish within ${timeout} ms`);
 		const timer = timeout === 0 ? undefined : realClock.schedule(timeout, () => this.#timeOut(late()));
+		const overdue = timeout === 0 ? undefined : realClock.now() + timeout + LATE_MS;
 		return new Promise((resolve, reject) => {
 			const finish = (settle: (outcome: unknown) => void, outcome: unknown): void => {
 				if (this.isOver) return;
 				this.isOver = true;
 				if (settle === reject) this.failure = { error: outcome };
+				else if (overdue !== undefined && realClock.now() > overdue) warnOfLateResult(name);
 				timer?.cancel();
 				this.#unfollow?.();
 				if (outer !== undefined) outer.#inner!.delete(this);

@@ -25,7 +25,10 @@ export interface StepOptions {
 		/** The longest pause. */
 		readonly to?: Duration;
 	};
-	/** How long one call of `body` may take. Then its signal fires, and its result is ignored. Default: 0, which means no limit. */
+	/**
+	 * How long one call of `body` may take. Then its signal fires, and its result is ignored. It cannot interrupt synchronous
+	 * work in its thread. Default: 0, which means no limit.
+	 */
 	readonly timeout?: Duration;
 }
 

@@ -63,7 +63,7 @@ it("check --durable says that it has found no store", async () => {
 	expect((await project.skein("check", "--durable")).stderr).toMatch(/no stored runs were checked.*durable/);
 });
 
-it("calls that a replay would repeat, a timestamp as a delay, and a misspelled actor option get warnings", async () => {
+it("calls that a replay would repeat, wrong times, a blocked step and a misspelled option get warnings", async () => {
 	using project = userProject({
 		"main.ts": `import { actor, actorOf, distributed, spawnFn, tell } from "skein";
 import { durable, sleep, sleepUntil, step } from "skein/durable";
@@ -81,11 +81,13 @@ export const right = distributed({ idempotent: true }, async () => {
 export const reads = distributed({ idempotent: true }, async () => { await (await durable().spawnFn(square)).status(); await sleep(1); });
 await sleepUntil(Date.now() / 1000);
 for (const fn of [calls, tells, spawns, reads, right]) await (await durable().spawnFn(fn)).result();
+await step("block", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_050), { timeout: 1 });
 durable({ delay: Date.now() });
 await step("charge", Promise.resolve()).catch((error) => console.error(error.message));`,
 	});
 	const { stderr } = await project.skein("run", "main.ts");
 	expect.soft(stderr.match(/\w+(?= calls .+ outside of a step)/g)).toEqual(["calls", "tells", "spawns", "reads"]);
+	expect.soft(stderr).toContain("has outlasted its timeout");
 	expect.soft(stderr).toContain("the sleep ends at once");
 	expect.soft(stderr).toContain("delay: the number looks like a timestamp");
 	expect.soft(stderr).toContain('did you mean "idleTimeout"');
