@@ -1,4 +1,5 @@
 /** The proxy behind references and `tell`. */
+import { warnOnce } from "@skein/kernel";
 
 /** Reads the `RemoteActor` through the proxy. A `WeakMap` would make short-lived references expensive to collect. */
 export const REMOTE: unique symbol = Symbol("skein.remote");
@@ -21,6 +22,16 @@ class Methods implements ProxyHandler<object> {
 
 	constructor(make: MakeMethod) {
 		this.#make = make;
+	}
+
+	/** A function gets no warning, because tests replace methods with stubs. */
+	set(own: object, name: string | symbol, value: unknown, receiver: unknown): boolean {
+		if (typeof name === "string" && typeof value !== "function")
+			warnOnce(
+				`assigning to "${name}" of an actor reference does not change the actor; call a method that sets the field`,
+				"SKEIN_ACTOR_STATE",
+			);
+		return Reflect.set(own, name, value, receiver);
 	}
 
 	get(own: object, name: string | symbol): unknown {

@@ -5,7 +5,7 @@
  * This is version 1 of both formats.
  */
 import { randomUUID } from "node:crypto";
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, warnOnce } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
 import { outliveReader } from "../outlive-abort.js";
 import { isAccidentalResult, warnOfResult } from "./accidental-result.js";
@@ -101,7 +101,9 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 		return false;
 	}
 
-	async add(event: E): Promise<void> {
+	async add(event: E, ignored?: unknown): Promise<void> {
+		if (ignored !== undefined)
+			warnOnce("add() of an actorLog stores only its first argument; call it once for each event", "SKEIN_ACTOR_STATE");
 		const fields = this.#requireFields();
 		const bytes = encodeState(event);
 		await fields.update(async () => {

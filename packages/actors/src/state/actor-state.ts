@@ -1,5 +1,5 @@
 /** The persisted state of a keyed actor. It is a value in memory, which is written to the store when the actor saves it. */
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, warnOnce } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
 import { isAccidentalResult, warnOfResult } from "./accidental-result.js";
 import { type CompactBytes, compact, expand } from "./compact-bytes.js";
@@ -119,6 +119,8 @@ class SavedState<T> implements ActorState<T>, SavedField {
 
 	update(change: (value: T) => T | undefined | Promise<T | undefined>): Promise<void> {
 		return this.#fields.update(async () => {
+			if (typeof change !== "function")
+				throw new TypeError("update() takes a function, not the new value; write update(() => value)");
 			const before = this.value;
 			const changed = await change(before);
 			if (changed === undefined) return;
@@ -127,7 +129,12 @@ class SavedState<T> implements ActorState<T>, SavedField {
 		});
 	}
 
-	save(): Promise<void> {
+	save(ignored?: unknown): Promise<void> {
+		if (ignored !== undefined)
+			warnOnce(
+				"save() of an actorState ignores its argument and stores the current value; to store another one, write update(() => value)",
+				"SKEIN_ACTOR_STATE",
+			);
 		return this.#fields.save();
 	}
 
