@@ -18,6 +18,8 @@ export interface WaitWatch {
 	 * @param effect the id of the function, unless it is idempotent
 	 */
 	call?: (abort: () => void, effect?: string) => (() => void) | undefined;
+	/** The live set of open waits of the durable run whose code calls this. Undefined in a step, and outside of runs. */
+	durableWaits?: () => ReadonlySet<unknown> | undefined;
 	/** Lets a new thread take the next calls, while this one finishes its tasks. Absent if tasks run in the main thread. */
 	replaceThread?: () => void;
 	/** The tasks of this thread that await something. Absent if tasks run in the main thread. */

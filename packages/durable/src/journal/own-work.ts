@@ -11,7 +11,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
-import { isSkeinError, nextTurn } from "@skein/kernel";
+import { isSkeinError, nextTurn, waitWatch } from "@skein/kernel";
 import { createAttached } from "./attached.js";
 import { FollowedPromise } from "./followed-promise.js";
 import { captureTrace, isOfLimiter, weightOf } from "./promise-origin.js";
@@ -30,6 +30,8 @@ const ownCode = new AsyncLocalStorage<OwnWork | undefined>();
 const known = createAttached<AnyPromise, Followed>();
 let followed = 0;
 let stopHooks = (): void => undefined;
+
+waitWatch.durableWaits = () => ownCode.getStore()?.waits;
 
 export class OwnWork {
 	/** Called when the values of the getters below may have changed. */

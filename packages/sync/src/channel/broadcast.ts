@@ -3,7 +3,8 @@
  * receiver that is slower is told exactly how many it missed, and continues with the oldest value that is left.
  */
 import { SkeinError } from "@skein/kernel";
-import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { rememberUndo } from "../task/branch.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { closedError } from "./queue.js";
 
 class Log<T> {
@@ -115,7 +116,7 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 		const received = this.#receive(waiting);
 		if (waiting?.signal === undefined) return received;
 		const before = this.#next;
-		return rememberUndo(received, () => {
+		return rememberUndo(received, waiting.signal, () => {
 			this.#next = Math.max(before, this.#log.oldest);
 		});
 	}

@@ -6,8 +6,9 @@
  * C3 The receiver gets everything that was accepted, even after a close, and then `undefined`.
  */
 import { type Duration, SkeinError, type valueKind } from "@skein/kernel";
+import { rememberUndo } from "../task/branch.js";
 import { timeout } from "../time/timers.js";
-import { rememberUndo, type Waiting, within } from "../wait-queue.js";
+import { type Waiting, within } from "../wait-queue.js";
 import { type GivenEnd, giveEnd, givenAway } from "./give-end.js";
 import { closedError, Queue } from "./queue.js";
 
@@ -177,7 +178,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		const waiting = within(given);
 		if (waiting?.signal === undefined) return this.#receive();
 		const taken: { value?: T } = {};
-		return rememberUndo(this.#receive(waiting, taken), () => {
+		return rememberUndo(this.#receive(waiting, taken), waiting.signal, () => {
 			if (!("value" in taken)) return;
 			this.#queue.values.putBack(taken.value as T);
 			this.#queue.receivers.serve();
@@ -213,7 +214,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 		const values: T[] = [];
 		const received = this.#receiveMany(limit, values, waiting);
 		if (waiting?.signal === undefined) return received;
-		return rememberUndo(received, () => {
+		return rememberUndo(received, waiting.signal, () => {
 			for (const value of values.reverse()) this.#queue.values.putBack(value);
 			if (values.length > 0) this.#queue.receivers.serve();
 		});

@@ -1,6 +1,7 @@
 /** A channel for exactly one value. */
 import { SkeinError, type valueKind } from "@skein/kernel";
-import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { rememberUndo } from "../task/branch.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { type GivenEnd, giveEnd, givenAway } from "./give-end.js";
 import { closedError } from "./queue.js";
 
@@ -89,7 +90,7 @@ export class OneshotReceiver<T> implements Disposable {
 		const waiting = within(given);
 		const received = this.#receive(waiting);
 		if (waiting?.signal === undefined) return received;
-		return rememberUndo(received, () => {
+		return rememberUndo(received, waiting.signal, () => {
 			this.#cell.isTaken = false;
 		});
 	}

@@ -3,7 +3,8 @@
  * replaced before it looked.
  */
 import { SkeinError, type valueKind } from "@skein/kernel";
-import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { rememberUndo } from "../task/branch.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { type GivenEnd, giveEnd } from "./give-end.js";
 import { closedError } from "./queue.js";
 
@@ -148,7 +149,7 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 		const waiting = within(given);
 		const changed = this.#changed(waiting);
 		if (waiting?.signal === undefined) return changed;
-		return rememberUndo(changed, () => this.markChanged());
+		return rememberUndo(changed, waiting.signal, () => this.markChanged());
 	}
 
 	/** Marks the current value as unseen. */

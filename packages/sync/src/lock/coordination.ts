@@ -1,7 +1,8 @@
 /** Tasks wait here for each other: until one wakes them, until all have come, or until a value is made. */
 
 import { SkeinError } from "@skein/kernel";
-import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { rememberUndo } from "../task/branch.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { Semaphore } from "./semaphore.js";
 
 /** Wakes tasks without a value. */
@@ -18,7 +19,7 @@ export class Notify {
 			isMine = alone;
 		});
 		if (waiting?.signal === undefined) return notified;
-		return rememberUndo(notified, () => {
+		return rememberUndo(notified, waiting.signal, () => {
 			if (isMine) this.notifyOne();
 		});
 	}

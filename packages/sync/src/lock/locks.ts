@@ -1,5 +1,5 @@
 /** These locks have one holder at a time, or many readers. Each is made of a semaphore. */
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { isSkeinError, SkeinError, warnOnce } from "@skein/kernel";
 import type { Waiting } from "../wait-queue.js";
 import { type LockOptions, Semaphore, type SemaphorePermit } from "./semaphore.js";
 
@@ -14,8 +14,10 @@ export interface MutexGuard<T> extends Disposable {
 }
 
 /**
- * A lock with one holder at a time. Even in a single thread it is needed when a change takes several steps with an
- * `await` between them.
+ * A lock with one holder at a time, for a change that takes several steps with an `await` between them.
+ *
+ * Without a name it covers only this thread. Each worker thread has its own copy of a module-level mutex, so to exclude
+ * other tasks, write `new Mutex(undefined, { name })`.
  */
 export class Mutex<T = undefined> {
 	readonly #semaphore: Semaphore;
@@ -31,6 +33,11 @@ export class Mutex<T = undefined> {
 	) {
 		if (value !== undefined && options?.name !== undefined)
 			throw new SkeinError("SKEIN_SYNC_INVALID", "a cluster-wide mutex cannot guard a value of this process");
+		if (options === undefined && looksLikeOptions(value))
+			warnOnce(
+				"new Mutex({ name }) locks only this thread, because its first argument is the protected value; write new Mutex(undefined, { name }) for a cluster-wide lock, or new Mutex(value, {}) if this is the value",
+				"SKEIN_SYNC_INVALID",
+			);
 		this.#semaphore = new Semaphore(1, options);
 		this.#value = value as T;
 	}
@@ -72,6 +79,9 @@ export class Mutex<T = undefined> {
 	}
 }
 
+const looksLikeOptions = (value: unknown): boolean =>
+	typeof value === "object" && value !== null && Object.hasOwn(value, "name") && Object.keys(value).length === 1;
+
 /** One process can never have this many readers. */
 const MAX_READERS = 2 ** 29;
 
@@ -95,7 +105,7 @@ export interface WriteGuard<T> extends Disposable {
 
 /**
  * A lock for many readers or one writer. It is fair: readers that arrive after a waiting writer queue up, so writers do
- * not starve.
+ * not starve. It covers only this thread.
  */
 export class RwLock<T = undefined> {
 	readonly #semaphore = new Semaphore(MAX_READERS);

@@ -2,7 +2,7 @@
  * A number of permits that tasks take and give back. Waiting tasks are served in the order in which they arrived, even
  * if the first one needs many permits.
  */
-import { exploreWatch, SkeinError } from "@skein/kernel";
+import { exploreWatch, SkeinError, warnOnce } from "@skein/kernel";
 import { type Waiting, WaitQueue } from "../wait-queue.js";
 
 /** The options of a `Semaphore` or `Mutex`. */
@@ -79,6 +79,7 @@ export class SemaphorePermit implements Disposable {
 
 /**
  * A counting semaphore. It is fair: waiting tasks are served in FIFO order, even if the first one needs many permits.
+ * Without a name it covers only this thread: each worker thread has its own copy of a module-level semaphore.
  */
 export class Semaphore {
 	/** The largest number of permits that a semaphore can have. */
@@ -114,6 +115,16 @@ export class Semaphore {
 
 	/** Takes `count` permits at once. @throws SKEIN_SYNC_CLOSED */
 	acquireMany(count: number, waiting?: Waiting): Promise<SemaphorePermit> {
+		if (typeof waiting === "function")
+			warnOnce(
+				"a lock or semaphore takes no callback, so the function is never called and the lock stays held; write `using guard = await mutex.lock()` or `using permit = await semaphore.acquire()` before the work",
+				"SKEIN_SYNC_INVALID",
+			);
+		if (typeof waiting === "number")
+			warnOnce(
+				"a lock or semaphore ignores a number in place of { signal }; use acquireMany(count) for several permits, or timeout() for a time limit",
+				"SKEIN_SYNC_INVALID",
+			);
 		const permit = this.#acquire(count, waiting);
 		exploreWatch.locks?.(this.#name ?? this, permit);
 		return permit;

@@ -1,6 +1,7 @@
 /** A `JoinSet` with a key for each task. */
 import { LinkedQueue, type QueueNode } from "@skein/kernel";
-import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { rememberUndo } from "./branch.js";
 import { LocalTask, type Work } from "./local-task.js";
 
 interface Finished<K, T> {
@@ -42,7 +43,7 @@ export class JoinMap<K, T> implements AsyncDisposable {
 			return finished && ([finished.key, finished.end] as [K, PromiseSettledResult<T>]);
 		});
 		if (waiting?.signal === undefined) return next;
-		return rememberUndo(next, () => {
+		return rememberUndo(next, waiting.signal, () => {
 			if (taken === undefined || this.#tasks.has(taken.key)) return;
 			this.#tasks.set(taken.key, taken.task);
 			this.#places.set(taken.key, this.#finished.unshift(taken));

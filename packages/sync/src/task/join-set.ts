@@ -1,6 +1,7 @@
 /** A set of tasks whose results are taken in the order in which the tasks finish. */
 import { LinkedQueue, SkeinError } from "@skein/kernel";
-import { rememberUndo, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
+import { rememberUndo } from "./branch.js";
 import { LocalTask, type Work } from "./local-task.js";
 
 interface End<T> {
@@ -48,7 +49,7 @@ export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 		const taken: { end?: End<T> | undefined } = {};
 		const next = this.#wait(waiting, taken).then(take);
 		if (waiting?.signal === undefined) return next;
-		return rememberUndo(next, () => {
+		return rememberUndo(next, waiting.signal, () => {
 			if (taken.end !== undefined) this.#finished.unshift(taken.end);
 		});
 	}

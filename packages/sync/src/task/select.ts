@@ -4,7 +4,7 @@
  */
 import { listenForAbort, realRandom, SkeinError } from "@skein/kernel";
 import type { Waiting } from "../wait-queue.js";
-import { undoReceive } from "../wait-queue.js";
+import { Branch } from "./branch.js";
 import { LocalTask, type Work } from "./local-task.js";
 
 /** If a branch returns this, it cannot win, and `select` waits for the others. */
@@ -29,9 +29,12 @@ export interface SelectOptions extends Waiting {
 }
 
 /**
- * Runs all branches and returns the result of the first one that ends. The others are aborted, and what they have
- * received, locked or joined by then is given back. `() => handle` aborts a task that loses; `async () => await handle`
- * leaves it running.
+ * Runs all branches and returns the result of the first one that ends. The others are aborted. `() => handle` aborts a
+ * task that loses; `async () => await handle` leaves it running.
+ *
+ * A losing branch gives back the message, lock or permit that it returns unchanged. If it transforms a message or waits
+ * for more, the message is consumed, so process it after `select`. Return the promise of `notified()` or `changed()`
+ * directly, without `async`.
  *
  * @example
  * const next = await select({
@@ -45,23 +48,16 @@ export async function select<const B extends Branches>(branches: B, options: Sel
 	options.signal?.throwIfAborted();
 	const names = Object.keys(branches);
 	if (options.biased !== true) shuffle(names);
-	const made = new Map<string, unknown>();
-	const tasks = new Map(
-		names.map((name) => [
-			name,
-			new LocalTask((signal) => {
-				const result = branches[name]!(signal);
-				made.set(name, result);
-				return result;
-			}),
-		]),
+	const started = new Map(
+		names.map((name) => [name, new Branch(`the branch "${name}" of select()`, bound(branches, name))]),
 	);
+	const tasks = new Map(names.map((name) => [name, started.get(name)!.task]));
 	const stop = async (winner?: string): Promise<void> => {
 		const losers = [...tasks].filter(([name]) => name !== winner);
 		for (const [, task] of losers) task.abort(options.signal?.reason);
 		for (const [name, task] of losers)
 			void task.then(
-				(value) => undoReceive(made.get(name), value),
+				(value) => value === noMatch || started.get(name)!.discard(value),
 				() => undefined,
 			);
 		if (losers.some(([, task]) => !task.isFinished()))
@@ -75,6 +71,12 @@ export async function select<const B extends Branches>(branches: B, options: Sel
 		await stop();
 		throw error;
 	}
+}
+
+/** A branch may be a method that uses `this`. `Branch` reports one that is not a function. */
+function bound(branches: Branches, name: string): Work<unknown> {
+	const work = branches[name]!;
+	return typeof work === "function" ? work.bind(branches) : work;
 }
 
 function first(tasks: ReadonlyMap<string, LocalTask<unknown>>, signal?: AbortSignal): Promise<[string, unknown]> {

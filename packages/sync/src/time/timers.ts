@@ -1,7 +1,17 @@
 /** These functions wait for time to pass: once, again and again, or as a limit for other work. */
-import { type Duration, listenForAbort, parseDuration, SkeinError, type Timer, waitWatch } from "@skein/kernel";
-import { LocalTask, type Work } from "../task/local-task.js";
-import { rememberUndo, undoReceive, type Waiting, WaitQueue, within } from "../wait-queue.js";
+import {
+	type Duration,
+	listenForAbort,
+	parseDuration,
+	realDate,
+	SkeinError,
+	type Timer,
+	waitWatch,
+	warnOnce,
+} from "@skein/kernel";
+import { Branch, rememberUndo } from "../task/branch.js";
+import type { Work } from "../task/local-task.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
 import { timeSource } from "./time-source.js";
 
 /** Milliseconds since a fixed instant of this process. `sleepUntil` and `timeoutAt` use the same clock. */
@@ -9,16 +19,23 @@ export const now = (): number => timeSource.now();
 
 /**
  * Resolves after `duration`, never earlier. Any length works, even more than 24 days. With a `signal`, it rejects with
- * the signal's reason as soon as that is aborted.
+ * the signal's reason as soon as that is aborted. The timer is not stored: in a workflow, use `sleep` of `skein/durable`.
  *
  * @example await sleep("250ms", { signal });
  * @throws SKEIN_CONFIG_INVALID for a value that is not a duration
  */
 export const sleep = (duration: Duration, waiting?: Waiting): Promise<void> =>
-	sleepUntil(now() + parseDuration(duration, "sleep"), waiting);
+	waitUntil(now() + parseDuration(duration, "sleep"), waiting);
 
-/** Resolves when `now()` has reached `instant`, or at once if that time has passed. */
-export function sleepUntil(instant: number, { signal }: Waiting = {}): Promise<void> {
+/**
+ * Resolves at `instant`, or at once if that time has passed. A number is on the clock of `now()`, not that of
+ * `Date.now()`. A `Date` is converted at the call, so later changes of the system clock do not count.
+ */
+export function sleepUntil(instant: number | Date, { signal }: Waiting = {}): Promise<void> {
+	return waitUntil(readInstant(instant, "sleepUntil"), { signal });
+}
+
+function waitUntil(instant: number, { signal }: Waiting = {}): Promise<void> {
 	if (signal?.aborted === true) return Promise.reject(signal.reason);
 	return new Promise((resolve, reject) => {
 		const goesOn = waitWatch.begin?.();
@@ -27,7 +44,7 @@ export function sleepUntil(instant: number, { signal }: Waiting = {}): Promise<v
 			goesOn?.();
 			reject(signal?.reason);
 		};
-		const timer = timeSource.schedule(instant, () => {
+		const timer = schedule("sleep", instant, () => {
 			signal?.removeEventListener("abort", abort);
 			goesOn?.();
 			resolve();
@@ -40,7 +57,8 @@ export function sleepUntil(instant: number, { signal }: Waiting = {}): Promise<v
  * Runs work with a time limit.
  * Returns the result of `work`. After `duration` it aborts the signal that `work` got, and rejects with
  * SKEIN_SYNC_TIMEOUT. If the work ends in the same turn as its time, its value is returned. If `work` returns a
- * `JoinHandle`, that task is aborted, too, on whatever node it runs.
+ * `JoinHandle`, that task is aborted, too, on whatever node it runs. The timer is not stored: in a workflow, use it
+ * only inside a step, and limit a wait with `waitFor(name, { timeout })`.
  *
  * @example const text = await timeout("5s", (signal) => readFile(path, { encoding: "utf8", signal }));
  */
@@ -49,9 +67,9 @@ export const timeout = <T>(duration: Duration, work: Work<T>, waiting?: Waiting)
 	return runUntil({ start, instant: start + parseDuration(duration, "timeout") }, work, waiting);
 };
 
-/** Like `timeout`, but the time limit is an instant on the clock of `now()`. */
-export function timeoutAt<T>(instant: number, work: Work<T>, { signal }: Waiting = {}): Promise<T> {
-	return runUntil({ start: now(), instant }, work, { signal });
+/** Like `timeout`, but the time limit is a `Date`, or an instant on the clock of `now()`. */
+export function timeoutAt<T>(instant: number | Date, work: Work<T>, { signal }: Waiting = {}): Promise<T> {
+	return runUntil({ start: now(), instant: readInstant(instant, "timeoutAt") }, work, { signal });
 }
 
 /** The error names the time from `start` to `instant`, so both come from one reading of the clock. */
@@ -61,17 +79,13 @@ async function runUntil<T>(
 	{ signal }: Waiting = {},
 ): Promise<T> {
 	signal?.throwIfAborted();
-	let made: unknown;
-	const task = new LocalTask((signal) => {
-		const result = work(signal);
-		made = result;
-		return result;
-	});
+	const branch = new Branch("the work of timeout()", work);
+	const { task } = branch;
 	let end: (error: unknown) => void = () => undefined;
 	const ended = new Promise<never>((_, reject) => {
 		end = reject;
 	});
-	const timer = timeSource.schedule(instant, () => {
+	const timer = schedule("timeout", instant, () => {
 		// One more turn is needed, so that the value of work that is ready now is read first.
 		setImmediate(() => {
 			if (task.isFinished()) return;
@@ -93,7 +107,7 @@ async function runUntil<T>(
 		return await Promise.race([task, ended]);
 	} catch (error) {
 		// What the work has got all the same is given back: a message, a permit or a lock.
-		void task.settled().then((late) => late.status === "fulfilled" && undoReceive(made, late.value));
+		void task.settled().then((late) => late.status === "fulfilled" && branch.discard(late.value));
 		throw error;
 	} finally {
 		timer.cancel();
@@ -132,7 +146,7 @@ export class Interval implements AsyncIterable<number> {
 		this.#arm();
 		if (waiting?.signal === undefined) return tick;
 		const before = this.#next;
-		return rememberUndo(tick, () => this.resetAt(before));
+		return rememberUndo(tick, waiting.signal, () => this.resetAt(before));
 	}
 
 	/** The next tick comes one period from now. */
@@ -151,8 +165,8 @@ export class Interval implements AsyncIterable<number> {
 	}
 
 	/** The next tick comes at `instant`, and the following ones at intervals of one period. */
-	resetAt(instant: number): void {
-		this.#next = instant;
+	resetAt(instant: number | Date): void {
+		this.#next = readInstant(instant, "resetAt");
 		this.#arm();
 	}
 
@@ -168,7 +182,7 @@ export class Interval implements AsyncIterable<number> {
 
 	#arm(): void {
 		this.#timer?.cancel();
-		this.#timer = this.#waiting.size === 0 ? undefined : timeSource.schedule(this.#next, () => this.#fire());
+		this.#timer = this.#waiting.size === 0 ? undefined : schedule("interval", this.#next, () => this.#fire());
 	}
 
 	#fire(): void {
@@ -191,4 +205,43 @@ export function interval(period: Duration, options: { readonly missed?: MissedTi
 	const milliseconds = parseDuration(period, "interval");
 	if (milliseconds <= 0) throw new SkeinError("SKEIN_SYNC_INVALID", "an interval needs a period of more than 0");
 	return new Interval(milliseconds, now(), options.missed ?? "burst");
+}
+
+/** The Unix times of the years 2001 to 2286. Larger numbers are a way to say "never". */
+const UNIX_MS = { min: 1e12, max: 1e13 };
+
+function readInstant(instant: number | Date, method: string): number {
+	if (instant instanceof Date) return now() + instant.getTime() - realDate();
+	const left = instant - now();
+	if (left > UNIX_MS.min && left < UNIX_MS.max)
+		warnOnce(
+			`${method}() of skein/sync got an instant that is decades away, because its clock is now(), not Date.now(); pass now() + milliseconds, or a Date`,
+			"SKEIN_SYNC_INVALID",
+		);
+	return instant;
+}
+
+/** Warns if a workflow has a durable wait open when the timer starts or fires, because such a run may be suspended. */
+function schedule(method: string, instant: number, run: () => void): Timer {
+	const waits = waitWatch.durableWaits?.();
+	if (waits === undefined) return timeSource.schedule(instant, run);
+	const check = (): void => {
+		if (waits.size === 0) return;
+		warnOnce(
+			`workflows: a run uses ${method}() of skein/sync outside of a step while it waits. That timer is not stored, so it never wakes a run that was evicted or whose node has restarted, and a waitFor() that it abandons may still take the next signal; use waitFor(name, { timeout }), or sleep() of skein/durable`,
+			"SKEIN_DURABLE_STEP",
+		);
+	};
+	// The wait that the timer races may begin later in this turn.
+	const first = setImmediate(check);
+	const timer = timeSource.schedule(instant, () => {
+		check();
+		run();
+	});
+	return {
+		cancel: () => {
+			clearImmediate(first);
+			timer.cancel();
+		},
+	};
 }
