@@ -68,7 +68,7 @@ export function findRisks({ file, program, durableApiOf, usesDurableApi }: RiskS
 			return [
 				risk(
 					callee,
-					"this sleep holds its thread, and starts over when the run is replayed; import sleep from skein/durable",
+					"this sleep is not stored, so it never wakes a suspended run, and starts over at a replay; import sleep from skein/durable",
 				),
 			];
 		const how = differs(callee, path);
