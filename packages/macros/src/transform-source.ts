@@ -7,6 +7,9 @@
 
 import { fileURLToPath } from "node:url";
 import MagicString, { type SourceMap } from "magic-string";
+import type { Diagnostic } from "./diagnose/diagnostic.js";
+import { findUnsharedState } from "./diagnose/find-unshared-state.js";
+import { runCheck } from "./diagnose/run-check.js";
 import {
 	type Additions,
 	additionsOf,
@@ -24,6 +27,7 @@ import { leftOut } from "./slice/left-out.js";
 import { closureNeeds, rootTest, sliceModule } from "./slice/slice-module.js";
 import { MAY_READ_ARGUMENTS } from "./slice-query.js";
 import type { ParsedModule } from "./source/parse-module.js";
+import { macroError } from "./source/position.js";
 
 export interface TransformInput {
 	readonly code: string;
@@ -83,6 +87,8 @@ export interface TransformResult {
 	readonly isScript: boolean;
 	/** Statements that threads do not run, although they change what the file's functions use. */
 	readonly leftOut: readonly Change[];
+	/** About the variables that datasets and maps use. Threads do not repeat them. */
+	readonly warnings: readonly Diagnostic[];
 }
 
 /**
@@ -94,12 +100,22 @@ export function transformSource(input: TransformInput): TransformResult | undefi
 	const file = pathOf(input.file);
 	const index = input.index ?? createIdIndex();
 	const scanned = scanSource({ ...input, file, always: input.slice === true || input.isForEffect === true });
-	if (scanned !== undefined) return rewrite(prepare(scanned, { ...input, index }));
+	if (scanned !== undefined)
+		return rewrite(prepare(scanned, { ...input, index }), input.isInThread === true ? [] : checkState(scanned));
 	// The file may have had functions before, and the index must forget them.
 	index.record(file, []);
 	if (input.isInThread !== true || !MAY_READ_ARGUMENTS.test(input.code)) return undefined;
 	const imported = prepare(scanSource({ ...input, file, always: true })!, input, true);
 	return imported.emission.text.hasChanged() ? rewrite(imported) : undefined;
+}
+
+/** Returns the warnings. @throws SKEIN_MACRO_CLOSURE */
+function checkState(scanned: ScannedSource): Diagnostic[] {
+	const found = runCheck(scanned.module.file, () => findUnsharedState(scanned)) ?? [];
+	const error = found.find(({ severity }) => severity === "error");
+	if (error === undefined) return found;
+	const { start, end } = error.span;
+	throw macroError("SKEIN_MACRO_CLOSURE", error.message, { ...scanned.module, offset: start, length: end - start });
 }
 
 /**
@@ -207,7 +223,7 @@ function keepClassNames({ program }: ParsedModule, text: MagicString, calls: Sca
 	}
 }
 
-function rewrite({ emission, functions, findLeftOut }: Prepared): TransformResult {
+function rewrite({ emission, functions, findLeftOut }: Prepared, warnings: Diagnostic[] = []): TransformResult {
 	const { module, text } = emission;
 	const codecs = emitRegistrations(emission);
 	return {
@@ -216,6 +232,7 @@ function rewrite({ emission, functions, findLeftOut }: Prepared): TransformResul
 		map: text.generateMap({ source: module.file, includeContent: true, hires: "boundary" }),
 		isScript: module.isScript,
 		leftOut: findLeftOut(),
+		warnings,
 		functions: functions.map(({ id, name, line, column, kind }) => ({ id, name, line, column, kind })),
 	};
 }

@@ -38,6 +38,7 @@ it.each([
 
 it("refuses a parameter for an index", () => {
 	expect(() => transform("read('a').map((x, index) => index)")).toThrow("map of a dataset passes no index");
+	expect(() => transform("read('a').sortBy((a, b) => a - b)")).toThrow("not a comparator");
 });
 
 it("captures what was computed from a run, so that threads do not repeat it", () => {
@@ -45,4 +46,48 @@ it("captures what was computed from a run, so that threads do not repeat it", ()
 	expect(transform(code)?.code).toContain("captured: [half]");
 	expect(transform(code)?.code).toMatch(/total = .*skein\.thread/);
 	expect(transform(code, true)?.code).not.toContain("count()");
+});
+
+it.each([
+	"const v = randomUUID()",
+	"const v = crypto.randomBytes(8).toString('hex')",
+	"const now = new Date(); const v = { day: now.toISOString().slice(0, 10) }",
+	"const v = new Set(readFileSync(0, 'utf8').split(',').map((id) => id.trim()))",
+	"const v = (await text(process.stdin)).split(',')",
+])("captures %s for datasets and maps, but not for spawnFn", (declaration) => {
+	const run = (call: string) => transform(`import { spawnFn, spawnMap } from "skein"; ${declaration}; ${call}`);
+	for (const call of ["read('a').map(() => v)", "spawnMap(() => v, [])"])
+		expect(run(call)).toMatchObject({ code: expect.stringContaining("captured: [v]"), warnings: [] });
+	expect(run("spawnFn(() => v)")?.code).toContain("spawnFn(__skein_closure0)");
+});
+
+it.each([
+	"const v = []; await read('a').map((x) => { v.push(x); }).count(); print(v)",
+	"let v = 0; await read('a').map(() => { v++; }).count(); print(v)",
+	"function f() { const v = new Map(); read('a').map((x) => { v.set(x, v.get(x) + 1); }); return v; }",
+	"function f() { const v = new Set(); read('a').filter((x) => !v.has(x) && v.add(x)); }",
+	"import { spawnMap } from 'skein'; const v = {}; await spawnMap((x) => { v[x] = 1; }, []); print(v)",
+])("refuses the lost change in %s", (code) => {
+	expect(() => transform(code)).toThrow('changes only a copy of "v"');
+});
+
+it.each([
+	"const v = Math.random(); const f = (x) => f(x + v); read('a').map((x) => f(x))",
+	"import { distributed } from 'skein'; const v = Date.now(); const f = distributed(() => v); read('a').map(f)",
+	"const v = createHasher(randomUUID()); read('a').map((x) => v.hash(x))",
+	"const v = []; function f(x) { v.push(x); } read('a').map((x) => f(x)); print(v)",
+	"let v = 0; read('a').map(() => v++)",
+])("warns of the variable in %s", (code) => {
+	expect(transform(code)?.warnings).toMatchObject([{ message: expect.stringContaining('"v"') }]);
+});
+
+it.each([
+	"const v = new Map(); read('a').filter((x) => { if (!v.has(x)) v.set(x, f(x)); return v.get(x); })",
+	"const v = {}; read('a').map((x) => (v[x] ??= f(x)))",
+	"let v; read('a').map((x) => { v ??= load(); return v(x); })",
+	"const v = connect(); read('a').map((x) => { v.add(x); }); v.close()",
+	"const v = []; read('a').reduce(v, (v, x) => { v.push(x); return v; }, (a) => a); print(v)",
+	"const v = threadLocal(() => randomUUID()), w = new Date(0); read('a').map(() => [v.get(), w])",
+])("leaves the variable to each thread in %s", (code) => {
+	expect(transform(code)).toMatchObject({ code: expect.not.stringContaining("captured"), warnings: [] });
 });

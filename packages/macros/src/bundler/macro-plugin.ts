@@ -48,6 +48,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		const importOf = isAlone ? undefined : (codec: string) => codecs.importOf(codec);
 		const made = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
+		for (const one of made?.warnings ?? []) console.warn(formatDiagnostic(one, code));
 		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
 		if (check === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed);
 		check ??= new ArgumentCheck([...entries]);

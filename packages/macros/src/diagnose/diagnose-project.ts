@@ -1,4 +1,5 @@
 /** Everything that the compiler can report about a project before it runs, in the order of files and positions. */
+
 import type { ProjectFile } from "../project/describe-project.js";
 import type { TypeEngine } from "../types/type-engine.js";
 import type { Diagnostic } from "./diagnostic.js";
@@ -7,6 +8,7 @@ import { findLeftOut } from "./find-left-out.js";
 import { findRiskyRuns } from "./find-risky-runs.js";
 import { findSkippedSetUp } from "./find-skipped-set-up.js";
 import { findCopies, findUndistributed, findUnreachable } from "./find-unknown-functions.js";
+import { findUnsharedState } from "./find-unshared-state.js";
 import { findActorMethods, findUnsendable, findWrongOptions } from "./find-wrong-declarations.js";
 import { runCheck } from "./run-check.js";
 
@@ -27,6 +29,7 @@ export function diagnoseProject(input: DiagnoseInput): Diagnostic[] {
 		...described.flatMap(findActorMethods),
 		...described.flatMap(findWrongOptions),
 		...described.flatMap((one) => runCheck(one.file, () => findCaptures(one)) ?? []),
+		...described.flatMap((one) => runCheck(one.file, () => findUnsharedState(one.scanned)) ?? []),
 		...described.filter(({ file }) => entries.includes(file)).flatMap(findLeftOut),
 		...entries.flatMap(findSkippedSetUp),
 		...findCopies(engine, described),

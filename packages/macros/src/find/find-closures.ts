@@ -4,10 +4,12 @@
  *
  * L1  What it uses from the functions around it is captured and sent by value, as arguments before its own.
  * L2  Names at the top level of the module are used in the thread, as in every other distributed function. Only
- *     the results of datasets are captured, because each thread would run those again.
+ *     the results of datasets are captured, because each thread would run those again. Datasets and maps also capture
+ *     data that would differ in each thread, such as a random id.
  * L3  Its name is made of the name of the top-level declaration around it and a hash of its own syntax. Only a change
  *     of one of these gives it another name, so an id never stands for other code than before.
  */
+
 import { createHash } from "node:crypto";
 import type { ArrowFunctionExpression, Function as FunctionNode } from "oxc-parser";
 import { findAssignments } from "../scope/find-assignments.js";
@@ -20,6 +22,7 @@ import { findDatasetUses } from "./find-datasets.js";
 import type { Capture, FoundFunction } from "./found-function.js";
 import { findSpawnCalls, mayHaveSpawnCalls, type SpawnCall } from "./imported-names.js";
 import { memberName } from "./top-level.js";
+import { findVaryingConstants } from "./varying-constants.js";
 
 type ClosureNode = ArrowFunctionExpression | FunctionNode;
 
@@ -37,14 +40,16 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 	const spawns = mayHaveSpawnCalls(module.code) ? findSpawnCalls(module.program) : [];
 	const named = new Map<string, number>();
 	const calls: Call[] = [...spawns, ...functions];
+	const varying = calls.some(isMapping) ? [...findVaryingConstants(module.program)] : [];
+	const constants = new Set([...results, ...varying.flatMap(([name, { isData }]) => (isData ? [name] : []))]);
 	return calls
 		.sort((a, b) => a.call.start - b.call.start)
 		.filter(isClosure)
 		.map((spawn, at): FoundFunction => {
 			const node = spawn.spawned as ClosureNode;
-			const isMapped = spawn.spawner === "spawnMap" || spawn.arity !== undefined;
+			const isMapped = isMapping(spawn);
 			if (isMapped) refuseIndex(module, spawn);
-			const captures = findClosureCaptures(module, spawn, results);
+			const captures = findClosureCaptures(module, spawn, isMapped ? constants : results);
 			const name = closureName(node, captures, spawn.ancestors);
 			// The same code in the same function is the same distributed function. Each occurrence only has a line of
 			// its own.
@@ -71,6 +76,8 @@ export function findClosures(module: ParsedModule): FoundFunction[] {
 		});
 }
 
+const isMapping = ({ spawner, arity }: Call): boolean => spawner === "spawnMap" || arity !== undefined;
+
 const takesArguments = (node: ClosureNode, { call }: SpawnCall): boolean =>
 	call.arguments.length > 1 || node.type === "FunctionExpression" || node.params.length > 0;
 
@@ -78,6 +85,11 @@ const takesArguments = (node: ClosureNode, { call }: SpawnCall): boolean =>
 function refuseIndex(module: ParsedModule, { spawned, spawner, arity = 1 }: Call): void {
 	const node = (field(spawned, "params") as SyntaxNode[]).filter((one) => field(one, "name") !== "this")[arity];
 	if (node === undefined) return;
+	if (spawner === "sortBy")
+		throw refuse(
+			{ module, node },
+			"sortBy takes a function that returns the key of one row, not a comparator: `sortBy((row) => row.cents, { descending: true })`",
+		);
 	throw refuse(
 		{ module, node },
 		spawner !== "spawnMap"
@@ -121,7 +133,7 @@ function nameOf(node: SyntaxNode): string | undefined {
 function findClosureCaptures(
 	module: ParsedModule,
 	{ spawned: closure, ancestors }: SpawnCall,
-	results: ReadonlySet<string>,
+	constants: ReadonlySet<string>,
 ): readonly Capture[] {
 	refuseContext(module, closure);
 	const captures = new Map<string, Capture>();
@@ -134,7 +146,7 @@ function findClosureCaptures(
 		if (binding !== undefined) {
 			requireValue(what, binding);
 			requireConstant(what, binding);
-		} else if (!results.has(name)) return;
+		} else if (!constants.has(name)) return;
 		captures.set(name, { name, span: { start: node.start, end: node.end } });
 	});
 	return [...captures.values()];

@@ -150,6 +150,7 @@ function applyMacro({ url, ...input }: MacroInput): TransformResult | undefined 
 	const result = transformSource({ ...input, file: url, slice: sliceAsked(url) });
 	for (const one of result?.leftOut ?? [])
 		console.warn(formatDiagnostic(leftOutWarning(fileURLToPath(url), one), input.code));
+	for (const one of result?.warnings ?? []) console.warn(formatDiagnostic(one, input.code));
 	if (input.isEntry && !input.isInThread) warnOfSkippedSetUp(fileURLToPath(url));
 	return result;
 }

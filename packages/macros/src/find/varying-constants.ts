@@ -1,0 +1,78 @@
+/** Finds the module-level constants that get another value in each thread: from the clock, random numbers or stdin. */
+import type { CallExpression, Program } from "oxc-parser";
+import { patternNames } from "../scope/find-binding.js";
+import { forEachFreeReference } from "../scope/free-references.js";
+import { calledMember } from "../slice/calls.js";
+import { field, forEachChild, isFunction, type SyntaxNode } from "../source/syntax-node.js";
+import { topLevel } from "./top-level.js";
+
+export interface VaryingConstant {
+	/** Where the value comes from, for messages. */
+	readonly source: string;
+	/** True if it is plain data, which a closure can capture. A logger with a random id is not. */
+	readonly isData: boolean;
+}
+
+const RANDOM = /^(?:random(?:UUID|Bytes|Int)|getRandomValues|mkdtemp(?:Sync)?|nanoid|uuid(?:v[47])?|ulid)$/;
+const DATA_GLOBAL = /^(?:Array|BigInt|Boolean|Buffer|Date|JSON|Map|Math|Number|Object|Set|String|Uint8Array)$/;
+const DATA_FUNCTION = /^(?:readFile(?:Sync)?|text|json|join|tmpdir|parse(?:Int|Float))$/;
+
+export function findVaryingConstants(program: Program): ReadonlyMap<string, VaryingConstant> {
+	const found = new Map<string, VaryingConstant>();
+	for (const { declaration } of topLevel(program)) {
+		if (declaration.type !== "VariableDeclaration" || declaration.kind !== "const") continue;
+		for (const { id, init } of declaration.declarations) {
+			if (init === null || isFunction(init)) continue;
+			let source = sourceIn(init);
+			let isData = makesData(init, found);
+			forEachFreeReference(init, ({ name, ancestors }) => {
+				if (ancestors.some(isFunction)) return;
+				source ??= found.get(name)?.source;
+				isData &&= found.get(name)?.isData !== false;
+			});
+			if (source !== undefined) for (const name of patternNames(id)) found.set(name, { source, isData });
+		}
+	}
+	return found;
+}
+
+const isCall = (node: SyntaxNode): node is CallExpression => /^(?:Call|New)Expression$/.test(node.type);
+const isCode = (node: SyntaxNode): boolean => isFunction(node) || node.type === "ClassExpression";
+
+function sourceIn(node: SyntaxNode): string | undefined {
+	let source = isCall(node) ? sourceOf(node) : undefined;
+	if (!isCode(node))
+		forEachChild(node, (child) => {
+			source ??= sourceIn(child);
+		});
+	return source;
+}
+
+function sourceOf({ callee, arguments: [first] }: CallExpression): string | undefined {
+	const { root, name = "" } = calledMember(callee) ?? {};
+	if (RANDOM.test(name) || (root === "Math" && name === "random")) return "random numbers";
+	if (first === undefined) return root === "Date" && /^(?:Date|now)$/.test(name) ? "the clock" : undefined;
+	if (first.type === "Literal")
+		return name.startsWith("readFile") && (first.value === 0 || first.value === "/dev/stdin") ? "stdin" : undefined;
+	if (first.type !== "MemberExpression") return undefined;
+	const stream = calledMember(field(first.property, "name") === "fd" ? first.object : first);
+	return stream?.root === "process" && stream.name === "stdin" ? "stdin" : undefined;
+}
+
+function makesData(node: SyntaxNode, known: ReadonlyMap<string, VaryingConstant>): boolean {
+	if (isCode(node)) return false;
+	let isData = true;
+	// In a chain of calls, the first one decides.
+	if (isCall(node) && !isChained(node.callee)) {
+		const { root = "", name = "" } = calledMember(node.callee) ?? {};
+		isData = DATA_GLOBAL.test(root) || DATA_FUNCTION.test(name) || RANDOM.test(name) || known.has(root);
+	}
+	forEachChild(node, (child) => {
+		isData &&= (isCall(node) && isFunction(child)) || makesData(child, known);
+	});
+	return isData;
+}
+
+const isChained = (callee: SyntaxNode): boolean =>
+	callee.type === "MemberExpression" &&
+	!/^(?:Identifier|MemberExpression)$/.test((field(callee, "object") as SyntaxNode).type);
