@@ -61,7 +61,7 @@ export function userFunction(method: string, given: unknown): UserFunction {
 		if (!isSkeinError(cause, "SKEIN_FUNCTION_UNREGISTERED")) throw cause;
 		const advice =
 			fn.name === ""
-				? 'this closure was not compiled, so other threads cannot run it. Start the program with Skein\'s source transform, for example with `skein run`. If the dataset comes from a parameter, a property or another module, state its type, imported from "skein/data": `const rows: Dataset<Row> = …`. A function declared with distributed(…) needs neither'
+				? 'this closure was not compiled, so other threads cannot run it. Start the program with Skein\'s source transform, for example with `skein run`. If the dataset comes from a parameter, a property or another module, state its type, imported from "skein/data": `const rows: Dataset<Row> = …`. A function declared with distributed(…) needs neither, and also works under Jest, which has no such transform'
 				: `"${fn.name}" is not a distributed function. Call it in a closure, as in (row) => ${fn.name}(row), or declare it with distributed(…)`;
 		throw new SkeinError("SKEIN_FUNCTION_UNREGISTERED", `${method}: ${advice}`, { details: { name: fn.name } });
 	}

@@ -233,6 +233,15 @@ describe("writers", () => {
 	const write = (name: string, resume = false, suffix = "!") =>
 		logged(readLines(at("in")), directory, suffix).writeLines(at(name), { resume });
 
+	it("replace nothing if every row is bad", async () => {
+		writeFileSync(at("a.jsonl"), "bad\n");
+		const rows = readJsonl(at("a.jsonl"), { onBadRow: "skip" });
+		for (const to of ["a.jsonl", "out/"]) await expect(rows.writeJsonl(at(to))).rejects.toThrow("every row");
+		writeFileSync(at("a.jsonl"), `${read("a.jsonl")}1\n`);
+		await rows.writeJsonl(at("a.jsonl"));
+		expect(read("a.jsonl")).toBe("1\n");
+	});
+
 	it("leave an existing file as it is if the run fails", async () => {
 		await write("out/all.txt");
 		writeFileSync(at("broken"), "");

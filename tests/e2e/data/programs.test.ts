@@ -130,3 +130,22 @@ it("resumes a killed job after a new comment, but not after a change in a module
 	writeFileSync(join(project.folder, "double.ts"), double.replace("2", "3"));
 	expect((await run()).stderr).toContain("the code, its captured variables or the options have changed");
 });
+
+it("gives steps the program's random constant, and resumes only with the same arguments", async () => {
+	using project = userProject({
+		"app.ts": `
+			import { randomBytes } from "node:crypto";
+			import { fromItems } from "skein/data";
+			const salt = randomBytes(8);
+			const [seen] = await fromItems([1]).map(() => salt.toString("hex")).toArray();
+			console.log(seen === salt.toString("hex"));
+			let id = 0;
+			await fromItems([1]).map(() => process.argv[2] + id++).writeLines("out/", { resume: true });`,
+	});
+	const run = (rate: string) => project.node("--import", "skein/register", "app.ts", rate);
+	const first = await run("1");
+	expect(first).toMatchObject({ code: 0, stdout: "true\n" });
+	expect(first.stderr.match(/only a copy of "id"|an earlier run/g)).toEqual(['only a copy of "id"']);
+	expect(await run("2")).toMatchObject({ code: 1, stderr: expect.stringContaining("arguments have changed") });
+	expect(await run("1")).toMatchObject({ code: 0, stderr: expect.stringContaining("an earlier run has written all") });
+});

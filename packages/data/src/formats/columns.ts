@@ -27,7 +27,10 @@ export function findColumns(wanted: readonly string[], names: readonly string[],
 }
 
 export const unwritable = (problem: string, row: unknown): SkeinError =>
-	new SkeinError("SKEIN_DATA_ROW", `${problem}. The row is: ${excerpt(inspect(row, { breakLength: Infinity }))}`);
+	new SkeinError(
+		"SKEIN_DATA_ROW",
+		`${problem}${problem.endsWith("?") ? "" : "."} The row is: ${excerpt(inspect(row, { breakLength: Infinity }))}`,
+	);
 
 /** @throws SKEIN_DATA_ROW if UTF-8 would replace a character. For Latin-1, V8 does not even look at the text. */
 export function wellFormed(text: string): string {

@@ -68,7 +68,7 @@ export type ParquetColumnType = ColumnType | "bytes" | "json";
 
 /** The options of `writeParquet`. */
 export interface WriteParquetOptions {
-	/** The properties to write, and their types. By default, they are inferred from each file's first row group. */
+	/** All columns and their types. Another property is an error. Default: inferred from each file's first row group. */
 	readonly columns?: Readonly<Record<string, ParquetColumnType>>;
 }
 

@@ -120,8 +120,12 @@ export async function write(
 		if (real !== undefined && piece.input.kind === "files" && !piece.input.source.addresses.includes(address))
 			await refuseOverlap(method, piece, (input) => input === real);
 	};
+	async function* batches(job: Job): AsyncGenerator<unknown[]> {
+		yield* batchesOf(job, plan, { onInput });
+		job.refuseOnlyBadRows();
+	}
 	await withJob(new Job(method, plan, options), (job) =>
-		writeRows(sink, address, batchesOf(job, plan, { onInput }), { signal: job.signal }),
+		writeRows(sink, address, batches(job), { signal: job.signal }),
 	);
 }
 

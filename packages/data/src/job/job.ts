@@ -78,6 +78,7 @@ export class Job {
 	readonly #trackers: MapTracker[] = [];
 	readonly #problems: BadRow[] = [];
 	#skipped = 0;
+	#hasRows = false;
 	#failure: { readonly error: unknown } | undefined;
 	#grace: Timer | undefined;
 	readonly clock: Clock = this.#caller.clock;
@@ -180,6 +181,7 @@ export class Job {
 			finish: () => tracker.end("done"),
 			add: ({ rowsRead, skipped, problems }, bytes, partitions = 1) => {
 				this.#skipped += skipped;
+				this.#hasRows ||= rowsRead > 0;
 				this.#problems.push(...problems.slice(0, MAX_REPORTED_ROWS - this.#problems.length));
 				total.rows += rowsRead;
 				total.bytes += bytes;
@@ -210,6 +212,13 @@ export class Job {
 		for (const tracker of this.#trackers) tracker.end("done");
 		await this.#blocks.free();
 		if (this.#skipped > 0) await this.#reportSkipped();
+	}
+
+	/** A wrong option can make every row bad, and a writer would then replace its output with nothing. */
+	refuseOnlyBadRows(): void {
+		if (this.#skipped === 0 || this.#hasRows) return;
+		const problem = `every row of the input is bad, so nothing was written; check the reader's options`;
+		throw new SkeinError("SKEIN_DATA_ROW", `${this.method}: ${problem}. ${this.#problems[0]!.message}`);
 	}
 
 	async #reportSkipped(): Promise<void> {

@@ -60,6 +60,11 @@ export class PartWriter {
 		const job = this.#job;
 		if (resumed !== undefined) await this.#resume(resumed);
 		if (listed !== undefined) pipeline.setTotal(Math.max(0, listed.length - this.#done.size));
+		if (resumed !== undefined && listed?.length === this.#done.size)
+			process.emitWarning(
+				`${job.method}: an earlier run has written all partitions of ${this.#directory.address}, so they are not computed again; to replace them, run without resume`,
+				"SkeinWarning",
+			);
 		if (!record.replaces) {
 			await this.#begin();
 			await this.#directory.write(INCOMPLETE_MARKER);
@@ -71,6 +76,7 @@ export class PartWriter {
 			if (await this.#columns.widen(number, address, this.#hiddenAddress(number))) await this.#add(number);
 		});
 		if (this.#parts.size > 0) return;
+		job.refuseOnlyBadRows();
 		// Readers take a directory without files for a mistake.
 		await writeRows(sink, this.#hiddenAddress(numbered(0)), Readable.from([]), { signal: job.signal });
 		await this.#add(numbered(0));

@@ -19,6 +19,8 @@ export interface ResumeRecord {
 	readonly version: number;
 	/** A hash of the steps, their functions, captured values and packages, and the options of the reader and the writer. */
 	readonly code: string;
+	/** A hash of the command-line arguments, from which threads compute module-level constants. */
+	readonly args?: string;
 	/** A hash of the items, or of the addresses, sizes and versions of the files, and of their division into partitions. */
 	readonly inputs: string;
 	/** If it replaces parts, the hidden names of its finished ones end with this. */
@@ -34,6 +36,11 @@ export async function hashCode(plan: Plan, sink: Sink): Promise<string> {
 		.update(encode([await describePlan(plan, new Map()), sink], "the captured variables"))
 		.digest("hex");
 }
+
+export const hashArguments = (): string =>
+	createHash("sha256")
+		.update(JSON.stringify(process.argv.slice(2)))
+		.digest("hex");
 
 /** By module. Without a lock file, one such hash reads the manifest of every installed package. */
 type PackageHashes = Map<string | undefined, string>;
@@ -82,7 +89,7 @@ export const cannotResume = (directory: string, why: string, cause?: unknown): S
 		{ cause },
 	);
 
-/** @throws SKEIN_DATA_CHANGED unless the directory's record is for this code */
+/** @throws SKEIN_DATA_CHANGED unless the directory's record is for this code and these arguments */
 export async function readRecord(directory: string, code: string): Promise<ResumeRecord> {
 	await using file = await openFile(directory + RECORD_NAME);
 	const text = new TextDecoder().decode(await file.read(0, file.size));
@@ -99,5 +106,7 @@ export async function readRecord(directory: string, code: string): Promise<Resum
 			directory,
 			"the code, its captured variables or the options have changed, or the installed packages have",
 		);
+	if (stored.args !== undefined && stored.args !== hashArguments())
+		throw cannotResume(directory, "the program's command-line arguments have changed");
 	return stored;
 }

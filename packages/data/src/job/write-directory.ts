@@ -11,7 +11,7 @@ import { infersColumns } from "./part-columns.js";
 import { PartWriter } from "./part-writer.js";
 import type { Piece } from "./pieces.js";
 import { numbered, openPipeline } from "./pipeline.js";
-import { cannotResume, hashCode, RECORD_NAME, RECORD_VERSION, readRecord } from "./resume-record.js";
+import { cannotResume, hashArguments, hashCode, RECORD_NAME, RECORD_VERSION, readRecord } from "./resume-record.js";
 
 const MAX_EMPTY_PARTITIONS = 100_000;
 
@@ -69,7 +69,11 @@ async function prepare(
 	if ("of" in origin) for (const piece of listed ?? []) await onInput(piece);
 	const inputs = hash.digest("hex");
 	if (stored === undefined)
-		return { pipeline, listed, record: { version: RECORD_VERSION, code, inputs, id: directory.id, replaces } };
+		return {
+			pipeline,
+			listed,
+			record: { version: RECORD_VERSION, code, args: hashArguments(), inputs, id: directory.id, replaces },
+		};
 
 	const orRows =
 		"of" in origin ? `, or the steps before ${origin.name} gave other rows this time, such as new timestamps` : "";

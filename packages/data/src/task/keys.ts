@@ -1,6 +1,8 @@
 /** The order and equality of the keys of `groupBy` and `sortBy`. Neither depends on a node's locale. */
-import { inspect, types } from "node:util";
+
+import { inspect } from "node:util";
 import { SkeinError } from "@skein/kernel";
+import { isDate } from "../built-in-types.js";
 
 /** A key for `groupBy` or `sortBy`. Dates are compared by their time, and arrays item by item. */
 export type DatasetKey = string | number | bigint | boolean | Date | null | undefined | readonly DatasetKey[];
@@ -36,7 +38,7 @@ export function comparerOf({ descending }: { readonly descending: boolean }): Co
 /** Returns the indexes of the keys in their sorted order. Equal keys keep theirs. */
 export function orderOf(keys: readonly unknown[], order: { readonly descending: boolean }): number[] {
 	const compare = comparerOf(order);
-	const values = keys.every((key) => key instanceof Date) ? keys.map((key) => key.getTime()) : keys;
+	const values = keys.every((key) => isDate(key)) ? keys.map((key) => key.getTime()) : keys;
 	return keys.map((_, at) => at).sort((a, b) => compare(values[a], values[b]));
 }
 
@@ -49,12 +51,12 @@ export function identityOf(key: unknown): unknown {
 
 export function copyKey(key: unknown): unknown {
 	if (Array.isArray(key)) return key.map(copyKey);
-	return key instanceof Date ? new Date(key.getTime()) : key;
+	return isDate(key) ? new Date(key.getTime()) : key;
 }
 
 /** The dates and arrays of a key that its function could change later. */
 export function mutablePartsOf(key: unknown, parts: object[] = []): object[] {
-	if (key instanceof Date || (Array.isArray(key) && !Object.isFrozen(key))) parts.push(key);
+	if (isDate(key) || (Array.isArray(key) && !Object.isFrozen(key))) parts.push(key);
 	if (Array.isArray(key)) for (const item of key) mutablePartsOf(item, parts);
 	return parts;
 }
@@ -75,7 +77,7 @@ function rankOf(key: unknown): number {
 	if (key === null) return RANK.null;
 	if (key === undefined) return RANK.undefined;
 	if (Array.isArray(key)) return RANK.array;
-	if (key instanceof Date || types.isDate(key)) return Number.isNaN(key.getTime()) ? RANK.invalid : RANK.date;
+	if (isDate(key)) return Number.isNaN(key.getTime()) ? RANK.invalid : RANK.date;
 	throw new SkeinError(
 		"SKEIN_DATA_INVALID",
 		`${inspect(key, { depth: 0, breakLength: Infinity })} cannot be a key of groupBy or sortBy; return a string, number, bigint, boolean or date, or an array of these for several fields`,

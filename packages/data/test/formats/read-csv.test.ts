@@ -204,7 +204,7 @@ describe("malformed CSV", () => {
 	});
 
 	it.each([
-		['a,b\n1,"x\n2,y\n', "line 2: a quote is never closed"],
+		['a,b\n1,"x\n2,y\n', "line 2: a quote is never closed, so the file may be truncated"],
 		['a,b\n1,"x\n2,y\n3,"z"\n', "line 2: text follows a closing quote"],
 		['a,b,c\n1,"x,1\n2,y,2\n3,z,3"\n', "line 2: expected 3 fields but found 2"],
 		["a,a\n1,2\n", '"a" twice'],

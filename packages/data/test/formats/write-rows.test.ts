@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { runInNewContext } from "node:vm";
 import { gunzipSync } from "node:zlib";
 import { ByteWriter, ParquetWriter } from "hyparquet-writer";
 import { expect, it } from "vitest";
@@ -137,4 +138,22 @@ it("verifies the checksums of Parquet pages", async () => {
 	expect((await read("parquet", save(bytes))).rows).toEqual([{ s: "hello" }]);
 	bytes.write("j", bytes.indexOf("hello"));
 	await expect(read("parquet", save(bytes))).rejects.toThrow('"s" has a wrong checksum');
+});
+
+it("refuses a property that the columns of Parquet would drop", async () => {
+	const rows = [
+		{ cents: 1, note: undefined },
+		{ cents: 2, city: "Oslo" },
+	];
+	await expect(write("parquet", rows, { columns: { cents: "number" } })).rejects.toThrow('`columns` has no "city"');
+});
+
+it("writes values of another realm, as under Jest, like its own", async () => {
+	const rows = runInNewContext(
+		"[{ d: new Date(5), b: Uint8Array.of(1), j: [new Map([['a', 1]]), new Set([2]), new Error('x')] }]",
+	);
+	expect((await read("parquet", await write("parquet", rows))).rows).toEqual([
+		{ d: new Date(5), b: Uint8Array.of(1), j: [{ a: 1 }, [2], { name: "Error", message: "x" }] },
+	]);
+	await expect(write("jsonl", runInNewContext("[[new Date(NaN)]]"))).rejects.toThrow("a date is invalid");
 });

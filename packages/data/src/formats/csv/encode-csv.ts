@@ -1,4 +1,5 @@
 /** Encodes rows as CSV, with the quoting of RFC 4180. */
+import { isBytes } from "../../built-in-types.js";
 import { checkSpelling, recordOf, unwritable, valueAt } from "../columns.js";
 import { toJson } from "../json/encode-json.js";
 import type { WriteCsvOptions } from "../options.js";
@@ -27,7 +28,7 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 		if (value === null) return undefined;
 		if (typeof value === "number" || typeof value === "bigint") return String(value);
 		// Base64 may begin with "+", but has no characters with which to call a function.
-		if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+		if (isBytes(value)) return Buffer.from(value).toString("base64");
 		const json = toJson(value, row);
 		// Dates and URLs stand for strings.
 		return json?.startsWith('"') ? textOf(JSON.parse(json)) : json;

@@ -54,7 +54,7 @@ export class RowParser {
 	}
 
 	end(): void {
-		if (this.isOpen) this.#refuseOpenRow("a quote is never closed");
+		if (this.isOpen) this.#refuseOpenRow("a quote is never closed, so the file may be truncated");
 	}
 
 	#refuseOpenRow(reason: string): void {

@@ -1,5 +1,7 @@
 /** Encodes JSON for all writers. Unlike `JSON.stringify`, it never drops a function, or turns contents into `{}`. */
+
 import { types } from "node:util";
+import { isBytes, isDate, isError, isMap, isSet } from "../../built-in-types.js";
 import { unwritable } from "../columns.js";
 
 /** A deeper value may have a cycle, which `JSON.stringify` reports. */
@@ -24,7 +26,7 @@ function isPlain(value: unknown, depth: number): boolean {
 	if (typeof value !== "object" || value === null) return typeof value !== "bigint" && !isCode(value);
 	if (depth === 0) return false;
 	if (Array.isArray(value)) return value.every((item) => isPlain(item, depth - 1));
-	if (value.constructor !== Object) return value instanceof Date && !Number.isNaN(value.getTime());
+	if (value.constructor !== Object) return isDate(value) && !Number.isNaN(value.getTime());
 	for (const name in value) if (!isPlain((value as Record<string, unknown>)[name], depth - 1)) return false;
 	return true;
 }
@@ -35,12 +37,12 @@ function replace(this: Record<string, unknown>, name: string, value: unknown): u
 	if (isCode(value)) throw new Error(`a ${typeof value} would be lost; remove or convert it with map()`);
 	if (typeof value !== "object") return value;
 	const original = this[name];
-	if (original instanceof Uint8Array) return Buffer.from(original).toString("base64");
-	if (original instanceof Date && value === null) throw new Error("a date is invalid");
+	if (isBytes(original)) return Buffer.from(original).toString("base64");
+	if (isDate(original) && value === null) throw new Error("a date is invalid");
 	if (value === null || Array.isArray(value) || types.isBoxedPrimitive(value)) return value;
-	if (value instanceof Set || types.isTypedArray(value)) return [...value];
-	if (value instanceof Map) return fromMap(value);
-	if (value instanceof Error) return { ...value, name: value.name, message: value.message };
+	if (isSet(value) || types.isTypedArray(value)) return [...value];
+	if (isMap(value)) return fromMap(value);
+	if (isError(value)) return { ...value, name: value.name, message: value.message };
 	const type = Object.getPrototypeOf(value)?.constructor?.name ?? "Object";
 	if (Object.keys(value).length > 0 || (type === "Object" && !(Symbol.toStringTag in value))) return value;
 	throw new Error(

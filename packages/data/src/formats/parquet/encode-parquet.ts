@@ -1,5 +1,7 @@
 /** Encodes rows as Parquet with hyparquet-writer, one row group at a time. */
+
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from "hyparquet-writer";
+import { isBytes, isDate } from "../../built-in-types.js";
 import { checkSpelling, recordOf, unwritable, valueAt, wellFormed } from "../columns.js";
 import type { Batches } from "../format.js";
 import { toJson } from "../json/encode-json.js";
@@ -31,9 +33,8 @@ export async function* encodeParquet(
 	const output = new ByteWriter();
 	const columns: Columns = new Map(Object.entries(options.columns ?? {}));
 	const writer = new ParquetWriter({ writer: output, schema: [] });
-	for await (const rows of rowGroups(batches)) {
+	for await (const rows of rowGroups(batches, options.columns && columns)) {
 		if (options.columns === undefined) inferColumns(rows, columns);
-		else checkSpelling([...columns.keys()], rows[0]!, "writeParquet");
 		if (columns.size === 0) throw unwritable("writeParquet needs at least one column", rows[0]);
 		writer.schema = schemaOf(columns);
 		const columnData = Array.from(columns, ([name, type]) => sourceOf(name, valuesOf(rows, name, type)));
@@ -52,18 +53,28 @@ export async function* encodeParquet(
 	return Array.from(columns, ([name, type]) => `${name}: ${type}`);
 }
 
-async function* rowGroups(batches: Batches): AsyncGenerator<Row[]> {
+async function* rowGroups(batches: Batches, listed: Columns | undefined): AsyncGenerator<Row[]> {
 	let [group, bytes]: [Row[], number] = [[], 0];
 	for await (const rows of batches) {
 		for (const row of rows) {
-			group.push(recordOf(row, "writeParquet"));
-			bytes += estimateBytes(row, 4);
+			const record = recordOf(row, "writeParquet");
+			group.push(record);
+			for (const name in record) {
+				if (listed?.has(name) === false && record[name] !== undefined) refuseUnlisted(name, record, listed);
+				bytes += estimateBytes(record[name], 3);
+			}
 			if (group.length < MAX_GROUP_ROWS && bytes < MAX_GROUP_BYTES) continue;
 			yield group;
 			[group, bytes] = [[], 0];
 		}
 	}
 	if (group.length > 0) yield group;
+}
+
+/** The same option of `readCsv` keeps the other columns, so users do not expect to lose them. */
+function refuseUnlisted(name: string, row: Row, listed: Columns): never {
+	checkSpelling([...listed.keys()], row, "writeParquet");
+	throw unwritable(`writeParquet: \`columns\` has no "${name}"; list all columns, or remove it with map()`, row);
 }
 
 function estimateBytes(value: unknown, depth: number): number {
@@ -98,8 +109,8 @@ function typeOf(value: unknown): ParquetColumnType | undefined {
 	const type = typeof value;
 	if (value === null || type === "undefined") return undefined;
 	if (type !== "object" && type !== "function" && type !== "symbol") return type;
-	if (value instanceof Date) return "date";
-	return value instanceof Uint8Array ? "bytes" : "json";
+	if (isDate(value)) return "date";
+	return isBytes(value) ? "bytes" : "json";
 }
 
 const schemaOf = (columns: Columns): SchemaElement[] => [
@@ -125,6 +136,9 @@ function valuesOf(rows: readonly Row[], name: string, type: StoredType): unknown
 			);
 		if (typeof value === "bigint" ? BigInt.asIntN(64, value) !== value : type === "date" && Number.isNaN(Number(value)))
 			throw unwritable(`writeParquet: the ${type} in the column "${name}" is out of range`, row);
-		return typeof value === "string" ? wellFormed(value) : value;
+		if (typeof value === "string") return wellFormed(value);
+		if (typeof value !== "object" || value instanceof Object) return value;
+		// The library does not recognise the objects of another realm.
+		return type === "date" ? new Date(Number(value)) : new Uint8Array(given as Uint8Array);
 	});
 }
