@@ -19,7 +19,13 @@ export const findTestStores = (): CapabilityConfig | undefined =>
 
 /** Call it when a store is opened. Tests for 0.3 may share it with other processes on purpose, so it only warns. */
 export function warnOfStoreInTest(kind: keyof typeof RISKS, store: unknown): void {
-	if (typeof store !== "string" || store.startsWith("memory:") || choice() !== undefined) return;
+	if (typeof store !== "string" || store.startsWith("memory:")) return;
+	if (process.env.SKEIN_TEST_STORES === "memory" && !isTest())
+		warnOnce(
+			`SKEIN_TEST_STORES has no effect without skein/vitest, skein/jest or node --test, so this process uses a persistent ${kind} store; set SKEIN_DURABLE_STORE and SKEIN_ACTORS_STORE to "memory:" instead`,
+			"SKEIN_CONFIG_INVALID",
+		);
+	if (choice() !== undefined) return;
 	warnOnce(`this test uses a persistent ${kind} store, so it ${RISKS[kind]}; ${ADVICE}`, "SKEIN_CONFIG_INVALID");
 }
 
@@ -30,9 +36,13 @@ export function refuseDatabaseInTest({ durable }: CapabilitySettings): void {
 	throw new SkeinError("SKEIN_CONFIG_INVALID", message, { details: { key: "durable.store" } });
 }
 
+/** The variable alone is not enough: left in the environment of an application, it would discard all data. */
+const isTest = (): boolean =>
+	findGlobalFlag("skein.test") !== undefined || Boolean(process.env.NODE_TEST_CONTEXT && process.env.SKEIN_TEST_STORES);
+
 /** Undefined in a test that has not chosen. */
 function choice(): "memory" | "configured" | undefined {
-	if (findGlobalFlag("skein.test") === undefined) return "configured";
+	if (!isTest()) return "configured";
 	const chosen = process.env.SKEIN_TEST_STORES || undefined;
 	if (chosen === undefined || chosen === "memory" || chosen === "configured") return chosen;
 	throw invalid("tests", "stores (SKEIN_TEST_STORES)", '"memory" or "configured"', chosen);
