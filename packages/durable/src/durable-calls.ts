@@ -244,6 +244,6 @@ const unknownKey = (key: string, name: string): SkeinError =>
 const needsPostgres = (): SkeinError =>
 	new SkeinError(
 		"SKEIN_FUNCTION_OPTIONS",
-		'durable(): `transaction` needs the runs to be in PostgreSQL; set durable: { store: "postgres://…" } to the database of the transaction, and no durable.server',
+		'durable(): `transaction` needs the runs to be in PostgreSQL; set durable: { store: "postgres://…" } to the database of the transaction, and no durable.server. In a test, also set SKEIN_TEST_STORES or the plugin\'s `stores` to "configured", because "memory" replaces that store',
 		{ details: { option: "transaction" } },
 	);

@@ -157,7 +157,7 @@ export function requireActor(of: ActorClass): RegisteredActor {
 	const name = typeof of === "function" ? of.name || "the class" : String(of);
 	throw new SkeinError(
 		"SKEIN_FUNCTION_UNREGISTERED",
-		`${name} is not registered as an actor. Write @actor() above the class or actor(${name}) below it, at the top level of its module, and run the program with Skein's source transform (skein run, node --import skein/register, or skein/vitest). Without the transform, give it an id: actor(${name}, { id: "my-app/${name}", module: import.meta.url })`,
+		`${name} is not registered as an actor. Write @actor() above the class or actor(${name}) below it, at the top level of its module, and run the program with Skein's source transform (skein run, node --import skein/register, or skein/vitest). Without the transform, give it an id: actor(${name}, { id: "my-app/${name}", module: import.meta.url }). Jest has no such transform; there and in CommonJS, write module: __filename`,
 	);
 }
 

@@ -26,7 +26,7 @@ export function requireFunction(
 			`${asked}: ${name} has no id, so no other thread could find it. Three ways to fix it:`,
 			"  1. declare it at the top level of its module: export const f = distributed((…) => …); or, together with 2, /** @distributed */ function f(…) {}",
 			"  2. run the program with Skein's source transform: node --import skein/register app.ts, skein run app.ts, or skein/vitest in tests; only the transform sees that tag, decorators, and functions written where they are spawned, in modules that import from skein",
-			'  3. without a build step: distributed({ id: "my-app/f", module: import.meta.url }, fn)',
+			'  3. without a build step: distributed({ id: "my-app/f", module: import.meta.url }, fn); under Jest, which has no such transform, use distributed(…) as in 1',
 		].join("\n"),
 		{ details: { name: fn.name } },
 	);

@@ -49,7 +49,8 @@ export function checkMapOptions(options: unknown = {}): MapOptions {
 	for (const [name, value] of Object.entries(options)) {
 		const rule = RULES.get(name);
 		if (rule === undefined) {
-			const others = "timeouts, retries, resources and signals are set with place()";
+			const others =
+				"timeouts, retries, resources and signals are set with place(), and outcomes() continues after errors";
 			throw invalidMap(`unknown option "${name}"; the options are ${[...RULES.keys()].join(", ")}; ${others}`);
 		}
 		if (value !== undefined && !rule[0](value)) throw invalidMap(`${name} must be ${rule[1]}, not ${show(value)}`);
