@@ -34,10 +34,12 @@ if (folder === undefined || column === undefined || target === undefined || !/^(
 if (!existsSync(folder)) refuse(`there is no folder ${folder}`);
 if (existsSync(target)) refuse(`${target} is there already; name a new folder`);
 const paths = readdirSync(folder).map((name) => join(folder, name));
-const csv = paths.filter((path) => /\.csv$/i.test(path));
+const csv = paths.filter((path) => /\.csv(\.gz|\.zst)?$/i.test(path));
 const parquet = paths.filter((path) => /\.parquet$/i.test(path));
 const isCsv = csv.length > 0;
 if (isCsv ? parquet.length > 0 : parquet.length === 0) refuse(`${folder} must have either CSV or Parquet files`);
+const tables = new Set([...csv, ...parquet]);
+for (const path of paths) if (!tables.has(path)) console.error(`${path} is left out: it is not a CSV or Parquet file`);
 
 const sorted = sortByColumn(isCsv ? readCsv<Row>(csv) : readParquet<Row>(parquet), column);
 if (format === undefined ? isCsv : format === "csv")

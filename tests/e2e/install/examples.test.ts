@@ -1,9 +1,11 @@
 // Runs the examples that no test of their part runs, with the installed package and outside of this repository.
+
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { expect, inject, it, onTestFinished } from "vitest";
 import { installedSkein } from "../../support/install-outside.js";
 import { ROOT } from "../../support/install-skein.js";
@@ -52,9 +54,13 @@ it("the tables may be saved as spreadsheets do it, and the new folder must be ne
 	const folder = mkdtempSync(join(tmpdir(), "skein-tables-"));
 	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
 	writeFileSync(join(folder, "A.CSV"), "name;price\r\nMüller;1,5\r\nMöller;2\r\n", "latin1");
-	writeFileSync(join(folder, "b.csv"), "\ufeffname\tprice\r\nAbt\t3\r\n", "utf16le");
+	mkdirSync(join(folder, "2025"));
+	writeFileSync(join(folder, "b.csv.gz"), gzipSync(Buffer.from("\ufeffname\tprice\r\nAbt\t3\r\n", "utf16le")));
 	const sort = () => installedSkein(["run", "examples/tables/tables.ts", "--", folder, "name", join(folder, "new")]);
-	expect((await sort()).stdout).toBe("2 file(s) sorted by name\n");
+	expect(await sort()).toMatchObject({
+		stdout: "2 file(s) sorted by name\n",
+		stderr: expect.stringContaining("2025 is left out"),
+	});
 	const parts = readdirSync(join(folder, "new")).map((name) => readFileSync(join(folder, "new", name), "utf8"));
 	expect(parts.join("").replaceAll("name,price\n", "")).toBe('Abt,3\nMöller,2\nMüller,"1,5"\n');
 	expect(await sort()).toMatchObject({
