@@ -1,6 +1,6 @@
 /** Checks what users pass to datasets, which the type checker may not have seen. */
 import { inspect } from "node:util";
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { isSkeinError, SkeinError, warnOnce } from "@skein/kernel";
 import { requireFunction } from "@skein/registry";
 import { type Placer, unwrapClosure, wordsOf } from "@skein/runtime/seam";
 import type { UserFunction } from "./plan.js";
@@ -55,6 +55,10 @@ export function userFunction(method: string, given: unknown): UserFunction {
 	if (typeof fn !== "function") throw invalid(method, `expected a function, not ${show(given)}`);
 	try {
 		const entry = requireFunction(fn, method);
+		if ((entry.options.timeout ?? entry.options.runTimeout) !== undefined)
+			warnOnce(
+				`${method}: the timeout of ${entry.id} does not apply in a dataset, because a row is not a call; limit each partition with the option \`place: place().withRunTimeout(…)\`, or call the function with spawnFn in a closure`,
+			);
 		if (entry.service === undefined) return { entry, captured };
 		throw invalid(method, `${entry.id} does not run in worker threads; call it with spawnFn in a closure`);
 	} catch (cause) {

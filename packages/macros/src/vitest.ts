@@ -59,7 +59,10 @@ export function skein({ threads = false, stores }: VitestOptions = {}): SkeinPlu
 	return {
 		name: "skein",
 		enforce: "pre",
-		config: (given = {}) => ({ test, ...(threads ? threadEnvironment(given) : {}) }),
+		config(given = {}) {
+			if (stores === "memory") warnOfProjects(given);
+			return { test, ...(threads ? threadEnvironment(given) : {}) };
+		},
 		configureServer(started) {
 			server = started as ViteServer;
 		},
@@ -82,4 +85,13 @@ export function skein({ threads = false, stores }: VitestOptions = {}): SkeinPlu
 			});
 		},
 	};
+}
+
+function warnOfProjects({ test }: { readonly test?: { readonly projects?: readonly unknown[] } }): void {
+	const projects = (test?.projects ?? []).map((project): Record<string, unknown> => Object(project));
+	if (projects.some((project) => project.test && !project.extends && !project.plugins))
+		process.emitWarning(
+			'stores: "memory" does not apply to a vitest project without `extends: true` or the plugin, so its tests use the application\'s stores',
+			"SkeinWarning",
+		);
 }

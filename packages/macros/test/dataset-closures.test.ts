@@ -50,6 +50,9 @@ it("captures what was computed from a run, so that threads do not repeat it", ()
 
 it.each([
 	"const v = randomUUID()",
+	"const sizes = await spawnMap(f, []); const v = sum(sizes)",
+	"const v = await Promise.all([1].map((n) => spawnFn(f, n)))",
+	"const v = await actorOf(Cart, 'a').add(1)",
 	"const v = crypto.randomBytes(8).toString('hex')",
 	"const now = new Date(); const v = { day: now.toISOString().slice(0, 10) }",
 	"const v = new Set(readFileSync(0, 'utf8').split(',').map((id) => id.trim()))",
@@ -77,6 +80,8 @@ it.each([
 	"const v = createHasher(randomUUID()); read('a').map((x) => v.hash(x))",
 	"const v = []; function f(x) { v.push(x); } read('a').map((x) => f(x)); print(v)",
 	"let v = 0; read('a').map(() => v++)",
+	"import { spawnFn } from 'skein'; const v = await spawnFn(f); spawnFn(() => v)",
+	"const v = (await pool.query('insert into a')).rows[0]; read('a').map(() => v)",
 ])("warns of the variable in %s", (code) => {
 	expect(transform(code)?.warnings).toMatchObject([{ message: expect.stringContaining('"v"') }]);
 });
@@ -90,4 +95,9 @@ it.each([
 	"const v = threadLocal(() => randomUUID()), w = new Date(0); read('a').map(() => [v.get(), w])",
 ])("leaves the variable to each thread in %s", (code) => {
 	expect(transform(code)).toMatchObject({ code: expect.not.stringContaining("captured"), warnings: [] });
+});
+
+it("keeps threads from repeating a map at the top level of a module", () => {
+	const code = 'import { spawnMap } from "skein"; const v = await spawnMap((n) => n, []);';
+	expect(transformSource({ code, file: "/app/a.ts", packageName: "app" })?.code).toMatch(/v = .*skein\.thread/);
 });

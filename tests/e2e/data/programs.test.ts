@@ -136,6 +136,9 @@ it("gives steps the program's random constant, and resumes only with the same ar
 		"app.ts": `
 			import { randomBytes } from "node:crypto";
 			import { fromItems } from "skein/data";
+			import { distributed } from "skein";
+			const limited = distributed({ timeout: "1s" }, (n: number) => n);
+			fromItems([1]).map(limited);
 			const salt = randomBytes(8);
 			const [seen] = await fromItems([1]).map(() => salt.toString("hex")).toArray();
 			console.log(seen === salt.toString("hex"));
@@ -145,6 +148,7 @@ it("gives steps the program's random constant, and resumes only with the same ar
 	const run = (rate: string) => project.node("--import", "skein/register", "app.ts", rate);
 	const first = await run("1");
 	expect(first).toMatchObject({ code: 0, stdout: "true\n" });
+	expect(first.stderr).toContain("limited does not apply in a dataset");
 	expect(first.stderr.match(/only a copy of "id"|an earlier run/g)).toEqual(['only a copy of "id"']);
 	expect(await run("2")).toMatchObject({ code: 1, stderr: expect.stringContaining("arguments have changed") });
 	expect(await run("1")).toMatchObject({ code: 0, stderr: expect.stringContaining("an earlier run has written all") });

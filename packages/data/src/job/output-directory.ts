@@ -36,6 +36,8 @@ export class OutputDirectory {
 	readonly id = randomUUID();
 	/** While it is true, requests ignore the job's signal, because stopping would leave a mix of old and new parts. */
 	isCommitting = false;
+	/** Whether the first listing had the marker. */
+	wasIncomplete: boolean | undefined;
 	readonly #job: Job;
 	readonly #claim = CLAIM_PREFIX + this.id;
 	readonly #givenUp = new AbortController();
@@ -126,6 +128,7 @@ export class OutputDirectory {
 		const names = (await this.#find("")).map(({ address }) => address.slice(this.address.length));
 		const claims = names.filter((name) => name.startsWith(CLAIM_PREFIX) && name !== this.#claim);
 		if (this.#earlierClaims === undefined && names.includes(INCOMPLETE_MARKER)) this.#refuseOtherFormat(names);
+		this.wasIncomplete ??= names.includes(INCOMPLETE_MARKER);
 		this.#earlierClaims ??= claims;
 		const isTaken = (name: string): boolean => claims.includes(CLAIM_PREFIX + name.split(".").at(-1));
 		return new Set(names.filter((name) => this.owns(this.address + name) && !isTaken(name)));

@@ -60,7 +60,7 @@ export class PartWriter {
 		const job = this.#job;
 		if (resumed !== undefined) await this.#resume(resumed);
 		if (listed !== undefined) pipeline.setTotal(Math.max(0, listed.length - this.#done.size));
-		if (resumed !== undefined && listed?.length === this.#done.size)
+		if (resumed !== undefined && !this.#directory.wasIncomplete && listed?.length === this.#done.size)
 			process.emitWarning(
 				`${job.method}: an earlier run has written all partitions of ${this.#directory.address}, so they are not computed again; to replace them, run without resume`,
 				"SkeinWarning",

@@ -6,7 +6,7 @@ import type { Expression, Program } from "oxc-parser";
 import { findDatasetUses } from "../find/find-datasets.js";
 import { findSpawnCalls, type SpawnCall } from "../find/imported-names.js";
 import { topLevel } from "../find/top-level.js";
-import { findVaryingConstants } from "../find/varying-constants.js";
+import { findVaryingConstants, SPAWNED } from "../find/varying-constants.js";
 import type { ScannedSource } from "../scan-source.js";
 import { findBinding } from "../scope/find-binding.js";
 import { forEachFreeReference, type Reference } from "../scope/free-references.js";
@@ -24,7 +24,6 @@ export function findUnsharedState(scanned: ScannedSource): Diagnostic[] {
 	const { code, file, program } = scanned.module;
 	const maps = code.includes("spawnMap") ? findSpawnCalls(program, new Set(["spawnMap"])) : [];
 	const calls = [...maps, ...findDatasetUses(scanned.module).functions];
-	if (calls.length === 0) return [];
 	const varying = findVaryingConstants(program);
 	const found = new Map<number, Diagnostic>();
 	const report = ({ node: { start, end } }: Use, severity: Severity, message: string): void => {
@@ -42,11 +41,19 @@ export function findUnsharedState(scanned: ScannedSource): Diagnostic[] {
 			if (severity !== undefined) report(change!, severity, isLost(name, call));
 		}
 	}
+	// The closures of single calls do not capture these constants.
+	if ([...varying.values()].some(({ source }) => source === SPAWNED))
+		for (const call of findSpawnCalls(program).filter(({ spawner }) => spawner !== "spawnMap"))
+			for (const [use] of findUses(call, scanned))
+				if (use?.scope === program && varying.get(use.name)?.source === SPAWNED)
+					report(use, "warning", differs(use.name, SPAWNED));
 	return [...found.values()];
 }
 
 const differs = (name: string, source: string): string =>
-	`"${name}" depends on ${source}, and each thread computes its own, so it can differ from the program's and between rows; declare it inside a function, and let the closure pass it on as an argument. If each thread should have its own, use threadLocal()`;
+	source === SPAWNED
+		? `"${name}" depends on ${source}, which each thread repeats while it loads this module, so the program can hang; declare it inside a function, or pass it as an argument`
+		: `"${name}" depends on ${source}, and each thread computes its own, so it can differ from the program's and between rows; declare it inside a function, and let the closure pass it on as an argument. If each thread should have its own, use threadLocal()`;
 
 const isLost = (name: string, { spawner }: SpawnCall): string =>
 	`the function of ${spawner} changes only a copy of "${name}", which the program and other threads do not see; ${

@@ -1,4 +1,4 @@
-/** Finds the module-level constants that get another value in each thread: from the clock, random numbers or stdin. */
+/** Finds the module-level constants that a thread cannot compute again, such as a random id or the result of a call. */
 import type { CallExpression, Program } from "oxc-parser";
 import { patternNames } from "../scope/find-binding.js";
 import { forEachFreeReference } from "../scope/free-references.js";
@@ -12,6 +12,9 @@ export interface VaryingConstant {
 	/** True if it is plain data, which a closure can capture. A logger with a random id is not. */
 	readonly isData: boolean;
 }
+
+/** A thread that awaits a call while it loads a module can hang. So such a value is captured, whatever it is. */
+export const SPAWNED = "a spawned call";
 
 const RANDOM = /^(?:random(?:UUID|Bytes|Int)|getRandomValues|mkdtemp(?:Sync)?|nanoid|uuid(?:v[47])?|ulid)$/;
 const DATA_GLOBAL = /^(?:Array|BigInt|Boolean|Buffer|Date|JSON|Map|Math|Number|Object|Set|String|Uint8Array)$/;
@@ -27,10 +30,11 @@ export function findVaryingConstants(program: Program): ReadonlyMap<string, Vary
 			let isData = makesData(init, found);
 			forEachFreeReference(init, ({ name, ancestors }) => {
 				if (ancestors.some(isFunction)) return;
-				source ??= found.get(name)?.source;
+				source = worse(source, found.get(name)?.source);
 				isData &&= found.get(name)?.isData !== false;
 			});
-			if (source !== undefined) for (const name of patternNames(id)) found.set(name, { source, isData });
+			if (source !== undefined)
+				for (const name of patternNames(id)) found.set(name, { source, isData: isData || source === SPAWNED });
 		}
 	}
 	return found;
@@ -39,17 +43,28 @@ export function findVaryingConstants(program: Program): ReadonlyMap<string, Vary
 const isCall = (node: SyntaxNode): node is CallExpression => /^(?:Call|New)Expression$/.test(node.type);
 const isCode = (node: SyntaxNode): boolean => isFunction(node) || node.type === "ClassExpression";
 
-function sourceIn(node: SyntaxNode): string | undefined {
+const worse = (a: string | undefined, b: string | undefined): string | undefined => (b === SPAWNED ? b : (a ?? b));
+
+const isPromiseCall = (node: SyntaxNode): boolean => isCall(node) && calledMember(node.callee)?.root === "Promise";
+
+/** @param isAwaited true inside `Promise.all(…)` and the like, whose callbacks run at once */
+function sourceIn(node: SyntaxNode, isAwaited = false): string | undefined {
 	let source = isCall(node) ? sourceOf(node) : undefined;
 	if (!isCode(node))
 		forEachChild(node, (child) => {
-			source ??= sourceIn(child);
+			const runsNow = isAwaited && isFunction(child) && isCall(node);
+			source = worse(
+				source,
+				sourceIn(runsNow ? (field(child, "body") as SyntaxNode) : child, isAwaited || isPromiseCall(node)),
+			);
 		});
 	return source;
 }
 
 function sourceOf({ callee, arguments: [first] }: CallExpression): string | undefined {
 	const { root, name = "" } = calledMember(callee) ?? {};
+	if (/^spawn(?:Fn|Blocking|Map)$/.test(name) || (root === "actorOf" && name !== root)) return SPAWNED;
+	if (first?.type === "Literal" && name === "query" && /^\s*insert\b/i.test(String(first.value))) return "an INSERT";
 	if (RANDOM.test(name) || (root === "Math" && name === "random")) return "random numbers";
 	if (first === undefined) return root === "Date" && /^(?:Date|now)$/.test(name) ? "the clock" : undefined;
 	if (first.type === "Literal")

@@ -21,7 +21,7 @@ import { rootTest } from "./slice-module.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 /** Most modules do no such work, and are not examined further. */
-const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group)|skein\/data|\.listen\s*\(/;
+const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group|Map)|skein\/data|\.listen\s*\(/;
 
 export interface GuardOptions {
 	/** The positions where distributed functions and error classes are declared. */
