@@ -11,7 +11,13 @@ import type { Pipeline } from "../src/job/pipeline.js";
 const MARKER = ".skein-incomplete";
 const { signal } = new AbortController();
 const limits = { running: () => 1, signal };
-const job = { signal, limits, summaryLimits: limits, own: (work: unknown) => work } as unknown as Job;
+const job = {
+	signal,
+	limits,
+	summaryLimits: limits,
+	own: (work: unknown) => work,
+	refuseOnlyBadRows() {},
+} as unknown as Job;
 const sink = { format: "lines", options: {} } as const;
 let path: string;
 const at = (name: string): string => join(path, name);
