@@ -1,5 +1,4 @@
 // Runs the examples that no test of their part runs, with the installed package and outside of this repository.
-
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

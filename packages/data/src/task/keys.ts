@@ -1,5 +1,4 @@
 /** The order and equality of the keys of `groupBy` and `sortBy`. Neither depends on a node's locale. */
-
 import { inspect } from "node:util";
 import { SkeinError } from "@skein/kernel";
 import { isDate } from "../built-in-types.js";

@@ -1,5 +1,4 @@
 /** Everything that the compiler can report about a project before it runs, in the order of files and positions. */
-
 import type { ProjectFile } from "../project/describe-project.js";
 import type { TypeEngine } from "../types/type-engine.js";
 import type { Diagnostic } from "./diagnostic.js";

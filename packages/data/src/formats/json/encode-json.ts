@@ -1,5 +1,4 @@
 /** Encodes JSON for all writers. Unlike `JSON.stringify`, it never drops a function, or turns contents into `{}`. */
-
 import { types } from "node:util";
 import { isBytes, isDate, isError, isMap, isSet } from "../../built-in-types.js";
 import { unwritable } from "../columns.js";

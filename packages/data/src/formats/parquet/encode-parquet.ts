@@ -1,5 +1,4 @@
 /** Encodes rows as Parquet with hyparquet-writer, one row group at a time. */
-
 import { ByteWriter, type ColumnSource, ParquetWriter, type SchemaElement } from "hyparquet-writer";
 import { isBytes, isDate } from "../../built-in-types.js";
 import { checkSpelling, recordOf, unwritable, valueAt, wellFormed } from "../columns.js";
