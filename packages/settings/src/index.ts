@@ -26,7 +26,7 @@ export {
 	whole,
 	yesNo,
 } from "./kinds.js";
-export { warnOfNewStore } from "./new-store.js";
+export { warnOfNewStore, warnOfRemovedStores } from "./new-store.js";
 export { anchorFile, checkOwnDirectory, checkPath, path, paths } from "./paths.js";
 export { DEFAULT_ACTOR_STORE, stateStores } from "./sections.js";
 export { serviceFunctions } from "./service-functions.js";

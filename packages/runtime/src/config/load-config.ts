@@ -26,6 +26,7 @@ import {
 	setAt,
 	settingsOf,
 	valueAt,
+	warnOfRemovedStores,
 } from "@skein/settings";
 import { configFromEnvironment } from "./environment.js";
 import { noteConfigFile, noteDefinition } from "./extensions.js";
@@ -63,7 +64,7 @@ async function load(options: LoadOptions): Promise<ResolvedConfig> {
 	const { written } = await readFile(options);
 	const entry = findExecutable()?.entries;
 	const packed = entry === undefined ? {} : { entry };
-	warnOfRemovedStores(written);
+	warnOfRemovedStores(written, environment());
 	const merged = mergeConfig(
 		byRun(),
 		written,
@@ -75,21 +76,6 @@ async function load(options: LoadOptions): Promise<ResolvedConfig> {
 	const resolved = resolveConfig(merged, "configuration");
 	refuseDatabaseInTest(resolved);
 	return resolved;
-}
-
-/** Templates and unset shell variables leave empty values, and the data would then go to a local directory. */
-function warnOfRemovedStores({ actors, durable }: SkeinConfig): void {
-	const stores = {
-		SKEIN_ACTORS_STORE: actors?.store,
-		SKEIN_DURABLE_STORE: durable?.store,
-		SKEIN_DURABLE_SERVER: durable?.server,
-	};
-	for (const [variable, store] of Object.entries(stores))
-		if (store && environment()[variable] === "")
-			warn(
-				`environment: ${variable} is empty, which removes the store of the configuration file; unset it to use that store`,
-				"SKEIN_CONFIG_INVALID",
-			);
 }
 
 /** The settings that were set explicitly, with the variable or the file that sets it. @throws as `loadConfig` */
