@@ -62,7 +62,7 @@ const LONG = [
 	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
 	"tests/e2e/operations/sight.test.ts",
 	"tests/hosts/rolling-change.test.ts",
-	"tests/peers/peers.test.ts",
+	"tests/house/slow/test-command.test.ts",
 	"tests/simulation/{declared-faults,planted-mistakes}.test.ts",
 ];
 
@@ -87,7 +87,7 @@ const BY_DIRECTORY = [
 	{ name: "packages-slow", include: [SLOW], exclude: [LIBSQL] },
 	{ name: "packages-libsql", include: [LIBSQL], node: "own" },
 	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
-	{ name: "house-slow", include: [SLOW_HOUSE], release: true },
+	{ name: "house-slow", include: [SLOW_HOUSE] },
 	{ ...under("e2e/smoke"), quick: true, node: "own" },
 	{ ...under("e2e/actors"), last: true },
 	{ ...under("e2e/testing"), node: "own" },
