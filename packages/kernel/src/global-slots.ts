@@ -11,7 +11,6 @@ type StateKey =
 	| "skein.call-clock"
 	| "skein.call-tracing"
 	| "skein.checkpoint"
-	| "skein.station-watch"
 	| "skein.wait-watch"
 	| `skein.define${string}`
 	// codec

@@ -290,7 +290,6 @@ export {
 	checkpoint,
 	checkpointWatch,
 	exploreWatch,
-	stationWatch,
 	type WatchedCall,
 	type WatchedMessage,
 	type WatchedPermit,

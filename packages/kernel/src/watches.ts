@@ -50,15 +50,6 @@ export function checkpoint(): void {
 	checkpointWatch.look?.();
 }
 
-export type Station = "runtime" | "codec" | "scheduler" | "transport" | "node" | "pool";
-
-/** This hook tells tests which package a call passes. While nobody listens, a call only reads one field. */
-export interface StationWatch {
-	pass: ((station: Station) => void) | undefined;
-}
-
-export const stationWatch: StationWatch = globalSlot("skein.station-watch", () => ({ pass: undefined }));
-
 /** A call, as its caller has it. */
 export interface WatchedCall {
 	readonly id: string;

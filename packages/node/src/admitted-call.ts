@@ -15,7 +15,6 @@ import {
 	type SkeinError,
 	SLOT_MASK,
 	setFrameCall,
-	stationWatch,
 } from "@skein/kernel";
 
 /** Where replies go: to a link, or to the caller on this node. */
@@ -182,7 +181,6 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	}
 
 	onReply(frame: Frame): void {
-		stationWatch.pass?.("node");
 		// The node may have answered the call because it ends.
 		if (this.answered) return;
 		this.answered = true;

@@ -30,7 +30,6 @@ import {
 	type ResourceAmounts,
 	SkeinError,
 	setFrameCall,
-	stationWatch,
 	writeDevices,
 } from "@skein/kernel";
 import type { AdmittedCall, CallOwner, ReplySink } from "./admitted-call.js";
@@ -89,7 +88,6 @@ class Inbox implements Node {
 	}
 
 	submit(call: AdmittedCall, frame: Frame): SkeinError | undefined {
-		stationWatch.pass?.("node");
 		// The call's reservation is honoured even if the node has started to drain.
 		const refusal = call.claim?.reservation ? undefined : this.#refusal(0, call.host !== undefined || call.isNested);
 		if (refusal !== undefined) return refusal;

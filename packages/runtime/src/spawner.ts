@@ -1,6 +1,6 @@
 /** Turns a function and its arguments into a handle: it finds the registration and the plan, and starts the call. */
 import { unmark, ValueNotReady } from "@skein/codec";
-import { type DistributedOptions, exploreWatch, stationWatch } from "@skein/kernel";
+import { type DistributedOptions, exploreWatch } from "@skein/kernel";
 import { type AnyFunction, type RegisteredFunction, requireFunction, useNameFinder } from "@skein/registry";
 import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import { Address } from "./call/address.js";
@@ -124,7 +124,6 @@ export class Spawner {
 		asked: string,
 		to?: AnyAddress,
 	): JoinHandle<T> {
-		stationWatch.pass?.("runtime");
 		const entry = requireFunction(fn, asked, this.#caller.functions);
 		let plan: CallPlan;
 		if (overrides === undefined) plan = this.#plans.default(entry);
@@ -157,7 +156,6 @@ export class Spawner {
 		// The checks of `explore()` follow the promise of each call.
 		if (exploreWatch.spawned !== undefined)
 			return void this.#spawn(options, fn, args, "spawnFn", to).then(onValue, onError);
-		stationWatch.pass?.("runtime");
 		const entry = requireFunction(fn, "spawnFn", this.#caller.functions);
 		const call = new SpawnedCall(entry, this.#plans.recent(entry, options), this.#caller, undefined);
 		call.awaited = true;
@@ -177,7 +175,6 @@ export class Spawner {
 		asked: string,
 		to?: AnyAddress,
 	): StreamHandle<T, R> {
-		stationWatch.pass?.("runtime");
 		const entry = requireFunction(fn, asked, this.#caller.functions);
 		const plan = overrides === undefined ? this.#plans.default(entry) : this.#plans.with(entry, overrides);
 		const sent = findArgumentStreams(args) ?? { args: [], sources: [], values: args };

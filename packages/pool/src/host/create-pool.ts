@@ -38,7 +38,6 @@ import {
 	type PoolStats,
 	type Random,
 	SkeinError,
-	stationWatch,
 	type ThreadState,
 } from "@skein/kernel";
 import { WorkEstimate } from "../work-estimate.js";
@@ -143,7 +142,6 @@ class ThreadPool implements PoolOfThreads {
 	}
 
 	submit(call: PoolCall, frame: Frame): void {
-		stationWatch.pass?.("pool");
 		call.id = this.#calls.table.add(call);
 		if (this.#closed !== undefined) {
 			this.#calls.respond(call, failureFrame(FrameKind.refused, this.#closed, call.id));

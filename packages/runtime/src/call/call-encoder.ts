@@ -12,7 +12,6 @@ import {
 	setCallTyped,
 	setFrameLength,
 	setFrameSections,
-	stationWatch,
 	writeHeader,
 } from "@skein/kernel";
 import { contextSection } from "@skein/pool/thread";
@@ -40,7 +39,6 @@ export class CallEncoder {
 	 * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT, before anything is sent
 	 */
 	encode(call: OutgoingCall, args: readonly unknown[], extra?: Uint8Array): Frame {
-		stationWatch.pass?.("codec");
 		// A getter of an argument may make a call, which must not overwrite the one that is being encoded.
 		const isNested = this.#isEncoding;
 		const writer = isNested ? attaching(new ByteWriter(512)) : this.#writer;

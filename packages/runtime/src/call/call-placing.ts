@@ -2,15 +2,7 @@
  * Decides where a call goes next: to the node that the scheduler chooses, to this node, to its gang, or into the pending
  * queue. The dispatcher then sends it.
  */
-import {
-	FailingRunners,
-	type Frame,
-	FrameKind,
-	isSkeinError,
-	isSuspension,
-	type Placement,
-	stationWatch,
-} from "@skein/kernel";
+import { FailingRunners, type Frame, FrameKind, isSkeinError, isSuspension, type Placement } from "@skein/kernel";
 import { excluding, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { GangCalls } from "./gang-calls.js";
@@ -79,7 +71,6 @@ export class CallPlacing {
 	}
 
 	#ask(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
-		stationWatch.pass?.("scheduler");
 		try {
 			const placement = this.#options.scheduler.place(request, this.#options.view(call.plan.looks));
 			return placement.ok ? placement : (placeNested(this.#options, call) ?? placement);

@@ -13,7 +13,6 @@ import {
 	type Link,
 	SkeinError,
 	setFrameTarget,
-	stationWatch,
 } from "@skein/kernel";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import { PeerWindow } from "./link-window.js";
@@ -192,7 +191,6 @@ export class LinkCalls {
 	}
 
 	#sendOn(link: Link, call: OutgoingCall, frame: Frame): void {
-		stationWatch.pass?.("transport");
 		const window = call.window!;
 		window.enter(call);
 		if (call.deadline !== 0) stampRemaining(frame, call.deadline, this.#options.clock);

@@ -17,7 +17,6 @@ import {
 	LOG_STREAM,
 	REPORT_STREAM,
 	SkeinError,
-	stationWatch,
 	TO_CALLEE,
 } from "@skein/kernel";
 import { mayHaveContext, type StreamInbox, takeContext } from "@skein/pool/thread";
@@ -155,7 +154,6 @@ export class SpawnedCall extends OutgoingCall {
 			this.#finishWith(this.kept.taken());
 			return;
 		}
-		stationWatch.pass?.("codec");
 		try {
 			const payload = findPayload(reply);
 			if (kind === FrameKind.ok) {
@@ -238,7 +236,6 @@ export class SpawnedCall extends OutgoingCall {
 	}
 
 	#finish(status: TaskStatus, value: unknown): void {
-		stationWatch.pass?.("runtime");
 		this.finish();
 		this.late?.ended();
 		if (this.inputs !== undefined && status === "ok") this.kept?.made(this.inputs);

@@ -20,7 +20,6 @@ import {
 	type NodeUpdate,
 	readClaim,
 	SkeinError,
-	stationWatch,
 } from "@skein/kernel";
 import { AdmittedCall, CallsOfSink, type Node, type ReplySink } from "@skein/node";
 import { failureFrame } from "@skein/pool";
@@ -146,7 +145,6 @@ export class LinkRouter implements ReplySink {
 	}
 
 	reply(frame: Frame): void {
-		stationWatch.pass?.("transport");
 		this.#open -= 1;
 		if (this.#streamed.size > 0) this.#streamed.delete(frameCall(frame.view, frame.start));
 		try {

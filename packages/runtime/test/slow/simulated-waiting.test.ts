@@ -1,8 +1,8 @@
 // Tests what an update of a node costs while many calls wait for capacity. The dispatcher, the membership and the nodes' inboxes
 // are the real ones.
-import { stationWatch } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { createScheduler } from "@skein/scheduler";
+import { expect, it, vi } from "vitest";
 import type { PlanOverrides } from "../../src/call/merge-options.js";
 import { SimulatedCluster } from "../simulated-cluster.js";
 
@@ -11,16 +11,7 @@ registerFunction((number: number) => number, { id: ID });
 /** How many calls wait for each node, besides the one that runs there. */
 const WAITING = 20;
 
-let placements = 0;
-beforeEach(() => {
-	placements = 0;
-	stationWatch.pass = (station) => {
-		if (station === "scheduler") placements += 1;
-	};
-});
-afterEach(() => {
-	stationWatch.pass = undefined;
-});
+vi.mock("@skein/scheduler", { spy: true });
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const on = (name: string): PlanOverrides => ({
@@ -40,6 +31,8 @@ async function settle(cluster: SimulatedCluster): Promise<void> {
 
 it("a node that has room again has one call placed, not all that wait", async () => {
 	const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 1 });
+	// The program is created last.
+	const place = vi.spyOn(vi.mocked(createScheduler).mock.results.at(-1)!.value, "place");
 	await cluster.join();
 	const calls = Array.from({ length: 1 + WAITING }, (_, number) =>
 		["a", "b"].map((name) => cluster.spawn(ID, number, on(name))),
@@ -55,7 +48,8 @@ it("a node that has room again has one call placed, not all that wait", async ()
 	}
 	expect(calls.map(({ status }) => status)).toEqual(calls.map(() => "ok"));
 	// Each call is placed when it is made, and once more when there is capacity for it.
-	expect(placements).toBeLessThanOrEqual(2 * calls.length);
+	expect(place.mock.calls.length).toBeGreaterThanOrEqual(calls.length);
+	expect(place.mock.calls.length).toBeLessThanOrEqual(2 * calls.length);
 	for (const { pool } of cluster.nodes) {
 		expect(pool.started.map(({ number }) => number)).toEqual(
 			Array.from({ length: 1 + WAITING }, (_, number) => number),
