@@ -73,6 +73,9 @@ it("K1, K3: a node that joins with another store warns, and takes only actors th
 	await a.shutdown();
 	await expect.poll(() => b.nodes(), { timeout: 60_000 }).toHaveLength(1);
 	expect(await b.run(() => actorOf(Cart, "last").add("tea"))).toBe("b: tea");
+	expect(warnings().slice(1)).toEqual([
+		expect.stringMatching(/^node b finds no node with the cluster's earlier actor store/),
+	]);
 });
 
 it("a second cluster in a store has its own reminders, and its own states once it has a namespace", async () => {

@@ -3,7 +3,8 @@
  *
  * K1  the cluster's store is the one that a member already uses for keyed actors. If none or several are in use, it is the oldest.
  * K2  a node compares before its first activation. Once it uses the cluster's store, its activations never wait for other nodes.
- * K3  a node with another store warns, and refuses an actor that saves if a node with the cluster's store offers its class.
+ * K3  a node with another store warns, and refuses an actor that saves if a node with the cluster's store offers its class. It warns
+ *     again when the last of those has left.
  */
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
@@ -132,7 +133,7 @@ export class StoreCheck {
 	async #decide(): Promise<boolean> {
 		const peers = this.#peers();
 		if (peers.length === 0) {
-			this.#otherId = undefined;
+			this.#useOwnStore();
 			return true;
 		}
 		const own = await this.#ownView();
@@ -148,14 +149,24 @@ export class StoreCheck {
 		});
 		const views = this.#peers().flatMap((peer) => (this.#views.has(peer) ? [{ ...this.#views.get(peer)!, peer }] : []));
 		const [first] = [{ ...own, peer: this.#nodes.self }, ...views].sort(byPrecedence);
-		const otherId = first!.id === own.id ? undefined : first!.id;
-		if (otherId !== undefined && otherId !== this.#otherId) {
+		if (first!.id === own.id) this.#useOwnStore();
+		else if (first!.id !== this.#otherId) {
+			this.#otherId = first!.id;
 			this.#isInUse = false;
 			const message = describe(this.#runtime.nodes()[0]!.name, this.#nodes.nameOf(first!.peer)!);
 			process.emitWarning(message, { type: "SkeinWarning" });
 		}
-		this.#otherId = otherId;
 		return isCertain;
+	}
+
+	/** A refusal would leave the actors without any node, also when a cluster changes its store on purpose. */
+	#useOwnStore(): void {
+		if (this.#otherId === undefined) return;
+		this.#otherId = undefined;
+		process.emitWarning(
+			`node ${this.#runtime.nodes()[0]!.name} finds no node with the cluster's earlier actor store any more, so keyed actors continue with what its own store has, and may look empty; their states are still in the earlier store: set actors.store to it, or copy them with \`skein actors export\` and \`import\``,
+			{ type: "SkeinWarning" },
+		);
 	}
 
 	/** Compares with each node that joins, so that it warns before it is given an actor, and so that no actor moves there. */
