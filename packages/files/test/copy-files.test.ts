@@ -4,7 +4,9 @@ import { tmpdir } from "node:os";
 import { PassThrough } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { RESERVE, type SkeinError } from "@skein/kernel";
+import { fileSources } from "@skein/runtime/seam";
 import { beforeEach, expect, it, vi } from "vitest";
+import { LocalSource } from "../src/source/local-source.js";
 import { type CopyProgress, copyFiles } from "../src/write/copy-files.js";
 import { writeFile } from "../src/write/write-file.js";
 import { startMemoryBucket } from "./memory-bucket.js";
@@ -37,6 +39,24 @@ it("copies the keys that the destination can store, and names all others (C1)", 
 	expect(bucket.keys("c")).toEqual(["c/both/in", "c/logs//monday", "c/none/", "c/photos/cat"]);
 	expect(await missingAfter(copyFiles(["s3://b/a/both", "s3://b/a/photos"], "s3://b/d/"))).toEqual(["s3://b/a/both/"]);
 	expect(bucket.keys("d")).toEqual(["d/both", "d/photos/cat"]);
+});
+
+it("does not replace its own files on a disk that ignores letter case, and copies them all to other disks (C1)", async () => {
+	const open = (address: string) =>
+		new LocalSource(`${folder}/${address.slice("folded://".length).toLowerCase()}`, address);
+	fileSources.define({ scheme: "folded", open });
+	const keys = ["Docs/a", "README", "docs/a", "docs/b", "readme"];
+	await startMemoryBucket(Object.fromEntries(keys.map((key) => [key, key])));
+	const contents = (paths: readonly string[]) => paths.map((path) => fs.readFileSync(`${folder}/${path}`, "utf8"));
+	for (const _ of ["into an empty directory", "over the earlier copy"]) {
+		expect((await missingAfter(copyFiles("s3://b", "folded://usb/"))).sort()).toEqual([
+			"s3://b/docs/a",
+			"s3://b/readme",
+		]);
+		expect(contents(["usb/docs/a", "usb/readme", "usb/docs/b"])).toEqual(["Docs/a", "README", "docs/b"]);
+		await copyFiles("s3://b", `file:${folder}/disk/`);
+		expect(contents(keys.map((key) => `disk/${key}`))).toEqual(keys);
+	}
 });
 
 it("continues after a file or a directory that it may not read (C2)", async () => {

@@ -12,6 +12,7 @@ import { refuseUnknownOptions } from "../unknown-options.js";
 import type { RequestOptions } from "../with-source.js";
 import { copyDirectory, copyFile, setMode } from "./copy-entry.js";
 import { type CopyPlan, type CopySettings, type Failure, inStages, planCopy, withoutPassword } from "./plan-copy.js";
+import { SimilarNames } from "./similar-names.js";
 
 /** The options of `copyFiles`. `at` and `restore` apply to the files that are read. */
 export interface CopyFilesOptions extends RequestOptions, StoreOptions {
@@ -92,8 +93,10 @@ async function runPlan(
 			if (mode !== undefined)
 				finalModes.push(() => attempt(directory.from, () => setMode(directory.to, mode, settings.writing)));
 		});
-	const copy = (file: (typeof files)[number]): Promise<void> =>
+	const names = new SimilarNames(settings.writing);
+	const copy = (file: (typeof files)[number], isSimilar: boolean): Promise<void> =>
 		attempt(file.from, async () => {
+			if (isSimilar) await names.check(file);
 			let expected = file.size;
 			// Once a file has arrived, a destination that is unreachable is restarting, and not misspelled.
 			const writing = { ...settings.writing, isKnown: progress.files > 0 };
@@ -106,7 +109,11 @@ async function runPlan(
 			progress.files += 1;
 			onProgress?.({ ...progress });
 		});
-	for (const stage of inStages(files)) await forEachConcurrently(stage, CONCURRENCY, copy);
+	for (const stage of inStages(files)) {
+		const { first, similar } = names.split(stage);
+		await forEachConcurrently(first, CONCURRENCY, (file) => copy(file, false));
+		for (const file of similar) await copy(file, true);
+	}
 	for (const setFinalMode of finalModes.reverse()) await setFinalMode();
 }
 

@@ -199,10 +199,13 @@ const isLocal = (address: string): boolean => /^file:/i.test(address);
 const keyOf = ({ to }: Copy): string => (isLocal(to) ? pathKey(to) : to);
 
 function addFile(plan: CopyPlan, copy: Copy, size: number): void {
-	const other = plan.files.get(keyOf(copy))?.from ?? copy.from;
-	if (other === copy.from) plan.files.set(keyOf(copy), { ...copy, size });
-	else refuse(plan, withoutPassword(copy.from), `has the same destination as ${withoutPassword(other)}`);
+	const other = plan.files.get(keyOf(copy)) ?? copy;
+	if (other.from === copy.from) plan.files.set(keyOf(copy), { ...copy, size });
+	else plan.failures.push({ address: withoutPassword(copy.from), error: sameDestination(copy, other) });
 }
+
+export const sameDestination = (copy: Copy, other: Copy): Error =>
+	fileError("EINVAL", `${withoutPassword(copy.from)} has the same destination as ${withoutPassword(other.from)}`);
 
 function refuse({ failures }: CopyPlan, address: string, reason: string): void {
 	failures.push({ address, error: fileError("EINVAL", `${address} ${reason}`) });
