@@ -1,5 +1,6 @@
 // Runs datasets in the default runtime of a test. cluster.test.ts has real nodes, and programs.test.ts whole programs.
 import { randomUUID } from "node:crypto";
+import { setMaxListeners } from "node:events";
 import {
 	chmodSync,
 	existsSync,
@@ -127,6 +128,15 @@ describe("steps", () => {
 		await vi.waitUntil(() => readdirSync(directory).includes("started"), 60_000);
 		stop.abort();
 		await expect(counting).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+	});
+
+	it("share a signal without a warning about listeners", async () => {
+		using warn = vi.spyOn(process, "emitWarning");
+		const signal = new AbortController().signal;
+		// Node 24 has no limit by default, and Node 20 this one.
+		setMaxListeners(10, signal);
+		const counts = await Promise.all(range(12).map((n) => fromItems(range(n)).count({ signal })));
+		expect([counts, warn.mock.calls]).toEqual([range(12), []]);
 	});
 
 	it("stop for a signal within a batch of synchronous calls", async () => {

@@ -5,7 +5,7 @@
 import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
 import { hasReference } from "@skein/codec";
-import { type Clock, findGlobalFlag, SkeinError, type Timer } from "@skein/kernel";
+import { type Clock, findGlobalFlag, listenForAbort, SkeinError, type Timer } from "@skein/kernel";
 import {
 	callerOf,
 	findCurrentTask,
@@ -106,7 +106,7 @@ export class Job {
 		this.#placement = new Placement(this.#placer, this.signal);
 		setMaxListeners(0, this.signal);
 		if (options.signal?.aborted === true) this.#abort();
-		options.signal?.addEventListener("abort", this.#abort);
+		listenForAbort(options.signal, this.#abort);
 	}
 
 	/** Large captured values are shared, so that each node gets them once. */
