@@ -38,7 +38,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 		Tasks: "spawnFn()",
 		Actors: "spawnActor()",
 		Channels: "channel()",
-		Durable: "durable().spawnFn()",
+		Workflows: "durable().spawnFn()",
 		Values: "share()",
 		Files: "openFile()",
 		Mesh: "diffuse()",
@@ -76,7 +76,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 	expect(await barriersOn(page)).toEqual([]);
 
 	const run = await program.run(() => durable({ key: "order 7" }).spawnFn(deliver));
-	await open("Durable");
+	await open("Workflows");
 	await open("order 7");
 	const entries = page.getByRole("list", { name: "Timeline" }).getByRole("listitem");
 	await entries.filter({ hasText: "Waiting for a signal" }).waitFor();
@@ -98,7 +98,7 @@ it("shows actors, kept values, files in use and the journal of a run, and says w
 
 	await using other = await createRuntime({ ...config, pool: { threads: 0 } });
 	await page.goto(other.dashboard);
-	await open("Durable");
+	await open("Workflows");
 	await open("order 7");
 	await page.getByText("Set showArguments: true to see the values, too.").waitFor();
 	expect(await page.content()).not.toContain("4242");

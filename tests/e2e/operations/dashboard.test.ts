@@ -124,7 +124,7 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 		.waitFor();
 
 	await program.run(() => durable({ key: NAME, delay: "1h" }).spawnFn(sendInvoice, folder, 1));
-	await page.getByRole("link", { name: "Durable" }).click();
+	await page.getByRole("link", { name: "Workflows" }).click();
 	await page
 		.getByRole("row")
 		.filter({ hasText: `${NAME}sendInvoicesleeping` })
