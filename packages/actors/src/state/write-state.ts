@@ -27,6 +27,6 @@ export const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefine
 	one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0;
 
 export function warnOfLateSave({ entry, key }: Identity): void {
-	const message = `${entry} "${key}" saves its state after it has ended, so its next activation may answer from an earlier state. Use currentActor().after() or every() instead of Node's timers, and save in the disposer`;
+	const message = `${entry} "${key}" saves its state after it has ended, so its next activation may respond from an earlier state. Use currentActor().after() or every() instead of Node's timers, and save in the disposer`;
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
 }

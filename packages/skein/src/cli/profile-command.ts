@@ -37,7 +37,7 @@ export async function profileCommand(args: string[]): Promise<number> {
 		if (nodes.length === 0) throw new UsageError(silence);
 		for (const reason of missing) printError(reason);
 		const unknown = names.find((name) => !nodes.some((node) => node.name === name));
-		if (unknown !== undefined) throw new UsageError(`no node "${unknown}" answered`);
+		if (unknown !== undefined) throw new UsageError(`no node "${unknown}" has responded`);
 		const chosen = nodes.filter(({ name }) => names.length === 0 || names.includes(name));
 		const request = { runtime, id: randomUUID(), seconds };
 		const threads = (await Promise.all(chosen.map((node) => profileNode(node.name, request)))).flat();

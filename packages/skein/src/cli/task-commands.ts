@@ -133,7 +133,7 @@ export async function logsCommand(args: string[]): Promise<number> {
 		for (const reason of missing) printError(reason);
 		const asked = nodes.filter(({ name }) => flags.node === undefined || name === flags.node);
 		if (asked.length === 0) {
-			printError(nodes.length === 0 ? silence : `no node "${String(flags.node)}" answered`);
+			printError(nodes.length === 0 ? silence : `no node "${String(flags.node)}" has responded`);
 			return 1;
 		}
 		const show = (text: string): void => {
