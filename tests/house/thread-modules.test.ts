@@ -39,3 +39,11 @@ it("a program loads neither what hosts threads nor the client for NATS before it
 	expect(stderr).toBe("");
 	expect(stdout).toBe("0\n");
 });
+
+it("a program that imports skein/data loads no parser before it reads a file", async () => {
+	const code = `await import("skein/data"); console.log((await import("./fixtures/loaded-modules.mjs")).loadedModules().join("\\n"));`;
+	const { stdout, stderr } = await runCommand(process.execPath, ["--input-type=module", "-e", code], { cwd: FOLDER });
+	expect(stderr).toBe("");
+	expect(stdout).toContain("dist/data.js");
+	expect(stdout).not.toMatch(/parquet|csv/);
+});

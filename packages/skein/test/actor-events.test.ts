@@ -114,6 +114,25 @@ it("a listener neither activates an actor nor keeps it active, and gets the even
 	expect(seen).toMatchObject({ values: range(1, 6), missed: 0 });
 });
 
+it("the listeners of one process share one subscription, which outlasts the first of them", async () => {
+	await using cluster = await start(2);
+	const events: [unknown[], unknown[]] = [[], []];
+	const [first, second] = events.map((seen) =>
+		listenToActor(cluster.program, {
+			...LOBBY,
+			onBatch: (batch) => seen.push(...batch.events),
+			onError: (error) => seen.push(error),
+		}),
+	);
+	await Promise.all([first!.ready, second!.ready, cluster.advance(200)]);
+	await Promise.all([cluster.room.say(), cluster.advance("1s")]);
+	first!.close();
+	await Promise.all([cluster.room.say(), cluster.advance("1s")]);
+	expect(events).toMatchObject([[{ value: 1 }], [{ value: 1 }, { value: 2 }]]);
+	// A subscription of its own would have decoded another object.
+	expect(events[1][0]).toBe(events[0][0]);
+});
+
 it.each([1, 2])("each event arrives once and in order through a rolling update (seed %i)", async (seed) => {
 	await using cluster = await start(3, seed);
 	cluster.delay("program", `node-${seed}`, 40);

@@ -61,14 +61,14 @@ it("each subscription gets each value once, wherever it is", async () => {
 	});
 });
 
-it("a program has more subscriptions than a link has streams, to one topic and to many", async () => {
+it("a program has 10,000 subscriptions, more than a link has streams, to one topic and to many", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	await cluster.program.run(async () => {
-		const names = Array.from({ length: 1_100 }, (_, at) => (at < 50 ? "prices" : `visitor ${at}`));
+		const names = Array.from({ length: 10_000 }, (_, at) => (at < 50 ? "prices" : `visitor ${at}`));
 		const all = names.map((name) => topic<number>(name).subscribe());
 		await prices.publish(1);
-		await topic<number>("visitor 1099").publish(2);
-		const first = await Promise.all([...all.slice(0, 50), all[1_099]!].map((one) => one.next()));
+		await topic<number>("visitor 9999").publish(2);
+		const first = await Promise.all([...all.slice(0, 50), all[9_999]!].map((one) => one.next()));
 		expect(first.map(({ value }) => value)).toEqual([...Array(50).fill(1), 2]);
 		await all[0]!.return();
 		await prices.publish(3);

@@ -1,4 +1,4 @@
-import { currentTask, distributed, place, spawnFn, spawnStream } from "skein";
+import { currentTask, distributed, place, spawnFn, spawnMap, spawnStream } from "skein";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { signUp } from "../fixtures/welcome.ts";
 
@@ -52,6 +52,13 @@ describe("calls in the thread of the test", () => {
 		handle.abort();
 		expect(await handle.outcome()).toEqual({ status: "cancelled" });
 		await expect(place().withTimeout("20ms").spawnFn(wait)).rejects.toThrow("did not finish within the 20 ms");
+	});
+
+	it("include the items of a map, with a function or a closure", async () => {
+		const numbers = Array.from({ length: 3_000 }, (_, n) => n);
+		const factor = 3;
+		expect(await spawnMap(next, numbers)).toEqual(numbers.map((n) => n + 1));
+		expect(await spawnMap((n) => n * factor, numbers)).toEqual(numbers.map((n) => n * factor));
 	});
 
 	it("go on under fake timers, also with dates", async () => {

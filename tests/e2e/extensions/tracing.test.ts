@@ -118,3 +118,18 @@ it.each([
 	expect(wakes.length).toBeGreaterThan(1);
 	expect(wakes.filter(({ attributes }) => attributes["skein.status"] !== "ok")).toEqual([]);
 });
+
+it("messages between actors of one thread stay in the trace of their sender", async () => {
+	const sdk = new URL("../fixtures/tracing-sdk.mjs", import.meta.url).href;
+	const env = { SKEIN_POOL_THREADS: "1", SPANS: join(folder, "spans of actors"), NODE_OPTIONS: `--import ${sdk}` };
+	const args = ["--import", REGISTER, fixture("traced-actors.ts")];
+	expect(await runCommand(process.execPath, args, { env })).toMatchObject({ code: 0, stderr: "" });
+
+	const lines = readFileSync(env.SPANS, "utf8").trimEnd().split("\n");
+	const spans = lines.map((line) => JSON.parse(line) as SpanLine);
+	const request = spans.find(({ name }) => name === "request")!;
+	const areInRequest = (name: string) =>
+		spans.filter((span) => span.name === name).map(({ trace }) => trace === request.trace);
+	expect(areInRequest("outside")).toEqual(Array(100).fill(false));
+	expect(areInRequest("inside")).toEqual(Array(100).fill(true));
+});

@@ -71,6 +71,12 @@ it("an executable runs a function, an actor and a workflow, and stores data in i
 	expect(existsSync(join(cwd, "states"))).toBe(true);
 });
 
+it("an executable runs them as a node, too", async () => {
+	const options = { cwd: mkdtempSync(join(cwd, "nodes-")), env: { PATH: "", SKEIN_UNPACK_DIR: cwd } };
+	const { code, stdout, stderr } = await runCommand(join(cwd, "tool"), ["skein", "run", "--nodes", "1"], options);
+	expect([code, stdout, stderr]).toEqual([0, "hello from node-1 1 2\n", ""]);
+});
+
 it("an executable restores a changed file when it starts, and saves what was in it (X1)", async () => {
 	chmodSync(word, 0o600);
 	writeFileSync(word, "oth");

@@ -156,7 +156,9 @@ describe("skein that was installed from the file that npm pack writes", () => {
 		writeFileSync(join(cwd, "tsconfig.build.json"), TSCONFIG);
 		const args = ["skein", "build", "--project", "tsconfig.build.json"];
 		const build = await runCommand("npx", args, { cwd, env: WITHOUT_NPM });
-		expect(build.stderr).toMatch(/^skein: installing ts-morph, which is needed to read types.*\n$/);
+		expect(build.stderr).toMatch(
+			/^skein: installing ts-morph, which is needed to read types.*lock file should name it.*\n$/,
+		);
 		expect(build.stdout).toMatch(/^2 distributed functions; \d+ of \d+ files written\n$/);
 	});
 

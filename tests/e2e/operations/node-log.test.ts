@@ -8,6 +8,7 @@ import { createRuntime } from "skein";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture } from "../../support/start-node.js";
+import { userProject } from "../../support/user-project.js";
 import { ignoreAll } from "../fixtures/last-words.js";
 
 interface Line {
@@ -91,4 +92,20 @@ it("a gateway reopens its log on SIGHUP, and a fatal signal loses no line", asyn
 	await expect(fetch(`${origin}/call/skein-e2e/logAndDie`, request)).rejects.toThrow();
 	expect(await exited).toEqual([null, "SIGKILL"]);
 	expect(linesOf(readFileSync(file, "utf8")).at(-1)?.message).toBe("last");
+});
+
+it.each([
+	["by itself, with a warning", "", "ENOSPC"],
+	// The write may still be in flight, so its error can come too late.
+	["at process.exit()", "process.exit();", ""],
+])("a program whose log file is on a full disk ends %s", async (_, exit, warning) => {
+	using project = userProject({
+		"app.ts": `import { distributed, spawnFn } from "skein";
+			const work = distributed(() => console.log("a line"));
+			await spawnFn(work);
+			${exit}`,
+	});
+	const env = { SKEIN_LOGS: "json", SKEIN_LOGS_FILE: "/dev/full" };
+	const { code, stderr } = await runCommand(process.execPath, [CLI, "run", "app.ts"], { cwd: project.folder, env });
+	expect([code, stderr]).toEqual([0, expect.stringContaining(warning)]);
 });

@@ -184,7 +184,7 @@ it("an exchange needs as few round trips for 100 runs as for one", async () => {
 	expect(proxy.writes - before).toBeLessThanOrEqual(8);
 });
 
-it("an exchange reads no more rows than it needs, whatever the statistics and costs say", async () => {
+it("exchanges and lookups by key read no more rows than they need, whatever the statistics and costs say", async () => {
 	const link = await openLink(`${address}&options=-crandom_page_cost%3D10000`);
 	await link.exchange(adding([runOf("first")]));
 	await sql(`ALTER TABLE ${schema}.runs SET (autovacuum_enabled = off)`);
@@ -195,6 +195,7 @@ it("an exchange reads no more rows than it needs, whatever the statistics and co
 		const runs = Array.from({ length: count }, (_, at) => runOf(`${at} of ${count}`));
 		await link.exchange({ ...adding(runs, count), prunes: true });
 		await link.read([{ number: 0, operation: "states", values: [runs.map(({ id }) => id), true] }]);
+		await link.read([{ number: 0, operation: "findByKey", values: [`0 of ${count}`, undefined] }]);
 	}
 	// A server's process reports its counts when it ends.
 	await link.close();
