@@ -187,7 +187,9 @@ process.exit(0);`;
 	expect(await shop.skein("run", "first.js")).toMatchObject({ stdout: "sleeping\nsleeping\n", stderr: "" });
 	expect(await shop.skein("run", "renamed.js")).toMatchObject({
 		stdout: "sleeping\nsleeping\n",
-		stderr: expect.stringMatching(/charge: the workflow's code cannot read.*refund: the workflow's code cannot read/s),
+		stderr: expect.stringMatching(
+			/charge is paused: the workflow's code cannot read.*refund is paused: the workflow's code cannot read/s,
+		),
 	});
 });
 

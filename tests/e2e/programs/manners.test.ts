@@ -6,8 +6,10 @@ import { CLI, fixture } from "../../support/start-node.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
+/** The vitest plugin sets this variable, and programs would inherit it. */
+const env = { SKEIN_TEST_STORES: undefined };
 const run = (deed: string, ...flags: string[]) =>
-	runCommand(process.execPath, [CLI, "run", ...flags, fixture("manners.ts"), "--", deed]);
+	runCommand(process.execPath, [CLI, "run", ...flags, fixture("manners.ts"), "--", deed], { env });
 
 const LINES = Array.from({ length: 1_000 }, (_, at) => `line ${at + 1}`);
 /** The arguments that decide where the tasks of a program run. */
