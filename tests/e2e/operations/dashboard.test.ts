@@ -164,6 +164,10 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await page.locator("#lines path").first().waitFor({ state: "attached" });
 	await node.kill();
 	await square.filter({ hasText: "lost" }).waitFor();
+	// A mouse cannot scroll the tabs, so none may be cut off on a laptop.
+	await page.setViewportSize({ width: 1024, height: 800 });
+	const tabs = page.getByRole("navigation", { name: "Pages" });
+	expect(await tabs.evaluate((nav) => nav.scrollWidth - nav.clientWidth)).toBe(0);
 	await page.setViewportSize({ width: 390, height: 800 });
 	expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
 	expect(await page.title()).toBe("program · Skein");
