@@ -18,7 +18,7 @@ const OMITTED = {
 	sockets: { columns: ["plain `ws`"] },
 	durable: {
 		columns: ["CPU time per run", "its figure", "its CPU time"],
-		rows: /^trivial.*directory, concurrency|concurrency 256.*DBOS|000 runs|Temporal/,
+		rows: /^three.*concurrency 256.*DBOS|000 runs|Temporal/,
 	},
 	starts: { columns: ["its figure"] },
 } satisfies Record<string, Omitted>;
