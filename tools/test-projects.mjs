@@ -25,7 +25,7 @@ const SHARED = {
 	"packages-core": "packages/{durable,kernel,macros,pool,transport}/test/*.test.ts",
 };
 /** Node 20 has its SQLite from `libsql`. The end-to-end tests of workflows use that of Node 24. */
-const LIBSQL = "packages/durable/test/slow/folder-conformance.test.ts";
+const LIBSQL = "packages/durable/test/slow/directory-conformance.test.ts";
 /** Tests of the further parts, of simulated clusters and of networks. `npm test` proves these only end to end, to save time. */
 const FURTHER = [
 	"packages/{channels,files,gateway,mesh,objects,process,skein,telemetry,testkit}/test/**/*.test.ts",
@@ -43,7 +43,7 @@ const OWN_NETWORK = [
 	"packages/channels/test/{datagrams,slow-and-lost-readers}.test.ts",
 	"packages/transport-nats/test/slow/access.test.ts",
 	"packages/transport-tcp/test/{certificates,secret-links,tcp-transport}.test.ts",
-	"tests/e2e/{cluster/certificates,operations/command,workflows/durable-folder}.test.ts",
+	"tests/e2e/{cluster/certificates,operations/command,workflows/durable-directory}.test.ts",
 ];
 
 /** Long tests of parts that shorter tests also cover: many inputs or versions, large sizes, and the tools that find faults. */
@@ -60,7 +60,7 @@ const LONG = [
 	"tests/e2e/mesh/mesh-{examples,takeover}.test.ts",
 	"tests/e2e/objects/{lost-results,remote-memory}.test.ts",
 	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
-	"tests/e2e/operations/sight.test.ts",
+	"tests/e2e/operations/tasks-and-top.test.ts",
 	"tests/hosts/rolling-change.test.ts",
 	"tests/house/slow/test-command.test.ts",
 	"tests/simulation/{declared-faults,planted-mistakes}.test.ts",

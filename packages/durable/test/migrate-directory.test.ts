@@ -1,4 +1,4 @@
-// Tests the conversion of a database of 0.3.0 in states that a killed process leaves. `tests/upgrade/workflow-folder.test.ts` uses that release itself.
+// Tests the conversion of a database of 0.3.0 in states that a killed process leaves. `tests/upgrade/workflow-directory.test.ts` uses that release itself.
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -123,7 +123,7 @@ export const CALL_PROOFS: Proofs = {
 		expect(error).toBeInstanceOf(Declined);
 		expect(error).toMatchObject({ message: "no money", amount: 7, cause: expect.any(RangeError) });
 	},
-	"An unawaited failure": real("the output of a process", "tests/e2e/programs/manners.test.ts"),
+	"An unawaited failure": real("the output of a process", "tests/e2e/programs/process-behaviour.test.ts"),
 	"An uncaught error": real("threads", "packages/pool/test/outlive-errors.test.ts"),
 	"A module that fails to load": real("threads", "packages/pool/test/failed-imports.test.ts"),
 

@@ -1,4 +1,4 @@
-// Tests that a folder with the workflow runs of 0.3.0 is converted whole, even while a process of 0.3.0 works in it.
+// Tests that a directory with the workflow runs of 0.3.0 is converted whole, even while a process of 0.3.0 works in it.
 import type { ChildProcess } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -36,7 +36,7 @@ const runs = [await durable({ key: "plain" }).spawnFn(hold, "plain"), await dura
 console.log(JSON.stringify(await Promise.all(runs.map((run) => run.result()))));
 process.exit(0);`;
 
-it("a process of 0.3.0 that has the folder open stores nothing more and says why, and its runs are resumed after their lease", {
+it("a process of 0.3.0 that has the directory open stores nothing more and says why, and its runs are resumed after their lease", {
 	timeout,
 }, async () => {
 	using shop = shopProject({ "hold.js": HOLD });

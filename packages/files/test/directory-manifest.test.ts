@@ -1,4 +1,4 @@
-// Tests the manifests of folders: what they list, who signed them, and reading from several copies.
+// Tests the manifests of directories: what they list, who signed them, and reading from several copies.
 import { generateKeyPairSync } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -29,7 +29,7 @@ const readText = async (address: string, options: DirectoryOptions): Promise<str
 	return Buffer.from(await file.read(0, file.size)).toString();
 };
 
-describe("the manifest of a folder", () => {
+describe("the manifest of a directory", () => {
 	it("lists all files by their paths, and each is read by its address", async () => {
 		const manifest = await store("manifest", makeManifest(`file:${folder}`));
 		const opened = await openDirectory(`file:${copy}`, { manifest });
@@ -69,7 +69,7 @@ describe("the manifest of a folder", () => {
 	});
 });
 
-it("a folder is read from several copies, and a file that was changed in one comes from another", async () => {
+it("a directory is read from several copies, and a file that was changed in one comes from another", async () => {
 	const manifest = await store("several", makeManifest(`file:${folder}`));
 	writeFileSync(join(copy, "a.txt"), "this is A.txt");
 	rmSync(join(copy, "in"), { recursive: true });

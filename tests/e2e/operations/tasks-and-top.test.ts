@@ -123,7 +123,7 @@ describe("skein logs", () => {
 	});
 });
 
-it("logs tell what happens to other nodes, as `runtime.events()` does", async () => {
+it("logs report what happens to other nodes, as `runtime.events()` does", async () => {
 	const other = await createRuntime({
 		transport: `unix://${join(folder, "b")}`,
 		node: { name: "b" },
@@ -142,7 +142,7 @@ it("logs tell what happens to other nodes, as `runtime.events()` does", async ()
 	expect(told).toEqual(wanted);
 });
 
-it("logs tell which labels and taints of the node have changed, and who did it", async () => {
+it("logs report which labels and taints of the node have changed, and who did it", async () => {
 	await skein("cordon", "a");
 	await skein("uncordon", "a");
 	const { stdout } = await skein("logs", "--json");

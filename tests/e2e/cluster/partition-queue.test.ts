@@ -1,4 +1,4 @@
-// Tests what becomes of calls that wait for a thread of a node while nobody hears of that node.
+// Tests what becomes of calls that wait for a thread of a node while that node is unreachable.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

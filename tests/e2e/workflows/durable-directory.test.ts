@@ -1,4 +1,4 @@
-// Tests durable calls without a setting: the runs are in a folder, which the programs and nodes started there share.
+// Tests durable calls without a setting: the runs are in a directory, which the programs and nodes started there share.
 import { existsSync, writeFileSync } from "node:fs";
 import { createRuntime } from "skein";
 import { durable } from "skein/durable";
@@ -99,7 +99,7 @@ process.exit(0);`,
 	expect((await project.skein("durable", "list", "--all")).stdout).toMatch(/my-app\/load +completed/);
 });
 
-it("a program without durable calls makes no folder, and a look at the runs makes none either", async () => {
+it("a program without durable calls creates no directory, and inspecting the runs creates none either", async () => {
 	using project = userProject(FILES);
 	expect((await project.skein("run", "hello.ts")).stdout).toBe("hello\n");
 	const { code, stderr } = await project.skein("durable", "list");
@@ -107,7 +107,7 @@ it("a program without durable calls makes no folder, and a look at the runs make
 	expect(existsSync(`${project.folder}/.skein`)).toBe(false);
 });
 
-it("a node that was started before the first durable call of its folder takes the run of a program that has ended", async () => {
+it("a node that was started before the first durable call of its directory takes the run of a program that has ended", async () => {
 	using project = userProject(FILES);
 	const args = [CLI, "node", "--name", "early", "--entry", "orders.ts"];
 	const options = { cwd: project.folder, env: { SKEIN_POOL_THREADS: "1" } };
@@ -145,7 +145,7 @@ it("a node that may have links to other machines refuses, unless somebody has sa
 	await chosen.shutdown();
 });
 
-it("a folder of a later release is refused with the versions", async () => {
+it("a directory of a later release is refused with the versions", async () => {
 	using project = userProject({ ...FILES, ".skein/durable/runs.sqlite": "" });
 	const sql = "new (require('libsql'))('.skein/durable/runs.sqlite').exec('PRAGMA user_version = 99')";
 	const libsql = new URL("../../../node_modules/", import.meta.url).pathname;

@@ -32,7 +32,7 @@ describe("variables", () => {
 });
 
 describe("a failed call", () => {
-	it("that nobody awaits is told with its function, not when it was detached or is awaited later", async () => {
+	it("that nobody awaits is reported with its function, not when it was detached or is awaited later", async () => {
 		const { code, stdout, stderr } = await run("fail");
 		expect(stderr).toBe("Error: no address for order 7\n    from skein-e2e/sendReceipt, a call that nobody awaits\n");
 		expect(stdout).toBe("caught late\n");

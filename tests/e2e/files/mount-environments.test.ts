@@ -34,7 +34,7 @@ import { CLI, fixture, type NodeProcess, REGISTER, startNode } from "../../suppo
 const place = mkdtempSync(join(tmpdir(), "skein-places-"));
 const NOBODY = 65_534;
 const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
-/** Node and Skein may be in the home folder of root. */
+/** Node and Skein may be in the home directory of root. */
 const AS_USER = [...AS_NOBODY, "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"];
 let far: NodeProcess;
 /** Keeps the namespace open. */

@@ -32,14 +32,14 @@ async function check(name: string, calls: readonly JoinHandle<unknown>[]): Promi
 		await expect(call).rejects.toThrow("did not finish within the grace period of 2000 ms");
 }
 
-it("a runtime that shuts down lets its tasks hear of it in time", async () => {
+it("a runtime that shuts down notifies its tasks in time", async () => {
 	const runtime = await createRuntime({ pool: { threads: 1 } });
 	const calls = await startTasks(runtime, "here");
 	await runtime.shutdown({ grace: "2s" });
 	await check("here", calls);
 });
 
-it("a node that gets SIGTERM does so, too, and tells the callers", async () => {
+it("a node that gets SIGTERM does so, too, and notifies the callers", async () => {
 	const node = await startNode(
 		"a",
 		`unix://${join(folder, "a")}`,

@@ -31,7 +31,7 @@ async function until(isSo: () => Promise<boolean> | boolean): Promise<void> {
 	while (!(await isSo())) await turn();
 }
 
-/** Whether only this question runs on the node. */
+/** Whether only this query runs on the node. */
 const isIdle = (): boolean => direct.nodes().every(({ name, running }) => name !== "echo" || running === 0);
 
 /** Streams numbers there and back, breaks the link in the middle, and continues reading. */
