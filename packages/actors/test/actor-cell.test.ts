@@ -10,7 +10,7 @@ actor(Room, { id: "test/Room", module: import.meta.url, timeout: 0 });
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Makes an actor, and keeps what is told of its end. */
+/** Makes an actor, and records the reports of its end. */
 function createActor(instance: object = {}) {
 	const ends: ActorEnd[] = [];
 	const stay = { home: "a", key: 0, ended: (_: ActorCell, end: ActorEnd) => void ends.push(end) };

@@ -144,7 +144,7 @@ interface ServerProxy {
 	silence(): Promise<unknown>;
 	/** Sends new connections to another server. */
 	redirect(uri: string): void;
-	/** Lets the open connections answer the next request with this text. */
+	/** Lets the open connections respond to the next request with this text. */
 	respond(text: string): void;
 }
 

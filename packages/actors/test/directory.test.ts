@@ -159,7 +159,7 @@ it("nodes of all releases choose the same owner, because they must agree on it",
 	expect(ids.map(owner)).toEqual(["n2", "n2", "n2", "größe", "n2", "n3"]);
 });
 
-it("nodes give away what is above the average, each to other places", () => {
+it("nodes give away what is above the average, each to other nodes", () => {
 	const counts = new Map([
 		["a", 10],
 		["b", 0],

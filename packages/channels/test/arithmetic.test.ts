@@ -27,7 +27,7 @@ const cases = fc.record({
 	/** Where the results are. It can be another memory. */
 	results: fc.constantFrom("ring", "second", "other"),
 	length: fc.oneof(fc.nat({ max: 100 }), fc.integer({ min: 4_000, max: MAX_LENGTH })),
-	/** The numbers begin so many elements behind the beginning of the memory. */
+	/** The numbers begin so many elements after the beginning of the memory. */
 	start: fc.nat({ max: 17 }),
 	/** Any bits are numbers of these types. They include NaN, infinity, -0 and the smallest numbers. */
 	bits: fc.array(fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }), { minLength: 1, maxLength: 50 }),

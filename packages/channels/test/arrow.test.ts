@@ -56,7 +56,7 @@ it("other values and batches that are too long are refused", async () => {
 	await expect(batches.send(other as RecordBatch)).rejects.toEqual(wrong);
 });
 
-it("a message that is no batch fails when it is read", async () => {
+it("a message that is not a batch fails when it is read", async () => {
 	const batches = open();
 	const slot = await batches.claim();
 	slot.data.bytes.fill(7);

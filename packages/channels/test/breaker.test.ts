@@ -1,4 +1,4 @@
-// Tests when an address that did not answer is tried again.
+// Tests when an address that did not respond is tried again.
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { Breaker } from "../src/socket/connect.js";

@@ -108,7 +108,7 @@ it("resumes a subscription without events after many failed handshakes, with a f
 	expect(onStatus.mock.calls.flat()).toEqual(["connecting", "open", "connecting", "open"]);
 });
 
-it("answers heartbeats, and leaves a connection that is silent", async () => {
+it("responds to heartbeats, and leaves a connection that is silent", async () => {
 	const lost = open().call("a");
 	const socket = await accept();
 	await vi.advanceTimersByTimeAsync(30_000);

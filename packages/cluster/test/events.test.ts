@@ -5,7 +5,7 @@ import { linkTo } from "./fake-link.js";
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it("a node tells what becomes of others, once for each", async () => {
+it("a node reports what becomes of others, once for each", async () => {
 	const events: ClusterEvent[] = [];
 	const state = { free: {}, running: 0, draining: false };
 	const membership = createMembership({

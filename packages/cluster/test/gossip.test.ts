@@ -86,7 +86,7 @@ describe("a node with one address", () => {
 		expect(dialled).toEqual(["memory://a", "memory://b", "memory://c"]);
 	});
 
-	it("does so as well when that was told before the link had an owner", async () => {
+	it("does so as well when that was reported before the link had an owner", async () => {
 		const { membership, answers } = setUp({
 			seeds: ["memory://a"],
 			onLink: (_link, { name }) => tell(membership, name, ...(name === "a" ? [member("b")] : [])),
@@ -96,7 +96,7 @@ describe("a node with one address", () => {
 		expect(membership.peers().map(({ name }) => name)).toEqual(["a", "b"]);
 	});
 
-	it("does not wait for a node older than 0.2.0, which tells of nobody (W120)", async () => {
+	it("does not wait for a node older than 0.2.0, which announces no peers (W120)", async () => {
 		const { membership, answers } = setUp({ seeds: ["memory://a"] });
 		const old = linkTo("a");
 		answers.set("memory://a", async () => old);
@@ -105,7 +105,7 @@ describe("a node with one address", () => {
 	});
 });
 
-describe("a node tells its peers", () => {
+describe("a node notifies its peers", () => {
 	it("of all others over a new link, and of those who come later, together (G1) (W118)", async () => {
 		const { membership, pass } = setUp();
 		const [a, b, c, program] = [talker("a"), talker("b"), talker("c"), talker("program", { address: "" })];
@@ -140,7 +140,7 @@ describe("a node tells its peers", () => {
 	});
 });
 
-describe("a node that others tell of", () => {
+describe("a node that others announce", () => {
 	it("is left to dial itself when it came later, and is dialled when it does not (G2) (W119)", async () => {
 		const { membership, answers, dialled, pass } = setUp();
 		membership.accept(talker("a"));
@@ -160,7 +160,7 @@ describe("a node that others tell of", () => {
 		expect(dialled).toEqual(["memory://b"]);
 	});
 
-	it("and cannot be reached is dialled ever more rarely, not for ever, and the program is told once (G3) (W122)", async () => {
+	it("and cannot be reached is dialled ever more rarely, not for ever, and the program is warned once (G3) (W122)", async () => {
 		const { membership, dialled, unreachable, pass } = setUp({ address: () => "" });
 		membership.accept(talker("a"));
 		tell(membership, "a", member("b"));
@@ -178,7 +178,7 @@ describe("a node that others tell of", () => {
 		expect(unreachable).toHaveLength(1);
 	});
 
-	it("and has ended is not called unreachable, although others told of it for a while (G3)", async () => {
+	it("and has ended is not called unreachable, although others announced it for a while (G3)", async () => {
 		const { membership, unreachable, pass } = setUp();
 		membership.accept(talker("a"));
 		const link = talker("b");
@@ -190,7 +190,7 @@ describe("a node that others tell of", () => {
 		expect(unreachable).toEqual([]);
 	});
 
-	it("is left at once when another node answers there (W121)", async () => {
+	it("is left at once when another node responds there (W121)", async () => {
 		const { membership, answers, dialled, unreachable, pass } = setUp({ address: () => "" });
 		const stranger = linkTo("stranger");
 		answers.set("memory://b", async () => stranger);
@@ -244,7 +244,7 @@ describe("a node whose end nobody reports", () => {
 	it.each([
 		["node", "memory://self"],
 		["program", ""],
-	])("is removed by a %s if it closed its link and does not answer (U1) (W123)", async (_, address) => {
+	])("is removed by a %s if it closed its link and does not respond (U1) (W123)", async (_, address) => {
 		const bench = setUp({ address: () => address });
 		linkToB(bench).end();
 		await turn();
@@ -253,7 +253,7 @@ describe("a node whose end nobody reports", () => {
 		expect(instances(bench)).toEqual([]);
 	});
 
-	it("is not suspected if it closed its link and answers (U1) (W123)", async () => {
+	it("is not suspected if it closed its link and responds (U1) (W123)", async () => {
 		const events: string[] = [];
 		const bench = setUp({ onEvent: ({ kind }) => events.push(kind) });
 		bench.answers.set("memory://b", async () => talker("b", { dialsLate: true }));
@@ -262,7 +262,7 @@ describe("a node whose end nobody reports", () => {
 		expect([bench.membership.peers().length, events]).toEqual([1, ["joined"]]);
 	});
 
-	it("gives its name to the instance that answers at its address (U2)", async () => {
+	it("gives its name to the instance that responds at its address (U2)", async () => {
 		const bench = setUp();
 		const { membership, answers, pass } = bench;
 		membership.accept(talker("a", { dialsLate: true }));

@@ -31,7 +31,7 @@ function saying(words: string): Promise<number> {
 const ask = (port: number, instance = "i"): Promise<PeerLiveness> =>
 	probeHeartbeat({ host: HOST, port, instance, clock: realClock });
 
-describe("the beat thread of a node", () => {
+describe("the heartbeat thread of a node", () => {
 	it("says that it turns while its main loop does, to many who ask at once", async () => {
 		const port = await beating("i");
 		expect(await Promise.all(Array.from({ length: 50 }, () => ask(port)))).toEqual(new Array(50).fill("turns"));
@@ -42,7 +42,7 @@ describe("the beat thread of a node", () => {
 		expect(await ask(port, "later")).toBe(undefined);
 	});
 
-	it("is not heard when it was closed", async () => {
+	it("is reported as gone when it was closed", async () => {
 		const port = await beating("i");
 		ends.pop()!();
 		let refused = false;
@@ -50,8 +50,8 @@ describe("the beat thread of a node", () => {
 	});
 });
 
-describe("whoever is asked and is no such thread", () => {
-	it("is not believed, whatever he says, and costs no more than the time for an answer (W68)", async () => {
+describe("a responder that is not a heartbeat thread", () => {
+	it("is not believed, whatever it says, and costs no more than the response timeout (W68)", async () => {
 		for (const words of [
 			"",
 			"x".repeat(10_000),

@@ -20,7 +20,7 @@ describe("the functions of a peer", () => {
 		expect([...a.functions!]).toEqual(["f", "g", "h", "i", "j"]);
 	});
 
-	it("that it names twice have the later index, and those behind keep theirs", () => {
+	it("that it names twice have the later index, and those after them keep theirs", () => {
 		const a = peer({ functions: offer("f", "g", "f", "h") });
 		expect(["f", "g", "h"].map((id) => a.offer(id)?.index)).toEqual([2, 1, 3]);
 	});
@@ -152,7 +152,7 @@ describe("the devices of a peer", () => {
 		expect(a.gpuFree).toEqual([0.5, 1]);
 	});
 
-	it("of a peer that does not tell of them are not guessed here", () => {
+	it("of a peer that does not report them are not guessed here", () => {
 		const a = peer();
 		a.book({ amounts: { gpu: 1 }, gpus: [0] });
 		expect(a.gpuFree).toBeUndefined();
@@ -167,7 +167,7 @@ describe("the calls on a peer", () => {
 			state: { free: {}, running: count, draining: false, calls: count === 0 ? [] : [{ ...f, count }] },
 		});
 
-	it("are those that it told of, and ahead of that those that were sent there", () => {
+	it("are those that it reported, and ahead of that those that were sent there", () => {
 		const a = peer();
 		expect(a.groups()).toBeUndefined();
 		for (let call = 0; call < 3; call += 1) a.book({ group: f });

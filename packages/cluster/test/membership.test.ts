@@ -60,13 +60,13 @@ function setUp(seeds: readonly string[] = [], chance: number | Random = 0.5): Be
 }
 
 /**
- * Returns the pauses of a node that loses its link: ten before there is another link, and two after that one is lost,
+ * Returns the backoff delays of a node that loses its link: ten before there is another link, and two after that one is lost,
  * too.
  */
 async function pausesAfterLoss(random: Random): Promise<number[]> {
 	const { membership, clock, answer, dialled } = setUp(["memory://a"], random);
 	const pauses: number[] = [];
-	/** Lets the next dial get the link, or fail if there is none. Returns the pause before the dial. */
+	/** Lets the next dial get the link, or fail if there is none. Returns the delay before the dial. */
 	const nextDial = async (link?: Link): Promise<number> => {
 		answer("memory://a", () => (link === undefined ? Promise.reject(new Error("away")) : Promise.resolve(link)));
 		await turn();
@@ -94,7 +94,7 @@ describe("a node that joins", () => {
 		expect(setUp().membership.view.nodes).toEqual([SELF]);
 	});
 
-	it("dials each seed and sees the nodes that answer, when each was tried once", async () => {
+	it("dials each seed and sees the nodes that respond, when each was tried once", async () => {
 		const { membership, answer, dialled, names } = setUp(["memory://a", "memory://b"]);
 		answer("memory://a", () => Promise.resolve(linkTo("a")));
 		answer("memory://b", () => Promise.resolve(linkTo("b")));
@@ -104,7 +104,7 @@ describe("a node that joins", () => {
 		expect(membership.missing()).toEqual([]);
 	});
 
-	it("is in although a seed does not answer, and says which is missing and why", async () => {
+	it("is in although a seed does not respond, and says which is missing and why", async () => {
 		const { membership, answer, names } = setUp(["memory://a", "memory://b"]);
 		answer("memory://b", () => Promise.resolve(linkTo("b")));
 		await membership.join();
@@ -195,7 +195,7 @@ describe("a peer", () => {
 		expect(membership.find("a")).toBeUndefined();
 	});
 
-	it("that has the name of another is a node of its own, with a number behind the name as long as that is taken (W30)", async () => {
+	it("that has the name of another is a node of its own, with a numeric suffix as long as that is taken (W30)", async () => {
 		const { membership, events, names } = setUp();
 		const [first, twin, third] = ["a-first", "a-twin", "a-third"].map((instance) => linkTo("a", { instance }));
 		for (const link of [first!, twin!, third!, linkTo("self")]) membership.accept(link);
@@ -212,7 +212,7 @@ describe("a peer", () => {
 		expect(names()).toEqual(["self", "a#3", "self#2", "a", "a#2"]);
 	});
 
-	it("hears what is broadcast once, on the link that calls travel on", () => {
+	it("receives what is broadcast once, on the link that calls travel on", () => {
 		const { membership } = setUp();
 		const links = [linkTo("a"), linkTo("a"), linkTo("b")];
 		for (const link of links) membership.accept(link);
@@ -220,7 +220,7 @@ describe("a peer", () => {
 		expect(links.map(({ sent }) => sent.length)).toEqual([1, 0, 1]);
 	});
 
-	it("hears a goodbye on each link, also on a later spare, because its calls may travel on any of them", () => {
+	it("receives a goodbye on each link, also on a later spare, because its calls may travel on any of them", () => {
 		const { membership } = setUp();
 		const [late, ...links] = [linkTo("b"), linkTo("a"), linkTo("a"), linkTo("b")];
 		for (const link of links) membership.accept(link);
@@ -239,7 +239,7 @@ describe("a peer", () => {
 		expect(peer).toMatchObject({ running: 3, draining: true });
 	});
 
-	it("changes the view by what it tells of itself (M2)", () => {
+	it("changes the view by what it reports about itself (M2)", () => {
 		const { membership, events } = setUp();
 		membership.accept(linkTo("a"));
 		const peer = membership.find("a")!;
@@ -267,10 +267,10 @@ describe("a peer", () => {
 });
 
 describe("a seed", () => {
-	it("that does not answer is dialled again with exponential backoff up to 5 s", async () => {
+	it("that does not respond is dialled again with exponential backoff up to 5 s", async () => {
 		const { membership, clock, dialled } = setUp(["memory://a"], 0.5);
 		await membership.join();
-		// The pauses are three quarters of 100, 200 and so on. Half of each is fixed, and with the random number 0.5,
+		// The delays are three quarters of 100, 200 and so on. Half of each is fixed, and with the random number 0.5,
 		// half of the rest is added.
 		for (const pause of [75, 150, 300, 600, 1200, 2400, 3750, 3750, 3750]) {
 			const attempts = dialled.length;
@@ -286,7 +286,7 @@ describe("a seed", () => {
 	it.each([
 		[0, 50],
 		[0.999, 99.95],
-	])("is dialled again at a moment of chance: %d gives %d ms", async (chance, pause) => {
+	])("is dialled again after a random delay: %d gives %d ms", async (chance, pause) => {
 		const { membership, clock, dialled } = setUp(["memory://a"], chance);
 		await membership.join();
 		clock.advance(200);
@@ -306,7 +306,7 @@ describe("a seed", () => {
 		for (const [index, pause] of one!.entries()) expect(pause).not.toBe(other![index]);
 	});
 
-	it("that answers at last is no longer missing, and its node is in the view", async () => {
+	it("that responds at last is no longer missing, and its node is in the view", async () => {
 		const { membership, clock, answer, names, events } = setUp(["memory://a"]);
 		await membership.join();
 		answer("memory://a", () => Promise.resolve(linkTo("a")));
@@ -318,7 +318,7 @@ describe("a seed", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("whose link ends is dialled again after the shortest pause, however long it was away before", async () => {
+	it("whose link ends is dialled again after the shortest backoff, however long it was away before", async () => {
 		const { membership, clock, answer, dialled, names } = setUp(["memory://a"]);
 		await membership.join();
 		for (const pause of [75, 150, 300]) {
@@ -361,7 +361,7 @@ describe("a seed", () => {
 		expect(seen).toEqual([[{ uri: "memory://a", error }]]);
 	});
 
-	it("that is tried in vain is news too: calls may wait for it", async () => {
+	it("that is tried in vain is an event too: calls may wait for it", async () => {
 		const { membership, clock, events } = setUp(["memory://a"]);
 		await membership.join();
 		const before = events.length;
@@ -404,7 +404,7 @@ describe("a node that leaves", () => {
 		expect(names()).toEqual(["self"]);
 	});
 
-	it("dials no more, neither a seed that did not answer nor one whose link just closed", async () => {
+	it("dials no more, neither a seed that did not respond nor one whose link just closed", async () => {
 		const { membership, clock, answer, dialled } = setUp(["memory://a", "memory://b"]);
 		answer("memory://b", () => Promise.resolve(linkTo("b")));
 		await membership.join();

@@ -27,7 +27,7 @@ describe("a node", () => {
 		expect(roster.self?.incarnation).toBe(2 ** 32 - 1);
 	});
 
-	it("that says that it lives, and is suspected here, is told so", () => {
+	it("that says that it lives, and is suspected here, is notified of that", () => {
 		const { roster } = start();
 		roster.learn(update("b"), 0);
 		roster.suspect("b", 0);
@@ -53,7 +53,7 @@ describe("a node", () => {
 		expect(end(3)).toBe(2_000);
 	});
 
-	it("that stood still hears first who contradicts, but only once for each suspicion (R4)", () => {
+	it("that stood still first waits for a refutation, but only once for each suspicion (R4)", () => {
 		const { roster } = start();
 		roster.learn(update("b"), 0);
 		roster.suspect("b", 0);
@@ -92,7 +92,7 @@ describe("a node", () => {
 	});
 });
 
-it("two nodes that hear the same in another order know the same (R3)", () => {
+it("two nodes that receive the same updates in another order know the same (R3)", () => {
 	const said = [
 		update("b"),
 		update("b", { status: "suspect", from: "c" }),

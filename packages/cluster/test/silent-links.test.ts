@@ -1,8 +1,8 @@
-// Tests clusters in which each node has a link to every other one, and some nodes do not hear each other.
+// Tests clusters in which each node has a link to every other one, and some nodes do not reach each other.
 import { describe, expect, it } from "vitest";
 import { SimulatedNodes } from "./simulated-nodes.js";
 
-/** Links end by themselves when one of their sides hears nothing. */
+/** Links end by themselves when one of their sides receives nothing. */
 async function cluster(nodes: number, seed: number): Promise<SimulatedNodes> {
 	const all = new SimulatedNodes({ seed, pings: true });
 	for (let number = 1; number <= nodes; number += 1) all.start(`node-${number}`, number === 1 ? [] : ["node-1"]);

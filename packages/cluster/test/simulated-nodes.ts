@@ -228,7 +228,7 @@ export class SimulatedNodes {
 		return membership;
 	}
 
-	/** Ends the node without telling the others. */
+	/** Ends the node without notifying the others. */
 	kill(name: string): void {
 		const { links, split } = this.#places.get(name)!;
 		this.#places.delete(name);

@@ -72,7 +72,7 @@ class Nodes {
 		for (const other of others) other.watch.onEvent("lost", node);
 	}
 
-	/** Ends the node without telling the others, who notice it later. */
+	/** Ends the node without notifying the others, who notice it later. */
 	kill(name: string): void {
 		const { node, watch } = this.#places.get(name)!;
 		watch.close();
@@ -158,7 +158,7 @@ class Nodes {
 const majority: SplitRules = { strategy: "keep-majority" };
 
 describe("during a network partition", () => {
-	it("each side decides a pause later, and who goes on waits for another one (P1)", () => {
+	it("each side decides after a delay, and the side that continues waits for another one (P1)", () => {
 		const nodes = new Nodes(majority, "abcde");
 		nodes.cut("ab");
 		nodes.pass(PAUSE);
@@ -169,7 +169,7 @@ describe("during a network partition", () => {
 		expect(nodes.standings).toBe("a- b- c+ d+ e+");
 	});
 
-	it("who was cut off takes part again a pause after it has met the others (P2)", () => {
+	it("a node that was cut off takes part again one delay after it has met the others (P2)", () => {
 		const nodes = new Nodes(majority, "abcde");
 		nodes.cut("ab");
 		nodes.pass(3 * PAUSE);

@@ -2,7 +2,7 @@
 import { type LeaseStore, takeLease } from "@skein/cluster";
 import { describe, expect, it } from "vitest";
 
-/** A record that answers in turns, so that several sides ask at once. */
+/** A record that responds in turns, so that several sides ask at once. */
 function createStore(): LeaseStore & { expire(): void } {
 	let record: { members: readonly string[]; revision: number } | undefined;
 	let revision = 0;

@@ -72,7 +72,7 @@ describe("a large buffer", () => {
 		expect((decode(again, again.attachments) as Uint8Array).every((byte) => byte === 2)).toBe(true);
 	});
 
-	it("of any kind comes back from a frame of a link as it was, also at odd places", () => {
+	it("of any kind comes back from a frame of a link as it was, also at odd offsets", () => {
 		const kinds = [Uint8Array, Uint16Array, Int32Array, Float32Array, Float64Array, BigInt64Array, DataView];
 		const one = fc.record({
 			kind: fc.constantFrom(...kinds),

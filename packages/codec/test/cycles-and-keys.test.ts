@@ -105,7 +105,7 @@ describe("a value with cycles", () => {
 		expect(own.attachments).toHaveLength(1);
 		expect(copies.mock.calls.length).toBeLessThan(8);
 	});
-	it("does not copy a long text for each lap", () => {
+	it("does not copy a long string for each lap", () => {
 		const own = new ByteWriter();
 		const page: Loose = { text: "x".repeat(1 << 20) };
 		page.self = page;

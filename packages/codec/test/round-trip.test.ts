@@ -48,13 +48,13 @@ describe("any sendable value", () => {
 			{ numRuns: 1500 },
 		);
 	});
-	it("keeps its text unit by unit, lone surrogates included", () => {
+	it("keeps a string unit by unit, lone surrogates included", () => {
 		fc.assert(
 			fc.property(fc.string({ unit, maxLength: 100 }), (value) => through(value) === value),
 			{ numRuns: 500 },
 		);
 	});
-	it("keeps text of every length around the short forms", () => {
+	it("keeps strings of every length around the short forms", () => {
 		for (let length = 0; length < 80; length++) {
 			for (const letter of ["a", "é", "Ā", "€"]) {
 				const value = [letter.repeat(length), "x".repeat(length % 13), letter.repeat(length)];
@@ -62,7 +62,7 @@ describe("any sendable value", () => {
 			}
 		}
 	});
-	it("keeps text of several megabytes", () => {
+	it("keeps strings of several megabytes", () => {
 		const latin = "naïve ".repeat(500_000);
 		expect(through(latin) === latin).toBe(true);
 		expect(through(`${latin}€`) === `${latin}€`).toBe(true);
@@ -105,7 +105,7 @@ describe("kinds of objects", () => {
 	])("%s comes back as it was", (_name, value) => {
 		deepStrictEqual(through(value), value);
 	});
-	it("a match of a regular expression keeps its place and its groups", () => {
+	it("a match of a regular expression keeps its index and its groups", () => {
 		const text = "from Rome to Oslo";
 		const found = /to (?<city>\w+)/.exec(text)!;
 		const back = through({ found, all: [...text.matchAll(/o(m)?/g)], none: "x".match(/y/) }) as {

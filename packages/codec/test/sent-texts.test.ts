@@ -9,8 +9,8 @@ function send(args: readonly unknown[]): unknown[] {
 	return decodeArguments(writer.bytes, 0, writer.position);
 }
 
-it("arrive as an array of them, like texts that were not prepared, whatever came before", () => {
-	// Short texts with few different letters often have the same position among the remembered ones.
+it("arrive as an array of them, like strings that were not prepared, whatever came before", () => {
+	// Short strings with few different letters often have the same position among the remembered ones.
 	const text = fc.oneof(
 		fc.string({ unit: fc.constantFrom("a", "b", "é", "字"), maxLength: 3 }),
 		fc.string({ maxLength: 50 }),

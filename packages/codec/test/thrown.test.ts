@@ -92,7 +92,7 @@ describe("an error that is thrown", () => {
 		const error = thrownError(original);
 		expect({ ...error }).toEqual({ code: "ENOENT", errno: -2, at: new Date(5), toString: 1, errors: [1] });
 	});
-	it("keeps its chain of causes, also one that is no error", () => {
+	it("keeps its chain of causes, also one that is not an error", () => {
 		const error = thrownError(new Error("outer", { cause: new TypeError("inner", { cause: { why: 1 } }) }));
 		expect(error.cause).toBeInstanceOf(TypeError);
 		expect((error.cause as Error).cause).toEqual({ why: 1 });
@@ -373,7 +373,7 @@ describe("an error as an ordinary value", () => {
 });
 
 describe("registering an error class", () => {
-	it("refuses ids of built-in classes and what is no error class", () => {
+	it("refuses ids of built-in classes and what is not an error class", () => {
 		const refused = expect.objectContaining({ code: "SKEIN_CONFIG_INVALID" });
 		expect(() => registerErrorClass("TypeError", PaymentError)).toThrow(refused);
 		expect(() => registerErrorClass("SkeinError", PaymentError)).toThrow(refused);

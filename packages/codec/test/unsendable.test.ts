@@ -202,7 +202,7 @@ describe("a failed encoding", () => {
 			expect((error as Error).cause).toBe(cause);
 		}
 	});
-	it("is the answer to a collection that changes under it", () => {
+	it("is the error for a collection that changes under it", () => {
 		const map = new Map<unknown, unknown>();
 		map.set(1, {
 			get x() {
@@ -225,7 +225,7 @@ describe("a failed encoding", () => {
 		});
 		expect(messageFor([[set]])).toBe("argument 1, [0]: it was modified while it was being encoded");
 	});
-	it("is the answer to a getter that encodes into the writer of its own value", () => {
+	it("is the error for a getter that encodes into the writer of its own value", () => {
 		const value = {
 			get x() {
 				return encodeValue(writer, 1, "inner");
@@ -260,7 +260,7 @@ describe("limits on encoding", () => {
 		expect(messageFor([nested(4)], limited({ maxDepth: 3 }))).toBe("argument 1, [0][0][0]: nested deeper than 3");
 		encodeArguments(writer, [nested(3)], limited({ maxDepth: 3 }));
 	});
-	it("a collection, a bigint, a pattern, bytes and text above their limits are refused with a typed error", () => {
+	it("a collection, a bigint, a pattern, bytes and strings above their limits are refused with a typed error", () => {
 		expect(messageFor([{ a: new Set([1, 2, 3]) }], limited({ maxCollection: 2 }))).toBe(
 			"argument 1, .a: a collection of 3 members exceeds the limit of 2",
 		);

@@ -64,7 +64,7 @@ it.each<[string, () => unknown]>([
 		"a promise of V8",
 		() => (Atomics as never as Waiting).waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0).value,
 	],
-])("O2 a function works with %s, before, beside and behind a wait", async (_, job) => {
+])("O2 a function works with %s, before, during and after a wait", async (_, job) => {
 	expect(await isWorking(() => Promise.all([job(), twice(), twice()]))).toBe(true);
 	expect(await isWorking(() => Promise.race([open(), Promise.all([over(), job()])]))).toBe(true);
 	expect(await isWorking(() => Promise.race([open(), over()]).then(job))).toBe(true);

@@ -219,7 +219,7 @@ describe("the journal of a run", () => {
 		expect(await finish(late, newRun([], [{ group: "sleep", name: 0 }]))).toEqual({ done: "after other work" });
 	});
 
-	it("J5 tells both names when the code has changed", async () => {
+	it("J5 reports both names when the code has changed", async () => {
 		const run = newRun();
 		expect(await attempt(({ step, wait }) => step("old", () => 1).then(() => wait("signal", "s")), run)).toBe("parked");
 		const { failed } = (await attempt(({ step }) => step("new", () => 1), run)) as { readonly failed: Error };
@@ -280,7 +280,7 @@ describe("the journal of a run", () => {
 		expect(effects).toEqual(["ship", "refund"]);
 	});
 
-	it("J8 ends the steps beside a failure before it is tried again, so that nobody pays twice", async () => {
+	it("J8 ends the steps concurrent with a failure before it is tried again, so that nobody pays twice", async () => {
 		const effects: string[] = [];
 		const buy: Body = ({ step }) =>
 			Promise.all([

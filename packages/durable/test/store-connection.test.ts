@@ -28,7 +28,7 @@ function start() {
 	return { server, pass, comeBack: () => connect.mockResolvedValue(queue as unknown as RunStore) };
 }
 
-it("it is asked when the server is back, and the outage is told once", async () => {
+it("it is asked when the server is back, and the outage is reported once", async () => {
 	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
 	const { server, pass, comeBack } = start();
 	const asked = [1, 2, 3].map((number) => server.use(async () => number));
@@ -49,7 +49,7 @@ it("a request whose timeout has passed gets the reason", async () => {
 	await refused;
 });
 
-it("an error about what was asked is told at once", async () => {
+it("an error about the request itself is reported at once", async () => {
 	const { server, comeBack } = start();
 	comeBack();
 	const wrong = new SkeinError("SKEIN_DURABLE_UNKNOWN", "no run");

@@ -1,4 +1,4 @@
-// Tests files in an archive, with a store that answers as Amazon documents it ("RestoreObject", "HeadObject").
+// Tests files in an archive, with a store that responds as Amazon documents it ("RestoreObject", "HeadObject").
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -67,7 +67,7 @@ it("a file in an archive is ordered only with restore, and once; the error says 
 	expect((await openFile("s3://old/cold")).size).toBe(4);
 });
 
-it("in a folder it has its size, and only reading orders it", async () => {
+it("in a directory it has its size, and only reading orders it", async () => {
 	const source = new StoreSource({ bucket: "old", key: "" }, { maxBytes: 0, restore: true });
 	const { size, version } = await source.stat("deep", noTimeout);
 	expect([size, orders]).toEqual([4, []]);
@@ -77,7 +77,7 @@ it("in a folder it has its size, and only reading orders it", async () => {
 	expect(orders).toEqual([["deep", expect.not.stringContaining("Days")]]);
 });
 
-it("a copy of a folder orders all of its files, and copies the others", async () => {
+it("a copy of a directory orders all of its files, and copies the others", async () => {
 	const copying = copyFiles(["s3://old"], `file:${folder}/copy`, { recursive: true, restore: true });
 	await expect(copying).rejects.toMatchObject({ code: "SKEIN_FILES_ARCHIVED" });
 	expect([orders.map(([key]) => key).sort(), readdirSync(join(folder, "copy"))]).toEqual([["cold", "deep"], ["warm"]]);

@@ -1,4 +1,4 @@
-// Tests blocks in a folder, as a later program finds them.
+// Tests blocks in a directory, as a later program finds them.
 import {
 	chmodSync,
 	mkdirSync,
@@ -28,7 +28,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const block = (fill: number, length = 1_000) => new Uint8Array(length).fill(fill);
 
 describe("blocks in the disk cache", () => {
-	it("outlive the program, in a folder that is the user's alone", async () => {
+	it("outlive the program, in a directory that is the user's alone", async () => {
 		await (await DiskCache.open(folder, 1e6)).put("one", block(1));
 		const later = await DiskCache.open(folder, 1e6);
 		expect([await later.find("one"), await later.find("two")]).toEqual([block(1), undefined]);
@@ -91,19 +91,19 @@ describe("blocks in the disk cache", () => {
 		expect(bytes).toBeLessThan(20_000 * 1.3);
 	});
 
-	it("close a folder that others could read", async () => {
+	it("close a directory that others could read", async () => {
 		await DiskCache.open(folder, 1e6);
 		chmodSync(stored, 0o755);
 		await DiskCache.open(folder, 1e6);
 		expect(statSync(stored).mode & 0o777).toBe(0o700);
 	});
 
-	it("are refused where the folder is a file", async () => {
+	it("are refused where the directory is a file", async () => {
 		writeFileSync(join(folder, "file"), "");
 		await expect(DiskCache.open(join(folder, "file"), 1e6)).rejects.toMatchObject({ code: "SKEIN_FILES_DENIED" });
 	});
 
-	it("are found by a cache before it fetches, and a folder that is gone fails no read", async () => {
+	it("are found by a cache before it fetches, and a directory that is gone fails no read", async () => {
 		const fetched: string[] = [];
 		const get = (cache: BlockCache, key: string, options = {}) =>
 			cache.get(

@@ -67,7 +67,7 @@ it.each(["my file.txt", "grün/日本.txt", "a+b c.txt", "what?#1.txt", "50%.txt
 	},
 );
 
-it("folders of a bucket are listed, whatever is in their names, and as many keys as there are", async () => {
+it("directories of a bucket are listed, whatever is in their names, and as many keys as there are", async () => {
 	const names = ["a+b c.txt", "grün & <1>.txt", "50%.txt", "a%20b.txt", "two\nlines"];
 	for (const name of names) {
 		mkdirSync(join(folder, "lists", "2026", name), { recursive: true });

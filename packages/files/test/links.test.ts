@@ -1,4 +1,4 @@
-// Tests which texts of links a mount gives to the kernel, whatever its source says. The test plays both of them.
+// Tests which link targets a mount gives to the kernel, whatever its source says. The test plays both of them.
 import { constants } from "node:os";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { Op } from "../src/mount/fuse-protocol.js";
 import { MountedDirectory } from "../src/mount/mounted-directory.js";
 import type { MountedTree } from "../src/mount/mounted-tree.js";
 
-/** Returns what the kernel gets for the link `folder/link`: its text, or the number of an error. */
+/** Returns what the kernel gets for the link `folder/link`: its target, or the number of an error. */
 async function readLink(link: string): Promise<string | number> {
 	const state = { size: 0, modified: 0, version: "" };
 	const stat = async (path: string) =>

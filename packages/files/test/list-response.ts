@@ -1,8 +1,8 @@
-/** What an S3-compatible store answers when it is asked for the keys of a bucket ("ListObjectsV2"). */
+/** What an S3-compatible store returns when it is asked for the keys of a bucket ("ListObjectsV2"). */
 import { readdirSync, statSync } from "node:fs";
 import { join, relative } from "node:path";
 
-/** Every regular file below the folder is a key. Links are none. */
+/** Every regular file below the directory is a key. Links are none. */
 function keysIn(folder: string): string[] {
 	const found = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
 	return found.map((entry) => relative(folder, join(entry.parentPath, entry.name))).sort();
@@ -10,7 +10,7 @@ function keysIn(folder: string): string[] {
 
 const written = (key: string): string => encodeURIComponent(key).replaceAll("%2F", "/").replaceAll("%20", "+");
 
-/** @param most the most entries of one answer */
+/** @param most the most entries of one response */
 export function listResponse(folder: string, query: URLSearchParams, most: number): string {
 	const [prefix, after] = [query.get("prefix") ?? "", query.get("continuation-token") ?? ""];
 	const entries = new Map<string, string>();

@@ -1,5 +1,5 @@
 /**
- * An S3-compatible store on this machine's loopback address. Each folder inside a folder is a bucket. Signatures are
+ * An S3-compatible store on this machine's loopback address. Each directory inside a directory is a bucket. Signatures are
  * checked as Amazon documents it ("Authenticating Requests: Using the Authorization Header").
  */
 import { createHash, createHmac } from "node:crypto";
@@ -20,7 +20,7 @@ export interface ObjectStoreOptions {
 	readonly region?: string;
 	/** The most keys of one list. */
 	readonly page?: number;
-	/** Called first for each request. Returns true if it has answered. */
+	/** Called first for each request. Returns true if it has responded. */
 	readonly trouble?: WebServerOptions["answer"];
 }
 

@@ -126,7 +126,7 @@ describe("an opened file", () => {
 		expect(asked).toEqual([3, 11, 5, 17, 0, 9]);
 	});
 
-	it("fetches one block ahead on a slow way, so that nobody waits behind many", async () => {
+	it("fetches one block ahead on a slow connection, so that nobody waits behind many", async () => {
 		const { file, asked, clock } = open({
 			blocks: 20,
 			answer: async ({ offset, length }) => {
@@ -189,7 +189,7 @@ describe("an opened file", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("asks again after growing pauses while the source is in trouble, and not when the file changed", async () => {
+	it("retries with backoff while the source is failing, and not when the file changed", async () => {
 		const busy = (retryIn: number) => fileError("EIO", "503", undefined, { retryIn });
 		const errors = [busy(0), busy(7_000), busy(0), fileError("ESTALE", "changed")];
 		const { file, asked, clock } = open({
@@ -235,7 +235,7 @@ describe("an opened file", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("is streamed from any place", async () => {
+	it("is streamed from any offset", async () => {
 		const { file, size } = open({ blocks: 5 });
 		const pieces: Uint8Array[] = [];
 		for await (const piece of file.stream({ start: BLOCK + 7 })) pieces.push(piece);

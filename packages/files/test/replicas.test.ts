@@ -16,7 +16,7 @@ afterEach(() => void vi.restoreAllMocks());
 type Answer = (idleTimer: IdleTimer) => Promise<Uint8Array>;
 
 /**
- * Each source answers with its name.
+ * Each source responds with its name.
  * @param origins what the copies of several files have in common, by the names of the sources
  */
 function play(answers: Readonly<Record<string, Answer>>, origins: Record<string, ReplicaOrigin> = {}) {

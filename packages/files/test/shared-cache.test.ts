@@ -1,4 +1,4 @@
-// Tests a folder of blocks that several readers use: their shares, and its encryption.
+// Tests a directory of blocks that several readers use: their shares, and its encryption.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const block = new Uint8Array(1_000).fill(7);
 const open = (name: string): Promise<DiskCache> => DiskCache.open(join(place, name), 10_000);
 const SECRET = Buffer.alloc(32, "secret");
 
-it("a reader that has its share makes room with its own blocks, also in a later program, and reads those of others", async () => {
+it("a reader that has its share evicts its own blocks, also in a later program, and reads those of others", async () => {
 	const [calm, eager] = [
 		await openShare(await open("shares"), "calm", 5_000),
 		await openShare(await open("shares"), "eager", 3_500),
@@ -36,7 +36,7 @@ it("a share of form 1 is read", async () => {
 	expect(await (await openShare(kept, "reader", 10)).find("marked")).toBeUndefined();
 });
 
-it("with a key, the folder has no byte of a file as it is", async () => {
+it("with a key, the directory has no byte of a file as it is", async () => {
 	const [cache, cacheKey] = [join(place, "sealed"), join(place, "key")];
 	writeFileSync(join(place, "text"), "confidential ".repeat(1_000));
 	writeFileSync(cacheKey, SECRET);
@@ -44,7 +44,7 @@ it("with a key, the folder has no byte of a file as it is", async () => {
 	await warmCache(`${server.url}text`, { cache, cacheKey, share: "1Mi" });
 	const stored = readdirSync(join(cache, "files-1")).map((name) => readFileSync(join(cache, "files-1", name)));
 	expect(stored.map((bytes) => [bytes.length > 13_000, bytes.includes("confidential")])).toEqual([[true, false]]);
-	// Under another name, the folder has another cache in memory.
+	// Under another name, the directory has another cache in memory.
 	await using file = await openFile(`${server.url}text`, { cache: `${cache}/.`, cacheKey });
 	expect(Buffer.from(await file.read(13, 12)).toString()).toBe("confidential");
 	expect(server.asked.filter((line) => !line.endsWith("=0-0"))).toHaveLength(1);

@@ -5,7 +5,7 @@ import { SourceHealth } from "../src/mount/mount-monitor.js";
 
 const turn = () => new Promise((next) => setImmediate(next));
 
-it("after one failure of the source everything fails at once, until it answers again", async () => {
+it("after one failure of the source everything fails at once, until it responds again", async () => {
 	const clock = createVirtualClock();
 	let isThere = false;
 	let asked = 0;

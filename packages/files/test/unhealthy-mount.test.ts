@@ -56,12 +56,12 @@ async function run(command: string, way = "fetch"): Promise<{ said: string; code
 	let said = "";
 	for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (said += text));
 	const [code] = (await once(child, "close")) as [number | null];
-	// The mount says when failures follow each other for three seconds, which is a matter of chance here.
+	// The mount says when failures follow each other for three seconds, which is non-deterministic here.
 	return { said: said.replace(/^.*: the source (?:is unhealthy: .*|is responding again)\n/gm, ""), code };
 }
 
 it.each(["fetch", "node:http"])(
-	"with %s, a checksum is right while the store answers 429, 500 and 503, and resets connections",
+	"with %s, a checksum is right while the store responds with 429, 500 and 503, and resets connections",
 	async (way) => {
 		const count = { busy: 0, reset: 0, cut: 0 };
 		const answer = (response: ServerResponse, status: number, headers = {}): true => {
@@ -78,7 +78,7 @@ it.each(["fetch", "node:http"])(
 				response.destroy();
 				return true;
 			},
-			// The connection ends in the middle of the answer.
+			// The connection ends in the middle of the response.
 			(_, response) => {
 				count.cut += 1;
 				response.end = ((part: Buffer | string = "") => {
@@ -125,7 +125,7 @@ it("a program that handles a signal reads on", async () => {
 	expect(await run(reads)).toEqual({ said: "read\nclosed\n", code: 0 });
 });
 
-it("the first file of a large folder is opened without a list of the folder", async () => {
+it("the first file of a large directory is opened without a list of the directory", async () => {
 	trouble = () => false;
 	store.asked.length = 0;
 	expect(await run("wc -c < 11")).toEqual({ said: "30000\nclosed\n", code: 0 });

@@ -1,4 +1,4 @@
-/** A web server on this machine's loopback address for the files of a folder, with or without ranges. */
+/** A web server on this machine's loopback address for the files of a directory, with or without ranges. */
 import { readFile, stat } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -14,7 +14,7 @@ export interface WebServer extends AsyncDisposable {
 
 export interface WebServerOptions {
 	readonly ranges: boolean;
-	/** Answers a request in another way. Returns true if it has answered. */
+	/** Responds to a request in another way. Returns true if it has responded. */
 	readonly answer?: (request: IncomingMessage, response: ServerResponse) => boolean;
 }
 

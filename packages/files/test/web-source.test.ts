@@ -64,7 +64,7 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 
 	it("after a broken connection only the rest is requested", async () => {
 		const ranges: (string | undefined)[] = [];
-		/** Each answer has at most 40 bytes, and then the connection ends. */
+		/** Each response has at most 40 bytes, and then the connection ends. */
 		const ask = async ({ range }: Readonly<Record<string, string>>): Promise<Response> => {
 			ranges.push(range);
 			const [from = 0, to = 0] = (range?.match(/\d+/g) ?? []).map(Number);
@@ -86,7 +86,7 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 		expect(Buffer.compare(await read(1_000), bytes.subarray(100, 1_100))).toBe(0);
 	});
 
-	it("a server that ends each answer before its first byte causes an EIO that is retried", async () => {
+	it("a server that ends each response before its first byte causes an EIO that is retried", async () => {
 		await using server = await startWebServer(folder, {
 			ranges: true,
 			answer({ headers }, response) {

@@ -80,7 +80,7 @@ it("output waits for a full pipe (A1), but not once the gateway has stopped", as
 	expect(warn).toHaveBeenCalledOnce();
 });
 
-it("answers for 8 s after the input has closed, and aborts the rest (A2)", async () => {
+it("responds for 8 s after the input has closed, and aborts the rest (A2)", async () => {
 	const { client, calls } = fakeClient();
 	const [input, output, clock] = [new PassThrough(), new PassThrough(), createVirtualClock()];
 	const served = serveAgent({ client, sessions }, { input: input.end(callOf(1) + callOf(2)), output }, clock);

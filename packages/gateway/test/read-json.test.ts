@@ -129,7 +129,7 @@ describe("an argument as people send it", () => {
 		},
 	);
 
-	it("may be a whole number of up to 100,000 digits, also as text", () => {
+	it("may be a whole number of up to 100,000 digits, also as a string", () => {
 		const digits = "7".repeat(100_000);
 		for (const json of [digits, `"${digits}"`]) expect(read("bigint", json) === BigInt(digits)).toBe(true);
 		expect(read("bigint", `${digits}7`)).toMatch(/expected bigint of at most 100000 digits, got a number of 100001 /);

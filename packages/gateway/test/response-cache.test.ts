@@ -22,7 +22,7 @@ function open(answerMemory: number) {
 	return { clock, ask };
 }
 
-it("a key has one answer, while its call runs and until its time is over", async () => {
+it("a key has one response, while its call runs and until its time is over", async () => {
 	const { clock, ask } = open(100 * KIBI);
 	expect(await Promise.all([ask("a"), ask("a"), ask("b")])).toEqual(["1", "1", "2"]);
 	clock.advance(999);
@@ -47,7 +47,7 @@ it("a key is free again if its function did not begin", async () => {
 	expect(await ask("a", { input: "other" })).toBe("2");
 });
 
-it("new keys are refused while the memory is used up, and those that are known are answered", async () => {
+it("new keys are refused while the memory is used up, and those that are known are served", async () => {
 	const { clock, ask } = open(4 * KIBI);
 	await ask("a", { length: 2 * KIBI });
 	const running = ask("b");

@@ -398,7 +398,7 @@ it.each([
 	expect(sockets[0]!.destroyed).toBe(isDropped);
 });
 
-it("drops clients that send no hello, or do not answer heartbeats", async () => {
+it("drops clients that send no hello, or do not respond to heartbeats", async () => {
 	const { url, clock, sockets } = await serve();
 	const [, silent, alive] = [await dial(url, ""), await dial(url), await dial(url)];
 	silent.socket.pause();

@@ -11,7 +11,7 @@ const setUp = () => {
 	return { clock, places, fail };
 };
 
-describe("a place where calls fail", () => {
+describe("a runner on which calls fail", () => {
 	it("is passed over from the second failure on, twice as long after each, until a call works there", () => {
 		const { clock, places, fail } = setUp();
 		fail("a", 1);

@@ -76,7 +76,7 @@ describe("a frame header", () => {
 		expect([...memory]).toEqual([HEADER_BYTES, 0, 0, 0, FrameKind.pong, ...new Array<number>(27).fill(0)]);
 	});
 
-	it("stands on the wire as documented: little-endian, at fixed places (W2)", () => {
+	it("stands on the wire as documented: little-endian, at fixed offsets (W2)", () => {
 		const memory = new Uint8Array(HEADER_BYTES);
 		const numbers = {
 			attempt: 0x0201,

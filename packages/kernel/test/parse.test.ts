@@ -40,7 +40,7 @@ describe("durations", () => {
 	it.each([
 		["5", 'add the unit: "5ms", "5s" or "5m"'],
 		["1,500ms", "it could be 1.500ms or 1500ms"],
-	])("%j gets an answer that says how to write it", (text, advice) => {
+	])("%j gets an error that says how to write it", (text, advice) => {
 		expect(() => parseDuration(text, "x")).toThrow(advice);
 	});
 	it("written in any accepted form are read back", () => {

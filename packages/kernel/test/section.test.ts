@@ -22,7 +22,7 @@ function section(tag: number, content: Uint8Array, { flags = 0, length = content
 	return bytes;
 }
 
-/** A frame of these sections and a payload, behind `before` bytes of something else. */
+/** A frame of these sections and a payload, after `before` bytes of something else. */
 function frame(sections: readonly Uint8Array[], before = 0): { bytes: Uint8Array; view: DataView; at: number } {
 	const content = Buffer.concat([...sections, Buffer.from("payload")]);
 	const bytes = new Uint8Array(before + HEADER_BYTES + content.length);

@@ -5,7 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { collectProgram } from "../src/deploy/collect-program.js";
 
-/** A text that begins with "-> " makes a link. Returns the files and links that `app.ts` needs. */
+/** A string that begins with "-> " makes a link. Returns the files and links that `app.ts` needs. */
 function collect(project: Readonly<Record<string, string>>): string[] {
 	const root = realpathSync(mkdtempSync(join(tmpdir(), "skein-collect-")));
 	onTestFinished(() => rmSync(root, { recursive: true }));

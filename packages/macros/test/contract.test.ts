@@ -24,7 +24,7 @@ async function contractIn(files: Readonly<Record<string, string>>): Promise<stri
 }
 
 describe("a contract", () => {
-	it("does not change with names, order, or the place of a file", async () => {
+	it("does not change with names, order, or the location of a file", async () => {
 		const first = await contractIn({
 			"src/app.ts": `${HEAD}interface Shape { width: number; height?: number; kind: "a" | "b" }
 export const f = distributed((shape: Shape, n = 1): Promise<string[]> => Promise.resolve([]));`.replace(
@@ -48,7 +48,7 @@ export async function f(box: Readonly<Box>, count?: number): Promise<Array<strin
 	});
 });
 
-describe("text of types", () => {
+describe("types as strings", () => {
 	it.each([
 		"[number, string?, (Date | null)?, ...Array<{ a: 1 }>]",
 		'{ "x y": -1; a?: true; [key: string]: Map<string, Set<bigint>> }',
@@ -61,7 +61,7 @@ describe("text of types", () => {
 	});
 
 	it.each(["number[", "Foo", "Array", "{ a() }", "number; x", "[...string]", "keyof T"])(
-		"%s is no type of a lock",
+		"%s is not a type of a lock",
 		(text) => {
 			expect(parseTypeText(text)).toBeUndefined();
 		},

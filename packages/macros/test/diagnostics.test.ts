@@ -39,7 +39,7 @@ describe("a decorator on a plain function", () => {
 });
 
 describe("a syntax error", () => {
-	it("is shown with its place and the lines around it, and without a stack of ours", () => {
+	it("is shown with its location and the lines around it, and without a stack of ours", () => {
 		const error = failureOf(`${HEAD}const a = {\n\tb: ;\n};\nconst c = 1;`, "SKEIN_MACRO_SYNTAX");
 		expect(error.message).toBe(
 			[
@@ -61,7 +61,7 @@ describe("a syntax error", () => {
 	});
 });
 
-describe("what cannot be a distributed function is refused with its place and a way out:", () => {
+describe("what cannot be a distributed function is refused with its location and a way out:", () => {
 	it.each([
 		[
 			"an instance method",

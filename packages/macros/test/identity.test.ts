@@ -113,7 +113,7 @@ describe("two functions with one id", () => {
 		throw new Error("no clash was reported");
 	};
 
-	it("in one file are reported with both places, without any index", () => {
+	it("in one file are reported with both locations, without any index", () => {
 		const code = `${HEAD}export const f = distributed(() => 1);\nclass A { static f = distributed({ id: "my-app/f" }, () => 2); }`;
 		expect(clashOf(() => idsOf(code)).message).toBe(
 			[
@@ -125,7 +125,7 @@ describe("two functions with one id", () => {
 		);
 	});
 
-	it("in two files of one package are reported with both places", () => {
+	it("in two files of one package are reported with both locations", () => {
 		const index = createIdIndex({ exists: () => true });
 		transformSource({ code: source("f"), file: "/p/a.ts", packageName: "my-app", index });
 		transformSource({ code: source("f"), file: "/q/a.ts", packageName: "another-app", index });

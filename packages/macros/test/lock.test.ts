@@ -113,7 +113,7 @@ end 2
 			(text) => text.replace("function a/order", "<<<<<<< ours\nfunction a/order"),
 			"skein.lock:12: `<<<<<<< ours` is neither",
 		],
-	])("that is %s is refused with its place and a remedy", (_, change, message) => {
+	])("that is %s is refused with its location and a remedy", (_, change, message) => {
 		try {
 			parseLock(change(formatLock(lock)), "skein.lock");
 		} catch (error) {
@@ -173,7 +173,7 @@ describe("functions held against a lock", () => {
 });
 
 describe("what was accepted before", () => {
-	it("is kept as far as it still fits in one direction, and tells nodes of two versions whether they go together", () => {
+	it("is kept as far as it still fits in one direction, and reports for nodes of two versions whether they go together", () => {
 		const optional: Signature = ["[number, string?]", "number"];
 		const other: Signature = ["[Date]", "number"];
 		let lock = accepted(EMPTY, fn("a/fib", FIB));

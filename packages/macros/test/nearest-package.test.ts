@@ -17,7 +17,7 @@ describe("the package of a file", () => {
 		expect(nearestPackageName(program.path("packages/inner/src/a.ts"), cache)).toBe("@scope/inner");
 	});
 
-	it("is looked up once by folder when a cache is given", async () => {
+	it("is looked up once by directory when a cache is given", async () => {
 		await using program = createProgram({ "package.json": '{ "name": "before" }' });
 		const cache = new Map();
 		nearestPackageName(program.path("a.ts"), cache);

@@ -42,7 +42,7 @@ describe("files that are written as a set", () => {
 		);
 	});
 
-	it("are not begun with when there is no room for one of them beside its place", async () => {
+	it("are not started when one of them cannot be staged next to its destination", async () => {
 		await using program = createProgram({ "out/a.js": "a", taken: "a file" });
 		expect(() => writeFiles(filesOf(program, { "out/a.js": "a2", "taken/b.js": "b" }))).toThrow(
 			/taken\/b\.js cannot be/,

@@ -13,7 +13,7 @@ describe("a job in a mesh", () => {
 		expect(mesh.nodes.reduce((sum, { done }) => sum + done, 0)).toBe(PIECES.length);
 	});
 
-	it("is counted on each node that does a part of it, for people who look at it", async () => {
+	it("is counted on each node that does a part of it, for people who inspect it", async () => {
 		const mesh = createSimulatedMesh(5, 6);
 		await mesh.vote(PIECES, 3);
 		const views = mesh.nodes.map((node) => node.mesh.view);

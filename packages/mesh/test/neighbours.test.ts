@@ -6,14 +6,14 @@ import { Neighbours } from "../src/neighbours.js";
 
 const REVIEW = 10_000;
 
-/** The first node, and others that answer after as many milliseconds as their number says. */
+/** The first node, and others that respond after as many milliseconds as their number says. */
 const nodes = (count: number): NodeView[] =>
 	Array.from({ length: count }, (_, at) => ({
 		...{ name: String(at), labels: {}, taints: [], capacity: {}, free: {}, running: 0 },
 		...{ threads: 1, draining: false },
 	}));
 
-it("finds the nearest nodes, and keeps two places for others", () => {
+it("finds the nearest nodes, and keeps two slots for others", () => {
 	const clock = createVirtualClock();
 	const all = nodes(40);
 	const neighbours = new Neighbours(createSeededRandom(1), clock, () => all);
@@ -48,7 +48,7 @@ it("soon finds nodes that join after it has chosen", () => {
 	expect(found().size).toBeGreaterThan(20);
 });
 
-it("replaces one that does not answer at once, and others when they have left the cluster", () => {
+it("replaces one that does not respond at once, and others when they have left the cluster", () => {
 	const clock = createVirtualClock();
 	let all = nodes(10);
 	const neighbours = new Neighbours(createSeededRandom(2), clock, () => all);
@@ -62,7 +62,7 @@ it("replaces one that does not answer at once, and others when they have left th
 	expect(neighbours.names).toHaveLength(2);
 });
 
-it("knows 30 others, and looks at the whole cluster only at a choice, or when one of them is missing", () => {
+it("knows 30 others, and scans the whole cluster only at a choice, or when one of them is missing", () => {
 	const clock = createVirtualClock();
 	let looks = 0;
 	const all = nodes(500);
@@ -88,7 +88,7 @@ it("knows 30 others, and looks at the whole cluster only at a choice, or when on
 it("when half of 500 nodes die at once, those that are left still reach each other", () => {
 	const clock = createVirtualClock();
 	const random = createSeededRandom(4);
-	// Nobody has told them yet who has died.
+	// Nobody has notified them yet who has died.
 	const all = nodes(500);
 	const isDead = (name: string): boolean => Number(name) % 2 === 1;
 	const left = new Map(

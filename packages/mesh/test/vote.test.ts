@@ -25,6 +25,6 @@ it("another node votes for one that is lost", async () => {
 	await expect(voteOf(3, lost, lost)).rejects.toBe(lost);
 });
 
-it("half of the votes are no majority", async () => {
+it("half of the votes are not a majority", async () => {
 	await expect(voteOf(2, 1, 2)).rejects.toThrow("no result has a majority among a, b");
 });

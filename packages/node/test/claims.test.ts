@@ -88,7 +88,7 @@ describe("a call that asks for GPUs", () => {
 		expect(readDevices(frames[1]!)).toEqual([5]);
 	});
 
-	it("gives them back when it is answered", () => {
+	it("gives them back when it completes", () => {
 		const { submit, pool, node, submittedCall } = setUp();
 		submit(1, { amounts: { gpu: 2 }, gpus: [4, 5] });
 		expect(node.gpuFree).toEqual([0, 0]);
@@ -252,7 +252,7 @@ describe("a call that may preempt others", () => {
 });
 
 describe("a call that the node stops", () => {
-	it("is answered once, as lost with the reason, or as its caller's own abort says", () => {
+	it("is settled once, as lost with the reason, or as its caller's own abort says", () => {
 		const { submit, node, pool, sink, submittedCall } = setUp();
 		submit(1, {});
 		const error = new SkeinError("SKEIN_TASK_EVICTED", "because");

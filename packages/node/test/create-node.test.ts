@@ -28,7 +28,7 @@ class FakeSink implements ReplySink {
 		this.onReply = onReply;
 	}
 
-	/** A call that was admitted and not answered. */
+	/** A call that was admitted and has not completed. */
 	call(number: number): AdmittedCall {
 		const call = this.admitted.find(number);
 		if (call === undefined) throw new Error(`no call ${number}`);
@@ -54,7 +54,7 @@ interface Bench {
 	/** The number of running calls each time that the node reported a change. */
 	readonly loads: number[];
 	submit(call: number, amounts?: ResourceAmounts, sink?: ReplySink): ReturnType<Node["submit"]>;
-	/** The n-th call that the pool was given and has not answered. */
+	/** The n-th call that the pool was given and has not completed. */
 	submittedCall(index?: number): PoolCall;
 }
 
@@ -107,14 +107,14 @@ describe("a call that is admitted", () => {
 		expect(node.running).toBe(1);
 	});
 
-	it("is answered to its caller under the caller's own number, wherever the frame begins", () => {
+	it("gets its reply under the caller's own number, wherever the frame begins", () => {
 		const { submit, pool, sink, submittedCall } = setUp();
 		submit(4711);
 		pool.answer(submittedCall(), FrameKind.threw, 24);
 		expect(sink.heard).toEqual([{ kind: FrameKind.threw, call: 4711 }]);
 	});
 
-	it("holds what it asked for until it is answered, whatever the answer is (N2)", () => {
+	it("holds what it asked for until it completes, whatever the result is (N2)", () => {
 		for (const kind of [FrameKind.ok, FrameKind.threw, FrameKind.cancelled, FrameKind.lost]) {
 			const { submit, pool, node, submittedCall, changes } = setUp();
 			submit(1, { cpu: 3 });
@@ -132,7 +132,7 @@ describe("a call that is admitted", () => {
 		}
 	});
 
-	it("still holds it while its answer is being delivered (N2)", () => {
+	it("still holds it while its reply is being delivered (N2)", () => {
 		const { submit, pool, node, submittedCall } = setUp();
 		let free: unknown;
 		const sink = new FakeSink(() => {
@@ -159,7 +159,7 @@ describe("a call that is admitted", () => {
 		expect(loads).toEqual([1, 2, 1]);
 	});
 
-	it("is listed once, and only until it is answered, if it has a host of its own", () => {
+	it("is listed once, and only until it completes, if it has a host of its own", () => {
 		const { node, pool, sink } = setUp();
 		const calls = [1, 2, 3].map((number) => new AdmittedCall(7, undefined, sink, number));
 		const hosted = new FakePool();
@@ -203,7 +203,7 @@ describe("a call that is not admitted", () => {
 		expect(node.state()).toMatchObject({ free: { cpu: 4 }, running: 1 });
 	});
 
-	it("is admitted as soon as another was answered", () => {
+	it("is admitted as soon as another has completed", () => {
 		const { submit, pool, submittedCall } = setUp({ maxCalls: 1 });
 		submit(1, { gpu: 1 });
 		pool.answer(submittedCall());
@@ -232,7 +232,7 @@ describe("aborting", () => {
 		expect(other.admitted.find(4)).toBeUndefined();
 	});
 
-	it("does nothing to a call that was answered already", () => {
+	it("does nothing to a call that has already completed", () => {
 		const { submit, pool, node, sink, submittedCall } = setUp();
 		submit(5);
 		const call = sink.call(5);
@@ -367,7 +367,7 @@ describe("draining", () => {
 		expect(submittedCall()).toBeUndefined();
 	});
 
-	it("is over only when the last call was answered, for all who asked", async () => {
+	it("is over only when the last call has completed, for all who asked", async () => {
 		const { submit, pool, node, submittedCall } = setUp();
 		submit(1);
 		submit(2);

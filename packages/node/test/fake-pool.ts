@@ -1,4 +1,4 @@
-/** A pool without threads. The test answers the calls itself. */
+/** A pool without threads. The test completes the calls itself. */
 import {
 	type Frame,
 	FrameKind,
@@ -64,7 +64,7 @@ export class FakePool implements Pool {
 
 	async close(): Promise<void> {}
 
-	/** Answers a call as a thread would: with the pool's own number in the frame, which lies inside a longer run of bytes. */
+	/** Completes a call as a thread would: with the pool's own number in the frame, which lies inside a longer run of bytes. */
 	answer(call: PoolCall, kind: FrameKind = FrameKind.ok, before = 0): void {
 		this.#calls.delete(call.id);
 		const frame = frameIn(new Uint8Array(before + HEADER_BYTES));

@@ -66,7 +66,7 @@ it("memory of a node that is away is not replaced, and is found again when the n
 it("all who ask for one name at once get the same memory, on a node that others can reach", async () => {
 	await start("a");
 	await start("b", "a");
-	// This one has no place for memory, and nobody waits for its answer.
+	// This one has no location for memory, and nobody waits for its response.
 	const transport = addressOf("plain");
 	open.add(await createRuntime({ transport, pool: { threads: 0 }, discovery: { static: [addressOf("a")] } }));
 	const programs = await Promise.all([1, 2, 3].map(() => start(undefined, "a", "b")));

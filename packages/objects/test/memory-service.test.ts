@@ -26,7 +26,7 @@ it("freed memory is wiped, also when its program is gone", async () => {
 	expect(held.size).toBe(0);
 });
 
-it("a node asks itself whether a place is inside, and gives nothing to who names memory that it does not hold", async () => {
+it("a node asks itself whether an offset is in bounds, and gives nothing to who names memory that it does not hold", async () => {
 	await using node = await createRuntime({ node: { name: "far" }, pool: { threads: 0 }, services: [createService()] });
 	await using memory = await node.place().allocate(100);
 	const [id = ""] = held.keys();

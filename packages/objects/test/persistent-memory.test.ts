@@ -64,7 +64,7 @@ it("any string is a name, and none leads out of the directory", async () => {
 		await expect(node.place().allocate({ size: 1, persist: name })).rejects.toMatchObject(invalid);
 });
 
-it("refuses other sizes, places outside of it, unknown options, and more than the disk may have", async () => {
+it("refuses other sizes, offsets outside of it, unknown options, and more than the disk may have", async () => {
 	const memory = await node.place().allocate({ size: 600, persist: "a" });
 	await expect(node.place().allocate({ size: 601, persist: "a" })).rejects.toMatchObject(invalid);
 	await expect(memory.read(600, 1)).rejects.toMatchObject({ code: "SKEIN_MEMORY_BOUNDS" });

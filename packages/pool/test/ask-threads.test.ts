@@ -5,7 +5,7 @@ import { Worker } from "node:worker_threads";
 import { expect, it, onTestFinished } from "vitest";
 import { askThreads } from "../dist/host/ask-threads.js";
 
-/** Starts a thread that runs `then` when it can answer the question. */
+/** Starts a thread that runs `then` when it can respond to the query. */
 async function startThread(then: string): Promise<Worker> {
 	const code = `const { parentPort, threadId } = require("node:worker_threads");
 		globalThis[Symbol.for("skein.blocking-task")] = () => {
@@ -33,15 +33,15 @@ it("asks a blocked thread and no other, while threads start and end", async () =
 	};
 	const others = Promise.all([startAndEnd(), startAndEnd(), startAndEnd()]);
 	const answers: unknown[] = [];
-	// On a very busy machine an answer may come too late.
+	// On a very busy machine a response may come too late.
 	while (started < 40 || answers.length === 0) answers.push(...(await askThreads([blocked.threadId])).values());
 	await others;
 	expect(answers).toEqual(answers.map(() => ({ thread: blocked.threadId, call: 7 })));
 	expect(heard).toEqual([]);
 });
 
-it("a process that ends during a question prints nothing about a debugger", async () => {
-	// The thread answers slowly, so the session is still open when the process ends.
+it("a process that ends during a query prints nothing about a debugger", async () => {
+	// The thread responds slowly, so the session is still open when the process ends.
 	const thread = `globalThis[Symbol.for("skein.blocking-task")] = () => {
 			require("node:worker_threads").parentPort.postMessage("asked");
 			for (const until = Date.now() + 300; Date.now() < until; );

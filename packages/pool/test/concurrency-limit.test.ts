@@ -121,7 +121,7 @@ describe("tasks that wait", () => {
 		expect(run(limit, { calls: 4_000, wait: 0, compute: 0.01, barrier: 4_000, isBusy }).took).toBeLessThan(2_000);
 	});
 
-	it("become many beside other work that keeps the thread busy (C4)", () => {
+	it("become many alongside other work that keeps the thread busy (C4)", () => {
 		// Two at a time would take 25 s.
 		expect(run(fresh(), { ...WAITS, wait: 20, isBusy: true }).took).toBeLessThan(1_500);
 		// A limit that only doubles would take over 4 s.

@@ -7,7 +7,7 @@ import { RingWriter } from "../dist/ring/ring-writer.js";
 
 const LARGE = 100_000;
 
-it("a large frame takes one message, which wakes a receiver that finds its header in the ring, behind those before it", async () => {
+it("a large frame takes one message, which wakes a receiver that finds its header in the ring, after those before it", async () => {
 	const shared = allocateRing();
 	const reader = new RingReader(openRing(shared));
 	const seenAtPost: number[] = [];
@@ -67,7 +67,7 @@ it("a receiver that always sleeps is woken for twice as much each time within a 
 	expect(await turn()).toEqual(expected);
 });
 
-it("a call that waits for room can be taken back, and those behind it arrive in their order (S4)", () => {
+it("a call that waits for space can be taken back, and those after it arrive in their order (S4)", () => {
 	const shared = allocateRing();
 	const reader = new RingReader(openRing(shared));
 	const sender = new FrameSender(new RingWriter(openRing(shared)), { postMessage: () => undefined }, 0);
@@ -90,7 +90,7 @@ it("a call that waits for room can be taken back, and those behind it arrive in 
 	};
 	let sent = 0;
 	while (sender.send(frameOf(FrameKind.call, sent)) >= 0) sent += 1;
-	// The last frame was kept, and these are kept as well.
+	// The last frame was queued, and these are queued as well.
 	sender.send(frameOf(FrameKind.call, sent + 1));
 	sender.send(frameOf(FrameKind.abort, sent));
 	sender.send(frameOf(FrameKind.call, sent + 2));

@@ -51,7 +51,7 @@ describe("a task that blocks its thread when its grace period is over", () => {
 });
 
 describe("a task that only waits for something", () => {
-	it("gives its place back at the end of its grace period, and ends no thread", async () => {
+	it("frees its slot at the end of its grace period, and ends no thread", async () => {
 		const { call, pool } = start(1);
 		const [hangs, later] = [call("hang"), call("later", 300, "value")];
 		await begun(hangs, later);
@@ -92,7 +92,7 @@ class WorkerChannel implements OverdueChannel {
 	}
 }
 
-/** Without a task, the thread answers no question. */
+/** Without a task, the thread responds to no query. */
 function stage(task?: BlockingTask, replaceBlocked = false) {
 	const [channel, clock, ended] = [new WorkerChannel(), createVirtualClock(), [] as WorkerChannel[]];
 	const calls: PoolCall[] = [];
@@ -154,8 +154,8 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 	});
 });
 
-describe("a function that goes on although its call was answered", () => {
-	it("costs a question now and then, and its thread if it blocks that for long", async () => {
+describe("a function that goes on although its call was settled", () => {
+	it("costs a query now and then, and its thread if it blocks that for long", async () => {
 		const { channel, ended, questions, tasks, pass } = stage({ thread: 7, call: 1, left: 11_000 });
 		channel.ring.left = 1;
 		tasks.watch();

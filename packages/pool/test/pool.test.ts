@@ -37,7 +37,7 @@ describe("calls", () => {
 		expect(isSkeinError(value, "SKEIN_FUNCTION_UNKNOWN")).toBe(true);
 	});
 
-	it("of one turn travel in few messages and are each answered once", async () => {
+	it("of one turn travel in few messages and each get one reply", async () => {
 		const { call, pool } = start(2);
 		await call("add", 0, 0).reply;
 		const before = pool.stats().messages;
@@ -77,7 +77,7 @@ describe("calls", () => {
 		expect(blocking.answers).toBe(0);
 	});
 
-	it("that are finished are told before a long one of the same thread ends", async () => {
+	it("that are finished are reported before a long one of the same thread ends", async () => {
 		const { call } = start(1);
 		await Promise.all(Array.from({ length: 200 }, () => call("add", 1, 1).reply));
 		const order: string[] = [];
@@ -108,7 +108,7 @@ describe("abort", () => {
 		expect(pool.stats().threadsLost).toBe(0);
 	});
 
-	it("fires the signal of a running task and answers when it has stopped", async () => {
+	it("fires the signal of a running task and responds when it has stopped", async () => {
 		const { call, pool } = start(1);
 		const sent = call("untilAborted");
 		await call("add", 1, 1).reply;
@@ -118,7 +118,7 @@ describe("abort", () => {
 		expect(await call("add", 1, 1).reply).toMatchObject({ value: 2 });
 	});
 
-	it("is a no-op after the call was answered", async () => {
+	it("is a no-op after the call has completed", async () => {
 		const { call, pool } = start(1);
 		const sent = call("add", 1, 1);
 		await sent.reply;
@@ -162,7 +162,7 @@ describe("a thread that ends", () => {
 		expect(pool.stats().threadsLost).toBe(1);
 	});
 
-	it("by what the import of a module does is told why, once, with the module's name", async () => {
+	it("by what the import of a module does reports why, once, with the module's name", async () => {
 		const { call, pool } = start(1);
 		const { kind, value } = await call("fatal").reply;
 		expect(kind).toBe(FrameKind.refused);
@@ -182,7 +182,7 @@ describe("a thread that ends", () => {
 		expect(kinds.slice(1)).toEqual(new Array(5).fill(FrameKind.ok));
 	});
 
-	it("again and again never loses an answer", async () => {
+	it("again and again never loses a reply", async () => {
 		const { call } = start(2);
 		const sentCalls = Array.from({ length: 40 }, (_, i) => (i % 8 === 3 ? call("exit", 1) : call("add", i, 0)));
 		const replies = await Promise.all(sentCalls.map((sent) => sent.reply));
@@ -194,7 +194,7 @@ describe("a thread that ends", () => {
 });
 
 describe("close", () => {
-	it("answers every call that was not finished, and refuses later ones", async () => {
+	it("settles every call that was not finished, and refuses later ones", async () => {
 		const { call, pool } = start(1);
 		const sentCalls = [call("later", 100_000, 1), call("busy", 20), call("add", 1, 1)];
 		await pool.close();

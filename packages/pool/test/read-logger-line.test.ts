@@ -11,7 +11,7 @@ it.each([
 	['{"level":30, no JSON}\n', undefined],
 	["plain text\n", undefined],
 	[new Uint8Array(2), undefined],
-])("a logger's line is told from other text: %j", (text, said) => {
+])("a logger's line is distinguished from other text: %j", (text, said) => {
 	expect(readLoggerLine(text)).toEqual(said);
 });
 

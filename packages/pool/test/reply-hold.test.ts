@@ -56,7 +56,7 @@ describe("a reply", () => {
 		expect(hold.starts(UNKNOWN_WORK, 1_000_000), "however long calls wait").toBe(true);
 	});
 
-	it("goes when those behind it took longer than they should", () => {
+	it("goes when those after it took longer than they should", () => {
 		const hold = waited(100, 104);
 		hold.starts(10, 108);
 		expect(hold.ends(109)).toBe(false);

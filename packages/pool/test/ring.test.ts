@@ -91,7 +91,7 @@ describe("a ring", () => {
 			const rest = CAPACITY - (this.#at % CAPACITY);
 			const needed = paddedSize(length) + (paddedSize(length) > rest ? rest : 0);
 			const held = this.held[0] === undefined ? 0 : this.#at - this.held[0].position;
-			// The reader may have finished with more than it has freed. So the ring may have room later than this
+			// The reader may have finished with more than it has freed. So the ring may have space later than this
 			// model, but never earlier.
 			if (!this.writer.fits(length)) return;
 			expect(held + needed).toBeLessThanOrEqual(CAPACITY);
@@ -162,7 +162,7 @@ describe("a ring", () => {
 		);
 	});
 
-	it("takes one frame of its whole size, and nothing beside it", () => {
+	it("takes one frame of its whole size, and nothing else", () => {
 		const { writer, reader } = createRing();
 		expect(writer.fits(CAPACITY + 1)).toBe(false);
 		writer.write(frameOf(1, CAPACITY), CAPACITY);
@@ -259,7 +259,7 @@ describe("frames through a sender", () => {
 		taken: fc.oneof({ weight: 30, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: fc.nat(20) }),
 	});
 
-	it("arrive whole and in order: those in the ring, those posted beside it, and those kept while it was full (S1, S3)", () => {
+	it("arrive whole and in order: those in the ring, those posted outside it, and those queued while it was full (S1, S3)", () => {
 		fc.assert(
 			fc.property(fc.array(sending, { minLength: 20, maxLength: 150 }), (sendings) => {
 				const { sender, take } = createEnds();
@@ -320,7 +320,7 @@ describe("frames through a sender", () => {
 		expect(take(10)).toHaveLength(4);
 	});
 
-	it("can be taken back as long as they are in the ring, and not when they wait for room", () => {
+	it("can be taken back as long as they are in the ring, and not when they wait for space", () => {
 		const { sender } = createEnds();
 		const first = sender.send(frameOf(1, 64));
 		while (!sender.blocked) sender.send(frameOf(2, LARGE_FRAME));

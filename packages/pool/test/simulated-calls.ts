@@ -163,7 +163,7 @@ export class SimulatedCalls {
 		this.pool.submit(call, { ...frameIn(writer.bytes), end: writer.position });
 	}
 
-	/** The calls without an answer. */
+	/** The calls without a reply. */
 	open(): SimulatedCall[] {
 		return this.calls.filter(({ answers }) => answers.length === 0);
 	}
@@ -195,7 +195,7 @@ const LARGE = LARGE_FRAME + 1;
 const MOMENT = 0.002;
 const LONG = 8;
 
-/** How many numbers a stream yields, each with a text of another length. What may be in flight fits into half of the ring. */
+/** How many numbers a stream yields, each with a string of another length. What may be in flight fits into half of the ring. */
 export const VALUES = 20;
 const WINDOW = { items: 6, bytes: 1_000 };
 

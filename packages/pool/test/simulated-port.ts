@@ -9,7 +9,7 @@ export class SimulatedPort {
 	isClosed = false;
 	readonly #peer: SimulatedPort;
 	#onMessage: OnMessage | undefined;
-	/** True while one side must not be interrupted. The other side then does not look into the ring. */
+	/** True while one side must not be interrupted. The other side then does not poll the ring. */
 	static #isBusy = false;
 	#posted = 0;
 
@@ -35,7 +35,7 @@ export class SimulatedPort {
 	}
 
 	/**
-	 * A receiver that is awake may look into the ring after its sender has written there and before the message
+	 * A receiver that is awake may poll the ring after its sender has written there and before the message
 	 * arrives. Here this happens every second time.
 	 */
 	#letPeerLook(): void {
@@ -44,7 +44,7 @@ export class SimulatedPort {
 		SimulatedPort.busy(() => this.#peer.#onMessage?.(null));
 	}
 
-	/** Runs work during which no other side looks into the ring. Does nothing if such work is already running. */
+	/** Runs work during which no other side polls the ring. Does nothing if such work is already running. */
 	static busy(work: () => void): void {
 		if (SimulatedPort.#isBusy) return;
 		SimulatedPort.#isBusy = true;

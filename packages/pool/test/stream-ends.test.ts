@@ -143,7 +143,7 @@ describe("a stream", () => {
 	});
 
 	it.each([1, 4])(
-		"whose values cannot be sent, from frame %i on, ends with that, and its source is told (W94)",
+		"whose values cannot be sent, from frame %i on, ends with that, and its source is notified (W94)",
 		async (from) => {
 			const source = counting(10_000);
 			let frames = 0;
@@ -172,7 +172,7 @@ describe("a stream", () => {
 		expect(await inbox.next()).toEqual({ done: false, value: 0 });
 	});
 
-	it("answers several takers that wait, in their order, and tells the end to one of them", async () => {
+	it("serves several takers that wait, in their order, and reports the end to one of them", async () => {
 		const { inbox } = connect(counting(2), { items: 5, bytes: 1_000 });
 		const taken = await Promise.all([inbox.next(), inbox.next(), inbox.next(), inbox.next()]);
 		expect(taken.map(({ done, value }) => [done, value])).toEqual([
@@ -183,7 +183,7 @@ describe("a stream", () => {
 		]);
 	});
 
-	it("gives the error behind the values once, then only its end (W83)", async () => {
+	it("gives the error after the values once, then only its end (W83)", async () => {
 		async function* source() {
 			yield 1;
 			throw new RangeError("no more");
@@ -194,7 +194,7 @@ describe("a stream", () => {
 		expect(await inbox.next()).toEqual({ done: true, value: undefined });
 	});
 
-	it("ends at a value that does not have its type, behind those before it, with its number and its path (W91)", async () => {
+	it("ends at a value that does not have its type, after those before it, with its number and its path (W91)", async () => {
 		const checked: unknown[] = [];
 		const { inbox, sender, outcome } = connect(
 			counting(100, (i) => ({ n: i === 3 ? "x" : i })),

@@ -1,4 +1,4 @@
-// Tests what is written into the control group of a program. A folder of the test replaces the system's.
+// Tests what is written into the control group of a program. A directory of the test replaces the system's.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -39,7 +39,7 @@ it("version 1 has one for each", () => {
 	]);
 });
 
-it("a place where the node may not write limits nothing and keeps nothing", () => {
+it("a cgroup where the node may not write limits nothing and keeps nothing", () => {
 	writeFileSync(join(path, "file"), "");
 	const made = ProgramCgroup.open({ cpu: { version: 1, path: join(path, "file") } }, "x", { cpu: 1, memory: 1 });
 	expect([made.paths, made.limits.size, existsSync(join(path, "skein-x"))]).toEqual([[], 0, false]);

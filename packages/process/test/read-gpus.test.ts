@@ -131,7 +131,7 @@ it.each([
 	expect(visible.map(({ index }) => index)).toEqual(uuids.map((_, index) => index));
 });
 
-it("the driver's folders tell the files of a device and of a slice", () => {
+it("the driver's directories identify the files of a device and of a slice", () => {
 	const driver = join(folder, "driver");
 	mkdirSync(join(driver, "nvidia/gpus/0000:1b:00.0"), { recursive: true });
 	mkdirSync(join(driver, "nvidia-caps"));

@@ -105,7 +105,7 @@ describe("an instance of a sendable class", () => {
 		sendable(Euro);
 		expect(sent(new Euro(1))).toBeInstanceOf(Euro);
 	});
-	it("names its class to a receiver that lacks it, and is forwarded unchanged by one that only looks", () => {
+	it("names its class to a receiver that lacks it, and is forwarded unchanged by one that only inspects it", () => {
 		class Gone {
 			size = 1;
 		}

@@ -116,16 +116,21 @@ describe("what a peer asks over its link", () => {
 		expect(() => accessOf(undefined).check({ ...entry, id: "hello" }, undefined)).toThrow(/it is not authenticated/);
 	});
 
-	it.each(["$skein/explainTask", "$skein/look", "$skein/logs"])("needs `read` for %s, which tells of others", (id) => {
-		const identity = "ops";
-		const may = (rule: Omit<AccessRule, "identity">) => () =>
-			new LinkAccess({ rules: [{ identity, ...rule }], identity, node: () => ({ name: "b", taints }), hasParts }).check(
-				{ ...entry, id, service: "sight" },
-				undefined,
-			);
-		expect(may({ read: true })).not.toThrow();
-		expect(may({ call: "*", use: "*", change: true })).toThrow(/"ops" may not inspect other callers' tasks/);
-	});
+	it.each(["$skein/explainTask", "$skein/look", "$skein/logs"])(
+		"needs `read` for %s, which reveals information about others",
+		(id) => {
+			const identity = "ops";
+			const may = (rule: Omit<AccessRule, "identity">) => () =>
+				new LinkAccess({
+					rules: [{ identity, ...rule }],
+					identity,
+					node: () => ({ name: "b", taints }),
+					hasParts,
+				}).check({ ...entry, id, service: "sight" }, undefined);
+			expect(may({ read: true })).not.toThrow();
+			expect(may({ call: "*", use: "*", change: true })).toThrow(/"ops" may not inspect other callers' tasks/);
+		},
+	);
 
 	it("needs `change` to stop the calls of others", () => {
 		const identity = "ops";

@@ -124,7 +124,7 @@ describe("the plan of a call", () => {
 		expect(request).toMatchObject({ labels: { app: "x" }, tenant: "a", priority: 3, preemptible: true });
 	});
 
-	it("that is spread is counted ahead, though its node need not be told of it", () => {
+	it("that is spread is counted ahead, though its node need not be notified of it", () => {
 		const spread = { topologyKey: "zone", maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" } as const;
 		expect(plan({ topologySpread: [spread] })).toMatchObject({
 			claim: undefined,
@@ -200,13 +200,13 @@ describe("options meet in one order", () => {
 });
 
 describe("a call", () => {
-	it("that has data on a node is told so by place() alone", () => {
+	it("that has data on a node gets that hint by place() alone", () => {
 		const { request, overrides } = plan({}, undefined, { data: { a: 1 }, spread: "locality" });
 		expect(request).toEqual({ function: "app/f", data: { a: 1 }, strategy: "locality" });
 		expect(compilePlan(entry(), overrides).request).toEqual(request);
 	});
 
-	it("to this node's threads only is a word of place(), not an option that a node or a function would see", () => {
+	it("to this node's threads only is a method of place(), not an option that a node or a function would see", () => {
 		const { local, request } = plan({ cpu: 1 }, undefined, { local: true });
 		expect(local).toBe(true);
 		expect(request).toEqual({ function: "app/f", resources: { cpu: 1 } });

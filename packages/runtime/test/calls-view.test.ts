@@ -1,4 +1,4 @@
-// What schedulers see of many nodes, and what a look at them costs.
+// What schedulers see of many nodes, and what inspecting them costs.
 import type { ClusterView } from "@skein/kernel";
 import { createScheduler } from "@skein/scheduler";
 import { describe, expect, it } from "vitest";

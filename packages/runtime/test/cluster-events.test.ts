@@ -19,7 +19,7 @@ it("each reader gets the events since it began, in order, and then the end", asy
 	expect(await events.read().next()).toEqual({ done: true, value: undefined });
 });
 
-it("a reader that leaves its loop is told no more, and one that does not read keeps the latest", async () => {
+it("a reader that leaves its loop gets no more events, and one that does not read keeps the latest", async () => {
 	const events = new ClusterEvents();
 	const [one, lazy] = [events.read(), events.read()];
 	events.tell(joined("a"));

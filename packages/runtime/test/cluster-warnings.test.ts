@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 
-it("tells of each refusal once", () => {
+it("reports each refusal once", () => {
 	const told = new ClusterWarnings(() => ({ nodes: [], addresses: [] }), createVirtualClock());
 	for (const node of ["tcp://a:1", "a", "a"])
 		told.onEvent({ kind: "refused", node, reason: "it has another `secret`" });
@@ -18,7 +18,7 @@ it("tells of each refusal once", () => {
 	expect(warnings).toEqual(["no link to a node: it has another `secret`"]);
 });
 
-it("tells within five seconds of an address that does not answer, and of no other", () => {
+it("warns within five seconds about an address that does not respond, and about no other", () => {
 	const clock = createVirtualClock();
 	const addresses: KnownAddress[] = [
 		{ uri: "tcp://a:1", state: "silent", reason: "nobody listens there" },
@@ -34,7 +34,7 @@ it("tells within five seconds of an address that does not answer, and of no othe
 	]);
 });
 
-it("says nothing of an address whose node has answered and then ended", () => {
+it("says nothing of an address whose node has responded and then ended", () => {
 	const clock = createVirtualClock();
 	let addresses: KnownAddress[] = [{ uri: "tcp://a:1", state: "met" }];
 	const told = new ClusterWarnings(() => ({ nodes: [], addresses }), clock);

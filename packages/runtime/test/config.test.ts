@@ -68,7 +68,7 @@ describe("a configuration", () => {
 		expect(resolveConfig(config, "environment").split).toEqual({ strategy: "static-quorum", quorum: 3 });
 	});
 
-	it("has every text parsed", () => {
+	it("has every string parsed", () => {
 		const config = resolveConfig(
 			{
 				entry: "./app.ts",
@@ -185,7 +185,7 @@ describe("a configuration", () => {
 		],
 		[{ toString: 1 }, 'my.json: unknown key "toString"'],
 		[{ pool: { constructor: 1 } }, 'my.json: unknown key "pool.constructor"'],
-	])("with an unknown key %j is refused with the place and the nearest key", (config, message) => {
+	])("with an unknown key %j is refused with the location and the nearest key", (config, message) => {
 		expect(refused(config, "SKEIN_CONFIG_UNKNOWN_KEY")).toContain(message);
 	});
 
@@ -226,7 +226,7 @@ describe("a configuration", () => {
 		[{ discovery: { joinTimeout: "soon" } }, 'discovery.joinTimeout: "soon" is not a duration'],
 		[{ node: { resources: { memory: "12Q" } } }, 'node.resources.memory: "12Q" is not an amount'],
 		[{ node: { taints: ["gpu=true:Never"] } }, "node.taints: "],
-	])("that is ill-typed, %j, is refused with the place and what it wants", (config, message) => {
+	])("that is ill-typed, %j, is refused with the location and what it wants", (config, message) => {
 		expect(refused(config as object, "SKEIN_CONFIG_INVALID")).toContain(`my.json: ${message}`);
 	});
 
@@ -474,7 +474,7 @@ describe("layers of configuration", () => {
 		expect(merged).toEqual({ transport: "memory://a", node: { name: "a", maxCalls: 2 }, pool: { threads: 1 } });
 	});
 
-	it("win with false, 0 and empty text", () => {
+	it("win with false, 0 and an empty string", () => {
 		const merged = mergeConfig({ insecure: true, pool: { threads: 4 } }, { insecure: false, pool: { threads: 0 } });
 		expect(merged).toEqual({ insecure: false, pool: { threads: 0 } });
 	});

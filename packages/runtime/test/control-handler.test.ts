@@ -5,7 +5,7 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { ControlHandler } from "../src/engine/control-handler.js";
 
-/** How many questions may wait for an answer. */
+/** How many requests may wait for a response. */
 const MAX_PENDING_QUERIES = 1_000;
 
 function setUp(others: number) {
@@ -30,7 +30,7 @@ function setUp(others: number) {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it("has so many questions wait for an answer and no more: others are answered at once, with nothing (W49)", async () => {
+it("limits the pending requests: others get an empty response at once (W49)", async () => {
 	const { clock, told, answers, ask } = setUp(1);
 	for (let request = 1; request <= MAX_PENDING_QUERIES + 5; request += 1) ask(request);
 	await turn();
@@ -46,7 +46,7 @@ it("has so many questions wait for an answer and no more: others are answered at
 	expect(told).toHaveLength(MAX_PENDING_QUERIES + 1);
 });
 
-it("hands on the first answer that is one, and hears late ones no more (W49)", async () => {
+it("passes on the first valid response, and ignores late ones (W49)", async () => {
 	const { controlHandler, told, peers, answers, ask } = setUp(2);
 	ask(7);
 	const [first, second] = told.map((message) => (message as { request: number }).request);

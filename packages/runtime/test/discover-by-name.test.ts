@@ -4,7 +4,7 @@ import { discoverByName, type Names } from "../src/engine/discover-by-name.js";
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it("all addresses behind a name are found but the node's own, and those that come later", async () => {
+it("all addresses of a name are found but the node's own, and those that come later", async () => {
 	const clock = createVirtualClock();
 	const hosts: string[] = ["10.0.0.1", "fd00::2", "10.0.0.3"];
 	const names: Names = {
@@ -28,7 +28,7 @@ it("all addresses behind a name are found but the node's own, and those that com
 	expect(clock.pending).toBe(0);
 });
 
-it("a name without a port is asked for its services, and one without an answer is an error", async () => {
+it("a name without a port is asked for its services, and one without a response is an error", async () => {
 	const clock = createVirtualClock();
 	const names: Names = {
 		hosts: () => Promise.reject(new Error("no such host")),

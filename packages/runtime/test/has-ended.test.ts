@@ -1,4 +1,4 @@
-// Tests how a node tells a process on its machine that has ended from one that does not answer.
+// Tests how a node tells a process on its machine that has ended from one that does not respond.
 import { createServer, type Server } from "node:net";
 import { realClock } from "@skein/kernel";
 import { expect, it } from "vitest";

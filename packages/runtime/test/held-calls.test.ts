@@ -1,4 +1,4 @@
-// Tests calls of a peer that does not read its answers.
+// Tests calls of a peer that does not read its replies.
 import { bareFrame, type Frame, FrameKind, frameCall, frameIn, HEADER_BYTES, writeHeader } from "@skein/kernel";
 import { expect, it } from "vitest";
 import { HeldCalls } from "../src/engine/held-calls.js";
@@ -30,7 +30,7 @@ it("are copies of what was lent", () => {
 	expect(numberOf(held.shift()!)).toBe(1);
 });
 
-it("are 256 MiB at most, and there is room again for each that leaves (W116)", () => {
+it("are 256 MiB at most, and each that leaves frees capacity (W116)", () => {
 	const held = new HeldCalls(100);
 	const large = callOf(0, 32 * 1024 * 1024);
 	const add = (number: number): boolean => {
@@ -53,7 +53,7 @@ it("have numbers of their own", () => {
 	expect(() => held.add(callOf(7))).toThrow(expect.objectContaining({ code: "SKEIN_LINK_FRAME" }));
 });
 
-it("may have as many answers that nobody reads as there may be calls", () => {
+it("may have as many replies that nobody reads as there may be calls", () => {
 	const held = new HeldCalls(100);
 	for (let round = 0; round < 2; round += 1) {
 		for (let answer = 0; answer < 100; answer += 1) held.countUnread();

@@ -41,7 +41,7 @@ function open() {
 }
 
 describe("what changed while a link shook hands", () => {
-	it("is told to a link whose handshake may have begun before it, and not to later ones (W41)", () => {
+	it("is sent to a link whose handshake may have begun before it, and not to later ones (W41)", () => {
 		const { introduction, clock, label, run } = open();
 		expect(introduction.sinceHello()).toEqual([]);
 		introduction.registered(registeredAs("f"));
@@ -65,7 +65,7 @@ describe("what changed while a link shook hands", () => {
 		expect(introduction.hello()).toMatchObject({ state: { running: 3 }, node: { labels: { zone: "b" } } });
 	});
 
-	it("is told to all links that stand, as it is then", () => {
+	it("is sent to all open links, as it is then", () => {
 		const { introduction, told, label, run } = open();
 		introduction.registered(registeredAs("f"));
 		run(3);

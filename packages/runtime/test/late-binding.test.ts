@@ -93,7 +93,7 @@ describe("a node that becomes idle", () => {
 		expect(node("b").pool.started).toHaveLength(119);
 	});
 
-	it("takes no more than its share while the answers of a distant node are on their way", async () => {
+	it("takes no more than its share while the replies of a distant node are on their way", async () => {
 		await queueOnA(20);
 		for (let time = 0; time < 500; time += 1) cluster.clock.advance(1);
 		await pass(100);
@@ -197,7 +197,7 @@ describe("a call that is being withdrawn", () => {
 		expect([await call.handle, startsOf(1)]).toEqual([1, ["a"]]);
 	});
 
-	it("is cancelled and goes nowhere if its abort crosses the answer", async () => {
+	it("is cancelled and goes nowhere if its abort crosses the reply", async () => {
 		const call = await withdrawing();
 		linkTo("a").other.deliver(10);
 		call.handle.abort();
@@ -214,7 +214,7 @@ describe("a call that is being withdrawn", () => {
 		expect(numbersOn("b")).toEqual([]);
 	});
 
-	it("is not sent anywhere else if its link ends before the answer", async () => {
+	it("is not sent anywhere else if its link ends before the reply", async () => {
 		const call = await withdrawing();
 		node("a").pool.start();
 		await linkTo("a").close(new Error("the link was cut"));

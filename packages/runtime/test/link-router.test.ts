@@ -78,7 +78,7 @@ function route(transfers = false) {
 		told,
 		call: (number: number) => receive(bareFrame(FrameKind.call, number)),
 		abort: (number: number, mode: AbortMode = AbortMode.abort) => receive(bareFrame(FrameKind.abort, number, mode)),
-		/** Answers the call that was admitted with this index, as its thread would. */
+		/** Completes the call that was admitted with this index, as its thread would. */
 		answer: (index: number) => admitted[index]!.onReply(bareFrame(FrameKind.ok, 0)),
 		stopReading(): void {
 			reads = false;
@@ -93,7 +93,7 @@ function route(transfers = false) {
 const refusedOf = (answers: readonly { readonly kind: number; readonly call: number }[]): number[] =>
 	answers.filter(({ kind }) => kind === FrameKind.refused).map(({ call }) => call);
 
-it("takes as many calls as its window, refuses those beyond, and takes further ones for those that were answered (W116)", () => {
+it("takes as many calls as its window, refuses those beyond, and takes further ones for those that have completed (W116)", () => {
 	const { admitted, answers, call, answer } = route();
 	for (let number = 0; number < WINDOW + 2; number += 1) call(number);
 	expect([admitted.length, refusedOf(answers)]).toEqual([WINDOW, [WINDOW, WINDOW + 1]]);
@@ -103,7 +103,7 @@ it("takes as many calls as its window, refuses those beyond, and takes further o
 	expect([admitted.at(-1)!.call, refusedOf(answers)]).toEqual([20, [WINDOW, WINDOW + 1, 21]]);
 });
 
-it("holds calls while its answers are not read, within the same window, and takes them in their order then", () => {
+it("holds calls while its replies are not read, within the same window, and takes them in their order then", () => {
 	const { admitted, answers, call, abort, answer, stopReading, read } = route();
 	call(0);
 	stopReading();
@@ -173,7 +173,7 @@ it.each([
 			abort(number);
 		},
 	],
-])("ends the link of whoever reads no answer and goes on with %s (W116)", (_, send) => {
+])("ends the link of whoever reads no reply and goes on with %s (W116)", (_, send) => {
 	const router = route();
 	for (let number = 0; number < WINDOW; number += 1) router.call(number);
 	router.stopReading();

@@ -84,7 +84,7 @@ describe("values of streams on a link", () => {
 		expect(streams.holdReply(link, frameOf(ok, 2))).toBe(false);
 	});
 
-	it("wait up to a limit, whatever the peer has asked for; ends and replies pass it, and room counts again (W94)", () => {
+	it("wait up to a limit, whatever the peer has asked for; ends and replies pass it, and freed capacity is reused (W94)", () => {
 		const { link, sent, makeRoom } = createLink(1);
 		const streams = new LinkStreams(1_000);
 		for (let call = 1; call <= 4; call += 1) streams.send(link, frameOf(items, call, 300));
@@ -126,7 +126,7 @@ describe("values of streams on a link", () => {
 		expect(sent).toEqual([]);
 	});
 
-	it("hold back no reply that cannot be sent: whoever sends it hears why", () => {
+	it("hold back no reply that cannot be sent: whoever sends it learns why", () => {
 		const { link, sent, makeRoom } = createLink(1);
 		const streams = new LinkStreams();
 		streams.send(link, frameOf(items, 1));

@@ -3,13 +3,13 @@ import { mayDial } from "../src/engine/may-dial.js";
 
 const config = (...seeds: string[]) => ({ listen: undefined, discovery: { static: seeds, joinTimeout: 0 } });
 
-describe("an address that others tell of", () => {
+describe("an address that others announce", () => {
 	it.each([
 		["process", "memory://b", ["memory://a"], ["unix:///a.sock", "tcp://127.0.0.1:1", "tcp://10.0.0.1:1"]],
 		["machine", "unix:///b.sock", ["unix:///a.sock", "tcp://127.0.0.1:1", "memory://a"], ["tcp://10.0.0.1:1"]],
 		["machine, in numbers", "tcp://127.0.0.1:2", ["unix:///a.sock", "tcp://[::1]:1"], ["tcp://0.0.0.0:1", "tcp://a:1"]],
 		["network", "tcp://10.0.0.2:1", ["memory://a", "unix:///a.sock", "tcp://10.0.0.1:1"], []],
-	])("is told over a link of the same %s (W121)", (_, address, near, far) => {
+	])("is announced over a link of the same %s (W121)", (_, address, near, far) => {
 		for (const place of near) expect(mayDial(address, place, config()), place).toBe(true);
 		for (const place of far) expect(mayDial(address, place, config()), place).toBe(false);
 	});

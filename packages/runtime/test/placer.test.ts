@@ -74,7 +74,7 @@ describe("a placer", () => {
 		expect(ask(near("a"))).toBe(ask(near("a")));
 	});
 
-	it("knows of no place near a handle that has none yet", () => {
+	it("knows of no node near a handle that has none yet", () => {
 		const { root, ask } = setUp();
 		expect(ask(root.near({ node: undefined }))).toEqual({ spread: "locality" });
 	});

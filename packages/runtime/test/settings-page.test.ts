@@ -41,7 +41,7 @@ function findMeanings(): ReadonlyMap<string, string> {
 	return meanings;
 }
 
-/** A text such as `10 s` or `1,024` must be the default. It is read in the way in which settings are. */
+/** A string such as `10 s` or `1,024` must be the default. It is read in the way in which settings are. */
 function expectDefault(written: string | undefined, setting: Setting, key: string): void {
 	const text = written?.replaceAll(/(?<=\d),(?=\d)/g, "") ?? "";
 	const value = setting.read!([text], "a page", key);

@@ -273,7 +273,7 @@ export class SimulatedCluster {
 	}
 }
 
-/** The test decides which nodes are linked, so the nodes must not tell each other about further ones. */
+/** The test decides which nodes are linked, so the nodes must not announce to each other any further ones. */
 const untold = (setup: LinkSetup): LinkSetup => ({
 	...setup,
 	hello: () => ({ ...setup.hello(), tellsMembers: false }),

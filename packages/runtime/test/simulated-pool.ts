@@ -70,7 +70,7 @@ export class SimulatedPool implements Pool {
 		this.#run = run;
 	}
 
-	/** The tasks that were admitted and not answered. */
+	/** The tasks that were admitted and have not completed. */
 	get admitted(): SimulatedTask[] {
 		return [...this.#queued, ...this.#running].map(({ task }) => task);
 	}

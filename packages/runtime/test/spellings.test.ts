@@ -8,7 +8,7 @@ import { resolveConfig } from "../src/config/resolve-config.js";
 
 const rows = new Map(settingsOf(settings).map((row) => [row[0].join("."), row]));
 
-/** What a text means for a setting, as each of the ways says. Errors count with their reason. */
+/** What a string means for a setting, as each of the ways says. Errors count with their reason. */
 function meaningsOf(key: string, text: string): Record<string, unknown> {
 	const [path, setting] = rows.get(key)!;
 	const meaning = (written: () => unknown): unknown => {

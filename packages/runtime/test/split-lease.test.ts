@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { splitLease } from "../src/engine/watch-split.js";
 import { connectNats } from "../src/service/connect-nats.js";
 
-/** Long enough for a busy machine: a tenth of it is the time for an answer. */
+/** Long enough for a busy machine: a tenth of it is the response timeout. */
 const PAUSE = 60_000;
 const BUCKET = `skein-split-${3 * PAUSE}`;
 

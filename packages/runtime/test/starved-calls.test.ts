@@ -21,7 +21,7 @@ function setUp() {
 	return { clock, said, call };
 }
 
-it("a call that waits for what the task above it holds is told of after three seconds, once for each pair of functions", () => {
+it("a call that waits for what the task above it holds is reported after three seconds, once for each pair of functions", () => {
 	const { clock, said, call } = setUp();
 	const parent = holder("app/render", { slots: 1 }, holder("app/film", { gpu: 1 }));
 	call("app/frame", { slots: 2 }, parent);
@@ -39,7 +39,7 @@ it("a call that waits for what the task above it holds is told of after three se
 	]);
 });
 
-it("nobody is told of a call that began in time, nor of one that needs something else", () => {
+it("there is no warning for a call that began in time, nor for one that needs something else", () => {
 	const { clock, said, call } = setUp();
 	const parent = holder("app/render", { slots: 1 });
 	call("app/frame", { slots: 1 }, parent).isUnplaced = false;

@@ -1,4 +1,4 @@
-// Tests what a thread tells its node about the calls that its tasks make.
+// Tests what a thread reports to its node about the calls that its tasks make.
 import type { AsyncLocalStorage } from "node:async_hooks";
 import { type Frame, FrameKind, frameKind, frameOrigin, NO_CALL } from "@skein/kernel";
 import "@skein/pool/thread";

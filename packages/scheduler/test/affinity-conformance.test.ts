@@ -33,7 +33,7 @@ describe("nodes match selectors as in Kubernetes", () => {
 	});
 });
 
-describe("a request with broken terms is refused with every broken place", () => {
+describe("a request with broken terms is refused with every broken field", () => {
 	it.each(named(rows.strictParseErrors))("%s", (_, { selector, badPaths }) => {
 		const places = badPaths.map((path) =>
 			path
@@ -51,7 +51,7 @@ describe("a request with broken terms is refused with every broken place", () =>
 	});
 });
 
-describe("selector text is read as in Kubernetes", () => {
+describe("a selector string is read as in Kubernetes", () => {
 	it.each(named(rows.labelSelectorText))("%s", (_, { text, labels, matches }) => {
 		expect(matchesLabels(labels as Record<string, string>, text)).toBe(matches);
 		expect(matchesLabels(labels as Record<string, string>, parseSelector(text))).toBe(matches);

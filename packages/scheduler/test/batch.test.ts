@@ -23,7 +23,7 @@ describe("a batch", () => {
 		expect(Object.keys(third!.scores)).toHaveLength(1);
 		expect(fourth!.summary).toBe("0/2 nodes fit: 2 lack gpu (need 1, have 0)");
 	});
-	it("keeps what a node says beside its numbers", () => {
+	it("keeps what a node says in addition to its numbers", () => {
 		const offering = view(node("a", { functions: new Set(["f"]), labels: { zone: "x" } }));
 		const asks: PlacementRequest[] = [
 			{ function: "f" },

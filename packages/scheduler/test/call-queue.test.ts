@@ -34,7 +34,7 @@ describe("waiting calls", () => {
 		expect(queue.next(() => false)).toBeUndefined();
 		expect(queue.size).toBe(1);
 	});
-	it("that are removed do not go, and make room", () => {
+	it("that are removed do not go, and free capacity", () => {
 		const queue = createCallQueue<Named>({ limit: 2 });
 		const [a, b] = [call("a"), call("b")];
 		queue.add(a);
@@ -111,7 +111,7 @@ describe("tenants", () => {
 	});
 });
 
-it("a call is passed over by one of lower priority only for a reason that is told", () => {
+it("a call is passed over by one of lower priority only for a reason that is reported", () => {
 	const one = fc.record({
 		priority: fc.integer({ min: 0, max: 3 }),
 		tenant: fc.constantFrom("a", "b"),
@@ -184,7 +184,7 @@ it("calls of many requests come, go and give up in whatever order, and each turn
 	);
 });
 
-it("a turn looks at one call of each request, however many wait", () => {
+it("a turn inspects one call of each request, however many wait", () => {
 	const queue = createCallQueue<Named>();
 	const [never, fits] = [Object.freeze({ function: "never" }), Object.freeze({ function: "fits" })];
 	for (let index = 0; index < 1_000; index += 1) queue.add({ name: String(index), request: index % 2 ? fits : never });

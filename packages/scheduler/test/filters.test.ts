@@ -219,10 +219,10 @@ describe("a refusal", () => {
 	it("is final when the largest node could never hold the call", () => {
 		expect(codeOf({ resources: { cpu: 5 } }, node("a", busy), node("b", busy))).toBe("SKEIN_UNSCHEDULABLE");
 	});
-	it("is for now when one node may have room later", () => {
+	it("is for now when one node may have capacity later", () => {
 		expect(codeOf({ resources: { cpu: 4 } }, node("a", busy), node("b", { threads: 0 }))).toBe("SKEIN_NODE_OVERLOADED");
 	});
-	it("is final when each node that may have room later is ruled out otherwise", () => {
+	it("is final when each node that may have capacity later is ruled out otherwise", () => {
 		const request = { resources: { cpu: 4 }, nodeSelector: { zone: "a" } };
 		expect(codeOf(request, node("a", busy), node("b", { ...busy, draining: true }))).toBe("SKEIN_UNSCHEDULABLE");
 	});

@@ -11,7 +11,7 @@ const cpu = (amount: number): PlacementRequest => ({ resources: { cpu: amount } 
 const cores = (...free: readonly number[]): NodeView[] =>
 	free.map((amount, index) => node(`n${index}`, { capacity: { cpu: amount } }));
 
-/** Tries every way to spread the members over nodes that have enough room and follow the strict strategies. */
+/** Tries every way to spread the members over nodes that have enough capacity and follow the strict strategies. */
 function canHold(needs: readonly number[], free: readonly number[], strategy: GroupStrategy): boolean {
 	const place = (member: number, left: readonly number[], used: readonly number[]): boolean => {
 		if (member === needs.length) return true;
@@ -112,7 +112,7 @@ describe("members that want to be near each other", () => {
 			"callAffinity: [1,2] are members that each wait for another to be placed first",
 		);
 	});
-	it("of calls that nobody will make are told what is missing", () => {
+	it("of calls that nobody will make report what is missing", () => {
 		const [placement] = scheduler.placeGroup([near("f", "h")], zones);
 		expect(placement!.explain().summary).toBe("0/2 nodes fit: 2 have no call of h in their zone");
 		expect(placement!.explain().remedy).toBe("run a call of h first: 2 nodes would fit");

@@ -47,7 +47,7 @@ describe("several whole GPUs", () => {
 });
 
 describe("a share of a GPU", () => {
-	it("goes to the fullest shared device with room, not to a whole one", () => {
+	it("goes to the fullest shared device with capacity, not to a whole one", () => {
 		expect(given(0.25, withGpus(devices(4), [1, 0.75, 0.25, 0.5]))).toEqual([2]);
 	});
 	it("never goes to a device that was given out whole", () => {
@@ -116,7 +116,7 @@ describe("a node that does not describe its devices", () => {
 	});
 });
 
-describe("a refused call is told the smallest change that would give it a node", () => {
+describe("a refused call gets the smallest change that would give it a node", () => {
 	it.each<[string, Parameters<typeof scheduler.place>[0], NodeView[], string]>([
 		[
 			"less of something",
@@ -146,7 +146,7 @@ describe("a refused call is told the smallest change that would give it a node",
 	])("%s", (_, request, nodes, remedy) => {
 		expect(scheduler.place(request, view(...nodes)).explain().remedy).toBe(remedy);
 	});
-	it("and nothing is told where it fits", () => {
+	it("and nothing is suggested where it fits", () => {
 		expect(scheduler.place({}, view(node("n"))).explain().remedy).toBeUndefined();
 	});
 });

@@ -19,7 +19,7 @@ const bytesPerNode = (act: () => void): number => {
 };
 
 describe("memory per node", () => {
-	it("is as the README says: of the state, of what is kept for a kind of call, and of one more function of the kind", () => {
+	it("is as the README says: of the state, of what is cached for a kind of call, and of one more function of the kind", () => {
 		let states: ClusterState[] = [];
 		const ofState =
 			bytesPerNode(() => {

@@ -1,5 +1,5 @@
 /**
- * A second, simple implementation of placement. It looks at one node at a time and uses nothing from the package under
+ * A second, simple implementation of placement. It inspects one node at a time and uses nothing from the package under
  * test. It is slow and has none of the optimisations that could be wrong in the same way.
  */
 import { type NodeView, type PlacementRequest, parseQuantity, type Taint, type Toleration } from "@skein/kernel";

@@ -19,7 +19,7 @@ const full = (name: string, ...groups: readonly CallGroup[]): NodeView => {
 const important = (cpu: number): PlacementRequest => ({ priority: 10, resources: { cpu } });
 
 describe("a call of higher priority", () => {
-	it("takes the place of the fewest and least important calls that make room", () => {
+	it("preempts the fewest and least important calls that free enough capacity", () => {
 		const low = calls(1, 3);
 		const high = calls(5, 3);
 		expect(scheduler.preempt(important(2), view(full("n", high, low)))).toEqual({
@@ -32,7 +32,7 @@ describe("a call of higher priority", () => {
 		const even = full("even", calls(3, 2));
 		expect(scheduler.preempt(important(2), view(mixed, even))).toMatchObject({ node: "even" });
 	});
-	it("never takes the place of equals, of more important calls, or of those that may not be stopped", () => {
+	it("never preempts equals, more important calls, or those that may not be stopped", () => {
 		const nodes = view(
 			full("a", calls(10, 4)),
 			full("b", calls(11, 4)),

@@ -195,7 +195,7 @@ describe("a scheduler", () => {
 			"scores.load: NaN is not a rating of node n",
 		);
 	});
-	it("tells the score of the only node that fits, too, and asks a user's scores of it", () => {
+	it("reports the score of the only node that fits, too, and asks a user's scores of it", () => {
 		const two = view(node("a"), node("b", { threads: 0 }));
 		const [alone, beside] = [two, view(node("a"), node("b"))].map((nodes) => createScheduler().place({}, nodes));
 		expect(alone).toMatchObject({ ok: true, node: "a", score: (beside as { score: number }).score });

@@ -2,7 +2,7 @@ import { isSkeinError } from "@skein/kernel";
 import { matchesLabels, parseSelector, validateRequirement } from "@skein/scheduler";
 import { describe, expect, it } from "vitest";
 
-describe("selector text", () => {
+describe("selector strings", () => {
 	it.each([
 		["disk=ssd", [{ key: "disk", operator: "In", values: ["ssd"] }]],
 		["disk==ssd", [{ key: "disk", operator: "In", values: ["ssd"] }]],

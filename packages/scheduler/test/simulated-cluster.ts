@@ -24,7 +24,7 @@ export class SimulatedNode {
 		this.start = start;
 	}
 
-	/** What the node tells about itself now. */
+	/** What the node reports about itself now. */
 	state(): NodeView {
 		const free: Record<string, number> = { ...this.start.capacity };
 		const gpuFree = (this.start.gpus ?? []).map(() => 1);
@@ -60,7 +60,7 @@ export class SimulatedNode {
 	}
 }
 
-/** One scheduler and what it last heard from each node. */
+/** One scheduler and what it last received from each node. */
 export class SimulatedScheduler {
 	readonly id: number;
 	readonly waiting: { readonly id: number; readonly request: PlacementRequest }[] = [];

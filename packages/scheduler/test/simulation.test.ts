@@ -29,7 +29,7 @@ describe("schedulers that race for devices with views that lag behind", () => {
 		for (let turn = 0; turn < 100_000 && schedulers.some(({ waiting }) => waiting.length > 0); turn += 1) {
 			const scheduler = schedulers[Math.floor(chance() * 3)]!;
 			scheduler.step(nodes);
-			// News arrives late: each scheduler hears from a node only now and then.
+			// Updates arrive late: each scheduler gets one from a node only now and then.
 			if (chance() < 0.3) scheduler.hear(nodes[Math.floor(chance() * 3)]!);
 			const busy = nodes.reduce((sum, { running }) => sum + running.size, 0);
 			most = Math.max(most, busy);
@@ -105,7 +105,7 @@ describe("schedulers that race for devices with views that lag behind", () => {
 					} else nodes[one.at]!.alive = true;
 					for (const each of nodes) each.check();
 				}
-				// Calls that still wait must fit nowhere, after every scheduler has heard from every node.
+				// Calls that still wait must fit nowhere, after every scheduler has received an update from every node.
 				for (const scheduler of schedulers) {
 					for (const one of nodes) scheduler.hear(one);
 					while (scheduler.step(nodes)) for (const one of nodes) one.check();

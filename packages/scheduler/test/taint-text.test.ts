@@ -14,7 +14,7 @@ const name = fc.stringMatching(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,8}[A-Za-z0-9])?$/)
 const effect = fc.constantFrom("NoSchedule" as const, "PreferNoSchedule" as const, "NoExecute" as const);
 const taint: fc.Arbitrary<Taint> = fc.record({ key: name, value: name, effect }, { requiredKeys: ["key", "effect"] });
 
-describe("taints as text", () => {
+describe("taints as strings", () => {
 	it("are read back as they were written", () => {
 		fc.assert(
 			fc.property(taint, (one) => {
@@ -42,7 +42,7 @@ describe("taints as text", () => {
 		":NoSchedule",
 		"-a:NoSchedule",
 		"a=b c:NoSchedule",
-	])("%j is refused with the text in the error", (text) => {
+	])("%j is refused with the string in the error", (text) => {
 		try {
 			parseTaint(text);
 			expect.unreachable();
@@ -54,7 +54,7 @@ describe("taints as text", () => {
 	});
 });
 
-describe("tolerations as text", () => {
+describe("tolerations as strings", () => {
 	it.each([
 		["dedicated=ml:NoSchedule", { key: "dedicated", operator: "Equal", value: "ml", effect: "NoSchedule" }],
 		["dedicated=:NoSchedule", { key: "dedicated", operator: "Equal", value: "", effect: "NoSchedule" }],

@@ -36,7 +36,7 @@ describe("an even spread that is a rule", () => {
 		const about = spread({ selector: { function: "g" } });
 		expect(fitting(about, inZone("a", "x", { count: 1, function: "g" }), inZone("b", "y"))).toEqual(["a", "b"]);
 	});
-	it("looks only at nodes that the selector allows, whatever their taints", () => {
+	it("considers only nodes that the selector allows, whatever their taints", () => {
 		const ssd = { labels: { zone: "y", disk: "hdd" } };
 		const picky = { ...spread(), nodeSelector: { disk: "ssd" } };
 		const busy = node("a", { labels: { zone: "x", disk: "ssd" }, calls: [f(1)] });
@@ -140,7 +140,7 @@ describe("affinity between calls", () => {
 });
 
 describe("the strategy locality", () => {
-	it("goes where most of the data lies, while that node has room", () => {
+	it("goes where most of the data lies, while that node has capacity", () => {
 		const request: PlacementRequest = { strategy: "locality", data: { a: 10, b: 1000 }, resources: { cpu: 1 } };
 		expect(scheduler.place(request, view(node("a"), node("b", { running: 3 }), node("c")))).toMatchObject({
 			node: "b",
@@ -165,7 +165,7 @@ it("copies of a call's values are preferred while their node has a thread free, 
 	expect(() => scheduler.place({ copies: { b: -1 } }, nodes(0))).toThrow("copies.b");
 });
 
-it("of a batch the higher priority goes first, and the answers keep their order", () => {
+it("of a batch the higher priority goes first, and the results keep their order", () => {
 	const [low, high] = scheduler.placeAll(
 		[{ resources: { cpu: 8 } }, { resources: { cpu: 8 }, priority: 5 }],
 		view(node("n", { capacity: { cpu: 8 } })),
@@ -173,7 +173,7 @@ it("of a batch the higher priority goes first, and the answers keep their order"
 	expect([low!.ok, high!.ok]).toEqual([false, true]);
 });
 
-it("whether news of a node can help is asked of the node alone", () => {
+it("whether an update from a node can help is asked of the node alone", () => {
 	const request: PlacementRequest = { resources: { cpu: 2 }, tolerations: [{ key: "k", operator: "Exists" }] };
 	const taints = [{ key: "k", effect: "NoSchedule" as const }];
 	expect(scheduler.mayFit(request, node("n", { taints }))).toBe(true);

@@ -27,7 +27,7 @@ function refusal(config: CapabilityConfig): string {
 }
 
 describe("the settings of capabilities", () => {
-	it("have only defaults without a configuration, and where an empty text removes what a file has set", () => {
+	it("have only defaults without a configuration, and where an empty string removes what a file has set", () => {
 		expect(resolve({})).toEqual({ durable });
 		expect(resolve({ actors: { store: "" }, durable: { server: "" }, objects: { folder: "" } })).toEqual({
 			durable,
@@ -35,7 +35,7 @@ describe("the settings of capabilities", () => {
 		});
 	});
 
-	it("have parsed texts, defaults, and the login for NATS servers", () => {
+	it("have parsed strings, defaults, and the login for NATS servers", () => {
 		const written = { server: "nats://a:4222", lease: "2s" };
 		const settings = resolve({
 			durable: written,

@@ -1,4 +1,4 @@
-// Tests what must not slip in between a call and its effect, in simulated time and with a store whose answers are slow.
+// Tests what must not slip in between a call and its effect, in simulated time and with a store whose responses are slow.
 import { ActorService } from "@skein/actors/service";
 import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
@@ -334,7 +334,7 @@ describe("a save", () => {
 			expect(await order.read()).toEqual([[1, 2], 0]);
 		}));
 
-	it("whose answer was lost is seen as soon as the store is back", () =>
+	it("whose response was lost is seen as soon as the store is back", () =>
 		run(async () => {
 			const order = actorOf(Order, "ann");
 			await order.add(1);
@@ -390,7 +390,7 @@ describe("an actor whose revision the store does not confirm", () => {
 		return order;
 	}
 
-	it("warns once a minute that it answers from memory, and checks before each message", async () => {
+	it("warns once a minute that it responds from memory, and checks before each message", async () => {
 		const warnings = watchWarnings();
 		await run(async (cluster) => {
 			const order = await outdate(cluster, Order);
@@ -426,7 +426,7 @@ describe("an actor whose revision the store does not confirm", () => {
 		});
 	});
 
-	it("does not answer if the store has shown another revision before it went down", () =>
+	it("does not respond if the store has shown another revision before it went down", () =>
 		run(async (cluster) => {
 			const order = await outdate(cluster, Order);
 			Object.assign(store, { isDown: false, loadsLeft: 1 });

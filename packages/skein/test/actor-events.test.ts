@@ -178,7 +178,7 @@ it("a crash is reported although no event follows, and earlier positions do not 
 	expect(await listen(cluster, position)).toMatchObject({ values: [3, 4, 5], missed: 1 });
 });
 
-it("the crash of another node is no gap, and a listener that was cut off catches up", async () => {
+it("the crash of another node is not a gap, and a listener that was cut off catches up", async () => {
 	await using cluster = await start(3);
 	const seen = await listen(cluster);
 	const node = await cluster.room.say();

@@ -129,7 +129,7 @@ describe("a node that stops", () => {
 		expect(loaded).toBeGreaterThanOrEqual(moving);
 	});
 
-	it("keeps an actor that answers while the store is down, and moves it when the store is back", async () => {
+	it("keeps an actor that responds while the store is down, and moves it when the store is back", async () => {
 		const warnings = watchWarnings();
 		await using cluster = await startCluster(2);
 		await cluster.program.run(async () => {
@@ -527,7 +527,7 @@ it("rebalancing is repeated if the store was down, and leaves actors with subscr
 	});
 });
 
-it("an activation does not answer from its old state after another one has saved and is gone", async () => {
+it("an activation does not respond from its old state after another one has saved and is gone", async () => {
 	await using cluster = await startCluster(2);
 	const refOn = (node: string) => cluster.runtimeOf(node)!.run(() => actorOf(List, "ann"));
 	const run = async <T>(call: PromiseLike<T>): Promise<T> => (await Promise.all([call, cluster.advance("1s")]))[0];

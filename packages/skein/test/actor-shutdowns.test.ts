@@ -23,7 +23,7 @@ class Author {
 }
 for (const of of [Note, Stuck, Author]) actor(of, { id: `shutdowns/${of.name}`, module: import.meta.url });
 
-it("an actor that starts while its node stops answers its first call, and does not delay the node", async () => {
+it("an actor that starts while its node stops responds to its first call, and does not delay the node", async () => {
 	await using cluster = createTestCluster({ nodes: 1 });
 	await cluster.advance("5s");
 	const node = cluster.runtimeOf("node-1")!;

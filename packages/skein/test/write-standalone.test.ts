@@ -188,7 +188,7 @@ function plan(files: Readonly<Record<string, string>>, ...included: string[]): P
 const dataOf = ({ data, links, placeOf }: Deployment): string[] => [...data, ...links.keys()].map(placeOf);
 const withStore = (store: string) => ({ "skein.config.mjs": `export default { actors: { store: "${store}" } };` });
 
-it("a plan has the data directories, also with a map that is no source map", async () => {
+it("a plan has the data directories, also with a map that is not a source map", async () => {
 	const { dataDirectories } = await plan({ "lib/a.js": "", "lib/db/deep/pages.map": "" }, "lib");
 	expect(dataDirectories).toEqual([join(root, "lib/db")]);
 });

@@ -36,7 +36,7 @@ describe("mpsc", () => {
 		expect(() => mpsc(0)).toThrow("0 is not a valid capacity");
 	});
 
-	it("gives the value back when nobody receives it, also to who waited for a place", async () => {
+	it("gives the value back when nobody receives it, also to a sender that waited for a slot", async () => {
 		const [sender, receiver] = mpsc<string>(1);
 		await sender.send("kept");
 		const waiting = sender.send("late");
@@ -64,7 +64,7 @@ describe("mpsc", () => {
 		expect(() => used.send(2)).toThrow("already used or released");
 	});
 
-	it("loses no place when a wait for one is given up", async () => {
+	it("loses no slot when a wait for one is given up", async () => {
 		const [sender, receiver] = mpsc<number>(1);
 		await sender.send(1);
 		const controller = new AbortController();
@@ -170,7 +170,7 @@ describe("broadcast", () => {
 		expect(sender.len()).toBe(2); // the quick receiver has not read these yet
 	});
 
-	it("loses nothing for who is slow within its capacity, and works with one place, awaited or not", async () => {
+	it("loses nothing for a receiver that is slow within its capacity, and works with one slot, awaited or not", async () => {
 		const [two, slow] = broadcast<number>(2);
 		two.send(1);
 		two.send(2);

@@ -151,7 +151,7 @@ describe("channels", () => {
 		expect(await later.receive()).toBeUndefined();
 	});
 
-	it("a watch tells only of changes that count, and a receiver can mark them", async () => {
+	it("a watch reports only changes that count, and a receiver can mark them", async () => {
 		const [sender, receiver] = watch({ count: 0 });
 		expect(sender.sendIfModified((value) => ++value.count > 1)).toBe(false);
 		expect([receiver.hasChanged(), receiver.borrow().count]).toEqual([false, 1]);
@@ -181,7 +181,7 @@ describe("channels", () => {
 		expect(await seen).toEqual([3]);
 	});
 
-	it("a oneshot sender that is disposed unused tells the receiver, which may have begun to wait", async () => {
+	it("a oneshot sender that is disposed unused notifies the receiver, which may have begun to wait", async () => {
 		const [sender, receiver] = oneshot<number>();
 		const waits = receiver.receive();
 		sender[Symbol.dispose]();

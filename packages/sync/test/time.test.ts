@@ -82,7 +82,7 @@ describe("timeout", () => {
 		expect(signal?.aborted).toBe(true);
 	});
 
-	it("is heard beside a task that never rests", async () => {
+	it("fires alongside a task that never rests", async () => {
 		let isOver = false;
 		const busy = async (): Promise<void> => {
 			while (!isOver) await yieldNow();

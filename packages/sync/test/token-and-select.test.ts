@@ -70,7 +70,7 @@ describe("select", () => {
 		expect([won, isReleased]).toEqual([{ branch: "quick", value: 1 }, true]);
 	});
 
-	it("lets every ready branch win, and the first in the text when it is biased", async () => {
+	it("lets every ready branch win, and the first in the source when it is biased", async () => {
 		const branches = { a: () => 1, b: () => 2, c: () => 3 };
 		const winners = new Set<string>();
 		for (let run = 0; run < 200; run += 1) winners.add((await select(branches)).branch);
@@ -109,7 +109,7 @@ describe("select", () => {
 		}
 	});
 
-	it("leaves a task alone that a branch only looks at", async () => {
+	it("leaves a task alone that a branch only observes", async () => {
 		const [sender, receiver] = oneshot<number>();
 		const task = new LocalTask(() => receiver.receive());
 		expect((await select({ task: async () => await task, now: () => "now" })).value).toBe("now");

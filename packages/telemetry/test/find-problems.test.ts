@@ -89,7 +89,7 @@ describe("what is wrong", () => {
 		expect(sumFunctions([report("a", { functions: [just] })])[0]).toMatchObject({ function: "f", isFailing: true });
 	});
 
-	it("is a node that others have lost, unless it answers, and one that nobody lets in", () => {
+	it("is a node that others have lost, unless it responds, and one that nobody lets in", () => {
 		const lost = (name: string, ago: number): KnownNode => ({ name, address: "", state: "lost", ago });
 		const refused: KnownNode = { name: "d", address: "", state: "refused", reason: "it has another secret" };
 		expect(

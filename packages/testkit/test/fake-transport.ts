@@ -174,7 +174,7 @@ class FakeLink implements Link {
 		}
 	}
 
-	/** Without an owner only the end is delivered, so that `closed` resolves. Frames are kept for a later owner. */
+	/** Without an owner only the end is delivered, so that `closed` resolves. Frames are buffered for a later owner. */
 	private hand(): void {
 		const events = this.inbox;
 		this.inbox = [];

@@ -22,7 +22,7 @@ async function createPair() {
 const echo = (link: Link): void =>
 	link.attach({ onFrames: (bytes, start, end) => void link.send(bytes, start, end), onControl() {}, onAllSent() {} });
 
-it("two nodes that answer each other at once leave the event loop its turns", async () => {
+it("two nodes that respond to each other at once leave the event loop its turns", async () => {
 	const { near, far } = await createPair();
 	echo(near);
 	echo(far);

@@ -16,7 +16,7 @@ it("a message is read as it was made, with counts beyond 32 bits", () => {
 	expect(readMessage(createMessage({ type: MessageType.open, window: 0xffff_ffff }))?.window).toBe(0xffff_ffff);
 });
 
-it("what is short, of another version, of an unknown type or counts beyond 2^53 is no message", () => {
+it("what is short, of another version, of an unknown type or counts beyond 2^53 is not a message", () => {
 	const good = createMessage({ type: MessageType.data, sequence: 1 });
 	const changed = (at: number, value: number) => Buffer.from(good).fill(value, at, at + 1);
 	for (const bad of [

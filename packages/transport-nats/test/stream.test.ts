@@ -47,7 +47,7 @@ describe("a stream whose messages are lost, repeated, delayed and cut", () => {
 });
 
 describe("a stream", () => {
-	it("asks once for what is missing behind a gap, and gets it (W101)", async () => {
+	it("asks once for what is missing after a gap, and gets it (W101)", async () => {
 		const pair = createStreamPair({ clock: createVirtualClock() });
 		for (let line = 0; line < 5; line += 1) pair.near.stream.write([lines(line, line + 1)]);
 		pair.dropNext();

@@ -87,7 +87,7 @@ describe("nodes with certificates of one authority", () => {
 	});
 });
 
-describe("a listener with a certificate tells a peer, and those who run it, why it is refused", () => {
+describe("a listener with a certificate reports to a peer, and to its operators, why it is refused", () => {
 	const self = async () => {
 		const { cert, key } = await createAuthority("self", inDays(5));
 		return write("self", { cert, key });
@@ -248,7 +248,7 @@ describe("files that change", () => {
 	});
 });
 
-it("a certificate that cannot be read, or is not that of its key, is told at once", async () => {
+it("a certificate that cannot be read, or is not that of its key, is reported at once", async () => {
 	const [one, other] = [await issue({}), await issue({})];
 	const loads = (tls: typeof one) => listen(transportOf(tls));
 	await expect(loads({ ...one, cert: "/nowhere.pem" })).rejects.toMatchObject({ code: "SKEIN_CONFIG_LOAD" });

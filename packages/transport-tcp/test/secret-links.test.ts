@@ -57,7 +57,7 @@ describe("a listener with a secret", () => {
 	it.each([
 		["a different secret", of("marker of a secret over udp")],
 		["the same secret in a cluster of another name", of(SECRET, "test")],
-	])("refuses a peer with %s, and both sides are told", async (_, transport) => {
+	])("refuses a peer with %s, and both sides are notified", async (_, transport) => {
 		const error = await failure(transport.dial(address, near));
 		expect(error.code).toBe("SKEIN_TRANSPORT_UNREACHABLE");
 		expect(error.message).toMatch(/it has a different `secret`, or a different cluster name$/);
@@ -69,7 +69,7 @@ describe("a listener with a secret", () => {
 		expect(links).toEqual([]);
 	});
 
-	it("refuses a node without one, which is told what it may lack", async () => {
+	it("refuses a node without one, which learns what it may lack", async () => {
 		const error = await failure(createTcpTransport().dial(address, near));
 		expect(error.message).toMatch(/may require the `secret` of its cluster/);
 		expect(warnings).toEqual([

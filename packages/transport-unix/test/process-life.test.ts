@@ -31,7 +31,7 @@ it("a process that waits for a link to close lives until it has", () => {
 	expect({ status, stdout, stderr }).toEqual({ status: 0, stdout: "closed {}\n", stderr: "" });
 });
 
-it("a process that waits for a peer which never answers lives until the time is up", () => {
+it("a process that waits for a peer which never responds lives until the time is up", () => {
 	const script = `
 		import { createServer } from "node:net";
 		createServer().listen(process.argv[1] + "2").unref();

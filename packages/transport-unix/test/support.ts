@@ -3,7 +3,7 @@ import type { LinkSetup } from "@skein/kernel";
 import { defaultLinkLimits, PROTOCOL_VERSION } from "@skein/transport";
 import { onTestFinished } from "vitest";
 
-/** Creates a folder for sockets, which is removed after the test. */
+/** Creates a directory for sockets, which is removed after the test. */
 export function createFolder(): string {
 	const folder = mkdtempSync("/tmp/skein-unix-");
 	onTestFinished(() => rmSync(folder, { recursive: true }));

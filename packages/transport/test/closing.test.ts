@@ -62,7 +62,7 @@ describe("closing", () => {
 		expect((await link.closed).error).toMatchObject({ code: "SKEIN_LINK_TIMEOUT" });
 	});
 
-	it("reads on after close, so that the end of the peer is seen behind its frames", async () => {
+	it("reads on after close, so that the end of the peer is seen after its frames", async () => {
 		const { link, stream } = await createLinked({ limits: { highWaterMark: 1_000 } });
 		stream.feed(callFrame(1, 5_000));
 		expect(stream.isPaused).toBe(true);
@@ -81,7 +81,7 @@ describe("closing", () => {
 		expect(runs).toEqual([]);
 	});
 
-	it("by the peer ends this side too, behind what it had queued", async () => {
+	it("by the peer ends this side too, after what it had queued", async () => {
 		const { link, stream } = await createLinked();
 		link.attach(noHandlers);
 		link.send(callFrame(1), 0, callFrame(1).length);
@@ -93,7 +93,7 @@ describe("closing", () => {
 		expect(await link.closed).toEqual({});
 	});
 
-	it("by the peer delivers nothing that comes behind its last word", async () => {
+	it("by the peer delivers nothing that comes after its last frame", async () => {
 		const { link, stream } = await createLinked();
 		const runs: number[] = [];
 		link.attach({ ...noHandlers, onFrames: (_, start, end) => void runs.push(end - start) });
@@ -137,7 +137,7 @@ describe("closing", () => {
 		expect(await link.closed).toEqual({ error: first });
 	});
 
-	it("tells the peer how many calls its owner has read, whatever ends it (W52)", async () => {
+	it("reports to the peer how many calls its owner has read, whatever ends it (W52)", async () => {
 		for (const end of ["close", "silence"] as const) {
 			const [here, there] = [await createLinked({ limits: { idleTimeout: 4_000 } }), await createLinked()];
 			here.link.attach({ ...noHandlers, callsRead: () => 2 ** 32 - 1 });
@@ -186,7 +186,7 @@ describe("before attach", () => {
 		expect(stream.isPaused).toBe(true);
 	});
 
-	it("the news that all is sent is kept for the owner", async () => {
+	it("the event that all is sent is retained for the owner", async () => {
 		const { link } = await createLinked({ limits: { highWaterMark: 100 } });
 		expect(link.send(callFrame(1, 500), 0, callFrame(1, 500).length)).toBe(false);
 		await settle();

@@ -16,7 +16,7 @@ import { decodeControl, encodeControl } from "../src/message/control-message.js"
 
 const node = { name: "a", labels: { zone: "b" }, taints: [], capacity: { gpu: 2 }, threads: 3 };
 
-describe("what nodes tell each other", () => {
+describe("control messages between nodes", () => {
 	it.each<ControlMessage>([
 		{ kind: "state", state: { free: { gpu: 1 }, running: 2, draining: false, gpuFree: [0, 1] } },
 		{

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { FakeStream } from "./support/fake-stream.js";
 import { createNode, frame, greetingOf, settle } from "./support/node.js";
 
-/** What a listener answers to a stranger's first bytes. */
+/** What a listener replies to a stranger's first bytes. */
 async function meet(...chunks: readonly Uint8Array[]) {
 	const node = createNode("here");
 	const stream = await node.accept();
@@ -38,7 +38,7 @@ describe("strangers", () => {
 		["a length of 23", withLength(23), /does not speak the Skein protocol/],
 		["another magic", frame(FrameKind.hello, Buffer.from("SKN9....")), /began with "SKN9"/],
 		["a data frame", frame(FrameKind.call, Buffer.alloc(100)), /does not speak the Skein protocol/],
-	])("%s is named and closed at once, without an answer (W32)", async (_, bytes, words) => {
+	])("%s is named and closed at once, without a response (W32)", async (_, bytes, words) => {
 		const { node, stream, error } = await meet(bytes);
 		expect(isSkeinError(error, "SKEIN_LINK_HANDSHAKE"), `${error}`).toBe(true);
 		expect(error?.message).toMatch(words);
@@ -105,7 +105,7 @@ describe("strangers", () => {
 });
 
 describe("a listener", () => {
-	it("links a peer whose hello comes in single bytes, with frames behind it in the last", async () => {
+	it("links a peer whose hello comes in single bytes, with frames after it in the last", async () => {
 		const greeting = await greetingOf("there");
 		const pieces = [...greeting.subarray(0, -1)].map((byte) => Uint8Array.of(byte));
 		const last = Buffer.concat([greeting.subarray(-1), frame(FrameKind.call, Buffer.from("x"), 7)]);
@@ -155,7 +155,7 @@ describe("a listener", () => {
 });
 
 describe("a dialler", () => {
-	it("is told why it was turned away", async () => {
+	it("learns why it was turned away", async () => {
 		const { stream } = await meet(await greetingOf("here", { hello: { features: ["time-travel"] } }));
 		const dialler = await createNode("x").dial();
 		dialler.stream.feed(stream.written());
@@ -224,7 +224,7 @@ describe("a dialler", () => {
 describe("many who come at once", () => {
 	const greeting = greetingOf("there");
 
-	/** The streams whose handshake has begun, which means that they answer. */
+	/** The streams whose handshake has begun, which means that they respond. */
 	async function begun(streams: readonly FakeStream[]): Promise<number[]> {
 		for (const stream of streams) if (stream.writes.length === 0) stream.feed(await greeting);
 		return streams.flatMap(({ writes }, index) => (writes.length > 0 ? [index] : []));
@@ -238,7 +238,7 @@ describe("many who come at once", () => {
 
 	const destroyed = (streams: readonly FakeStream[]) => streams.map(({ isDestroyed }) => isDestroyed);
 
-	it("begin one after the other with a pause between two, the last to come first (W35)", async () => {
+	it("begin one after the other with a delay between two, the last to come first (W35)", async () => {
 		const here = createNode("here", { limits: { handshakesPerSecond: 100 } });
 		const streams = await accept(here, 5);
 		expect(await begun(streams)).toEqual([0]);
@@ -270,7 +270,7 @@ describe("many who come at once", () => {
 		expect(destroyed(await accept(here, 2))).toEqual([false, true]);
 	});
 
-	it("wait no longer than a handshake may take, and leave their places (W37)", async () => {
+	it("wait no longer than a handshake may take, and leave their slots (W37)", async () => {
 		const here = createNode("here", { limits: { handshakesPerSecond: 1, handshakeTimeout: 900 } });
 		const streams = await accept(here, 5);
 		here.clock.advance(900);
@@ -281,7 +281,7 @@ describe("many who come at once", () => {
 		expect(here.clock.pending).toBe(0);
 	});
 
-	it("and are passed over for a second are told so, to come again (W36)", async () => {
+	it("and are passed over for a second are asked to retry (W36)", async () => {
 		const here = createNode("here", { limits: { handshakesPerSecond: 5 } });
 		const streams = await accept(here, 9);
 		here.clock.advance(999);
@@ -297,7 +297,7 @@ describe("many who come at once", () => {
 		expect(here.clock.pending).toBe(0);
 	});
 
-	it("and wait are told when the listener closes, and are gone when they have left (W37)", async () => {
+	it("and wait are notified when the listener closes, and are gone when they have left (W37)", async () => {
 		const here = createNode("here", { limits: { handshakesPerSecond: 1 } });
 		const streams = await accept(here, 3);
 		await (await here.listener()).close();

@@ -71,7 +71,7 @@ describe("a link", () => {
 		["loses a frame", [0, 1, 3], /received frame 3 but expected 2/],
 		["doubles a frame", [0, 1, 1], /received frame 1 but expected 2/],
 		["swaps two frames", [0, 1, 3, 2], /received frame 3 but expected 2/],
-	])("under which the wire %s ends at that place, and says so (W1)", async (_, order, words) => {
+	])("under which the wire %s ends at that position, and says so (W1)", async (_, order, words) => {
 		const { link, stream } = await createLinked();
 		const calls = listenTo(link);
 		await settle();
@@ -104,11 +104,11 @@ describe("a link", () => {
 		const before = process.memoryUsage().arrayBuffers;
 		for (const { stream } of liars) stream.feed(patched(0, 64 * 1024 * 1024), Buffer.alloc(1_000));
 		const each = (process.memoryUsage().arrayBuffers - before) / liars.length;
-		// A first room of 64 KiB, and the bytes that the test itself sends.
+		// An initial buffer of 64 KiB, and the bytes that the test itself sends.
 		expect(each).toBeLessThan(72 * 1024);
 	});
 
-	it("gives a long frame at most sixteen times as much memory as came of it, or room for its part (W19)", async () => {
+	it("gives a long frame at most sixteen times as much memory as came of it, or space for its part (W19)", async () => {
 		const long = 2 ** 31 - 1;
 		const part = (before: number, size: number, lane = 0): Buffer => {
 			const head = Buffer.alloc(16);
@@ -123,7 +123,7 @@ describe("a link", () => {
 		for (const lane of [0, 1, 2]) stream.feed(part(0, 1, lane), Buffer.from([0]));
 		expect(grown()).toBeLessThan(64 * 1024);
 		stream.feed(part(1, 100_000), Buffer.alloc(100_000));
-		// The room for the frames, and the bytes that the test itself sends.
+		// The buffers for the frames, and the bytes that the test itself sends.
 		expect(grown()).toBeLessThan(2 * 100_000 + 256 * 1024);
 		stream.feed(part(100_001, 1_000_000), Buffer.alloc(1));
 		expect(grown()).toBeLessThan(16 * 100_001 + 256 * 1024);

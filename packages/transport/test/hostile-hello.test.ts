@@ -142,7 +142,7 @@ describe("a hello", () => {
 		});
 	});
 
-	it.each(bad)("with %s is refused, and the peer is told (W31, W116)", async (_, changes, words) => {
+	it.each(bad)("with %s is refused, and the peer is notified (W31, W116)", async (_, changes, words) => {
 		const { here, stream } = await greet({ ...good, ...changes });
 		expect(here.links).toEqual([]);
 		expect(here.refusals).toMatchObject([{ code: "SKEIN_LINK_HANDSHAKE", message: expect.stringMatching(words) }]);

@@ -56,14 +56,14 @@ describe("keep-alive", () => {
 		expect(kinds(stream)).toEqual([FrameKind.ping]);
 	});
 
-	it("answers a ping", async () => {
+	it("responds to a ping", async () => {
 		const { stream } = await createLinked({ limits });
 		stream.feed(frame(FrameKind.ping));
 		await settle();
 		expect(kinds(stream)).toEqual([FrameKind.pong]);
 	});
 
-	it("does not pile up answers for a peer that pings and does not read", async () => {
+	it("does not pile up responses for a peer that pings and does not read", async () => {
 		const { stream } = await createLinked({ limits });
 		stream.block();
 		const pings = Buffer.concat(Array.from({ length: 1_000 }, () => frame(FrameKind.ping)));
@@ -111,8 +111,8 @@ describe("keep-alive", () => {
 	});
 });
 
-describe("a peer that does not answer and has a thread that speaks for it", () => {
-	/** A link whose peer gets the answers in `words`, in order. The last one is repeated. */
+describe("a peer that does not respond and has a thread that speaks for it", () => {
+	/** A link whose peer gets the responses in `words`, in order. The last one is repeated. */
 	async function createBusy(words: readonly PeerLiveness[], busyTimeout = 60_000) {
 		const asked: number[] = [];
 		const heard: boolean[] = [];
@@ -135,7 +135,7 @@ describe("a peer that does not answer and has a thread that speaks for it", () =
 		return { ...linked, asked, heard, advance };
 	}
 
-	it("is asked for when a ping was not answered, and busy while it says so (W61)", async () => {
+	it("is asked for when a ping got no response, and busy while it says so (W61)", async () => {
 		const { stream, asked, heard, advance } = await createBusy(["busy"]);
 		await advance(1_200);
 		expect([asked, heard]).toEqual([[], []]);
@@ -172,7 +172,7 @@ describe("a peer that does not answer and has a thread that speaks for it", () =
 		expect([stream.isDestroyed, heard]).toEqual([true, [true]]);
 	});
 
-	it("is busy without its word, too, once it has answered neither of two pings (W59)", async () => {
+	it("is busy without a report, too, once it has responded to neither of two pings (W59)", async () => {
 		const { stream, heard, advance } = await createBusy(["turns"]);
 		await advance(1_400);
 		expect([kinds(stream).length, heard]).toEqual([2, []]);
@@ -201,7 +201,7 @@ describe("a peer that does not answer and has a thread that speaks for it", () =
 		});
 	});
 
-	it("is not busy by an answer that comes after it was heard", async () => {
+	it("is not busy because of a response that comes after the peer sent data", async () => {
 		let answer = (_answer: PeerLiveness): void => undefined;
 		const { link, stream, clock } = await createLinked({
 			limits,

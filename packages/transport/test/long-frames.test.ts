@@ -185,7 +185,7 @@ describe("a long frame", () => {
 		expect(from.stream.pending).toBeLessThan(1.5 * 1024 * 1024);
 	});
 
-	it("that made its sender wait tells once that all is sent when it is out", async () => {
+	it("that made its sender wait signals once that all is sent when it is out", async () => {
 		const { from, carry } = await pair();
 		let timesAllSent = 0;
 		from.link.attach({ onFrames() {}, onControl() {}, onAllSent: () => (timesAllSent += 1) });

@@ -97,7 +97,7 @@ describe("a link over a stream that reads in place", () => {
 		}
 	});
 
-	it("asks for nothing in memory that is not there: a length that is only declared gets a first room", async () => {
+	it("asks for nothing in memory that is not there: a length that is only declared gets only an initial buffer", async () => {
 		const { link, stream } = await createLinked();
 		takeAway(link);
 		await settle();

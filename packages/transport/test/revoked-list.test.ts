@@ -114,7 +114,7 @@ describe("a list of revoked certificates", () => {
 		["line ends of old machines", Buffer.from("node-x\rnode-b.example")],
 	])("may have %s", async (_, bytes) => expect(await read(bytes)).toEqual({ has: [true, false], problems: [] }));
 
-	it.each(savedAgain(`${authority.cert}\n`))("lies beside certificates and keys that may have %s", async (_, ca) => {
+	it.each(savedAgain(`${authority.cert}\n`))("is stored with certificates and keys that may have %s", async (_, ca) => {
 		const issued = await issueCertificate(authority, { names: ["node-c"], until });
 		const files = { ca: join(folder, "ca.pem"), cert: join(folder, "c.pem"), key: join(folder, "c.key") };
 		const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le");

@@ -157,7 +157,7 @@ describe("writing", () => {
 		expect(offsets[2]).toBe(offsets[0]);
 	});
 
-	it("says false above the high-water mark and tells once that all is sent", async () => {
+	it("says false above the high-water mark and signals once that all is sent", async () => {
 		const { link, stream } = await createLinked({ limits: { highWaterMark: 2_000 } });
 		const sentAt: number[] = [];
 		link.attach({ ...noHandlers, onAllSent: () => void sentAt.push(stream.writes.length) });

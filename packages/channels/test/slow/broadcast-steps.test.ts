@@ -67,7 +67,7 @@ const receive =
 		ring.vacate();
 		return got;
 	};
-/** Reads what is there without waiting, and tells what it has missed. */
+/** Reads what is there without waiting, and reports what it has missed. */
 const tryReceive =
 	(count: number): Act =>
 	(ring) => {

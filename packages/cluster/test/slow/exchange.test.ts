@@ -13,11 +13,11 @@ async function cluster(nodes: number): Promise<SimulatedNodes> {
 const knows = (all: SimulatedNodes, name: string, other: string): boolean =>
 	all.of(name).membership.find(other) !== undefined;
 
-it("a node that missed who came, left and died learns it, though nobody tells it again (W196)", async () => {
+it("a node that missed who came, left and died learns it, though nobody announces it again (W196)", async () => {
 	const all = await cluster(60);
 	const { membership } = all.of("node-7");
 	const linked = membership.peers().map(({ name }) => name);
-	// The end of its own links would tell it.
+	// The end of its own links would notify it.
 	const [left, dead, seed] = all.names().filter((name) => name !== "node-7" && !linked.includes(name));
 	all.deaf = ["node-7"];
 	all.start("late", [seed!]);
@@ -27,7 +27,7 @@ it("a node that missed who came, left and died learns it, though nobody tells it
 	const isTold = (name: string): boolean =>
 		knows(all, name, "late") && !knows(all, name, left!) && !knows(all, name, dead!);
 	await all.until(() => all.names().every((name) => ["node-7", "late"].includes(name) || isTold(name)), 20_000);
-	// The news has been told to all by now.
+	// The update has reached all nodes by now.
 	await all.pass(5_000);
 	expect([knows(all, "node-7", left!), knows(all, "node-7", dead!)]).toEqual([true, true]);
 	all.deaf = [];
@@ -56,11 +56,11 @@ it("each node sends as many messages in a cluster of 80 as in one of 40", async 
 		await all.pass(600_000);
 		rates.push((all.sent - before) / nodes / 10);
 	}
-	// Two questions a minute, and no answers.
+	// Two requests a minute, and no responses.
 	for (const rate of rates) expect(rate).toBeCloseTo(2, 0);
 });
 
-it("a node that nobody reaches is forgotten, whoever has told of it", async () => {
+it("a node that nobody reaches is forgotten, whoever has announced it", async () => {
 	const all = await cluster(60);
 	const { membership } = all.of("node-7");
 	const node = { name: "ghost", labels: {}, taints: [], capacity: { cpu: 4 }, threads: 2 };

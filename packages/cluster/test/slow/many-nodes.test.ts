@@ -24,7 +24,7 @@ describe("of 60 nodes with one address", () => {
 		expect(Math.max(...linksOf(all))).toBeLessThanOrEqual(30);
 		const before = all.sent;
 		await all.pass(60_000);
-		// Only the questions of `Exchange` go on, each without an answer. The pause before one is 15 s at least.
+		// Only the requests of `Exchange` go on, each without a response. The delay before one is 15 s at least.
 		expect(all.sent - before).toBeGreaterThan(0);
 		expect(all.sent - before).toBeLessThanOrEqual(60 * 4);
 	});
@@ -90,7 +90,7 @@ describe("of 60 nodes with one address", () => {
 	});
 });
 
-it("a node without a link is dialled when it is wanted, and one that does not answer is called by nobody", async () => {
+it("a node without a link is dialled when it is wanted, and one that does not respond is called by nobody", async () => {
 	const all = await cluster(60);
 	await all.pass(120_000);
 	const { membership } = all.of("node-1");

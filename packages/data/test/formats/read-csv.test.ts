@@ -132,7 +132,7 @@ describe("CSV as people save it", () => {
 		expect(await rowsOf('"1: 2,3\n', options)).toEqual([{ a: '"1', b: "2,3" }]);
 	});
 
-	it("preserves strings, and takes any text as a column name", async () => {
+	it("preserves strings, and takes any string as a column name", async () => {
 		const [row] = await rowsOf('__proto__,"a"": \\",\n007, 5" nail \n');
 		expect(Object.entries(row!)).toEqual([
 			["__proto__", "007"],

@@ -51,7 +51,7 @@ export function attemptCases(it: Declare): void {
 				expect(token).toBeGreaterThan(attempts[index]!.token);
 		});
 
-		it(`a cancelled ${queueKind} run stays so, whatever its attempt stores, and its node is told`, async (world) => {
+		it(`a cancelled ${queueKind} run stays so, whatever its attempt stores, and its node is notified`, async (world) => {
 			const node = await world.node();
 			for (const end of ["complete", "fail", "park", "lose"] as const) {
 				const attempt = await world.start(node, end, { head });

@@ -1,4 +1,4 @@
-/** What runs wait for, and what they tell others: signals, children and reports. */
+/** What runs wait for, and what they report to others: signals, children and reports. */
 import { realDate } from "@skein/kernel";
 import { expect } from "vitest";
 import { bytesOf, textOf, until } from "./fake-node.js";

@@ -41,7 +41,7 @@ it("a run that is put back goes before the others of its line, and one that was 
 	expect(takeAll(ready)).toEqual(["run 1", "run 3"]);
 });
 
-it("a record that is told again keeps its place, and a later record of a run goes to the end", () => {
+it("a record that is delivered again keeps its place, and a later record of a run goes to the end", () => {
 	const ready = new ReadyRuns();
 	for (const one of [run("a", 1, 0), run("b", 2, 0), run("c", 3, 0), run("a", 1, 0), run("b", 4, 0)]) ready.add(one);
 	expect(takeAll(ready)).toEqual(["a", "c", "b"]);

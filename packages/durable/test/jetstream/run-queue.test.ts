@@ -11,7 +11,7 @@ import { runId } from "../../src/run-records.js";
 import { writeRecord } from "../../src/stored-record.js";
 import { openNats, startNats } from "./open-nats.js";
 
-/** For how many milliseconds an end is kept. */
+/** For how many milliseconds an end is retained. */
 const KEPT = 1_000;
 
 it("a key stays taken after the server's window for duplicates, and is free when its run is no longer kept", async (context) => {
@@ -35,7 +35,7 @@ it("a key stays taken after the server's window for duplicates, and is free when
 	expect(performance.now() - ended).toBeGreaterThan(0.9 * KEPT);
 });
 
-it("a node learns of sleeping runs again after the server that told it of them has forgotten it", async (context) => {
+it("a node learns of sleeping runs again after the server that notified it of them has forgotten it", async (context) => {
 	const clock = createVirtualClock();
 	const { queue } = await openNats(context, { clock });
 	const heard = new Set<string>();

@@ -1,4 +1,4 @@
-// Tests what counts as an attempt on a real NATS server, also beside nodes of 0.3.0.
+// Tests what counts as an attempt on a real NATS server, also alongside nodes of 0.3.0.
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
@@ -12,7 +12,7 @@ async function takeAndLeave(queue: RunQueue, meanwhile?: () => Promise<unknown>)
 	message!.nak();
 }
 
-it("T5 a delivery that a node has refused is no attempt, and one that has begun is a lost one", async (context) => {
+it("T5 a delivery that a node has refused is not an attempt, and one that has begun is a lost one", async (context) => {
 	const { queue, add, startNode } = await openNats(context);
 	await add("refused");
 	for (let refusals = 0; refusals < 12; refusals += 1) await takeAndLeave(queue);

@@ -55,7 +55,7 @@ it.for([0, 1])(
 	},
 );
 
-it("a run whose lease is renewed is not copied, and one beside it whose node was killed is", async (context) => {
+it("a run whose lease is renewed is not copied, and a concurrent one whose node was killed is", async (context) => {
 	const { store, add, startNode } = await openNats(context, { lease: 1_500 });
 	const id = await add("slow");
 	const { run } = await (await startNode()).begin();

@@ -99,7 +99,7 @@ it("a read-only server is an outage, and its connections are closed", async () =
 	try {
 		await expect.poll(() => read().catch(String)).toContain("read-only");
 		await expect(link.exchange(adding([runOf("b")]))).rejects.toMatchObject(UNREACHABLE);
-		// A connection that was kept would never reach another server under the same name.
+		// A connection that was reused would never reach another server under the same name.
 		const others = "SELECT FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
 		await expect.poll(() => sql(others), { timeout: 8_000 }).toEqual([]);
 	} finally {

@@ -154,7 +154,7 @@ export default f(2);
 		expect(await outputOf({ "package.json": manifest, "app.ts": code })).toBe(expected);
 	});
 
-	it("of which none can be read, with the place where it breaks", async () => {
+	it("of which none can be read, with the location where it breaks", async () => {
 		await using program = createProgram({
 			"app.ts": "const a: number = 1;",
 			"tsconfig.json": '{\n\t// broken\n\t"compilerOptions": { "target": }\n}',

@@ -133,7 +133,7 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 		expect(stderr).not.toContain("    at ");
 	});
 
-	it("reports a clash between two files of a program with both places", async () => {
+	it("reports a clash between two files of a program with both locations", async () => {
 		const code = 'import { distributed } from "skein";\nexport const f = distributed(() => 1);';
 		await using program = createProgram({ "app.ts": 'import "./a.ts"; import "./b.ts";', "a.ts": code, "b.ts": code });
 		const { stderr } = await program.run("app.ts", withMacro());

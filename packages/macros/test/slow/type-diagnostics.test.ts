@@ -34,7 +34,7 @@ function mark(code: string, { span }: Diagnostic): string {
 	return text.slice(HEAD.length);
 }
 
-describe("at its exact place is reported", () => {
+describe("at its exact location is reported", () => {
 	it.each<[string, string, string, string]>([
 		[
 			"a function as an argument",
@@ -272,7 +272,7 @@ describe("nothing is said of", () => {
 	});
 });
 
-it("a diagnostic is shown with its place and the lines there", () => {
+it("a diagnostic is shown with its location and the lines there", () => {
 	const span = { start: 17, end: 23 };
 	const one: Diagnostic = {
 		code: "SKEIN_MACRO_UNSENDABLE",

@@ -40,7 +40,7 @@ describe("in every order of the steps of both ends", () => {
 		expect(ways).toBeGreaterThan(200);
 	});
 
-	it("a writer that waits for room learns that there is some", () => {
+	it("a writer that waits for space learns that there is some", () => {
 		const ways = everyWay((choose) => {
 			reader.begin("read");
 			const writer = new RingWriter(openRing(reader.ring));
@@ -77,7 +77,7 @@ describe("in every order of the steps of both ends", () => {
 	});
 });
 
-it("in a thousand orders, frames that find the ring full arrive in theirs once there is room", () => {
+it("in a thousand orders, frames that find the ring full arrive in theirs once there is space", () => {
 	const random = createSeededRandom(1);
 	for (let run = 0; run < 1_000; run += 1) {
 		reader.begin("read");

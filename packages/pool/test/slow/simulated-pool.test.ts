@@ -44,7 +44,7 @@ vi.mock("../../src/host/thread-host.js", () => ({
 
 const SEED = 20_261_121;
 const RUNS = 200;
-/** After everything was delivered this many times, a call that still has no answer will never get one. */
+/** After everything was delivered this many times, a call that still has no reply will never get one. */
 const MAX_ROUNDS = 1_000;
 
 type Step =
@@ -130,7 +130,7 @@ async function play(
 }
 
 const schedules = [fc.integer({ min: 1, max: 3 }), fc.array(step, { minLength: 30, maxLength: 100 })] as const;
-/** All properties look at the same runs, so each run is played once. */
+/** All properties check the same runs, so each run is played once. */
 const played = new Map<string, Promise<SimulatedCalls>>();
 const holds = (check: (run: SimulatedCalls) => void): Promise<void> =>
 	fc.assert(
@@ -144,12 +144,12 @@ const holds = (check: (run: SimulatedCalls) => void): Promise<void> =>
 	);
 
 describe("with messages delivered in any order between threads that die at any point", () => {
-	it("every call is answered exactly once", () =>
+	it("every call settles exactly once", () =>
 		holds((run) => {
 			expect(run.calls.map(({ answers }) => answers.length)).toEqual(run.calls.map(() => 1));
 		}));
 
-	it("every call is answered exactly once also when the pool closes in the middle", () =>
+	it("every call settles exactly once also when the pool closes in the middle", () =>
 		fc.assert(
 			fc.asyncProperty(...schedules, async (threads, steps) => {
 				const run = await play(threads, steps, "close");
@@ -169,7 +169,7 @@ describe("with messages delivered in any order between threads that die at any p
 			}
 		}));
 
-	it("a call that was aborted or killed before a thread started it never starts, and is answered as cancelled", () =>
+	it("a call that was aborted or killed before a thread started it never starts, and settles as cancelled", () =>
 		holds((run) => {
 			for (const { mustNotStart, startedIn, answers } of run.calls) {
 				if (!mustNotStart) continue;

@@ -230,7 +230,7 @@ describe("the order of configuration", () => {
 	});
 });
 
-it("the files of certificates lie beside the file that names them", async () => {
+it("the files of certificates are relative to the file that names them", async () => {
 	const tls = { ca: "ca.pem", cert: "/a.pem", key: "a.key", revoked: ["b", "file:gone"] };
 	const file = write("skein.config.json", JSON.stringify({ tls }));
 	expect((await loadConfig({ file })).tls).toEqual({

@@ -13,7 +13,7 @@ const RUNS = 200;
 const PAUSE = 5;
 const NODES = ["a", "b"];
 
-/** This link can repeat or delay answers. The caller recognises which ones belong to its calls. */
+/** This link can repeat or delay replies. The caller recognises which ones belong to its calls. */
 const linkOf = (link: SimulatedLink): RunLink => ({
 	isOpen: link.isOpen,
 	isQuiet: link.other.isEmpty,
@@ -47,7 +47,7 @@ async function play(open: () => CallsRun, steps: readonly Step[]): Promise<Calls
 	return run;
 }
 
-/** All properties look at the same runs, so each run is played once. */
+/** All properties check the same runs, so each run is played once. */
 const played = new Map<string, Promise<CallsRun>>();
 afterAll(async () => {
 	for (const run of played.values()) (await run).cluster.close();

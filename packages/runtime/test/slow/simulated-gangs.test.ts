@@ -25,7 +25,7 @@ async function settle(cluster: SimulatedCluster, rounds = 10): Promise<void> {
 
 const free = (cluster: SimulatedCluster): unknown[] => cluster.nodes.map(({ node }) => node.free.slots);
 
-describe("gangs that race for room", () => {
+describe("gangs that race for capacity", () => {
 	it("run as a whole or not at all, all come to their end, and none is left holding anything", async () => {
 		const chance = createSeededRandom(5);
 		const cluster = new SimulatedCluster(["a", "b", "c"], (number) => number, { slots: 4 }, ["p", "q", "r"]);
@@ -57,7 +57,7 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("let go of what was set aside when one node refuses, and start when that has room", async () => {
+	it("let go of what was set aside when one node refuses, and start when that has capacity", async () => {
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 2 }, ["p", "q"]);
 		await cluster.join();
 		const [, q] = cluster.programs;
@@ -95,7 +95,7 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("start nowhere when a node that holds room dies while the next one is asked, and all of them elsewhere (S1)", async () => {
+	it("start nowhere when a node that holds capacity dies while the next one is asked, and all of them elsewhere (S1)", async () => {
 		const cluster = new SimulatedCluster(["a", "b", "c"], (number) => number, { slots: 2 });
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_SPREAD");
@@ -116,7 +116,7 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("look elsewhere after a refusal, also when no further update arrives", async () => {
+	it("retry elsewhere after a refusal, also when no further update arrives", async () => {
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 4 }, ["p", "q"]);
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_PACK", cluster.programs[1]);
@@ -130,7 +130,7 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("look for other room when the link to a node ends that they have asked", async () => {
+	it("seek capacity elsewhere when the link to a node ends that they have asked", async () => {
 		const cluster = new SimulatedCluster(["a", "b", "c"], (number) => number, { slots: 2 });
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_SPREAD");
@@ -142,7 +142,7 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("that wait get room by the priority of their most important member", async () => {
+	it("that wait get capacity by the priority of their most important member", async () => {
 		const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 4 });
 		await cluster.join();
 		cluster.spawn(ID, 0, { resources: { slots: 4 } });
@@ -176,7 +176,7 @@ describe("gangs that race for room", () => {
 		cluster.close();
 	});
 
-	it("leave nothing behind when their program dies while it asks for room (W45)", async () => {
+	it("leave nothing behind when their program dies while it asks for capacity (W45)", async () => {
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 2 }, ["p", "q"]);
 		await cluster.join();
 		cluster.spawnGroup(ID, [1, 2], room, "STRICT_SPREAD", cluster.programs[1]);

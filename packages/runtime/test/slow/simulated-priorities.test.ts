@@ -1,4 +1,4 @@
-// Tests calls with different priorities on nodes with little room: no less important call may overtake a waiting call
+// Tests calls with different priorities on nodes with little capacity: no less important call may overtake a waiting call
 // and take capacity that it could have used. Dispatchers, ledgers and links are the real ones, and a seed decides what
 // happens next.
 import { registerFunction } from "@skein/registry";
@@ -30,7 +30,7 @@ const step = fc.oneof(
 	{ weight: 2, arbitrary: fc.record({ kind: fc.constant("turn" as const), at: fc.nat(1) }) },
 );
 
-it("a call does not take the place that a more important one waits for, whatever happens", async () => {
+it("a call does not take the slot that a more important one waits for, whatever happens", async () => {
 	const judge = createScheduler();
 	await fc.assert(
 		fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 120 }), async (steps) => {

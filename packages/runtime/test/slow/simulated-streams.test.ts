@@ -21,7 +21,7 @@ class Watched {
 	readonly read: unknown[] = [];
 	/** The ends that the reader has seen. */
 	readonly ends: unknown[] = [];
-	/** How many values the source among the arguments has made, and whether it was told of the end. */
+	/** How many values the source among the arguments has made, and whether it was notified of the end. */
 	asked = 0;
 	isSourceBegun = false;
 	isSourceOver = false;

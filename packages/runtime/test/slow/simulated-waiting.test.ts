@@ -29,7 +29,7 @@ async function settle(cluster: SimulatedCluster): Promise<void> {
 	}
 }
 
-it("a node that has room again has one call placed, not all that wait", async () => {
+it("a node that has capacity again has one call placed, not all that wait", async () => {
 	const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 1 });
 	// The program is created last.
 	const place = vi.spyOn(vi.mocked(createScheduler).mock.results.at(-1)!.value, "place");

@@ -38,7 +38,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 describe("a cluster that changes", () => {
 	it("is placed on as if every node were looked at, down to the ties", () => {
-		// Two of the five functions ask for the same as the first one, so the three share what is kept about nodes.
+		// Two of the five functions ask for the same as the first one, so the three share what is cached about nodes.
 		const requests = fc
 			.array(request, { minLength: 3, maxLength: 3 })
 			.map((three) => [...three, ...["f", "g"].map((id) => ({ ...three[0]!, function: id }))]);

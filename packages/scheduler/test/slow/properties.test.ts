@@ -11,7 +11,7 @@ const RUNS = { numRuns: 500 };
 const seed = fc.integer();
 const place = (wanted: PlacementRequest, on: readonly NodeView[], from = 0): Placement =>
 	createScheduler({ seed: from }).place(wanted, { nodes: on });
-/** Everything in an answer that a caller can see. */
+/** Everything in a result that a caller can see. */
 const seen = (placement: Placement): unknown => ({ ...placement, explanation: placement.explain() });
 
 describe("placing one call", () => {
@@ -27,7 +27,7 @@ describe("placing one call", () => {
 		);
 	});
 
-	it("gives a node with the best score, and tells that score", () => {
+	it("gives a node with the best score, and reports that score", () => {
 		fc.assert(
 			fc.property(request, nodes(), seed, (wanted, on, from) => {
 				const placement = place(wanted, on, from);
@@ -74,7 +74,7 @@ describe("placing one call", () => {
 		);
 	});
 
-	it("gives the same answer for the same request, view and seed", () => {
+	it("gives the same result for the same request, view and seed", () => {
 		fc.assert(
 			fc.property(request, nodes(), seed, (wanted, on, from) => {
 				const scheduler = createScheduler({ seed: from });

@@ -36,7 +36,7 @@ async function expectLink(uri: string, options: NatsOptions = {}): Promise<void>
 }
 
 describe("a server that asks who comes", () => {
-	it("takes a user and password from the address, which are not told to anybody (W111)", async (context) => {
+	it("takes a user and password from the address, which are not disclosed to anybody (W111)", async (context) => {
 		const server = await start(context, { configuration: `authorization { user: "ann", password: "p@ss:w" }` });
 		const withLogin = (login: string) => server.uri.replace("//", `//${login}@`);
 		await expectLink(withLogin("ann:p%40ss%3Aw"));

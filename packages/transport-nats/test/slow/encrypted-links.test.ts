@@ -61,7 +61,7 @@ describe("a node on the same server", () => {
 		["a different secret", "another secret over nats", SECRET, /a different `secret`/, /it has a different secret/],
 		["no secret", undefined, SECRET, /secret/, /it does not use TLS/],
 		["a secret, at one without", SECRET, undefined, /secret/, /it uses TLS, but this node has no `secret`/],
-	])("with %s gets no link, and both sides are told", async (_, near, far, atNear, atFar) => {
+	])("with %s gets no link, and both sides are notified", async (_, near, far, atNear, atFar) => {
 		const { listener, links } = await listen(far);
 		await expect(transportOf(near).dial(listener.address, createSetup("near"))).rejects.toThrow(atNear);
 		await until("a warning", () => warnings.length > 0);

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { ServerSession } from "../../dist/server-session.js";
 
 /**
- * Opens a session whose clock the test controls. It records the pauses that the session makes while the server is away.
+ * Opens a session whose clock the test controls. It records the backoff delays of the session while the server is away.
  */
 async function openSession(uri: string, seed: number) {
 	const clock = createVirtualClock();
@@ -35,14 +35,14 @@ async function openSession(uri: string, seed: number) {
 	onTestFinished(() => session.close());
 	return {
 		/**
-		 * Waits until the session has made this many pauses. Each one begins after the one before it is over and an
+		 * Waits until the session has backed off this many times. Each delay begins after the one before it is over and an
 		 * attempt has failed.
 		 */
 		async pauses(count: number): Promise<readonly number[]> {
 			for (; pauses.length < count; await turn()) if (clock.pending > 0) clock.advance(isDown ? pauses.at(-1)! : 0);
 			return pauses;
 		},
-		/** Waits until the session is connected, and removes the recorded pauses. */
+		/** Waits until the session is connected, and removes the recorded delays. */
 		async up(): Promise<void> {
 			for (; isDown; await turn()) if (clock.pending > 0) clock.advance(pauses.at(-1)!);
 			pauses.length = 0;
@@ -52,7 +52,7 @@ async function openSession(uri: string, seed: number) {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it("sessions look for a lost server after pauses of chance, up to a second, and from the shortest one when it was back (W108)", async ({
+it("sessions reconnect to a lost server with jittered backoff, up to a second, and from the shortest delay when it was back (W108)", async ({
 	skip,
 }) => {
 	const server = await startNatsServer();

@@ -52,7 +52,7 @@ it("a link goes on through a server that joined later, whose certificate is for 
 	const second = await start("second", secondPort, firstPort);
 	onTestFinished(() => second.stop());
 	await until("the news of the second server", () => other.info?.connect_urls?.length === 2);
-	// The first server accepts a client only when it has told all others. The frames then arrive after the news.
+	// The first server accepts a client only when it has notified all others. The frames then arrive after the notification.
 	await (await connect(client)).close();
 	await exchange(1);
 	await other.close();

@@ -25,7 +25,7 @@ export interface Trouble {
 export interface StreamPairOptions {
 	readonly clock: Clock;
 	readonly longestMessage?: number;
-	/** What the server answers when a side asks whether the other is connected. */
+	/** What the server replies when a side asks whether the other is connected. */
 	readonly isConnected?: (connection: string) => Promise<boolean | undefined>;
 	/** The window of the far side, as the near side knows it. */
 	readonly farWindow?: number;

@@ -53,7 +53,7 @@ const ATTACK = `
 `;
 
 describe("strangers that say something almost right", () => {
-	it(`on ${rounds} sockets are all turned away, and a client beside them is served (W117)`, async () => {
+	it(`on ${rounds} sockets are all turned away, and a concurrent client is served (W117)`, async () => {
 		pair = await createHealthyPair({ ...(!isThorough && QUICK), ...ALL });
 		const greeting = await recordGreeting();
 		const frames = ["2000000009", "2000000001", "2800000008"].map((start) => Buffer.from(start.padEnd(80, "0"), "hex"));

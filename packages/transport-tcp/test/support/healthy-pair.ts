@@ -12,7 +12,7 @@ export interface HealthyPair {
 	readonly linked: number;
 	readonly refusals: number;
 	dial(name: string): Promise<Link>;
-	/** Sends one request after the other until `done` returns true. Returns how many were answered. */
+	/** Sends one request after the other until `done` returns true. Returns how many got a response. */
 	ask(done: () => boolean): Promise<number>;
 	close(): Promise<void>;
 }

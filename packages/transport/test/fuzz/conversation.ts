@@ -13,7 +13,7 @@ export interface Conversation {
 	readonly tailed: Buffer;
 	/** Payloads of CONTROL frames. */
 	readonly controls: readonly Buffer[];
-	/** Payloads of HELLO frames, behind the magic. */
+	/** Payloads of HELLO frames, after the magic. */
 	readonly hellos: readonly Buffer[];
 }
 
@@ -114,7 +114,7 @@ export async function createConversation(): Promise<Conversation> {
 		frame(FrameKind.endDown, new Uint8Array(5), 8),
 		...parts,
 		Buffer.concat(parts),
-		// This frame is long enough to be read directly into its place.
+		// This frame is long enough to be read directly into its buffer.
 		callFrame(9, 40_000),
 		partOf(callFrame(5, 50_000), 0, 40_000),
 		tailed(),
@@ -131,7 +131,7 @@ function partOf(whole: Buffer, before: number, size: number): Buffer {
 	return frame(FrameKind.part, Buffer.concat([preamble, whole.subarray(before, before + size)]));
 }
 
-/** A call with attachments behind its payload. */
+/** A call with attachments after its payload. */
 function tailed(): Buffer {
 	const attachments = [20, 0, 300].map((size) => new Uint8Array(size).fill(size).buffer);
 	const pieces = splitTail(frameIn(callFrame(6, 30), attachments));

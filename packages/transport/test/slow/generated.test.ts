@@ -32,7 +32,7 @@ function findBreaks(changed: string, against = released): string {
 	}
 }
 
-/** A copy of the folder of messages in which `from` was replaced. */
+/** A copy of the directory of messages in which `from` was replaced. */
 function change(from: string, to: string): string {
 	const copy = mkdtempSync(join(tmpdir(), "skein-proto-"));
 	onTestFinished(() => rmSync(copy, { recursive: true }));
