@@ -81,7 +81,7 @@ describe.each(Object.entries(builds))("a program built with %s", (_, build) => {
 		await expectTracedFunctions(folder, "dist/app.mjs");
 	});
 
-	it("is CommonJS when the tool is told so, or is not told to write modules", async () => {
+	it("is CommonJS when the tool is configured so, or is not configured to write modules", async () => {
 		const folder = project({
 			"src/app.ts": `import { distributed, spawnFn } from "skein";
 import { fail } from "./images.ts";

@@ -16,7 +16,7 @@ import { createProject, runProgram } from "./bundled-program.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
-/** The answers to an order without sugar and to one with it. */
+/** The responses to an order without sugar and to one with it. */
 const BEFORE = '{"tea":1} {"tea":1,"sugar":2}';
 const AFTER = 'SKEIN_CONTRACT_VIOLATION {"tea":1,"sugar":2}';
 
@@ -85,7 +85,7 @@ const watchers: Readonly<Record<string, Watch>> = {
 	},
 };
 
-/** A watcher may begin to look at the files only after its first build, so the edit is repeated, with longer and longer pauses. */
+/** A watcher may begin to watch the files only after its first build, so the edit is repeated, with longer and longer delays. */
 async function editUntil(edit: () => void, check: () => unknown): Promise<void> {
 	let looks = 0;
 	await vi.waitFor(() => {

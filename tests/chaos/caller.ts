@@ -1,5 +1,5 @@
 /**
- * Calls nodes without a pause until it is told to stop. Then it waits for all outcomes. Usage: `caller.ts NAME SEED
+ * Calls nodes continuously until it is told to stop. Then it waits for all outcomes. Usage: `caller.ts NAME SEED
  * DIRECTORY ADDRESSES`.
  */
 import { createSeededRandom } from "@skein/testkit";

@@ -1,5 +1,5 @@
 /**
- * Kills callers, nodes and the server of durable calls at random, from a seed; in a folder, each process writes itself.
+ * Kills callers, nodes and the server of durable calls at random, from a seed; in a directory, each process writes itself.
  * With PostgreSQL, nodes and the server are also frozen, and nodes restarted. Each stored call must have exactly one
  * result. A fifth of them have a race, a call of their own and a signal. `npm run chaos -- --seed 7 --seconds 120` runs it for longer.
  */

@@ -182,7 +182,7 @@ console.log(await spawnFn(twice, 21), await spawnFn(thrice, 14));`,
 		expect(stdout).toContain("argument 1: generic encoding (unknown)\n  argument 2, []: generic encoding (RegExp)");
 	});
 
-	it("writes nothing when there is a mistake, and names its place", () => {
+	it("writes nothing when there is a mistake, and names its location", () => {
 		const folder = project();
 		write(folder, "src/order.ts", ORDER.replace("Date", "Dat"));
 		const { status, stderr } = skein(folder, "build");

@@ -21,7 +21,7 @@ afterAll(async () => {
 const call = (...args: string[]) => runCommand(process.execPath, [CLI, "call", ...args, "--seed", node.address]);
 
 describe("skein call", () => {
-	it("calls a function of a running node with JSON and text, and prints the result", async () => {
+	it("calls a function of a running node with JSON and string arguments, and prints the result", async () => {
 		expect(await call("skein-e2e/add", "30", "12")).toMatchObject({ stdout: "42\n", stderr: "", code: 0 });
 		expect(await call("skein-e2e/echo", '{"a":[1,"x"]}')).toMatchObject({ stdout: "{ a: [ 1, 'x' ] }\n", code: 0 });
 		expect(await call("skein-e2e/echo", "plain text", "--json")).toMatchObject({ stdout: '"plain text"\n', code: 0 });
@@ -42,7 +42,7 @@ describe("skein call", () => {
 		expect(stderr).toContain("\n  skein-e2e/whereAmI");
 	});
 
-	it("says that nobody answers", async () => {
+	it("says that nobody responds", async () => {
 		const none = `unix://${join(directory, "none.sock")}`;
 		const { stderr, code } = await runCommand(process.execPath, [CLI, "call", "a/b", "--seed", none]);
 		expect(code).toBe(2);

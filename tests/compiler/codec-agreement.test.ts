@@ -321,7 +321,7 @@ describe("a generated decoder", () => {
 		);
 	});
 
-	it("refuses an item behind an absent one, which would stand in its place", () => {
+	it("refuses an item after an absent one, which would stand in its place", () => {
 		const literal = (value: string | number): TypeModel => ({ kind: "literal", value });
 		const items = [
 			{ type: literal(7), optional: true },
@@ -339,7 +339,7 @@ describe("a generated decoder", () => {
 		expect(read({ kind: "boolean" }, 1, 0, 1, 0, 0, 0, 1)).toHaveProperty("code");
 	});
 
-	it("reads exactly the bytes of its message, whatever stands before and behind them", () => {
+	it("reads exactly the bytes of its message, whatever stands before and after them", () => {
 		const cases = parameters.chain((takes) => fc.tuple(fc.constant(takes), valuesOf(takes)));
 		fc.assert(
 			fc.property(cases, ([takes, args]) => {

@@ -186,7 +186,7 @@ describe("a program that Node starts without a loader", () => {
 		expect(stdout).toBe("image 1\nbill 2 image 3 mail 4\ntrue false\n");
 	});
 
-	it("is told both places of two functions with one id", async () => {
+	it("reports both locations of two functions with one id", async () => {
 		const file = 'import { distributed } from "skein";\nexport const job = distributed(() => 1);';
 		const folder = project("module", {
 			"a.js": file,

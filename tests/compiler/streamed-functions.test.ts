@@ -199,7 +199,7 @@ describe("functions with streams", () => {
 		expect(linesOf(stdout).slice(0, VALUES.length)).toEqual(VALUES);
 	});
 
-	it("have contracts, and what travels beside their streams is held against its types", async () => {
+	it("have contracts, and what travels alongside their streams is held against its types", async () => {
 		expect(built.stderr).toBe("");
 		expect(built.stdout).toContain("stream, argument 2: values of 8 bytes\n");
 		const { functions } = JSON.parse(readFileSync(join(folder, "dist/skein.manifest.json"), "utf8"));
@@ -249,7 +249,7 @@ describe("a value of a stream that does not have its type", () => {
 	});
 	afterAll(() => void node?.kill("SIGKILL"));
 
-	it("ends it behind the values before it, and its producer is stopped, in threads", async () => {
+	it("ends it after the values before it, and its producer is stopped, in threads", async () => {
 		const { stdout, stderr } = await runCommand(process.execPath, ["dist/calls.js"], { cwd: folder });
 		expect(stderr).toBe("");
 		expect(linesOf(stdout)).toEqual(SEEN);

@@ -55,7 +55,7 @@ function node(folder: string, ...args: string[]): { status: number | null; stdou
 }
 
 describe("two copies of skein in one tree", () => {
-	it("are refused when the program starts, with both places and what to do", () => {
+	it("are refused when the program starts, with both locations and what to do", () => {
 		const folder = project();
 		const { status, stderr } = node(folder, "--import", "skein/register", "src/app.ts");
 		expect(status).not.toBe(0);

@@ -12,7 +12,7 @@ function examplesOf(page: string): string[] {
 	return [...text.matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code!);
 }
 
-it("processes a folder, reports the file that fails, and then repeats only what has changed", async () => {
+it("processes a directory, reports the file that fails, and then repeats only what has changed", async () => {
 	using project = userProject({
 		"compress.ts": examplesOf("PROCESS-A-FOLDER")[0]!,
 		"logs/may/new.log": "new",

@@ -1,7 +1,7 @@
 // @ts-check
 /**
- * `npm run test:gpu` tests on a real NVIDIA device what other tests do with recorded answers. It needs Node, `koffi` and
- * the installed `skein`, and no other tool of this repository. At the end it prints the answers of this machine's
+ * `npm run test:gpu` tests on a real NVIDIA device what other tests do with recorded responses. It needs Node, `koffi` and
+ * the installed `skein`, and no other tool of this repository. At the end it prints the responses of this machine's
  * driver in the form of `packages/process/test/fixtures/nvml.c`.
  */
 import assert from "node:assert/strict";

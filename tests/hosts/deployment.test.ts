@@ -22,7 +22,7 @@ const deployed = (name: string): string => join(ROOT, "deploy", name);
 const read = (name: string): string => readFileSync(deployed(name), "utf8");
 
 const SECRET = "a secret of three machines";
-/** Asks again and again until the answer has the right form, in one process, because each one takes a while to start. */
+/** Polls until the response has the right form, in one process, because each one takes a while to start. */
 const ASK = `
 const [, url, wanted] = process.argv;
 const ask = () => fetch(url).then(async (one) => one.status + " " + (await one.text()), String).then((said) => {
@@ -55,7 +55,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 interface Container {
 	readonly child: ChildProcess;
 	run(command: readonly string[]): Promise<CommandResult>;
-	/** Resolves when the status and the answer of the node have the form, as a probe gets them. */
+	/** Resolves when the status and the response of the node have the form, as a probe gets them. */
 	answers(port: number, path: string, form: RegExp): Promise<void>;
 	/** What the node has printed so far. */
 	said(): string;
@@ -113,7 +113,7 @@ describe("the manifests for Kubernetes", () => {
 		expect(spec.shareProcessNamespace).toBe(true);
 	});
 
-	it("start three nodes that find each other, answer the probes and can be drained", async (context) => {
+	it("start three nodes that find each other, respond to the probes and can be drained", async (context) => {
 		if (!canRun) context.skip("needs network namespaces, so root and iproute2");
 		const { spec } = manifests.find(({ kind }) => kind === "StatefulSet").spec.template;
 		const [{ env, ports, readinessProbe, livenessProbe, lifecycle }] = spec.containers;

@@ -1,4 +1,4 @@
-/** Calls until this many nodes have answered, and tells the names of all that it has met: `meeting.ts NODES`. */
+/** Calls until this many nodes have responded, and reports the names of all that it has met: `meeting.ts NODES`. */
 import { Runtime, spawnFn } from "skein";
 import { sleep } from "skein/sync";
 import { where } from "./functions.js";

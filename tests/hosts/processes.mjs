@@ -15,7 +15,7 @@ const REGISTER = new URL("../../node_modules/skein/dist/register.js", import.met
 const children = new Set();
 
 /**
- * Starts a program of this folder, which can send messages. Its configuration is in the variables.
+ * Starts a program of this directory, which can send messages. Its configuration is in the variables.
  * @param {string[]} command
  * @param {NodeJS.ProcessEnv} env
  * @param {Host} [host]

@@ -1,5 +1,5 @@
 /**
- * Runs the steps of a Dockerfile without a container engine, as root, in a root folder of their own. If it is empty, it gets the programs of
+ * Runs the steps of a Dockerfile without a container engine, as root, in a root directory of their own. If it is empty, it gets the programs of
  * this machine, whose Node.js then stands in the place of the image that `FROM` names.
  */
 import { execFileSync } from "node:child_process";
@@ -23,7 +23,7 @@ export interface Image {
 const OF_MACHINE = ["etc", "dev", "proc"];
 const LINKS = ["bin", "sbin", "lib", "lib64"];
 
-/** @param root an empty folder, or the files of an image. What is mounted there ends with the command that needs it */
+/** @param root an empty directory, or the files of an image. What is mounted there ends with the command that needs it */
 export function buildImage(dockerfile: string, context: string, root: string): Image {
 	const isEmpty = !existsSync(join(root, "usr"));
 	const mounted = isEmpty ? ["usr", ...OF_MACHINE] : OF_MACHINE;

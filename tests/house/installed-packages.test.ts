@@ -18,7 +18,7 @@ const { packages }: { packages: Record<string, Locked> } = JSON.parse(
 	readFileSync(join(repository, "package-lock.json"), "utf8"),
 );
 
-/** The packages that are installed with Skein, by their folders. Those that users add themselves are not among them. */
+/** The packages that are installed with Skein, by their directories. Those that users add themselves are not among them. */
 function installed(folder = "", found = new Map<string, Locked>()): Map<string, Locked> {
 	const { dependencies, optionalDependencies } = packages[folder]!;
 	for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {

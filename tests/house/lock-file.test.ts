@@ -11,7 +11,7 @@ import { runCommand } from "../support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const LOCK = "package-lock.json";
-/** The variables that `npm test` sets are about this folder, so they are removed. */
+/** The variables that `npm test` sets are about this directory, so they are removed. */
 const ENV = Object.fromEntries(
 	Object.keys(process.env).flatMap((key) => (/^npm_/.test(key) ? [[key, undefined]] : [])),
 );

@@ -1,16 +1,16 @@
-// Files move and are joined. These tests find the pages that still name a file or folder which is gone.
+// Files move and are joined. These tests find the pages that still name a file or directory which is gone.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { repository } from "./planted-tree.js";
 
-/** These folders are installed or built, and are no sources. */
+/** These directories are installed or built, and are not sources. */
 const NO_SOURCES = /^(?:node_modules|dist|target|\.git)$/;
 const FILE_OR_FOLDER = /`([\w./-]*\w\.(?:m?ts|mjs|proto|py|rs|[ch])|[\w-]+\/[\w./-]*\/)`/g;
-/** The pages for users also name files of their programs. A name of ours begins with one of our folders. */
+/** The pages for users also name files of their programs. A name of ours begins with one of our directories. */
 const OURS = /^(?:packages|tests|tools|examples|benchmarks|deploy|[\w-]+\/src)\/|\.test\.ts$/;
 
-/** Returns the paths of all files and folders below a folder. Each begins with a slash, and a folder ends with one. */
+/** Returns the paths of all files and directories below a directory. Each begins with a slash, and a directory ends with one. */
 function pathsIn(folder: string): string[] {
 	return readdirSync(join(repository, folder), { withFileTypes: true })
 		.filter(({ name }) => !NO_SOURCES.test(name))

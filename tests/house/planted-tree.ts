@@ -15,7 +15,7 @@ afterAll(() => {
 });
 
 /**
- * Makes a small workspace in a temporary folder, and returns its path. It has every package of the layer table, built
+ * Makes a small workspace in a temporary directory, and returns its path. It has every package of the layer table, built
  * and empty, and the files of the test. It is removed after the test file.
  */
 export function plantTree(files: Record<string, string>): string {
@@ -35,7 +35,7 @@ export function plantTree(files: Record<string, string>): string {
 	return root;
 }
 
-/** Runs a script of this repository with node in the folder `cwd`. `output` is stdout followed by stderr. */
+/** Runs a script of this repository with node in the directory `cwd`. `output` is stdout followed by stderr. */
 export function runScript(cwd: string, script: string, ...args: string[]) {
 	const command = [join(repository, script), ...args];
 	const { status, stdout, stderr } = spawnSync(process.execPath, command, { cwd, encoding: "utf8" });

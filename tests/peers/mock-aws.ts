@@ -1,6 +1,6 @@
 /**
  * Plays an S3 store and the services that hand out credentials, on one loopback port. Each source of credentials has its own
- * access key, and the store answers with the key that has signed the request.
+ * access key, and the store responds with the key that has signed the request.
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";

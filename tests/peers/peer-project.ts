@@ -40,7 +40,7 @@ export const MANIFEST: Manifest = JSON.parse(readFileSync(join(ROOT, "package.js
 /** Has a lock file with the lowest version of each peer. The lock file of the repository has the newest ones. */
 export const LOWEST: string = join(import.meta.dirname, "fixtures/lowest");
 
-/** Returns the folder in which the lowest versions are installed. They are installed again only if their lock file has changed. */
+/** Returns the directory in which the lowest versions are installed. They are installed again only if their lock file has changed. */
 export async function installLowest(): Promise<string> {
 	const hash = createHash("sha256")
 		.update(readFileSync(join(LOWEST, "package-lock.json")))
@@ -60,7 +60,7 @@ export async function installLowest(): Promise<string> {
 }
 
 /**
- * @param peers the folder whose `node_modules` has the peers
+ * @param peers the directory whose `node_modules` has the peers
  * @param product the unpacked package; default: the work in progress
  */
 export function peerProject(peers: string, product = join(ROOT, "node_modules/skein")): PeerProject {

@@ -106,7 +106,7 @@ async function keepsStates(project: PeerProject, server: DatabaseServer): Promis
 	expect(await changeCart(project, server, ["nut"])).toEqual(["nut ff00c3"]);
 }
 
-/** Runs cart.ts, and returns its answers. @param between runs after the answer to the first command */
+/** Runs cart.ts, and returns its responses. @param between runs after the response to the first command */
 async function changeCart(
 	{ skein }: PeerProject,
 	{ uri }: DatabaseServer,

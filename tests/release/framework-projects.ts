@@ -1,5 +1,5 @@
 /**
- * The recipes of docs/FRAMEWORKS.md as projects. Each server answers `/` with what a function and an actor have returned, and leaves a workflow open.
+ * The recipes of docs/FRAMEWORKS.md as projects. Each server responds to `/` with what a function and an actor have returned, and leaves a workflow open.
  * After a restart, it queues tells that stay in the mailbox until Skein is stopped.
  */
 

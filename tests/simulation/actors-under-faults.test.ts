@@ -22,12 +22,12 @@ class Cart {
 	constructor(key: string) {
 		this.key = key;
 	}
-	/** The payment service never answers. */
+	/** The payment service never responds. */
 	pay(): Promise<never> {
 		hung.set(this.key, { at: Date.now(), node: currentTask().node });
 		return new Promise(() => undefined);
 	}
-	/** Returns the time of the answer. */
+	/** Returns the time of the response. */
 	async add(item: number): Promise<number> {
 		await this.items.update((items) => [...items, item]);
 		return Date.now();
@@ -63,7 +63,7 @@ class Customer {
 			if (this.#now() - asked > GRACE + DECISION) throw new Error(`${this.key} does not answer`, { cause: outcome });
 		}
 	}
-	/** Returns for how long the cart did not answer. */
+	/** Returns for how long the cart did not respond. */
 	async pay(): Promise<number> {
 		hung.delete(this.key);
 		await expect(actorOf(Cart, this.key).pay()).rejects.toThrow();
@@ -73,7 +73,7 @@ class Customer {
 }
 
 it.each([1, 2])(
-	"200 carts that hang answer again, and have what was acknowledged (seed %i)",
+	"200 carts that hang respond again, and have what was acknowledged (seed %i)",
 	async (seed) => {
 		const random = createSeededRandom(seed);
 		await using cluster = createTestCluster({ nodes: NODES.length, seed });

@@ -38,7 +38,7 @@ describe("promises that nobody awaits", () => {
 		return spawnFn(confirm, isWrong);
 	};
 
-	it("a question to a service", async () => {
+	it("a request to a service", async () => {
 		expect(await found("unawaited", unanswered)).toMatch(/^confirm calls mail\.send and does not await it/);
 	});
 
@@ -99,7 +99,7 @@ describe("deadlocks", () => {
 		);
 	});
 
-	it("two actors that call each other, although a time limit ends it and nobody looks at the error", async () => {
+	it("two actors that call each other, although a time limit ends it and nobody handles the error", async () => {
 		const program: Program = (_, isWrong) =>
 			Promise.allSettled([actorOf(Account, "ann").pay("bob"), actorOf(Account, "bob").pay(isWrong ? "ann" : "eve")]);
 		expect(await found("deadlocks", program)).toContain(
@@ -137,7 +137,7 @@ class Counter {
 	}
 }
 
-describe("answers of an actor that no order explains", () => {
+describe("replies of an actor that no order explains", () => {
 	/** The actor loses its node between two messages. */
 	const sellTwice = async ({ cluster }: World, saves: boolean, first?: () => unknown): Promise<void> => {
 		const tickets = actorOf(Tickets, "opera");
@@ -149,7 +149,7 @@ describe("answers of an actor that no order explains", () => {
 		await Promise.all([tickets.note("eve"), tickets.sell(saves)]);
 	};
 
-	it("a change that was answered and not saved", async () => {
+	it("a change that was acknowledged and not saved", async () => {
 		expect(await found("order", (world, isWrong) => sellTwice(world, !isWrong))).toMatch(
 			/^no single order .* of Tickets "opera"\. After note\('ann'\) returns 1, .*: sell\(false\) returns 1, but an actor that loses nothing returns 2/,
 		);
@@ -160,7 +160,7 @@ describe("answers of an actor that no order explains", () => {
 		expect(await found("order", program)).toContain("add(true) returns 1, but an actor that loses nothing returns 2");
 	});
 
-	it("nothing is said of an actor whose answers depend on the time", () =>
+	it("nothing is said of an actor whose replies depend on the time", () =>
 		explore((world) => sellTwice(world, true, () => actorOf(Tickets, "opera").stamp()), { runs: 1, nodes: 1 }));
 
 	it("nothing is found when calls are lost at any moment", () =>
@@ -198,7 +198,7 @@ it("a run keeps nothing of its cluster, although its actors and nodes are never 
 	await expect.poll(kept).toBeLessThan(4);
 });
 
-it("memory that is kept", async () => {
+it("memory that is retained", async () => {
 	const message = await found("memory", (_, isWrong) => spawnFn(render, isWrong), { runs: 80 });
 	expect(message).toMatch(/^each run leaks about [4-6]\d\d kB of memory/);
 });

@@ -45,7 +45,7 @@ const twoSteps = distributed({ idempotent: true }, async (): Promise<void> => {
 	}
 });
 
-it("a durable run loses its node in each step, and behind each", () =>
+it("a durable run loses its node in each step, and after each", () =>
 	sees(["in a", "behind a", "in b", "behind b"], async (see) => {
 		[place, isRepeated] = ["", false];
 		await (await durable().spawnFn(twoSteps)).result();

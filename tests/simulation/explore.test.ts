@@ -68,7 +68,7 @@ const chargeWithRetries = distributed({ idempotent: true }, async (): Promise<vo
 	await step("charge", () => bank.charge(attempt), { retries: 2 });
 });
 
-it("loses answers of a service where the program tries again", async () => {
+it("loses responses of a service where the program tries again", async () => {
 	const program = async (world: World): Promise<void> => {
 		bank = world.service("bank", { charge: async (attempt: number) => attempt });
 		await (await durable().spawnFn(chargeWithRetries)).result();

@@ -60,7 +60,7 @@ class Starter {
 	}
 }
 
-// A start takes three questions and answers: where the actor lives, for a place in a thread, and for the instance.
+// A start takes three round trips: where the actor lives, for a slot in a thread, and for the instance.
 it.each(["kill", "pause"] as const)(
 	"an actor starts whenever one of the nodes is lost meanwhile (%s)",
 	async (fault) => {
@@ -94,7 +94,7 @@ it("no message overtakes those that are on their way back from the node that an 
 		expect(stays.map(({ call }) => call)).toEqual([0, ...numbers(8)]);
 	}));
 
-it("a message that is on its way while the node of its actor stops is answered by the next instance", () =>
+it("a message that is on its way while the node of its actor stops is handled by the next instance", () =>
 	once(async ({ cluster }) => {
 		const starter = spawnActor(Starter);
 		await starter.note(0);
@@ -127,7 +127,7 @@ it("withTimeout neither ends an actor whose start takes longer, nor the calls th
 		expect(await timed(starter.rest(2))).toEqual(["SKEIN_TASK_DEADLINE", 15]);
 	}));
 
-it("an actor starts although its node answers later than its calls may", () =>
+it("an actor starts although its node responds later than its calls may", () =>
 	once(async ({ cluster }) => {
 		for (const node of NODES) cluster.delay("program", node, "1s");
 		const starter = place().withTimeout("1.5s").spawnActor(Starter);
@@ -155,7 +155,7 @@ it("the limit of a class counts from the call on, at the first start and at a la
 		expect(await sprinter.greet()).toBe("hello");
 	}));
 
-it("calls wait for room for their actor beyond the default limit, and withTimeout ends an actor that finds none", () =>
+it("calls wait for capacity for their actor beyond the default limit, and withTimeout ends an actor that finds none", () =>
 	once(async () => {
 		const whole = place().onNode("node-1").withResources({ cpu: 1 });
 		const others = numbers(4).map((call) => whole.spawnFn(workAgain, call, 40_000));

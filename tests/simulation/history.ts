@@ -25,7 +25,7 @@ export class History {
 	readonly begins: Begin[] = [];
 	/** The highest amount of a resource that tasks held at once, and what the node has. */
 	readonly held = new Map<string, { most: number; now: number; capacity: number }>();
-	/** The numbers that each actor has answered with. Each one was saved before. */
+	/** The numbers that each actor has responded with. Each one was saved before. */
 	readonly saved = new Map<string, number[]>();
 
 	hold(thread: string, amount: number, capacity: number): void {
@@ -69,7 +69,7 @@ export class History {
 		);
 	}
 
-	/** Two activations that can both save would answer with the same number. */
+	/** Two activations that can both save would respond with the same number. */
 	#twins(): string[] {
 		return [...this.saved].flatMap(([key, numbers]) => {
 			const doubles = numbers.filter((number, at) => numbers.indexOf(number) !== at);

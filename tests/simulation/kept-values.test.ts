@@ -223,7 +223,7 @@ it("a message whose argument cannot be computed again fails with the reason, and
 
 const withNode = distributed((numbers: Float64Array): string => `${numbers[0]} on ${currentTask().node}`);
 
-it("the members of a gang keep their places although an argument was lost after they were sent", async () => {
+it("the members of a gang keep their slots although an argument was lost after they were sent", async () => {
 	await using cluster = createTestCluster();
 	const { numbers, node, others } = await keepOne(cluster, cluster.program.spawnFn(addUp, 5));
 	const members = cluster.program.place().spawnGroup(

@@ -105,7 +105,7 @@ const takeOne = distributed({ idempotent: true, retries: 20 }, async (): Promise
 		const { lost, release } = await lockStock();
 		const left = await outside.read("left");
 		await sleep("1s");
-		// The lock may also be lost while the answer is on its way, so the database must know what was read.
+		// The lock may also be lost while the response is on its way, so the database must know what was read.
 		if (isWrong) await outside.write("left", left - 1);
 		isTaken = isWrong || (!lost.aborted && (await outside.swap("left", left, left - 1)));
 		release();

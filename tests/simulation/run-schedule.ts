@@ -13,7 +13,7 @@ const AGREED_WITHIN = 60;
 const CPUS = 4;
 const KEYS = ["ann", "bob", "cid"];
 
-/** All nodes are in this process, so functions can tell it. */
+/** All nodes are in this process, so functions can notify it. */
 let history = new History();
 /** How often each node was started. */
 let starts = new Map<string, number>();

@@ -136,7 +136,7 @@ it("R3 an inner step is not retried after the step around it has timed out", () 
 	);
 });
 
-it("J8 beside a failure, a step with inner steps ends, and one that waits is abandoned", () =>
+it("J8 when another branch fails, a step with inner steps ends, and one that waits is abandoned", () =>
 	check(
 		() =>
 			Promise.all([
@@ -472,7 +472,7 @@ it("runs that read the streams of their children leave their slots to them", () 
 		},
 	));
 
-it("a listener beside work outside of steps does not use up the error of a cancel", () =>
+it("a listener concurrent with work outside of steps does not use up the error of a cancel", () =>
 	check(
 		async () => {
 			void waitFor("note").catch(String);

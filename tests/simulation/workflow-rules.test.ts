@@ -217,7 +217,7 @@ const offer = distributed({ idempotent: true }, async () => {
 	return (await Promise.all([waitFor("approval"), mail()]))[0];
 });
 
-it("W7 a call beside a wait keeps the run running until it has ended", () =>
+it("W7 a call concurrent with a wait keeps the run running until it has ended", () =>
 	explored(async () => {
 		const run = await durable().spawnFn(offer);
 		await until(() => log.length > 0);

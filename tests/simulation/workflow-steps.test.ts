@@ -42,7 +42,7 @@ function failAlways(): never {
 }
 const post = distributed({ idempotent: true }, () => step("post", failAlways, { backoff: { from: "8s", to: "16s" } }));
 
-it("W6 the count and the pauses of retries outlast all nodes, and each attempt has the same key", () =>
+it("W6 the count and the backoff of retries outlast all nodes, and each attempt has the same key", () =>
 	explored(async ({ cluster }) => {
 		const run = await durable({ steps: { retries: 3 } }).spawnFn(post);
 		await until(async () => tries.length === 2 && (await run.status()) === "sleeping");
@@ -71,7 +71,7 @@ const limited = distributed({ idempotent: true }, async () => {
 	});
 });
 
-it("RetryAfterError sets the pause, and NonRetryableError ends the retries of the step and of the run", () =>
+it("RetryAfterError sets the delay, and NonRetryableError ends the retries of the step and of the run", () =>
 	explored(async () => {
 		const result = (await durable({ retries: 3 }).spawnFn(limited)).result();
 		await expect(result).rejects.toBeInstanceOf(NonRetryableError);

@@ -46,7 +46,7 @@ const withTwoWaits = distributed({ idempotent: true }, async (): Promise<void> =
 it.each([
 	["the loser of a race", afterRace],
 	["the first of two waits", withTwoWaits],
-])("runs that still wait after %s has ended leave their places to their children", (_, parent) =>
+])("runs that still wait after %s has ended leave their slots to their children", (_, parent) =>
 	once(async () => {
 		const runs = await durable.many(Array.from({ length: 40 }, () => [parent] as const));
 		expect(await Promise.all(runs.map((run) => run.result()))).toHaveLength(40);
@@ -89,7 +89,7 @@ const nested = distributed({ idempotent: true }, async (): Promise<unknown> => {
 	return [first, (await (await durable().spawnFn(echo, "behind it")).result())[0]];
 });
 
-it("runs whose steps have steps, waits and calls inside go on behind them, and do not block these calls", () =>
+it("runs whose steps have steps, waits and calls inside go on after them, and do not block these calls", () =>
 	once(async () => {
 		const runs = await durable.many(Array.from({ length: 20 }, () => [nested] as const));
 		await pause(30_000);
@@ -178,7 +178,7 @@ const twoBranches = distributed({ idempotent: true }, async (): Promise<unknown>
 	return "done";
 });
 
-it("slow code between steps is no change", () =>
+it("slow code between steps is not a change", () =>
 	once(async () => {
 		const begin = Date.now();
 		const run = await durable().spawnFn(slowBetween);
@@ -219,7 +219,7 @@ const tidy = distributed({ idempotent: true }, async (): Promise<void> => {
 	}
 });
 
-it("`finally` around a wait runs once, when the run goes on behind it", () =>
+it("`finally` around a wait runs once, when the run goes on after it", () =>
 	once(async () => {
 		const run = await durable().spawnFn(tidy);
 		await pause(5_000);

@@ -9,10 +9,10 @@ export interface CutProxy {
 	readonly port: number;
 	/**
 	 * With `ended`, connections end on both sides, and new ones end at once. With `silent`, no bytes pass any more and
-	 * nobody is told. New connections are accepted, and are silent, too.
+	 * nobody is notified. New connections are accepted, and are silent, too.
 	 */
 	cut(how: "ended" | "silent"): void;
-	/** Lets everything pass that was kept back, if its connection still exists. */
+	/** Lets everything pass that was held back, if its connection still exists. */
 	heal(): void;
 	close(): void;
 }

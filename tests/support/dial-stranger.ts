@@ -1,4 +1,4 @@
-/** A peer of a node that sends what the test wants. It has made a handshake, but is no runtime. */
+/** A peer of a node that sends what the test wants. It has made a handshake, but is not a runtime. */
 import type { Link } from "@skein/kernel";
 import { learnFunction } from "@skein/registry";
 import { defaultLinkLimits, PROTOCOL_VERSION } from "@skein/transport";

@@ -1,5 +1,5 @@
 /**
- * Installs the packed skein once in a folder outside of this repository, as people do it, with a copy of the examples
+ * Installs the package tarball once in a directory outside of this repository, as people do it, with a copy of the examples
  * beside it. The tests of the examples run there.
  */
 import { createHash } from "node:crypto";
@@ -13,7 +13,7 @@ import { runCommand } from "./run-command.js";
 
 declare module "vitest" {
 	interface ProvidedContext {
-		/** The folder with the installed package. */
+		/** The directory with the installed package. */
 		readonly installed: string;
 	}
 }
@@ -21,7 +21,7 @@ declare module "vitest" {
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const PACKED = join(ROOT, "node_modules/skein.tgz");
 
-/** Returns the folder. It is installed again only if the package has changed. */
+/** Returns the directory. It is installed again only if the package has changed. */
 export async function installOutside(): Promise<string> {
 	const version = createHash("sha256").update(readFileSync(PACKED)).digest("hex").slice(0, 16);
 	const folder = join(tmpdir(), `skein-installed-${version}`);
@@ -50,7 +50,7 @@ function needed(): string[] {
 	});
 }
 
-/** Runs `skein …` in the folder, where `examples/hello/hello.ts` is a program of somebody else. */
+/** Runs `skein …` in the directory, where `examples/hello/hello.ts` is a program of somebody else. */
 export function installedSkein(args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
 	const cwd = inject("installed");
 	return runCommand(process.execPath, [join(cwd, "node_modules/skein/bin/skein.js"), ...args], { cwd, ...options });

@@ -1,4 +1,4 @@
-/** Installs Skein in folders of their own, as its users do. */
+/** Installs Skein in directories of their own, as its users do. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -22,7 +22,7 @@ share(new Uint8Array([7])).then(async (numbers) => {
 });
 `;
 
-/** `npm test` sets variables about this repository, which an installation in another folder must not see. */
+/** `npm test` sets variables about this repository, which an installation in another directory must not see. */
 export const WITHOUT_NPM = Object.fromEntries(
 	Object.keys(process.env).flatMap((key) =>
 		/^npm_(?:package|lifecycle|command|config_local_prefix)/.test(key) ? [[key, undefined]] : [],
@@ -36,7 +36,7 @@ export async function run(cwd: string, command: string, ...args: string[]): Prom
 	return stdout.trim();
 }
 
-/** Installs Skein in an empty folder, and runs a program on two nodes there. */
+/** Installs Skein in an empty directory, and runs a program on two nodes there. */
 export async function install(cwd: string, source: string): Promise<void> {
 	mkdirSync(cwd);
 	await run(cwd, "npm", "install", "--prefer-offline", source);

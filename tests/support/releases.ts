@@ -1,8 +1,8 @@
 /**
- * Builds earlier releases from the git history, so that tests can run them beside the work in progress. The table in
+ * Builds earlier releases from the git history, so that tests can run them alongside the work in progress. The table in
  * docs/COMPATIBILITY.md says which commit each release is.
  *
- * A release is built once, with the packages of its own lock file. The result is kept in the temporary folder of the
+ * A release is built once, with the packages of its own lock file. The result is cached in the temporary directory of the
  * machine under the name of its commit, where nothing of this repository can be imported by accident.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -73,7 +73,7 @@ async function build({ version, commit }: Release, folder: string): Promise<void
 	}
 }
 
-/** Another test may have built the same release meanwhile. Its folder then stays. */
+/** Another test may have built the same release meanwhile. Its directory then stays. */
 function moveIntoPlace(project: string, folder: string): void {
 	try {
 		renameSync(project, folder);
@@ -83,7 +83,7 @@ function moveIntoPlace(project: string, folder: string): void {
 }
 
 async function run(cwd: string, command: string, ...args: string[]): Promise<void> {
-	// `npm test` sets variables about this repository, which npm must not see in another folder.
+	// `npm test` sets variables about this repository, which npm must not see in another directory.
 	const own = Object.keys(process.env).filter((key) =>
 		/^npm_(?:package|lifecycle|command|config_local_prefix)/.test(key),
 	);

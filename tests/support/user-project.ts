@@ -1,4 +1,4 @@
-/** Makes a small project as users have them, in a folder outside of this one, with `skein` installed. */
+/** Makes a small project as users have them, in a directory outside of this one, with `skein` installed. */
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

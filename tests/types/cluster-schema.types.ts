@@ -48,7 +48,7 @@ Runtime.current().place(cluster).inZone("eu-2");
 place(cluster).inZone("eu-3");
 // @ts-expect-error no such zone, on a runtime
 Runtime.current().place(cluster).inZone("eu-3");
-// @ts-expect-error no such zone, behind another word
+// @ts-expect-error no such zone, after another method
 place(cluster).withTimeout("1s").inZone("eu-3");
 // @ts-expect-error no such label
 place(cluster).withNodeSelector({ rack: "r1" });
@@ -58,7 +58,7 @@ place(cluster).withNodeSelector({ zone: "ssd" });
 place(cluster).onGpuNodes({ count: 1, model: "h20O" });
 // @ts-expect-error no such resource
 place(cluster).withResources({ licence: 1 });
-// @ts-expect-error no such taint, as text
+// @ts-expect-error no such taint, as a string
 place(cluster).withTolerations(["dedicate=ml:NoSchedule"]);
 // @ts-expect-error no such taint
 place(cluster).withTolerations([{ key: "dedicate", operator: "Exists" }]);
@@ -66,7 +66,7 @@ place(cluster).withTolerations([{ key: "dedicate", operator: "Exists" }]);
 place(cluster).withAffinity({ preferred: [{ weight: 1, expressions: [{ key: "rack", operator: "Exists" }] }] });
 // @ts-expect-error the schema has labels, and zone is none of them
 place(defineCluster({ labels: { disk: ["ssd"] } })).inZone("eu-1");
-// @ts-expect-error a wrong argument behind a cluster's words
+// @ts-expect-error a wrong argument after a cluster's methods
 place(cluster).inZone("eu-1").spawnFn(train, "3");
 
 place(defineCluster({}))

@@ -37,11 +37,11 @@ place().spawnGroup([[score, numbers, [1]]]);
 
 // @ts-expect-error a shared value of another type
 spawnFn(score, numbers, [1]);
-// @ts-expect-error a shared value is no value
+// @ts-expect-error a shared value is not a plain value
 score(model, [1]);
 // @ts-expect-error an argument is missing
 spawnFn(score, model);
-// @ts-expect-error a wrong argument beside a shared one
+// @ts-expect-error a wrong argument next to a shared one
 spawnFn(score, model, "1");
 
 type Json = number | Json[] | { readonly [key: string]: Json };
@@ -51,7 +51,7 @@ const sumAll = distributed((parts: Float64Array[], more: { byName: Map<string, M
 spawnFn(sumAll, [numbers, new Float64Array(1)], { byName: new Map([["one", model]]), json: [{ deep: [1] }] });
 // @ts-expect-error a shared value of another type inside an array
 spawnFn(sumAll, [model], { byName: new Map() });
-// @ts-expect-error a member is missing beside a shared value
+// @ts-expect-error a member is missing next to a shared value
 spawnFn(sumAll, [numbers], {});
 
 // A function may return what it has shared or kept. Its caller gets the value.

@@ -51,7 +51,7 @@ spawnFn(add, 1);
 spawnFn(add, 1, 2, 3);
 // @ts-expect-error not a function
 spawnFn("add", 1, 2);
-// @ts-expect-error a wrong argument behind place()
+// @ts-expect-error a wrong argument after place()
 place().spawnFn(load, 5);
 // @ts-expect-error unknown option
 distributed({ timeot: "3s" }, () => 1);
@@ -101,7 +101,7 @@ same<typeof totalled, JoinHandle<number>>(true);
 spawnFn(scan, "a");
 // @ts-expect-error so is one that gives the promise of a stream
 spawnFn(digest, new ReadableStream<Uint8Array>());
-// @ts-expect-error a function that gives a stream is called with spawnStream, behind place()
+// @ts-expect-error a function that gives a stream is called with spawnStream, after place()
 place().spawnFn(scan, "a");
 // @ts-expect-error a function that gives a value is called with spawnFn
 spawnStream(add, 1, 2);

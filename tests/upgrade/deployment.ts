@@ -1,4 +1,4 @@
-/** Runs the nodes and programs of the upgrade test. Each release has its own folder, with its own copy of the program. */
+/** Runs the nodes and programs of the upgrade test. Each release has its own directory, with its own copy of the program. */
 import { type ChildProcess, fork } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";

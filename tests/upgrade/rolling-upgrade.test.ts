@@ -1,5 +1,5 @@
 // Runs the last release and the work in progress in one cluster, under the load of each file in fixtures/workloads.
-// README.md in this folder says how to add a workload.
+// README.md in this directory says how to add a workload.
 import { startNatsServer } from "@skein/testkit";
 import { describe, expect, inject, it, type TestContext } from "vitest";
 import { builtRelease, RELEASES } from "../support/releases.js";
@@ -20,7 +20,7 @@ describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {
 			await deployment.startNode(name, "new");
 		};
 		const nodes = NODES.map((name) => deployment.startNode(name, "old"));
-		// A program may dial a node twice: as a seed, and because another node told of it. If such a node stops, 0.3.0 can
+		// A program may dial a node twice: as a seed, and because another node announced it. If such a node stops, 0.3.0 can
 		// fail an actor lookup, also in a plain restart. So its only seed is the node that outlives it.
 		const [oldProgram] = await Promise.all([deployment.startProgram("old", ["c"]), ...nodes]);
 		await enterStage(deployment, oldProgram, "all-old");

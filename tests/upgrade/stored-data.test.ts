@@ -51,7 +51,7 @@ else {
 it("0.3.0 replays the error of a step with the hidden fields that its first attempt saw", {
 	timeout: TIMEOUT_MS,
 }, async (context) => {
-	// 0.3.0 cannot open a later folder, but shares a server.
+	// 0.3.0 cannot open a later directory, but shares a server.
 	const { uri, missing, stop } = await startNatsServer();
 	onTestFinished(stop);
 	if (missing !== undefined) context.skip(missing);
@@ -78,7 +78,7 @@ await actorOf(Cart, "ann").add();
 await durable().spawnFn(sell);
 process.exit(0);`;
 
-it("a node in a new folder warns that its relative stores start empty", { timeout: TIMEOUT_MS }, async () => {
+it("a node in a new directory warns that its relative stores start empty", { timeout: TIMEOUT_MS }, async () => {
 	const files = { "shop.js": SHOP, "app.js": CUSTOMER };
 	using earlier = await earlierProject(files);
 	using current = userProject(files);

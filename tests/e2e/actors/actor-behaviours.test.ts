@@ -85,7 +85,7 @@ it("rich values keep their type", async () => {
 	expect(await notebook.seen()).toEqual(values);
 });
 
-it("a value that cannot be sent fails its call, as an argument and as an answer", async () => {
+it("a value that cannot be sent fails its call, as an argument and as a result", async () => {
 	const notebook = spawn();
 	const unsendable = { code: "SKEIN_CODEC_UNSENDABLE" };
 	await expect(notebook.note(() => undefined)).rejects.toMatchObject(unsendable);
@@ -93,14 +93,14 @@ it("a value that cannot be sent fails its call, as an argument and as an answer"
 	expect(await notebook.note(1)).toBe(1);
 });
 
-it("a message that fails is lost, and those behind it are answered by the same instance", async () => {
+it("a message that fails is lost, and those after it are handled by the same instance", async () => {
 	const notebook = spawn();
 	const [first, failing, next] = [notebook.note(1), notebook.note("fail"), notebook.note(2)];
 	await expect(failing).rejects.toThrow(new RangeError("no such note"));
 	expect([await first, await next]).toEqual([1, 2]);
 });
 
-it("each watcher gets one notice, whoever watches twice gets two, and the last answer comes before", async () => {
+it("each watcher gets one notice, whoever watches twice gets two, and the last reply comes before", async () => {
 	const notebook = spawn();
 	const log: string[] = [];
 	const watched = [1, 2].map(() =>
@@ -115,7 +115,7 @@ it("each watcher gets one notice, whoever watches twice gets two, and the last a
 	expect([log, await other]).toEqual([["answer", "stopped", "stopped"], "stopped"]);
 });
 
-it("when its node is lost the actor lives on elsewhere, under the same reference, and nobody is told of an end", async () => {
+it("when its node is lost the actor lives on elsewhere, under the same reference, and nobody is notified of an end", async () => {
 	const [notebook, other] = [spawn(), spawn()];
 	await notebook.note("old");
 	const node = await notebook.where();
@@ -149,7 +149,7 @@ it("children of a supervisor go on elsewhere when their node is lost", async () 
 	await stopActor(team);
 });
 
-it("who stops watching hears nothing, and stopping twice is fine", async () => {
+it("who stops watching receives nothing, and stopping twice is fine", async () => {
 	const notebook = spawn();
 	await notebook.seen();
 	const watch = run(() => watchActor(notebook));

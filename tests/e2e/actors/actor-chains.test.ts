@@ -76,7 +76,7 @@ const deadlock = (calls: number) => ({
 	),
 });
 
-it("a call that comes back to an actor which waits for its answer fails at once", () =>
+it("a call that comes back to an actor which waits for its reply fails at once", () =>
 	inCluster(async (a, b, c) => {
 		await expect(a.call([a])).rejects.toMatchObject(deadlock(1));
 		await expect(a.call([b, a])).rejects.toMatchObject(deadlock(2));
@@ -85,7 +85,7 @@ it("a call that comes back to an actor which waits for its answer fails at once"
 		expect(await a.call([b, c])).toBe("a > b > c");
 	}));
 
-it("a method that may interleave answers meanwhile, and a message that nobody waits for comes later", () =>
+it("a method that may interleave responds meanwhile, and a message that nobody waits for comes later", () =>
 	inCluster(async (a, b, c) => {
 		expect(await a.nameThrough([a])).toBe("a");
 		expect(await a.nameThrough([b, c, a])).toBe("a");

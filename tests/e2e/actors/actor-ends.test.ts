@@ -53,7 +53,7 @@ const gone = (how: string) => ({
 	message: expect.stringContaining(`${how} while it was handling`),
 });
 
-it("who reads a stream of it is told, and methods that run beside the messages come to their end if it is stopped", async () => {
+it("the reader of its stream is notified, and methods that run concurrently with the messages come to their end if it is stopped", async () => {
 	const guest = run(() => spawnActor(Guest));
 	const stream = guest.silent();
 	expect((await stream.next()).value).toBe("begun");

@@ -101,7 +101,7 @@ function readReplaced(): ClusterEvent[] {
 	return replaced;
 }
 
-it("an actor by identity restarts from its saved state, and answers the waiting messages in their order", async () => {
+it("an actor by identity restarts from its saved state, and handles the waiting messages in their order", async () => {
 	const [cart, same] = run(() => [actorOf(Cart, "ann"), actorOf(Cart, "ann")] as const);
 	await Promise.all([cart.add("pear"), same.note(0)]);
 	const replaced = readReplaced();
@@ -111,7 +111,7 @@ it("an actor by identity restarts from its saved state, and answers the waiting 
 	expect(await Promise.all(answers)).toEqual([[1], [1, 2], [1, 2, 3], ["pear", "fig"]]);
 	expect(await same.note(5)).toEqual([1, 2, 3, 4, 5]);
 	expect(log).toEqual(["asked to stop"]);
-	// The program and both nodes hear of it.
+	// The program and both nodes are notified of it.
 	const reason = expect.stringMatching(/Cart "ann" is restarted: the method hang is still running 5000 ms after/);
 	const event = { kind: "replaced", node: expect.stringMatching(/^node-/), reason };
 	expect(replaced).toEqual([event, event, event]);
@@ -145,7 +145,7 @@ it("an instance that was replaced saves nothing any more", async () => {
 	expect(await cart.add("plum")).toEqual(["pear", "fig", "plum"]);
 });
 
-it("an actor that hangs while somebody stops it answers again", async () => {
+it("an actor that hangs while somebody stops it responds again", async () => {
 	const cart = run(() => actorOf(Cart, "ann"));
 	await expect(cart.hang()).rejects.toMatchObject(late);
 	const stopped = run(() => stopActor(cart));
@@ -241,6 +241,6 @@ it("a limit that the class names counts for them, too", async () => {
 	]);
 });
 
-it("a limit that is no time is refused where the class is declared", () => {
+it("a limit that is not a duration is refused where the class is declared", () => {
 	expect(() => actor({ timeout: "soon" as "1s" })(class Room {})).toThrow(/Room: timeout/);
 });

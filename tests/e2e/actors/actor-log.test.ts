@@ -73,7 +73,7 @@ it("a log of version 1 is read, and a later version is refused", async () => {
 		const ann = actorOf(Account, "ann");
 		expect(await ann.balance()).toBe(7);
 		expect((await ann.history()).map(({ amount, at }) => [amount, at.getTime()])).toEqual([1, 2, 4].map((n) => [n, n]));
-		// The version is the second byte of the first value, behind the line with the names.
+		// The version is the second byte of the first value, after the line with the names.
 		saved.bytes[saved.bytes.indexOf("\n") + 2] = 2;
 		await expect(actorOf(Account, "bob").balance()).rejects.toThrow("the store has a log of version 2");
 	});

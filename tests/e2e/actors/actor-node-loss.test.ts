@@ -6,7 +6,7 @@ import { Phoenix } from "../fixtures/crashing.js";
 
 const ACTORS = 1_000;
 
-it("every call settles when a node with many actors is killed, and every actor answers again", async () => {
+it("every call settles when a node with many actors is killed, and every actor responds again", async () => {
 	const start = (name: string) => startNode(name, "tcp://127.0.0.1:0", "--entry", fixture("crashing.ts"));
 	const [a, b] = await Promise.all([start("a"), start("b")]);
 	await using runtime = await createRuntime({

@@ -116,7 +116,7 @@ const noteAndStop = distributed(async (notes: ActorRef<Telling>): Promise<void> 
 	await stopActor(notes, { drain: true });
 });
 
-it("who drains an actor has all answers that were asked for before, from any node", async () => {
+it("a caller that drains an actor has all replies that were asked for before, from any node", async () => {
 	await using cluster = createTestCluster({ nodes: 3, seed: 3 });
 	await cluster.program.run(async () => {
 		const heard = spawnActor(Notes);

@@ -31,7 +31,7 @@ it("actors by identity save when their program ends", async () => {
 	expect((await run("draft"))[0]).toMatch(/SKEIN_ACTOR_STATE_UNSAVED.* unsaved changes of 2 actors/);
 });
 
-it("a state with an actor reference does not count as changed after a deploy into another folder", async () => {
+it("a state with an actor reference does not count as changed after a deploy into another directory", async () => {
 	const app = `
 		import { actorOf, actorState } from "skein";
 		export class Person {

@@ -35,7 +35,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 			const [actor, neighbour] = [spawn().spawnActor(Phoenix, "ann"), spawn().spawnActor(Phoenix, "bob")];
 			await Promise.all([actor.add(1), neighbour.add(1)]);
 			await actor[fail]();
-			// The other actor on the thread answers after the error.
+			// The other actor on the thread responds after the error.
 			while ((await actor.add(1)) !== 1);
 			expect(await actor.name()).toBe("ann");
 			expect(await neighbour.add(1)).toBe(2);
@@ -94,7 +94,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		]);
 	});
 
-	it.each(["wait", "spin"] as const)("answers again when a method does not stop (%s)", async (hang) => {
+	it.each(["wait", "spin"] as const)("responds again when a method does not stop (%s)", async (hang) => {
 		const actor = spawn().spawnActor(Hasty);
 		// A new thread may need more time to start than a call has.
 		while ((await actor.greet().outcome()).status === "cancelled");
@@ -105,7 +105,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 		await stopActor(actor);
 	});
 
-	it("is abandoned when it is killed, and its caller is told at once", async () => {
+	it("is abandoned when it is killed, and its caller is notified at once", async () => {
 		const [actor, neighbour] = [spawn().spawnActor(Phoenix), spawn().spawnActor(Phoenix)];
 		await neighbour.add(1);
 		const running = actor.endless();

@@ -142,7 +142,7 @@ it("a store that has written although it reported an error is believed", () =>
 		expect(await order.read()).toEqual([["pear", "plum"], 5]);
 	}));
 
-it("changes at the same time all count, and a save beside a change that fails fails with it", () =>
+it("changes at the same time all count, and a save concurrent with a change that fails fails with it", () =>
 	withStore(async (store) => {
 		const order = actorOf(Order, "a");
 		await order.addAll(["a", "b", "c"]);

@@ -15,7 +15,7 @@ const restart = { limit: 5, within: "1m" } as const;
 
 /** Increases the count of each actor. The result is 1 for a new actor. */
 const countIn = (...actors: ActorRef<Mortal>[]): Promise<number[]> => Promise.all(actors.map((one) => one.add(1)));
-/** Ends the instance, and waits until the next one answers. */
+/** Ends the instance, and waits until the next one responds. */
 async function fail(actor: ActorRef<Mortal>): Promise<void> {
 	await actor.failLater();
 	while ((await actor.add(1)) !== 1);
@@ -82,7 +82,7 @@ describe("a supervisor", () => {
 		await expect(team.children.a.add(1)).rejects.toThrow();
 	});
 
-	it("refuses what is no description before any child starts", () => {
+	it("refuses what is not a description before any child starts", () => {
 		const wrong: [object, RegExp][] = [
 			[{ strategy: "all", children: {} }, /strategy must be one of oneForOne, oneForAll, restForOne, not all/],
 			[{ restart: { limit: 1, within: 0 }, children: {} }, /restart\.limit must be a whole number/],

@@ -42,7 +42,7 @@ describe("on a simulated cluster", () => {
 		other.abort();
 	});
 
-	it("nothing is kept of calls whose callers gave up", async () => {
+	it("nothing is retained of calls whose callers gave up", async () => {
 		const clerk = spawn();
 		await clerk.work();
 		const before = cluster.program.metrics().pending;
@@ -57,7 +57,7 @@ describe("on a simulated cluster", () => {
 	});
 });
 
-it("an actor with a full mailbox gets the answers to its calls, and notices of death", async () => {
+it("an actor with a full mailbox gets the replies to its calls, and notices of death", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
 	const [clerk, other] = [runtime.place().spawnActor(Clerk), runtime.place().spawnActor(Clerk)];
 	// A reference is sent only after its actor has started.
@@ -72,7 +72,7 @@ it("an actor with a full mailbox gets the answers to its calls, and notices of d
 	await Promise.all(waiting);
 });
 
-it("a node that stops lets its actors answer what waits, but not for ever, and they go on elsewhere", async () => {
+it("a node that stops lets its actors handle queued messages, but not for ever, and they go on elsewhere", async () => {
 	const open = (name: string, ...seeds: string[]) =>
 		createRuntime({
 			node: { name },

@@ -106,7 +106,7 @@ describe("an actor by identity", () => {
 			expect(await carts[0]!.key()).toEqual(["ann", "ann"]);
 		}));
 
-	it("is another one for each text", () =>
+	it("is another one for each string", () =>
 		inCluster(2, async () => {
 			const keys = ["a.b@x", "a-b@x", "A.b@x", "a.b@x ", "", "a/../b", "a\n", "\ud800", "\ud801"];
 			for (const key of keys) await actorOf(Cart, key).add(key);
@@ -169,7 +169,7 @@ describe("an actor by identity", () => {
 			expect(log).toEqual(["shy begins"]);
 		}));
 
-	it.each([1, 2])("answers calls in their order, also those that it did not take while it ended (seed %i)", (seed) =>
+	it.each([1, 2])("handles calls in their order, also those that it did not take while it ended (seed %i)", (seed) =>
 		inCluster(
 			3,
 			async (cluster) => {
@@ -219,7 +219,7 @@ describe("an actor by identity", () => {
 		),
 	);
 
-	it("is not kept by its own timers, which end with it", () =>
+	it("is not kept alive by its own timers, which end with it", () =>
 		inCluster(2, async (cluster) => {
 			await actorOf(Cart, "ann").watch();
 			await cluster.advance("2m");

@@ -135,7 +135,7 @@ describe("a node that drains", () => {
 		});
 	});
 
-	it("does not wait for a place for them if all nodes end", async () => {
+	it("does not wait for a slot for them if all nodes end", async () => {
 		await using cluster = createTestCluster({ nodes: 3, seed: 5 });
 		await cluster.advance("5s");
 		await cluster.program.run(() => Promise.all(KEYS.map((key) => actorOf(Cart, key).add(1))));

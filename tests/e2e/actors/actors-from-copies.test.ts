@@ -29,7 +29,7 @@ await runtime.run(async () => {
 };
 
 it.for(["class", "reference"])(
-	"a node runs its own copy of an actor's class, if a %s comes first from another folder",
+	"a node runs its own copy of an actor's class, if a %s comes first from another directory",
 	{ timeout: 60_000 },
 	async (way) => {
 		using first = userProject(FILES);

@@ -101,7 +101,7 @@ it("moves with what its new instance has changed, if it is replaced while `skein
 	expect(lossy).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("This dropped 2 queued tells") });
 });
 
-it("answers the calls that had not begun when its thread ended, also if the next thread has the same number", async () => {
+it("settles the calls that had not begun when its thread ended, also if the next thread has the same number", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 }, actors: { store: "memory:stuck" } });
 	const cart = runtime.run(() => actorOf(StuckCart, "ann"));
 	await cart.add("pear");

@@ -39,7 +39,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 	});
 	const spawn = () => runtime.place();
 
-	it("answers one message at a time, in their order, before it has started, too", async () => {
+	it("handles one message at a time, in their order, before it has started, too", async () => {
 		const counter = spawn().spawnActor(Counter, 5);
 		const answers = [counter.add(1), ...Array.from({ length: 20 }, () => counter.slowly()), counter.add(10)];
 		expect(await Promise.all(answers)).toEqual([6, ...Array.from({ length: 20 }, (_, i) => 7 + i), 36]);
@@ -88,7 +88,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 			await expect(counter[name]!()).rejects.toThrow(`Counter has no public method "${name}"`);
 	});
 
-	it("that is gone with its thread answers so at once, and its neighbours live on", async () => {
+	it("that is gone with its thread reports that at once, and its neighbours live on", async () => {
 		const [one, two] = [spawn().spawnActor(Counter, 0), spawn().spawnActor(Counter, 0)];
 		await Promise.all([one.add(1), two.add(1)]);
 		const end = watchActor(one).next();

@@ -124,7 +124,7 @@ describe("a caller that is gone", () => {
 });
 
 describe("1,000 tasks on another node that are aborted", () => {
-	it("all see their signal, leave their places free, and are cancelled at the caller", async () => {
+	it("all see their signal, free their slots, and are cancelled at the caller", async () => {
 		const handles = Array.from({ length: 1_000 }, () => on("a").spawnFn(sleeper));
 		await until("a", { started: 1_000, stopped: 0 });
 		for (const handle of handles) handle.abort();

@@ -129,7 +129,7 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 	});
 
 	// The timer makes garbage. If that counted as memory of the tasks, they would need ten pauses of five seconds.
-	it("but all that poll for each other, beside a timer that keeps it busy", async () => {
+	it("but all that poll for each other, alongside a timer that keeps it busy", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		await runtime.spawnFn(keepBusy);
 		const calls = Array.from({ length: 1_000 }, () => runtime.spawnFn(pollForAll, 1_000));

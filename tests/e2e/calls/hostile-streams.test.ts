@@ -25,7 +25,7 @@ import { dialStranger } from "../../support/dial-stranger.ts";
 import { count, sum } from "../fixtures/streams.js";
 
 const { rounds, seed, isThorough } = readFuzzRounds(300);
-/** After this many sequences, the test checks a client beside the peer. */
+/** After this many sequences, the test checks a second client. */
 const LOOK = 100;
 /** After this many sequences, links and a thread have allocated the memory that they need only once. */
 const WARM = LOOK * Math.max(1, Math.floor(rounds / LOOK / 10));
@@ -116,7 +116,7 @@ function sequence(link: Link): Buffer {
 	return Buffer.concat(frames);
 }
 
-it(`whoever sends ${rounds} sequences of frames of streams harms neither the node nor those beside him, and leaves nothing (W117)`, async () => {
+it(`whoever sends ${rounds} sequences of frames of streams harms neither the node nor other peers, and leaves nothing (W117)`, async () => {
 	let before = 0;
 	let stranger = await dial();
 	for (let round = 0; round < rounds; round += 1) {

@@ -1,4 +1,4 @@
-// Tests a large result, and the small calls beside it. This test has its own file, because the memory that other tests
+// Tests a large result, and the small calls that run concurrently. This test has its own file, because the memory that other tests
 // leave to be collected would hide the memory of this one.
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ const kept: unknown[] = [];
 
 describe.each([
 	{ transport: "unix", least: 10 },
-	// With TCP, the system buffers some megabytes, and small answers must wait for them.
+	// With TCP, the system buffers some megabytes, and small replies must wait for them.
 	{ transport: "tcp", least: 3 },
 ])("a result of 256 MB over $transport", ({ transport, least }) => {
 	const BYTES = 256 * MEGABYTE;

@@ -16,7 +16,7 @@ export function describeLogs(runtime: () => Runtime): void {
 	describe("the logs of a task", () => {
 		const logged = () => runtime().place().withLogs();
 
-		it("are all that it writes, in the order of writing, with their place among its reports (W98)", async () => {
+		it("are all that it writes, in the order of writing, with their position among its reports (W98)", async () => {
 			const handle = logged().spawnFn(sayEverything);
 			const [entries, reports] = await Promise.all([readAll(handle.logs), readAll(handle.progress)]);
 			expect(entries.map(({ output, text, reports }) => [output, text, reports])).toEqual([
@@ -69,7 +69,7 @@ export function describeLogs(runtime: () => Runtime): void {
 			]);
 		});
 
-		it("have long texts in pieces, and whole characters in each", async () => {
+		it("have long strings in pieces, and whole characters in each", async () => {
 			const text = `a${"😀€".repeat(20_000)}`;
 			const pieces = linesOf(await readAll(logged().spawnFn(sayLong, text).logs));
 			expect(pieces.join("")).toBe(text);

@@ -83,7 +83,7 @@ describe("items of an iterator", () => {
 		expect(runs[0]).toBe(4);
 	});
 
-	it("moves the transferred buffers of an iterator, also beside shared memory", async () => {
+	it("moves the transferred buffers of an iterator, also together with shared memory", async () => {
 		const runs = counters(1);
 		const items = range(6).map((n) => ({ bytes: transfer(Uint8Array.of(n)), runs: n < 3 ? runs : undefined }));
 		const lazily = { [Symbol.iterator]: () => items.values() };

@@ -363,7 +363,7 @@ describe("reading", () => {
 		expect(await first).toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 	});
 
-	it("answers calls of next() that overlap in order", async () => {
+	it("resolves calls of next() that overlap in order", async () => {
 		const iterator = runtime.spawnMap(doubleLater, range(3))[Symbol.asyncIterator]();
 		const steps = await Promise.all(range(4).map(() => iterator.next()));
 		expect(steps.map(({ value }) => value)).toEqual([0, 2, 4, undefined]);
@@ -509,27 +509,30 @@ describe("closures", () => {
 		}
 	});
 
-	it("waits for a captured result that is kept, and reads it beside other variables", async () => {
+	it("waits for a captured result that is kept, and reads it together with other variables", async () => {
 		const table = range(5_000);
 		const kept = runtime.spawnFn(echo, range(50_000)).keep() as unknown as number[];
 		const sums = await runtime.spawnMap((n) => table[n]! + kept[n]!, range(1_000));
 		expect(sums).toEqual(doubled(1_000));
 	});
 
-	it.each([0, 5_000])("copies a variable with references at the start, beside %i other numbers", async (length) => {
-		const other = length === 0 ? undefined : range(length);
-		await using shared = await runtime.run(() => share([7]));
-		const job = { shared, runs: counters(1), list: [1], weights: Float64Array.of(2), day: new Date(3) };
-		const map = runtime.spawnMap(() => {
-			Atomics.add(job.runs, 0, 1);
-			return [job.shared, job.list[0], job.weights[0], job.day.getTime(), other?.length ?? 0];
-		}, range(20));
-		job.list[0] = -1;
-		job.weights[0] = -1;
-		job.day.setTime(-1);
-		expect(await map).toEqual(range(20).map(() => [[7], 1, 2, 3, length]));
-		expect(job.runs[0]).toBe(20);
-	});
+	it.each([0, 5_000])(
+		"copies a variable with references at the start, together with %i other numbers",
+		async (length) => {
+			const other = length === 0 ? undefined : range(length);
+			await using shared = await runtime.run(() => share([7]));
+			const job = { shared, runs: counters(1), list: [1], weights: Float64Array.of(2), day: new Date(3) };
+			const map = runtime.spawnMap(() => {
+				Atomics.add(job.runs, 0, 1);
+				return [job.shared, job.list[0], job.weights[0], job.day.getTime(), other?.length ?? 0];
+			}, range(20));
+			job.list[0] = -1;
+			job.weights[0] = -1;
+			job.day.setTime(-1);
+			expect(await map).toEqual(range(20).map(() => [[7], 1, 2, 3, length]));
+			expect(job.runs[0]).toBe(20);
+		},
+	);
 
 	it("copies the variables at the start also for items that are streams", async () => {
 		const prefix = ["a"];

@@ -210,7 +210,7 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 		});
 	});
 
-	it("a deadline is told to the caller and stops the task", async () => {
+	it("a deadline is reported to the caller and stops the task", async () => {
 		const handle = rt().place().withTimeout("30ms").spawnFn(untilAborted);
 		await expect(handle).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
 		expect(handle.status).toBe("cancelled");

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { fixture, REGISTER } from "../../support/start-node.js";
 
-it("neither a program nor a thread keeps a value that was sent, answered or freed", async () => {
+it("neither a program nor a thread keeps a value that was sent, returned or freed", async () => {
 	const args = ["--expose-gc", "--import", REGISTER, fixture("gives-back.ts")];
 	const { stdout, stderr } = await runCommand(process.execPath, args);
 	expect(stderr).toBe("");

@@ -21,7 +21,7 @@ describe("a caller with a window of 50 calls on a link", () => {
 		await node.shutdown();
 	});
 
-	it("has no more than that at the callee, and every call is answered (W116)", async () => {
+	it("has no more than that at the callee, and every call completes (W116)", async () => {
 		let most = 0;
 		const handles = Array.from({ length: 550 }, (_, i) => program.spawnFn(later, 1, i));
 		for (const handle of handles) {

@@ -25,7 +25,7 @@ const recycling = (recycle: Limits): Promise<Runtime> => createRuntime({ pool: {
 const countsOf = (values: readonly number[]): number[] =>
 	[...new Set(values)].map((value) => values.filter((one) => one === value).length);
 
-it("a thread that asks for it is replaced without pool.recycle, and answers its call", async () => {
+it("a thread that asks for it is replaced without pool.recycle, and completes its call", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
 	expect(await runtime.spawnFn(askForNewThread)).not.toBe(await runtime.spawnFn(whichThread));
 	expect(runtime.metrics().threadsLost).toBe(0);
@@ -41,7 +41,7 @@ describe("pool.recycle", () => {
 		expect(runtime.metrics().threadsLost).toBe(0);
 	});
 
-	it("answers a call that moves between threads while they start", async () => {
+	it("completes a call that moves between threads while they start", async () => {
 		await using runtime = await createRuntime({ pool: { threads: 2, recycle: { tasks: 1 } } });
 		expect(await runtime.spawnFn(whichThread)).not.toBe(await runtime.spawnFn(whichThread));
 	});

@@ -29,7 +29,7 @@ it("a shutdown waits neither for timers nor for a thread that is blocked, and ev
 	}
 	for (const handle of [sleeps, blocked]) expect(await handle.outcome()).toEqual({ status: "cancelled" });
 	for (const handle of during) expect(["ok", "cancelled"]).toContain((await handle.outcome()).status);
-	// Who spawns afterwards is told why, by a code of its own.
+	// A later spawn reports why, by a code of its own.
 	await expect(runtime.spawnFn(blockFor, 0)).rejects.toMatchObject({
 		code: "SKEIN_TASK_CANCELLED",
 		cause: { code: "SKEIN_RUNTIME_CLOSED" },

@@ -25,7 +25,7 @@ afterAll(async () => {
 	rmSync(folder, { recursive: true });
 });
 
-it("calls made while the runtime still starts are kept, and their arguments are fixed at the call", async () => {
+it("calls made while the runtime still starts are queued, and their arguments are fixed at the call", async () => {
 	expect(await early.echoed).toEqual([1, 2, 3]);
 	expect((await early.aborted.outcome()).status).toBe("cancelled");
 });

@@ -31,7 +31,7 @@ afterAll(async () => {
 	rmSync(directory, { recursive: true, force: true });
 });
 
-/** Returns the next answer of the reader. */
+/** Returns the next reply of the reader. */
 async function answerTo(more?: number): Promise<unknown> {
 	const over = new AbortController();
 	const { signal } = over;

@@ -73,7 +73,7 @@ describe.each(PLACES)("over %s", (place) => {
 	/** With these options, all calls run in one thread. */
 	const oneThread = () => (cluster === undefined ? runtime.place() : runtime.place().inZone("eu-1"));
 
-	it("values come in order, and behind them the end with what the generator returned (W83)", async () => {
+	it("values come in order, and after them the end with what the generator returned (W83)", async () => {
 		const stream = runtime.spawnStream(count, 5_000);
 		expect(await readAll(stream)).toEqual({ values: upTo(5_000), error: undefined });
 		expect(await stream.outcome()).toEqual({ status: "ok", value: "counted to 5000" });
@@ -95,14 +95,14 @@ describe.each(PLACES)("over %s", (place) => {
 		expect(await stream.next()).toEqual({ done: true, value: "counted to 0" });
 	});
 
-	it("an error of the producer comes behind the values before it, and keeps its class", async () => {
+	it("an error of the producer comes after the values before it, and keeps its class", async () => {
 		const { values, error } = await readAll(runtime.spawnStream(failAfter, 3_000));
 		expect(values).toEqual(upTo(3_000));
 		expect(error).toBeInstanceOf(NotFound);
 		expect(error).toMatchObject({ path: "/3000", code: "E_NOT_FOUND" });
 	});
 
-	it("a value that cannot be sent is an error behind those before it, and names its path", async () => {
+	it("a value that cannot be sent is an error after those before it, and names its path", async () => {
 		const { values, error } = await readAll(runtime.spawnStream(unsendableAfter, 3));
 		expect(values).toEqual([0, 1, 2]);
 		expect(error).toMatchObject({
@@ -140,7 +140,7 @@ describe.each(PLACES)("over %s", (place) => {
 		expect(error).toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
 	});
 
-	it("a thread that dies in the middle is a typed error behind what it had sent (W99)", async () => {
+	it("a thread that dies in the middle is a typed error after what it had sent (W99)", async () => {
 		const stream = runtime.spawnStream(dieAfter, 10);
 		const { values, error } = await readAll(stream);
 		expect(values).toEqual(upTo(10));
@@ -164,7 +164,7 @@ describe.each(PLACES)("over %s", (place) => {
 		expect(read).toBe(2_000);
 	});
 
-	it("many streams that nobody reads do not keep calls from being answered (W93)", async () => {
+	it("many streams that nobody reads do not keep calls from completing (W93)", async () => {
 		const streams = Array.from({ length: 50 }, () => runtime.spawnStream(endless, 0));
 		await Promise.all(streams.map((stream) => stream.next()));
 		const sums = await Promise.all(upTo(100).map(() => runtime.spawnFn(cleanedUpSoFar)));
@@ -212,7 +212,7 @@ describe.each(PLACES)("over %s", (place) => {
 		expect(isStopped).toBe(true);
 	});
 
-	it("an error of a source among the arguments comes to the task behind the values before it", async () => {
+	it("an error of a source among the arguments comes to the task after the values before it", async () => {
 		async function* failing(): AsyncGenerator<number> {
 			yield* numbers(5);
 			throw new RangeError("no more");

@@ -104,7 +104,7 @@ describe.each(places)("to %s and back", (_, runtime) => {
 		else expect(back).toStrictEqual(structuredOf(value));
 	});
 
-	it("files at any depth, beside each other and in calls at the same time, arrive whole", async () => {
+	it("files at any depth, next to each other and in calls at the same time, arrive whole", async () => {
 		const [a, b] = [fileOf("a"), fileOf("b")];
 		const calls = [[a, { b: new Map([["b", b]]) }], [b], [a, a]].map((files) => runtime().spawnFn(sameValue, files));
 		const [first, second, third] = (await Promise.all(calls)) as [[File, { b: Map<string, File> }], [File], File[]];

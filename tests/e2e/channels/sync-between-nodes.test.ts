@@ -70,7 +70,7 @@ it("a mutex with a name has one holder in the cluster", async () => {
 	for (const [i, { to }] of inOrder.entries()) expect(inOrder[i + 1]?.from ?? to).toBeGreaterThanOrEqual(to);
 });
 
-it("who gives up before the node that counts has answered waits no longer", async () => {
+it("a waiter that gives up before the node that counts has responded waits no longer", async () => {
 	await runtime.run(async () => {
 		const [lock, giveUp] = [new Mutex(undefined, { name: "given up" }), new AbortController()];
 		const held = await lock.lock();
@@ -118,7 +118,7 @@ it("permits are counted for everybody, and those of a dead holder come back", as
 	});
 });
 
-it("what only one process can answer is refused", async () => {
+it("what only one process can know is refused", async () => {
 	const lock = new Semaphore(1, { name: "x" });
 	for (const use of [
 		() => lock.tryAcquire(),

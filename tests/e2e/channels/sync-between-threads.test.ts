@@ -96,7 +96,7 @@ describe.each(["on threads of the program", "on another node"])("ends of channel
 		const reports = (async () => {
 			for await (const report of handle.progress) accepted = report as number;
 		})();
-		// It has room for its capacity on each side, and a few are in flight.
+		// It has space for its capacity on each side, and a few are in flight.
 		for (let i = 0; i < 50; i += 1) expect(await receiver.receive()).toBe(i);
 		expect(accepted).toBeLessThanOrEqual(50 + 3 * 4 + 2);
 		handle.abort();

@@ -148,7 +148,7 @@ it.each<[string, ...unknown[]]>([
 	},
 );
 
-it("a peer that may read one folder sees no other, and no function of the service tells it more", async () => {
+it("a peer that may read one directory sees no other, and no function of the service reveals more", async () => {
 	const program = programs.get("spiffe://acme/batch")!;
 	expect(await ask(program, "skein/files/list", "")).toMatchObject([{ name: "logs" }]);
 	const order = { version: "", offset: 0, length: 1 };
@@ -159,7 +159,7 @@ it("a peer that may read one folder sees no other, and no function of the servic
 			);
 });
 
-it("no function of the service changes a folder for a peer that may read all folders", async () => {
+it("no function of the service changes a directory for a peer that may read all directories", async () => {
 	for (const name of ["begin", "write", "store", "discard", "change", "hasLink"])
 		await expect(ask(programs.get("ops")!, `skein/files/${name}`, "logs/a.txt"), name).rejects.toThrow(
 			"may not use files/logs:write",
@@ -170,7 +170,7 @@ it("no function of the service changes a folder for a peer that may read all fol
 	);
 });
 
-it("a peer that may only look at tasks sees durable runs, and cancels none", async (context) => {
+it("a peer that may only inspect tasks sees durable runs, and cancels none", async (context) => {
 	if (queue.missing !== undefined) context.skip(queue.missing);
 	const [eye, shop] = [programs.get("eye")!, programs.get("shop")!];
 	const run = await shop.run(() => durable({ delay: "1h" }).spawnFn(careful, 1));

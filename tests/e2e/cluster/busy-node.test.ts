@@ -29,7 +29,7 @@ async function start(address: string): Promise<void> {
 		...(address.startsWith("nats:") ? { transport: address } : { discovery: { static: [ready] } }),
 		limits: { pingInterval: "100ms", idleTimeout: "800ms" },
 	});
-	// Each side has sent the other the port of its beat thread, after that thread had started.
+	// Each side has sent the other the port of its heartbeat thread, after that thread had started.
 	while (!program.nodes().some((node) => (node as { beatPort?: number }).beatPort !== undefined)) await turn();
 	child.send("program");
 	await once(child, "message");

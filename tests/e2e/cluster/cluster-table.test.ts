@@ -50,7 +50,7 @@ it("a node that finds only itself at its address is ready", async () => {
 	expect(node.missing()).toEqual([]);
 });
 
-it("a node with another secret is not ready, and tells why", async () => {
+it("a node with another secret is not ready, and reports why", async () => {
 	vi.spyOn(process, "emitWarning").mockReturnValue();
 	const secret = "a-secret-of-the-cluster";
 	const right = await start("right", [], { transport: "tcp://127.0.0.1:0", secret });

@@ -11,7 +11,7 @@ import { devices } from "../fixtures/functions.js";
 
 // Nodes in this process get their devices from the configuration, and others from a variable.
 describe.each(["memory", "nats"] as const)("over %s", (transport) => {
-	it("a task is told which devices it holds, and no two hold one", async ({ skip }) => {
+	it("a task learns which devices it holds, and no two hold one", async ({ skip }) => {
 		const cluster = await clusterOf(transport, {}, [
 			{ model: "H200", memory: "141Gi" },
 			{ model: "L4", memory: "24Gi" },

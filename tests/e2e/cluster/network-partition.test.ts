@@ -28,7 +28,7 @@ class Account {
 
 const KEYS = Array.from({ length: 12 }, (_, at) => `account ${at}`);
 const where = distributed((): string => currentTask().node);
-/** Returns for each actor the node on which it answers, or the code of the error. */
+/** Returns for each actor the node on which it responds, or the code of the error. */
 const askAll = distributed(
 	async (): Promise<string[]> =>
 		Promise.all(

@@ -9,7 +9,7 @@ import { expect, it } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, startNode } from "../../support/start-node.js";
 
-it("a node has the devices that nvidia-smi tells of, and gives them to programs", async () => {
+it("a node has the devices that nvidia-smi reports, and gives them to programs", async () => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-gpus-"));
 	const lines = [0, 1, 2].map((index) => `${index}, GPU-${index}, NVIDIA L4, 23034, 512, 7, 55`);
 	writeFileSync(join(folder, "nvidia-smi"), `#!/bin/sh\necho "${lines.join("\n")}"\n`, { mode: 0o755 });

@@ -76,7 +76,7 @@ describe("calls that go by what runs", () => {
 		await guard;
 	});
 
-	it("wait for others to end where they may not run beside them, and say so", async () => {
+	it("wait for others to end where they may not run concurrently with them, and say so", async () => {
 		const own = { required: [{ topologyKey: "zone", selector: { labels: "app=lone" } }] };
 		const lone = program.place().withLabels({ app: "lone" }).withCallAntiAffinity(own);
 		const first = [lone.spawnFn(sleep, 200), lone.spawnFn(sleep, 200)];
@@ -96,7 +96,7 @@ describe("a call for one node", () => {
 		expect(await program.place().onNode("a").spawnFn(askNode, "a")).toBe("a");
 	});
 
-	it("keeps the other words, and waits for room there", async () => {
+	it("keeps the other constraints, and waits for capacity there", async () => {
 		const both = program.place().onNode("a").withResources({ slots: 2 });
 		expect(await nodesOf([both.spawnFn(sleep, 50), both.spawnFn(sleep, 1)])).toEqual(["a", "a"]);
 		const elsewhere = program.place().onNode("a").inZone("eu-2").spawnFn(add, 1, 1);
@@ -166,7 +166,7 @@ describe("calls that wait", () => {
 		expect(program.metrics().pending).toBe(0);
 	});
 
-	it("for a node that may come wait when they are told to, and fail at once when they are not", async () => {
+	it("for a node that may come wait when they are configured to, and fail at once when they are not", async () => {
 		const nowhere = program.place().inZone("mars");
 		await expect(nowhere.spawnFn(add, 1, 1)).rejects.toMatchObject({ code: "SKEIN_UNSCHEDULABLE" });
 		const waits = nowhere.waitForNodes().withPendingTimeout(50).spawnFn(add, 1, 1);
@@ -191,7 +191,7 @@ describe("a call that a task made", () => {
 });
 
 describe("a call of higher priority", () => {
-	it("does not stand back behind one that is made when room comes free", async () => {
+	it("does not stand back behind one that is made when capacity comes free", async () => {
 		await using node = await createRuntime({ node: { resources: { slots: 1 } }, pool: { threads: 1 } });
 		const one = node.place().withResources({ slots: 1 });
 		const order: string[] = [];
@@ -206,7 +206,7 @@ describe("a call of higher priority", () => {
 		expect(order).toEqual(["first", "high", "low", "between"]);
 	});
 
-	it("takes the place of one that may be stopped, which is retried when there is room", async () => {
+	it("preempts one that may be stopped, which is retried when there is capacity", async () => {
 		const all = program.place().inZone("eu-2").withResources({ slots: 2 });
 		const gate = createGate();
 		const low = all.withPriority(1).preemptible().spawnFn(stoppableUntil, gate.file);
@@ -245,7 +245,7 @@ describe("a gang", () => {
 		expect(["a", "b"]).toContain(await first);
 	});
 
-	it("waits as a whole for room, holds none while it waits, and runs then", async () => {
+	it("waits as a whole for capacity, holds none while it waits, and runs then", async () => {
 		const held = program.place().inZone("eu-1").withResources({ slots: 2 });
 		const blocker = held.spawnFn(sleep, 200);
 		await until(() => free("a") === 0);

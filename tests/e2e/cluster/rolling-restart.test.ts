@@ -39,7 +39,7 @@ it("what has not begun goes to another node at once, and what runs has the grace
 	expect(await stopped).toBe(0);
 });
 
-it("a program that has not heard of it, as it computes, loses no call that it makes then (W52)", async () => {
+it("a program that has not learned of it, as it computes, loses no call that it makes then (W52)", async () => {
 	const [old] = await start();
 	await Promise.all(Array.from({ length: 8 }, () => program.spawnFn(add, 1, 1)));
 	const stopped = old!.stop();

@@ -46,7 +46,7 @@ it("a program that waits for its runtime to shut down ends with code 0, whoever 
 	expect({ code, stdout }).toEqual({ code: 0, stdout: "stopped\n" });
 });
 
-it("a node that stands still gets no new calls once it has not answered two questions", async () => {
+it("a node that stands still gets no new calls once it has not responded to two pings", async () => {
 	const [a, b] = [await start("a"), await start("b")];
 	program = await createRuntime({
 		node: { name: "program" },

@@ -25,7 +25,7 @@ it("the store of the example does not take a directory that it cannot read for a
 let names = 0;
 transportConformance(runner, pipes, { address: () => `pipe://${names++}`, nobody: "pipe://nobody" });
 
-it("a suite fails for a store that does not look at the revision", async () => {
+it("a suite fails for a store that does not check the revision", async () => {
 	const cases: (() => Promise<void>)[] = [];
 	const states = new Map<string, { bytes: Uint8Array; revision: number }>();
 	const careless = {

@@ -1,4 +1,4 @@
-// Tests functions that a node answers itself, on its main loop or in a separate thread, for callers in this process and
+// Tests functions that a node serves itself, on its main loop or in a separate thread, for callers in this process and
 // on other nodes.
 import { createRuntime, type Runtime } from "skein";
 import { defineService } from "skein/extend";
@@ -35,7 +35,7 @@ async function until(isTrue: () => boolean): Promise<void> {
 }
 
 describe("a service", () => {
-	it("answers on the main loop of the node that is asked, also where there are no threads", async () => {
+	it("responds on the main loop of the node that is asked, also where there are no threads", async () => {
 		const onB = program.place().onNode("b");
 		expect(await onB.spawnFn(kept)).toEqual({ node: "b", texts: [], isMainThread: true });
 		expect(await b.spawnFn(kept)).toMatchObject({ node: "b", isMainThread: true });
@@ -110,7 +110,7 @@ describe("a service", () => {
 });
 
 describe("a node that drains", () => {
-	it("waits for no call to a service, and answers them until its own calls are over", async () => {
+	it("waits for no call to a service, and serves them until its own calls are over", async () => {
 		const shelf = new Shelf();
 		const node = await createRuntime({ transport: "memory://services-d", node: { name: "d" }, services: [shelf] });
 		await using caller = await createRuntime({ pool: { threads: 0 }, discovery: { static: ["memory://services-d"] } });

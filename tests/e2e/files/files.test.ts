@@ -113,7 +113,7 @@ describe("the command", () => {
 		});
 	});
 
-	it("fetches a folder into a cache, from which later programs read", async () => {
+	it("fetches a directory into a cache, from which later programs read", async () => {
 		const cache = join(folder, "cache");
 		const { stdout, stderr } = await run("warm", "skein://far/data/set", "--cache", cache);
 		expect([stderr, stdout]).toEqual(["", `2 files (3.0 MiB) are cached in ${cache}\n`]);

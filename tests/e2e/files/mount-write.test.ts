@@ -82,7 +82,7 @@ beforeEach((context) => {
 });
 
 describe.each(["node", "store"])("in a mount of a %s", (kind) => {
-	it("random calls have the results and errors that they have in a local folder", { timeout: 600_000 }, async () => {
+	it("random calls have the results and errors that they have in a local directory", { timeout: 600_000 }, async () => {
 		const calls = `'${process.execPath}' '${fixture("random-file-steps.mjs")}' right-${kind} ${kind}/random ${seed} ${steps} ${kind}`;
 		const errors = await shell(`mkdir right-${kind} ${kind}/random; ${calls}`);
 		expect(errors, logged).toMatch(/^(?:E[A-Z]+\s){5,}$/);
@@ -115,7 +115,7 @@ describe.each(["node", "store"])("in a mount of a %s", (kind) => {
 	});
 });
 
-describe("in a mount of a node's folder", () => {
+describe("in a mount of a node's directory", () => {
 	it("rsync -a copies once", async (context) => {
 		if (!existsSync("/usr/bin/rsync")) context.skip("missing rsync: install it");
 		const tree = `mkdir -p synced/in/empty; cd synced; echo a > in/a; echo b > b; chmod 750 b in; ln -s in/a link
@@ -260,8 +260,8 @@ describe("a file of a mount", () => {
 	});
 });
 
-describe("a link that leads out of the mount, to another place of the offered folder", () => {
-	it("is not followed by programs that change all files, and is removed without its folder", async () => {
+describe("a link that leads out of the mount, to another path of the offered directory", () => {
+	it("is not followed by programs that change all files, and is removed without its directory", async () => {
 		await shell("cd data; mkdir keep part/tmp; echo precious > keep/data; ln -s ../../keep part/tmp/latest");
 		const rights = await shell("stat -c %a data/keep data/keep/data");
 		expect(await shell("cd part; chmod -R go-r tmp; find tmp -type f -exec sed -i s/p/P/ {} +")).toBe("");
@@ -289,7 +289,7 @@ describe("a link that leads out of the mount, to another place of the offered fo
 	});
 });
 
-describe("a link in the node's folder", () => {
+describe("a link in the node's directory", () => {
 	const LINKS = `mkdir keep tmp; echo precious > keep/data; echo other > tmp/x; echo same > t; ln -s ../keep tmp/latest
 		ln -s t l; ln -s ../t tmp/l; ln -s none dangling; ln -s circle circle`;
 
@@ -311,7 +311,7 @@ describe("a link in the node's folder", () => {
 		);
 	});
 
-	it("stays in the mount if it names a path of the node, and cannot be followed out of the offered folder", async () => {
+	it("stays in the mount if it names a path of the node, and cannot be followed out of the offered directory", async () => {
 		const links = `ln -s '${place}/data/paths/t' whole; ln -s ../../data/paths/t around
 			ln -s '${place}/fixed/secret' out; ln -s ../../fixed/secret up; ln -s .. top; ln -s top/../fixed/secret twice`;
 		await shell(`echo secret > fixed/secret; mkdir data/paths; cd data/paths; echo kept > t; ${links}`);
@@ -362,7 +362,7 @@ it("a program that was made executable runs, and a store says that it keeps no r
 	await expect.poll(() => logged).toContain("store: changes to rights are not persisted in this mount");
 });
 
-it("a folder that is offered for reading is not mounted for writing", async () => {
+it("a directory that is offered for reading is not mounted for writing", async () => {
 	const said = await shell(`mkdir no; ${skein} mount skein://far/fixed no --write --seed ${far.address} --cache cache`);
 	expect(said).toContain('needs files: { fixed: { folder: "…", write: true } }');
 });

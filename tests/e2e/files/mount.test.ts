@@ -42,7 +42,7 @@ interface Mounting {
 
 const startMount = (...flags: string[]): Promise<Mounting> => mountCopies(["skein://far/data"], ...flags);
 
-/** @param copies the addresses of the folder */
+/** @param copies the addresses of the directory */
 const mountCopies = (copies: readonly string[], ...flags: string[]): Promise<Mounting> => mountAt(at, copies, ...flags);
 
 async function mountAt(folder: string, copies: readonly string[], ...flags: string[]): Promise<Mounting> {
@@ -107,8 +107,8 @@ beforeEach((context) => {
 	if (missing !== undefined) context.skip(`missing ${missing}`);
 });
 
-describe("a mounted folder", () => {
-	it("is a folder like any other, for reading", async () => {
+describe("a mounted directory", () => {
+	it("is a directory like any other, for reading", async () => {
 		const mounted = await startMount();
 		expect(await shell("ls mounted")).toBe("empty\ngrün mit Lücken\n.txt\nlarge\nlog.csv\nmany\n");
 		expect(await shell("head -n 2 mounted/log.csv; grep -c 99 mounted/log.csv")).toBe("0;hello\n1;hello\n280\n");
@@ -143,8 +143,8 @@ describe("a mounted folder", () => {
 		await mounted.end("SIGINT");
 	});
 
-	/** With SKEIN_TEST_ENTRIES=100000, one folder has so many files, and the checksums of a tenth as many are compared. */
-	it("gives every program the same bytes as the folder itself", { timeout: 600_000 }, async () => {
+	/** With SKEIN_TEST_ENTRIES=100000, one directory has so many files, and the checksums of a tenth as many are compared. */
+	it("gives every program the same bytes as the directory itself", { timeout: 600_000 }, async () => {
 		const entries = Number(process.env.SKEIN_TEST_ENTRIES ?? 2_000);
 		const git = "git -c user.name=ann -c user.email=ann@example.com -C other/code";
 		const commits = `for i in 1 2 3; do seq $i 999 > other/code/list; ${git} add .; ${git} commit -qm "step $i"; done`;

@@ -1,4 +1,4 @@
-// Tests earlier versions and packed files with a real S3-compatible store.
+// Tests earlier versions and compressed files with a real S3-compatible store.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -83,7 +83,7 @@ it("a file is opened as it was at an earlier moment", async () => {
 	expect(stdout).toBe("a +b\nnew/\noften\nstays/\n");
 });
 
-it("a moment is refused where there are no versions, and if it is no date", async () => {
+it("a moment is refused where there are no versions, and if it is not a date", async () => {
 	await expect(textAt("s3://plain/packed", { at: "2020-12-01" })).rejects.toThrow("versioning is disabled");
 	await expect(textAt(`file:${import.meta.filename}`, { at: "2020-12-01" })).rejects.toThrow(
 		"only object stores keep earlier versions",
@@ -92,7 +92,7 @@ it("a moment is refused where there are no versions, and if it is no date", asyn
 		await expect(textAt("s3://past/often", { at })).rejects.toThrow(`at: expected a date such as "2026-12-01"`);
 });
 
-it("a mount shows an earlier moment, and a packed file as it is stored", async (context) => {
+it("a mount shows an earlier moment, and a compressed file as it is stored", async (context) => {
 	if (process.getuid?.() !== 0 || !existsSync("/dev/fuse")) context.skip("missing /dev/fuse, or the rights of root");
 	const all = "cat gone/in/x; ls new 2>&1 | wc -l; grep -r . | LC_ALL=C sort";
 	const files = ["a +b.2", "a +b", "gone/in/x", "often", "stays/x"].map((name) => `${name}:first\n`);

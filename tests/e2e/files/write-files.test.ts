@@ -59,7 +59,7 @@ describe.each([
 	["a store", "s3://bucket"],
 	["this machine", `file:${place}/local`],
 ])("a file of %s", (_, folder) => {
-	it("is written from a text, from bytes and from pieces, in folders that are made for it", async () => {
+	it("is written from a string, from bytes and from pieces, in directories that are made for it", async () => {
 		await write(`${folder}/new/folder/grün & 100+.txt`, "größe");
 		await write(`${folder}/empty`, "");
 		await write(`${folder}/empty`, ["a", new Uint16Array([0x6362])]);
@@ -132,7 +132,7 @@ describe.each([
 	});
 });
 
-it("a text is written in its encoding, and unknown options are refused by name", async () => {
+it("a string is written in its encoding, and unknown options are refused by name", async () => {
 	const address = `file:${join(place, "encoded")}`;
 	await write(address, "aGk=", { encoding: "base64" });
 	expect(await textAt(address)).toBe("hi");
@@ -144,7 +144,7 @@ it("a text is written in its encoding, and unknown options are refused by name",
 });
 
 describe("a node", () => {
-	it("takes no file outside of the folders that it offers for writing", async () => {
+	it("takes no file outside of the directories that it offers for writing", async () => {
 		fs.writeFileSync(join(place, "fixed", "kept"), "kept");
 		fs.symlinkSync("../fixed", join(data, "out"));
 		fs.symlinkSync("../fixed/kept", join(data, "link"));
@@ -201,9 +201,9 @@ describe("a node", () => {
 	});
 });
 
-it("a file is stored although the store is busy, and its answers are lost", async () => {
+it("a file is stored although the store is busy, and its responses are lost", async () => {
 	const times = new Map<string, number>();
-	// Each request that writes is refused first. Then the store gets it, but its answer is lost.
+	// Each request that writes is refused first. Then the store gets it, but its response is lost.
 	const between = createServer(async (asked, answer) => {
 		const { method = "", url = "", headers } = asked;
 		const body = await buffer(asked);
@@ -229,7 +229,7 @@ it("a file is stored although the store is busy, and its answers are lost", asyn
 	expect(times.get("PUT/bucket/trouble/small")).toBe(3);
 });
 
-it("`skein cp` copies files, folders and its input between this machine, a node and a store", async () => {
+it("`skein cp` copies files, directories and its input between this machine, a node and a store", async () => {
 	const cp = (words: string): string => `'${process.execPath}' '${CLI}' cp ${words} --seed ${far.address}`;
 	const lines = [
 		`cd '${place}'; export ${Object.entries(store.env)

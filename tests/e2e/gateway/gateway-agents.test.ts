@@ -149,7 +149,7 @@ describe.each([
 		await expect(agent.callTool({ name: "my-app_nothing" })).rejects.toThrow(/unknown tool my-app_nothing/);
 	});
 
-	it("hears what a task reports, and each value of a stream, before the result", async () => {
+	it("receives what a task reports, and each value of a stream, before the result", async () => {
 		const hear = async (tool: string, expected: object[]): Promise<unknown> => {
 			const gate = `${tool} of ${name}`;
 			const heard: object[] = [];
@@ -195,7 +195,7 @@ describe("a request over HTTP", () => {
 		return { status: response.status, ...((await response.json()) as object) };
 	}
 
-	it("of an unknown version is told the known ones", async () => {
+	it("of an unknown version gets a list of the known ones", async () => {
 		const error = { code: -32_022, data: { supported: SUPPORTED, requested: "2099-01-01" } };
 		for (const params of [of("2099-01-01"), null])
 			expect(await ask("tools/list", params, "2099-01-01")).toMatchObject({ status: 400, id: 1, error });

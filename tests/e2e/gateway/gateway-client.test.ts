@@ -105,7 +105,7 @@ const { leaves, seen } = await program.call("my-app/leaves", { size: 1n, parts: 
 export const all: [number, string | undefined] = [leaves, seen[0]?.[1]];
 export const size: string | undefined = (await program.call("my-app/grow", { size: 1n })).parts?.[0]?.size;
 for await (const value of program.stream("my-app/count", 2)) value.toFixed();
-// @ts-expect-error: a number is no tree
+// @ts-expect-error: a number is not a tree
 await program.call("my-app/grow", 1);
 // @ts-expect-error: there is no such function
 await program.call("my-app/shrink");

@@ -59,7 +59,7 @@ async function python(script: string, ...args: string[]): Promise<Record<string,
 }
 
 describe("skein gateway --grpc", () => {
-	it("tells tools what it has, and takes and gives what JSON has", async () => {
+	it("reports to tools what it has, and takes and gives what JSON has", async () => {
 		expect(await python("reflecting_client.py")).toEqual({
 			services: [
 				"skein.gateway.v1.GatewayService",

@@ -51,7 +51,7 @@ async function call(id: string, key?: string): Promise<[status: number, answer: 
 }
 
 describe("a gateway with keys", () => {
-	it("answers each client over HTTP as its key allows", async () => {
+	it("responds to each client over HTTP as its key allows", async () => {
 		expect(await call("my-app/price")).toEqual([401, "SKEIN_GATEWAY_ACCESS"]);
 		expect(await call("my-app/price", "another-key-than-those")).toEqual([401, "SKEIN_GATEWAY_ACCESS"]);
 		expect(await call("my-app/price", WEB)).toEqual([200, 4]);

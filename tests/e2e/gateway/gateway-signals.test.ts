@@ -47,7 +47,7 @@ afterAll(async () => {
 	project[Symbol.dispose]();
 });
 
-it("a run is told something by whoever may call its function, and by its link with any JSON or form", async () => {
+it("a run receives a signal from whoever may call its function, and by its link with any JSON or form", async () => {
 	const stored = await project.skein("run", "store.ts");
 	const run = stored.stdout.trim();
 	const tell = async (

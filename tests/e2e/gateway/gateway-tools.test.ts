@@ -173,7 +173,7 @@ describe("with grpcurl", () => {
 			.toEqual(["add", "count", "left"].map((name, at) => `spawn my-app/${name} ${parent(`${at + 1}`)}`));
 	});
 
-	it("a strict gateway with limits says them, and tells those who watch its health when it ends", async () => {
+	it("a strict gateway with limits says them, and notifies those who watch its health when it ends", async () => {
 		const env = { SKEIN_GATEWAY_CALLS_PER_SECOND: "3", SKEIN_GATEWAY_STRICT_NUMBERS: "true" };
 		await using strict = await startGateway(project.folder, env);
 		expect(await addAsEarlier(strict)).toMatch(/argument 1 \(a\): expected number, got nothing/);

@@ -132,13 +132,13 @@ describe("a function behind the gateway", () => {
 		["/call/my-app/hidden", "[]", 404, { code: "SKEIN_GATEWAY_UNKNOWN" }],
 		["/call/my-app/late", "[]", 504, { code: "SKEIN_TASK_DEADLINE" }],
 		["/call/my-app/count", "[-1]", 500, { name: "RangeError", detail: "down is not up" }],
-	])("%s answers %s with %i", async (path, sent, status, problem) => {
+	])("%s responds to %s with %i", async (path, sent, status, problem) => {
 		const said = await curl(path, "--data", sent);
 		expect(JSON.parse(said.body)).toMatchObject({ status, ...problem });
 		expect([said.status, said.type]).toEqual([status, "application/problem+json"]);
 	});
 
-	it("refuses a body that is too long or packed, and another method", async () => {
+	it("refuses a body that is too long or compressed, and another method", async () => {
 		const long = JSON.stringify(["x".repeat(2 ** 20)]);
 		const response = await fetch(`${origin}/call/my-app/buy`, { method: "POST", body: long });
 		expect(response.status).toBe(413);
@@ -211,7 +211,7 @@ describe("a request with an idempotency key", () => {
 		}
 	};
 
-	it("runs its function once, though its first client leaves, and gives later ones the same answer", async () => {
+	it("runs its function once, though its first client leaves, and gives later ones the same response", async () => {
 		const leaving = new AbortController();
 		const left = ask("order-1", 500, leaving.signal);
 		await expect.poll(charges, { timeout: 60_000 }).toEqual(["500 begun"]);
@@ -280,15 +280,18 @@ describe("the gateway", () => {
 		[{ "sec-fetch-site": "cross-site" }, 403],
 		[{ host: "shop.example" }, 204],
 		[{ origin: "https://shop.example", "sec-fetch-site": "cross-site" }, 204],
-	] as [Record<string, string>, number][])("answers a request with %j by %i", async (headers, status) => {
-		// Fetch does not allow to choose the Host header.
-		const asked = request(`${origin}/call/my-app/buy`, { method: "OPTIONS", headers }).end();
-		const [response] = await once(asked, "response");
-		response.resume();
-		expect(response.statusCode).toBe(status);
-		const shared = headers.origin === "https://shop.example" ? headers.origin : undefined;
-		expect(response.headers["access-control-allow-origin"]).toBe(shared);
-	});
+	] as [Record<string, string>, number][])(
+		"responds to a request that has %j with status %i",
+		async (headers, status) => {
+			// Fetch does not allow to choose the Host header.
+			const asked = request(`${origin}/call/my-app/buy`, { method: "OPTIONS", headers }).end();
+			const [response] = await once(asked, "response");
+			response.resume();
+			expect(response.statusCode).toBe(status);
+			const shared = headers.origin === "https://shop.example" ? headers.origin : undefined;
+			expect(response.headers["access-control-allow-origin"]).toBe(shared);
+		},
+	);
 
 	it("does not listen where other machines reach it, and offers nothing that is not exposed", async () => {
 		const open = await project.skein("gateway", "--entry", "jobs.ts", "--http", "0.0.0.0:0");

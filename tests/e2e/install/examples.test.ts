@@ -49,7 +49,7 @@ it("the tables are sorted on two nodes that have too little memory for them, fro
 	expect(sorted).toEqual(lines.toSorted((a, b) => priceOf(a) - priceOf(b)));
 }, 180_000);
 
-it("the tables may be saved as spreadsheets do it, and the new folder must be new", async () => {
+it("the tables may be saved as spreadsheets do it, and the new directory must be new", async () => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-tables-"));
 	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
 	writeFileSync(join(folder, "A.CSV"), "name;price\r\nMüller;1,5\r\nMöller;2\r\n", "latin1");
@@ -81,7 +81,7 @@ it("a large log has a few patterns, a slow request and a rare line", async () =>
 	]);
 });
 
-it("the shop tells its prices over HTTP, and what is missing where no compiler is installed", async () => {
+it("the shop serves its prices over HTTP, and says what is missing where no compiler is installed", async () => {
 	const flags = ["--entry", "examples/gateway/jobs.ts", "--expose", "shop/*", "--http", "127.0.0.1:0"];
 	const order = [[{ name: "lamp", cents: 4900, count: 2 }], "2026-12-24"];
 	const answers: unknown[] = [];

@@ -1,4 +1,4 @@
-// Tests the packed file that users install, in an empty folder.
+// Tests the package tarball that users install, in an empty directory.
 import type { ChildProcess } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Tests that what `npx` or a script of npm has started ends with npm, which starts it through a shell and tells only that one.
+// Tests that what `npx` or a script of npm has started ends with npm, which starts it through a shell and signals only that one.
 import { spawn } from "node:child_process";
 import { afterAll, expect, it } from "vitest";
 import { userProject } from "../../support/user-project.js";

@@ -28,7 +28,7 @@ it("the search engine finds the files that say most about a query", async () => 
 	);
 });
 
-it("k-means finds the five places around which its points are", async () => {
+it("k-means finds the five centers around which its points are", async () => {
 	const picture = join(folder, "groups.svg");
 	const { stdout, stderr, code } = await example("k-means", [], picture);
 	expect([stderr, code]).toEqual(["", 0]);

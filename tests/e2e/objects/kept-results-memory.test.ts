@@ -50,14 +50,14 @@ it("if the disk is full too, producers wait until their results were used and fr
 		const queue = upTo(30).map((value) => runtime.spawnFn(fillLarge, value).keep());
 		for (const [at, numbers] of queue.entries()) {
 			expect(await runtime.spawnFn(lastOf, numbers)).toBe(at);
-			// Three are in memory, two on disk, and one waits for room.
+			// Three are in memory, two on disk, and one waits for space.
 			expect((await runtime.spawnFn(countProduced)) - before - at).toBeLessThanOrEqual(6);
 			await numbers.free();
 		}
 	}
 });
 
-it("if nothing is freed in time, those without room are refused, and one that waits can be aborted", async () => {
+it("if nothing is freed in time, those without capacity are refused, and one that waits can be aborted", async () => {
 	await using runtime = await start({ disk: 0, wait: "200ms" });
 	const queue = upTo(8).map((value) => runtime.spawnFn(fillLarge, value).keep());
 	const outcomes = await Promise.all(

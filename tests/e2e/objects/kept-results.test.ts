@@ -104,7 +104,7 @@ describe.each(["on threads of the program", "on two nodes"])("a kept result %s",
 		expect(((await runtime.spawnFn(loadDeep, ROWS, 5)) as { table: Table }).table.prices.length).toBe(ROWS);
 	});
 
-	it("comes with the answer if it is small, and nobody sees what others change in it", async () => {
+	it("comes with the reply if it is small, and nobody sees what others change in it", async () => {
 		const small = runtime.spawnFn(load, 20).keep();
 		const value = await small.value();
 		value.prices.fill(100);

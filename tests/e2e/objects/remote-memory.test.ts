@@ -52,7 +52,7 @@ describe.each([`unix://${join(directory, "far")}`, "tcp://127.0.0.1:0"])("memory
 		[2 ** 53, 2 ** 53],
 		[1, -1],
 		[Number.POSITIVE_INFINITY, 0],
-	])("refuses the place %d with %d bytes", async (offset, length) => {
+	])("refuses the offset %d with %d bytes", async (offset, length) => {
 		await expect(memory.read(offset, length)).rejects.toMatchObject({ code: "SKEIN_MEMORY_BOUNDS" });
 		if (length === 1)
 			await expect(memory.write(offset, new Uint8Array(1))).rejects.toMatchObject({ code: "SKEIN_MEMORY_BOUNDS" });

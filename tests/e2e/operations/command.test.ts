@@ -171,7 +171,7 @@ describe("skein node and skein nodes", () => {
 		expect((await skein(["place", "--gpu", "1"])).stderr).toMatch(/--dry-run/);
 	});
 
-	it("says which address does not answer, and why, beside the nodes that do", async () => {
+	it("says which address does not respond, and why, along with the nodes that do", async () => {
 		const dead = `unix://${join(directory, "dead.sock")}`;
 		node = await startNode("lone", `unix://${join(directory, "live.sock")}`);
 		const { stdout, stderr, code } = await skein(["nodes", "--seed", node.address, "--seed", dead]);
@@ -180,7 +180,7 @@ describe("skein node and skein nodes", () => {
 		expect(code).toBe(0);
 	});
 
-	it("says that nobody answers", async () => {
+	it("says that nobody responds", async () => {
 		const { stderr, code } = await skein(["nodes", "--seed", `unix://${join(directory, "none.sock")}`]);
 		expect(stderr).toMatch(/no node responded at unix:/);
 		expect(code).toBe(1);

@@ -121,7 +121,7 @@ it("follows a drain and an update", async (context) => {
 	if (!existsSync(CHROMIUM)) context.skip("missing chromium: apt-get install chromium");
 	const home = process.cwd();
 	onTestFinished(() => process.chdir(home));
-	/** A node has the version of the folder in which it starts. */
+	/** A node has the version of the directory in which it starts. */
 	const start = async (name: string, version: string, ...flags: string[]) => {
 		mkdirSync(join(folder, version), { recursive: true });
 		writeFileSync(join(folder, version, "package.json"), JSON.stringify({ name: "shop", version }));

@@ -23,7 +23,7 @@ afterAll(async () => {
 	rmSync(folder, { recursive: true, force: true });
 });
 
-it("shows nodes and tasks as they are, calls a function through its form, and says when nobody answers", async (context) => {
+it("shows nodes and tasks as they are, calls a function through its form, and says when nobody responds", async (context) => {
 	if (!existsSync(CHROMIUM)) context.skip("missing chromium: apt-get install chromium");
 	const queue = await startNatsServer();
 	if (queue.missing !== undefined) context.skip(queue.missing);

@@ -40,7 +40,7 @@ const seen = (name: string) => program.nodes().find((node) => node.name === name
 async function until(isTrue: () => boolean): Promise<void> {
 	while (!isTrue()) await new Promise((turn) => setImmediate(turn));
 }
-/** Waits until each node has answered a call. Earlier calls have then begun there. */
+/** Waits until each node has responded to a call. Earlier calls have then begun there. */
 const begun = async (): Promise<void> => {
 	while ((await where(6)).length < 2);
 };
@@ -143,7 +143,7 @@ describe("a NoExecute taint", () => {
 		expect((stuckOn === "a" ? a : b).metrics()).toMatchObject({ running: 0, threadsLost: 1 });
 	});
 
-	it("sends a call elsewhere that waited for room, got it on its caller's own node, and has not begun", async () => {
+	it("sends a call elsewhere that waited for capacity, got it on its caller's own node, and has not begun", async () => {
 		const node = (name: string) => ({ name, labels: { at: name }, resources: { slots: 1 } });
 		await using b = await createRuntime({ transport: "memory://other", node: node("other"), pool: { threads: 1 } });
 		const discovery = { static: [b.address] };

@@ -1,4 +1,4 @@
-// Tests the metrics of a node with Prometheus. It checks their text, and answers typical queries.
+// Tests the metrics of a node with Prometheus. It checks their format, and evaluates typical queries.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -68,7 +68,7 @@ it("finds nothing to complain of in the text", async (context) => {
 });
 
 const grafana = readFileSync(new URL("../../../deploy/grafana.json", import.meta.url), "utf8");
-/** The questions of the dashboard for Grafana. */
+/** The queries of the dashboard for Grafana. */
 const questions = (JSON.parse(grafana) as { panels: { targets: { expr: string }[] }[] }).panels.flatMap(({ targets }) =>
 	targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "1m")),
 );
@@ -86,7 +86,7 @@ it("accepts the rules for alerts, which use only series that exist", async (cont
 	for (const name of series) expect(text).toContain(`\n${name}`);
 });
 
-it("scrapes a node and answers how often and how long functions ran, and all that the dashboard for Grafana asks", async (context) => {
+it("scrapes a node and reports how often and how long functions ran, and all that the dashboard for Grafana queries", async (context) => {
 	if (!existsSync(PROMETHEUS)) context.skip("missing prometheus: apt-get install prometheus");
 	const config = {
 		scrape_configs: [{ job_name: "skein", scrape_interval: "1s", static_configs: [{ targets: [control] }] }],

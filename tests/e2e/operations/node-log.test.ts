@@ -24,7 +24,7 @@ const linesOf = (text: string): Line[] =>
 		.map((line) => JSON.parse(line));
 
 it.each(["json", "text"])(
-	"with `logs: %s` a node tells who changed it, why it ends and what it cuts off",
+	"with `logs: %s` a node logs who changed it, why it ends and what it cuts off",
 	async (form) => {
 		const folder = mkdtempSync(join(tmpdir(), "skein-node-log-"));
 		onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -1,4 +1,4 @@
-// Tests that `/ready` tells when a node cannot do its work.
+// Tests that `/ready` reports when a node cannot do its work.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { createRuntime, type Runtime, type SkeinConfig } from "skein";

@@ -51,7 +51,7 @@ it("ends the program when the reader of its output leaves, as `head` does", asyn
 	expect(await once(child, "exit")).toEqual([141, null]);
 });
 
-it("answers as shells do for what is not allowed, not there, or out of time", async () => {
+it("exits as shells do for what is not allowed, not there, or out of time", async () => {
 	const [, denied, code] = await run("", "--", "true");
 	expect([denied, code]).toEqual([
 		expect.stringMatching(

@@ -35,7 +35,7 @@ const onB = (code: string, options?: ProcessOptions): ProcessRun =>
 	runtime.place().onNode("b").spawnProcess("node", ["-e", code], options);
 
 describe("a program on another node", () => {
-	it("tells its output while it runs, its status and its end", async () => {
+	it("reports its output while it runs, its status and its end", async () => {
 		let tell: (pieces: string[]) => void = () => undefined;
 		const told = new Promise<string[]>((resolve) => {
 			tell = resolve;

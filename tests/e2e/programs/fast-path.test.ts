@@ -104,7 +104,7 @@ describe("a thousand calls of one turn to a thread of another node", () => {
 		writes.reset();
 		expect(await program.spawnFn(size, values)).toBe(values.length);
 		const [out] = writes.counts();
-		// This includes the header, a few bytes that describe the array, and room to align its elements.
+		// This includes the header, a few bytes that describe the array, and space to align its elements.
 		expect(out!.bytes).toBeGreaterThan(values.byteLength);
 		expect(out!.bytes).toBeLessThanOrEqual(values.byteLength + 256);
 	});
@@ -128,7 +128,7 @@ describe("a thousand calls of one turn to a thread of another node", () => {
 		expect(node.metrics().messages).toBeGreaterThan(0);
 	});
 
-	it("are answered in a handful of writes", () => {
+	it("get their replies in a handful of writes", () => {
 		expect(cost.writesBack).toBeGreaterThan(0);
 		// Usually there are 1 or 2, and 4 on a busy machine. A thread lets a finished reply wait for a quarter of a
 		// millisecond, and a thousand calls take one or two.
@@ -203,7 +203,7 @@ describe("the system calls of a lone call", () => {
 	const STRACE = "/usr/bin/strace";
 	/**
 	 * For all threads of caller and node together. Each passage to another thread or over a socket is one write and one read, and
-	 * each turn of an event loop one or two polls. The locks of the threads (futex) depend on chance, and are not counted.
+	 * each turn of an event loop one or two polls. The locks of the threads (futex) are non-deterministic, and are not counted.
 	 */
 	const BUDGET = {
 		local: { write: 2, read: 2, poll: 4, other: 0 },

@@ -56,7 +56,7 @@ it("a process starts workers for the loader only where code needs the loader and
 	expect(await project.skein("build")).toMatchObject({ code: 0, stderr: "" });
 	expect(await counted("--import", "skein/register", "src/app.ts")).toMatch(`${2 + 3 * HOOKS} workers`);
 	expect(await counted("dist/app.js")).toMatch("2 workers");
-	// A node has one more worker, which sends its beats.
+	// A node has one more worker, which sends its heartbeats.
 	expect(await countOnNode(project, "src/jobs.ts")).toMatch(`${2 + HOOKS} workers, at jobs.ts:6`);
 	expect(await countOnNode(project, "dist/jobs.js")).toMatch("2 workers, at jobs.ts:6");
 });
@@ -73,7 +73,7 @@ it("threads take the code that earlier threads have compiled, where Node can kee
 			console.log(String(await spawnFn(add, 1, 2)));
 			if (process.argv[2] === "dies") process.kill(process.pid, "SIGKILL");`,
 	});
-	// The folder lies beside the real files of the package, so this project needs a copy of them.
+	// The directory lies beside the real files of the package, so this project needs a copy of them.
 	const [skein, cache] = ["skein", ".cache"].map((name) => join(project.folder, "node_modules", name)) as [
 		string,
 		string,
@@ -104,7 +104,7 @@ it("threads take the code that earlier threads have compiled, where Node can kee
 	expect(await takesCode({})).toBe(false);
 	expect(await takesCode({})).toBe(true);
 
-	// No folder can be made where a file is.
+	// No directory can be made where a file is.
 	rmSync(cache, { recursive: true });
 	writeFileSync(cache, "");
 	expect(await takesCode({})).toBe(false);

@@ -101,7 +101,7 @@ console.log(await spawnFn(taxed, 7));
 		expect(project.lines("charges.txt")).toEqual(["app"]);
 	});
 
-	it("starts no server that stands beside a function, and spawns nothing that the program does", async () => {
+	it("starts no server from the file of a function, and spawns nothing that the program does", async () => {
 		using project = userProject({
 			"src/api.ts": `${JOBS}import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,5 +1,5 @@
 // Uses each part of the installed package once, in one program on two nodes over Unix sockets. So a part that is broken
-// for users is seen within seconds. The other tests look at each part more closely.
+// for users is seen within seconds. The other tests check each part more closely.
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, inject, it } from "vitest";

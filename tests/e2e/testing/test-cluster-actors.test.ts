@@ -36,7 +36,7 @@ it("an actor that still starts can be an argument of other actors, also of super
 	});
 });
 
-it("actors keep their state, answer in order, and end with their node", async () => {
+it("actors keep their state, respond in order, and end with their node", async () => {
 	await using cluster = createTestCluster({ nodes: 3, seed: 7 });
 	await cluster.program.run(async () => {
 		const counter = spawnActor(Counter, 10);
@@ -52,7 +52,7 @@ it("actors keep their state, answer in order, and end with their node", async ()
 	});
 });
 
-it("a message without an answer that its actor does not get is counted", async () => {
+it("a message without a reply that its actor does not get is counted", async () => {
 	await using cluster = createTestCluster({ nodes: 1, seed: 2 });
 	const { program } = cluster;
 	await program.run(async () => {

@@ -28,7 +28,7 @@ const on = (cluster: TestCluster, node: string) =>
 		required: { terms: [{ fields: [{ key: "metadata.name", operator: "In", values: [node] }] }] },
 	});
 
-it("runs functions and answers", async () => {
+it("runs functions and returns their results", async () => {
 	await using cluster = createTestCluster({ nodes: 5, seed: 7 });
 	expect(await cluster.program.spawnFn(words, "one two three")).toBe(3);
 	expect(await cluster.program.spawnFn(nested, "one two three")).toBe(30);

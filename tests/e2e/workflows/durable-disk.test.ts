@@ -37,7 +37,7 @@ async function mountDisk(): Promise<{ readonly path: string; readonly end: () =>
 	return undefined;
 }
 
-it("no stored call is lost when the server's disk is full, and calls go on when it has room again", async (context) => {
+it("no stored call is lost when the server's disk is full, and calls go on when it has space again", async (context) => {
 	const disk = await mountDisk();
 	if (disk === undefined) return context.skip("missing: the right to mount a disk");
 	context.onTestFinished(disk.end);
@@ -52,7 +52,7 @@ it("no stored call is lost when the server's disk is full, and calls go on when 
 		const trouble = once(process, "warning");
 		const text = "x".repeat(MEGABYTE / 10);
 		const calls = Array.from({ length: 10 }, () => durable().spawnFn(doubleText, text));
-		// Some servers refuse the calls, and others no longer answer.
+		// Some servers refuse the calls, and others no longer respond.
 		await Promise.race([trouble, Promise.all(calls).catch(() => undefined)]);
 		rmSync(fill);
 		await server.kill();

@@ -1,4 +1,4 @@
-// Tests what durable functions can wait for, for each place where runs can be: steps and their errors, time, signals and runs.
+// Tests what durable functions can wait for, for each store of runs: steps and their errors, time, signals and runs.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -57,7 +57,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(functions).toMatchObject([{ function: "skein-e2e/counts", ok: ran.count, threw: 0, open: 0 }]);
 		}));
 
-	it("work beside a wait wakes its sleeping run, for a step or for the run's end", () =>
+	it("work concurrent with a wait wakes its sleeping run, for a step or for the run's end", () =>
 		runtime.run(async () => {
 			const [mails, ends] = await durable.many([
 				[mailsAside, log, false],

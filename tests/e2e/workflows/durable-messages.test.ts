@@ -11,7 +11,7 @@ const run = await durable().spawnFn(sell);
 ${body}
 });`;
 
-it.concurrent("a program that only reads a run's stream is told that the queue is drained", async () => {
+it.concurrent("a program that only reads a run's stream is notified that the queue is drained", async () => {
 	using project = userProject({
 		".skein/durable/.keep": "",
 		"main.ts": program('process.on("warning", () => process.exit(0));\nfor await (const item of run.stream());'),
@@ -23,7 +23,7 @@ it.concurrent("a program that only reads a run's stream is told that the queue i
 it.concurrent.for([
 	{ settings: { functions: { "my-app/sell": { nodeSelector: { zone: "eu" } } } }, cause: "zone" },
 	{ settings: { pool: { threads: 0 } }, cause: "no worker threads" },
-])("a program is told why no node takes its run: $cause", async ({ settings, cause }) => {
+])("a program learns why no node takes its run: $cause", async ({ settings, cause }) => {
 	using project = userProject({
 		"main.ts": program(`process.on("warning", () => process.exit(0));\nawait run.result();`, settings),
 	});

@@ -6,7 +6,7 @@ import { expectRunsToFinish, fillStore, shopProject } from "../../support/stored
 const timeout = 240_000;
 const COUNTS = /^the target has 12 of 12 runs \(1 cancelled, 2 completed, 2 failed, \d sleeping, \d waiting\); /;
 
-it("runs of each kind go from NATS to PostgreSQL and on to a folder, and finish there", {
+it("runs of each kind go from NATS to PostgreSQL and on to a directory, and finish there", {
 	timeout,
 }, async (context) => {
 	const [nats, postgres] = await Promise.all([startNatsServer(), startPostgres()]);

@@ -67,7 +67,7 @@ it("arguments and results can be larger than a message of the server", () =>
 		expect(await run.status()).toBe("completed");
 		const failed = await durable().spawnFn(refuseText, page);
 		await expect(failed.result()).rejects.toThrow("characters are too many");
-		// Only the arguments of the failed run are kept, because it can be retried.
+		// Only the arguments of the failed run are retained, because it can be retried.
 		const connection = await connect({ servers: server.uri });
 		const kept = async () => (await (await new Objm(connection).open("skein-arguments")).list()).length;
 		await expect.poll(kept).toBe(1);
@@ -99,7 +99,7 @@ it("a parent gets the result of its child although reading it takes longer than 
 	expect(readFileSync(log, "utf8")).toMatch(/^(started\n){1,2}$/);
 });
 
-it("calls that the server has no room for are refused, and those before them are kept", async () => {
+it("calls that the server has no capacity for are refused, and those before them are kept", async () => {
 	const small = await startNatsServer();
 	const other = await createRuntime({ pool: { threads: 0 }, durable: { server: small.uri } });
 	await other.run(async () => {

@@ -21,7 +21,7 @@ export const double = distributed({ idempotent: true }, async (n: number): Promi
 	return n * 2;
 });
 
-/** It may not take long, but whoever looks at it with a debugger may. */
+/** It may not take long, but whoever inspects it with a debugger may. */
 export const sell = distributed({ idempotent: true, timeout: "20s", memory: "1Mi" }, async (order: number): Promise<string> => {
 	const card = await step("charge", () => {
 		note("charge");

@@ -1,4 +1,4 @@
-/** The places where durable runs can be, for tests that hold for each of them. */
+/** The stores of durable runs, for tests that hold for each of them. */
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Tests what docs/WORKFLOW-SEMANTICS.md promises, for each place where runs can be, with nodes in their own processes.
+// Tests what docs/WORKFLOW-SEMANTICS.md promises, for each store of runs, with nodes in their own processes.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -108,7 +108,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			await expect(run.result()).rejects.toThrow(new RangeError("there is no order 7"));
 		}));
 
-	it("an attempt that fails is retried after a pause, with a greater number and token", () =>
+	it("an attempt that fails is retried after a backoff, with a greater number and token", () =>
 		runtime.run(async () => {
 			const run = await durable({ retries: 2 }).spawnFn(failTwice, log);
 			expect(await run.result()).toBe("attempt 2");
@@ -215,7 +215,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		});
 	});
 
-	it("a run that ends its thread each time fails after ten times, and the run beside it does not", () =>
+	it("a run that ends its thread each time fails after ten times, and a concurrent run does not", () =>
 		runtime.run(async () => {
 			const [beside, run] = await durable.many([
 				[outlastCrashes, log],

@@ -75,7 +75,7 @@ describe("what is tagged as internal", () => {
 	});
 });
 
-describe("the packed file", () => {
+describe("the package tarball", () => {
 	it("passes publint", () => {
 		const { code, output } = runScript(repository, "node_modules/.bin/publint", "run", PACKED, "--strict");
 		expect(code, output).toBe(0);

@@ -105,7 +105,7 @@ class Ledger {
 	}
 }
 
-/** Sends the message again until it is answered. */
+/** Sends the message again until it gets a reply. */
 async function insist<T>(send: () => PromiseLike<T>): Promise<T> {
 	let end: unknown;
 	await until("the actor answers", async () => {
@@ -232,7 +232,7 @@ export const ACTOR_PROOFS: Proofs = {
 	async "Dead actors"(world) {
 		const clerk = spawnActor(Clerk);
 		await insist(() => clerk.handle(1, 5));
-		// This reference does not hear of the end.
+		// This reference does not learn of the end.
 		const copy = await insist(() => spawnFn(handBack, clerk));
 		await stopActor(clerk);
 		const told: unknown[] = [];
@@ -262,7 +262,7 @@ export const ACTOR_PROOFS: Proofs = {
 		await untilStopped(world);
 	},
 
-	// The check `order` of `explore` looks for one order that explains all answers.
+	// The check `order` of `explore` looks for one order that explains all replies.
 	async "Single activation"(world) {
 		const answers = await Promise.all([10, 20, 30].map((first) => endOf(spawnFn(addSome, first))));
 		const last = await insist(() => actorOf(Ledger, "main").add(0));

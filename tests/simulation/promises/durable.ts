@@ -21,7 +21,7 @@ import {
 	workAgain,
 } from "./notes.js";
 
-/** What the functions below tell the program beside their results. */
+/** What the functions below report to the program in addition to their results. */
 let stored: string[] = [];
 let tokens: { readonly attempt: number; readonly token: number }[] = [];
 

@@ -82,7 +82,7 @@ async function duringChanges(
 	return [inProgram, await inTask];
 }
 
-/** Chooses between a reference that is kept, which has the address of an earlier activation, and a new one, which asks the directory. */
+/** Chooses between a reference that is retained, which has the address of an earlier activation, and a new one, which asks the directory. */
 function referencesTo<T extends object>(of: new (key: string) => T): (key: string) => ActorRef<T> {
 	const kept = new Map(KEYS.map((key) => [key, actorOf(of, key)]));
 	return (key) => (Math.random() < 0.5 ? kept.get(key)! : actorOf(of, key));
@@ -118,7 +118,7 @@ const readAndWrite = distributed(async (_name: string): Promise<unknown[]> => {
 	return Promise.all(calls);
 });
 
-/** Notes an answer that is older than what was acknowledged before the call. Resolves with false if the call fails. */
+/** Notes a reply that is older than what was acknowledged before the call. Resolves with false if the call fails. */
 async function ask(key: string, counter: ActorRef<Counter>, added: number): Promise<boolean> {
 	const saved = run.saved.get(key);
 	const outcome = await (added === 1 ? counter.add() : counter.read()).outcome();

@@ -18,7 +18,7 @@ export interface RealTest {
 	readonly needs: string;
 }
 
-/** By the first cell of the row of each promise. A further proof of one row has more words behind a colon. */
+/** By the first cell of the row of each promise. A further proof of one row has more words after a colon. */
 export type Proofs = Readonly<Record<string, Program | RealTest>>;
 
 export const real = (needs: string, test: string): RealTest => ({ needs, test });
