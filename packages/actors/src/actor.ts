@@ -18,7 +18,7 @@ export interface ActorOptions extends LimitOptions {
 	readonly idleTimeout?: Duration;
 	/**
 	 * After a node has joined or gone, or a save has failed, a keyed actor compares its revision with the store. If the store does not
-	 * respond, the actor warns and answers from memory, which may be outdated. With `false`, its calls fail with
+	 * respond, the actor warns and responds from memory, which may be outdated. With `false`, its calls fail with
 	 * SKEIN_ACTOR_STATE_UNCONFIRMED until the store responds. `tell`s still run. Default: true.
 	 */
 	readonly staleReads?: boolean;

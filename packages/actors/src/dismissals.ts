@@ -85,7 +85,7 @@ const takeMoveLosses = distributed(
 		if (sessions === undefined) return { dropped: { states: 0 }, isPending: false };
 		const { dropped, isPending } = sessions.moves.take(name);
 		const dismissed = ids && new Set(ids);
-		// The question may have overtaken the exit of a supervised actor.
+		// The request may have overtaken the exit of a supervised actor.
 		const awaitsExit = [...(sessions.findSession(name)?.actors ?? [])].some(
 			({ onExit, stopsSiblings, request }) =>
 				onExit !== undefined && stopsSiblings && dismissed?.has(request.id) !== false,

@@ -1,6 +1,6 @@
 /**
- * One WebSocket to the gateway: it connects, sends the credentials, answers heartbeats and detects silence. It never
- * reconnects, and reports nothing after it has closed.
+ * One WebSocket to the gateway: it connects, sends the credentials, responds to heartbeats and detects silence. It
+ * never reconnects, and reports nothing after it has closed.
  */
 import type { ConnectOptions } from "./client-types.js";
 import { type ClientMessage, type GatewayMessage, PROTOCOL_VERSION } from "./protocol.js";

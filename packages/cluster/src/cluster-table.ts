@@ -2,8 +2,8 @@
  * The one table of what this node knows of its cluster: what has become of each node, and of each configured address.
  * `/ready`, `skein nodes`, the metrics, the logs and the dashboard read it, and none of them keeps a list of its own.
  *
- * T1  living nodes stand here as the membership knows them at the moment. Only nodes that are gone are kept.
- * T2  a node that is gone is kept for an hour, or until a node with its name is there again.
+ * T1  living nodes stand here as the membership knows them at the moment. Only nodes that are gone are retained.
+ * T2  a node that is gone is retained for an hour, or until a node with its name is there again.
  * T3  programs are no part of the table, because nobody can dial them.
  */
 import { BoundedMap, type Clock, errorMessage, isClusterNode, isSkeinError, type MemberUpdate } from "@skein/kernel";
@@ -11,7 +11,8 @@ import type { Member } from "./member.js";
 
 /**
  * `known`: nobody has tried to reach it yet, or no link to it is needed. `met`: there is a link. `silent`: it does not
- * answer. `lost`: it ended without saying so. `left`: it ended properly. `refused`: one of the two sides wants no link.
+ * respond. `lost`: it ended without saying so. `left`: it ended properly. `refused`: one of the two sides wants no
+ * link.
  */
 export type KnownState = "known" | "met" | "silent" | "lost" | "left" | "refused";
 

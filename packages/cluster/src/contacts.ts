@@ -171,7 +171,7 @@ interface ContactOptions {
 /**
  * Dials a node learned through gossip. While the node cannot be reached, the backoff grows. If a link to it was
  * lost, it is dialled again. This ends when the node closes its link on purpose, when it has another link, or when
- * another node answers at its address.
+ * another node responds at its address.
  */
 class Contact {
 	readonly member: MemberUpdate;

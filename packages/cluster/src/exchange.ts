@@ -3,7 +3,7 @@
  * sends that update again.
  *
  * X1  A node asks one of its peers about twice a minute, however many nodes there are, and sends only a number.
- * X2  If that peer knows something else, each of the two tells the other all that it knows.
+ * X2  If that peer knows something else, each of the two sends the other all that it knows.
  * X3  Some differences stay, such as a node that only one of the two can dial. They are not sent again over the same
  *     link.
  */
@@ -19,7 +19,7 @@ interface ExchangeOptions {
 	readonly peers: () => readonly Member[];
 	/** This node and all others that live. */
 	readonly living: () => readonly MemberUpdate[];
-	/** Tells the peer about all nodes that live. */
+	/** Sends the peer the list of live nodes. */
 	readonly tellAll: (link: Link, digest?: number) => void;
 }
 
@@ -33,7 +33,7 @@ export class Exchange {
 		this.#options = options;
 	}
 
-	/** This is called when there are other nodes to tell of. */
+	/** This is called when there are other nodes to announce. */
 	start(): void {
 		const { clock, random } = this.#options;
 		this.#timer ??= clock.schedule(EXCHANGE_INTERVAL_MS * (0.5 + random.next()), () => {
@@ -75,7 +75,7 @@ export class Exchange {
 	}
 }
 
-/** Returns a whole number below 2^32. Texts that differ little get numbers far from each other. */
+/** Returns a whole number below 2^32. Strings that differ little get numbers far from each other. */
 export function mixedHash(text: string): number {
 	let hash = hashText(text);
 	hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

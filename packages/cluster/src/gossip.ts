@@ -1,11 +1,11 @@
 /**
- * Makes nodes known to each other. Each node tells its peers which nodes it knows, and what has changed about them. So
- * one address is enough to find all nodes. The roster decides what is new, and which nodes live.
+ * Makes nodes known to each other. Each node reports to its peers which nodes it knows, and what has changed about
+ * them. So one address is enough to find all nodes. The roster decides what is new, and which nodes live.
  *
  * G1  A node with a new link first receives the list of all other nodes. Later updates are collected and sent in rounds. What a node
  *     has missed all the same it gets by an `Exchange`.
- * G4  A program that nobody can dial tells no node about others. It may call nodes of two clusters, and these must stay
- *     separate.
+ * G4  A program that nobody can dial announces no node to others. It may call nodes of two clusters, and these must
+ *     stay separate.
  * G5  Nodes older than 0.2.0 receive only live nodes, because they want a link to each node that they
  *     know.
  */
@@ -82,7 +82,7 @@ export class Gossip {
 		return true;
 	}
 
-	/** Tells a new peer about all other nodes. */
+	/** Informs a new peer about all other nodes. */
 	sendInitialState(link: Link, peer: Member): void {
 		const { peer: hello } = link;
 		this.#vouchFor(peer);
@@ -165,7 +165,7 @@ export class Gossip {
 	}
 
 	/**
-	 * Tells the peers that this node leaves. Otherwise some of them would take the end of the link for something else.
+	 * Notifies the peers that this node leaves. Otherwise some of them would take the end of the link for something else.
 	 */
 	close(): void {
 		this.#isClosed = true;
@@ -178,7 +178,10 @@ export class Gossip {
 		}
 	}
 
-	/** After `close`, this tells the peer that this node leaves. A link whose handshake ends late needs that, too. Returns the link. */
+	/**
+	 * After `close`, this notifies the peer that this node leaves. A link whose handshake ends late needs that, too.
+	 * Returns the link.
+	 */
 	sayIfLeft(link: Link): Link {
 		const { self } = this.roster;
 		if (!this.#isClosed || link.peer.dialsLate !== true || self === undefined) return link;
@@ -188,8 +191,8 @@ export class Gossip {
 	}
 
 	/**
-	 * A peer was lost. If most links were lost at once, this node may be cut off, and nobody can tell it any more which of
-	 * the other nodes live. So it suspects them all. A node that lives contradicts.
+	 * A peer was lost. If most links were lost at once, this node may be cut off, and nobody can inform it any more which
+	 * of the other nodes live. So it suspects them all. A node that lives contradicts.
 	 */
 	#lost({ instance }: Member): void {
 		const { clock, peers, findPeer } = this.#options;

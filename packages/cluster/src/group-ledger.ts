@@ -15,7 +15,7 @@ interface Entry {
 export class GroupLedger {
 	readonly #entries = new Map<string, Entry>();
 
-	/** @param change 1 if a call of the group was sent there, -1 if it was answered */
+	/** @param change 1 if a call of the group was sent there, -1 if it has completed */
 	count(group: CallGroup, change: 1 | -1): void {
 		const entry = this.#entry(group);
 		entry.own = Math.max(0, entry.own + change);

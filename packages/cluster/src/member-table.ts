@@ -131,7 +131,7 @@ export class GossipedMembers {
 const MAX_LISTS = 100;
 
 /**
- * Finds lists of functions by a short text. Most nodes of a cluster offer the same functions, so they need not send
+ * Finds lists of functions by a short string. Most nodes of a cluster offer the same functions, so they need not send
  * each other the whole list again and again.
  */
 export class FunctionLists {
@@ -140,7 +140,7 @@ export class FunctionLists {
 	#last = "";
 
 	/**
-	 * Returns the text that identifies the list. The order matters, because the index of a function is its position.
+	 * Returns the string that identifies the list. The order matters, because the index of a function is its position.
 	 */
 	add(functions: readonly OfferedFunction[]): string {
 		if (isSame(functions, this.#lists.get(this.#last))) return this.#last;

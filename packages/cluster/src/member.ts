@@ -23,7 +23,7 @@ import {
 } from "@skein/kernel";
 import { GroupLedger } from "./group-ledger.js";
 
-/** What a call holds on a node until it is answered, and what other nodes learn about it. */
+/** What a call holds on a node until it completes, and what other nodes learn about it. */
 export interface Booking {
 	readonly amounts?: ResourceAmounts | undefined;
 	/** The indexes of the chosen devices. */
@@ -82,7 +82,7 @@ export class Member implements NodeView {
 	offersVersion = 0;
 	/** It is true if there is no link to it and other nodes suspect it. */
 	silent = false;
-	/** The port at which its heartbeat thread answers. It is undefined if it is not known. */
+	/** The port at which its heartbeat thread responds. It is undefined if it is not known. */
 	beatPort: number | undefined;
 	readonly connection = new Connection();
 	/** The functions that calls from here can use. The result is undefined if its functions are not known. */
@@ -204,7 +204,7 @@ export class Member implements NodeView {
 		else for (const id of [own.id, name]) this.functions.delete(id);
 	}
 
-	/** Counts the load of a call that was sent there, and takes it off when the call was answered. */
+	/** Counts the load of a call that was sent there, and takes it off when the call has completed. */
 	count(change: number): void {
 		this.#own += change;
 		this.#touch();

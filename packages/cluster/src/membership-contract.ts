@@ -21,7 +21,7 @@ export interface MembershipOptions
 		Pick<ContactsOptions, "onUnreachable" | "mayDial"> {
 	/** This node's own entry in the view, which changes. */
 	readonly self: NodeView;
-	/** What this node tells nodes that have no link to it. If absent, it wants a link to every node. */
+	/** What this node announces to nodes that have no link to it. If absent, it wants a link to every node. */
 	readonly describe?: () => Pick<MemberUpdate, "node"> & { readonly functions: readonly OfferedFunction[] };
 	readonly fits: Fits;
 	readonly seeds: readonly string[];

@@ -1,5 +1,5 @@
 /**
- * Decides which nodes live, by what nodes tell each other. It follows the rules of SWIM, with the suspicions of
+ * Decides which nodes live, by what nodes report to each other. It follows the rules of SWIM, with the suspicions of
  * Lifeguard. It sends nothing, dials nobody and has no clock. The pings of the links are the direct probes, and tell
  * busy nodes from dead ones. The loss of a link is a suspicion. It is the indirect probe, too: it reaches the suspected
  * node through others, and the response comes back through them.
@@ -20,7 +20,8 @@ const SUSPICION_MAX_MULTIPLIER = 6;
 /** The number of other nodes that must confirm a suspicion to make it as short as possible. */
 const CONFIRMATIONS = 2;
 /**
- * The milliseconds for which a lost node is remembered, because nodes that do not know of its end may still tell of it.
+ * The milliseconds for which a lost node is remembered, because nodes that do not know of its end may still announce
+ * it.
  */
 const RETENTION_MS = 600_000;
 /** The maximum number of known nodes. Further ones are ignored. */
@@ -38,7 +39,7 @@ interface Known {
 export class Roster {
 	readonly #instance: string;
 	readonly #onUpdate: (update: MemberUpdate) => void;
-	/** What this node tells about itself. It is undefined until `say` was called. */
+	/** What this node announces about itself. It is undefined until `say` was called. */
 	self: MemberUpdate | undefined;
 	/** The other nodes, by instance. */
 	readonly #known = new Map<string, Known>();

@@ -29,7 +29,7 @@ export function sendMembers(link: Link, updates: readonly MemberUpdate[], isInit
 
 const lengths = new WeakMap<object, number>();
 
-/** The number of characters in the texts of the member, and some more for the rest of the message. */
+/** The number of characters in the strings of the member, and some more for the rest of the message. */
 function lengthOf({ instance, name, address, node }: MemberUpdate): number {
 	let facts = 0;
 	if (node !== undefined) {

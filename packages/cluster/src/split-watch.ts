@@ -2,10 +2,10 @@
  * Decides whether this node is on the side of a network partition that continues. Each node decides for itself, by the same
  * rules and at nearly the same time.
  *
- * P1  One side ends everything that must be unique before the other side may begin it. All nodes decide one pause after
- *     the last node was lost. Those that continue then wait for another pause.
- * P2  A node that was cut off takes part again one pause after it has met a node that continues, or all nodes that it
- *     had lost.
+ * P1  One side ends everything that must be unique before the other side may begin it. All nodes decide one waiting
+ *     period after the last node was lost. Those that continue then wait for another waiting period.
+ * P2  A node that was cut off takes part again one waiting period after it has met a node that continues, or all nodes
+ *     that it had lost.
  * P3  A new node does not know which nodes were lost before it came. If the nodes that it meets are cut off, it is cut
  *     off, too.
  */
@@ -50,15 +50,15 @@ export interface SplitWatchOptions {
 const DECIDED = "decided";
 const FOLLOWS = "follows";
 /**
- * The number of pauses for which a node counts as new. By then, the nodes that were there before have noticed a partition and
- * decided.
+ * The number of waiting periods for which a node counts as new. By then, the nodes that were there before have noticed
+ * a partition and decided.
  */
 const YOUTH = 4;
-/** By this part of a pause the smaller side asks later for the lease. A response may take as long. */
+/** By this part of a waiting period the smaller side asks later for the lease. A response may take as long. */
 const HEAD_START = 0.2;
 /**
- * The number of pauses after the first loss in which a side may ask for the lease. Later, the server may have forgotten
- * that the other side has it.
+ * The number of waiting periods after the first loss in which a side may ask for the lease. Later, the server may have
+ * forgotten that the other side has it.
  */
 const LATEST = 2.5;
 
@@ -66,7 +66,7 @@ interface Known {
 	readonly node: NodeView;
 	/** The time at which this node met the other one. */
 	readonly since: number;
-	/** The time at which it stopped answering. */
+	/** The time at which it stopped responding. */
 	readonly lostAt?: number;
 	/** It is true if the node does not respond, and may still contradict that it is lost. */
 	readonly isSilent?: boolean;

@@ -2,8 +2,8 @@
  * Dials members to which there is no link, and suspects those that seem to have ended. The other nodes may all have missed the end of
  * one, so it would stay in the view forever, and keep its name from its successor.
  *
- * U1  A member that has closed its link without saying that it leaves is dialled. It is suspected unless it answers.
- * U2  A member is suspected if it is needed and another instance answers at its address.
+ * U1  A member that has closed its link without saying that it leaves is dialled. It is suspected unless it responds.
+ * U2  A member is suspected if it is needed and another instance responds at its address.
  */
 import type { Contacts } from "./contacts.js";
 import type { Gossip } from "./gossip.js";

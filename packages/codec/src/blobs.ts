@@ -2,7 +2,7 @@
  * Lets a `File` and a `Blob` be sent. Their bytes cannot be read at once, so a message with one of them is written again
  * when they are here.
  *
- * B1  the bytes are kept until the message with all of its files was written, and no longer.
+ * B1  the bytes are retained until the message with all of its files was written, and no longer.
  */
 import { SkeinError } from "@skein/kernel";
 import { ValueNotReady } from "./late-values.js";

@@ -63,7 +63,7 @@ export function hiddenFields(encoding: Encoding, error: Error): ExtraField[] {
 			// Libraries hide sockets, functions and the like in such fields. These must not keep the error from being sent.
 		}
 	}
-	// Only a constructor can make private members, so the getters that use them are sent as fields.
+	// Only a constructor can create private members, so the getters that use them are sent as fields.
 	for (const key of new Set(findPrivateUses(Object.getPrototypeOf(error)).getters)) {
 		if (Object.hasOwn(error, key) || /^(?:name|message|stack)$/.test(key)) continue;
 		try {

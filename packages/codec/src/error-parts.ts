@@ -7,7 +7,7 @@
  *       · count, key and value of each own enumerable field
  * ```
  * E1  Bytes never name a constructor: an id is looked up in the table of error-classes.ts and nowhere else.
- * E2  No constructor of a registered class runs: the object is made by Error and given the prototype.
+ * E2  No constructor of a registered class runs: the object is created by Error and given the prototype.
  */
 
 import { errorCodes } from "@skein/kernel";

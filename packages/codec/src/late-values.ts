@@ -76,7 +76,7 @@ function withValues(value: unknown): unknown {
 
 /** A call that waits until its arguments can be sent. */
 export interface WaitingCall<S = unknown> {
-	/** Makes calls that this node answers itself. They do not keep the process alive. */
+	/** Makes calls that this node handles itself. They do not keep the process alive. */
 	readonly here: S;
 	/** Resolves when the call has ended, whatever its outcome. */
 	readonly over: Promise<void>;
@@ -87,8 +87,8 @@ export type PrepareArguments = (args: readonly unknown[], call: WaitingCall<neve
 
 /**
  * The `write` function of a value kind throws this if its value cannot be sent yet, such as a reference to an actor
- * that is still starting. A call with such an argument is made once the value is ready, and a task is answered then
- * with such a result. Elsewhere this is an error.
+ * that is still starting. A call with such an argument is made once the value is ready, and a reply with such a
+ * result is sent then, too. Elsewhere this is an error.
  */
 export class ValueNotReady extends Error {
 	/** Names the value in error messages. */

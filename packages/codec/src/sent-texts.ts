@@ -3,8 +3,8 @@
  * times, so the sender encodes them once, and the receiver caches them. They travel as an array like any other. This
  * saves about a tenth of the processor time of a call to an actor.
  *
- * The class is shared by all copies of this package, because the copy that made the strings may not be the one that sends
- * them.
+ * The class is shared by all copies of this package, because the copy that created the strings may not be the one that
+ * sends them.
  */
 
 import { globalSlot } from "@skein/kernel";

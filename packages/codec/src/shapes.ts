@@ -95,7 +95,7 @@ const SLOTS = 1024;
 
 /**
  * Caches keys that were decoded recently, and finds them by their bytes. Without this, a third of the time for
- * decoding an object goes into making a new string for every key and into V8's look-up of that string.
+ * decoding an object goes into creating a new string for every key and into V8's look-up of that string.
  *
  * K1  The cache affects only speed: the bytes of a key are always compared in full.
  * K2  The memory is limited to SLOTS keys of at most SHORT_TEXT_MAX characters, whatever peers send.

@@ -3,7 +3,7 @@
  *
  * ```
  * 00–7F  the integer itself
- * 80–9F  text of 0–31 Latin-1 characters, one byte each
+ * 80–9F  a string of 0–31 Latin-1 characters, one byte each
  * A0–AF  array of 0–15 members
  * B0–CF  object with the keys that were last defined in slot 0–31 of this message; its values follow
  * D0–EE  the tags below

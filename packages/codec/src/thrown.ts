@@ -30,7 +30,7 @@ import { BARE } from "./tags.js";
 import { writeText } from "./text.js";
 import { findValueKind } from "./value-kinds.js";
 
-/** How many characters are kept of a message or stack that is too large to send whole. */
+/** How many characters are retained of a message or stack that is too large to send whole. */
 const MAX_TRUNCATED_LENGTH = 4096;
 
 /**

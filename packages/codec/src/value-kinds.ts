@@ -95,7 +95,7 @@ export function isOfKind(value: unknown, tag: string): boolean {
 
 /**
  * Binds what is done after an import to the task that runs now. The pool sets `to`, because reading a value may need calls,
- * which the task's node makes.
+ * which the task's node creates.
  */
 export const boundReading: { to: <T>(read: () => T) => () => T } = { to: (read) => read };
 

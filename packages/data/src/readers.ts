@@ -22,7 +22,7 @@ export interface PartitionOptions {
 }
 
 /**
- * Makes a dataset of an array, an iterable or an async iterable. An iterator or a stream can be run only once.
+ * Creates a dataset of an array, an iterable or an async iterable. An iterator or a stream can be run only once.
  *
  * @throws SKEIN_DATA_INVALID
  * @example await fromItems([1, 2, 3]).map((n) => n * n).toArray();
@@ -37,7 +37,7 @@ export function fromItems<T>(items: Iterable<T> | AsyncIterable<T>, options: Par
 }
 
 /**
- * Makes a dataset with one row for each file that the paths, addresses or globs name. It does not read the files.
+ * Creates a dataset with one row for each file that the paths, addresses or globs name. It does not read the files.
  * `address` is for `openFile`. A local file also has an absolute `path`, for `node:fs` and other libraries.
  *
  * @throws SKEIN_DATA_INVALID
@@ -56,7 +56,7 @@ export function fromFiles(
 }
 
 /**
- * Makes a dataset of the lines of text files, without their line ends.
+ * Creates a dataset of the lines of text files, without their line ends.
  *
  * @throws SKEIN_DATA_INVALID
  * @example await readLines("logs/*.log.gz").filter((line) => line.includes("ERROR")).count();
@@ -69,7 +69,7 @@ export function readLines(
 }
 
 /**
- * Makes a dataset of the values in JSON Lines files. They are not checked against `T`.
+ * Creates a dataset of the values in JSON Lines files. They are not checked against `T`.
  *
  * @throws SKEIN_DATA_INVALID
  * @example readJsonl<Visit>("s3://site/visits/", { onBadRow: "skip" });
@@ -82,7 +82,7 @@ export function readJsonl<T = unknown>(
 }
 
 /**
- * Makes a dataset of the rows of CSV files. Values are strings unless `columns` gives their type.
+ * Creates a dataset of the rows of CSV files. Values are strings unless `columns` gives their type.
  *
  * @throws SKEIN_DATA_INVALID
  * @example readCsv<Order>("orders/*.csv", { columns: { cents: "number" } });
@@ -95,7 +95,7 @@ export function readCsv<T = Record<string, string>>(
 }
 
 /**
- * Makes a dataset of the rows of Parquet files. With `columns`, it reads only those.
+ * Creates a dataset of the rows of Parquet files. With `columns`, it reads only those.
  *
  * @throws SKEIN_DATA_INVALID
  * @example readParquet<Trip>("trips/*.parquet", { columns: ["city", "fare"] });

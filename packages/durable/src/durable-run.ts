@@ -148,7 +148,7 @@ function keyedRun<T>(entry: RegisteredFunction, key: string): KeyedRun<T> {
 export const idsOf = ({ id, options }: RegisteredFunction): readonly string[] => [id, ...(options.aliases ?? [])];
 
 interface Target {
-	/** Whether this program has stored the run, so that nobody needs to look whether there is one. */
+	/** Whether this program has stored the run, so that nobody needs to check whether there is one. */
 	readonly isKnown?: boolean;
 	/** Finds the id of the run that is meant now. */
 	readonly find?: () => Promise<string>;

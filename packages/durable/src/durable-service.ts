@@ -85,7 +85,7 @@ export class DurableService implements NodeService {
 		return this.use((store) => (run.head.cron === undefined ? store.add(run) : addSchedule(store, run)));
 	}
 
-	/** @param isKnown whether the run was stored here, so that nobody needs to look whether there is one */
+	/** @param isKnown whether the run was stored here, so that nobody needs to check whether there is one */
 	end(id: string, isKnown: boolean, signal?: AbortSignal, waiter?: string): Promise<RunEnd> {
 		const ask = (store: RunStore): Promise<RunEnd> =>
 			waiter === undefined
@@ -158,7 +158,7 @@ export class DurableService implements NodeService {
 		return this.#required().use(query, STORE_TIMEOUT);
 	}
 
-	/** For people who look at the runs, or change them. */
+	/** For people who inspect the runs, or change them. */
 	ask<T>(query: (store: RunStore) => Promise<T>): Promise<T> {
 		return this.#required().use(query, INSPECT_TIMEOUT);
 	}

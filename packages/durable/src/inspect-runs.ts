@@ -65,7 +65,7 @@ function viewOf(run: FoundRun): RunView {
 }
 
 /**
- * Its id does not begin with `$skein/`, because whoever may only look at tasks must not change any.
+ * Its id does not begin with `$skein/`, because whoever may only inspect tasks must not change any.
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export const changeRun = distributed(
@@ -89,7 +89,7 @@ export const functionOf = distributed(
 		}),
 );
 
-/** Whether the run has made a link with this secret for the signal, and has neither completed nor been cancelled. */
+/** Whether the run has created a link with this secret for the signal, and has neither completed nor been cancelled. */
 export const hasLink = distributed(
 	{ id: "skein/durable/has-link", ...service },
 	(id: string, signal: string, secret: string): Promise<boolean> =>

@@ -30,7 +30,7 @@ const CHANGED = 60_000;
 const BLOCKED = 30_000;
 /** A run that has ended its thread or node this many times is not started again. */
 const MAX_LOSSES = 10;
-/** How many errors of a run are kept, and how many characters of each. */
+/** How many errors of a run are retained, and how many characters of each. */
 const ERRORS = 20;
 const ERROR_TEXT = 1_000;
 const STEP_ADVICE = "; to retry the step itself, use its `retries` or durable({ steps: { retries } })";
@@ -251,7 +251,7 @@ export class RunAttempt {
 		return ` (not retried, because the function continued after ${what} had failed${what.includes("step") ? STEP_ADVICE : ""})`;
 	}
 
-	/** @param pause in milliseconds, until the next attempt. Without it the run has failed */
+	/** @param pause the backoff in milliseconds until the next attempt. Without it the run has failed */
 	#failed(
 		error: unknown,
 		node: string,

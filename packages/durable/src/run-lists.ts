@@ -6,7 +6,7 @@ import type { FoundRun, RunQuery, RunStore } from "./run-store.js";
 export const PAGE_SIZE = 500;
 
 /**
- * Returns the id if a run can have it. No other text may reach a store.
+ * Returns the id if a run can have it. No other string may reach a store.
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export function checkedId(id: string): string {

@@ -1,4 +1,4 @@
-/** What is stored about a run while it is kept, and what follows from that: its id and its rank. */
+/** What is stored about a run while it is retained, and what follows from that: its id and its rank. */
 import { hash, randomUUID } from "node:crypto";
 import { realDate, SkeinError } from "@skein/kernel";
 import type { StepPolicy } from "./step-policy.js";
@@ -40,7 +40,7 @@ export interface RunHead {
 	readonly trace?: string;
 	/** Where the suspended function is in memory: its thread, the token of its last call, and until when, in milliseconds since 1970. */
 	readonly home?: { readonly thread: number; readonly token: number; readonly until: number };
-	/** Set if work beside a wait has woken the run. */
+	/** Set if work that runs concurrently with a wait has woken the run. */
 	readonly worksAside?: true;
 	/** How often it was moved to another thread for lack of progress, since it last waited or failed. */
 	readonly stalls?: number;
@@ -62,7 +62,7 @@ export interface RunHead {
 		/** How many nodes have taken the run since it last slept. */
 		readonly times: number;
 	};
-	/** Set for a schedule, which makes a run at each of its times. */
+	/** Set for a schedule, which creates a run at each of its times. */
 	readonly cron?: CronRule;
 	/** Set while the run waits for a signal, another run or a time, and may be woken by them. */
 	readonly isParked?: true;
@@ -73,13 +73,13 @@ export interface RunHead {
 	/** The call that has stored the run with `reuse` or `debounce`, so that a replay or a repeated request does not store another. */
 	readonly call?: string;
 	/**
-	 * Tells apart the runs that have had the same key, and is part of the keys of their children. The store sets it. Absent if the key
-	 * was made for this call, and in runs of releases before 0.4.0.
+	 * Distinguishes the runs that have had the same key, and is part of the keys of their children. The store sets it.
+	 * Absent if the key was made for this call, and in runs of releases before 0.4.0.
 	 */
 	readonly generation?: number;
 	/** The latest run of a schedule with `overlap`. */
 	readonly last?: string;
-	/** Set while a schedule with `overlap: "queue"` is behind: the time for which its next run is made. */
+	/** Set while a schedule with `overlap: "queue"` is behind: the time for which its next run is created. */
 	readonly owed?: number;
 	/** How often the run was lost with its thread or node before it was put back into the queue. */
 	readonly lost?: number;
@@ -136,7 +136,7 @@ export interface EndHead {
 }
 
 /**
- * Makes the id of a run from its function and its key.
+ * Creates the id of a run from its function and its key.
  * @param of the id of the function. Without it, the id is the one that 0.2.0 gave to the key.
  */
 export function runId(key: string, of?: string): string {
@@ -158,7 +158,7 @@ export function makeKey(): string {
 /** A key can have several runs that are stored at once. Each after the first gets its id from this. */
 export const numberedKey = (key: string, number: number): string => `${key} (${number})`;
 
-/** Other text could not be a part of a subject, or would mean several runs there. */
+/** Any other string could not be a part of a subject, or would mean several runs there. */
 export const isRunId = (text: unknown): boolean => typeof text === "string" && /^[0-9a-f]{64}$/.test(text);
 
 const RECEIPT = "0".repeat(12);

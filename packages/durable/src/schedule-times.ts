@@ -14,7 +14,7 @@ export interface ScheduleTimes {
 
 export interface Tick extends ScheduleTimes {
 	readonly owed?: number;
-	/** The time for which a run is made now, "wait" for the end of the previous run, or nothing. */
+	/** The time for which a run is created now, "wait" for the end of the previous run, or nothing. */
 	readonly action: number | "wait" | undefined;
 }
 

@@ -45,7 +45,7 @@ export class StepAttempt implements CurrentStep {
 	readonly name: string;
 	readonly attempt: number;
 	readonly owner: object | undefined;
-	/** Tells apart the attempts of this step and of those around it. Undefined while all are at their first. */
+	/** Distinguishes the attempts of this step and of those around it. Undefined while all are at their first. */
 	readonly scope: string | undefined;
 	isOver = false;
 	/** Set if it has ended without a result, although its body may continue. */

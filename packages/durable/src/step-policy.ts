@@ -13,16 +13,18 @@ import { refusal } from "./refusal.js";
 
 /** The retry policy and timeout of a step. */
 export interface StepOptions {
-	/** How often `body` is retried after an error. The count and the pauses are stored, and survive a restart. Default: 0. */
+	/**
+	 * How often `body` is retried after an error. The count and the delays are stored, and survive a restart. Default: 0.
+	 */
 	readonly retries?: number;
 	/**
-	 * The pause before a retry doubles each time, starting at `from` and ending at `to`. Jitter shortens each by up to half.
-	 * Default: from 1 s to 5 minutes.
+	 * The delay before a retry doubles each time, starting at `from` and ending at `to`. Jitter shortens each by up to
+	 * half. Default: from 1 s to 5 minutes.
 	 */
 	readonly backoff?: {
-		/** The first pause. */
+		/** The first delay. */
 		readonly from?: Duration;
-		/** The longest pause. */
+		/** The longest delay. */
 		readonly to?: Duration;
 	};
 	/**
@@ -64,7 +66,7 @@ export class NonRetryableError extends Error {
 export class RetryAfterError extends Error {
 	/** The name of the class. */
 	override name = "RetryAfterError";
-	/** The pause in milliseconds. */
+	/** The delay in milliseconds. */
 	readonly retryAfterMs: number;
 
 	/**

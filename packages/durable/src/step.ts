@@ -21,7 +21,7 @@ import { WaitUse } from "./journal/wait-use.js";
 import { StepAttempt } from "./step-attempt.js";
 import { checkStepOptions, DEFAULT_POLICY, retryDelayAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
 
-/** In milliseconds. What a run has waited for is kept for a little longer than a year. */
+/** In milliseconds. What a run has waited for is retained for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
 /** Seconds since 1970 and durations are smaller numbers. */
 const MIN_TIME = Date.UTC(1974);

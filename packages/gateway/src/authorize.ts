@@ -1,4 +1,4 @@
-/** Runs the program's `gateway.authorize`, and tells whether a client is on this machine. */
+/** Runs the program's `gateway.authorize`, and reports whether a client is on this machine. */
 import type { IncomingMessage } from "node:http";
 import { type Clock, realClock, SkeinError, type Timer } from "@skein/kernel";
 import type { GatewaySettings } from "@skein/runtime/config";

@@ -61,8 +61,8 @@ export interface RunItem {
 /** The workflow runs in the program's store. */
 export interface StoredRuns {
 	/**
-	 * The run's function, its key, and the id by which it is read. The generation tells apart the runs that have had this id, and is 0 if the
-	 * run has none. With it, `status` and `stream` fail once a later run has taken the id.
+	 * The run's function, its key, and the id by which it is read. The generation distinguishes the runs that have had
+	 * this id, and is 0 if the run has none. With it, `status` and `stream` fail once a later run has taken the id.
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
 	functionOf(

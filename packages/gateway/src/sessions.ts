@@ -61,7 +61,7 @@ export interface Grant extends Account {
 }
 
 export interface RunGrant extends Account {
-	/** Tells apart the runs that have had the same id. 0 if the run has none. */
+	/** Distinguishes the runs that have had the same id. 0 if the run has none. */
 	readonly generation: number;
 	status(): Promise<string>;
 	state(): Promise<unknown>;

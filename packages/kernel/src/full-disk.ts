@@ -1,6 +1,9 @@
 import { statfsSync } from "node:fs";
 
-/** Returns the text to append to an error about a database in `directory`. SQLite often reports a full disk only as an I/O error. */
+/**
+ * Returns the string to append to an error about a database in `directory`. SQLite often reports a full disk only as an
+ * I/O error.
+ */
 export function fullDiskHint(directory: string): string {
 	try {
 		const { blocks, bavail } = statfsSync(directory);

@@ -152,7 +152,7 @@ export function inOneCommit<T>(database: Pick<Database, "exec" | "checkpoint">, 
 
 function open(file: string, missing: SqliteOptions["missing"]): Database {
 	const native = findNativeSqlite();
-	// Its other calls need no guard. This one tells the parent that the thread is running.
+	// Its other calls need no guard. This one notifies the parent that the thread is running.
 	if (native !== undefined) return guardCall(() => new native.DatabaseSync(file));
 	let Libsql: new (file: string) => Database;
 	try {

@@ -1,4 +1,7 @@
-/** Threads that run Skein's own code beside the main thread, such as a store or the heartbeat. They never run tasks. */
+/**
+ * Threads that run Skein's own code concurrently with the main thread, such as a store or the heartbeat. They never run
+ * tasks.
+ */
 import { type MessagePort, Worker } from "node:worker_threads";
 import { allowThreadOutput } from "./listeners.js";
 import { realClock } from "./real-world.js";
@@ -26,14 +29,14 @@ function warningFlags(): string[] {
 	return flags.map((flag) => flag.replace(" ", "="));
 }
 
-/** The milliseconds within which a main loop answers if it is not busy. */
+/** The milliseconds within which a main loop responds if it is not busy. */
 const LOOP_TIMEOUT_MS = 250;
 
 type OnLoopState = (loop: "busy" | "turns") => void;
 
 /**
  * For a service thread: returns a function that finds out whether the main thread's event loop is blocked. Concurrent
- * probes share one message, `undefined`, which the main thread must answer with any message.
+ * probes share one message, `undefined`, which the main thread must respond to with any message.
  */
 export function createLoopProbe(main: MessagePort): (answer: OnLoopState) => void {
 	const waiting = new Set<OnLoopState>();

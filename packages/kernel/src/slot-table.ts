@@ -3,7 +3,7 @@
  * about a finished call finds nothing, and not the next call in the same slot. The id has 31 bits in all, because V8
  * stores larger numbers as separate objects and recompiles code that had handled only small ones.
  *
- * S1  `get` answers only for an id that `add` gave and `delete` has not taken back.
+ * S1  `get` returns a value only for an id that `add` gave and `delete` has not taken back.
  * S2  an id is reused only after its slot was used 2,048 times.
  */
 

@@ -1,8 +1,8 @@
 /**
  * Removes the socket file of a process that died without removing it.
  *
- * U1 A file is removed only if it is a socket, nobody answers on it, and it is still the same file that was checked. So
- *    if two processes find the same stale file, the second cannot remove the new socket of the first.
+ * U1 A file is removed only if it is a socket, nobody responds on it, and it is still the same file that was checked.
+ *    So if two processes find the same stale file, the second cannot remove the new socket of the first.
  * U2 A server refuses connections between `bind` and `listen`, so a new file is removed only if it still refuses a second later.
  */
 import { lstatSync, type Stats, unlinkSync } from "node:fs";

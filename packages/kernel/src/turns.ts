@@ -6,7 +6,9 @@ const { setImmediate } = globalThis;
 /** Runs `callback` in the next turn of the loop. */
 export const nextTurn = (callback: () => void): unknown => setImmediate(callback);
 
-/** `then` on this promise makes a microtask without the resource object that `queueMicrotask` makes for each one. */
+/**
+ * `then` on this promise creates a microtask without the resource object that `queueMicrotask` creates for each one.
+ */
 const resolved = Promise.resolve();
 
 const { nextTick } = process;

@@ -89,7 +89,10 @@ export const exploreWatch: {
 	locks: ((lock: string | object, permit: Promise<WatchedPermit>) => void) | undefined;
 	/** Returns what is called in place of the method when the message begins. */
 	arrives: ((message: WatchedMessage, method: Method) => Method) | undefined;
-	/** Set while an instance of an actor's class is made whose states are saved only in memory. It is another object for each. */
+	/**
+	 * Set while an instance of an actor's class is created whose states are saved only in memory. It is another object
+	 * for each.
+	 */
 	model: object | undefined;
 } = { spawned: undefined, locks: undefined, arrives: undefined, model: undefined };
 

@@ -16,12 +16,12 @@ export const MAY_READ_ARGUMENTS = /\bargv\b|parseArgs|["'](?:commander|@commande
 
 /**
  * The sources of a bundle are examined when it is built, and its files for threads get this statement.
- * @param repeated the place of an action that threads would repeat if they had the program's arguments
+ * @param repeated the location of an action that threads would repeat if they had the program's arguments
  */
 export const argumentsMark = (repeated = ""): string =>
 	`\n;globalThis.__skeinArguments = "skein-arguments:${repeated.replace(/["'`\\]/g, "/")}";`;
 
-/** Comes before the place in a mark if a function reads a parser there that no thread has run. */
+/** Comes before the location in a mark if a function reads a parser there that no thread has run. */
 export const UNPARSED = "unparsed ";
 
 export function findingsOfMarks(marks: readonly string[]): { repeated: string[]; unparsed: string[] } {
@@ -32,6 +32,6 @@ export function findingsOfMarks(marks: readonly string[]): { repeated: string[];
 	};
 }
 
-/** Has an empty string for each mark without a place. */
+/** Has an empty string for each mark without a location. */
 export const readArgumentsMarks = (code: string): string[] =>
 	Array.from(code.matchAll(/__skeinArguments\s*=\s*["'`]skein-arguments:([^"'`]*)/g), ([, place]) => place!);

@@ -163,7 +163,7 @@ const levelHere = distributed(
 	(): number | undefined => currentService<MeshService>().level,
 );
 
-/** For people who look at the mesh. */
+/** For people who inspect the mesh. */
 export const inspectMesh = distributed(
 	{ id: "$skein/mesh", ...origin },
 	(): MeshView => currentService<MeshService>().node.view,

@@ -44,7 +44,7 @@ export class Neighbours {
 		return this.#chosen;
 	}
 
-	/** This is called when a neighbour has answered after so many milliseconds. */
+	/** This is called when a neighbour has responded after so many milliseconds. */
 	note(name: string, took: number): void {
 		this.#times.set(name, Math.min(took, this.#timeOf(name)));
 	}

@@ -70,7 +70,7 @@ export function unpackBatch({ pieces, values = new Map(), ...batch }: SentBatch,
 
 /** A value of at least this many bytes gets a name. */
 const LARGE = 4 * 1024;
-/** In an object or array with more members than this, they are not looked at one by one. */
+/** In an object or array with more members than this, they are not inspected one by one. */
 const MAX_MEMBERS = 16;
 
 interface LargeValue {
@@ -95,7 +95,7 @@ export class PieceData {
 		this.#large = large;
 	}
 
-	/** The piece as the program made it. */
+	/** The piece as the program created it. */
 	get value(): unknown {
 		if (this.#large === undefined || this.#large.length === 0) return this.#rest;
 		const values = new Map(this.#large.map(({ key, bytes }) => [key, decodeValue(bytes, 0, bytes.length)]));

@@ -24,7 +24,7 @@ export interface ReplySink {
 	/** Gets a frame of one of the call's streams, before the reply. It is valid only until this returns. */
 	stream(frame: Frame): void;
 	/**
-	 * The calls of this sink that the node has admitted and not answered. Absent if the sink keeps track of its
+	 * The calls of this sink that the node has admitted and not completed. Absent if the sink keeps track of its
 	 * calls itself.
 	 */
 	readonly admitted?: CallsOfSink<AdmittedCall>;
@@ -53,7 +53,7 @@ export interface CallerAccess {
 
 /** What a call needs from the node that has admitted it. */
 export interface CallOwner {
-	/** Called when the call is answered. */
+	/** Called when the call completes. */
 	finished(call: AdmittedCall): void;
 	abort(call: AdmittedCall): void;
 	/** Called when the task has started and awaits something. */
@@ -92,8 +92,8 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	/** True if that pool belongs to a service of the node. */
 	isServed = false;
 	/**
-	 * True if a service answers the call and it holds no resources. Such a call is internal to the node, and not work that was placed on
-	 * the node. Set when the call is admitted.
+	 * True if a service handles the call and it holds no resources. Such a call is internal to the node, and not work
+	 * that was placed on the node. Set when the call is admitted.
 	 */
 	isBusiness = false;
 	/** Its position in the list of its node's hosted calls, and how many of them came before it. */
@@ -114,7 +114,7 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	readonly call: number;
 	/** Set by the node that admitted the call. */
 	owner: CallOwner | undefined = undefined;
-	/** True after its `runTimeout`. The caller then has its outcome before the threads have answered. */
+	/** True after its `runTimeout`. The caller then has its outcome before the threads have replied. */
 	#hasTimedOut = false;
 	#verdict: Verdict | undefined = undefined;
 
@@ -152,7 +152,7 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	}
 
 	/**
-	 * `abort` asks the threads to stop the call. If the call is answered during `abort`, it did not run.
+	 * `abort` asks the threads to stop the call. If the call completes during `abort`, it did not run.
 	 * @returns true if the call begins to stop now; false if it was stopping already, or has ended
 	 */
 	stop(error: SkeinError, abort: (call: AdmittedCall) => void): boolean {
@@ -164,14 +164,14 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 		return !this.answered;
 	}
 
-	/** Returns the call to its caller, unless it has started. In that case `takeBack` answers it. */
+	/** Returns the call to its caller, unless it has started. In that case `takeBack` completes it. */
 	giveBack(error: SkeinError, takeBack: (call: AdmittedCall) => boolean): void {
 		if (this.#verdict !== undefined) return;
 		this.#verdict = { error, unstarted: true };
 		if (!takeBack(this)) this.#verdict = undefined;
 	}
 
-	/** Answers the call as withdrawn, unless it has started, is being stopped, or belongs to this node or its gang. */
+	/** Completes the call as withdrawn, unless it has started, is being stopped, or belongs to this node or its gang. */
 	withdraw(pool: Pool): boolean {
 		if (this.#verdict !== undefined || this.aborted || this.host !== undefined || this.claim?.reservation) return false;
 		this.#verdict = { error: undefined, unstarted: true };
@@ -181,7 +181,7 @@ export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
 	}
 
 	onReply(frame: Frame): void {
-		// The node may have answered the call because it ends.
+		// The node may have completed the call because it ends.
 		if (this.answered) return;
 		this.answered = true;
 		if (!this.#hasTimedOut) {
@@ -212,7 +212,7 @@ interface CallOfSink<C> {
 }
 
 /**
- * The calls of one caller that a node has admitted and not answered, by the id that the caller gave each of them.
+ * The calls of one caller that a node has admitted and not completed, by the id that the caller gave each of them.
  *
  * A caller may reuse a slot while a call that has timed out still runs under it, so a slot may hold several calls.
  *

@@ -4,7 +4,7 @@
  * The caller chooses the node, and the threads read the payloads.
  *
  * N1  a call that is not admitted never runs, and its refusal says so.
- * N2  a call's resources are released when the call is answered, and not earlier.
+ * N2  a call's resources are released when the call completes, and not earlier.
  * N3  while the node drains it admits only the calls of its own tasks, and calls that have started finish. Calls from other nodes that have not
  *     started are returned to those nodes.
  * N4  a call is preempted by one of higher priority only if it has not started, or was declared as preemptible.
@@ -237,7 +237,7 @@ class Inbox implements Node {
 		try {
 			(call.host ?? this.#options.pool).submit(call, frame);
 		} catch (error) {
-			// The pool is full and will never answer, so the call's resources are released here.
+			// The pool is full and will never reply, so the call's resources are released here.
 			this.#finished(call);
 			throw error;
 		}

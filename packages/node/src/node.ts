@@ -39,12 +39,12 @@ export interface Node {
 	 */
 	submit(call: AdmittedCall, frame: Frame): SkeinError | undefined;
 	/**
-	 * Aborts the call and the calls that its task made. It does nothing if the call was answered already. A task that
+	 * Aborts the call and the calls that its task made. It does nothing if the call has already completed. A task that
 	 * ignores its signal loses its concurrency slot after its grace period, and its thread if it blocks that.
 	 */
 	abort(call: AdmittedCall): void;
 	/**
-	 * Withdraws a call that has not started, so that its caller can send it elsewhere. It is answered as cancelled with the
+	 * Withdraws a call that has not started, so that its caller can send it elsewhere. It completes as cancelled with the
 	 * cause `withdrawn`. Returns false if the call stays.
 	 */
 	withdraw(call: AdmittedCall): boolean;
@@ -52,7 +52,7 @@ export interface Node {
 	frameOf(call: AdmittedCall): Frame | undefined;
 	/** Passes a frame of a stream to the task that runs the call. The frame is dropped if there is none. */
 	stream(call: AdmittedCall, frame: Frame): void;
-	/** Ends the thread that runs the call. It does nothing if the call was answered already. */
+	/** Ends the thread that runs the call. It does nothing if the call has already completed. */
 	kill(call: AdmittedCall): void;
 	/**
 	 * Called when the caller is gone. Its `admitted` calls are aborted unless they are detached, and its reservations are released.
@@ -62,7 +62,7 @@ export interface Node {
 	/** Reserves what a later call will claim. Returns undefined, or the reason why this is impossible. */
 	reserve(sink: ReplySink, id: number, claim: CallClaim): SkeinError | undefined;
 	release(sink: ReplySink, id: number): void;
-	/** The calls that were admitted and not answered. */
+	/** The calls that were admitted and not completed. */
 	calls(): readonly AdmittedCall[];
 	/**
 	 * Stops a call. If it has not started it is refused, and otherwise it is lost with this error, unless it ends by
@@ -77,11 +77,11 @@ export interface Node {
 	readonly free: ResourceAmounts;
 	readonly gpuFree: readonly number[] | undefined;
 	readonly draining: boolean;
-	/** The calls that were admitted and not answered, in groups. */
+	/** The calls that were admitted and not completed, in groups. */
 	groups(): readonly CallGroup[];
 	/** Whether one of these calls has anti-affinity to other calls. */
 	readonly avoids: boolean;
-	/** The number of calls that were admitted and not answered. */
+	/** The number of calls that were admitted and not completed. */
 	readonly running: number;
 	/** How many of them have started and await something. */
 	readonly suspended: number;

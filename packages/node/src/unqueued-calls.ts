@@ -65,14 +65,14 @@ export function abortCalls({ admitted }: ReplySink, abort: (call: AdmittedCall) 
 	for (const call of admitted?.all() ?? []) {
 		if (call.detached) continue;
 		abort(call);
-		// A call that has started is answered later.
+		// A call that has started completes later.
 		if (call.answered) unstarted.push(call.call);
 	}
 	return unstarted;
 }
 
 /**
- * These calls do not go to the shared threads, because they must stay on one thread, or because a service answers them.
+ * These calls do not go to the shared threads, because they must stay on one thread, or because a service handles them.
  */
 export class HostedCalls {
 	/** The number of internal calls. */

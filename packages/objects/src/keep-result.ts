@@ -1,6 +1,6 @@
 /**
- * Results that stay on the node where they were made. The thread of the task offers the result to its caller, who takes
- * it over. Until then it belongs to the task, so it is freed if the task is aborted or its caller ends.
+ * Results that stay on the node where they were created. The thread of the task offers the result to its caller, who
+ * takes it over. Until then it belongs to the task, so it is freed if the task is aborted or its caller ends.
  */
 import { randomUUID } from "node:crypto";
 

@@ -2,7 +2,7 @@
  * Reads a kept result for a task, and asks the caller for another one if it is lost. The caller decides whether the task waits until
  * the result was computed again, or fails and may be retried.
  *
- * A1  a caller answers each request at once and in order. If it does not, it may have ended, and the task fails.
+ * A1  a caller responds to each request at once and in order. If it does not, it may have ended, and the task fails.
  */
 import { ByteWriter, completeValue, decodeValue, encodeValue, readingFor, takeLate } from "@skein/codec";
 import { copyBytes, type Frame, findPayload, isSkeinError, listenForAbort, wait } from "@skein/kernel";

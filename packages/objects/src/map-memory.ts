@@ -32,7 +32,10 @@ export function mapPrivately(file: number, from: number, byteLength: number): Ar
  */
 export type ReserveMemory = (byteLength: number) => SharedArrayBuffer | undefined;
 
-/** Like `mapPrivately`, in a `SharedArrayBuffer`. Node.js cannot make one from given memory, so the file is mapped over reserved memory. */
+/**
+ * Like `mapPrivately`, in a `SharedArrayBuffer`. Node.js cannot create one from given memory, so the file is mapped
+ * over reserved memory.
+ */
 export function mapAsShared(
 	file: number,
 	from: number,

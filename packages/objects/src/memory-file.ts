@@ -83,7 +83,7 @@ const unclosed = new FinalizationRegistry<number>(closeSync);
 
 /** One of these files, as this thread has it open. It is closed when nothing refers to it any more, or before. */
 export class OpenMemoryFile {
-	/** Tells others how to open it, as long as this thread has not closed it. */
+	/** Describes how others can open it, as long as this thread has not closed it. */
 	readonly place: MemoryFile;
 	#isClosed = false;
 

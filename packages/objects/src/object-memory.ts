@@ -1,6 +1,7 @@
 /**
- * The memory of an object. Large objects are in files that their readers map, if the system can do that. Everything else is in
- * memory that all threads share. Programs may rely on it that the arrays of a shared value are in a `SharedArrayBuffer` either way.
+ * The memory of an object. Large objects are in files that their readers map, if the operating system can do that.
+ * Everything else is in memory that all threads share. Programs may rely on it that the arrays of a shared value are in
+ * a `SharedArrayBuffer` either way.
  */
 
 import { copyToMove } from "./byte-parts.js";

@@ -119,7 +119,7 @@ class KnownObject {
 		return this.#memory !== undefined;
 	}
 
-	/** False if another simulated node is opening it, which may be killed and then never answers. */
+	/** False if another simulated node is opening it, which may be killed and then never responds. */
 	get mayBeAwaited(): boolean {
 		return this.isOpen || this.#clock === findCurrentTask()?.clock;
 	}

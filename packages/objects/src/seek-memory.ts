@@ -28,7 +28,7 @@ export interface Keepers {
 	readonly nodes: readonly string[];
 	/** Nodes that others cannot reach, so they must not get any. */
 	readonly exclude: readonly string[];
-	/** Nodes that may have such memory and do not answer now. */
+	/** Nodes that may have such memory and do not respond now. */
 	readonly silent: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** What the main thread tells its worker threads about the commands of commander. */
+/** What the main thread sends to its worker threads about the commands of commander. */
 import { createRequire } from "node:module";
 import { join } from "node:path";
 

@@ -2,7 +2,8 @@
  * What a program writes to one of its outputs, as its caller reads it.
  *
  * O1  while somebody reads, nothing is lost, and the program waits for the reader.
- * O2  while nobody reads, the program never waits. The last bytes are kept, and `dropped` counts those that are lost.
+ * O2  while nobody reads, the program never waits. The last bytes are retained, and `dropped` counts those that are
+ *     lost.
  * O3  a reservation counts as reading, so a consumer that needs time to start loses nothing.
  * O4  when that consumer has ended and no other follows at once, `sigpipe` closes the output. Without it, O2 holds.
  * O5  a reader that has stopped without leaving its loop does not hide the end of a program that was killed.
@@ -10,7 +11,7 @@
 import { type Clock, consumersStarted, nextTurn, RESERVE, type ReservedInput, realClock } from "@skein/kernel";
 import { OutputTee } from "./output-tee.js";
 
-/** How many bytes are kept for a later reader. */
+/** How many bytes are retained for a later reader. */
 const MAX_BUFFERED_BYTES = 1024 * 1024;
 /** More than can be in flight from a program that has ended (O5). */
 const MAX_FINAL_BYTES = 64 * 1024 * 1024;
@@ -74,7 +75,7 @@ export class BufferedOutput implements ProcessOutput {
 		return [{ [Symbol.asyncIterator]: () => reader }, release];
 	}
 
-	/** Called when the program was told to end (O5). */
+	/** Called when the program was asked to end (O5). */
 	acceptRest(): void {
 		this.#capacity = MAX_FINAL_BYTES;
 		this.#goOn();

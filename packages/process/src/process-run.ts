@@ -1,5 +1,5 @@
 /**
- * These types describe a program on some node: what its caller has of it, and what the caller and the node tell each
+ * These types describe a program on some node: what its caller has of it, and what the caller and the node send each
  * other.
  */
 import type { Explanation } from "@skein/kernel";

@@ -61,7 +61,7 @@ export const runProgram = distributed(
 	async function* (request: ProgramRequest, input?: ProgramInput): AsyncGenerator<ProgramEvent, ProgramEnd> {
 		const { node, gpus, signal } = currentTask();
 		const { allow, cgroups, pipes, programs, reaper } = currentService<ProcessService>();
-		// This is not the caller's id, because that may be any text.
+		// This is not the caller's id, because that may be any string.
 		const name = randomUUID();
 		const limits = new ProgramLimits(cgroups, name, currentAmounts());
 		const start = { node, allow, gpus, mark: reaper.open(name), limits, pipes, hasInput: input !== undefined };

@@ -121,7 +121,7 @@ export class Reaper {
 			const why = `programs that this node starts may outlive it if it is killed: the watchdog shell could not be started (${message})`;
 			process.emitWarning(why, { type: "SkeinWarning" });
 		});
-		// Somebody has killed the shell. The next program starts another one, which is told about the running programs.
+		// Somebody has killed the shell. The next program starts another one, which is informed about the running programs.
 		shell.once("exit", () => {
 			this.#shell = undefined;
 		});

@@ -1,4 +1,4 @@
-/** The caller's record of a program. It receives what the node reports, and tells the node what the caller wants. */
+/** The caller's record of a program. It receives what the node reports, and sends the node what the caller wants. */
 import { constants } from "node:os";
 import { callClock, type Explanation, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { Placer, StreamHandle } from "@skein/runtime";

@@ -3,7 +3,7 @@
  *
  * R1  the processes that it started end with it: all processes of its group. If it was killed or ended from here, also
  *     those that have left the group.
- * R2  a program that is told to end has one second to do so.
+ * R2  a program that is asked to end has one second to do so.
  * R3  if its input breaks off, the program is ended, because it would otherwise take the incomplete input for all of
  *     it.
  * R4  if it exits by itself, its children, such as `tee`, first get five seconds to finish.

@@ -2,7 +2,7 @@
 import { type AnyFunction, type FunctionTable, findActor, requireFunction } from "@skein/registry";
 
 /**
- * Returns their indexes in the table. Functions that a service answers need no thread.
+ * Returns their indexes in the table. Functions that a service handles need no thread.
  * @throws SKEIN_FUNCTION_UNREGISTERED
  */
 export const findTargets = (functions: readonly AnyFunction[], table: FunctionTable): number[] =>

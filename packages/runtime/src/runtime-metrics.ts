@@ -53,7 +53,7 @@ export interface RuntimeMetrics {
 export interface MountMetrics {
 	/** The path of the mount. */
 	readonly folder: string;
-	/** Reads that the kernel could not answer from its own pages, and their bytes. */
+	/** Reads that the kernel could not serve from its own pages, and their bytes. */
 	readonly reads: number;
 	readonly readBytes: number;
 	/** Reads that the cache served, without waiting for the source. */

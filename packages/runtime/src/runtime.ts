@@ -118,7 +118,7 @@ export class Runtime implements AsyncDisposable {
 
 	/**
 	 * Resolves when the runtime listens and has tried every configured address once. Once one node is connected, the
-	 * others have one second to answer. The process stays alive until then.
+	 * others have one second to respond. The process stays alive until then.
 	 */
 	get ready(): Promise<void> {
 		const ready = keepAliveUntil(this.#joined);
@@ -243,7 +243,7 @@ export class Runtime implements AsyncDisposable {
 	/**
 	 * Says why a task runs on its node, or why it waits. The task may belong to this runtime, or to any node to which a
 	 * linked node has a link.
-	 * @throws SKEIN_ACCESS_DENIED if nobody knows the task, and the rules of a node keep it from telling
+	 * @throws SKEIN_ACCESS_DENIED if nobody knows the task, and the rules of a node keep it from responding
 	 */
 	async explainTask(id: string): Promise<TaskExplanation | undefined> {
 		return this.#asking(({ controlHandler }) => controlHandler.explain(id));
@@ -306,7 +306,7 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/**
-	 * @internal Tells the readers of `events()` that an actor on that node has a new instance, or has moved there.
+	 * @internal Notifies the readers of `events()` that an actor on that node has a new instance, or has moved there.
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	noteReplaced(node: string, reason: string, hasMoved = false): void {

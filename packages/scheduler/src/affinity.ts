@@ -113,7 +113,7 @@ export function compilePreference(preferred: readonly PreferredTerm[]): (node: N
 	return (node) => terms.reduce((sum, { weight, test }) => (test(node) ? sum + weight : sum), 0);
 }
 
-/** Writes terms as selector text, for messages: `zone in (eu-1) and disk in (ssd) or gpu`. */
+/** Writes terms as a selector string, for messages: `zone in (eu-1) and disk in (ssd) or gpu`. */
 export function formatTerms(terms: readonly NodeSelectorTerm[]): string {
 	return terms.map(formatTerm).join(" or ");
 }

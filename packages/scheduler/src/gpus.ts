@@ -39,8 +39,8 @@ export function deviceAt(node: NodeView, position: number): GpuDevice {
 }
 
 /**
- * The free share of the device at a position, from 0 to 1. If a node does not tell it, we assume that the first devices
- * are given out first. The node's resource ledger corrects this guess.
+ * The free share of the device at a position, from 0 to 1. If a node does not report it, we assume that the first
+ * devices are given out first. The node's resource ledger corrects this guess.
  */
 export function freeShare(node: NodeView, position: number): number {
 	const reported = node.gpuFree;
@@ -57,7 +57,7 @@ export function suits(node: NodeView, position: number, { model, memory, share }
 	return memory === 0 || (device.memory ?? 0) * share + ROUNDING >= memory;
 }
 
-/** Counts the devices that suit the call. With `now` it looks at what is free, and otherwise at what the node has. */
+/** Counts the devices that suit the call. With `now` it considers what is free, and otherwise what the node has. */
 export function countSuiting(node: NodeView, need: GpuNeed, now: boolean): number {
 	const devices = deviceCount(node);
 	let count = 0;

@@ -22,7 +22,7 @@ const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every
 const asWritten = (written: unknown): never => written as never;
 const lastOf = (texts: readonly string[]): string => unquoted(texts.at(-1) ?? "").trim();
 
-/** With `removes`, an empty text stands for no value, and so removes what a file has set. */
+/** With `removes`, an empty string stands for no value, and so removes what a file has set. */
 export function text<D extends string | undefined = undefined>({
 	removes,
 	...options
@@ -47,7 +47,7 @@ export function choice<const W extends string, D extends W | undefined = undefin
 	const wants = words.map((word) => JSON.stringify(word)).join(" or ");
 	return {
 		wants,
-		// An empty text removes what a file has set.
+		// An empty string removes what a file has set.
 		fits: (value) => value === "" || words.includes(value as W),
 		read: (texts) => lastOf(texts) as W,
 		resolve: (written) => (written || options.default) as Or<W, D>,
@@ -103,7 +103,7 @@ function readNumber(texts: readonly string[], source: string, key: string): numb
 const isAmount = (value: unknown): boolean => typeof value === "number" || isText(value);
 const amount = { wants: "a number or a string", fits: isAmount, read: lastOf };
 
-/** Bytes, or a text such as `"64Mi"`. */
+/** Bytes, or a string such as `"64Mi"`. */
 export function bytes<D extends number | string | undefined = undefined>({
 	least = 0,
 	most = Number.POSITIVE_INFINITY,
@@ -122,7 +122,7 @@ export function bytes<D extends number | string | undefined = undefined>({
 	};
 }
 
-/** Milliseconds, or a text such as `"5m"`. */
+/** Milliseconds, or a string such as `"5m"`. */
 export function duration<D extends Duration | undefined = undefined>({
 	least = 0,
 	...options
@@ -148,7 +148,7 @@ export const texts = <D extends Texts | undefined = undefined>(
 	options: Options<Texts, D> = {},
 ): Setting<Texts, Or<Texts, D>> => ({ ...list, split: itemsOf, ...options });
 
-/** Texts that never have a space or a semicolon. */
+/** Strings that never have a space or a semicolon. */
 export const names = <D extends Texts | undefined = undefined>(
 	options: Options<Texts, D> = {},
 ): Setting<Texts, Or<Texts, D>> => ({ ...list, split: namesOf, splitsFlags: true, ...options });
@@ -158,7 +158,7 @@ export const addresses = <D extends Texts | undefined = undefined>(
 	options: Options<Texts, D> = {},
 ): Setting<Texts, Or<Texts, D>> => ({ ...list, split: addressesOf, splitsFlags: true, ...options });
 
-/** One text, or a list. The code gets a list. */
+/** One string, or a list. The code gets a list. */
 export const textOrTexts = <D extends Texts | undefined = undefined>(
 	options: Options<string | Texts, D> = {},
 ): Setting<string | Texts, Or<Texts, D>> => ({
@@ -230,7 +230,7 @@ export const refined = <W, V, R>(
 });
 
 /**
- * Returns the text without the quotes and the line end of Windows that a file of variables may leave around it, as
+ * Returns the string without the quotes and the line end of Windows that a file of variables may leave around it, as
  * Docker's `--env-file` does. The quotes of `"a","b"` are not around the whole.
  */
 export const unquoted = (text: string): string =>

@@ -16,13 +16,13 @@ export interface Setting<Written = unknown, Value = unknown> {
 	 */
 	resolve(written: Written, source: string, key: string): Value;
 	/**
-	 * Reads the texts of a variable or a flag. The result is absent if only code can give the value.
+	 * Parses the string values of a variable or a flag. The result is absent if only code can give the value.
 	 * @throws SKEIN_CONFIG_INVALID
 	 */
 	readonly read?: ((texts: readonly string[], source: string, key: string) => Written) | undefined;
-	/** Divides the text of a variable into those that are read. The result is absent if it is one. */
+	/** Divides the string of a variable into those that are read. The result is absent if it is one. */
 	readonly split?: (text: string) => readonly string[];
-	/** Whether the text of a flag is divided, too, because no item can contain what is between them. */
+	/** Whether the string of a flag is divided, too, because no item can contain what is between them. */
 	readonly splitsFlags?: boolean;
 	/** Makes paths absolute that are relative to the configuration file. */
 	anchor?(written: Written, anchor: (path: string) => string): Written;

@@ -15,7 +15,7 @@ import { createVirtualClock } from "@skein/testkit";
  * exact and no remainder has to be waited for.
  */
 const TICKS_PER_MS = 1024;
-/** A call needs three turns of the event loop to reach a thread, and so does its answer. */
+/** A call needs three turns of the event loop to reach a thread, and so does its response. */
 const TURNS = 6;
 /** Code that yields in a loop until a timer has fired gets its timer after this many turns. */
 const MAX_TURNS = 1_000;

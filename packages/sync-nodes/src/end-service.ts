@@ -64,7 +64,7 @@ export type Side = "giver" | "taker";
 const BUFFER_CAPACITY = 64;
 
 /**
- * Brings values from one thread to another, through the main loop of the node where their channel was made. If the
+ * Brings values from one thread to another, through the main loop of the node where their channel was created. If the
  * channel itself is on that loop, the pipe ends in it.
  *
  * P1  values arrive in order. If the giver dies, an error comes after those that have arrived.

@@ -43,7 +43,7 @@ export function flowsOf({ kind, end }: GivenEnd): Flows {
 	}
 }
 
-/** Makes the end that a function gets. */
+/** Creates the end that a function gets. */
 export function makeEnd(kind: EndKind, start: unknown): Flows & { readonly end: object } {
 	switch (kind) {
 		case "sender": {
@@ -126,7 +126,7 @@ const reasonOf = ({ signal: { reason } }: Pick<CancellationToken, "signal">): st
 const cancel = (token: CancellationToken, why: unknown): void =>
 	token.cancel(new SkeinError("SKEIN_TASK_CANCELLED", String(why)));
 
-/** Gives one value, the reason as text, when the token is cancelled. */
+/** Gives one value, the reason as a string, when the token is cancelled. */
 function tokenSource({ signal }: CancellationToken): Source {
 	const [sender, receiver] = mpsc<string>(1);
 	const tell = (): void => {

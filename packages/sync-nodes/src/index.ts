@@ -103,7 +103,7 @@ async function connect({ source, sink }: Flows, to: AddressedSpawns, { givesTo, 
 	if (sink !== undefined) await takeInto(sink, to, takesFrom!);
 }
 
-/** Makes the function's end. The function starts when it is connected. */
+/** Creates the function's end. The function starts when it is connected. */
 export async function readEnd([kind, start, node, takes, gives]: EndParts): Promise<unknown> {
 	const { end, ...flows } = makeEnd(kind, start);
 	await connect(flows, callAt({ node }, { background: true }), { givesTo: gives, takesFrom: takes });

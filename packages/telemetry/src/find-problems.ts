@@ -85,7 +85,7 @@ export function describeHealthy(reports: readonly NodeResponse<Report>[]): strin
 const isFailing = ({ ended, failed, endedNow, failedNow }: Omit<FunctionState, "waiting">): boolean =>
 	failed > ended * FAILING_RATE || failedNow > endedNow * FAILING_RATE;
 
-/** A node that answers is not lost, whatever others say. */
+/** A node that responds is not lost, whatever others say. */
 function nodesGone(reports: readonly NodeResponse<Report>[]): Problem[] {
 	const present = new Set(reports.map(({ node }) => node));
 	const seen = reports.flatMap(({ node: by, answer }) => answer.cluster.nodes.map((one) => ({ by, ...one })));

@@ -13,7 +13,7 @@ import { mergeFailures, mergeFunctionDetails, mergeMaps, mergeTasks } from "./me
 
 /** A query or a change from a page. The response is sent as JSON. */
 export type QueryHandler = (asked: URLSearchParams) => Promise<unknown>;
-/** Loads a function that every node can answer. It is loaded only when somebody opens the page. */
+/** Loads a function that every node can handle. It is loaded only when somebody opens the page. */
 export type NodeList = () => Promise<Spawnable<[], unknown>>;
 
 /** The maximum number of lines of one task that a page shows. */

@@ -67,7 +67,7 @@ export async function serveControl(
 	// The log of the node has what is written with `console`, and must not have the token.
 	process.stderr.write(`skein: the dashboard is at ${dashboard}\n`);
 
-	/** Returns the response, or the name of the part that answers the request itself. */
+	/** Returns the response, or the name of the part that handles the request itself. */
 	async function respondTo(request: IncomingMessage): Promise<ControlResponse | "events" | "call"> {
 		const { headers, method, url = "" } = request;
 		const foreign = refuseForeign(headers, undefined, scheme);
@@ -141,7 +141,7 @@ function send(response: ServerResponse, [status, body, headers = {}]: ControlRes
 export interface FunctionHandler {
 	/** Returns an OpenAPI document. Rejects if the types of the functions cannot be read. */
 	describe(): Promise<string>;
-	/** Reads the arguments, calls the function, and always answers the request, even after an error. */
+	/** Reads the arguments, calls the function, and always responds to the request, even after an error. */
 	call(path: string, request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
 

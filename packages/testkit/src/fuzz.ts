@@ -1,5 +1,6 @@
 /**
- * What fuzz tests need: their inputs, and the number of their rounds. A mutator makes bytes that are almost right from a seed, like those that a decoder may get from a faulty or hostile peer.
+ * What fuzz tests need: their inputs, and the number of their rounds. A mutator creates bytes that are almost right
+ * from a seed, like those that a decoder may get from a faulty or hostile peer.
  * Besides random changes and cuts, it writes lengths and counts that are close to a limit.
  */
 

@@ -17,7 +17,7 @@ export interface NatsServer {
 	kill(): Promise<void>;
 	/** Starts the server again on its port. */
 	restart(): Promise<void>;
-	/** Stops the process without telling anybody, or lets it continue. */
+	/** Stops the process without notifying anybody, or lets it continue. */
 	freeze(on: boolean): void;
 	/** Ends the server for good and removes its directory. Idempotent. */
 	stop(): Promise<void>;

@@ -14,7 +14,10 @@ export interface RealStore {
 	readonly missing: string | undefined;
 	/** The variables with which programs use this store. */
 	readonly env: Readonly<Record<string, string>> & { readonly AWS_ENDPOINT_URL: string };
-	/** Sends a signed request, such as `PUT /bucket`, and returns the answer. @param path with its query, sorted and escaped */
+	/**
+	 * Sends a signed request, such as `PUT /bucket`, and returns the response.
+	 * @param path with its query, sorted and escaped
+	 */
 	send(
 		method: string,
 		path: string,

@@ -3,7 +3,7 @@
  * turn, and copied, so that neither side sees changes that the other makes afterwards.
  *
  * P1 Bytes are delivered in a microtask, but every FAIR_TURNS-th delivery waits for the event loop. Otherwise two nodes
- *    that answer each other at once would never let timers and sockets run.
+ *    that respond to each other at once would never let timers and sockets run.
  * P2 What was written before `end` or `destroy` is delivered.
  */
 import type { ByteStream, ByteStreamHandlers } from "@skein/transport";

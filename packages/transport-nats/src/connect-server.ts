@@ -161,7 +161,7 @@ class ClientTransport extends NodeTransport {
 }
 
 /**
- * Makes Skein's errors for a server that cannot be used.
+ * Creates Skein's errors for a server that cannot be used.
  * @param shown the servers, without credentials
  */
 export function createServerError(shown: string, cause: Error): SkeinError {

@@ -19,7 +19,7 @@ import { Search } from "./search.js";
 import { ServerSession } from "./server-session.js";
 import { startHeartbeat } from "./start-heartbeat.js";
 
-/** The milliseconds in which the node that uses a name must answer a claim. */
+/** The milliseconds in which the node that uses a name must respond to a claim. */
 const CLAIM_TIMEOUT_MS = 1_000;
 
 export interface EndpointOptions extends NatsOptions {
@@ -207,7 +207,7 @@ export class Endpoint {
 	}
 
 	/**
-	 * If nobody answers the claim, the node that uses the name may only be busy. But some clients subscribe to all
+	 * If nobody responds to the claim, the node that uses the name may only be busy. But some clients subscribe to all
 	 * subjects, and then the server never reports that nobody listens. So this also asks for a name that nobody can
 	 * have. If the server does not report it for that one either, silence says nothing, and the name counts as free.
 	 */
@@ -272,7 +272,7 @@ export class Endpoint {
 		opening.resolve(opening.stream);
 	}
 
-	/** Tells the sender that its stream no longer exists, so that it does not wait. */
+	/** Notifies the sender that its stream no longer exists, so that it does not wait. */
 	#refuse(reply: string): void {
 		if (!reply.startsWith(this.#subject("link", ""))) return;
 		this.#session.publish(reply, createMessage({ type: MessageType.reset }), "");
@@ -313,5 +313,5 @@ export class Endpoint {
 	}
 }
 
-/** Makes a random name. Nobody can guess it without having seen it. */
+/** Creates a random name. Nobody can guess it without having seen it. */
 const createToken = (): string => randomBytes(12).toString("base64url");

@@ -1,10 +1,10 @@
 /**
- * The messages that arrive for one side of a stream. They are checked for their order, and kept while the owner does
- * not read.
+ * The messages that arrive for one side of a stream. They are checked for their order, and buffered while the owner
+ * does not read.
  *
  * I1 Bytes are delivered once and in order. A message whose number has already arrived is dropped. A message after a
  *    gap is dropped, too, and the gap is reported.
- * I2 The cost of the kept messages never exceeds the window.
+ * I2 The cost of the buffered messages never exceeds the window.
  */
 import { copyBytes } from "@skein/kernel";
 import type { NatsMessage } from "./nats-message.js";
@@ -52,7 +52,7 @@ export class Incoming {
 		return this.#unconfirmed >= WINDOW / 4;
 	}
 
-	/** Called when a message tells the peer what was delivered. */
+	/** Called when a message reports to the peer what was delivered. */
 	confirmed(): void {
 		this.#unconfirmed = 0;
 	}
@@ -72,7 +72,7 @@ export class Incoming {
 		return "in order";
 	}
 
-	/** Delivers the kept messages. */
+	/** Delivers the buffered messages. */
 	deliverKept(): void {
 		while (!this.isPaused) {
 			const message = this.#kept.shift();

@@ -1,5 +1,5 @@
 /**
- * A separate thread with its own connection to the NATS server. It tells others that its node lives, and whether the
+ * A separate thread with its own connection to the NATS server. It notifies others that its node lives, and whether the
  * main loop of the node turns. It can do so while long synchronous work blocks the main loop. Nodes that reach each
  * other without a server ask a similar thread, `packages/cluster/src/heartbeat`.
  */

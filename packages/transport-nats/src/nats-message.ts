@@ -9,7 +9,7 @@
  *  4 u32 window     OPEN, ACCEPT: the highest cost of unconfirmed messages that the sender of this message accepts
  *  8 u64 sequence   DATA: the number of the message, counted from 1 in each direction
  * 16 u64 delivered  the last sequence that the sender of this message has delivered
- * 24     bytes      DATA: bytes of the stream · RESET: the reason as text · HERE: the name of the node ·
+ * 24     bytes      DATA: bytes of the stream · RESET: the reason as a string · HERE: the name of the node ·
  *                   OPEN, ACCEPT, RESUME: the id of the sender's server, a space, and the number of its connection there
  * ```
  */
@@ -59,7 +59,7 @@ export interface MessageFields {
 	readonly delivered?: number;
 }
 
-/** Makes a message with room for `size` bytes after the header. */
+/** Creates a message with space for `size` bytes after the header. */
 export function createMessage(fields: MessageFields, size = 0): Buffer {
 	const message = Buffer.allocUnsafe(MESSAGE_HEADER + size);
 	message[0] = fields.type;
@@ -71,7 +71,7 @@ export function createMessage(fields: MessageFields, size = 0): Buffer {
 	return message;
 }
 
-/** Makes a message that contains a text. */
+/** Creates a message that contains a string. */
 export function createTextMessage(fields: MessageFields, text: string): Buffer {
 	const bytes = Buffer.from(text);
 	const message = createMessage(fields, bytes.length);
@@ -79,7 +79,7 @@ export function createTextMessage(fields: MessageFields, text: string): Buffer {
 	return message;
 }
 
-/** The text of a message. Only its first bytes are read, because a peer may send anything. */
+/** Decodes the string in a message. Only its first bytes are read, because a peer may send anything. */
 export const textIn = ({ bytes }: Pick<NatsMessage, "bytes">): string =>
 	Buffer.from(bytes.subarray(0, 200)).toString("utf8");
 
@@ -122,7 +122,7 @@ export const WINDOW = 1024 * 1024;
 /** The longest message, even if the server allows longer ones. Four of them fill a window. */
 export const MAX_MESSAGE_BYTES = WINDOW / 4 - 4096;
 
-/** The smallest window that a peer may have. A smaller one would not have room for one message. */
+/** The smallest window that a peer may have. A smaller one would not have space for one message. */
 export const MIN_WINDOW_BYTES = WINDOW / 4;
 
 /** What each message costs in addition to its bytes. */
@@ -130,7 +130,7 @@ const MESSAGE_COST = 256;
 
 export const costOf = (message: Uint8Array): number => message.length + MESSAGE_COST;
 
-/** OPEN or ACCEPT, which tells the peer the window of this side, and its connection to the server. */
+/** OPEN or ACCEPT, which sends the peer the window of this side, and its connection to the server. */
 export const createOpening = (type: MessageType, connection: string): Buffer =>
 	createTextMessage({ type, window: WINDOW }, connection);
 

@@ -1,6 +1,6 @@
 /**
  * A byte stream that consists of messages which a server may lose. Both sides number their messages and keep each one
- * until the other side has delivered it. After a lost connection they tell each other where to continue. This file
+ * until the other side has delivered it. After a lost connection they report to each other where to continue. This file
  * knows nothing about servers or subscriptions.
  *
  * N1 Bytes arrive once and in order, or the stream ends with an error. Bytes are never missing unnoticed, and never
@@ -44,7 +44,7 @@ export interface NatsStreamOptions {
 	readonly clock: Clock;
 	/** Whether the server still has the connection of a peer. Undefined if it does not say. Never rejects. */
 	isConnected(connectionId: string): Promise<boolean | undefined>;
-	/** What the thread of a peer says that answers while its main loop is busy. Never rejects. */
+	/** The response of the peer's heartbeat thread, which runs even if its main loop is busy. Never rejects. */
 	askThread(there: string): Promise<PeerLiveness>;
 	/** Called once, before the last handler call. The stream expects no more messages. */
 	onGone(): void;
@@ -227,7 +227,7 @@ export class NatsStream implements ByteStream {
 			this.#close(new Error(`the peer has been disconnected from the server for ${PEER_GRACE} ms`));
 	}
 
-	/** Ends the stream and tells the peer the reason. */
+	/** Ends the stream and sends the peer the reason. */
 	fail(reason: string): void {
 		if (this.#isClosed) return;
 		this.#send({ type: MessageType.reset }, reason);
@@ -240,7 +240,7 @@ export class NatsStream implements ByteStream {
 		else if (arrival === "behind a gap" && this.#gapReportedAt !== this.#incoming.arrived) this.#askAgain(false);
 	}
 
-	/** Delivers the kept messages if the owner reads. */
+	/** Delivers the buffered messages if the owner reads. */
 	#deliverKept(): void {
 		if (this.#isClosed || !this.#isRead) return;
 		this.#incoming.isPaused = false;

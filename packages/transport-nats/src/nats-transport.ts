@@ -153,7 +153,7 @@ async function listen(
 	};
 }
 
-/** Makes a new name at each start, so that nobody mistakes a node for an earlier one. */
+/** Creates a new name at each start, so that nobody mistakes a node for an earlier one. */
 const freeName = (): string => globalThis.crypto.randomUUID().slice(0, 13);
 
 const isHere = ({ servers }: NatsAddress): boolean => servers.every((server) => isLoopback(hostOf(server)));

@@ -1,9 +1,9 @@
 /**
  * The data that one side of a stream has written and the other side has not confirmed. It is split into numbered
- * messages. They are published while the peer's window has room, and kept until the peer has delivered them.
+ * messages. They are published while the peer's window has capacity, and retained until the peer has delivered them.
  *
  * O1 The cost of the messages that are published and not confirmed never exceeds the peer's window.
- * O2 A message is kept until it is confirmed, so that it can be published again after a lost connection.
+ * O2 A message is retained until it is confirmed, so that it can be published again after a lost connection.
  * O3 Each number is used once, and in order. A message that is published again keeps its number.
  */
 import { costOf, createMessage, MESSAGE_HEADER, MessageType } from "./nats-message.js";
@@ -34,7 +34,7 @@ export class Outgoing {
 		this.#options = options;
 	}
 
-	/** The number of bytes that wait for room in the window, or for a connection. */
+	/** The number of bytes that wait for capacity in the window, or for a connection. */
 	get waiting(): number {
 		return this.#waitingBytes;
 	}
@@ -67,7 +67,7 @@ export class Outgoing {
 		} while (left > 0);
 	}
 
-	/** Publishes as many messages as the window has room for. */
+	/** Publishes as many messages as the window has capacity for. */
 	pump(): void {
 		for (let message = this.#messages[this.#published]; message !== undefined; ) {
 			const cost = costOf(message);

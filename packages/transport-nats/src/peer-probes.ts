@@ -3,7 +3,7 @@ import type { Msg } from "@nats-io/transport-node";
 import type { Clock } from "@skein/kernel";
 import type { ServerSession } from "./server-session.js";
 
-/** All servers of a cluster answer this. A user needs the right to publish to it. */
+/** All servers of a cluster respond to this. A user needs the right to publish to it. */
 export const CONNECTIONS = "$SYS.REQ.ACCOUNT.PING.CONNZ";
 /** The id of the server, and the number that it gave to the connection. */
 const CONNECTION = /^(\w{1,100}) (\d{1,15})$/;
@@ -14,7 +14,7 @@ interface ConnectionsResponse {
 }
 
 /**
- * Whether the connection of a peer still exists. The server itself answers this, for the connections of the account
+ * Whether the connection of a peer still exists. The server itself responds to this, for the connections of the account
  * that asks. So the response also helps when another client subscribes to all subjects, and the server therefore never
  * reports that nobody listens.
  *
@@ -34,13 +34,13 @@ export function connectionProbe(connection: string): Probe<boolean> | undefined 
 	};
 }
 
-/** Whether the main loop of a peer is busy. A thread of the peer answers this. */
+/** Whether the main loop of a peer is busy. A thread of the peer responds to this. */
 export const heartbeatProbe = (to: string): Probe<"busy" | "turns"> => ({
 	to,
 	read: (text) => (text === "busy" || text === "turns" ? text : undefined),
 });
 
-/** If nobody can answer the probe, the server sends an empty message. */
+/** If nobody can respond to the probe, the server sends an empty message. */
 function parse(text: string): ConnectionsResponse {
 	try {
 		return JSON.parse(text) as ConnectionsResponse;
@@ -63,7 +63,7 @@ export interface Asker {
 }
 
 export interface Probe<T> {
-	/** The subject on which somebody may answer. */
+	/** The subject on which somebody may respond. */
 	readonly to: string;
 	readonly text?: string;
 	/** Returns undefined for a response that does not count. */
@@ -72,7 +72,7 @@ export interface Probe<T> {
 
 /**
  * Sends a probe over a NATS server, and waits a moment for the response.
- * Undefined if nobody answers in time. Never rejects.
+ * Undefined if nobody responds in time. Never rejects.
  */
 export function ask<T>({ session, clock, subject }: Asker, { to, text = "", read }: Probe<T>): Promise<T | undefined> {
 	return new Promise((resolve) => {

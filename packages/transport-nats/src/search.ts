@@ -17,7 +17,7 @@ import type { ServerSession } from "./server-session.js";
  * shorter.
  */
 const INTERVAL = 10_000;
-/** The milliseconds in which other nodes answer if they are not busy. */
+/** The milliseconds in which other nodes respond if they are not busy. */
 const RESPONSE_WINDOW_MS = 100;
 const NAME = /^[\w-]{1,128}$/;
 
@@ -27,7 +27,7 @@ export interface SearchOptions {
 	readonly random: Random;
 	/** The subject that all nodes use. */
 	readonly all: string;
-	/** A subject for answers to this node only. */
+	/** A subject for responses to this node only. */
 	readonly own: string;
 	/** Empty if this node does not listen. */
 	readonly name: string;

@@ -1,10 +1,10 @@
 /**
  * A connection to a NATS server that is opened again when it is lost. Subscriptions are then restored, and the owner
- * is notified when the connection is lost and when it is back. Messages that cannot be published are not kept here, because
- * the streams keep them.
+ * is notified when the connection is lost and when it is back. Messages that cannot be published are not buffered here,
+ * because the streams keep them.
  *
  * V1 `onUp` and `onDown` alternate. Between `onDown` and `onUp` nothing is published, and nothing arrives.
- * V2 A server that does not answer a ping within PING_INTERVAL counts as lost.
+ * V2 A server that does not respond to a ping within PING_INTERVAL counts as lost.
  */
 
 import type { Msg, NatsConnection, Subscription } from "@nats-io/transport-node";

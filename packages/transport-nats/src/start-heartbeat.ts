@@ -1,4 +1,4 @@
-/** Starts the thread that answers for a busy node on a NATS server of another machine. */
+/** Starts the thread that responds for a busy node on a NATS server of another machine. */
 
 import { startServiceThread } from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";

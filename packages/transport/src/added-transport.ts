@@ -1,4 +1,7 @@
-/** Makes a transport of a kind that `defineTransport` has added. With a secret or certificates, its sockets are encrypted. */
+/**
+ * Creates a transport of a kind that `defineTransport` has added. With a secret or certificates, its sockets are
+ * encrypted.
+ */
 import type { Socket } from "node:net";
 import { type ErrorCode, errorMessage, isSkeinError, type Listener, SkeinError, type Transport } from "@skein/kernel";
 import type { TransportKind } from "./address/transport-kinds.js";

@@ -31,14 +31,14 @@ export interface ByteStream {
 	readonly pending: number;
 	/** Who the peer has proved to be. Undefined: it has proved nothing. */
 	readonly identity?: string | undefined;
-	/** Replaces the handlers. Whatever arrives before the first call is kept. */
+	/** Replaces the handlers. Whatever arrives before the first call is buffered. */
 	attach(handlers: ByteStreamHandlers): void;
 	/** Queues all chunks as one write. After `end` or `destroy` they are dropped. */
 	write(chunks: readonly Uint8Array[]): void;
 	/** Stops `onData` soon. Bytes that are on their way may still arrive, and nothing is lost. */
 	pause(): void;
 	resume(): void;
-	/** Writes what is pending, and then tells the peer that nothing more will come. */
+	/** Writes what is pending, and then notifies the peer that nothing more will come. */
 	end(): void;
 	/** Drops what is pending and closes both directions. It may be called more than once. */
 	destroy(): void;
@@ -50,8 +50,8 @@ export interface ByteStream {
 	 */
 	askBeforeLoss?(askPeer: () => Promise<PeerLiveness>): void;
 	/**
-	 * This is called with each ping to a peer that has not answered the one before, if nobody else can tell whether it
-	 * lives. A stream through a server then asks over the server. It never rejects. Other streams do not need this.
+	 * This is called with each ping to a peer that has not responded to the one before, if nobody else can tell whether
+	 * it lives. A stream through a server then asks over the server. It never rejects. Other streams do not need this.
 	 */
 	askPeer?(): Promise<PeerLiveness>;
 }

@@ -1,6 +1,6 @@
 /**
- * Makes a transport from two functions: one connects a byte stream, and the other listens for them. Framing, handshake,
- * keep-alive and limits are the same for all such transports.
+ * Creates a transport from two functions: one connects a byte stream, and the other listens for them. Framing,
+ * handshake, keep-alive and limits are the same for all such transports.
  */
 import {
 	type Clock,

@@ -1,4 +1,4 @@
-/** The owner of a transport gives it these options and limits, and can observe what no link tells. */
+/** The owner of a transport gives it these options and limits, and can observe what no link reports. */
 import type { Clock, LinkLimits, SkeinError } from "@skein/kernel";
 
 export interface TransportOptions {

@@ -6,7 +6,7 @@ import { checkAccess } from "../identity/identity.js";
 import type { TopicBatch } from "../topics/topic-calls.js";
 import type { LogEntry, LogSlice } from "./event-log.js";
 
-/** What a node tells a listening process about one actor. */
+/** What a node reports to a listening process about one actor. */
 export interface FeedUpdate {
 	readonly id: string;
 	/** True if a crash of the node could lose events of the actor. */

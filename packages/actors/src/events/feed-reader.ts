@@ -19,7 +19,7 @@ export class FeedReader {
 	readonly #name: string;
 	readonly #handlers: FeedHandlers;
 	readonly #stream: AsyncIterableIterator<FeedBatch> & { abort(): void };
-	/** What the node has yet to be told. True means to follow the actor. */
+	/** What the node has yet to be sent. True means to follow the actor. */
 	readonly #changes = new Map<string, boolean>();
 	#hasFlushed = false;
 	/** True until the feed is open, and while a change is in flight. */

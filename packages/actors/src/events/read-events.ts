@@ -1,4 +1,7 @@
-/** Buffers the events for one `eventsOf`. A reader that is too slow loses the oldest ones, and is told how many. */
+/**
+ * Buffers the events for one `eventsOf`. A reader that is too slow loses the oldest ones, and is notified of how many
+ * it lost.
+ */
 import { LinkedQueue } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { identityOf } from "../identity/identity.js";

@@ -8,7 +8,7 @@
  * I4  of two activations of one id, as after a network partition, the one on the node with the lower instance survives, whichever node
  *     finds them.
  * I5  an address does not identify an activation, because the next one may get the same thread. So an entry counts as ended only if its
- *     node says so in response to a request that was sent after the entry was made.
+ *     node says so in response to a request that was sent after the entry was created.
  */
 import type { Clock } from "@skein/kernel";
 import { ownersAmong } from "./node-names.js";
@@ -144,7 +144,7 @@ export class Directory {
 		return (await Promise.all(spots)).filter((entry) => entry !== undefined);
 	}
 
-	/** Returns a function that tells whether a new synchronization has started since this call. */
+	/** Returns a function that reports whether a new synchronization has started since this call. */
 	watchSync(): () => boolean {
 		const syncing = this.#syncing;
 		return () => syncing !== this.#syncing;

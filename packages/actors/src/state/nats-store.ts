@@ -117,7 +117,7 @@ function openBucket(connection: NatsConnection): Promise<KV> {
 	return replicated(connection, (replicas) => buckets.create(BUCKET, { history: 1, replicas, ...reading }));
 }
 
-/** The names of the client's errors for requests that no server has answered. */
+/** The names of the client's errors for requests that no server has responded to. */
 const NO_RESPONSE = /^(?:TimeoutError|RequestError|ClosedConnectionError|NoResponders(?:Error)?|JetStreamNotEnabled)$/;
 
 const isNoResponse = (error: unknown): boolean =>

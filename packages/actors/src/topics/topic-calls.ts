@@ -99,7 +99,7 @@ export const subscribeTopic = distributed(
 /** Releases before 0.4.0 have neither this function nor those below. */
 export const FEED = "skein/actors/open-feed";
 
-/** Tells a node how far a publisher has got, so that it can count what it has missed. */
+/** Reports to a node how far a publisher has got, so that it can count what it has missed. */
 export const announcePositions = distributed(
 	{ id: "skein/actors/announce-positions", ...service },
 	(positions: readonly (readonly [topic: string, position: Position])[]): void => {

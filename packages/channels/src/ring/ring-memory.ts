@@ -20,7 +20,7 @@
  * HEARD   if each consumer gets each message: how far those came that    see broadcast-ring.ts
  *         have left
  * JOINS   how often a consumer came                                     the same
- * PLACES  how many places of consumers were used                        the same
+ * PLACES  how many consumer slots were used                        the same
  * ITEMS   the gate at which consumers sleep                             see gate.ts
  * ROOM    the gate at which producers sleep                             see gate.ts
  * PEERS   by peer, from 1: the thread that it is, counted from 1; or 0  whoever enters, and whoever sees that thread end

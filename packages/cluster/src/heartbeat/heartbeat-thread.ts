@@ -1,5 +1,5 @@
 /**
- * A separate thread that tells others that its node lives, and whether the main loop of the node turns. It can do so
+ * A separate thread that notifies others that its node lives, and whether the main loop of the node turns. It can do so
  * while long synchronous work blocks the main loop and the links of the node are silent.
  *
  * Whoever connects gets one line, and then the connection closes. The thread ignores whatever it receives. It asks the

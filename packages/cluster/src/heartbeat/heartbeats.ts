@@ -16,7 +16,7 @@ export interface Heartbeat {
 }
 
 /**
- * Starts the thread that tells others that this node lives, and answers its probes of the main loop.
+ * Starts the thread that notifies others that this node lives, and responds to its probes of the main loop.
  * The thread never keeps the process alive. If it cannot start, `onListening` is never called, and the node works
  * without it.
  * @param onListening gets the port

@@ -80,7 +80,7 @@ export interface FunctionCodec {
 	readonly generated?: GeneratedCodec;
 	/**
 	 * Appends the arguments. Returns true if they are in the encoding of the contract and false if they are in the
-	 * generic one. The other end must be told which.
+	 * generic one. The other end must be informed which.
 	 * @throws SKEIN_CONTRACT_VIOLATION, SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT
 	 */
 	encodeArguments(writer: ByteWriter, args: readonly unknown[]): boolean;

@@ -83,7 +83,7 @@ export function compileBuilder(names: readonly string[], converters: readonly un
 	return compileOnce(`return (fields, converters) => (${row});`);
 }
 
-/** Returns the code that makes a row. Names enter it only as JSON strings. */
+/** Returns the code that creates a row. Names enter it only as JSON strings. */
 export function objectLiteral(names: readonly string[], valueCodeAt: (index: number) => string): string {
 	const properties = names.map((name, index) => {
 		// Unless it is computed, this key sets the prototype.

@@ -20,7 +20,7 @@ export interface FileVersion {
 	readonly modified: number;
 	/** Changes when the file does. Empty if only the size and the time show a change. */
 	readonly version: string;
-	/** On a disk, tells a file that has grown from a larger one that has replaced it. */
+	/** On a disk, distinguishes a file that has grown from a larger one that has replaced it. */
 	readonly inode?: string | undefined;
 }
 

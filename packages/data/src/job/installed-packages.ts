@@ -1,4 +1,4 @@
-/** Tells whether the packages that a module can import have changed between two runs of a job. */
+/** Checks whether the packages that a module can import have changed between two runs of a job. */
 import { createHash, type Hash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";

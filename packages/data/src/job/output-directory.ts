@@ -1,4 +1,4 @@
-/** The files that a writer of one format makes in a directory. No other file is touched. */
+/** The files that a writer of one format creates in a directory. No other file is touched. */
 import { randomUUID } from "node:crypto";
 import { chmod, mkdir, realpath, stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";

@@ -97,7 +97,7 @@ export function encode(value: unknown, what: string): Uint8Array {
 	return writer.bytes.subarray(0, writer.position);
 }
 
-/** Returns a function that makes copies of the value, so that a reducer may change its accumulator. */
+/** Returns a function that creates copies of the value, so that a reducer may change its accumulator. */
 export function copierOf(value: unknown): () => unknown {
 	if (typeof value !== "object" || value === null) return () => value;
 	const bytes = encode(value, "the initial value of reduce");

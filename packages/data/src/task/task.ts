@@ -57,7 +57,7 @@ export interface Block {
 	readonly ends: Uint32Array;
 }
 
-/** A block that a task has made. It returns a small one, and the id of the offer for one that stays on its node. */
+/** A block that a task has created. It returns a small one, and the id of the offer for one that stays on its node. */
 export interface OutputBlock<Data = Block | string> {
 	readonly data: Data;
 	readonly count: number;

@@ -108,7 +108,7 @@ async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier)
 		if (!(await runNotes.put(queue, "latest", run.id, { run: id, generation }, note?.sequence ?? 0)))
 			return addWithKey(queue, run);
 	}
-	// A retry of a failed one would make two open runs.
+	// A retry of a failed one would create two open runs.
 	for (const one of earlier)
 		if (one.stream === "failed" || one.head.status === "failed") await runControl.dismiss(queue, one);
 	return addKeyed(queue, { ...run, id });
@@ -129,7 +129,7 @@ function holdsKey(there: Located, { reuse, head }: NewRun): boolean {
 
 const isSameCall = (there: Located, { call }: RunHead): boolean => call !== undefined && there.head.call === call;
 
-/** @param found absent if the id was just made for this run */
+/** @param found absent if the id was just created for this run */
 async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<string> {
 	const { id } = run;
 	const first = await locateRun(queue, id, 1);

@@ -47,7 +47,7 @@ export const runLimits = {
 			const present = others.length < concurrency ? others : await stillRunning(queue, others, now);
 			if (present.length >= concurrency) {
 				const holders = present.flatMap(([other, since]) => (now - since < queue.lease ? [] : [other]));
-				// Holders that exceed a lowered limit would otherwise name each other without a pause.
+				// Holders that exceed a lowered limit would otherwise name each other without a delay.
 				return { until: now + POLL_INTERVAL_MS, holders: Object.hasOwn(running, id) ? [] : holders };
 			}
 			if (recent.length >= rate) return { until: recent.at(-rate)![0] + per };

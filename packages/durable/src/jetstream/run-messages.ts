@@ -1,4 +1,4 @@
-/** What others tell a run, and what it tells them: signals, and reports of its progress. */
+/** What others send to a run, and what it sends to them: signals, and reports of its progress. */
 import type { SignalKey } from "../join-records.js";
 import { runId } from "../run-records.js";
 import type { NewSignal, Report, Signal } from "../run-store.js";

@@ -169,7 +169,7 @@ export class RunQueue {
 		return { waiting: num_pending, running: num_ack_pending, last: delivered.stream_seq };
 	}
 
-	/** Tells all nodes. */
+	/** Notifies all nodes. */
 	tell(event: QueueEvent, id: string): void {
 		this.connection.publish(`skein.${event}`, id);
 	}
@@ -244,7 +244,7 @@ export class RunQueue {
 		await this.connection.close();
 	}
 
-	/** Makes the object store when it is needed for the first time. */
+	/** Creates the object store when it is needed for the first time. */
 	#values(kind: ValueKind): Promise<ObjectStore> {
 		const ttl = kind === "results" ? this.keep * NANOSECONDS : 0;
 		return replicated(this.connection, (replicas) =>

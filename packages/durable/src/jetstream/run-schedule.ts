@@ -1,6 +1,6 @@
 /**
- * Runs that start later, and schedules, which make a run at each of their times. Both are stored among the sleeping runs.
- * The key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
+ * Runs that start later, and schedules, which create a run at each of their times. Both are stored among the sleeping
+ * runs. The key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
  */
 import { isDeepStrictEqual } from "node:util";
 import { realDate } from "@skein/kernel";
@@ -54,7 +54,10 @@ export const runSchedule = {
 		}
 	},
 
-	/** Makes the run of a schedule that is due, and sets the schedule's next time. If another node was faster, nothing changes. */
+	/**
+	 * Creates the run of a schedule that is due, and sets the schedule's next time. If another node was faster, nothing
+	 * changes.
+	 */
 	async tick(queue: RunQueue, id: string, { sequence, since, bytes }: Stored): Promise<void> {
 		const { head: stored, body } = readRecord<ScheduleHead>(bytes);
 		const now = realDate();
@@ -68,7 +71,7 @@ export const runSchedule = {
 		if (action === "wait" && (await runEnds.times(queue, [last!])).length > 0) await wakeRun(queue, id);
 	},
 
-	/** Makes a run now, and leaves the schedule's next time as it is. */
+	/** Creates a run now, and leaves the schedule's next time as it is. */
 	async trigger(queue: RunQueue, id: string, schedule: Schedule): Promise<void> {
 		const last = await blockingRun(queue, schedule.head);
 		if (last !== undefined) throw stillOpen(last);
@@ -95,7 +98,7 @@ async function makeRun(
 ): Promise<Pick<RunHead, "last">> {
 	const { cron, due, last, owed, ...run } = head;
 	const key = `${head.key} at ${new Date(at).toISOString()}`;
-	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must make the same run.
+	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must create the same run.
 	const made = runId(key, id === runId(head.key) ? undefined : head.function);
 	await runSchedule.once(queue, made, { head: { ...run, key }, body });
 	return cron.overlap === undefined ? {} : { last: made };

@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 600_000;
 const MAX_TIMER_MS = 24 * 3_600_000;
 /** Nodes wait for different times up to this many milliseconds, so that they do not all wake the same run at once. */
 const APART = 50;
-/** In milliseconds. So often, a node looks whether it has the function of a run by now. */
+/** In milliseconds. So often, a node checks whether it has the function of a run by now. */
 const MISSING = 2_000;
 /** Milliseconds. */
 const RETRY = 1_000;

@@ -36,7 +36,10 @@ export const AWAITS = "Skein-Awaits";
 
 export const NOTHING: Uint8Array = new Uint8Array();
 
-/** What nodes tell each other: a run was cancelled, a group of runs may start another one, or the queue was drained or resumed. */
+/**
+ * What nodes send each other: a run was cancelled, a group of runs may start another one, or the queue was drained or
+ * resumed.
+ */
 export type QueueEvent = "cancelled" | "freed" | "drained";
 
 /** The object stores. `results` expire with the ends of runs. `arguments` has everything that stays until it is removed. */

@@ -15,7 +15,7 @@ export interface TakenRun {
 	readonly sequence: number;
 	/** When its record in `runs` was stored, in milliseconds since 1970. Absent if the run was claimed in `waits`. */
 	readonly queuedAt?: number;
-	/** Tells the server that somebody still works on the run. */
+	/** Notifies the server that somebody still works on the run. */
 	extend(): void;
 	/** Removes the run from the queue. */
 	done(): void;

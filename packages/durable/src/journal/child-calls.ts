@@ -1,6 +1,6 @@
 /**
  * Finds the stored call that a replayed function means, although its branches may reach their calls in another order. Before a call
- * is made, a note says what its position is for.
+ * is created, a note says what its position is for.
  *
  * M1  a call takes the oldest position with its function and its arguments.
  * M2  failing that, it takes the oldest with its function, once the replay cannot advance otherwise. So arguments may have a time.

@@ -248,7 +248,7 @@ export class Execution implements Resident {
 		keepResident(task, this, this.#idle);
 	}
 
-	/** Work beside a wait has led the suspended function to something that needs a call. */
+	/** Work that runs concurrently with a wait has led the suspended function to something that needs a call. */
 	#wake(): void {
 		if (this.#waking !== undefined || this.task.aborted) return;
 		const call = this.task.detached(() => spawnBlocking(durableCalls.wake, this.run));
@@ -270,7 +270,7 @@ export class Execution implements Resident {
 			task.abort();
 			return journal.cancel(cancelledRun(run, task.function));
 		}
-		// The next attempt should not begin beside a step that is still stopping.
+		// The next attempt should not overlap a step that is still stopping.
 		if (task.aborted) await journal.idle();
 		noteEviction(task, this.own);
 		task.fail(suspension(run, "replaced"));

@@ -25,9 +25,9 @@ export class FollowedPromise<Owner = unknown> {
 	onSeen: (() => void) | undefined;
 	/** The next three serve `findTarget`. */
 	parent: FollowedPromise | undefined;
-	/** The one that was made before it in the same callback. */
+	/** The one that was created before it in the same callback. */
 	previous: FollowedPromise | undefined;
-	/** The one in whose callback it was made. */
+	/** The one in whose callback it was created. */
 	running: FollowedPromise | undefined;
 	#trace: object | undefined;
 	#origin: Origin | undefined;
@@ -97,7 +97,7 @@ export class FollowedPromise<Owner = unknown> {
 		this.running = running;
 	}
 
-	/** Lets go of earlier promises. The targets of all that were made so far must have been found. */
+	/** Lets go of earlier promises. The targets of all that were created so far must have been found. */
 	unlink(): void {
 		this.parent = this.previous = this.running = undefined;
 	}
@@ -109,7 +109,7 @@ export class FollowedPromise<Owner = unknown> {
 		for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous) {
 			if (earlier !== this.parent && hasSameMaker(origin, earlier.origin)) {
 				if (!earlier.hasParent) return earlier;
-				// An async function that has called itself cannot be told from that call.
+				// An async function that has called itself cannot be distinguished from that call.
 				if (origin.kind === "async") return undefined;
 				if (earlier.#target !== undefined) return earlier.#target;
 			}

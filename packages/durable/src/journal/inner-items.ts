@@ -9,7 +9,10 @@ export class InnerItems {
 	readonly #execution: WaitHost;
 	/** For each inner step: which of itself and the steps inside it have written. */
 	readonly #writers = new Map<string, Set<string>>();
-	/** The items and marks of inner steps before `#next`. They are kept, so that a retry around many steps reads the stream once. */
+	/**
+	 * The items and marks of inner steps before `#next`. They are retained, so that a retry around many steps reads the
+	 * stream once.
+	 */
 	readonly #read = new Map<string, OutputItem[]>();
 	#next: number | undefined;
 	#cursor = 0;

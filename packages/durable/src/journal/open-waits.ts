@@ -26,7 +26,7 @@ const CANCEL_GRACE_MS = 1_000;
 /** Timers stand still while the machine is suspended, and ignore a corrected date. So a long one reads the wall clock daily. */
 export const CLOCK_CHECK_MS = 86_400_000;
 
-/** A sleep, the timeout of a wait for a signal, or the pause before a step's retry. */
+/** A sleep, the timeout of a wait for a signal, or the delay before a step's retry. */
 export interface OpenTimer extends Named {
 	/** In milliseconds since 1970. */
 	readonly due: number;
@@ -212,7 +212,7 @@ export class OpenWaits {
 				if (this.#execution.journal.isLive && (await this.#storeEarliest())) this.#hasChanged = true;
 			}
 			this.#setAlarm();
-			// Work beside a wait has awaited the loser of a race again.
+			// Work that runs concurrently with a wait has awaited the loser of a race again.
 			if (this.#execution.task.isSuspended && this.signals.next() !== undefined) void this.#execution.awake();
 		} catch (error) {
 			this.#execution.fail(error);

@@ -1,7 +1,7 @@
 /**
  * Reports the tasks that may wait for the lock of an evicted function, but that `stall-watch.ts` cannot move: ordinary tasks, and runs
- * that are in a step or poll. Nothing tells them from slow work, which must not be aborted. Their thread is not replaced either: it would
- * never end, and a pool has only a few replacements at a time.
+ * that are in a step or poll. Nothing distinguishes them from slow work, which must not be aborted. Their thread is not
+ * replaced either: it would never end, and a pool has only a few replacements at a time.
  */
 import { type Clock, waitWatch } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";

@@ -26,7 +26,7 @@ type AnyPromise = Promise<unknown>;
 type Followed = FollowedPromise<OwnWork>;
 
 const ownCode = new AsyncLocalStorage<OwnWork | undefined>();
-/** The promises that functions and their journals have made. */
+/** The promises that functions and their journals have created. */
 const known = createAttached<AnyPromise, Followed>();
 let followed = 0;
 let stopHooks = (): void => undefined;
@@ -38,7 +38,7 @@ export class OwnWork {
 	onChange = (): void => undefined;
 	/** The open sleeps, and waits for signals and runs. */
 	readonly waits: Set<Followed> = new Set();
-	/** The open promises that the function has made. */
+	/** The open promises that the function has created. */
 	readonly open: Set<Followed> = new Set();
 	/** Of their weights. */
 	#sum = 0;
@@ -47,7 +47,7 @@ export class OwnWork {
 	readonly #linked: Followed[] = [];
 	/** The promise of the function itself. */
 	#result: Followed | undefined;
-	/** The promise whose callback runs now, and the last one that was made in it. */
+	/** The promise whose callback runs now, and the last one that was created in it. */
 	#running: Followed | undefined;
 	#previous: Followed | undefined;
 	#newWaits: Set<Followed> | undefined;

@@ -1,4 +1,4 @@
-/** Tells from the stack at which a promise was made what kind of promise it is. */
+/** Determines from the stack at which a promise was created what kind of promise it is. */
 
 /**
  * Without a parent, a promise is that of an `async` function (or of an addon), the result of a `race` or of `all`, or `plain`.
@@ -59,7 +59,7 @@ export function weightOf({ kind }: Origin, hasParent: boolean): number {
 	return kind === "race" || kind === "all" ? 0 : 1;
 }
 
-/** Whether the same async function, or the same kind of combinator, has made both. */
+/** Whether the same async function, or the same kind of combinator, has created both. */
 export const hasSameMaker = ({ kind, site }: Origin, other: Origin): boolean =>
 	kind === other.kind &&
 	(kind !== "async" ||
@@ -67,7 +67,7 @@ export const hasSameMaker = ({ kind, site }: Origin, other: Origin): boolean =>
 			site!.getEnclosingColumnNumber() === other.site!.getEnclosingColumnNumber() &&
 			site!.getFileName() === other.site!.getFileName()));
 
-/** Whether Node has made it for a timer, a file, a request or a process. A lock may be built on an event. */
+/** Whether Node has created it for a timer, a file, a request or a process. A lock may be built on an event. */
 export const isOfNode = ({ site }: Origin): boolean => /^node:(?!events)/.test(site?.getFileName() ?? "");
 
 export const isOfLimiter = ({ site }: Origin): boolean => LIMITERS.test(site?.getFileName() ?? "");

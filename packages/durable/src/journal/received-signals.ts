@@ -26,7 +26,10 @@ export interface SignalWait {
 export interface UnseenSignal {
 	/** The name of that wait's entry. */
 	readonly wait: string;
-	/** Only waits with a greater `order` may take it, because the code may still be polling beside the older ones. */
+	/**
+	 * Only waits with a greater `order` may take it, because the code may still be polling concurrently with the older
+	 * ones.
+	 */
 	readonly order: number;
 	readonly bytes: Uint8Array;
 	readonly onTaken?: () => void;

@@ -81,7 +81,7 @@ export class RunOutput {
 		});
 	}
 
-	/** Moves the items of a finished inner step behind all that was written so far. */
+	/** Moves the items of a finished inner step to the end of the output written so far. */
 	move(step: string): void {
 		if (this.#inner().has(step)) void this.#add({ bytes: NOTHING, moves: step });
 	}

@@ -1,7 +1,7 @@
 /**
  * The steps of a run, and their retries.
  *
- * R1  the count of a step's failures and the time of its next attempt are stored. The pause is a wait like a sleep.
+ * R1  the count of a step's failures and the time of its next attempt are stored. The delay is a wait like a sleep.
  * R2  a retry begins only after the store has accepted a write, so none begins after a cancel.
  * R3  a step inside a retried step runs again only if it has failed. It is not retried once the step around it has failed.
  * R4  a failed step that the function repeats is in a new round, and so has new waits and children.

@@ -8,7 +8,7 @@ const SHORT = 20;
 export const QUIET = 1_000;
 /**
  * In milliseconds. An attempt with a time limit that has waited for so long in all is parked at its next wait. Its node cannot
- * tell waiting from a thread that is blocked, and would end it 30 s after the limit.
+ * distinguish waiting from a thread that is blocked, and would end it 30 s after the limit.
  */
 const MAX_WAITED_MS = 20_000;
 

@@ -59,7 +59,7 @@ export class SignalWaits {
 		this.#warnings = warnings;
 	}
 
-	/** Sends the run those signals again that its function has taken and never looked at. */
+	/** Sends the run those signals again that its function has taken and never inspected. */
 	async requeueUnread(keyOf: (wait: string) => string): Promise<void> {
 		const execution = this.#execution;
 		this.#restoreUnseen();

@@ -142,7 +142,9 @@ class StallWatch {
 		return ![...own.open].some(({ weight, hasParent, origin }) => weight > 0 && !hasParent && isOfNode(origin));
 	}
 
-	/** The hook also sees a function that `OwnWork` has given up. It lasts only until each of these has made a promise. */
+	/**
+	 * The hook also sees a function that `OwnWork` has given up. It lasts only until each of these has created a promise.
+	 */
 	#beginSilence(watched: Watched): void {
 		watched.silence = { time: 0, begun: this.#begun };
 		this.#silent.set(watched.task, watched);

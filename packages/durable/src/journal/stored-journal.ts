@@ -93,7 +93,7 @@ export const patchStep = (id: string): string => `patch ${id}`;
 export const awaitedSignal = ({ name }: Pick<NewEntry, "name">): string =>
 	String(name).replace(/ \d+(?: in ".*"(?: \(retry [\d.]+\))?)?$/s, "");
 
-/** The name of the step that makes the link of a signal. */
+/** The name of the step that creates the link of a signal. */
 export const linkStep = (signal: string): string => `link of the signal ${signal}`;
 
 /** The start of the name of a `call` entry that has started no run, but has found one by its key. */
@@ -187,7 +187,7 @@ export interface JournalLine {
 
 const SHOWN: ReadonlySet<string> = new Set<JournalLine["what"]>(["step", "sleep", "signal", "run", "call"]);
 
-/** The journal of a run, for people and programs that look at it. */
+/** The journal of a run, for people and programs that inspect it. */
 export const journalLines = (entries: readonly JournalEntry[]): readonly JournalLine[] =>
 	entries.flatMap(({ group, name, since = "", failed, bytes }) => {
 		if (!SHOWN.has(group)) return [];

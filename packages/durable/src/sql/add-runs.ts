@@ -18,7 +18,7 @@ export const earlierIds = (key: string, aliases: readonly string[]): string[] =>
 	...aliases.map((name) => runId(key, name)),
 ];
 
-/** The runs that `addRuns` looks at first. */
+/** The runs that `addRuns` inspects first. */
 export function idsOf({ id, head, aliases, isDebounced }: NewRun): readonly string[] {
 	if (head.hasOwnKey === true) return head.parent === undefined ? [id] : [id, head.parent];
 	const pointers = [head.function, ...aliases].map((name) => pointerId(head.key, name));
@@ -99,7 +99,7 @@ async function addKeyed(rows: RunRows, run: NewRun, keep: number): Promise<strin
 	if (last !== undefined && last.since >= rows.now - keep && holdsKey(last, run)) return idOfHolder(run, last);
 	const isNext = found.length > 0 && (run.reuse !== undefined || (await heldRuns(rows, found)).size > 0);
 	const row = isNext ? nextRow(rows, run) : await emptyRow(rows, run);
-	// A retry of a failed one would make two open runs.
+	// A retry of a failed one would create two open runs.
 	for (const earlier of found) if (isNext && earlier.state === STATE.failed) await cancelRow(rows, earlier);
 	const generation = Math.max(rows.now - 1, ...found.map((one) => headOf(one).generation ?? 0)) + 1;
 	rows.sleep(row, { ...head, generation }, rows.now + delay);

@@ -8,7 +8,10 @@ import { STATE } from "./tables.js";
 
 /** How many runs one exchange wakes or frees. */
 const BATCH = 500;
-/** In milliseconds. After this time, a node looks again at what it could not take because another transaction had locked it. */
+/**
+ * In milliseconds. After this time, a node polls again for what it could not take because another transaction had
+ * locked it.
+ */
 const LOCKED = 50;
 /** The same for what it may not take, such as runs whose function it lacks. */
 const BLOCKED = 1_000;

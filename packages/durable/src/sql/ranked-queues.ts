@@ -1,6 +1,6 @@
 /**
- * Runs with a priority, a limit or a missing function wait in queues, one for each limit and function. A claim looks only at the
- * queues that may start a run, so a full limit costs nothing, however many runs wait behind it.
+ * Runs with a priority, a limit or a missing function wait in queues, one for each limit and function. A claim inspects
+ * only the queues that may start a run, so a full limit costs nothing, however many runs wait behind it.
  */
 import { type LimitRule, STOPPING_MS } from "../run-records.js";
 import type { ClaimList } from "./claim-list.js";
@@ -26,7 +26,7 @@ export interface RankedDemand {
 	readonly claims: ClaimList;
 }
 
-/** Opens the queues that have got runs or free places in this transaction. Returns false if there are none. */
+/** Opens the queues that have got runs or free slots in this transaction. Returns false if there are none. */
 export async function openQueues(rows: RunRows): Promise<boolean> {
 	const { filledQueues, freedLimits, now } = rows;
 	if (filledQueues.size + freedLimits.size === 0) return false;

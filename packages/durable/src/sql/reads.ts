@@ -42,7 +42,7 @@ const STATUSES: readonly RunStatus[] = [
 /** In milliseconds. Runs that wait only for others have a later time. */
 const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
 
-/** Other text than an id may have a NUL, which PostgreSQL refuses. */
+/** A string that is not an id may have a NUL, which PostgreSQL refuses. */
 const rowOf = async (db: Reader, id: string): Promise<Shown | undefined> =>
 	isRunId(id) ? (await db.all<Shown>(`${SHOWN} WHERE id = ?`, id))[0] : undefined;
 

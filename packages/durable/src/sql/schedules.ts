@@ -1,4 +1,7 @@
-/** A schedule is a sleeping row that makes a run at each of its times. The key of such a run names its time, so it is made once. */
+/**
+ * A schedule is a sleeping row that creates a run at each of its times. The key of such a run names its time, so it is
+ * created once.
+ */
 import { errorMessage } from "@skein/kernel";
 import { type CronRule, type RunHead, runId, stillOpen } from "../run-records.js";
 import { hasSameTimes, LATE, nextTime, planTick, type Tick } from "../schedule-times.js";
@@ -16,7 +19,7 @@ export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, arg
 	return row.id;
 }
 
-/** Makes the run of a schedule that is due, and sets the schedule's next time. */
+/** Creates the run of a schedule that is due, and sets the schedule's next time. */
 export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 	const { now } = rows;
 	const { owed, problem, ...head } = headOf(row) as ScheduleHead;
@@ -34,7 +37,7 @@ export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 	rows.sleep(row, { ...head, ...made, ...debt }, due);
 }
 
-/** Makes a run now, and leaves the schedule's next time as it is. */
+/** Creates a run now, and leaves the schedule's next time as it is. */
 export async function trigger(rows: RunRows, row: RunRow): Promise<void> {
 	const before = await blockingRun(rows, headOf(row));
 	if (before !== undefined) throw stillOpen(before.id);

@@ -29,7 +29,7 @@ export function openDatabase({ directory, sync }: DatabaseOptions): Database {
 	const database = openSqlite(join(directory, FILE), { sync, missing });
 	// A checkpoint waits for the disk twice, so there are fewer than by default.
 	if (database.checkpoint === undefined) database.exec("PRAGMA wal_autocheckpoint = 4000");
-	// Of several processes that make the file at the same time, one creates the tables.
+	// Of several processes that open a new file at the same time, one creates the tables.
 	database.exec("BEGIN IMMEDIATE");
 	const [{ user_version: version } = { user_version: 0 }] = database.prepare("PRAGMA user_version").all() as {
 		readonly user_version: number;
@@ -106,8 +106,9 @@ export interface Doorbell {
 }
 
 /**
- * How the processes of a directory tell each other that they have stored something: each writes to a small file, which all of them
- * watch. Watching the database itself would wake them for each page, and before the commit can be read.
+ * How the processes of a directory notify each other that they have stored something: each writes to a small file,
+ * which all of them watch. Watching the database itself would wake them for each page, and before the commit can be
+ * read.
  * @param onRing is called after any process has rung, including this one
  */
 export function openDoorbell(directory: string, onRing: () => void): Doorbell {
@@ -134,7 +135,7 @@ export function openDoorbell(directory: string, onRing: () => void): Doorbell {
 			try {
 				writeSync(file, ".", 0);
 			} catch {
-				// The disk is full. The others look once a second.
+				// The disk is full. The others poll once a second.
 			}
 		},
 		close() {

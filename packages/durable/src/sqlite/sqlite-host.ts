@@ -9,7 +9,7 @@ import { INDEXES, TABLES, type Table } from "../sql/tables.js";
 const TYPES = { serial: "INTEGER PRIMARY KEY", integer: "INTEGER NOT NULL", text: "TEXT NOT NULL", bytes: "BLOB" };
 const BYTES = ["args", "result", "bytes", "stored"];
 
-/** The statements that make the tables. The row `token` of `settings` has the last fencing token. */
+/** The statements that create the tables. The row `token` of `settings` has the last fencing token. */
 export const CREATE_TABLES: string = [
 	...Object.entries<Table>(TABLES).map(([name, { columns, unique }]) => {
 		const typed = Object.entries(columns).map(([column, type]) => `${column} ${TYPES[type]}`);
@@ -30,7 +30,7 @@ export interface SqliteHostOptions extends StoreTimes {
 interface Prepared {
 	readonly statement: ReturnType<Database["prepare"]>;
 	readonly hasRows: boolean;
-	/** Set if it returns its rows as arrays. The objects that Node would make are slow to create and to read. */
+	/** Set if it returns its rows as arrays. The objects that Node would create are slow to create and to read. */
 	readonly names: readonly string[] | undefined;
 }
 

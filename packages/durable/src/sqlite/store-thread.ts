@@ -19,7 +19,7 @@ export type ThreadMessage = Reply | { readonly hints: readonly string[] };
 
 /** In milliseconds. A ring of the doorbell can be missed. */
 const POLL_INTERVAL_MS = 1_000;
-/** How many rows the table `news` keeps at least. A process that falls further behind looks at all its runs. */
+/** How many rows the table `news` keeps at least. A process that falls further behind polls all its runs. */
 const RETAINED_HINTS = 256;
 
 const ALL = JSON.stringify({ hasWork: true, changed: "all" } satisfies ChangeHints);

@@ -25,7 +25,9 @@ export interface MessageField extends FieldType {
 	readonly markers?: readonly Marker[];
 }
 
-/** An added `bool` field for a value that Protobuf cannot tell from an omitted field, such as `phone_is_null`. */
+/**
+ * An added `bool` field for a value that Protobuf cannot distinguish from an omitted field, such as `phone_is_null`.
+ */
 export interface Marker {
 	readonly means: keyof typeof MARKER_OFFSETS;
 	readonly name: string;

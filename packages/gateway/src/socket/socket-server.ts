@@ -32,7 +32,7 @@ export class SocketServer {
 		const { maxConnections } = this.#options.settings;
 		if (this.#connections.size >= maxConnections) {
 			const message = `the gateway has ${maxConnections} WebSockets, and refuses more (gateway.maxConnections)`;
-			// A page cannot see why a handshake has failed, so the operator is told.
+			// A page cannot see why a handshake has failed, so the operator is notified.
 			if (!this.#hasWarned) process.emitWarning(message, "SkeinWarning");
 			this.#hasWarned = true;
 			throw new SkeinError("SKEIN_OVERLOADED", message);

@@ -49,13 +49,13 @@ export interface NodeState {
 	 */
 	readonly gpuFree?: readonly number[] | undefined;
 	/**
-	 * The admitted calls, grouped by what placement looks at. Absent if the node did not report them, which counts as
+	 * The admitted calls, grouped by what placement considers. Absent if the node did not report them, which counts as
 	 * none.
 	 */
 	readonly calls?: readonly CallGroup[] | undefined;
 }
 
-/** Calls on a node that are the same in everything that placement looks at. */
+/** Calls on a node that are the same in everything that placement considers. */
 export interface CallGroup {
 	readonly count: number;
 	readonly function?: string;

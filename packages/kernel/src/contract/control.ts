@@ -20,7 +20,7 @@ export interface Hello {
 	readonly features: readonly string[];
 	readonly node: NodeDescription;
 	readonly state: NodeState;
-	/** A new value for each start of a process. It tells a restarted node from a reconnected one. */
+	/** A new value for each start of a process. It distinguishes a restarted node from a reconnected one. */
 	readonly instance: string;
 	readonly functions: readonly OfferedFunction[];
 	/** Bytes of the longest frame that the sender of this message accepts. */

@@ -106,7 +106,7 @@ export interface FunctionSource {
 export interface UpcallOrigin {
 	/** One half of the ids of all tasks that the thread spawns. */
 	readonly origin: number;
-	/** The call that the thread knows by this number, until it is answered. */
+	/** The call that the thread knows by this number, until it completes. */
 	findCall(call: number): PoolCall | undefined;
 	/** The function that a CALL frame of this thread names by `index`. */
 	function(index: number): FunctionSource | undefined;
@@ -154,7 +154,7 @@ export interface Pool {
 	/** Copies the frame, or passes it on before it returns. The call never runs before `submit` has returned. */
 	submit(call: PoolCall, frame: Frame): void;
 	/**
-	 * If the call has not started, it never runs, is answered with a cancelled frame, and this returns true. If it has
+	 * If the call has not started, it never runs, completes with a cancelled frame, and this returns true. If it has
 	 * started, it continues and this returns false.
 	 */
 	takeBack(call: PoolCall): boolean;
@@ -164,9 +164,9 @@ export interface Pool {
 	 */
 	frameOf?(call: PoolCall): Frame | undefined;
 	/**
-	 * If the call has not started, it never runs. If it has started, its task's signal fires. The call is answered with
+	 * If the call has not started, it never runs. If it has started, its task's signal fires. The call completes with
 	 * a cancelled frame once it has stopped.
-	 * @param grace how many milliseconds its task has to stop. Then the call is answered all the same, and if the task
+	 * @param grace how many milliseconds its task has to stop. Then the call completes all the same, and if the task
 	 * still blocks its thread, this ends the thread, as `kill` does. Default: no limit.
 	 */
 	abort(call: PoolCall, grace?: number): void;
@@ -174,8 +174,8 @@ export interface Pool {
 	hurry(call: PoolCall): void;
 	/**
 	 * If the call has not started, it never runs. If it has started, this ends its thread. Every call that the thread
-	 * had started is then answered with a lost frame, and calls that it had not started move to other threads. The
-	 * answers do not wait for a thread that native code still holds.
+	 * had started then completes with a lost frame, and calls that it had not started move to other threads. The
+	 * replies do not wait for a thread that native code still holds.
 	 */
 	kill(call: PoolCall): void;
 	/**
@@ -185,7 +185,7 @@ export interface Pool {
 	warmUp?(targets: readonly number[]): Promise<void>;
 	/** @internal Called when `mayKeepCalls` of the owner may have become false. */
 	reviewNested?(): void;
-	/** The calls that were submitted and have not been answered. */
+	/** The calls that were submitted and have not completed. */
 	calls(): readonly PoolCall[];
 	stats(): PoolStats;
 	/** Ends all threads. Jobs without a response get a lost frame. Idempotent. */

@@ -45,7 +45,7 @@ export interface LinkSetup {
 	readonly hello: () => Hello;
 	readonly limits: LinkLimits;
 	/**
-	 * Called when a peer does not answer a ping. It asks the peer's heartbeat thread whether the peer is alive and is
+	 * Called when a peer does not respond to a ping. It asks the peer's heartbeat thread whether the peer is alive and is
 	 * busy. It never rejects. If absent, every silent peer is treated alike.
 	 */
 	readonly askPeer?: (peer: Hello) => Promise<PeerLiveness>;
@@ -78,7 +78,7 @@ export interface Transport {
 	/**
 	 * Announces this node on the server at `uri` and looks for other nodes there, until the function that it resolves
 	 * with is called. It neither makes nor ends links. It resolves when nodes that are already there have had time to
-	 * answer, and rejects as `dial` does. The result is absent if the transport finds a node only by the node's own
+	 * respond, and rejects as `dial` does. The result is absent if the transport finds a node only by the node's own
 	 * address.
 	 */
 	discover?(uri: string, discovery: Discovery): Promise<() => void>;
@@ -117,9 +117,14 @@ export interface LinkHandlers {
 	onControl(message: ControlMessage): void;
 	/** Called after `send` returned false, when the buffered bytes have been written. */
 	onAllSent(): void;
-	/** Called with true if the peer's main loop is too busy to read its links. Called with false once the peer answers again. */
+	/**
+	 * Called with true if the peer's main loop is too busy to read its links. Called with false once the peer responds
+	 * again.
+	 */
 	onBusy?(busy: boolean): void;
-	/** How many CALL frames the owner was given so far. The link tells the peer this number when this side ends the link. */
+	/**
+	 * How many CALL frames the owner was given so far. The link sends the peer this number when this side ends the link.
+	 */
 	callsRead?(): number;
 }
 
@@ -135,10 +140,10 @@ export interface Link {
 	 * Queues whole frames. The frames of one turn are written together, or in a few writes when they are many. Small
 	 * runs are copied or fully written before this function returns. The caller must not change a larger run
 	 * afterwards. Returns false when more bytes are waiting than the high-water mark allows. The caller should then
-	 * wait for `onAllSent` if it can. On a closed link the frames are dropped. `closed` tells the calls concerned. Throws
-	 * SKEIN_LINK_FRAME, before anything is queued, if a frame is longer than the peer's limit. `tail` holds further
-	 * pieces of the last frame, whose header counts them. The caller must not change them afterwards. Later frames may
-	 * overtake long ones, unless they are calls: calls and aborts keep their order.
+	 * wait for `onAllSent` if it can. On a closed link the frames are dropped. `closed` notifies the calls concerned.
+	 * Throws SKEIN_LINK_FRAME, before anything is queued, if a frame is longer than the peer's limit. `tail` holds
+	 * further pieces of the last frame, whose header counts them. The caller must not change them afterwards. Later
+	 * frames may overtake long ones, unless they are calls: calls and aborts keep their order.
 	 */
 	send(bytes: Uint8Array, start: number, end: number, tail?: readonly Uint8Array[]): boolean;
 	/**

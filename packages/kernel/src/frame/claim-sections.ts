@@ -109,7 +109,7 @@ const isAmount = (value: unknown): boolean => typeof value === "number" && Numbe
 const isListOfRecords = (value: unknown): boolean =>
 	value === undefined || (Array.isArray(value) && value.every(isRecord));
 
-/** Checks only that terms have the shape of terms, with labels as text. A wrong selector selects nothing. */
+/** Checks only that terms have the shape of terms, with labels as strings. A wrong selector selects nothing. */
 const isListOfTerms = (value: unknown): boolean => value === undefined || (Array.isArray(value) && value.every(isTerm));
 
 function isTerm(value: unknown): boolean {

@@ -40,7 +40,7 @@ export const FrameKind = {
 	ping: 9,
 	pong: 10,
 	hello: 11,
-	/** Answer to a hello that cannot be accepted; the payload is an encoded reason. The link closes. */
+	/** Response to a hello that cannot be accepted; the payload is an encoded reason. The link closes. */
 	reject: 12,
 	/** In worker channels: the thread has started the call and did not finish it at once. On links: the call cannot be withdrawn. */
 	started: 13,
@@ -69,7 +69,10 @@ export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 export const AbortMode = {
 	/** The task's signal fires. A task that has not started never runs. */
 	abort: 0,
-	/** The thread that runs the task is ended. In worker channels: the thread answers the call now, whatever its task does. */
+	/**
+	 * The thread that runs the task is ended. In worker channels: the thread completes the call now, whatever its task
+	 * does.
+	 */
 	kill: 1,
 	/** The call continues when its link ends, and when the task that made it ends. */
 	detach: 2,
@@ -77,7 +80,10 @@ export const AbortMode = {
 	hurry: 3,
 	/** The result stays on the node that runs the call. That node offers it to the caller on the stream KEPT_STREAM. */
 	keep: 4,
-	/** On links only: the node withdraws the call if it has not started (`CancelCause.withdrawn`), and else answers STARTED. */
+	/**
+	 * On links only: the node withdraws the call if it has not started (`CancelCause.withdrawn`), and else responds with
+	 * STARTED.
+	 */
 	withdraw: 5,
 } as const;
 export type AbortMode = (typeof AbortMode)[keyof typeof AbortMode];

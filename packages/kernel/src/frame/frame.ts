@@ -36,13 +36,13 @@ export const frameIn = (bytes: Uint8Array, attachments?: Attachment[]): Frame =>
 	attachments,
 });
 
-/** Copies the frame so that it can be kept. A large frame has memory of its own already. */
+/** Copies the frame so that it can be retained. A large frame has memory of its own already. */
 export function keepFrame({ bytes, start, end, attachments }: Frame): Frame {
 	const whole = end - start > LARGE_FRAME ? bytes.subarray(start, end) : copyBytes(bytes, start, end);
 	return frameIn(whole, attachments);
 }
 
-/** Makes a frame that has nothing but a header. */
+/** Creates a frame that has nothing but a header. */
 export function bareFrame(kind: FrameKind, call: number, target = 0): Frame {
 	const frame = frameIn(new Uint8Array(HEADER_BYTES));
 	writeHeader(frame.view, 0, { kind, call, target }, 0);

@@ -17,8 +17,8 @@ export const SectionTag = {
 	/** u32 each: indexes of the devices that the call gets. If all bits are set, the node chooses. */
 	devices: 3,
 	/**
-	 * JSON `{ labels, preemptible, avoids, tolerations }`: what the node needs to know about the call and tells other
-	 * nodes.
+	 * JSON `{ labels, preemptible, avoids, tolerations }`: what the node needs to know about the call and reports to
+	 * other nodes.
 	 */
 	claim: 4,
 	/** u32: the number under which the call's resources were reserved, or 0 if they were not. */
@@ -62,7 +62,7 @@ export const ReservedSection = {
 } as const;
 
 /**
- * Makes the bytes of one section as they appear in a frame. A node that does not know a mandatory section refuses the
+ * Creates the bytes of one section as they appear in a frame. A node that does not know a mandatory section refuses the
  * call.
  */
 export function encodeSection(tag: SectionTag, content: Uint8Array, isMandatory = false): Uint8Array {

@@ -51,7 +51,10 @@ export const RESULT_STREAM = 0;
 export const REPORT_STREAM = 0xffff_ffff;
 /** The number of the stream of what a task logs. Only calls that asked for it have this stream. */
 export const LOG_STREAM = 0xffff_fffe;
-/** The number of the stream with one value: the address of a result that stays where it was made, if the caller asked for that. */
+/**
+ * The number of the stream with one value: the address of a result that stays where it was created, if the caller asked
+ * for that.
+ */
 export const KEPT_STREAM = 0xffff_fffd;
 /** Whether a stream carries a task's reports or logs. */
 export const isReportOrLog = (stream: number): boolean => stream >= LOG_STREAM;
@@ -104,7 +107,9 @@ export function findStreams(bytes: Uint8Array, view: DataView, at: number): Stre
 	};
 }
 
-/** The frame kinds of one stream. Its values and its end go one way, and what its reader answers goes the other way. */
+/**
+ * The frame kinds of one stream. Its values and its end go one way, and what its reader sends back goes the other way.
+ */
 export interface StreamKinds {
 	readonly items: FrameKind;
 	readonly credit: FrameKind;

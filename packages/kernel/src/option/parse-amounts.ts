@@ -16,8 +16,8 @@ const UNITS: readonly (readonly [milliseconds: number, names: RegExp])[] = [
 const YEAR_MS = 365 * 86_400_000;
 
 /**
- * Returns the milliseconds of a duration: a finite number of 0 or more, or text such as `"250ms"`, `"1.5s"`, `"1h 30m"`
- * or `"7 days"`. Every part of Skein uses this parser.
+ * Returns the milliseconds of a duration: a finite number of 0 or more, or a string such as `"250ms"`, `"1.5s"`, `"1h
+ * 30m"` or `"7 days"`. Every part of Skein uses this parser.
  * @param where names the value in the error, such as `"node.grace"`
  * @throws SKEIN_CONFIG_INVALID
  */
@@ -77,7 +77,7 @@ const SUFFIXES: Readonly<Record<string, number>> = {
 const byWriting = new Map(Object.entries(SUFFIXES).map(([suffix, factor]) => [suffix.toLowerCase(), factor]));
 
 /**
- * Turns a quantity into a plain number. It is a finite number of 0 or more, or text with a suffix of Kubernetes:
+ * Turns a quantity into a plain number. It is a finite number of 0 or more, or a string with a suffix of Kubernetes:
  * `"512Mi"`, `"16Gi"`, `"500m"`, `"2"`. Every part of Skein uses this parser.
  * @param where names the value in the error, such as `"resources.memory"`
  * @throws SKEIN_CONFIG_INVALID
@@ -142,7 +142,7 @@ function readAmounts(text: string): readonly Part[] | undefined {
 	return parts.length === 0 ? undefined : parts;
 }
 
-/** A comma before three digits may be a decimal point or divide thousands. Returns both meanings of such a text. */
+/** A comma before three digits may be a decimal point or divide thousands. Returns both meanings of such a string. */
 export function bothMeanings(value: unknown): string | undefined {
 	const match = typeof value === "string" ? /^(\s*\d+),(\d{3}(?!\d).*)$/s.exec(value) : null;
 	return match === null ? undefined : `${match[1]}.${match[2]} or ${match[1]}${match[2]}`.trim();

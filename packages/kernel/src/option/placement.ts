@@ -77,7 +77,7 @@ export interface GpuRequest {
 	/** The model as nodes describe it: `"H200"`. */
 	readonly model?: string;
 	/**
-	 * The least memory that the call gets on each device: bytes, or text such as `"40Gi"`. A fraction of a device has
+	 * The least memory that the call gets on each device: bytes, or a string such as `"40Gi"`. A fraction of a device has
 	 * that fraction of its memory.
 	 */
 	readonly memory?: number | string;
@@ -90,7 +90,7 @@ export interface GpuRequest {
 export interface CallSelector {
 	/** Id of a function. */
 	readonly function?: string;
-	/** Matches the calls' own labels: selector text such as `"app=web,tier in (a,b)"`, or a list of requirements. */
+	/** Matches the calls' own labels: a selector string such as `"app=web,tier in (a,b)"`, or a list of requirements. */
 	readonly labels?: string | readonly NodeRequirement[];
 }
 
@@ -142,7 +142,7 @@ export interface ResourceRequest {
 	readonly [custom: string]: number | string | GpuRequest | undefined;
 }
 
-/** Writes a requirement as selector text: `zone in (eu-1,eu-2)`, `!gpu`, `cores>8`. */
+/** Writes a requirement as a selector string: `zone in (eu-1,eu-2)`, `!gpu`, `cores>8`. */
 export function formatRequirement({ key, operator, values }: NodeRequirement): string {
 	const list = (values ?? []).join(",");
 	switch (operator) {

@@ -49,7 +49,7 @@ const NITRO_PLUGINS = ["node-externals", "import-meta"];
 
 /**
  * @param outside modules that match stay out of the bundle
- * @param printed the places of the set-up that this build has warned of
+ * @param printed the source locations of the set-up that this build has warned of
  */
 export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Set<string>): Partial<UnpluginOptions> {
 	/** The sources of the program's own modules, as the bundler has them. */
@@ -113,7 +113,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			const bundler = this as Bundler;
 			const file = originalOf(id);
 			await bundler.load({ id: file });
-			// A bundler does not pass on modules that it kept from an earlier build, so these are read from the disk.
+			// A bundler does not pass on modules that it cached from an earlier build, so these are read from the disk.
 			const code = texts.get(file) ?? decodeText(readFileSync(file));
 			const made = macro(code, file, {
 				isAlone,

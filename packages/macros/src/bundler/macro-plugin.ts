@@ -2,7 +2,7 @@
  * The macro as one plugin for all bundlers.
  *
  * B1  The runtime stays out of the bundle, because its threads start from files of its own.
- * B2  Threads load files of their own, which the bundler makes from the modules in which functions are declared:
+ * B2  Threads load files of their own, which the bundler creates from the modules in which functions are declared:
  *     another entry in webpack and rspack, chunks in rollup, rolldown and vite, and a second build in esbuild.
  * B3  A module with functions depends on the files from which their types come. Bundlers do not know these, because
  *     imports of types are removed, so the plugin adds them as dependencies.

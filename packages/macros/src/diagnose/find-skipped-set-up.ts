@@ -29,7 +29,7 @@ const IF_ENTRY = /^if\s*\(\s*.*(?:require\.main|module\.parent|import\.meta\.mai
 export const findSkippedSetUp = (entry: string): Diagnostic[] =>
 	runCheck(entry, () => new SetUpCheck(entry).find()) ?? [];
 
-/** @param printed the places that other checks of the same build have reported. This adds its own */
+/** @param printed the source locations that other checks of the same build have reported. This adds its own */
 export function warnOfSkippedSetUp(entry: string, printed?: Set<string>): void {
 	const check = new SetUpCheck(entry);
 	runCheck(entry, () => check.print(check.find(), printed));

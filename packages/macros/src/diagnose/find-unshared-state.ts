@@ -92,7 +92,7 @@ function declaredValue(name: string, scope: SyntaxNode): Expression | undefined 
 	return undefined;
 }
 
-/** A cache is changed and read by the function, and the program does not look at it. That is not reported. */
+/** A cache is changed and read by the function, and the program does not read it. That is not reported. */
 function judgeChange(first: Use, uses: readonly Use[], call: SpawnCall): Severity | undefined {
 	const changes = uses.flatMap((use) => changeAt(use) ?? []);
 	const isInline = isWithin(first.node, call.spawned);

@@ -33,7 +33,7 @@ export interface GeneratedTypes {
 	 */
 	readonly serves: readonly string[];
 	readonly calls: readonly string[];
-	/** Source text of an expression: a function that makes the codec from the codec kit. */
+	/** Source text of an expression: a function that creates the codec from the codec kit. */
 	readonly codec: string;
 }
 

@@ -82,7 +82,7 @@ function runsAtOnce(node: SyntaxNode, runs: readonly number[]): boolean {
 	return isFound;
 }
 
-/** Tells which expressions of a module are datasets. */
+/** Determines which expressions of a module are datasets. */
 class Kinds {
 	readonly nodes: SyntaxNode[] = [];
 	readonly #imported: ImportedNames;

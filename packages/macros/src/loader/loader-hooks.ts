@@ -127,7 +127,7 @@ const then = <T, U>(value: Maybe<T>, use: (value: T) => U): Maybe<U> =>
 	value instanceof Promise ? value.then(use) : use(value);
 
 /**
- * Makes a module from a JSON file that is imported without an import attribute, as TypeScript's compiler allows. The
+ * Creates a module from a JSON file that is imported without an import attribute, as TypeScript's compiler allows. The
  * module exports the value and its members by name.
  * @throws SKEIN_MACRO_SYNTAX
  */

@@ -25,7 +25,7 @@ export interface Lock {
 	readonly functions: readonly LockedFunction[];
 }
 
-/** How many earlier contracts are kept for a function. Programs that are older than that are refused. */
+/** How many earlier contracts are retained for a function. Programs that are older than that are refused. */
 export const MAX_EARLIER = 8;
 
 /** The lock of a project is next to its `tsconfig.json`. */

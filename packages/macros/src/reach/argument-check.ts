@@ -25,7 +25,7 @@ import { CodeReader, pathOf, type ReadModule, reexportSource } from "./used-code
 export interface ArgumentFindings {
 	/** The actions that threads cannot skip, as `file:line:column`. */
 	readonly repeated: readonly string[];
-	/** The places at which functions read a parser that no thread has run. */
+	/** The source locations at which functions read a parser that no thread has run. */
 	readonly unparsed: readonly string[];
 	/** The same if threads get a copy of commander's options. Absent if that cannot help. */
 	readonly uncopied?: readonly string[];

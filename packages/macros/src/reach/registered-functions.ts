@@ -19,7 +19,7 @@ export interface RegisteredInText extends KnownTypes {
 	readonly id: string;
 	readonly line?: number;
 	readonly options: Readonly<Record<string, unknown>>;
-	/** The file that a bundler has made for threads, relative to this file. By default it is this file. */
+	/** The file that a bundler has created for threads, relative to this file. By default it is this file. */
 	readonly place?: string;
 }
 
@@ -41,8 +41,8 @@ export function registeredFunctions({ program }: ParsedModule, registering: Read
 }
 
 /**
- * For each `registerClasses({ module })` that the macro has written, the file that a bundler has made for threads, or
- * undefined for this file. No other registration has an object as its only argument.
+ * For each `registerClasses({ module })` that the macro has written, the file that a bundler has created for threads,
+ * or undefined for this file. No other registration has an object as its only argument.
  */
 export function registeredClasses({ program }: ParsedModule, registering: ReadonlySet<string>): (string | undefined)[] {
 	const places: (string | undefined)[] = [];

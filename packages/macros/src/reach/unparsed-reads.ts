@@ -77,7 +77,7 @@ export function findUnparsedReads(
 	});
 }
 
-/** The names that hold a parser, or make one. They are matched across modules by name. */
+/** The names that hold a parser, or create one. They are matched across modules by name. */
 function findParsers(units: readonly SliceUnit[]): ReadonlySet<string> {
 	const parsers = new Set(namesFrom(units, PARSERS));
 	for (let before = -1; before !== parsers.size; ) {

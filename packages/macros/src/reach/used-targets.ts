@@ -51,6 +51,6 @@ export function isUsed(target: Target, name: string, used: ReadonlySet<Target>):
 	if (name === "setGlobalDispatcher") return usesAny(FETCH_CLIENTS);
 	if (typeof target !== "string" || !NETWORK.test(target)) return false;
 	if (target.startsWith("node:http")) return usesAny(AGENT_CLIENTS);
-	// Connections look names up through the system, not through these servers.
+	// Connections look names up through the operating system, not through these servers.
 	return name !== "setServers" && usesAny(["node:net", "node:tls", ...AGENT_CLIENTS, ...FETCH_CLIENTS]);
 }

@@ -88,7 +88,7 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 		events?.on("send", tell);
 		socket.unref();
 		socket.on("close", () => events?.off("send", tell));
-		// A thread that is terminated resets its socket, and needs no more answers.
+		// A thread that is terminated resets its socket, and needs no more responses.
 		const lines = Readable.from(splitLines(socket)).on("error", () => undefined);
 		lines.on("data", async (line: string) => {
 			const { id, payload } = JSON.parse(line) as { id: number; payload: Invocation };

@@ -1,11 +1,11 @@
 /**
  * Chooses the parts of a module that its slice keeps.
  *
- * K1  the roots (distributed functions, error classes and calls of `sendable`) are kept, and everything that they and lifted closures need,
- *     directly or indirectly.
- * K2  the program's own work must not run a second time. Statements are kept only if they configure an import that is
- *     needed, or a built-in class (`configuring.ts`).
- * K3  another export is kept only if it costs nothing: it runs no code, and needs no import that the rest does not
+ * K1  the roots (distributed functions, error classes and calls of `sendable`) are retained, and everything that they
+ *     and lifted closures need, directly or indirectly.
+ * K2  the program's own work must not run a second time. Statements are retained only if they configure an import that
+ *     is needed, or a built-in class (`configuring.ts`).
+ * K3  another export is retained only if it costs nothing: it runs no code, and needs no import that the rest does not
  *     need.
  */
 import type { Expression, Program } from "oxc-parser";
@@ -44,7 +44,7 @@ export function chooseUnits(units: readonly SliceUnit[], choice: SliceChoice): S
 	return kept;
 }
 
-/** A kept statement may need an import that another statement configures, so this is repeated. */
+/** A retained statement may need an import that another statement configures, so this is repeated. */
 function keepConfiguring(units: readonly SliceUnit[], kept: Set<SliceUnit>, declaring: Declaring): void {
 	const isUsed = (name: string): boolean => {
 		const source = sourceOf(name, declaring);
@@ -97,7 +97,7 @@ function byName(units: readonly SliceUnit[]): Map<string, SliceUnit[]> {
 function reach(from: readonly SliceUnit[], declaring: Declaring): Set<SliceUnit> {
 	const reached = new Set(from);
 	for (const unit of reached) {
-		// The unit's own names are included, because overloads, and the parts of a namespace or an enum, must be kept
+		// The unit's own names are included, because overloads, and the parts of a namespace or an enum, must be retained
 		// or dropped together.
 		for (const name of [...unit.needs, ...unit.names]) {
 			for (const needed of declaring.get(name) ?? []) reached.add(needed);
@@ -110,11 +110,11 @@ function reach(from: readonly SliceUnit[], declaring: Declaring): Set<SliceUnit>
 const CONFIGURES = /^(?:config|configure|extend|use|(?:register|set(?!Timeout$|Interval$|Immediate$))(?![a-z]).*)$/;
 
 /**
- * Decides which top-level statements of the program configure what its functions use, and are therefore kept with them.
- * Such a statement is a call of `config`, `configure`, `extend`, `use`, `register…` or `set…` on an import that a
+ * Decides which top-level statements of the program configure what its functions use, and are therefore retained with
+ * them. Such a statement is a call of `config`, `configure`, `extend`, `use`, `register…` or `set…` on an import that a
  * function uses. A call that is awaited, or whose result is used, belongs to the program's own work.
  *
- * Statements that give a method to a built-in class are kept too, because any function may use that class.
+ * Statements that give a method to a built-in class are retained too, because any function may use that class.
  * `isUsedImport` says whether a local name comes from a module that functions use.
  */
 function configures({ node }: SliceUnit, isUsedImport: (name: string) => boolean): boolean {
@@ -127,8 +127,8 @@ export const DESCRIBES =
 	/^(?:(?:required|add|help)?Option|options?|arguments?|add_?[aA]rgument|positional|alias|boolean|string|number|array|choices|default|name|description|version|usage|allow[A-Z]\w*)$/;
 
 /**
- * Example: `program.option("--dry-run")`, if `const options = program.parse().opts()` is kept. Without the statement, a thread
- * would refuse the program's arguments.
+ * Example: `program.option("--dry-run")`, if `const options = program.parse().opts()` is retained. Without the
+ * statement, a thread would refuse the program's arguments.
  */
 function declaresOptions({ node }: SliceUnit, kept: ReadonlySet<SliceUnit>): boolean {
 	const parser = calledBy(node)?.root;

@@ -11,7 +11,7 @@ const PARSES = /^parse(?:Async|Sync)?$/;
 const ADDS_HANDLER = /^(?:action|command|commandDir|addCommand)$/;
 
 export interface CommandLine {
-	/** The variables that hold a parser, or make one. */
+	/** The variables that hold a parser, or create one. */
 	readonly parsers: ReadonlySet<string>;
 	/** The statements and functions that parse, and thereby call handlers. */
 	readonly parses: ReadonlySet<SliceUnit>;

@@ -2,10 +2,10 @@
  * Reduces a module to its distributed functions and what they need. Worker threads load this slice of the program's
  * entry, so that they never run the program itself.
  *
- * Assignments and calls at the top level are dropped, even if they fill something that is kept (`cache.set(…)`,
+ * Assignments and calls at the top level are dropped, even if they fill something that is retained (`cache.set(…)`,
  * `Foo.limit = 1`). Such a value must be given where the variable is declared.
  *
- * C1  every kept line keeps its number.
+ * C1  every retained line keeps its number.
  * C2  every exported name can still be imported, so that modules which import the entry can be linked. In place of a
  *     dropped export there is undefined, or a function that explains the problem.
  */

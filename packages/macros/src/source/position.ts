@@ -67,8 +67,8 @@ export interface SourceText {
 }
 
 /**
- * Makes an error about the user's source. It shows the position and the lines there, but never the stack of this tool.
- * Its `details` are `file`, `line`, `column` and `length`, where columns and lengths count UTF-16 units.
+ * Creates an error about the user's source. It shows the position and the lines there, but never the stack of this
+ * tool. Its `details` are `file`, `line`, `column` and `length`, where columns and lengths count UTF-16 units.
  */
 export function macroError(
 	code: ErrorCode,

@@ -95,7 +95,7 @@ function instanceOf(checker: ts.TypeChecker, of: ts.Type): ts.Type | undefined {
 	const prototype = checker.getPropertyOfType(of, "prototype");
 	const type = prototype && checker.getTypeOfSymbol(prototype);
 	if (type?.symbol !== undefined) return type;
-	// Some libraries, such as dayjs, export a function that makes the instances.
+	// Some libraries, such as dayjs, export a function that creates the instances.
 	return (of.getConstructSignatures()[0] ?? of.getCallSignatures()[0])?.getReturnType();
 }
 

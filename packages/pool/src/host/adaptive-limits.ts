@@ -91,7 +91,7 @@ export class AdaptiveLimits {
 		call.epoch = this.#activate(channel, call.target).limit.start();
 	}
 
-	/** Called when a thread has answered a call that has an `epoch`. */
+	/** Called when a thread has completed a call that has an `epoch`. */
 	onFinished(channel: SampledChannel, { target, epoch, hasSpawned }: PoolCall): void {
 		if (hasSpawned === true) this.#exempt(target);
 		this.#channels.get(channel)!.byTarget[target]!.limit.finish(epoch!);

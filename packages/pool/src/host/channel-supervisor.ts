@@ -38,7 +38,7 @@ export interface SupervisedPool {
 	readonly queued: QueuedCalls;
 	readonly failures: ChannelFailures<WorkerChannel>;
 	createChannel(): WorkerChannel;
-	/** How many calls threads have answered. */
+	/** How many calls threads have completed. */
 	completed(): number;
 	/** Sends queued calls at the end of this turn. */
 	pumpSoon(): void;
@@ -156,7 +156,7 @@ export class ChannelSupervisor {
 		this.#pool.calls.failAll(reason);
 	}
 
-	/** Closes the channels without waiting for their threads, and answers nobody. */
+	/** Closes the channels without waiting for their threads, and sends no replies. */
 	abandon(): void {
 		void this.host?.close();
 		for (const channel of this.all()) channel.close();

@@ -9,7 +9,7 @@
  *
  * P1  a channel is given a call only while its backlog is under BACKLOG microseconds and fewer than MAX_CALLS_PER_CHANNEL calls run
  *     in it. An asynchronous function also has an adaptive limit in each channel (`AdaptiveLimits`).
- * P2  every submitted call is answered exactly once.
+ * P2  every submitted call completes exactly once.
  * P3  a call that no thread has started is never delayed by a busy thread while another one is idle: the idle thread
  *     gets half of the calls that the busy one has not started, as far as it has concurrency slots for their tasks.
  * P4  a call that no thread has started is not lost with its thread but goes to another one. The exceptions are a call
@@ -18,9 +18,9 @@
  *     when the calls that it runs have ended. A thread that ends while it imports a module counts as not able to import
  *     it.
  * P6  a thread in which calls fail that work in others gets fewer calls, not more (`FailingRunners`).
- * P7  a task that was asked to stop and does not is answered at the end of its grace period, and its thread is replaced if
- *     the task blocks it (`OverdueTasks`).
- * P8  the calls of a thread that was ended are answered within EXIT_TIMEOUT_MS, even if native code still holds it.
+ * P7  the call of a task that ignores a request to stop completes at the end of its grace period, and its thread is
+ *     replaced if the task blocks it (`OverdueTasks`).
+ * P8  the calls of a thread that was ended complete within EXIT_TIMEOUT_MS, even if native code still holds it.
  */
 import { failureFrame } from "@skein/codec";
 import {
@@ -71,7 +71,7 @@ export interface PoolOfThreads extends Pool {
 	threadsByKey(): readonly (ThreadState | undefined)[];
 	/** All pending calls, including those with a key. */
 	open(): readonly PoolCall[];
-	/** Closes the channels and answers nobody, as if the process was killed. Only simulated nodes need this. */
+	/** Closes the channels and sends no replies, as if the process was killed. Only simulated nodes need this. */
 	abandon(): void;
 }
 

@@ -1,9 +1,9 @@
 /**
  * Runs calls on the event loop of the thread that creates it, as tasks like those of a worker thread. It serves
- * functions that a node answers itself.
+ * functions that a node handles itself.
  *
- * O1  every submitted call is answered exactly once.
- * O2  a task that ignores its abort delays nobody: `kill` answers its call.
+ * O1  every submitted call completes exactly once.
+ * O2  a task that ignores its abort delays nobody: `kill` completes its call.
  */
 
 import { failureFrame } from "@skein/codec";

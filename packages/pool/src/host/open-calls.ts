@@ -16,12 +16,12 @@ import type { WorkerChannel } from "./worker-channel.js";
 export interface OpenCallsOwner {
 	/** Removes a call from the pool's queue. */
 	dequeue(call: PoolCall): void;
-	/** Called when a call that was asked to stop is answered. */
+	/** Called when a call that was asked to stop completes. */
 	onStopped(call: PoolCall): void;
 }
 
 export class OpenCalls {
-	/** By `PoolCall.id`. A channel removes the calls that its thread answers. */
+	/** By `PoolCall.id`. A channel removes the calls that its thread completes. */
 	readonly table: SlotTable<PoolCall> = new SlotTable();
 	readonly runTimeouts: RunTimeouts;
 	readonly #owner: OpenCallsOwner;
@@ -41,7 +41,10 @@ export class OpenCalls {
 		if (call.isReleased !== true) call.onReply(frame);
 	}
 
-	/** Answers a call that has not started as cancelled. Returns false if a thread has started it, or if it is answered. */
+	/**
+	 * Completes a call that has not started as cancelled. Returns false if a thread has started it, or if it has
+	 * completed.
+	 */
 	cancel(call: PoolCall): boolean {
 		if (call.phase === "queued") this.#owner.dequeue(call);
 		else if ((call.channel as WorkerChannel | undefined)?.withdraw(call) !== true) return false;
@@ -49,7 +52,10 @@ export class OpenCalls {
 		return true;
 	}
 
-	/** Answers a call that its channel keeps, so that `OverdueTasks` still finds its task if that blocks the thread later. */
+	/**
+	 * Completes a call that its channel keeps, so that `OverdueTasks` still finds its task if that blocks the thread
+	 * later.
+	 */
 	release(call: PoolCall): void {
 		if (call.isReleased === true) return;
 		call.isReleased = true;
@@ -66,7 +72,7 @@ export class OpenCalls {
 		}
 	}
 
-	/** Answers the calls that are still in a channel whose thread has ended. */
+	/** Completes the calls that are still in a channel whose thread has ended. */
 	loseAll(channel: WorkerChannel, error: SkeinError): void {
 		for (const call of this.table.values()) {
 			if (call.channel !== channel) continue;

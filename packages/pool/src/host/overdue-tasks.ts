@@ -1,19 +1,20 @@
 /**
  * Reclaims threads from tasks that do not stop. A task that was asked to stop has a grace period, and its call is
- * answered at the end of it.
+ * completed at the end of it.
  *
- * O1  if the event loop of the thread turns, the thread answers the call, and nobody waits for the function any longer.
+ * O1  if the event loop of the thread turns, the thread completes the call, and nobody waits for the function any
+ *     longer.
  * O2  if it does not turn, the thread is ended. This happens only if the task that blocks it was asked to stop, and its
  *     grace period is over. So a long calculation that nobody has stopped is safe in the same thread.
  * O3  nothing here costs a call that ends in time.
- * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call is answered
+ * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call completes
  *     without its thread.
  * O5  with `replaceBlocked`, the thread is ended in the second case, too, once native code has held it for a whole grace
  *     period, so that its other calls settle. That is not the default, because the native call may belong to a healthy task.
  *     Without it, a warning says why those calls wait.
  * O6  only the thread knows the deadlines of its direct calls. It is asked once it has been blocked for the shortest of their timeouts.
- * O7  an abandoned task may enter native code after its call was answered. If no other task runs in that thread, and calls wait there,
- *     the thread is ended after the same time as for a loop.
+ * O7  an abandoned task may enter native code after its call has completed. If no other task runs in that thread, and
+ *     calls wait there, the thread is ended after the same time as for a loop.
  */
 
 import {
@@ -79,7 +80,7 @@ export interface OverdueOwner<L extends OverdueChannel> {
 	calls(): readonly PoolCall[];
 	/** Ends the thread. `call` is the one whose task blocks it, if that is known. */
 	end(channel: L, call: PoolCall | undefined): void;
-	/** Answers a call that its thread still has (O4). */
+	/** Completes a call that its thread still has (O4). */
 	release(call: PoolCall): void;
 	/** Whether O5 applies. */
 	readonly replaceBlocked?: boolean | undefined;
@@ -91,7 +92,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 	readonly #ask: AskThreads;
 	readonly #stopping = new Map<PoolCall, Stopping>();
 	readonly #stalls = new WeakMap<L, Stall>();
-	/** Calls whose threads were told to abandon them. */
+	/** Calls whose threads were instructed to abandon them. */
 	readonly #givenUp = new WeakSet<PoolCall>();
 	/** The heartbeat of each channel when it was nudged last. */
 	#heartbeats = new Map<L, number>();
@@ -115,7 +116,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		this.#arm(due);
 	}
 
-	/** Called when a call that was asked to stop is answered. */
+	/** Called when a call that was asked to stop completes. */
 	onResponse(call: PoolCall): void {
 		this.#stopping.delete(call);
 	}
@@ -165,7 +166,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		if (later.length > 0) this.#arm(Math.min(...later));
 	}
 
-	/** Tells the thread to answer the call now, whatever its task does. */
+	/** Instructs the thread to complete the call now, whatever its task does. */
 	#giveUp(call: PoolCall): void {
 		if (this.#givenUp.has(call)) return;
 		this.#givenUp.add(call);

@@ -28,7 +28,7 @@ export function copyParsedCommands(): CommandCopy[] | undefined {
 	}
 }
 
-/** Commander keeps no list of its commands, and they may have been made before Skein was loaded. */
+/** Commander keeps no list of its commands, and they may have been created before Skein was loaded. */
 function findInstances(prototype: object): Command[] {
 	const slot = { prototype, found: [] as Command[] };
 	const path = `globalThis[Symbol.for("${SLOT}")]`;
@@ -36,7 +36,7 @@ function findInstances(prototype: object): Command[] {
 	session.connect();
 	Reflect.set(globalThis, Symbol.for(SLOT), slot);
 	try {
-		// A session of the own thread answers at once.
+		// A session of the own thread responds at once.
 		session.post("Runtime.evaluate", { expression: `${path}.prototype` }, (_, evaluated) => {
 			session.post("Runtime.queryObjects", { prototypeObjectId: evaluated?.result.objectId ?? "" }, (_, queried) => {
 				const functionDeclaration = `function () { ${path}.found = this; }`;

@@ -31,7 +31,7 @@ export interface QueuedCallsOptions {
 	readonly failing: FailingRunners<WorkerChannel>;
 	/** The expected microseconds of each function. */
 	readonly estimate: WorkEstimate;
-	/** Answers a call whose module cannot be imported now. Returns false if a thread may try it. */
+	/** Completes a call whose module cannot be imported now. Returns false if a thread may try it. */
 	refuse(call: PoolCall): boolean;
 }
 
@@ -95,7 +95,7 @@ export class QueuedCalls {
 		}
 	}
 
-	/** Called when a call that waits here is answered. */
+	/** Called when a call that waits here completes. */
 	forget(call: PoolCall): void {
 		this.#queueOf(call).forget();
 	}

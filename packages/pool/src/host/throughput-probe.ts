@@ -7,7 +7,7 @@
 const [ROUND_MS, ROUND_TASKS] = [100, 12];
 /** By how much consecutive trials multiply the limit. The last factor repeats. */
 const FACTORS = [2, 4, 8];
-/** A higher limit is kept if it multiplies the throughput by this. */
+/** A higher limit is retained if it multiplies the throughput by this. */
 const MIN_GAIN = 1.4;
 /** The next factor is used only if the throughput has grown by this share of the last one. */
 const PROPORTIONAL = 0.75;

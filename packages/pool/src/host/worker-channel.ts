@@ -5,8 +5,9 @@
  * The pool chooses among channels, and the thread host runs the thread.
  *
  * L1  the frames of one turn wake the thread once. A lone call is sent at the end of its turn.
- * L2  `backlog` is the estimated work of the calls that were sent and have neither been answered nor started asynchronously.
- * L3  a call is answered once: by the thread, or by the pool if it was withdrawn or the thread has exited.
+ * L2  `backlog` is the estimated work of the calls that were sent and have neither been completed nor started
+ *     asynchronously.
+ * L3  a call is completed once: by the thread, or by the pool if it was withdrawn or the thread has exited.
  */
 import type { Worker } from "node:worker_threads";
 import {
@@ -53,7 +54,7 @@ export interface ChannelOwner {
 	function(index: number): FunctionSource;
 	readonly classModules: ReadonlySet<string>;
 	find(id: number): PoolCall | undefined;
-	/** Removes and returns the call, because it is being answered now. */
+	/** Removes and returns the call, because it is being completed now. */
 	take(id: number): PoolCall | undefined;
 	onResponse(channel: WorkerChannel, call: PoolCall, reply: Frame): void;
 	onUpcall(channel: WorkerChannel, frame: Frame): void;
@@ -63,7 +64,7 @@ export interface ChannelOwner {
 	onSpent(channel: WorkerChannel, isStale: boolean): void;
 	/** Called when everything that the thread has sent so far was processed. */
 	onTurn(channel: WorkerChannel): void;
-	/** Called before the thread is told that a test skips time. */
+	/** Called before the thread is notified that a test skips time. */
 	beforeSkip(): void;
 }
 

@@ -18,7 +18,7 @@
  */
 import { copyBytes, copySmall, type Frame, frameIn, frameLength } from "@skein/kernel";
 
-/** The system provides their memory when they are first used. */
+/** The operating system provides their memory when they are first used. */
 const SLOTS = 8_192;
 const SLOT_BYTES = 256;
 

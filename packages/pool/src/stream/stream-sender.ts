@@ -229,7 +229,7 @@ export class StreamSender {
 	}
 
 	#paused(): Promise<void> {
-		// This must come before `#flush`, because the reader may answer at once that it accepts more.
+		// This must come before `#flush`, because the reader may respond at once that it accepts more.
 		const resumed = new Promise<void>((resolve) => {
 			this.#wake = resolve;
 		});

@@ -1,7 +1,7 @@
 /**
  * The streams of one task in its thread: the values that it yields, and the streams among its arguments.
  *
- * The channel server runs the task and answers its call.
+ * The channel server runs the task and completes its call.
  */
 import { decodeError } from "@skein/codec";
 import {
@@ -68,7 +68,7 @@ export class TaskStreams {
 	}
 
 	/**
-	 * Turns `given`, which the function returned, into the answer of the call. For a stream, the answer comes after all
+	 * Turns `given`, which the function returned, into the reply to the call. For a stream, the reply comes after all
 	 * values were sent.
 	 */
 	answer(given: unknown): unknown {

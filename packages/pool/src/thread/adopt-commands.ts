@@ -1,6 +1,6 @@
 /**
- * Answers the tasks that read the options of a command of commander which only the main thread has parsed with. Without a
- * copy of these options it warns, also of the reads that the check of the program's syntax cannot follow.
+ * Serves the tasks that read the options of a command of commander which only the main thread has parsed with. Without
+ * a copy of these options it warns, also of the reads that the check of the program's syntax cannot follow.
  */
 import { captureCallSite, readCallSite } from "@skein/registry";
 import {

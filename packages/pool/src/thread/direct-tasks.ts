@@ -1,7 +1,7 @@
 /**
  * Runs the direct calls of a thread: those that have not passed through its node. So this does for them what the node does for others.
  *
- * D1  a task keeps its id until it is answered, even if its caller has timed out. So no reply reaches another call.
+ * D1  a task keeps its id until it completes, even if its caller has timed out. So no reply reaches another call.
  * D2  neither side runs in the async context of the other, and a task never runs inside a function of its caller.
  * D3  a task that was asked to stop is abandoned after its grace period. If it blocks the thread then, the node ends the thread.
  */

@@ -7,8 +7,9 @@
  * F2  it warns if the file does not begin with what it was to write.
  * F3  a file that it opens with "w" is opened for appending (`reopened-files.ts`).
  * F4  removing or renaming such a file only gets a warning. The code that follows may rely on the file being gone.
- * F5  work that a module has not awaited goes on after the import, and cannot be told from its timers. For a short time its
- *     writes are left out if the file begins with their data, and otherwise they happen. Both get a warning, unless nothing changes.
+ * F5  work that a module has not awaited goes on after the import, and cannot be distinguished from its timers. For a
+ *     short time its writes are left out if the file begins with their data, and otherwise they happen. Both get a
+ *     warning, unless nothing changes.
  * F6  code belongs to an import by its async context. What an earlier module does meanwhile is not part of it.
  * F7  a module that a task imports itself only gets the warnings. The program may never have run it.
  */
@@ -44,7 +45,7 @@ import type { Import } from "./task-store.js";
 
 /** How long F5 applies after an import. */
 const UNAWAITED_MS = 5_000;
-/** The system stamps files with a coarse clock. */
+/** The operating system stamps files with a coarse clock. */
 const CLOCK_TICK_MS = 20;
 /** Compilers fill their caches while a module is imported. */
 const CACHE = /[\\/](?:node_modules|\.cache)[\\/]/;

@@ -54,7 +54,7 @@ export class FunctionLoader {
 		return loaded;
 	}
 
-	/** Never rejects. Afterwards `get` has an answer. */
+	/** Never rejects. Afterwards `get` has a result. */
 	async load(index: number): Promise<void> {
 		const source = this.#sources[index];
 		const loaded = source === undefined ? unknown(`function ${index}`) : await this.#find(source);

@@ -2,7 +2,8 @@
  * The values of `threadLocal` in one thread. In tests, nodes share the thread of the test, and each has its own values.
  *
  * V1  a value is created and disposed of outside of any task, and without the asynchronous context of the first caller.
- * V2  values are disposed of in the reverse order in which they became ready, so a value can use those that it was made from.
+ * V2  values are disposed of in the reverse order in which they became ready, so a value can use those that it was
+ *     created from.
  * V3  disposal ends after DISPOSE_TIMEOUT_MS. A value that takes more than half of the remaining time does not delay the next.
  * V4  after an uncaught error of a value, `get` creates a new one, and so it does for the values that were created from it. This matters
  *     to actors, which stay in a thread that was replaced. The old values are disposed of later, because tasks may still use them.

@@ -16,7 +16,10 @@ export let reportedExitCode = 0;
 /** The program's count of resets at that report, or the size of its file. */
 let reportedAt = 0;
 
-/** Called before a task is answered if `process.exitCode` is set, because the program may end right afterwards. Node.js allows no setter for this property. */
+/**
+ * Called before a task's reply is sent if `process.exitCode` is set, because the program may end right afterwards.
+ * Node.js allows no setter for this property.
+ */
 export function reportExitCode(id: string): void {
 	const exitCode = Number(process.exitCode);
 	if (isMainThread || exitCode === reportedExitCode) return;

@@ -53,7 +53,7 @@ export class ReplyWriter {
 
 	/**
 	 * If the value cannot be sent, the call fails with an error that names the path inside the result. If it can be sent
-	 * later, such as a `File`, the answer waits for it.
+	 * later, such as a `File`, the reply waits for it.
 	 */
 	ok(call: number, value: unknown, codec: ReplyCodec, microseconds: number): void {
 		if (this.#sender.sendValue?.(call, value)) return;
@@ -81,7 +81,7 @@ export class ReplyWriter {
 			this.#end(FrameKind.ok, call, microseconds, typed);
 	}
 
-	/** Answers a call whose caller has taken over the result where it is. */
+	/** Completes a call whose caller has taken over the result where it is. */
 	taken(call: number, microseconds: number): void {
 		this.#begin();
 		this.#end(FrameKind.ok, call, microseconds, false, KEPT);
@@ -215,7 +215,7 @@ export class KeptResults {
 		reading.then(begun, begun);
 	}
 
-	/** Resolves with what the call is answered with. */
+	/** Resolves with the reply to the call. */
 	async keep(task: RunningTask, result: unknown): Promise<unknown> {
 		if (load === undefined) return result;
 		if (keeper === undefined) {

@@ -1,4 +1,4 @@
-/** Tells the node when the `runTimeout` of a task is running. The node has the timer (`RunTimeouts`). */
+/** Notifies the node when the `runTimeout` of a task is running. The node has the timer (`RunTimeouts`). */
 import { bareFrame, type Clock, type Frame, FrameKind, setFrameRemaining, TaskEvent } from "@skein/kernel";
 
 interface TimedTask {

@@ -90,9 +90,11 @@ export class RunningTask implements CurrentTask {
 	amounts: ResourceAmounts = NOTHING;
 	/** Gets errors that the task causes after it has ended. Undefined if nobody wants them. */
 	heir: Heir | undefined = undefined;
-	/** Called when the function has ended, before its call is answered. What it throws is the error of the call. */
+	/** Called when the function has ended, before its call completes. What it throws is the error of the call. */
 	ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined = undefined;
-	/** Called with each answer of the caller to `tellOfKept`, or to a chunk. The frame is valid only until this returns. */
+	/**
+	 * Called with each response of the caller to `tellOfKept`, or to a chunk. The frame is valid only until this returns.
+	 */
 	answered: ((frame: Frame) => void) | undefined = undefined;
 	/** Settles when the arguments were read. Undefined if they were there at once, and after the task has started. */
 	reading: Promise<unknown> | undefined = undefined;
@@ -213,12 +215,15 @@ export class RunningTask implements CurrentTask {
 		return createOutput(Type, length, isLent ? this.outputs : undefined, tenant);
 	}
 
-	/** Tells the caller where the result is, or that a kept result among the arguments is lost. */
+	/** Reports to the caller where the result is, or that a kept result among the arguments is lost. */
 	tellOfKept(message: Uint8Array): void {
 		this.#host.send(itemsFrame(this.call, KEPT_STREAM, [message]));
 	}
 
-	/** Tells the node whether the task holds large values. While it does, its thread gets no other call of the function. */
+	/**
+	 * Reports to the node whether the task holds large values. While it does, its thread gets no other call of the
+	 * function.
+	 */
 	holds(isHolding: boolean): void {
 		if (isHolding === this.#isHolding) return;
 		this.#isHolding = isHolding;
@@ -310,7 +315,7 @@ export class RunningTask implements CurrentTask {
 		else this.streams?.receive(frame);
 	}
 
-	/** Called when the task has ended, before its call is answered. */
+	/** Called when the task has ended, before its call completes. */
 	end(): void {
 		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;

@@ -20,7 +20,7 @@ export interface TaskHost<Task> {
 	send(frame: Frame): void;
 	/** Called when the task has failed although its function continues. */
 	fail(task: Task, error: unknown): void;
-	/** Answers the call of a durable run, and leaves its function as it is. */
+	/** Completes the call of a durable run, and leaves its function as it is. */
 	suspend(task: Task, reason: unknown): void;
 	/** Counts abandoned tasks: their calls have settled, but their functions still run. */
 	countLeft(change: 1 | -1): void;

@@ -51,7 +51,7 @@ interface WaitingTask {
 	waits: TaskWaits | undefined;
 }
 
-/** Tells the node whenever the task starts to wait, and when it resumes. */
+/** Notifies the node whenever the task starts to wait, and when it resumes. */
 export function reportWaits(
 	task: WaitingTask & { readonly call: number },
 	sender: { send(frame: Frame): unknown },

@@ -1,9 +1,9 @@
 /**
  * The tasks of one thread. It starts them, runs asynchronous ones at the same time, and sends their outcomes.
  *
- * K1  an aborted task is answered as cancelled, once it has stopped, or when its node abandons it.
+ * K1  the call of an aborted task completes as cancelled, once it has stopped, or when its node abandons it.
  * K2  a reply does not wait for a task that may take long (`ReplyHold`).
- * K3  a durable run gets no result that a shutdown may have cut short. Such a call is answered as cancelled.
+ * K3  a durable run gets no result that a shutdown may have cut short. Such a call completes as cancelled.
  */
 
 import { genericCodec } from "@skein/codec/typed";
@@ -153,7 +153,7 @@ export class Tasks {
 		this.#ended();
 	}
 
-	/** Returns true if the call is answered already. */
+	/** Returns true if the call has already completed. */
 	#returned(
 		task: RunningTask,
 		fn: RegisteredFunction,
@@ -203,7 +203,9 @@ export class Tasks {
 		this.#running.get(call)?.hurry();
 	}
 
-	/** Abandons a task that does not stop, and answers its call. The function keeps running, but nothing waits for it. */
+	/**
+	 * Abandons a task that does not stop, and completes its call. The function keeps running, but nothing waits for it.
+	 */
 	giveUp(call: number): void {
 		const running = this.#running.get(call);
 		if (running === undefined) return;
@@ -272,7 +274,7 @@ export class Tasks {
 	}
 
 	/**
-	 * Answers the call at once, because the function may be waiting for the very thing that has failed. Whatever still
+	 * Completes the call at once, because the function may be waiting for the very thing that has failed. Whatever still
 	 * runs of the task sees its signal.
 	 */
 	#fail(task: RunningTask, error: unknown): void {
@@ -286,7 +288,7 @@ export class Tasks {
 		this.#flush();
 	}
 
-	/** Ends the task before its function has ended. Returns false if the call needs no other answer. */
+	/** Ends the task before its function has ended. Returns false if the call needs no other reply. */
 	#leave(task: RunningTask): boolean {
 		const needsResponse = this.#finish(task, 0);
 		task.leftAt = this.#host.clock.now();
@@ -295,8 +297,8 @@ export class Tasks {
 	}
 
 	/**
-	 * Called when the function has ended, or does not matter any longer. Returns false if the call needs no other answer:
-	 * the task was aborted and is answered here, or it was answered before.
+	 * Called when the function has ended, or does not matter any longer. Returns false if the call needs no other reply:
+	 * the task was aborted and is completed here, or it was completed before.
 	 */
 	#finish(task: RunningTask, microseconds: number): boolean {
 		if (task.isOver) {

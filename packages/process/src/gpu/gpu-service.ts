@@ -1,4 +1,4 @@
-/** Tells other nodes the present state of this node's GPUs, and the metrics of this node what its own ones do. */
+/** Publishes the present state of this node's GPUs to other nodes, and their activity to this node's metrics. */
 import { distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 import type { GpuReading } from "./gpu-reading.js";
 import { readGpus } from "./read-gpus.js";

@@ -33,7 +33,7 @@ type Library = { readonly [K in keyof typeof FUNCTIONS]: (...args: unknown[]) =>
 type Query = "count" | "minor" | "isSliced" | "mostSlices" | "gpuInstance" | "computeInstance";
 
 const TEXT_BYTES = 96;
-/** The structure of `nvmlDeviceGetPciInfo_v3`: an old text, five numbers, and the place on the bus as text. */
+/** The structure of `nvmlDeviceGetPciInfo_v3`: a legacy string, five numbers, and the bus address as a string. */
 const BUS_BYTES = 68;
 const BUS_TEXT = 36;
 /** What the library says of a function that it does not have. */
@@ -140,8 +140,8 @@ function readDevice(library: Library, device: bigint, index: number): GpuReading
 const DRIVER = "/proc/driver";
 
 /**
- * The number of the device at this place of the bus, `00000000:1B:00.0`. The result is undefined if the driver does not
- * tell it.
+ * The number of the device at this bus address, `00000000:1B:00.0`. The result is undefined if the driver does not
+ * report it.
  */
 export function minorAt(bus: string, driver = DRIVER): number | undefined {
 	// The directory name has fewer digits for the domain, and lower-case letters.

@@ -44,7 +44,7 @@ export class LinkAccess implements CallerAccess {
 		const { id, service } = entry;
 		const verb = id.startsWith("$skein/") ? verbOf(id) : service === undefined ? "call" : "use";
 		const limits = { priority: claim?.priority, gpus: claim?.amounts?.gpu };
-		// Taints do not apply to calls that a service answers, if the caller already holds something here.
+		// Taints do not apply to calls that a service handles, if the caller already holds something here.
 		const isPlaced = service === undefined || claim?.amounts !== undefined;
 		const isForSomePart = service !== undefined && this.#options.hasParts(service);
 		const operation: Operation = id === DATASET_TASK ? USE_DATA : { verb, what: service ?? id };

@@ -57,7 +57,7 @@ export interface Receiver {
 	readonly id: string;
 	/** Whether it lives in the current thread under that key, and accepts messages. */
 	isIn(thread: ThreadOfNode, key: number | undefined): boolean;
-	/** Whether the message with this head is answered, with nothing, as soon as it has arrived. */
+	/** Whether the message with this head gets an empty reply as soon as it has arrived. */
 	isTell(head: unknown): boolean;
 }
 
@@ -190,7 +190,7 @@ export class LateAddress {
 		this.#onSettled();
 	}
 
-	/** @internal Like `settle` with an error, which is made only if somebody needs it. */
+	/** @internal Like `settle` with an error, which is created only if somebody needs it. */
 	end(makeError: () => Error): void {
 		if (this.open === undefined) return void this.settle(makeError());
 		this.#address = UNMADE;

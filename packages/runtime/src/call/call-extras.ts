@@ -8,7 +8,7 @@ import type { Gang } from "./gang.js";
 export interface Move {
 	readonly from: string;
 	readonly to: string;
-	/** `asked`: its node has not answered yet. `declined`: the call stays there. `moved`: it was sent to `to`. */
+	/** `asked`: its node has not responded yet. `declined`: the call stays there. `moved`: it was sent to `to`. */
 	readonly state: "asked" | "declined" | "moved";
 	readonly mayMoveAgain: boolean;
 }

@@ -26,7 +26,7 @@ export interface DispatcherOptions extends InDoubtCallsOptions {
 	readonly isMeeting: () => boolean;
 	/** Called for each call that is about to go to another node. */
 	readonly onRemoteCall?: ((entry: RegisteredFunction, peer: Hello) => void) | undefined;
-	/** Gets the attachments of calls that another node has answered. */
+	/** Gets the attachments of calls that another node has completed. */
 	readonly recycle: (attachments: readonly Attachment[]) => void;
 	/** What runs the calls on this node that do not go to its shared threads. Absent if there are no such calls. */
 	readonly hosts?: Pick<CallHosts, "of"> | undefined;

@@ -144,7 +144,7 @@ export class Dispatcher implements ReplySink {
 		this.onReply(undefined, frame);
 	}
 
-	/** Sends a frame of a stream beside `call` to its task. */
+	/** Sends a frame of a stream associated with `call` to its task. */
 	sendStreamFrame(call: OutgoingCall, frame: Frame): void {
 		if (call.state === "remote") this.streams.send(call.link!, frame);
 		else if (call.state === "local") this.#options.node.stream(call.here!, frame);

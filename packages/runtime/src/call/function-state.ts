@@ -96,7 +96,7 @@ export interface FailureGroup {
 	readonly function: string;
 	/** The error of the last one, in one line. */
 	readonly error: string;
-	/** The place in the program where it was thrown. Absent if the runtime created the error. */
+	/** The location in the program where it was thrown. Absent if the runtime created the error. */
 	readonly place?: string;
 	readonly count: number;
 	/** The milliseconds since the first and the last one. */

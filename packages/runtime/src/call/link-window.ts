@@ -30,7 +30,7 @@ class LinkWindow<C extends WindowedCall> {
 	waiting = 0;
 	/** True while the link is above its high-water mark. */
 	isFull = false;
-	/** The number of calls that were sent and not answered. */
+	/** The number of calls that were sent and not completed. */
 	inFlight = 0;
 	readonly #limit: number;
 	/** The highest priority first. Nearly every program has only one entry. */
@@ -56,7 +56,7 @@ class LinkWindow<C extends WindowedCall> {
 		this.waiting += 1;
 	}
 
-	/** Called when the call was answered, was lost, or was cancelled in the queue. */
+	/** Called when the call has completed, was lost, or was cancelled in the queue. */
 	leave(call: C): void {
 		if (call.state === "remote") this.inFlight -= 1;
 		else this.#stopWaiting();

@@ -1,6 +1,7 @@
 /**
  * Merges several layers of options. Labels and resources are merged name by name, and tolerations are combined. For
- * everything else, the last layer that has the option wins. Nothing is checked, so wrong types are kept as they are.
+ * everything else, the last layer that has the option wins. Nothing is checked, so wrong types are preserved as they
+ * are.
  */
 import { type DistributedOptions, type Fence, isObject } from "@skein/kernel";
 

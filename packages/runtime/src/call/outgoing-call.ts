@@ -91,7 +91,9 @@ export abstract class OutgoingCall {
 		return this.to?.key === undefined ? (this.plan.request.priority ?? 0) : 0;
 	}
 
-	/** The load of its node: 0 for a call that a service answers and that holds nothing, such as one for a kept result. */
+	/**
+	 * The load of its node: 0 for a call that a service handles and that holds nothing, such as one for a kept result.
+	 */
 	get load(): 0 | 1 {
 		return this.entry.service !== undefined && this.plan.amounts === undefined ? 0 : 1;
 	}
@@ -295,6 +297,8 @@ export interface HandleOwner {
 	/** The frame of an idempotent call that was made and has not ended, if the owner has it. It is valid until the next call. */
 	frameOf?(call: OutgoingCall): Frame | undefined;
 	explain(call: OutgoingCall): Explanation;
-	/** Sends a frame of a stream beside a running call to its task. The frame is dropped if the call has ended. */
+	/**
+	 * Sends a frame of a stream associated with a running call to its task. The frame is dropped if the call has ended.
+	 */
 	send(call: OutgoingCall, frame: Frame): void;
 }

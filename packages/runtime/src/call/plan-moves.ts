@@ -6,7 +6,7 @@ const MAX_BATCH = 2_048;
 export interface NodeLoad {
 	readonly name: string;
 	readonly threads: number;
-	/** The calls that the node has not answered, of all callers. */
+	/** The calls that the node has not completed, of all callers. */
 	running: number;
 	/** Those of them that wait for a thread or use one. The others have started, and await something. */
 	active: number;

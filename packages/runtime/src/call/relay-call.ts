@@ -101,7 +101,7 @@ export class RelayCall extends OutgoingCall {
 			const cause = failure.mayHaveRun ? LostCause.mayHaveRun : LostCause.neverBegan;
 			return failureFrame(FrameKind.lost, asSkeinError(failure.error), this.originCall, cause);
 		}
-		// This tells the thread that the call did not start. An error of the function would not.
+		// This notifies the thread that the call did not start. An error of the function would not.
 		if (failure.kind === "unplaced")
 			return failureFrame(FrameKind.refused, asSkeinError(failure.error), this.originCall);
 		return bareFrame(FrameKind.cancelled, this.originCall, failure.deadline ? CancelCause.deadline : CancelCause.abort);

@@ -48,7 +48,7 @@ export class SpawnedCall extends OutgoingCall {
 	/** Undefined if the receiver cannot move. */
 	late: Follower | undefined = undefined;
 	readonly #owner: HandleOwner;
-	/** Set if the result stays where it is made. */
+	/** Set if the result stays where it is created. */
 	kept: KeptCall | undefined = undefined;
 	/** Set while the call runs, if it has shared values or may have to be retried. */
 	inputs: CallInputs | undefined = undefined;

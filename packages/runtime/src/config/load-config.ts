@@ -204,7 +204,7 @@ interface Place {
 }
 
 /**
- * Lists the settings of a configuration with the place that has set each of them.
+ * Lists the settings of a configuration with the source that has set each of them.
  * @param places later ones replace earlier ones
  */
 const listSettings = (places: readonly Place[]): readonly ListedSetting[] =>

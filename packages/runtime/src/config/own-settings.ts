@@ -166,8 +166,8 @@ export const ownTable = {
 		/** The path of a file with the seed of an nkey. */
 		nkey: refined(text(), checkPath),
 		/**
-		 * Paths of PEM files. If the server requires TLS, it is used even without these, with the system's certificate
-		 * authorities.
+		 * Paths of PEM files. If the server requires TLS, it is used even without these, with the operating system's
+		 * certificate authorities.
 		 *
 		 * For a server that expects the TLS handshake first (`handshake_first`), set `handshakeFirst: true`.
 		 */

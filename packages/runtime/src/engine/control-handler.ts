@@ -141,7 +141,7 @@ export class ControlHandler {
 		this.#options.change(change, by);
 	}
 
-	/** Undefined for a node older than 0.2.0, which does not answer such calls. */
+	/** Undefined for a node older than 0.2.0, which does not handle such calls. */
 	#clientFor(peer: Member): ControlClient | undefined {
 		const { questions } = this.#options;
 		if (questions === undefined) return undefined;

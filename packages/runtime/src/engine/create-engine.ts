@@ -46,7 +46,10 @@ export interface Engine {
 	startServices(): Promise<void>;
 	/** Applies the authentication and access settings of a reloaded configuration. */
 	renew(config: ResolvedConfig): Promise<void>;
-	/** Tells all tasks that the node is about to end. Calls of other nodes that fail because of that fail with this error. */
+	/**
+	 * Notifies all tasks that the node is about to end. Calls of other nodes that fail because of that fail with this
+	 * error.
+	 */
 	hurry(error: SkeinError): void;
 	/** The call of another node that came over the link with this first task, with this id. */
 	findSent(first: string, call: number): AdmittedCall | undefined;

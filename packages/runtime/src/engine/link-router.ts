@@ -68,7 +68,7 @@ export class LinkRouter implements ReplySink {
 	first = "";
 	/** The ids of the calls that had not started when the link ended, and never will. */
 	unbegun: readonly number[] = [];
-	/** The number of calls that were held or admitted and are not answered yet. */
+	/** The number of calls that were held or admitted and are not completed yet. */
 	#open = 0;
 	/** The calls of the peer that run here and have streams. */
 	readonly #streamed = new Set<number>();
@@ -194,7 +194,7 @@ export class LinkRouter implements ReplySink {
 		else this.#refuse(frame, "it sends calls without reading the replies, and the buffer for those calls is full");
 	}
 
-	/** @throws SKEIN_LINK_TIMEOUT if the peer has been told that none of these calls will start */
+	/** @throws SKEIN_LINK_TIMEOUT if the peer has been notified that none of these calls will start */
 	#begin(frame: Frame): void {
 		this.first = firstTask(frame);
 		if (this.#options.isGivenUp?.(this.first) !== true) return;
@@ -224,7 +224,7 @@ export class LinkRouter implements ReplySink {
 		}
 	}
 
-	/** Withdraws a call if it has not started. If it was already answered, that reply is the only one. */
+	/** Withdraws a call if it has not started. If its reply was already sent, that reply is the only one. */
 	#withdraw(call: number): void {
 		const admitted = this.admitted.find(call);
 		if (admitted === undefined && this.#held.remove(call) === undefined) return;
@@ -238,7 +238,7 @@ export class LinkRouter implements ReplySink {
 		if (this.#withdrawn.size > this.#options.window) this.#withdrawn.delete(this.#withdrawn.values().next().value!);
 	}
 
-	/** Stops a call. If it was already answered, there is nothing to stop. */
+	/** Stops a call. If it has already completed, there is nothing to stop. */
 	#stop(call: number, mode: AbortMode): void {
 		const admitted = this.admitted.find(call);
 		if (admitted === undefined) return;

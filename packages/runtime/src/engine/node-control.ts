@@ -64,7 +64,7 @@ const callsUnbegun = distributed({ id: "$skein/callsUnbegun", ...own }, (first: 
 	handlers().callsUnbegun(first),
 );
 
-/** Whether the node answers such calls. Nodes older than 0.2.0 are asked by control messages. */
+/** Whether the node handles such calls. Nodes older than 0.2.0 are asked by control messages. */
 export const isAskedByCalls = (offers: (id: string) => unknown): boolean => offers("$skein/explainTask") !== undefined;
 
 /** The client of this service on one node. */

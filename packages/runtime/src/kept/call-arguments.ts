@@ -104,7 +104,7 @@ export class CallInputs {
 		return ["wait"];
 	}
 
-	/** Returns whether another object is there or is being made for the one with this id. */
+	/** Returns whether another object is there or is being created for the one with this id. */
 	#replace(id: string): boolean {
 		const value = this.values?.get(id);
 		this.#tries += 1;

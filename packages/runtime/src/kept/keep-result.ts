@@ -1,4 +1,4 @@
-/** Tells the thread of a call that its result is to stay on this node. */
+/** Notifies the thread of a call that its result is to stay on this node. */
 import { AbortMode, bareFrame, FrameKind } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 

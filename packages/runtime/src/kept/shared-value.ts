@@ -110,7 +110,9 @@ export class SharedValue implements AsyncDisposable {
 		}
 	}
 
-	/** Called when the object with this id cannot be read. Returns whether another one is there or is being made (V3). */
+	/**
+	 * Called when the object with this id cannot be read. Returns whether another one is there or is being created (V3).
+	 */
 	replaceLost(id: string): boolean {
 		const lost = this.#kept;
 		if (this.recipe === undefined || this.isFreed) return false;

@@ -119,7 +119,7 @@ class MapIterator<V> implements AsyncIterableIterator<V> {
 	#current: EndedItems | undefined;
 	#at = 0;
 	#isDone = false;
-	/** The last call of `next` that had to wait. Further calls wait for it, so that they are answered in order. */
+	/** The last call of `next` that had to wait. Further calls wait for it, so that they resolve in order. */
 	#pending: Promise<unknown> | undefined;
 
 	constructor(results: MapResults, valueAt: (ended: EndedItems, at: number) => V) {

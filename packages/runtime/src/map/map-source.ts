@@ -28,10 +28,13 @@ export abstract class MapSource {
 
 	/** Pulls up to `count` items. It may return more, which were pulled before. Undefined if none is there yet. */
 	abstract take(count: number): Batch | undefined;
-	/** Tells an input that has not ended that no more is read, and closes the items that were not taken. Rejects with the error of its `return`. */
+	/**
+	 * Notifies an input that has not ended that no more is read, and closes the items that were not taken. Rejects with
+	 * the error of its `return`.
+	 */
 	abstract close(): Promise<void>;
 
-	/** True if `take` has nothing, and the input has not answered yet. */
+	/** True if `take` has nothing, and the input has not responded yet. */
 	get isWaiting(): boolean {
 		return false;
 	}

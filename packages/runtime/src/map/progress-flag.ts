@@ -1,5 +1,6 @@
 /**
- * Tells worker threads whether bars are on the terminal. Threads write their output themselves, so they must erase the bars.
+ * Signals to worker threads whether bars are on the terminal. Threads write their output themselves, so they must erase
+ * the bars.
  *
  * The threads of the program read a shared word. Those of the nodes of `skein run` are in other processes, and read a mode bit
  * of the unnamed file that these share with the program.

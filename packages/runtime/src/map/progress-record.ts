@@ -22,7 +22,7 @@ export interface MapProgress {
 	readonly rate: number;
 	/** The estimated milliseconds until its end. Absent without a total or a rate, and after its end. */
 	readonly remaining?: number;
-	/** For a stage of a dataset, whose items are partitions: its rows, bytes and rows per second, as text. */
+	/** For a stage of a dataset, whose items are partitions: its rows, bytes and rows per second, as a string. */
 	readonly detail?: string;
 }
 

@@ -1,4 +1,4 @@
-/** What a function of a service can ask about the call that it answers on the node's main thread. */
+/** What a function of a service can ask about the call that it handles on the node's main thread. */
 import { type ResourceAmounts, SkeinError, type ThreadState } from "@skein/kernel";
 import type { CallerAccess } from "@skein/node";
 import { findCurrentTask } from "@skein/pool/thread";

@@ -1,4 +1,6 @@
-/** A service is what a capability adds to a node: functions that the node answers itself, and not its worker threads. */
+/**
+ * A service is what a capability adds to a node: functions that the node handles itself, and not its worker threads.
+ */
 import type { DistributedOptions, LogLevel } from "@skein/kernel";
 import type { CapabilitySettings } from "@skein/settings";
 

@@ -137,7 +137,7 @@ export class StreamedCall extends SpawnedCall {
 		this.#asker
 			.runInAsyncScope(() => sender.run(source))
 			.then(() => this.#send(endFrame(TO_CALLEE.end, this.call, stream)), failed)
-			// If the error itself is longer than the callee accepts, the callee is told that instead.
+			// If the error itself is longer than the callee accepts, the callee is sent that instead.
 			.catch(failed);
 		return sender;
 	}

@@ -1,6 +1,6 @@
 /**
- * Tells the node what it has to know of the direct calls of a thread, which it does not see: that there are some, so that it neither
- * exits nor replaces the thread, and how they have ended, for its metrics.
+ * Reports to the node what it has to know of the direct calls of a thread, which it does not see: that there are some,
+ * so that it neither exits nor replaces the thread, and how they have ended, for its metrics.
  *
  * The counts also leave before each reply to the node. So whoever has the result of a task finds its calls in the metrics.
  */

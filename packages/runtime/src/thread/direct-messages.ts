@@ -17,7 +17,7 @@ import type { TaskCall } from "./task-call.js";
 
 export interface MessageHost extends DirectHost, ThreadOfNode {
 	readonly inbox: DirectInbox;
-	/** Returns a frame for a direct path, which is valid until the next one is made. */
+	/** Returns a frame for a direct path, which is valid until the next one is created. */
 	encode(call: OutgoingCall, args: readonly unknown[]): Frame;
 	/** Gives such a frame to the node after all. */
 	relay(call: OutgoingCall, frame: Frame): void;

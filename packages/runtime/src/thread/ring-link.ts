@@ -2,7 +2,7 @@
  * Sends tells to another thread of this node through a ring. The link is itself a call through the node, which hands the ring to that
  * thread and lasts until the ring is closed.
  *
- * R1  that call is behind all earlier messages to the thread, so the ring can be used at once.
+ * R1  that call comes after all earlier messages to the thread, so the ring can be used at once.
  * R2  if the thread ends, the call is lost. The tells that had not started there are then sent again, like those that the node had.
  * R3  an idle link closes, so that it delays neither a drain nor the replacement of a thread. It never keeps a program alive.
  */

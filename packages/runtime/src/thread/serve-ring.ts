@@ -45,7 +45,7 @@ export function offerRings(server: ChannelServer): RegisteredFunction {
 		const ring: ServedRing = { reader, tasks, forward, ids: [], open: 0, onIdle: undefined };
 		task.ownSignal.addEventListener("abort", () => reader.close());
 		inbox.sources.add(reader);
-		// The calls behind this one may have been sent after the first tells.
+		// The calls after this one may have been sent after the first tells.
 		inbox.mark();
 		const poll = (): void => {
 			timer = task.clock.schedule(POLL_MS, poll);
@@ -70,7 +70,7 @@ interface ServedRing {
 	readonly forward: (reply: Frame) => void;
 	/** The ids of functions, by the indexes that the writer has given them. */
 	readonly ids: string[];
-	/** The number of frames that were seen, and are not answered. */
+	/** The number of frames that were seen, and are not completed. */
 	open: number;
 	onIdle: (() => void) | undefined;
 }

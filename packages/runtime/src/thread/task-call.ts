@@ -40,7 +40,7 @@ export class TaskCall {
 	position = 0;
 	/** Undefined if the node has the call. */
 	route: DirectRoute | undefined = undefined;
-	/** Tells the task that it no longer waits for this call. */
+	/** Notifies the task that it no longer waits for this call. */
 	resume: (() => void) | undefined;
 	/** Called with the first frame that the callee sends, or else at the end. */
 	onArrived: (() => void) | undefined = undefined;

@@ -35,8 +35,8 @@ export interface Shortage {
 
 export interface NodeCheck {
 	/**
-	 * It is true if the filter looks only at the name, labels, taints, threads and functions of a node. Its result is
-	 * then kept while other members of the node change. Default false.
+	 * It is true if the filter depends only on the name, labels, taints, threads and functions of a node. Its result is
+	 * then cached while other members of the node change. Default false.
 	 */
 	readonly steady?: boolean;
 	/** This is called for every node in every placement, so it must not allocate memory. */

@@ -88,7 +88,7 @@ class SelectorReader {
 	}
 
 	/**
-	 * A missing value counts as the empty text: `()`, `(,a)`, `(a,)` and `(a,,b)`. As in Kubernetes, `(a,,)` cannot be
+	 * A missing value counts as the empty string: `()`, `(,a)`, `(a,)` and `(a,,b)`. As in Kubernetes, `(a,,)` cannot be
 	 * parsed.
 	 */
 	#readValues(): string[] {
@@ -134,7 +134,7 @@ interface SelectorToken {
 const TOKEN = /[ \t\r\n]*(?:([=!]=|[=!(),<>])|([^=!(),<> \t\r\n]+))/y;
 
 /**
- * Splits selector text into tokens: names and the symbols `= == != > < ! ( ) ,`.
+ * Splits a selector string into tokens: names and the symbols `= == != > < ! ( ) ,`.
  * The last token is always an `end` token, so that a reader may look one token ahead without a check.
  */
 function readTokens(text: string): SelectorToken[] {
@@ -152,7 +152,7 @@ function readTokens(text: string): SelectorToken[] {
  * An empty selector matches everything. An invalid requirement matches nothing.
  *
  * @example matchesLabels({ zone: "eu-1" }, "zone in (eu-1,eu-2),!gpu") // true
- * @throws SKEIN_SCHEDULER_INVALID if the selector is text that cannot be parsed
+ * @throws SKEIN_SCHEDULER_INVALID if the selector is a string that cannot be parsed
  */
 export function matchesLabels(labels: Labels, selector: LabelSelector | string): boolean {
 	const requirements = typeof selector === "string" ? parseSelector(selector) : selector;

@@ -36,7 +36,7 @@ function compareTo(key: string, operator: "Gt" | "Lt", bound: number | bigint): 
 	};
 }
 
-/** Labels are text, so an inherited property such as `constructor` is never mistaken for a label. */
+/** Labels are strings, so an inherited property such as `constructor` is never mistaken for a label. */
 function has(labels: Labels, key: string): boolean {
 	return typeof labels[key] === "string";
 }
@@ -112,11 +112,11 @@ export const NOT_A_LABEL_VALUE =
 
 const MIN = -(2n ** 63n);
 const MAX = 2n ** 63n - 1n;
-/** Text of at most this length is a safe integer, so the common case needs no bigint. */
+/** A string of at most this length is a safe integer, so the common case needs no bigint. */
 const SAFE_LENGTH = 15;
 
 /**
- * Parses decimal text as an integer within int64, the range in which Kubernetes compares labels and taints.
+ * Parses a decimal string as an integer within int64, the range in which Kubernetes compares labels and taints.
  * Allows a sign and leading zeros, as label selectors do.
  */
 function parseInt64(text: string): number | bigint | undefined {

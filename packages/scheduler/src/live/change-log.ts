@@ -98,7 +98,7 @@ export class ChangeLog {
 		this.#come[at] = after[first];
 	}
 
-	/** Makes room for more nodes, and forgets what was remembered before. */
+	/** Adds capacity for more nodes, and forgets what was remembered before. */
 	#grow(position: number): void {
 		let size = this.#positions.length;
 		while (size <= position) size *= 2;

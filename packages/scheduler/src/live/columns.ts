@@ -10,10 +10,10 @@ import { ChangeFollower } from "./live-state.js";
 
 /**
  * What plans that select nodes in the same way know about each node's description, whatever runs on it. It follows the
- * nodes' changes and serves all such plans, so that none of them has to look at the nodes themselves.
+ * nodes' changes and serves all such plans, so that none of them has to inspect the nodes themselves.
  */
 export class SelectionColumn implements ChangeReader {
-	/** For each node, 1 if it passes every filter that looks only at its description, except for the function. */
+	/** For each node, 1 if it passes every filter that depends only on its description, except for the function. */
 	readonly suits: Uint8Array;
 	/**
 	 * For each node, 1 if its labels and threads are as required. Calls are spread over these nodes, whatever their

@@ -1,7 +1,7 @@
 /** The groups of an index, found by what makes nodes alike. Groups without nodes are removed. */
 import { type HeapOrder, SlotHeap } from "./slot-heap.js";
 
-/** Up to this many groups are searched one by one, because building a text to find a group costs as much. */
+/** Up to this many groups are searched one by one, because building a string to find a group costs as much. */
 const MAX_LINEAR_GROUPS = 12;
 
 export class GroupTable {

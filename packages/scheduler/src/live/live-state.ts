@@ -2,7 +2,7 @@
  * The nodes of a cluster, which change, and views of them. A view is immutable and costs no copy until it is read.
  *
  * L1  a view shows the nodes as they were when it was taken, whatever changes later.
- * L2  each change is recorded, so that whoever keeps numbers about all nodes looks again only at those that changed.
+ * L2  each change is recorded, so that whoever keeps numbers about all nodes rechecks only those that changed.
  * L3  an old view keeps the changes since then in memory, up to about the size of one copy of all nodes.
  */
 import type { ClusterView, NodeView } from "@skein/kernel";
@@ -98,7 +98,7 @@ export class LiveState implements ClusterState {
 		if (before?.name !== node.name) this.#positions?.set(node.name, position);
 	}
 
-	/** Tells that a call was placed on the node at this position. */
+	/** Records that a call was placed on the node at this position. */
 	chose(position: number): void {
 		this.#lastName = this.nodes[position]!.name;
 		this.#lastPosition = position;
@@ -150,7 +150,7 @@ export class LiveState implements ClusterState {
 /**
  * Creates a list of a cluster's nodes that can change, with immutable views of it.
  * Placing a call in a view of this state costs about the same with a thousand nodes as with ten thousand, because a
- * scheduler looks again only at the nodes that have changed.
+ * scheduler rechecks only the nodes that have changed.
  *
  * @example
  * const state = createClusterState(nodes);
@@ -226,7 +226,7 @@ export class ChangeFollower {
 	/** The version of the state that the reader knows. */
 	version: number;
 	readonly #state: LiveState;
-	/** How many nodes the reader has room for. */
+	/** How many nodes the reader has capacity for. */
 	readonly #size: number;
 	readonly #onlyUnsteady: boolean;
 	#broken = false;

@@ -1,5 +1,5 @@
 /**
- * What one plan needs to know about all nodes. It follows their changes, so a search looks at a few groups of nodes
+ * What one plan needs to know about all nodes. It follows their changes, so a search inspects a few groups of nodes
  * instead of at every node, and still finds the same node.
  *
  * I2  the result is the same as that of a search over every node (`rateNodes`), even for equal scores.
@@ -91,7 +91,7 @@ export class PlanIndex implements ChangeReader {
 		return !(this.isShared && this.#lacking > 0) && this.ranking.catchUp();
 	}
 
-	/** This is called for every change, although few matter here. So it first looks at what all plans share. */
+	/** This is called for every change, although few matter here. So it first checks what all plans share. */
 	read(position: number, at: number, steady: boolean): void {
 		if (!steady) {
 			// When all of a node was read again, its later changes were included.

@@ -99,12 +99,12 @@ export class Ranking implements HeapOrder, ChangeReader {
 		return !this.#broken;
 	}
 
-	/** Tells that a node's marks have changed. This must be called before `catchUp`. */
+	/** Records that a node's marks have changed. This must be called before `catchUp`. */
 	moved(position: number): void {
 		this.#moved[position] = 1;
 	}
 
-	/** This is called for every change, although few matter here. So it first looks at what all plans share. */
+	/** This is called for every change, although few matter here. So it first checks what all plans share. */
 	read(position: number, at: number, steady: boolean, last: boolean): void {
 		if (!steady) {
 			// When all of a node was read again, its later changes were included.

@@ -7,10 +7,13 @@ import { Ranking, type RankingSources } from "./ranking.js";
 import { MAX_NODES } from "./slot-heap.js";
 import { DomainColumn } from "./term-index.js";
 
-/** With fewer nodes than this, looking at each node is as fast. */
+/** With fewer nodes than this, scanning each node is as fast. */
 export const MIN_INDEXED_NODES = 24;
 
-/** With more nodes than this, and the room kept for new ones, the numbers in a heap could not tell the nodes apart. */
+/**
+ * With more nodes than this, and the capacity reserved for new ones, the numbers in a heap could not tell the nodes
+ * apart.
+ */
 const LARGE_CLUSTER = MAX_NODES / 2;
 
 /** The indexes of one scheduler, by state and plan. */
@@ -52,7 +55,7 @@ const MAX_INDEXES = 128;
 
 class StateIndexes {
 	readonly #state: LiveState;
-	/** The number of nodes that columns and indexes have room for. */
+	/** The number of nodes that columns and indexes have capacity for. */
 	#capacity: number;
 	/** The value is undefined while the plan was requested only once. */
 	readonly #indexes = new Map<Plan, PlanIndex | undefined>();
@@ -69,7 +72,7 @@ class StateIndexes {
 
 	/**
 	 * Returns an index that is up to date. The result is undefined for a plan that is requested for the first time,
-	 * because it may never be used again. The exception is a plan for which looking at every node would cost as much as
+	 * because it may never be used again. The exception is a plan for which scanning every node would cost as much as
 	 * an index.
 	 */
 	find(plan: Plan): PlanIndex | undefined {
@@ -147,5 +150,5 @@ class StateIndexes {
 	}
 }
 
-/** Leaves room for more nodes, so that not every new node makes all indexes invalid. */
+/** Reserves capacity for more nodes, so that not every new node makes all indexes invalid. */
 const capacityFor = ({ nodes }: LiveState): number => Math.ceil(nodes.length * 1.25) + 16;

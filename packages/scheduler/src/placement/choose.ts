@@ -1,4 +1,4 @@
-/** Finds the node for a plan, either through an index or by looking at every node. */
+/** Finds the node for a plan, either through an index or by scanning every node. */
 import type { ClusterView, NodeView } from "@skein/kernel";
 import type { LiveState } from "../live/live-state.js";
 import { LiveView } from "../live/live-state.js";

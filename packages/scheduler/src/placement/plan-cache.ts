@@ -8,7 +8,7 @@
 import { BoundedMap, type PlacementRequest } from "@skein/kernel";
 import { type Plan, type PlanSettings, planRequest } from "./plan.js";
 
-/** How many plans of requests that are not frozen are kept. The oldest ones are removed first. */
+/** How many plans of requests that are not frozen are cached. The oldest ones are removed first. */
 const MAX_COPIES = 1024;
 
 export class PlanCache {
@@ -48,11 +48,11 @@ export class PlanCache {
 	}
 }
 
-/** No valid request is nested deeper than this. A deeper or circular one has no text. */
+/** No valid request is nested deeper than this. A deeper or circular one has no string form. */
 const MAX_DEPTH = 12;
 
 /**
- * Writes a request as text. Requests with the same text get the same plan.
+ * Writes a request as a string. Requests with the same string get the same plan.
  * The result is undefined for anything that is not plain data. Such a request is planned, or refused, without a key.
  */
 function requestKey(request: PlacementRequest): string | undefined {

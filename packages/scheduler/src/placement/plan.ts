@@ -17,11 +17,11 @@ export interface Plan {
 	readonly prepared: PreparedRequest;
 	/** Whether a node passes every filter. Placing uses this. */
 	readonly accepts: (node: NodeView) => boolean;
-	/** The part of `accepts` that looks only at the description of a node, except for the function. */
+	/** The part of `accepts` that depends only on the description of a node, except for the function. */
 	readonly suits: (node: NodeView) => boolean;
 	/** The part of `suits` that decides over which nodes calls are spread. */
 	readonly selects: (node: NodeView) => boolean;
-	/** The part of `accepts` that looks at what changes with each call. */
+	/** The part of `accepts` that depends on what changes with each call. */
 	readonly hasCapacity: (node: NodeView) => boolean;
 	/** The same filters one by one. Explaining uses them. */
 	readonly rules: readonly Rule[];

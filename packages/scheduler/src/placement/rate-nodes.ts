@@ -72,7 +72,7 @@ function allAvoidedKeys(nodes: readonly NodeView[]): readonly string[] {
 /** Puts the nodes that fit on the board. Returns the counts that decided, if there are rules about other calls. */
 export function findFitting(plan: Plan, nodes: readonly NodeView[], board: ScoreBoard): TopologyTally | undefined {
 	const own = plan.ownTopology === undefined ? undefined : tallyFor(plan, nodes);
-	// `fillBoard` also notices whether nodes tell what runs on them. A separate pass over all nodes would make a
+	// `fillBoard` also notices whether nodes report what runs on them. A separate pass over all nodes would make a
 	// placement without such rules a sixth slower.
 	if (!fillBoard(plan, nodes, board, own) || own !== undefined) return own;
 	const others = tallyFor(plan, nodes);
@@ -80,7 +80,7 @@ export function findFitting(plan: Plan, nodes: readonly NodeView[], board: Score
 	return others;
 }
 
-/** Returns whether any node tells what runs on it. */
+/** Returns whether any node reports what runs on it. */
 function fillBoard({ accepts }: Plan, nodes: readonly NodeView[], board: ScoreBoard, tally?: TopologyTally): boolean {
 	board.clear(nodes.length);
 	const { fitting } = board;

@@ -50,7 +50,7 @@ export const softTaints: NodeScore = {
 	},
 };
 
-/** The names of the scores that look at all nodes at once, with the weights that Kubernetes gives them. */
+/** The names of the scores that consider all nodes at once, with the weights that Kubernetes gives them. */
 export const topologyScores = [
 	/** Preferences of `topologySpread`. */
 	{ name: "topologySpread", weight: 2 },

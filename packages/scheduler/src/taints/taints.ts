@@ -52,9 +52,9 @@ export function sameTaint(a: Pick<Taint, "key" | "effect">, b: Pick<Taint, "key"
 
 interface TaintText {
 	readonly key: string;
-	/** It is absent if the text has no `=`. */
+	/** It is absent if the string has no `=`. */
 	readonly value?: string;
-	/** It is absent if the text has no `:`. */
+	/** It is absent if the string has no `:`. */
 	readonly effect?: string;
 }
 

@@ -17,7 +17,7 @@ export interface TolerationOptions {
 
 /**
  * Says whether at least one toleration covers the taint, as in Kubernetes.
- * An absent part of a toleration counts as the empty text: an empty
+ * An absent part of a toleration counts as the empty string: an empty
  * key covers every key, an empty effect covers every effect, and an empty operator means `Equal`.
  *
  * @example tolerates({ key: "gpu", value: "h200", effect: "NoSchedule" }, [{ key: "gpu", operator: "Exists" }]) // true
@@ -54,7 +54,7 @@ function comparesTo(toleration: Toleration, value: string): boolean {
 }
 
 /**
- * Parses text such as `"dedicated=ml:NoSchedule"` as a toleration of that taint.
+ * Parses a string such as `"dedicated=ml:NoSchedule"` as a toleration of that taint.
  * With a value, the taint must have the same value. Without one, any value is tolerated. Without an effect, every
  * effect is tolerated.
  *
@@ -160,7 +160,7 @@ export function coversToleration(broader: Toleration, narrower: Toleration): boo
 	}
 }
 
-/** Whether all parts are equal. An absent part counts as the empty text. */
+/** Whether all parts are equal. An absent part counts as the empty string. */
 function equalTolerations(a: Toleration, b: Toleration): boolean {
 	return (
 		(a.key ?? "") === (b.key ?? "") &&

@@ -53,7 +53,7 @@ export interface CallQueue<C extends QueuedCall> {
 	 * run.
 	 */
 	next(fits?: (call: C) => boolean): NextCall<C> | undefined;
-	/** Tells that a call taken with `next` no longer holds resources. */
+	/** Records that a call taken with `next` no longer holds resources. */
 	done(call: C): void;
 	/** Removes a waiting call. Returns false if it was not waiting. */
 	remove(call: C): boolean;

@@ -31,7 +31,7 @@ interface StartedMessage extends Initiator {
 	/** Undefined if they cannot be copied. */
 	readonly args: readonly unknown[] | undefined;
 	readonly begun: number;
-	/** Set when it has ended, if the answer can be copied. */
+	/** Set when it has ended, if the result can be copied. */
 	reply?: Reply | undefined;
 	/** The other messages that ran concurrently in its instance. */
 	readonly beside: StartedMessage[];

@@ -1,7 +1,7 @@
 /**
  * Searches for an order of an actor's messages in which one instance that is never lost gives the same responses (linearizability).
- * This is the search of Wing and Gong: any message can be next that was sent before all the others were answered. The model is
- * the actor's own class, with its states in memory.
+ * This is the search of Wing and Gong: any message can be next that was sent before all the others had completed. The
+ * model is the actor's own class, with its states in memory.
  *
  * L1  a class whose responses depend on more than its messages cannot be a model. Then nothing is reported.
  */

@@ -31,7 +31,7 @@ const DENIED = 126;
 const NOT_STARTED = 127;
 const TIMEOUT = 124;
 
-/** After this many milliseconds, a user at a terminal is told why nothing happens. */
+/** After this many milliseconds, a user at a terminal is informed why nothing happens. */
 const EXPLAIN_AFTER = 1_000;
 
 export async function execCommand(args: string[]): Promise<number> {

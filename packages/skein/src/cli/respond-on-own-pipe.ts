@@ -22,7 +22,7 @@ export async function respondOnOwnPipe(args: readonly string[]): Promise<number>
 	const start: Start = (output) =>
 		spawn(process.execPath, [...process.execArgv, mainScript()!, ...args, ...flags], {
 			// The output of that process goes to our standard error, and its responses go to our standard output.
-			// The IPC channel tells it if this process is killed.
+			// The IPC channel notifies it if this process is killed.
 			stdio: isPipe(0) ? ["ignore", output, output, 1, 0, "ipc"] : ["inherit", output, output, 1, "ipc"],
 		});
 	if (!isPipe(2)) return exitCodeOf(start(2));

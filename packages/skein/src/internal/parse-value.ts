@@ -2,7 +2,7 @@
 import { parseUntypedJson } from "@skein/gateway/json";
 
 /**
- * Returns the value of JSON, and any other text as it is.
+ * Returns the value of JSON, and any other string as it is.
  * @throws SKEIN_CONTRACT_VIOLATION for an integer that a number would round
  */
 export function parseValue(text: string): unknown {

@@ -1,6 +1,6 @@
 /**
  * Every receiver gets every value that is sent after it has subscribed. The channel keeps the last `capacity` values. A
- * receiver that is slower is told exactly how many it missed, and continues with the oldest value that is left.
+ * receiver that is slower is notified of exactly how many it missed, and continues with the oldest value that is left.
  */
 import { SkeinError } from "@skein/kernel";
 import { rememberUndo } from "../task/branch.js";
@@ -21,7 +21,7 @@ class Log<T> {
 		this.capacity = capacity;
 	}
 
-	/** The number of the oldest value that is kept. */
+	/** The number of the oldest value that is retained. */
 	get oldest(): number {
 		return Math.max(0, this.next - this.capacity);
 	}
@@ -36,7 +36,7 @@ export class BroadcastSender<T> implements Disposable {
 	readonly #log: Log<T>;
 	#isOpen = true;
 
-	/** Made by `broadcast()` and `clone()`. */
+	/** Created by `broadcast()` and `clone()`. */
 	constructor(log: Log<T>) {
 		this.#log = log;
 		log.openSenders += 1;
@@ -99,7 +99,7 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 	readonly #log: Log<T>;
 	#next: number;
 
-	/** Made by `broadcast()` and `subscribe()`. */
+	/** Created by `broadcast()` and `subscribe()`. */
 	constructor(log: Log<T>) {
 		this.#log = log;
 		this.#next = log.next;

@@ -15,7 +15,7 @@ export type EndKind =
 
 export interface GivenEnd {
 	readonly kind: EndKind;
-	/** What the function's end is made with. */
+	/** What the function's end is created with. */
 	readonly start?: unknown;
 	/** What takes the place of the end in this thread. */
 	readonly end: object;

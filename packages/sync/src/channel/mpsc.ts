@@ -16,7 +16,7 @@ import { closedError, Queue } from "./queue.js";
 export class SendPermit<T> implements Disposable {
 	#queue: Queue<T> | undefined;
 
-	/** Permits are made by `reserve()`. */
+	/** Permits are created by `reserve()`. */
 	constructor(queue: Queue<T>) {
 		this.#queue = queue;
 	}
@@ -50,7 +50,7 @@ export class Sender<T> implements Disposable {
 	readonly #queue: Queue<T>;
 	#isOpen = true;
 
-	/** Senders are made by `mpsc()` and `clone()`. */
+	/** Senders are created by `mpsc()` and `clone()`. */
 	constructor(queue: Queue<T>) {
 		this.#queue = queue;
 		queue.openSenders += 1;
@@ -165,7 +165,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 	declare readonly [valueKind]?: "skein.end";
 	#queue: Queue<T>;
 
-	/** Receivers are made by `mpsc()`. */
+	/** Receivers are created by `mpsc()`. */
 	constructor(queue: Queue<T>) {
 		this.#queue = queue;
 	}

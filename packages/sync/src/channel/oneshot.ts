@@ -22,7 +22,7 @@ export class OneshotSender<T> implements Disposable {
 	declare readonly [valueKind]?: "skein.end";
 	#cell: Cell<T>;
 
-	/** Made by `oneshot()`. */
+	/** Created by `oneshot()`. */
 	constructor(cell: Cell<T>) {
 		this.#cell = cell;
 	}
@@ -76,7 +76,7 @@ export class OneshotReceiver<T> implements Disposable {
 	declare readonly [valueKind]?: "skein.end";
 	#cell: Cell<T>;
 
-	/** Made by `oneshot()`. */
+	/** Created by `oneshot()`. */
 	constructor(cell: Cell<T>) {
 		this.#cell = cell;
 	}

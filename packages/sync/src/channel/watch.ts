@@ -1,6 +1,6 @@
 /**
  * One value that changes, with receivers that want to know the latest one. A receiver does not see values that were
- * replaced before it looked.
+ * replaced before it read them.
  */
 import { SkeinError, type valueKind } from "@skein/kernel";
 import { rememberUndo } from "../task/branch.js";
@@ -24,7 +24,7 @@ export class WatchSender<T> implements Disposable {
 	readonly #watched: Watched<T>;
 	#isOpen = true;
 
-	/** Made by `watch()` and `clone()`. */
+	/** Created by `watch()` and `clone()`. */
 	constructor(watched: Watched<T>) {
 		this.#watched = watched;
 		watched.openSenders += 1;
@@ -120,7 +120,7 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 	readonly #watched: Watched<T>;
 	#seen: number;
 
-	/** Made by `watch()` and `subscribe()`. */
+	/** Created by `watch()` and `subscribe()`. */
 	constructor(watched: Watched<T>) {
 		this.#watched = watched;
 		this.#seen = watched.version;

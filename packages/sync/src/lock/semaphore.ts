@@ -26,7 +26,7 @@ export class SemaphorePermit implements Disposable {
 	readonly #inCluster: HeldPermits | undefined;
 	#held: number;
 
-	/** Permits are made by their semaphore. */
+	/** Permits are created by their semaphore. */
 	constructor(semaphore: Semaphore, held: number, inCluster?: HeldPermits) {
 		this.#semaphore = semaphore;
 		this.#held = held;

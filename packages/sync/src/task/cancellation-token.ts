@@ -1,4 +1,4 @@
-/** Tells many tasks to stop. Tokens form a tree: cancelling one also cancels the tokens below it, and no others. */
+/** Signals many tasks to stop. Tokens form a tree: cancelling one also cancels the tokens below it, and no others. */
 import { setMaxListeners } from "node:events";
 import { errorMessage, listenForAbort, type valueKind } from "@skein/kernel";
 import { type GivenEnd, giveEnd } from "../channel/give-end.js";

@@ -12,7 +12,7 @@ import { startWork } from "../wait-queue.js";
 /** Cancellable work: a function that gets an `AbortSignal`. A promise alone cannot be cancelled. */
 export type Work<T> = (signal: AbortSignal) => T | PromiseLike<T>;
 
-/** Anything that can be told to stop, such as a `JoinHandle`. */
+/** Anything that can be asked to stop, such as a `JoinHandle`. */
 interface Stoppable {
 	abort(reason?: unknown): void;
 }

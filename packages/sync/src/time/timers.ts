@@ -132,7 +132,7 @@ export class Interval implements AsyncIterable<number> {
 	#next: number;
 	#timer: Timer | undefined;
 
-	/** Made by `interval()`. */
+	/** Created by `interval()`. */
 	constructor(period: number, start: number, missed: MissedTickBehavior) {
 		this.#period = period;
 		this.#next = start;

@@ -1,4 +1,4 @@
-/** Makes one CPU profile out of those of many threads, and finds the functions that took the most time. */
+/** Creates one CPU profile out of those of many threads, and finds the functions that took the most time. */
 import type { Profiler } from "node:inspector";
 import type { CpuProfile, Frame, ThreadProfile } from "./cpu-profile.js";
 

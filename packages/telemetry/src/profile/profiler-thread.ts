@@ -30,7 +30,7 @@ interface Reply {
 	readonly error?: { readonly message: string };
 }
 
-/** How long the threads have for their reports. One that is in a native call answers only after it. */
+/** How long the threads have for their reports. One that is in a native call responds only after it. */
 const REPORT_TIMEOUT_MS = 10_000;
 
 const { durationMs, hasCoverage, isConnected } = workerData as ProfilerOptions;

@@ -110,7 +110,7 @@ export const closingCases: readonly TransportCase[] = [
 		const pair = await stage.pair({ limits: { pingInterval: 50, idleTimeout: 250 } });
 		const atNear = stage.recorder();
 		pair.near.attach(atNear);
-		// Nobody takes what arrives there, so that side stops reading and answers no pings.
+		// Nobody takes what arrives there, so that side stops reading and responds to no pings.
 		let call = 0;
 		let isOver = false;
 		void pair.near.closed.then(() => {

@@ -49,7 +49,7 @@ export interface CaseText {
 	readonly needs?: keyof TransportCapabilities;
 }
 
-/** Makes a case from what it does on a stage. Whatever the case leaves open is closed afterwards. */
+/** Creates a case from what it does on a stage. Whatever the case leaves open is closed afterwards. */
 export function createCase(text: CaseText | string, act: (stage: Stage) => Promise<void>): TransportCase {
 	const head = typeof text === "string" ? { name: text } : text;
 	return {

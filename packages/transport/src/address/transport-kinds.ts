@@ -23,7 +23,7 @@ export const transportKinds = new SchemeTable<TransportKind>({
 	methods: ["connect", "listen"],
 });
 
-/** Makes an error that says what is wrong with an address and shows a correct one. */
+/** Creates an error that says what is wrong with an address and shows a correct one. */
 export function createAddressError(uri: unknown, problem: string, example: string): SkeinError {
 	return new SkeinError("SKEIN_TRANSPORT_ADDRESS", `${JSON.stringify(uri)}: ${problem}; write for example ${example}`, {
 		details: { uri, example },

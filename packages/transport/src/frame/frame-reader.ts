@@ -1,6 +1,6 @@
 /**
  * Splits a byte stream into frames. Data frames in a row are passed on together, without leaving the chunk that they
- * arrived in. A frame of the link itself ends such a run, so that the order of the two is kept. Only a frame that
+ * arrived in. A frame of the link itself ends such a run, so that the order of the two is preserved. Only a frame that
  * continues in the next chunk, and the content of a part, have to be moved, and most of their bytes are read directly
  * to the right place.
  *

@@ -28,11 +28,11 @@ import {
 } from "@skein/kernel";
 import type { ByteStream } from "../byte-stream.js";
 
-/** The first buffer has room for a handshake, because many unknown peers never send more. */
+/** The first buffer has space for a handshake, because many unknown peers never send more. */
 const FIRST_CAPACITY_BYTES = 4 * 1024;
 /** The buffer of a link that is in use. */
 const NEXT_CAPACITY_BYTES = 64 * 1024;
-/** Room for two full flushes, so that one can be in flight while the next is collected. */
+/** Space for two full flushes, so that one can be in flight while the next is collected. */
 const MAX_CAPACITY_BYTES = 512 * 1024;
 const COPY_LIMIT = 16 * 1024;
 const FLUSH_AT = 256 * 1024;
@@ -84,7 +84,7 @@ class Writer implements FrameWriter {
 	private readonly highWaterMark: number;
 	private buffer: Uint8Array = Buffer.allocUnsafeSlow(FIRST_CAPACITY_BYTES);
 	private bufferView: DataView = viewOf(this.buffer);
-	/** The memory of the last frames. It is kept because it is usually one buffer that is used again. */
+	/** The memory of the last frames. It is retained because it is usually one buffer that is used again. */
 	private source: Frame = frameIn(new Uint8Array());
 	/** The part `[cut, used)` of the buffer is not in `chunks` yet. */
 	private cut = 0;
@@ -235,7 +235,7 @@ class Writer implements FrameWriter {
 	}
 }
 
-/** Makes one of the link's own frames: header and payload in a new buffer. */
+/** Creates one of the link's own frames: header and payload in a new buffer. */
 export function encodeFrame(kind: FrameKind, ...parts: readonly Uint8Array[]): Uint8Array {
 	const payloadBytes = parts.reduce((sum, part) => sum + part.length, 0);
 	const frame = new Uint8Array(HEADER_BYTES + payloadBytes);

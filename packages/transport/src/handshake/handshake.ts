@@ -6,7 +6,7 @@
  * H1 Exactly one of `onDone` and `onFailed` is called, exactly once.
  * H2 The handshake fails if it is not complete within the time limit. A stream that failed is closed at the latest when
  *    the time is over.
- * H3 Every failure is SKEIN_LINK_HANDSHAKE. A peer with this protocol is told the reason.
+ * H3 Every failure is SKEIN_LINK_HANDSHAKE. A peer with this protocol is sent the reason.
  */
 import {
 	type Clock,
@@ -49,7 +49,7 @@ export interface Handshake {
 	/** This must be called once. The time limit runs since the object was created. */
 	start(): void;
 	/**
-	 * Fails the handshake if it was started and is not over. The peer is told the reason, and has the rest of the time
+	 * Fails the handshake if it was started and is not over. The peer is sent the reason, and has the rest of the time
 	 * to read it.
 	 */
 	cancel(reason: string): void;
@@ -142,7 +142,7 @@ class Exchange implements Handshake {
 		this.options.stream.write([frame]);
 	}
 
-	/** Tells the peer the reason, and gives it the rest of the time to read it. */
+	/** Sends the peer the reason, and gives it the rest of the time to read it. */
 	private refuse(reason: string): undefined {
 		const { stream, onFailed } = this.options;
 		stream.write([encodeFrame(FrameKind.reject, MAGIC, encodeReject(reason, this.own?.protocol ?? PROTOCOL_VERSION))]);
@@ -214,7 +214,7 @@ function withoutStack<T>(step: () => T): T {
 const DIALLED_ITSELF = "dialled itself";
 
 /**
- * Decides whether two nodes can be linked. Both sides see both hellos, so they get the same answer.
+ * Decides whether two nodes can be linked. Both sides see both hellos, so they get the same result.
  * The reason why not, in words. The result is undefined if they can be linked.
  */
 function findRefusal(own: Hello, peer: Hello): string | undefined {

@@ -1,6 +1,6 @@
 /**
- * Tells a peer with this protocol from any other program, as early as its first bytes allow. A program that waits for
- * an answer must not be kept until the time limit.
+ * Distinguishes a peer with this protocol from any other program, as early as its first bytes allow. A program that
+ * waits for a response must not be left waiting until the time limit.
  */
 import { FrameKind, frameKind, frameLength, HEADER_BYTES, SkeinError } from "@skein/kernel";
 
@@ -11,7 +11,7 @@ export const PROTOCOL_VERSION = 2;
 export const MAGIC: Uint8Array = Uint8Array.of(0x53, 0x4b, 0x4e, 0x31);
 
 /**
- * The longest HELLO or REJECT frame. It has room for the names of about 100,000 functions, and is small enough that an
+ * The longest HELLO or REJECT frame. It has space for the names of about 100,000 functions, and is small enough that an
  * unknown program cannot use much memory.
  */
 export const HELLO_LIMIT = 8 * 1024 * 1024;
@@ -73,7 +73,7 @@ const FAMILIAR: readonly (readonly [RegExp, string])[] = [
 
 /**
  * Guesses from the first bytes what kind of program has connected.
- * Returns text such as `"GET / HTTP/1.1" (an HTTP request)` or `hex 16 03 01 (a TLS client)`.
+ * Returns a string such as `"GET / HTTP/1.1" (an HTTP request)` or `hex 16 03 01 (a TLS client)`.
  */
 function describeBytes(bytes: Uint8Array): string {
 	const first = Buffer.from(bytes.subarray(0, SHOWN));

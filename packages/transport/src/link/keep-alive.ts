@@ -2,13 +2,13 @@
  * Watches for silence of a peer with one timer. The timer is set again when it fires, and never for each frame.
  *
  * K1 A ping is sent after each `pingInterval` of silence, and `onSilent` is called once after `idleTimeout`. The second
- *    and the third ping are sent after a quarter of the interval. A peer that has answered neither of two pings counts
- *    as busy until it responds again, whatever anybody else says about it.
+ *    and the third ping are sent after a quarter of the interval. A peer that has responded to neither of two pings
+ *    counts as busy until it responds again, whatever anybody else says about it.
  * K2 If the timer fires late by more than `pingInterval`, this process was stopped or blocked. The silence then says
  *    nothing about the peer, and the waiting starts again.
  * K3 Silence does not count while the link is suspended, which means that this side does not read.
  * K4 After an unanswered ping, it asks with each further one whether the peer lives and is busy. Such a peer has
- *    `idleTimeout` from the latest answer, and at most `busyTimeout` of silence.
+ *    `idleTimeout` from the latest response, and at most `busyTimeout` of silence.
  * K5 A peer whose process has ended is reported at once.
  */
 import type { Clock, LinkLimits, PeerLiveness, Timer } from "@skein/kernel";
@@ -16,7 +16,7 @@ import type { Clock, LinkLimits, PeerLiveness, Timer } from "@skein/kernel";
 export interface KeepAliveOptions {
 	readonly clock: Clock;
 	readonly limits: Pick<LinkLimits, "pingInterval" | "idleTimeout" | "busyTimeout">;
-	/** It never rejects. The result is absent if nobody can answer this for the peer. */
+	/** It never rejects. The result is absent if nobody can respond for the peer. */
 	readonly askPeer?: () => Promise<PeerLiveness>;
 	onPing(): void;
 	/** The result is true if the peer's main loop is too busy to read its links. False once the peer responds again. */

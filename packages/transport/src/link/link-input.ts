@@ -23,7 +23,7 @@ interface Assembly {
  *
  * P1  the parts of one lane arrive in order and without a gap. Otherwise the link ends.
  * P2  a frame above the limit is refused at its first part.
- * P3  a frame has at most GROWTH times as much memory as the bytes that have arrived, or room for the next part. For
+ * P3  a frame has at most GROWTH times as much memory as the bytes that have arrived, or space for the next part. For
  *     this, its beginning is copied from time to time. All these copies together are little more than a fifteenth of
  *     its bytes.
  */
@@ -75,7 +75,7 @@ export class BulkReceiver {
 	}
 }
 
-/** Allocates room for this many bytes. @throws SKEIN_LINK_FRAME if this process does not have enough memory */
+/** Allocates space for this many bytes. @throws SKEIN_LINK_FRAME if this process does not have enough memory */
 function grown({ bytes, length, size }: Assembly, needed: number): Uint8Array {
 	let capacity = length;
 	while (capacity > Math.max(needed, GROWTH * size)) capacity = Math.max(needed, Math.floor(capacity / GROWTH));
@@ -160,7 +160,9 @@ const EVENT_COST = 256;
 
 type HeldEvent = (handlers: LinkHandlers) => void;
 
-/** What a link received before it was attached. It is kept in order, copied, and counted, so that it can be limited. */
+/**
+ * What a link received before it was attached. It is buffered in order, copied, and counted, so that it can be limited.
+ */
 interface HeldEvents {
 	/** The approximate bytes of memory in use. */
 	readonly cost: number;

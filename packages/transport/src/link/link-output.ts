@@ -1,6 +1,6 @@
 /**
- * Everything that a link sends. Small frames go through the writer and long ones in parts. It also decides who is told
- * to wait.
+ * Everything that a link sends. Small frames go through the writer and long ones in parts. It also decides who is
+ * notified to wait.
  *
  * It does not know what the frames contain, nor whether the link is open.
  *
@@ -152,8 +152,8 @@ interface QueuedFrame {
  *
  * B1  a part is written only while less than WINDOW bytes wait in the stream, so that other frames wait for at most
  *     that much.
- * B2  calls and aborts keep their order: behind a long call they wait until its last part was written. The same is true
- *     for the values and ends of streams behind a long one, and for the reply of a call behind its own stream. Other
+ * B2  calls and aborts keep their order: after a long call they wait until its last part was written. The same is true
+ *     for the values and ends of streams after a long one, and for the reply of a call after its own stream. Other
  *     replies and credit have no order.
  * B3  the reply that is being sent does not count as waiting, so it does not stop the peer from asking for more.
  * B4  nothing is copied. Parts are views of the frame, which its sender must not change any more.
@@ -199,7 +199,7 @@ class BulkSender {
 		this.pump();
 	}
 
-	/** Writes parts while there is room. It must also be called when the stream has sent everything. */
+	/** Writes parts while there is space. It must also be called when the stream has sent everything. */
 	pump(window: number = WINDOW): void {
 		let turn = 0;
 		while (this.pending > 0 && this.#writer.pending < window) {

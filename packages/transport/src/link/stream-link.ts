@@ -6,7 +6,7 @@
  * L2 After `close`, or after the peer has ended the link, no handler is called, and whatever is sent is dropped.
  * L3 Handlers run in turns of the link, never inside `send`, `control`, `attach` or `close`. If a handler throws, the
  *    link ends with that error, because the two sides may no longer agree about each other's state.
- * L4 Before `attach`, at most `highWaterMark` bytes are kept. After that the peer is made to wait.
+ * L4 Before `attach`, at most `highWaterMark` bytes are buffered. After that the peer is made to wait.
  * L5 A link ends with a CLOSE message. If a stream ends without one, its peer was lost.
  * L6 Whoever closes the link waits for the peer to take what was sent, but at most for `idleTimeout`, and then one
  *    second for the peer's end.
@@ -202,7 +202,7 @@ class StreamLink implements Link {
 		}
 	}
 
-	/** Without this check, the answers to a peer that sends pings and does not read would fill the memory. */
+	/** Without this check, the responses to a peer that sends pings and does not read would fill the memory. */
 	private respondToPing(): void {
 		if (!this.output.isCrowded) this.sendOwn(FrameKind.pong);
 	}

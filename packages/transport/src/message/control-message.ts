@@ -1,4 +1,4 @@
-/** This file converts the payload of CONTROL frames: what nodes tell each other, and the last message of a link. */
+/** This file converts the payload of CONTROL frames: what nodes send each other, and the last message of a link. */
 import {
 	type ControlMessage,
 	errorMessage,

@@ -7,7 +7,7 @@ import { findKeyProblem, findNameProblem, findTextProblem } from "@skein/kernel"
 
 export const checkName = (value: string, field: string): string => checked(value, field, findNameProblem(value));
 
-/** The text may be empty. */
+/** The string may be empty. */
 export const checkText = (value: string, field: string): string => checked(value, field, findTextProblem(value));
 
 export function checkAmount(value: number, field: string): number {

@@ -183,7 +183,7 @@ function toGroup(group: wire.CallGroup): CallGroup {
 	};
 }
 
-/** On the wire selectors are text. Whoever makes a claim writes them as text. */
+/** On the wire selectors are strings. Whoever makes a claim writes them as strings. */
 function fromTerm({ topologyKey, selector }: CallAffinityTerm): wire.CallTerm {
 	const labels = selector?.labels;
 	return { topologyKey, function: selector?.function, labels: typeof labels === "string" ? labels : undefined };

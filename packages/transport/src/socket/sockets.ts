@@ -131,7 +131,7 @@ export function listenServer({ listen, sockets, onStream, isFull, trust }: Serve
 	});
 }
 
-/** Makes the stream of a socket that its server has accepted. */
+/** Creates the stream of a socket that its server has accepted. */
 export function trustedStream(accepted: TLSSocket, identity: string): SocketStream {
 	const stream = createSocketStream((onread) => readInOrder(accepted, onread), accepted);
 	stream.identity = identity;

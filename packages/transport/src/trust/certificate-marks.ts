@@ -39,7 +39,10 @@ const COMMON_NAME = /^(?:subject\s*[:=]\s*)?(?:.*[,/+]\s*)?CN\s*[:=]\s*("[^"]*"|
 const ALTERNATIVE = /^(?:DNS|IP(?: Address)?)\s*[:=]\s*(.*)$/i;
 
 const HOST = /^(?:\*\.)?[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.-]*$/u;
-/** Any text with a colon could be a URI, also `host:port` and a mistyped number. Others than these need `URI:` before them. */
+/**
+ * Any string with a colon could be a URI, also `host:port` and a mistyped number. Others than these need `URI:` before
+ * them.
+ */
 const URI = /^(?!(?:file|tcp|unix|nats|memory):)(?:(?:urn|tag|did|mailto):|[a-z][a-z\d+.-]*:\/\/)\S+$/i;
 const MARKED_URI = /^URI\s*[:=]\s*(\S+)$/i;
 /** These are names of files, such as that of the certificate. */
@@ -114,7 +117,7 @@ function fingerprintsOf(key: KeyObject): string[] {
 const headerEnd = (der: Buffer, at: number): number => at + 2 + (der[at + 1]! < 128 ? 0 : der[at + 1]! - 128);
 
 /**
- * The text has entries `kind:value` with commas between them. A value with special characters is in quotes, like in
+ * The string has entries `kind:value` with commas between them. A value with special characters is in quotes, like in
  * JSON.
  */
 const ENTRY = /(?:^|, )(DNS|URI|IP Address):("(?:[^"\\]|\\.)*"|[^,]*)/g;
@@ -145,7 +148,7 @@ export function certificateName(certificate: X509Certificate): string | undefine
 }
 
 /**
- * Whether the certificate fits the host that was dialled. Nodes tell each other addresses, and certificates of nodes
+ * Whether the certificate fits the host that was dialled. Nodes send each other addresses, and certificates of nodes
  * seldom contain these. So the host must be in the certificate only if the certificate has any entries of the same
  * kind, names or addresses.
  */

@@ -98,7 +98,7 @@ export class CertificateTrust implements Trust {
 
 	connect(options: ConnectionOptions): TLSSocket {
 		const secureContext = this.#files.context!;
-		// Both sides check the certificates in their own code, so that each can tell the other what is wrong.
+		// Both sides check the certificates in their own code, so that each can report to the other what is wrong.
 		const judged = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
 		return connect({ ...options, ...PROTOCOL, ...judged, secureContext });
 	}

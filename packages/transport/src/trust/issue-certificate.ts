@@ -1,5 +1,5 @@
 /**
- * Makes the authority of a cluster, and certificates that it signs. Only the command and tests import this file,
+ * Creates the authority of a cluster, and certificates that it signs. Only the command and tests import this file,
  * because the library that it needs is large.
  */
 import { webcrypto } from "node:crypto";

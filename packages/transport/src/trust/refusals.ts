@@ -64,7 +64,7 @@ export function reportDistrust(observer: TransportObserver | undefined): Transpo
 /** The milliseconds that the peer has to read it. */
 const LINGER_MS = 1_000;
 
-/** Tells an untrusted peer the reason, in the same form as a refused handshake. */
+/** Sends an untrusted peer the reason, in the same form as a refused handshake. */
 export function turnAway(socket: TLSSocket, messageForPeer: string): void {
 	socket.on("error", () => undefined);
 	socket.setTimeout(LINGER_MS, () => socket.destroy());

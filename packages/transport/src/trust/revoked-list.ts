@@ -37,7 +37,7 @@ export class RevokedList {
 		for (const entry of this.#parts.keys()) if (!entries.includes(entry)) this.#parts.delete(entry);
 	}
 
-	/** Reads the files. What is understood counts at once. Returns what is not, one text for each line. */
+	/** Reads the files. What is understood counts at once. Returns what is not, one string for each line. */
 	async read(): Promise<readonly string[]> {
 		const problems: string[] = [];
 		for (const entry of this.#entries) {

@@ -17,7 +17,7 @@ export interface Trust {
 	/** The ways to prove to this peer who the node is, the best one first. If absent, there is one way: `connect`. */
 	offers?(uri: string): readonly TrustOffer[];
 	/**
-	 * Makes a server that passes on the sockets of trusted peers with their identity. It reports other peers itself.
+	 * Creates a server that passes on the sockets of trusted peers with their identity. It reports other peers itself.
 	 */
 	createServer(options: TlsOptions, onSocket: OnTrusted): Server;
 	/**

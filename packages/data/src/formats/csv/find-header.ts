@@ -1,4 +1,7 @@
-/** Tells a title from the header in the first rows of a CSV file. Rows that may be data are never dropped silently. */
+/**
+ * Distinguishes a title from the header in the first rows of a CSV file. Rows that may be data are never dropped
+ * silently.
+ */
 import { foldName } from "../columns.js";
 
 export interface SampleRow {
