@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * `npm run build` compiles the packages, makes of them the package that people install, and puts that into
+ * `npm run build` compiles the packages, builds from them the package that people install, and puts that into
  * `node_modules/skein`, with the files that npm packs. So tests, examples, benchmarks and commands of this
  * repository use the files that people have. If no input has changed since then, only the compiler runs.
  */
@@ -42,8 +42,9 @@ try {
 }
 
 /**
- * Removes what the compiler has made of sources that are gone. Imports of such files would go on working here, and fail in a clean clone.
- * @param {string} project a folder whose `src` is compiled into its `dist`
+ * Removes what the compiler has generated from sources that are gone. Imports of such files would go on working here,
+ * and fail in a clean clone.
+ * @param {string} project a directory whose `src` is compiled into its `dist`
  */
 function removeOrphans(project) {
 	const dist = join(project, "dist");
@@ -81,7 +82,7 @@ function newest(...paths) {
 	return time;
 }
 
-/** Before the first build, and after `npm install`, there is only a link to a folder of this repository. */
+/** Before the first build, and after `npm install`, there is only a link to a directory of this repository. */
 function installedAt() {
 	const found = lstatSync(installed, { throwIfNoEntry: false });
 	return found?.isDirectory() ? found.mtimeMs : 0;

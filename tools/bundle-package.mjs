@@ -1,7 +1,7 @@
 // @ts-check
 /**
- * Makes what users install out of the built packages: the folder `dist` in the repository's root, which `npm pack` puts
- * into one file.
+ * Creates what users install out of the built packages: the directory `dist` in the repository's root, which `npm pack`
+ * puts into one file.
  *
  * Each file `packages/skein/src/NAME.ts` becomes the entry `skein/NAME`. This is the file `dist/NAME.js`, with its
  * types in `dist/types`. The entries share all other code of this repository, which is in `dist/internal`. Programs
@@ -42,7 +42,7 @@ const WORDS = {
 };
 
 /**
- * The modules of other packages that became a part of `dist`, by the folder of their package. @type {Map<string,
+ * The modules of other packages that became a part of `dist`, by the directory of their package. @type {Map<string,
  * Set<string>>}
  */
 const taken = new Map();

@@ -1,8 +1,9 @@
 // @ts-check
 /**
  * Writes the declarations of the entries of `skein`: a file for each entry, and a few that they share. Hundreds of small files would take
- * four times the room on a disk. The folder counts as CommonJS, whose types TypeScript lets both kinds of modules import.
- * `import` gets `NAME.d.mts`, which only re-exports `NAME.d.ts`. So a class is one type in a program with both kinds of modules.
+ * four times the space on a disk. The directory counts as CommonJS, whose types TypeScript lets both kinds of modules
+ * import. `import` gets `NAME.d.mts`, which only re-exports `NAME.d.ts`. So a class is one type in a program with both
+ * kinds of modules.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, sep } from "node:path";
@@ -17,7 +18,7 @@ const EXPECTED = /^Generated an empty chunk|still references private shared type
 
 /**
  * @param {object} options
- * @param {string} options.packages the folder of the built packages
+ * @param {string} options.packages the directory of the built packages
  * @param {readonly string[]} options.names the entries
  * @param {string} options.folder
  */

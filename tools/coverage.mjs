@@ -4,7 +4,7 @@
  * file is coverage/index.html. Arguments go to vitest.
  *
  * It counts what runs in the thread of a test. Worker threads, child processes and the end-to-end tests, which use the
- * bundled package, are not counted, so packages that are mostly tested that way have low figures.
+ * bundled package, are not counted, so packages that are mostly tested that way have low coverage.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 
 /**
- * Returns the packages of this repository that a package's package.json lists under `dependencies`, by folder name.
+ * Returns the packages of this repository that a package's package.json lists under `dependencies`, by directory name.
  * @param {string} root
  * @param {string} name
  */

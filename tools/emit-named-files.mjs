@@ -27,7 +27,7 @@ const FORMS = [
 ];
 /** A CommonJS file of another package that needs no other file is copied without changes. */
 const SCRIPT = /\brequire\.resolve\("([^"]+)"\)/g;
-/** The packed product has no such packages, so a call that loads one in another form would fail only for users. */
+/** The packaged product has no such packages, so a call that loads one in another form would fail only for users. */
 const UNKNOWN_FORM = /(?:\)|\brequire\w*|\.resolve)\(\s*"(@skein\/[^"]+)"/;
 const PATH_OF_URL = 'import { fileURLToPath as pathOfUrl } from "node:url";\n';
 

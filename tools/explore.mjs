@@ -18,7 +18,7 @@ const { values } = parseArgs({
 		only: { type: "string" },
 	},
 });
-// With a time, the runs are made in rounds, after each of which the time is looked at.
+// With a time, the runs are made in rounds, after each of which the time is checked.
 const { only, ...numbers } = { runs: values.seconds === undefined ? "1000" : "12", ...values };
 
 const env = { ...process.env };

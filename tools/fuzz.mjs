@@ -3,7 +3,7 @@
  * `npm run fuzz` runs the fuzz tests with many inputs: 1,000,000 for each decoder, and 100,000 strangers on real
  * sockets. In `npm test` they run with 20,000 and 1,000. `--seed N` chooses other inputs, and `--rounds N` and
  * `--sockets N` other numbers. At the end it prints how long a client of a node waits while such strangers connect
- * (tools/strangers). This is only a figure, and cannot fail. An input on which a decoder fails is printed in
+ * (tools/strangers). This is only a measurement, and cannot fail. An input on which a decoder fails is printed in
  * hexadecimal. Add it to packages/transport/test/fuzz/corpus.
  */
 import { spawnSync } from "node:child_process";

@@ -15,7 +15,7 @@ export function importApart() {
 	return {
 		name: "import() in a file of its own",
 		renderChunk(code, { fileName }) {
-			// Other files are small. They are in another folder, from which paths lead elsewhere.
+			// Other files are small. They are in another directory, from which paths lead elsewhere.
 			if (!fileName.startsWith(DIRECTORY)) return null;
 			const { dynamicImports } = parseSync(fileName, code).module;
 			if (dynamicImports.length === 0) return null;

@@ -1,8 +1,8 @@
 // @ts-check
 /**
- * `npm run installs` installs the packed Skein in empty folders with each package manager, under each version of Node,
- * and runs a program there. It prints a line for each, and fails if one complains or gives a wrong answer. Deno and Bun
- * are tried if they are on the path.
+ * `npm run installs` installs the packaged Skein in empty directories with each package manager, under each version of
+ * Node, and runs a program there. It prints a line for each, and fails if one complains or gives a wrong result. Deno
+ * and Bun are tried if they are on the path.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -82,7 +82,7 @@ function check(/** @type {string} */ name, command, /** @type {string} */ path) 
 	else checkProgram(name, ["node", "app.js"], path, RESPONSE);
 }
 
-/** Runs the program in the folder that was installed last. @param {readonly string[]} command */
+/** Runs the program in the directory that was installed last. @param {readonly string[]} command */
 function checkProgram(/** @type {string} */ name, command, /** @type {string} */ path, /** @type {string} */ response) {
 	const { code, text } = run(command, path);
 	if (code === undefined) console.log(`${name}: not on the path`);

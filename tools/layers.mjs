@@ -31,7 +31,7 @@ export const layers = {
 	...Object.fromEntries(capabilities.map((name) => [name, [...words, "runtime"]])),
 	// The types that the macros read say which JSON is valid.
 	gateway: [...words, "runtime", "macros", "client"],
-	// The macros tell whether the code of a resumed job has changed.
+	// The macros determine whether the code of a resumed job has changed.
 	data: [...words, "runtime", "files", "macros"],
 	"sync-nodes": [...words, "runtime", "sync"],
 	simulator: ["kernel", "sync", "transport", "pool", "runtime", "actors", "durable", "testkit"],

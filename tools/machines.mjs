@@ -1,7 +1,8 @@
 // @ts-check
 /**
- * `npm run machines` installs the packed Skein, and runs a program in TypeScript under Node 26 and on an emulated arm64.
- * It needs Debian with `qemu-user`, and `micromamba`. Both Nodes are unpacked into a folder that is removed afterwards.
+ * `npm run machines` installs the packaged Skein, and runs a program in TypeScript under Node 26 and on an emulated
+ * arm64. It needs Debian with `qemu-user`, and `micromamba`. Both Nodes are unpacked into a directory that is removed
+ * afterwards.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";

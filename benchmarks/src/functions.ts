@@ -29,7 +29,7 @@ export const echo = distributed((value: Order): Order => value);
 /** The type says nothing about the content of the value. So it is sent in the generic encoding. */
 export const echoAny = distributed((value: object): object => value);
 
-/** Takes a large argument, and returns a small answer which shows that the argument has arrived. */
+/** Takes a large argument, and returns a small result which shows that the argument has arrived. */
 export const lastOf = distributed((values: Float64Array): number => values.at(-1)!);
 
 /** Each of these makes a new array, as functions do that work on tables. */

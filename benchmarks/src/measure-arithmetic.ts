@@ -1,6 +1,6 @@
 /**
  * Compares the arithmetic of `skein/channels` with plain loops, on the slots of a ring. Run it by itself: `npx
- * skein run benchmarks/src/measure-arithmetic.ts`. Both take turns, and each figure is the median of
+ * skein run benchmarks/src/measure-arithmetic.ts`. Both take turns, and each result is the median of
  * the rounds.
  */
 import { type Channel, channel, checksum, convert, scale, sum, vector } from "skein/channels";

@@ -1,7 +1,7 @@
 /**
  * Compares channels with the means that a program would use without them. Run it by itself: `npx
  * skein run benchmarks/src/measure-channels.ts`. With `-- WORDS` it measures only what has these in its title.
- * Each figure is the median of the rounds.
+ * Each result is the median of the rounds.
  * Channels and their peer take turns. The time is measured from the first message that arrives to the last one.
  */
 import { once } from "node:events";

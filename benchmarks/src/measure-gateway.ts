@@ -1,6 +1,6 @@
 /**
- * The figures of `skein gateway`. Run it by itself: `node benchmarks/dist/measure-gateway.js`.
- * The contestants take turns, and each figure is the median of the rounds.
+ * Benchmarks of `skein gateway`. Run it by itself: `node benchmarks/dist/measure-gateway.js`.
+ * The contestants take turns, and each result is the median of the rounds.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";

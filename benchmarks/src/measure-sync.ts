@@ -1,7 +1,7 @@
 /**
- * The figures of `skein/sync`, beside the means that a program would use without it. Run it by itself:
+ * Benchmarks of `skein/sync`, compared with the means that a program would use without it. Run it by itself:
  * `npx skein run benchmarks/src/measure-sync.ts`. The subject and its peer take turns, and each
- * figure is the median of the rounds.
+ * result is the median of the rounds.
  */
 import { Worker } from "node:worker_threads";
 import { createRuntime, distributed } from "skein";

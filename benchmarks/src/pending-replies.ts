@@ -1,4 +1,4 @@
-/** Keeps the promises of calls without an answer, by slot. No raw peer can do this with less work. */
+/** Keeps the promises of calls without a response, by slot. No raw peer can do this with less work. */
 
 export class PendingReplies {
 	/** The slot of the call that was added last. */

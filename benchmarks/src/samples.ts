@@ -37,8 +37,8 @@ export interface Order {
 }
 
 /**
- * An order with nested objects, arrays, numbers, and short and longer texts, but without dates or maps. It has about 1
- * KB as JSON.
+ * An order with nested objects, arrays, numbers, and short and longer strings, but without dates or maps. It has about
+ * 1 KB as JSON.
  */
 export const order: Order = {
 	id: 84_213_377,

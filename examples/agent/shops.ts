@@ -13,7 +13,7 @@ export const offerOf = distributed({ idempotent: true }, (shop: string, item: st
 	return price === undefined ? `${shop} has no ${item}` : `${shop} has ${item} for ${price} euros each`;
 });
 
-/** A real shop gets the id, too. Then it knows an order that it has already, if the answer was lost. */
+/** A real shop gets the id, too. Then it knows an order that it has already, if the response was lost. */
 export async function order({
 	id,
 	...what

@@ -1,4 +1,6 @@
-/** The work of the assistant. The result of each step is stored, so whoever runs this again goes on behind the last one. */
+/**
+ * The work of the assistant. The result of each step is stored, so whoever runs this again resumes after the last one.
+ */
 import { distributed, spawnFn } from "skein";
 import { currentRun, currentStep, step, waitFor } from "skein/durable";
 import { ask, type Message, type ToolCall } from "./model.js";

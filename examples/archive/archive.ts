@@ -1,5 +1,5 @@
-// Packs the files of a folder with gzip on any node that has time for it. gzip is not a JavaScript program. It gets its
-// input and gives its output as streams.
+// Packs the files of a directory with gzip on any node that has time for it. gzip is not a JavaScript program. It gets
+// its input and gives its output as streams.
 // `npx skein run examples/archive/archive.ts --nodes 3 -- docs`
 import { createReadStream, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { Semaphore } from "skein/sync";
 const folder = process.argv[2] ?? ".";
 const files = readdirSync(folder).filter((file) => statSync(join(folder, file)).isFile());
 if (files.length === 0) throw new Error(`${folder} has no files`);
-/** Without a limit, a large folder would use up the file descriptors. */
+/** Without a limit, a large directory would use up the file descriptors. */
 const permits = new Semaphore(32);
 
 async function pack(file: string): Promise<{ before: number; after: number; node: string }> {

@@ -1,4 +1,4 @@
-/** A small site on this machine. Each page links to two others. One page never answers, and one is broken. */
+/** A small site on this machine. Each page links to two others. One page never responds, and one is broken. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 

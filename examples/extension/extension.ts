@@ -1,4 +1,4 @@
-/** Uses a store and a score that its configuration adds: `npx skein run extension.ts --nodes 3` in this folder. */
+/** Uses a store and a score that its configuration adds: `npx skein run extension.ts --nodes 3` in this directory. */
 import { actor, actorOf, actorState, currentTask, distributed, spawnFn } from "skein";
 
 @actor()

@@ -1,4 +1,7 @@
-/** A store for the states of actors that keeps every earlier state: a folder for each actor, with a file for each change. */
+/**
+ * A store for the states of actors that keeps every earlier state: a directory for each actor, with a file for each
+ * change.
+ */
 import { randomUUID } from "node:crypto";
 import { link, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * Searches for a word in files that node-1 offers. The tasks run on any node with room, and read the files of node-1
- * line by line.
+ * Searches for a word in files that node-1 offers. The tasks run on any node with free capacity, and read the files of
+ * node-1 line by line.
  */
 import { distributed, spawnFn } from "skein";
 import { openFile } from "skein/files";

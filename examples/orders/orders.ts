@@ -20,7 +20,7 @@ const orders: Order[] = [
 ];
 
 const store = `file:${mkdtempSync(join(tmpdir(), "orders-"))}`;
-/** The nodes do not know this program. They only use the same folder. */
+/** The nodes do not know this program. They only use the same directory. */
 const command = join(dirname(createRequire(import.meta.url).resolve("skein/package.json")), "bin/skein.js");
 const entry = fileURLToPath(new URL("send-invoice.ts", import.meta.url));
 const environment = { ...process.env, SKEIN_DURABLE_STORE: store, SKEIN_DURABLE_LEASE: "2s" };

@@ -1,4 +1,4 @@
-/** Reads the Markdown files of a folder, in pieces of similar length. */
+/** Reads the Markdown files of a directory, in pieces of similar length. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

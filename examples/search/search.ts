@@ -1,6 +1,6 @@
 /**
- * A search engine without a centre. The nodes index the Markdown files of a folder, each one a part of them. Then they
- * rank the files for a query. Three nodes rank each part, and what most of them say counts.
+ * A search engine without a centre. The nodes index the Markdown files of a directory, each one a part of them. Then
+ * they rank the files for a query. Three nodes rank each part, and what most of them say counts.
  *
  * `npx skein run examples/search/search.ts --nodes 5 -- node_modules "event loop"`
  */

@@ -1,6 +1,6 @@
 /**
- * Sorts a folder of CSV or Parquet files by a column, on all nodes. The rows stay on the nodes, in memory or on disk, so the
- * folder may be larger than their memory. All nodes must see both folders.
+ * Sorts a directory of CSV or Parquet files by a column, on all nodes. The rows stay on the nodes, in memory or on
+ * disk, so the directory may be larger than their memory. All nodes must see both directories.
  *
  *     npx skein run examples/tables/tables.ts --nodes 3 -- FOLDER COLUMN NEW-FOLDER [csv|parquet]
  */

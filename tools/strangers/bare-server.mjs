@@ -1,7 +1,7 @@
 // @ts-check
 /**
  * A server that does only the minimum: it accepts strangers, reads, and closes. If the first message of a client is
- * `echo`, it sends everything back. It tells its parent the port.
+ * `echo`, it sends everything back. It sends its parent the port.
  */
 import { createServer } from "node:net";
 

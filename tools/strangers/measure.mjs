@@ -5,7 +5,7 @@
  * limits that could fail, because times differ from machine to machine.
  *
  * The server, the strangers and the client (this process) have a process each. Each caller of the client asks one
- * question after the other, with a pause of a millisecond. Each figure is the median over several rounds, in which all
+ * request after the other, with a delay of a millisecond. Each result is the median over several rounds, in which all
  * cases take turns.
  */
 import { execFileSync, fork } from "node:child_process";
@@ -152,8 +152,8 @@ async function measure(server, rate, callers) {
 }
 
 /**
- * Returns the milliseconds of processor time that a process has used, or 0 if the system does not report it. @param
- * {number} pid
+ * Returns the milliseconds of processor time that a process has used, or 0 if the operating system does not report it.
+ * @param {number} pid
  */
 function cpuOf(pid) {
 	try {

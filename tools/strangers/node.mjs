@@ -1,5 +1,5 @@
 // @ts-check
-/** A node with one thread on a port of this machine. It tells its parent the port, and ends with it. */
+/** A node with one thread on a port of this machine. It sends its parent the port, and ends with it. */
 import { createRuntime } from "skein";
 import "./answer.mjs";
 

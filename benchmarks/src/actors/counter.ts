@@ -1,4 +1,4 @@
-/** The actor of the benchmarks. Thousands of them are made and called. */
+/** The actor of the benchmarks. Thousands of them are created and called. */
 import { actor } from "skein";
 
 export class Counter {

@@ -1,5 +1,6 @@
 /**
- * Makes actors on four nodes of this process, in batches, and counts those that have answered. They live until the end.
+ * Creates actors on four nodes of this process, in batches, and counts those that have responded. They live until the
+ * end.
  */
 import { createRuntime } from "skein";
 import type { Runner } from "../harness/contestant.js";

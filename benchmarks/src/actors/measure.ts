@@ -1,4 +1,4 @@
-/** Measures messages and calls inside one node beside other runtimes, and prints a table: `npm run bench:actors`. */
+/** Measures messages and calls inside one node against other runtimes, and prints a table: `npm run bench:actors`. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";

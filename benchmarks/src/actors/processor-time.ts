@@ -1,6 +1,6 @@
 /**
- * Measures the processor time that all threads of a process need for a call to an actor, a `tell`, and a new actor, beside
- * that of `spawnFn`. Other programs on the machine change it less than they change a rate.
+ * Measures the processor time that all threads of a process need for a call to an actor, a `tell`, and a new actor,
+ * compared with that of `spawnFn`. Other programs on the machine change it less than they change a rate.
  */
 import { createRuntime, tell } from "skein";
 import { add } from "../functions.js";
@@ -13,7 +13,7 @@ const runtime = await createRuntime({ pool: { threads: 1 } });
 const counter = runtime.place().spawnActor(Counter);
 const many = <T>(make: () => T): T[] => Array.from({ length: BATCH }, make);
 
-/** Each has the number of its batches in a round, and what makes one batch. */
+/** Each has the number of its batches in a round, and what creates one batch. */
 const cases: Record<string, readonly [number, () => PromiseLike<unknown>]> = {
 	spawnFn: [200, () => Promise.all(many(() => runtime.spawnFn(add, 1, 2)))],
 	call: [200, () => Promise.all(many(() => counter.add(1, 2)))],

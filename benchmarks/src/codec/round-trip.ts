@@ -1,4 +1,4 @@
-/** Makes a contestant from one function that encodes a value, decodes it and returns the result. */
+/** Creates a contestant from one function that encodes a value, decodes it and returns the result. */
 import { isDeepStrictEqual } from "node:util";
 import type { Doer } from "../harness/contestant.js";
 

@@ -1,4 +1,4 @@
-/** Makes a TypeScript project in a new folder. It has 500 files, and 50 of them have a distributed function. */
+/** Creates a TypeScript project in a new directory. It has 500 files, and 50 of them have a distributed function. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

@@ -2,8 +2,8 @@
  * Shows how many cores the main loop of one node can keep busy: `node benchmarks/dist/cores/measure.js`, on Linux.
  *
  * It starts a real node with 2, 16 and 64 threads. Their tasks sleep instead of working, so each thread behaves as if it had a core
- * of its own. The time that the system gives to the node's main thread for each call does not depend on how many cores there are.
- * The length of a task, divided by this time, is the number of threads that the loop can serve.
+ * of its own. The time that the operating system gives to the node's main thread for each call does not depend on how
+ * many cores there are. The length of a task, divided by this time, is the number of threads that the loop can serve.
  */
 import { readFileSync } from "node:fs";
 import { createRuntime, type Runtime } from "skein";
@@ -48,7 +48,7 @@ for (const threads of THREADS) {
 	await node.close();
 }
 
-/** Returns the number of calls that were answered. */
+/** Returns the number of calls that have completed. */
 async function round(runtime: Runtime, threads: number, { milliseconds, bytes }: Work): Promise<number> {
 	const argument = new Uint8Array(bytes);
 	const end = performance.now() + ROUND;

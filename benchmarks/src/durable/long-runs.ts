@@ -1,5 +1,5 @@
 /**
- * Measures one long workflow, and prints its figure. It is copied into a project, so that 0.3.0 can run it, too.
+ * Measures one long workflow, and prints its result. It is copied into a project, so that 0.3.0 can run it, too.
  * Usage: `skein run long-runs.js -- PART COUNT`.
  */
 import { setTimeout as pause } from "node:timers/promises";

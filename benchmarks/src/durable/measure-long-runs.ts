@@ -1,4 +1,7 @@
-/** Measures long workflows beside 0.3.0, and prints a table: `npm run bench:long-runs`. Each figure has a new process and a new directory. */
+/**
+ * Measures long workflows against 0.3.0, and prints a table: `npm run bench:long-runs`. Each measurement has a new
+ * process and a new directory.
+ */
 import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";

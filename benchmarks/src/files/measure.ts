@@ -1,9 +1,9 @@
 /**
- * Files of another process, read with `openFile` and through a mount, beside a copy over a plain Unix socket. Run it by
- * itself, as root on Linux: `npx skein run benchmarks/src/files/measure.ts`.
+ * Files of another process, read with `openFile` and through a mount, compared with a copy over a plain Unix socket.
+ * Run it by itself, as root on Linux: `npx skein run benchmarks/src/files/measure.ts`.
  *
- * All of them take turns. Each round makes a new mount with an empty cache, and then a second one with that cache, for
- * which the kernel has no pages.
+ * All of them take turns. Each round creates a new mount with an empty cache, and then a second one with that cache,
+ * for which the kernel has no pages.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -6,7 +6,7 @@ import type { Round } from "./measurement.js";
 import { pinned } from "./pinned.js";
 import type { Entrant, Measure } from "./subject.js";
 
-/** After this many milliseconds without an answer, a contestant is stopped. */
+/** After this many milliseconds without a response, a contestant is stopped. */
 const RESPONSE_TIME = 60_000;
 const main = fileURLToPath(new URL("./contestant-main.js", import.meta.url));
 
@@ -23,7 +23,7 @@ export interface ContestantProcessOptions {
 	readonly nodeFlags: readonly string[];
 }
 
-/** Resolves when the contestant has given one correct answer. */
+/** Resolves when the contestant has given one correct result. */
 export async function openContestant(
 	entrant: Entrant,
 	{ pin, nodeFlags }: ContestantProcessOptions,
@@ -32,7 +32,7 @@ export async function openContestant(
 	const command = [process.execPath, ...nodeFlags, main, module, JSON.stringify(entrant.options ?? {})];
 	const [file, ...args] = pin ? pinned(command) : command;
 	const child = spawn(file!, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
-	// A contestant that fails ends by itself, perhaps before it is told to. The code that waits for its report gets the
+	// A contestant that fails ends by itself, perhaps before it is asked to. The code that waits for its report gets the
 	// error.
 	child.on("error", () => undefined);
 	const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));

@@ -1,10 +1,10 @@
 /** What the `open` function of a contestant's module returns: one way to do the work of the subject once. */
 
-/** Makes calls that are answered later. The harness keeps a fixed number of them in flight. */
+/** Makes calls that complete later. The harness keeps a fixed number of them in flight. */
 export interface Caller {
 	readonly kind: "calls";
 	call(): PromiseLike<unknown>;
-	/** Whether the answer is correct. This is called for every answer, so it must be fast. */
+	/** Whether the result is correct. This is called for every result, so it must be fast. */
 	accepts(response: unknown): boolean;
 	/** Prepares the next call of a latency round. This time is not measured. */
 	rest?(): Promise<void>;

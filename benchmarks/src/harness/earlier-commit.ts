@@ -1,4 +1,6 @@
-/** Builds an earlier commit of this repository in a folder of its own, so that it can be measured beside this one. */
+/**
+ * Builds an earlier commit of this repository in a directory of its own, so that it can be measured against this one.
+ */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,7 +26,7 @@ export function findCommit(name: string): string {
 }
 
 /**
- * Returns a function that gives a subject the commit as its only peer. A build is kept for later runs.
+ * Returns a function that gives a subject the commit as its only peer. A build is cached for later runs.
  * @throws Error if the commit cannot be built
  */
 export function buildCommit(hash: string): (subject: Subject) => Subject {
@@ -36,7 +38,7 @@ export function buildCommit(hash: string): (subject: Subject) => Subject {
 	};
 }
 
-/** Returns the folder in which the commit and its benchmarks are built. */
+/** Returns the directory in which the commit and its benchmarks are built. */
 export function buildDirectory(hash: string): string {
 	const directory = join(tmpdir(), `skein-bench-${hash}`);
 	const done = join(directory, "built");

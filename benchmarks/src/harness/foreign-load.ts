@@ -1,6 +1,6 @@
 /**
- * Measures how much of the machine other processes used during a round. A round beside a busy process says nothing. The
- * numbers come from /proc, so this works only on Linux. On other systems the result is always 0.
+ * Measures how much of the machine other processes used during a round. A round that overlaps a busy process says
+ * nothing. The numbers come from /proc, so this works only on Linux. On other systems the result is always 0.
  */
 import { readdirSync, readFileSync } from "node:fs";
 

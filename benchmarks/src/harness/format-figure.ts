@@ -1,4 +1,4 @@
-/** Formats figures with three significant digits. */
+/** Formats results with three significant digits. */
 import type { Spread } from "./median.js";
 import type { Unit } from "./report.js";
 import type { Measure } from "./subject.js";
@@ -13,7 +13,7 @@ export function formatFigure(value: number, unit: Unit): string {
 
 export const formatRatio = (value: number): string => `${digits(value)}×`;
 
-/** Returns text such as `(0.9–1.1)`. */
+/** Returns a string such as `(0.9–1.1)`. */
 export const formatSpread = ({ min, max }: Spread): string => `(${digits(min)}–${digits(max)})`;
 
 export function formatMeasure(measure: Measure): string {

@@ -1,4 +1,4 @@
-/** Describes the machine on which the figures were measured. */
+/** Describes the machine on which the results were measured. */
 import { arch, cpus, release, totalmem, type } from "node:os";
 
 export interface Machine {

@@ -1,4 +1,4 @@
-/** Measures the time from making a call to getting its answer, with one call at a time. */
+/** Measures the time from making a call to getting its result, with one call at a time. */
 import type { Caller } from "./contestant.js";
 import type { Round } from "./measurement.js";
 

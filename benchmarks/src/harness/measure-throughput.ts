@@ -1,8 +1,8 @@
 /**
- * Measures the calls per second with a fixed number in flight. After each answer, the next call is made at once.
+ * Measures the calls per second with a fixed number in flight. After each response, the next call is made at once.
  *
- * The round ends with the answer to the last call that was made within its time. Slow peers answer all calls in flight
- * together. If a round ended between two such answers, its figure would be random.
+ * The round ends with the response to the last call that was made within its time. Slow peers respond to all calls in
+ * flight together. If a round ended between two such responses, its result would be random.
  */
 import type { Caller } from "./contestant.js";
 import type { Round } from "./measurement.js";

@@ -1,4 +1,4 @@
-/** The median of some figures, with the smallest and the largest one. */
+/** The median of some results, with the smallest and the largest one. */
 
 export interface Spread {
 	readonly median: number;

@@ -8,7 +8,7 @@ interface Omitted {
 	readonly rows?: RegExp;
 }
 
-/** What the page leaves out, by the names of its markers. A peer's own figure is roughly implied by the ratio. */
+/** What the page leaves out, by the names of its markers. A peer's own result is roughly implied by the ratio. */
 const OMITTED = {
 	map: { columns: ["its figure"], rows: /numbers|shortest possible time|peak memory|0\.3\.0/ },
 	datasets: { columns: ["its figure"], rows: /files, time/ },

@@ -15,7 +15,7 @@ export interface Figure extends Spread {
 
 export interface PeerFigure extends Figure {
 	/**
-	 * Skein's figure divided by that of the peer, for each round. With `/s` and `MB/s`, Skein is faster if the ratio is
+	 * Skein's result divided by that of the peer, for each round. With `/s` and `MB/s`, Skein is faster if the ratio is
 	 * above 1. With `µs`, it is faster if the ratio is below 1.
 	 */
 	readonly ratio: Spread;

@@ -2,7 +2,7 @@
  * Runs the rounds of several contestants in turn, so that a slow time of the machine affects all of them.
  *
  * R1  each round starts with another contestant than the one before.
- * R2  if other processes used more than FOREIGN_LIMIT of the machine during a turn, the turn is repeated after a pause
+ * R2  if other processes used more than FOREIGN_LIMIT of the machine during a turn, the turn is repeated after a delay
  *     that grows each time, as long as `retryBudgetMs` allows. After that, the attempt with the least foreign load counts,
  *     and is marked as noisy.
  */
@@ -22,7 +22,7 @@ const warmUpOf = (measure: Measure): number =>
 	(measure.kind === "work" ? undefined : measure.warmUp) ?? WARM_UP[measure.kind];
 
 const FOREIGN_LIMIT = 0.06;
-/** The milliseconds before the first repetition. Each further pause is twice as long, up to MAX_DELAY_MS. */
+/** The milliseconds before the first repetition. Each further delay is twice as long, up to MAX_DELAY_MS. */
 const FIRST_PAUSE = 250;
 const MAX_DELAY_MS = 8_000;
 
@@ -30,7 +30,7 @@ export interface RoundsOptions {
 	readonly rounds: number;
 	/** The milliseconds of one turn. */
 	readonly length: number;
-	/** The milliseconds that may be spent on pauses and repeated turns. */
+	/** The milliseconds that may be spent on delays and repeated turns. */
 	readonly retryBudgetMs: number;
 }
 

@@ -9,7 +9,7 @@ import type { Subject } from "./subject.js";
 import { summarise } from "./summarise.js";
 
 export interface RunOptions extends RoundsOptions {
-	/** The folder for CPU profiles. Undefined if there should be none. */
+	/** The directory for CPU profiles. Undefined if there should be none. */
 	readonly profile?: string | undefined;
 }
 

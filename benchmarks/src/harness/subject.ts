@@ -29,7 +29,7 @@ export type Measure =
 export interface Entrant {
 	/** The table shows this name. */
 	readonly name: string;
-	/** The file of the module that exports `open`, relative to the `dist` folder of this package, or its URL. */
+	/** The file of the module that exports `open`, relative to the `dist` directory of this package, or its URL. */
 	readonly module: string;
 	readonly options?: ContestantOptions;
 }
@@ -39,7 +39,7 @@ export interface Subject {
 	/** The table shows this title together with the measure. */
 	readonly title: string;
 	readonly measure: Measure;
-	/** The bytes that one call carries. If set, the figure is in bytes per second, and not in calls per second. */
+	/** The bytes that one call carries. If set, the result is in bytes per second, and not in calls per second. */
 	readonly bytesPerCall?: number;
 	/** The reason why this machine cannot measure the subject. Undefined if it can. */
 	readonly missing?: string | undefined;

@@ -1,4 +1,4 @@
-/** Makes the row of a subject from its rounds: medians, smallest and largest values, and ratios. */
+/** Creates the row of a subject from its rounds: medians, smallest and largest values, and ratios. */
 
 import type { Round } from "./measurement.js";
 import { median } from "./median.js";

@@ -1,4 +1,7 @@
-/** Measures the heap of a node. Its main thread imports this with `--import`, and answers each message of its parent. */
+/**
+ * Measures the heap of a node. Its main thread imports this with `--import`, and responds to each message of its
+ * parent.
+ */
 import { isMainThread } from "node:worker_threads";
 
 /** The heap and the buffers of this thread. Buffers are freed one collection late. */

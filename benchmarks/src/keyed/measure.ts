@@ -13,7 +13,7 @@ import { readPartFlags } from "../harness/read-part-flags.js";
 import type { Scenarios } from "./scenarios.js";
 
 type Figures<N extends keyof Scenarios> = Awaited<ReturnType<Scenarios[N]>>;
-/** The figures of this release and of 0.3.0, for each round. */
+/** The results of this release and of 0.3.0, for each round. */
 type Rounds<F> = readonly (readonly [ours: F, theirs: F])[];
 
 const PARTS = { drain, heap, saves, crash };

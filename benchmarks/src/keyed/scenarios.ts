@@ -1,4 +1,6 @@
-/** Runs one scenario with the installed release, and prints its figures as JSON: `node scenarios.js NAME STORE SIZE`. */
+/**
+ * Runs one scenario with the installed release, and prints its results as JSON: `node scenarios.js NAME STORE SIZE`.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ActorRef, actorOf, actorsOf, createRuntime } from "skein";
 import { startNode, withProgram } from "./cluster.js";

@@ -1,4 +1,4 @@
-/** Works for the time that a message asks for, and answers with the number of tasks. */
+/** Works for the time that a message asks for, and responds with the number of tasks. */
 import { parentPort, workerData } from "node:worker_threads";
 import { burn } from "./burn.js";
 

@@ -1,4 +1,4 @@
-/** Answers a buffer with its last byte. */
+/** Responds to a buffer with its last byte. */
 import { parentPort } from "node:worker_threads";
 
 parentPort!.on("message", (buffer: ArrayBuffer) => {

@@ -1,6 +1,6 @@
 /**
- * Makes a program with many distributed functions and imports it. Its modules have a hundred functions each. They are
- * written to a folder of this package, where they find `skein`.
+ * Creates a program with many distributed functions and imports it. Its modules have a hundred functions each. They are
+ * written to a directory of this package, where they find `skein`.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

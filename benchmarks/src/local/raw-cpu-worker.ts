@@ -1,4 +1,4 @@
-/** Does the work that a message asks for, and answers with one message. */
+/** Does the work that a message asks for, and responds with one message. */
 import { parentPort } from "node:worker_threads";
 import { burn } from "./burn.js";
 

@@ -1,4 +1,4 @@
-/** The lower limit without batching: one message per call, one message per answer, and one promise per call. */
+/** The lower limit without batching: one message per call, one message per response, and one promise per call. */
 import { Worker } from "node:worker_threads";
 import type { Caller } from "../harness/contestant.js";
 import { PendingReplies } from "../pending-replies.js";

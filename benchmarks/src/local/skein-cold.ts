@@ -1,6 +1,6 @@
 /**
- * Measures the time from the first `spawnFn` of a runtime, which starts its thread, to the result. The time to make and
- * end the runtime is not measured. Options: `functions`, the number of functions that the program has registered.
+ * Measures the time from the first `spawnFn` of a runtime, which starts its thread, to the result. The time to create
+ * and end the runtime is not measured. Options: `functions`, the number of functions that the program has registered.
  */
 import { createRuntime, type Runtime } from "skein";
 import type { Caller, ContestantOptions } from "../harness/contestant.js";

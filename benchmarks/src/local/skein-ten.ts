@@ -1,4 +1,4 @@
-/** Measures `spawnFn` with ten functions in turn, on one worker thread of this process. All of them answer 3. */
+/** Measures `spawnFn` with ten functions in turn, on one worker thread of this process. All of them return 3. */
 import { createRuntime } from "skein";
 import { add, countOf, either, half, largest, lengthOf, negative, rounded, spanOf, sumOf } from "../functions.js";
 import type { Caller } from "../harness/contestant.js";

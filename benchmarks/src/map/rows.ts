@@ -1,4 +1,7 @@
-/** Measures the rows about `spawnMap`. Each function returns the cells of its rows: what, Skein, against, its figure, ratio. */
+/**
+ * Measures the rows about `spawnMap`. Each function returns the cells of its rows: what, Skein, against, its result,
+ * ratio.
+ */
 import { execFileSync } from "node:child_process";
 import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";

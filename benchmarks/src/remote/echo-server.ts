@@ -1,6 +1,6 @@
 /**
  * The other process of the raw echo: `node echo-server.js <path | port> [thread]`. It sends its address by IPC. With
- * `thread`, a worker thread sends the echo: it gets what has arrived in one turn in one message, and its answer is
+ * `thread`, a worker thread sends the echo: it gets what has arrived in one turn in one message, and its response is
  * moved back.
  */
 import { type AddressInfo, createServer, type Socket } from "node:net";

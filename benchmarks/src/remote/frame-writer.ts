@@ -21,7 +21,7 @@ export class FrameWriter {
 		this.#socket = socket;
 	}
 
-	/** Reserves room for a frame of `length` bytes. The caller must fill it at once, at `position` of `bytes`. */
+	/** Reserves space for a frame of `length` bytes. The caller must fill it at once, at `position` of `bytes`. */
 	reserve(length: number): { readonly bytes: Buffer; readonly position: number } {
 		if (this.#length + length > this.#bytes.length) this.#grow(this.#length + length);
 		this.position = this.#length;

@@ -5,7 +5,7 @@
 
 export const HEADER = 32;
 
-/** The answer to `echo` is the same frame. The answer to `take` is an empty one with the same slot. */
+/** The response to `echo` is the same frame. The response to `take` is an empty one with the same slot. */
 export const Kind = { echo: 1, take: 2 } as const;
 
 export function writeFrameHeader(
@@ -18,7 +18,7 @@ export function writeFrameHeader(
 	writeWord(bytes, at + 8, slot);
 }
 
-/** This does without the checks of `writeUInt32LE`, because the room was reserved. */
+/** This does without the checks of `writeUInt32LE`, because the space was reserved. */
 function writeWord(bytes: Uint8Array, at: number, word: number): void {
 	bytes[at] = word;
 	bytes[at + 1] = word >>> 8;

@@ -1,6 +1,6 @@
 /**
- * Makes a Moleculer node with its TCP transporter, without logger, metrics, internal services or UDP discovery. The two
- * nodes know each other's address from the beginning.
+ * Creates a Moleculer node with its TCP transporter, without logger, metrics, internal services or UDP discovery. The
+ * two nodes know each other's address from the beginning.
  */
 import { ServiceBroker } from "moleculer";
 

@@ -1,5 +1,5 @@
 /**
- * What a program would use without Skein: `request` of the NATS client. Another process answers with the same bytes.
+ * What a program would use without Skein: `request` of the NATS client. Another process responds with the same bytes.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";

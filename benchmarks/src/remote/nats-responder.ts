@@ -1,4 +1,4 @@
-/** The other process of the raw requests: `node nats-responder.js <uri>`. It answers with what it got. */
+/** The other process of the raw requests: `node nats-responder.js <uri>`. It responds with what it got. */
 import { connect } from "@nats-io/transport-node";
 
 const connection = await connect({ servers: process.argv[2]! });

@@ -2,9 +2,9 @@
  * The lower limit between two processes: small frames, one write per turn, one promise per call, and an echo from the
  * other process.
  *
- * Options: `transport` is `unix` or `tcp`, and `bytes` is the size of the payload. With `take`, the answer is an empty
- * frame instead of the payload. With `thread`, a worker thread of the other process answers. Nothing is encoded or
- * decoded.
+ * Options: `transport` is `unix` or `tcp`, and `bytes` is the size of the payload. With `take`, the response is an
+ * empty frame instead of the payload. With `thread`, a worker thread of the other process responds. Nothing is encoded
+ * or decoded.
  */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
@@ -36,7 +36,7 @@ export async function open({ transport, bytes, take, thread }: ContestantOptions
 	};
 }
 
-/** The answer is the length of the frame that came back. */
+/** The result is the length of the frame that came back. */
 function callOn(socket: Socket, kind: number, payload: Buffer): () => Promise<unknown> {
 	const pending = new PendingReplies();
 	const writer = new FrameWriter(socket);

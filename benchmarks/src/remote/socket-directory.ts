@@ -1,10 +1,10 @@
-/** Makes a folder for the sockets of one contestant. It is removed when it is closed. */
+/** Creates a directory for the sockets of one contestant. It is removed when it is closed. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 export interface SocketDirectory {
-	/** Returns a path in the folder that is short enough for a socket. */
+	/** Returns a path in the directory that is short enough for a socket. */
 	path(name: string): string;
 	close(): void;
 }

@@ -1,4 +1,4 @@
-/** Returns settings that encrypt links: a secret, or certificates that are made for the run. */
+/** Returns settings that encrypt links: a secret, or certificates that are created for the run. */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

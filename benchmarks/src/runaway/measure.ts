@@ -1,6 +1,6 @@
 /**
- * Calls that never end, and large files that are read at the same time: Skein beside piscina and workerpool. Run it by itself after
- * `npm run build:bench`: `node benchmarks/dist/runaway/measure.js [seconds]`.
+ * Calls that never end, and large files that are read at the same time: Skein compared with piscina and workerpool. Run
+ * it by itself after `npm run build:bench`: `node benchmarks/dist/runaway/measure.js [seconds]`.
  *
  * Each contestant has a process of its own for each part and round, and they take turns.
  */

@@ -1,4 +1,4 @@
-/** A cluster with nodes in three zones. Some have GPUs, some have taints, and all have room. */
+/** A cluster with nodes in three zones. Some have GPUs, some have taints, and all have free capacity. */
 import { type ClusterView, type NodeView, parseTaint } from "skein";
 
 export const FUNCTION = "bench/add";

@@ -28,7 +28,7 @@ export function open({ nodes: count, timed }: ContestantOptions): Contestant {
 	return { kind: "work", work: place, accepts, close };
 }
 
-/** Whether the node may have the call and has room. Earlier calls are not considered. */
+/** Whether the node may have the call and has free capacity. Earlier calls are not considered. */
 function isRight(placement: Placement, state: ClusterState, at: number): boolean {
 	if (!placement.ok) return false;
 	const { nodeSelector, tolerations } = crowdRequests[(at * 7) % crowdRequests.length]!;

@@ -11,7 +11,7 @@ const sizes = [3, 100, 1000];
 
 const plainSubjects: readonly Subject[] = (["plain", "picky"] as const).flatMap((request) =>
 	sizes
-		// With three nodes, none has both labels and enough room.
+		// With three nodes, none has both labels and enough capacity.
 		.filter((nodes) => request === "plain" || nodes > 3)
 		.map((nodes): Subject => {
 			const entrant = (name: string, module: string): Entrant => ({ name, module, options: { nodes, request } });

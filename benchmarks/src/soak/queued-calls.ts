@@ -20,7 +20,7 @@ export interface QueuedCalls {
 	/** The bytes before, the bytes with all calls waiting, and the highest number. */
 	readonly caller: readonly [before: number, queued: number, peak: number];
 	readonly node: readonly [before: number, queued: number, peak: number];
-	/** The milliseconds from the end of the busy task to the last answer. */
+	/** The milliseconds from the end of the busy task to the last response. */
 	readonly drained: number;
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 
 export interface Reading {
-	/** The number of calls that were answered before. */
+	/** The number of calls that have completed before. */
 	readonly calls: number;
 	/** The bytes in the heap of this thread. */
 	readonly heap: number;

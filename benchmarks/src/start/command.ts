@@ -59,7 +59,7 @@ export function open({ command }: ContestantOptions): Caller {
 	};
 }
 
-/** The folder is inside of this package, where its files find `skein`, `tsx` and the types of Node. */
+/** The directory is inside of this package, where its files find `skein`, `tsx` and the types of Node. */
 function writeProject(files: number): string {
 	const directory = mkdtempSync(fileURLToPath(new URL("../start-project-", import.meta.url)));
 	const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);

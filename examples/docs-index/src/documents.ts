@@ -1,6 +1,6 @@
 /**
- * Finds all Markdown and text documents below a folder, in a fixed order. Type declarations count as documents because
- * of their comments.
+ * Finds all Markdown and text documents below a directory, in a fixed order. Type declarations count as documents
+ * because of their comments.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /**
- * MinHash: makes a short signature of a text, so that texts can be compared without reading them again. The share of
+ * MinHash: creates a short signature of a text, so that texts can be compared without reading them again. The share of
  * equal numbers in two signatures is about the same as the share of phrases that both texts contain.
  */
 
