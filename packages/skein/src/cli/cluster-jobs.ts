@@ -100,5 +100,5 @@ async function countFor(runtime: Runtime): Promise<Measured> {
 	const began = realClock.now();
 	await runtime.run(() => diffuse(job, undefined));
 	const megabytes = (PIECES * PIECE.length) / 1e6;
-	return { what: "a job: the words of a text", perSecond: (megabytes / (realClock.now() - began)) * 1_000, unit: "MB" };
+	return { what: "a word-count job", perSecond: (megabytes / (realClock.now() - began)) * 1_000, unit: "MB" };
 }
