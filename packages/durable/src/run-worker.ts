@@ -200,7 +200,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 		if (this.#attempts.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
 	}
 
-	/** A node with a taint, such as a program's own node beside others, leaves the runs to the others. */
+	/** A node with a taint, such as a program's own node among others, leaves the runs to the others. */
 	#isKeptFree(): boolean {
 		if (this.#draining.signal.aborted) return true;
 		const [own] = this.runtime.nodes();

@@ -4,7 +4,7 @@ import { findGlobalFlag, setGlobalFlag, useCompileCache } from "@skein/kernel";
 import { installHooks, takeRunSettings } from "./install-hooks.js";
 
 if (findGlobalFlag("skein.register") === undefined) {
-	// This tells the runtime that the thread has the macro, and what further threads must `--import`.
+	// This informs the runtime that the thread has the macro, and what further threads must `--import`.
 	setGlobalFlag("skein.register", import.meta.url);
 	useCompileCache();
 	takeRunSettings();

@@ -1,5 +1,5 @@
 /**
- * Tells the runtime inside a test file that it is in a test, and what worker threads must `--import`. For this thread,
+ * Informs the runtime inside a test file that it is in a test, and what worker threads must `--import`. For this thread,
  * vite itself transforms the files.
  */
 

@@ -13,7 +13,7 @@ export class OwnerClaims {
 	/** How each owner divides the ids, from the latest claim to the earliest. */
 	#claims: (readonly [owner: string, ownerOf: ReturnType<typeof ownersAmong>])[] = [];
 
-	/** @param isPresent tells whether this node still sees an earlier owner */
+	/** @param isPresent reports whether this node still sees an earlier owner */
 	add(owner: string, members: readonly string[], isPresent: (owner: string) => boolean): void {
 		const earlier = this.#claims.filter(([other]) => other !== owner && isPresent(other));
 		this.#claims = [[owner, ownersAmong(members)], ...earlier];

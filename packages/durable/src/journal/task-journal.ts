@@ -102,7 +102,7 @@ export class TaskJournal {
 		});
 	}
 
-	/** A text that nobody can guess, for the link by which others tell the run something. */
+	/** A string that nobody can guess, for the link by which others send the run a signal. */
 	linkSecret(signal: string): Promise<unknown> {
 		return this.#once(linkStep(signal), () => this.step(linkStep(signal), () => randomUUID()));
 	}

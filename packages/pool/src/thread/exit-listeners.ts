@@ -19,7 +19,7 @@ const INSTALLED = /^node:|[\\/]node_modules[\\/]/;
 type Listener = (code: number) => void;
 
 const listeners = new Set<Listener>();
-/** The word that tells the thread's host whether there may be listeners to call. A removal does not clear it, because pino replaces its listener. */
+/** The word that signals to the thread's host whether there may be listeners to call. A removal does not clear it, because pino replaces its listener. */
 let hasListeners: Int32Array | undefined;
 
 export function watchExitListeners(word: Int32Array): void {

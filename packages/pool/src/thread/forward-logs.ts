@@ -103,7 +103,7 @@ function errorIn(data: readonly unknown[]): { err?: object } {
 }
 
 /**
- * Node prints its warnings with `console.error`, unless it was told not to. That stays so.
+ * Node prints its warnings with `console.error`, unless it was configured not to. That stays so.
  * @returns a function that says which warning is being printed
  */
 function followWarnings(): () => LoggedLine | undefined {

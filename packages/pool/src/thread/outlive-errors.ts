@@ -7,7 +7,7 @@
  * E2  an error that belongs to no task, for example from a connection that a module opened, leaves the module in an
  *     unknown state. Another thread replaces this one, which ends when its tasks have ended.
  *     If the thread is creating a `threadLocal` value or importing a module, these may never finish, and they fail with the error.
- * E3  if a program listens for such errors itself, or has told Node only to warn, nothing is changed.
+ * E3  if a program listens for such errors itself, or has configured Node only to warn, nothing is changed.
  */
 import { inspect } from "node:util";
 import { parentPort } from "node:worker_threads";

@@ -276,7 +276,7 @@ class DrainedNode {
 		}
 	}
 
-	/** The load that a node reports includes its actors. Only the node can tell them from its other calls. */
+	/** The load that a node reports includes its actors. Only the node can distinguish them from its other calls. */
 	async #remains(): Promise<Remains> {
 		const reported = { actors: 0, calls: this.#view()?.running ?? 0 };
 		if (reported.calls === 0 || !this.#haveActorsMoved) return reported;

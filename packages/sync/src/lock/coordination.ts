@@ -7,7 +7,7 @@ import { Semaphore } from "./semaphore.js";
 
 /** Wakes tasks without a value. */
 export class Notify {
-	/** Callers are told whether they alone were woken. */
+	/** Callers are informed whether they alone were woken. */
 	readonly #waiting = new WaitQueue<boolean>();
 	#isStored = false;
 

@@ -41,7 +41,7 @@ const KEY_NAME = "skein";
 
 interface Key {
 	readonly key: Buffer;
-	/** Tells a peer with several secrets which one this is. Whoever guesses the secret must work as hard as for the key. */
+	/** Identifies to a peer with several secrets which one this is. Whoever guesses the secret must work as hard as for the key. */
 	readonly name: string;
 }
 
