@@ -516,23 +516,20 @@ describe("closures", () => {
 		expect(sums).toEqual(doubled(1_000));
 	});
 
-	it.each([0, 5_000])(
-		"copies a variable with references at the start, together with %i other numbers",
-		async (length) => {
-			const other = length === 0 ? undefined : range(length);
-			await using shared = await runtime.run(() => share([7]));
-			const job = { shared, runs: counters(1), list: [1], weights: Float64Array.of(2), day: new Date(3) };
-			const map = runtime.spawnMap(() => {
-				Atomics.add(job.runs, 0, 1);
-				return [job.shared, job.list[0], job.weights[0], job.day.getTime(), other?.length ?? 0];
-			}, range(20));
-			job.list[0] = -1;
-			job.weights[0] = -1;
-			job.day.setTime(-1);
-			expect(await map).toEqual(range(20).map(() => [[7], 1, 2, 3, length]));
-			expect(job.runs[0]).toBe(20);
-		},
-	);
+	it.each([0, 5_000])("copies a variable with references at the start, with %i other numbers", async (length) => {
+		const other = length === 0 ? undefined : range(length);
+		await using shared = await runtime.run(() => share([7]));
+		const job = { shared, runs: counters(1), list: [1], weights: Float64Array.of(2), day: new Date(3) };
+		const map = runtime.spawnMap(() => {
+			Atomics.add(job.runs, 0, 1);
+			return [job.shared, job.list[0], job.weights[0], job.day.getTime(), other?.length ?? 0];
+		}, range(20));
+		job.list[0] = -1;
+		job.weights[0] = -1;
+		job.day.setTime(-1);
+		expect(await map).toEqual(range(20).map(() => [[7], 1, 2, 3, length]));
+		expect(job.runs[0]).toBe(20);
+	});
 
 	it("copies the variables at the start also for items that are streams", async () => {
 		const prefix = ["a"];
