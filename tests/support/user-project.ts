@@ -22,7 +22,7 @@ export const COMPILER_OPTIONS = {
 
 export interface UserProject extends Disposable {
 	readonly folder: string;
-	/** Runs `skein …` in the project. Each node has one thread, so that effects can be counted. */
+	/** Runs `skein …` in the project. */
 	skein(...args: string[]): Promise<CommandResult>;
 	/** Runs `node …` in the project. */
 	node(...args: string[]): Promise<CommandResult>;
@@ -30,7 +30,8 @@ export interface UserProject extends Disposable {
 	lines(name: string): string[];
 }
 
-export function userProject(files: Readonly<Record<string, string>>): UserProject {
+/** @param threads of each node, whatever a configuration file says. With one, effects can be counted */
+export function userProject(files: Readonly<Record<string, string>>, threads = 1): UserProject {
 	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-project-")));
 	const all = { "package.json": '{ "name": "my-app", "type": "module" }', ...files };
 	for (const [name, text] of Object.entries(all)) {
@@ -40,7 +41,7 @@ export function userProject(files: Readonly<Record<string, string>>): UserProjec
 	mkdirSync(join(folder, "node_modules/@types"), { recursive: true });
 	symlinkSync(join(ROOT, "node_modules/skein"), join(folder, "node_modules/skein"));
 	symlinkSync(join(ROOT, "node_modules/@types/node"), join(folder, "node_modules/@types/node"));
-	const options = { cwd: folder, env: { SKEIN_POOL_THREADS: "1" } };
+	const options = { cwd: folder, env: { SKEIN_POOL_THREADS: String(threads) } };
 	return {
 		folder,
 		skein: (...args) => runCommand(process.execPath, [CLI, ...args], options),

@@ -107,6 +107,10 @@ export class RemoteActor implements AddressFinder, Receiver {
 		return (head as MessageHead)[0] === "tell";
 	}
 
+	isCall(head: unknown): boolean {
+		return (head as MessageHead)[0] === "call";
+	}
+
 	isStream(method: string): boolean {
 		return this.streams.includes(method);
 	}

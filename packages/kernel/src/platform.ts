@@ -15,6 +15,8 @@ export const platform = {
 	ignoresCase: id === "win32" || id === "darwin",
 	isBun: "Bun" in globalThis,
 	isDeno: "Deno" in globalThis,
+	/** Whether `performance.now()` counts from the same moment in all threads of a process. */
+	hasSharedClock: !("Bun" in globalThis || "Deno" in globalThis),
 };
 
 /** Reads a file below `/proc`. Undefined if its process has ended or is hidden, and on other systems than Linux. */

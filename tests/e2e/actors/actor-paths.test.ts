@@ -1,6 +1,7 @@
 // Tests that messages between actors keep their promises on each path: through the node, inside a thread, and through a ring.
 import { actorOf, createRuntime, killActor, type Runtime, tell } from "skein";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { openRing, spawnIn } from "../../support/actor-threads.js";
 import { userProject } from "../../support/user-project.js";
 import { Flaky, Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
 
@@ -10,7 +11,8 @@ describe.each([
 	{ path: "through the node", threads: 1, direct: false },
 	{ path: "inside a thread", threads: 1, direct: true },
 	{ path: "between threads", threads: 2, direct: true },
-])("messages $path", ({ path, threads, direct }) => {
+	{ path: "through an open ring", threads: 2, direct: true, hasRing: true },
+])("messages $path", ({ path, threads, direct, hasRing }) => {
 	let runtime: Runtime;
 	const start = async (stopGrace: "1h" | "50ms"): Promise<void> => {
 		await runtime?.shutdown();
@@ -18,15 +20,16 @@ describe.each([
 	};
 	beforeAll(() => start("1h"));
 	afterAll(() => runtime.shutdown());
+	let ring: AsyncDisposable | undefined;
+	afterEach(() => ring?.[Symbol.asyncDispose]());
 
 	/** With two threads, it is in the other one. */
 	async function senderFor(to: { thread(): PromiseLike<number> }) {
 		const thread = await to.thread();
-		for (const _ of upTo(100)) {
-			const sender = runtime.place().spawnActor(Sender);
-			if ((await sender.thread()) !== thread || threads === 1) return sender;
-		}
-		throw new Error("all actors start in one thread");
+		const spawn = () => runtime.place().spawnActor(Sender);
+		const { actor: sender } = await spawnIn(spawn, (own) => own !== thread || threads === 1);
+		if (hasRing) ring = await openRing(runtime, sender, thread);
+		return sender;
 	}
 
 	async function pair(timeout: "1h" | "200ms" = "1h") {
@@ -53,6 +56,23 @@ describe.each([
 	it("follow a keyed actor through its activations, once and in order", async () => {
 		const sender = await runtime.run(() => senderFor(actorOf(Journal, path)));
 		expect(await sender.write(path, 3_000)).toEqual(upTo(3_000));
+	});
+
+	it("follow a keyed actor through its activations when they are awaited, too", async () => {
+		const sender = await runtime.run(() => senderFor(actorOf(Journal, `awaited ${path}`)));
+		expect(await sender.ask(`awaited ${path}`, 3_000)).toEqual(upTo(3_000));
+	});
+
+	it("return small, large and transferred results in order", async () => {
+		const { to, sender } = await pair();
+		expect(await sender.isDirect(to)).toBe(hasRing === true || (direct && threads === 1));
+		const sizes = [8, 8, 100_000, 8, 8, 100_000, 8, 3_000_000, 8];
+		expect(await sender.results(to, sizes)).toEqual(sizes.map((size, n) => [n, size]));
+	});
+
+	it("deliver more reports than a task may send ahead", async () => {
+		const { to, sender } = await pair();
+		expect(await sender.reports(to, 300)).toEqual(upTo(300));
 	});
 
 	it("follow a spawned actor through its restarts in order, also with a new copy of the reference each time", async () => {
@@ -201,8 +221,9 @@ it.each(["spin", "waitNatively"] as const)(
 it.each([1, 2])(
 	"a program with %i threads runs until its keyed actors have stopped telling each other",
 	async (threads) => {
-		using project = userProject({
-			"app.ts": `import { type ActorRef, actorOf, tell } from "skein";
+		using project = userProject(
+			{
+				"app.ts": `import { type ActorRef, actorOf, tell } from "skein";
 			export class Hop {
 				#next?: ActorRef<Hop>;
 				go(n: number): void {
@@ -211,8 +232,10 @@ it.each([1, 2])(
 				}
 			}
 			await actorOf(Hop, "1").go(1_000);`,
-			"skein.config.json": JSON.stringify({ pool: { threads }, actors: { store: "memory:" } }),
-		});
+				"skein.config.json": JSON.stringify({ actors: { store: "memory:" } }),
+			},
+			threads,
+		);
 		expect(await project.node("--import", "skein/register", "app.ts")).toMatchObject({
 			code: 0,
 			stdout: "arrived\n",

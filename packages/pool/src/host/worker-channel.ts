@@ -249,6 +249,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.#unfollow();
 		this.#programs.close();
 		this.#sender.closed = true;
+		Atomics.store(this.ring.memory.words, WORD.closed, 1);
 		this.#ports.host.close();
 	}
 

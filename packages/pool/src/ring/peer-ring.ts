@@ -1,11 +1,12 @@
 /**
- * A ring that carries calls from one worker thread to another. There is no ring for replies: the reader writes the state of each call
- * into its frame, and the writer frees the frame when it has read that.
+ * A ring that carries calls from one worker thread to another. The reader writes the state of each call into its frame, and the
+ * writer frees the frame when it has read that. So a call that returns nothing at once needs no reply (`reply-ring.ts`).
  *
  * P1  a frame is visible as soon as it is written, and a sleeping reader is woken once for a batch.
  * P2  either side may close the ring. The reader sees each frame that `write` has accepted.
  */
 import { atTurnEnd, type Frame, FrameKind, frameLength, LARGE_FRAME } from "@skein/kernel";
+import { followRing, wakePeer } from "./follow-ring.js";
 import { allocateRing, around, claim, IN_RING, openRing, paddedSize, WORD } from "./ring-memory.js";
 import { RingReader } from "./ring-reader.js";
 import { RingWriter } from "./ring-writer.js";
@@ -18,13 +19,9 @@ const WAKE_AT = 32;
 /** `ok`: the call has returned nothing. `started`: the frame was read, and any reply takes another path. */
 export type Acknowledgement = typeof FrameKind.ok | typeof FrameKind.started;
 
-function wake(words: Int32Array): void {
-	if (Atomics.exchange(words, WORD.sleep, 0) !== 0) Atomics.notify(words, WORD.sleep);
-}
-
 function close(words: Int32Array): void {
 	Atomics.store(words, WORD.closed, 1);
-	wake(words);
+	wakePeer(words);
 }
 
 export class PeerWriter {
@@ -45,8 +42,8 @@ export class PeerWriter {
 		ring.publish();
 		if (this.isClosed && this.withdraw(position)) return -1;
 		this.#unannounced += 1;
-		if (this.#unannounced === 1) atTurnEnd(this.#wake);
-		else if (this.#unannounced === WAKE_AT) this.#wake();
+		if (this.#unannounced === 1) atTurnEnd(this.wake);
+		else if (this.#unannounced === WAKE_AT) this.wake();
 		return position;
 	}
 
@@ -69,9 +66,9 @@ export class PeerWriter {
 		close(this.#ring.memory.words);
 	}
 
-	readonly #wake = (): void => {
+	readonly wake = (): void => {
 		this.#unannounced = 0;
-		wake(this.#ring.memory.words);
+		wakePeer(this.#ring.memory.words);
 	};
 }
 
@@ -85,6 +82,10 @@ export class PeerReader {
 		this.#onFrame = onFrame;
 	}
 
+	get isClosed(): boolean {
+		return Atomics.load(this.#ring.memory.words, WORD.closed) !== 0;
+	}
+
 	poll(): void {
 		const ring = this.#ring;
 		const { bytes, view, words } = ring.memory;
@@ -95,16 +96,16 @@ export class PeerReader {
 		}
 	}
 
-	/** Polls whenever the writer asks for it. Resolves when the ring is closed, and all its frames were seen. */
-	async follow(): Promise<void> {
-		const { words } = this.#ring.memory;
-		for (;;) {
-			Atomics.store(words, WORD.sleep, 1);
-			const isClosed = Atomics.load(words, WORD.closed) !== 0;
+	/**
+	 * Polls whenever the writer asks for it. Resolves when the ring is closed, all its frames were seen, and `afterPoll` returns true.
+	 * If only that is missing, call `close` again when it would.
+	 */
+	follow(afterPoll: () => boolean): Promise<void> {
+		return followRing(this.#ring, () => {
+			const { isClosed } = this;
 			this.poll();
-			if (isClosed) return;
-			await Atomics.waitAsync(words, WORD.sleep, 1).value;
-		}
+			return afterPoll() && isClosed;
+		});
 	}
 
 	/** Returns false if the writer has withdrawn the frame. */

@@ -20,7 +20,7 @@
  * TURNS reader      how often it has begun to read
  * WATCHAFTER reader 0, or after how many milliseconds of being blocked one of its direct tasks may be overdue
  * OVERDUEAT reader  0, or when the direct task that has not reached its first await is overdue, in seconds of the process
- * CLOSED both       1: a ring between two worker threads takes no more frames (`peer-ring.ts`)
+ * CLOSED both       1: the ring takes no more frames. The node sets it when the reading thread has ended; see also `peer-ring.ts`
  * SPINS reader      1: the node polls this ring instead of sleeping, so the thread may do the same (`spinner.ts`)
  * ```
  */
@@ -73,6 +73,12 @@ export function openRing(shared: SharedArrayBuffer): RingMemory {
 		view: new DataView(shared, WORD_BYTES),
 		integers: new Int32Array(shared, WORD_BYTES),
 	};
+}
+
+/** Returns a function that says whether the ring is closed. */
+export function isClosedOf(shared: SharedArrayBuffer): () => boolean {
+	const { words } = openRing(shared);
+	return () => Atomics.load(words, WORD.closed) !== 0;
 }
 
 /** Brings a position, or the distance between two, back into the range of positions. */

@@ -2,7 +2,8 @@
  * Keeps the reader of a ring awake for a moment after a frame, so that the next one needs no wake-up. It polls once in each turn
  * of the event loop, so timers, sockets and other channels are not delayed.
  *
- * The node's end of a channel decides, with its `SpinPolicy`. The thread's end spins only while the node's does.
+ * The node's end of a channel decides, with its `SpinPolicy`. The thread's end spins only while the node's does. The reader of
+ * a ring between two threads has its own policy.
  */
 import { type Clock, nextTurn, realClock } from "@skein/kernel";
 import { WORD } from "./ring-memory.js";

@@ -49,6 +49,8 @@ export function createAbortWatch(ring: RingReader, tasks: Tasks, direct: DirectT
 		if (aborted.size > 0 && aborted.has(task.root)) task.abort();
 		// The timer for the deadline of a direct call is in this thread.
 		if (task.direct !== undefined && task.deadline !== undefined && task.left(task.clock.now()) <= 0) task.abort();
+		for (let origin = task.direct; origin !== undefined; origin = origin.parent?.direct)
+			if (origin.isStopped?.()) task.abort();
 		if (task.aborted) throw task.signal.reason;
 	};
 }

@@ -53,6 +53,7 @@ export class DirectTasks {
 	readonly #outside = new AsyncResource("skein.direct");
 	readonly #mixSeed: number | undefined;
 	#watchAfter = Number.POSITIVE_INFINITY;
+	#watchers = 0;
 
 	/** @param words those of the ring from the node; undefined in the main thread, which nobody can end */
 	constructor(options: Omit<TasksOptions, "sender" | "hold">, direct: DirectOptions, words: Int32Array | undefined) {
@@ -133,8 +134,14 @@ export class DirectTasks {
 		Atomics.store(this.#words, WORD.watchAfter, Math.max(1, after));
 	}
 
-	/** Called when no direct call is in flight. */
-	unwatch(): void {
+	/** Called before direct calls are made or started. `endWatch` must follow when none of them is in flight. */
+	beginWatch(): void {
+		this.#watchers += 1;
+	}
+
+	endWatch(): void {
+		this.#watchers -= 1;
+		if (this.#watchers > 0) return;
 		this.#watchAfter = Number.POSITIVE_INFINITY;
 		if (this.#words !== undefined) Atomics.store(this.#words, WORD.watchAfter, 0);
 	}

@@ -93,7 +93,7 @@ export class RunningTask implements CurrentTask {
 	/** Called when the function has ended, before its call completes. What it throws is the error of the call. */
 	ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined = undefined;
 	/**
-	 * Called with each response of the caller to `tellOfKept`, or to a chunk. The frame is valid only until this returns.
+	 * Called with each response of the caller to `tellOfKept`, to a chunk, or to a message in a ring. The frame is valid only until this returns.
 	 */
 	answered: ((frame: Frame) => void) | undefined = undefined;
 	/** Settles when the arguments were read. Undefined if they were there at once, and after the task has started. */

@@ -44,4 +44,6 @@ export interface DirectOrigin<Task> {
 	readonly parent: Task | undefined;
 	/** When the grace period of the task is over, by the thread's clock. Infinity if nothing has asked it to stop, or will. */
 	overdueAt: number;
+	/** Set if the caller is in another thread, and so can stop the call while the task blocks this one. */
+	isStopped?(): boolean;
 }

@@ -59,6 +59,8 @@ export interface Receiver {
 	isIn(thread: ThreadOfNode, key: number | undefined): boolean;
 	/** Whether the message with this head gets an empty reply as soon as it has arrived. */
 	isTell(head: unknown): boolean;
+	/** Whether the message with this head calls a method, and gets its result. */
+	isCall(head: unknown): boolean;
 }
 
 /** Finds the new address when a call did not start at the old one. */

@@ -62,6 +62,7 @@ export class DirectActivity {
 		this.#isBusy = true;
 		this.#alive?.hold();
 		this.#server.beforeReplies?.(() => this.flush());
+		this.#tasks.beginWatch();
 		this.#tasks.watch(Number.POSITIVE_INFINITY);
 		this.#report();
 	}
@@ -118,9 +119,11 @@ export class DirectActivity {
 			this.#server.direct!.inbox.poll();
 			this.#isScheduled = false;
 			this.#hasTells = this.#tells > 0;
-			if (this.#isBusy && this.#open === 0) this.#alive?.release();
+			if (this.#isBusy && this.#open === 0) {
+				this.#alive?.release();
+				this.#tasks.endWatch();
+			}
 			this.#isBusy = this.#open > 0;
-			if (!this.#isBusy) this.#tasks.unwatch();
 			this.#report();
 		});
 	}

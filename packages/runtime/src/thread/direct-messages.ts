@@ -5,7 +5,7 @@
  *     the receiver keeps the order in the other direction.
  */
 import { textsOf } from "@skein/codec";
-import { type Frame, keepFrame } from "@skein/kernel";
+import { type Frame, keepFrame, platform } from "@skein/kernel";
 import type { DirectInbox, RunningTask } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
 import type { ThreadOfNode } from "../call/address.js";
@@ -20,21 +20,28 @@ export interface MessageHost extends DirectHost, ThreadOfNode {
 	/** Returns a frame for a direct path, which is valid until the next one is created. */
 	encode(call: OutgoingCall, args: readonly unknown[]): Frame;
 	/** Gives such a frame to the node after all. */
-	relay(call: OutgoingCall, frame: Frame): void;
-	/** The function that reads a ring. Undefined in the main thread. */
-	readonly serveRing: RegisteredFunction | undefined;
+	relay(record: TaskCall, frame: Frame, parent: RunningTask | undefined): void;
+	/** Undefined in the main thread. */
+	readonly rings: RingAccess | undefined;
 }
 
-/** A thread gets a ring when this many tells to it have gone through the node within WINDOW_MS. */
+export interface RingAccess {
+	/** The function that reads a ring. */
+	readonly serve: RegisteredFunction;
+	/** The ring from the node to this thread. */
+	readonly channel: SharedArrayBuffer;
+}
+
+/** A thread gets a ring when this many messages to it have gone through the node within WINDOW_MS. */
 const OPEN_AT = 64;
 const WINDOW_MS = 100;
-/** Under steady load M1 would never allow the ring again. So a new one is opened after this many tells in a row have bypassed it. */
+/** Under steady load M1 would never allow the ring again. So a new one is opened after this many messages in a row have bypassed it. */
 const REOPEN_AT = 1_024;
 
 /** Another thread of the node. */
 interface Peer {
 	link: RingLink | undefined;
-	/** The number of tells in a row that have gone through the node. */
+	/** The number of messages in a row that have gone through the node. */
 	bypassed: number;
 	since: number;
 }
@@ -69,12 +76,11 @@ export class DirectMessages {
 			record.attach(parent);
 			return true;
 		}
-		// Only the node can stop a call in another thread.
-		const isUnstoppable = call.timeout === 0 && parent?.isOver !== false && receiver.isTell(args[0]);
-		const peer = mayBypass && !isHere && isUnstoppable ? this.#connect(call) : undefined;
+		const peer = mayBypass && !isHere && fitsRing(call, args[0], parent) ? this.#connect(call) : undefined;
 		const frame = peer?.link?.relayed.has(receiver) === false ? host.encode(call, args) : undefined;
 		if (frame !== undefined && peer!.link!.send(record, frame)) {
 			peer!.bypassed = 0;
+			record.attach(parent);
 			return true;
 		}
 		const onArrived = this.#relayed.add(receiver);
@@ -83,14 +89,14 @@ export class DirectMessages {
 			onArrived();
 			onLink?.();
 		};
-		if (frame !== undefined) host.relay(call, frame);
+		if (frame !== undefined) host.relay(record, frame, parent);
 		return frame !== undefined;
 	}
 
-	/** Opens a ring to the thread of the tell if that is worth it. */
+	/** Opens a ring to the thread of the message if that is worth it. */
 	#connect(call: OutgoingCall): Peer | undefined {
-		const { serveRing, clock, caller } = this.#host;
-		if (serveRing === undefined) return undefined;
+		const { rings, clock } = this.#host;
+		if (rings === undefined) return undefined;
 		let peer = this.#peers.get(call.to!.key);
 		if (peer === undefined || peer.link?.ring.isClosed || (!peer.link && clock.now() - peer.since > WINDOW_MS)) {
 			peer = { link: undefined, bypassed: 0, since: clock.now() };
@@ -98,11 +104,20 @@ export class DirectMessages {
 		}
 		peer.bypassed += 1;
 		if (peer.bypassed < (peer.link === undefined ? OPEN_AT : REOPEN_AT)) return peer;
-		const link = new RingLink(this.#host, serveRing, call);
-		caller.start(link, [link.ring.shared]);
+		const link = new RingLink(this.#host, rings.serve, call);
+		link.open(rings.channel);
 		peer.link?.ring.close();
 		peer.link = link;
 		peer.bypassed = 0;
 		return peer;
 	}
+}
+
+/**
+ * A tell in a ring cannot be stopped. An awaited message needs a timeout, because only that ends a thread which it blocks in
+ * native code.
+ */
+function fitsRing({ to, timeout, plan }: OutgoingCall, head: unknown, parent: RunningTask | undefined): boolean {
+	if (timeout === 0) return parent?.isOver !== false && to!.receiver!.isTell(head);
+	return platform.hasSharedClock && !plan.idempotent && to!.receiver!.isCall(head);
 }

@@ -29,7 +29,7 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
 	const server = serveChannel(opening, caller, callClock);
-	caller.connect(server, offerRings(server));
+	caller.connect(server, { serve: offerRings(server), channel: opening.toThread });
 	const spawner = new Spawner(caller);
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);

@@ -1,153 +1,157 @@
-/** Runs the tells that another thread of this node writes into a ring. `ring-link.ts` is the other end. */
-import { failureFrame } from "@skein/codec";
+/** Runs the messages that another thread of this node writes into a ring. `ring-link.ts` is the other end. */
 import {
 	type Frame,
 	FrameKind,
 	frameCall,
 	frameIn,
 	frameKind,
-	frameTarget,
+	frameOrigin,
+	frameRemaining,
 	HEADER_BYTES,
-	LostCause,
-	SkeinError,
-	setFrameCall,
+	KEPT_STREAM,
+	setFrameOrigin,
+	type Timer,
 	writeHeader,
 } from "@skein/kernel";
 import {
-	type Acknowledgement,
 	type ChannelServer,
-	type Delivery,
-	type DirectRequest,
+	type DirectInbox,
 	type DirectTasks,
-	decodeDefinition,
 	findCurrentTask,
+	isClosedOf,
+	PeerCalls,
 	PeerReader,
+	ReplyRingWriter,
+	type RunningTask,
 } from "@skein/pool/thread";
 import { findFunctionById, type RegisteredFunction, registerFunction } from "@skein/registry";
+import { ArrivedCall, ArrivedTell, type RingReceiver } from "./arrived-message.js";
 
 const ID = "$skein/threads/ring";
 /** A writer that goes on computing does not wake the reader, so the ring is also read this often. */
 const POLL_MS = 5;
-/** A writer closes an idle ring much sooner, unless it is blocked or has ended. */
+/** A writer closes an idle ring much sooner, unless it is blocked, has ended, or awaits a reply. */
 const MAX_IDLE_POLLS = 100;
+/** A writer that is blocked or has ended cannot stop its calls, so they are checked this often. An idle ring is read as often. */
+const CHECK_MS = 100;
+
+/** The last one is the ring from the node to the writer, which says when that thread has ended. */
+export type RingMemories = [
+	messages: SharedArrayBuffer,
+	replies: SharedArrayBuffer,
+	calls: SharedArrayBuffer,
+	channel: SharedArrayBuffer,
+];
 
 /** Registers the function whose task reads a ring for as long as that is open. */
 export function offerRings(server: ChannelServer): RegisteredFunction {
-	const serve = async (shared: SharedArrayBuffer): Promise<void> => {
-		const { inbox, tasks } = server.direct!;
-		const task = findCurrentTask()!;
-		let idlePolls = 0;
-		const reader = new PeerReader(shared, (frame) => {
-			idlePolls = 0;
-			inbox.push(new ArrivedTell(ring, frame));
-		});
-		const forward = (reply: Frame): void => server.send(wrap(task.call, reply));
-		const ring: ServedRing = { reader, tasks, forward, ids: [], open: 0, onIdle: undefined };
-		task.ownSignal.addEventListener("abort", () => reader.close());
-		inbox.sources.add(reader);
-		// The calls after this one may have been sent after the first tells.
-		inbox.mark();
-		const poll = (): void => {
-			timer = task.clock.schedule(POLL_MS, poll);
-			reader.poll();
-			idlePolls += 1;
-			if (idlePolls === MAX_IDLE_POLLS) reader.close();
-		};
-		let timer = task.clock.schedule(POLL_MS, poll);
-		await reader.follow();
-		timer.cancel();
-		inbox.sources.delete(reader);
-		if (ring.open > 0) await new Promise<void>((resolve) => (ring.onIdle = resolve));
-	};
+	const serve = (...memories: RingMemories): Promise<void> => new ServedRing(server, memories).serve();
 	registerFunction(serve, { id: ID, module: import.meta.url });
 	return findFunctionById(ID)!;
 }
 
-interface ServedRing {
+class ServedRing implements RingReceiver {
 	readonly reader: PeerReader;
+	readonly calls: PeerCalls;
 	readonly tasks: DirectTasks;
-	/** Sends a reply through the node. So a refusal arrives before the replies to later calls. */
-	readonly forward: (reply: Frame) => void;
-	/** The ids of functions, by the indexes that the writer has given them. */
-	readonly ids: string[];
+	readonly task: RunningTask = findCurrentTask()!;
+	readonly ids: string[] = [];
+	readonly running: (ArrivedCall | undefined)[] = [];
+	readonly #server: ChannelServer;
+	readonly #inbox: DirectInbox;
+	readonly #replies: ReplyRingWriter;
+	readonly #isWriterGone: () => boolean;
 	/** The number of frames that were seen, and are not completed. */
-	open: number;
-	onIdle: (() => void) | undefined;
+	#open = 0;
+	/** How many replies have gone through the node. */
+	#forwarded = 0;
+	#stops = 0;
+	#idlePolls = 0;
+	#checkedAt = 0;
+	#timer: Timer | undefined;
+
+	constructor(server: ChannelServer, [messages, replies, calls, channel]: RingMemories) {
+		this.#server = server;
+		({ tasks: this.tasks, inbox: this.#inbox } = server.direct!);
+		this.reader = new PeerReader(messages, (frame) => this.#arrive(frame));
+		this.calls = new PeerCalls(calls);
+		this.#replies = new ReplyRingWriter(replies);
+		this.#isWriterGone = isClosedOf(channel);
+	}
+
+	get isWriterGone(): boolean {
+		return this.#isWriterGone();
+	}
+
+	async serve(): Promise<void> {
+		const { reader, task, tasks } = this;
+		task.ownSignal.addEventListener("abort", () => reader.close());
+		task.answered = (outer) => this.#passDown(unwrap(outer));
+		tasks.beginWatch();
+		this.#inbox.sources.add(reader);
+		// The calls after this one may have been sent after the first messages.
+		this.#inbox.mark();
+		this.#timer = task.clock.schedule(POLL_MS, this.#poll);
+		await reader.follow(() => {
+			if (this.calls.stops !== this.#stops) this.#check();
+			return this.#open === 0;
+		});
+		this.#timer.cancel();
+		this.#inbox.sources.delete(reader);
+		tasks.endWatch();
+	}
+
+	reply(frame: Frame): void {
+		setFrameOrigin(frame.view, frame.start, this.#forwarded);
+		if (this.#replies.write(frame)) return;
+		this.#forwarded += 1;
+		this.#server.send(wrap(frame, FrameKind.items, this.task.call));
+	}
+
+	ended(): void {
+		this.#open -= 1;
+		if (this.#open === 0 && this.reader.isClosed) this.reader.close();
+	}
+
+	#arrive(frame: Frame): void {
+		const { view, start } = frame;
+		this.#idlePolls = 0;
+		this.#open += 1;
+		const isAwaited = frameKind(view, start) === FrameKind.call && frameRemaining(view, start) > 0;
+		this.#inbox.push(isAwaited ? new ArrivedCall(this, frame) : new ArrivedTell(this, frame));
+	}
+
+	/** The frame may be late, so that another message has the slot. */
+	#passDown(frame: Frame): void {
+		const message = this.running[frameCall(frame.view, frame.start)];
+		if (message?.sequence === frameOrigin(frame.view, frame.start)) this.tasks.receive(message, frame);
+	}
+
+	readonly #poll = (): void => {
+		const { clock } = this.task;
+		this.reader.poll();
+		this.#idlePolls += 1;
+		const isIdle = this.#idlePolls >= MAX_IDLE_POLLS;
+		if (isIdle && this.#open === 0) this.reader.close();
+		if (clock.now() - this.#checkedAt >= CHECK_MS) this.#check();
+		this.#timer = clock.schedule(isIdle ? CHECK_MS : POLL_MS, this.#poll);
+	};
+
+	#check(): void {
+		this.#stops = this.calls.stops;
+		this.#checkedAt = this.task.clock.now();
+		for (const message of this.running) message?.check(this.#checkedAt);
+	}
 }
 
-class ArrivedTell implements Delivery, DirectRequest {
-	behind: Delivery | undefined = undefined;
-	task = -1;
-	overdueAt = Number.POSITIVE_INFINITY;
-	readonly parent = undefined;
-	readonly grace = 0;
-	readonly #ring: ServedRing;
-	/** The id that the writer has given the call. */
-	readonly #call: number;
-	/** Undefined once it is acknowledged. */
-	#frame: Frame | undefined;
-
-	constructor(ring: ServedRing, frame: Frame) {
-		this.#ring = ring;
-		this.#frame = frame;
-		this.#call = frameCall(frame.view, frame.start);
-		ring.open += 1;
-	}
-
-	deliver(): void {
-		const { reader, ids } = this.#ring;
-		const frame = this.#frame!;
-		const isCall = frameKind(frame.view, frame.start) === FrameKind.call;
-		if (!isCall) {
-			const { index, id } = decodeDefinition(frame);
-			ids[index] = id;
-		}
-		if (isCall && reader.claim(frame)) this.#start(frame);
-		else this.#end();
-		this.#acknowledge(FrameKind.started);
-	}
-
-	onValue(): boolean {
-		if (this.#frame === undefined) return false;
-		this.#acknowledge(FrameKind.ok);
-		this.#end();
-		return true;
-	}
-
-	onFrame(reply: Frame): void {
-		const kind = frameKind(reply.view, reply.start);
-		// Nobody reads the reports of a tell.
-		if (kind >= FrameKind.items) return;
-		// The writer expects a reply only after it has read this.
-		this.#acknowledge(FrameKind.started);
-		setFrameCall(reply.view, reply.start, this.#call);
-		this.#ring.forward(reply);
-		this.#end();
-	}
-
-	#start(frame: Frame): void {
-		const { tasks, ids } = this.#ring;
-		const fn = findFunctionById(ids[frameTarget(frame.view, frame.start)]!);
-		if (fn !== undefined && fn.isElsewhere !== true) return void tasks.start(this, fn, frame);
-		const error = new SkeinError("SKEIN_TASK_LOST", "the thread of the actor was replaced");
-		this.onFrame(failureFrame(FrameKind.lost, error, this.#call, LostCause.neverBegan));
-	}
-
-	#acknowledge(as: Acknowledgement): void {
-		if (this.#frame !== undefined) this.#ring.reader.acknowledge(this.#frame, as);
-		this.#frame = undefined;
-	}
-
-	#end(): void {
-		this.#ring.open -= 1;
-		if (this.#ring.open === 0) this.#ring.onIdle?.();
-	}
-}
-
-/** Makes the reply to a tell the payload of a stream frame of the call that serves the ring. */
-function wrap(call: number, { bytes, start, end }: Frame): Frame {
-	const frame = frameIn(new Uint8Array(HEADER_BYTES + end - start));
-	writeHeader(frame.view, 0, { kind: FrameKind.items, call }, end - start);
+/** Makes a frame of a message the payload of a stream frame of the call that serves the ring. */
+export function wrap({ bytes, start, end, attachments }: Frame, kind: FrameKind, call: number): Frame {
+	const frame = frameIn(new Uint8Array(HEADER_BYTES + end - start), attachments);
+	// A task gets the frames of this stream without having opened it.
+	const target = kind === FrameKind.itemsDown ? KEPT_STREAM : 0;
+	writeHeader(frame.view, 0, { kind, call, target }, end - start);
 	frame.bytes.set(bytes.subarray(start, end), HEADER_BYTES);
 	return frame;
 }
+
+export const unwrap = (outer: Frame): Frame => ({ ...outer, start: outer.start + HEADER_BYTES });

@@ -1,16 +1,18 @@
 /** What a thread records of each call that it has made, until the call has an outcome. */
-import { type Frame, NO_CALL, SkeinError } from "@skein/kernel";
+import { type Frame, NO_CALL, SkeinError, setFrameOrigin } from "@skein/kernel";
 import type { RunningTask } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
 /** Stands for the parent of a call to the node if that is a direct task, whose id the node does not know. */
-export const OF_DIRECT_TASK: number = NO_CALL - 1;
+const OF_DIRECT_TASK: number = NO_CALL - 1;
 
 /** The thread's caller, as its calls see it. */
 export interface CallSettler {
 	readonly origin: number;
 	start(call: OutgoingCall, args: readonly unknown[]): void;
 	abort(call: OutgoingCall): void;
+	/** Passes a frame of a stream to the task of the call. */
+	send(call: OutgoingCall, frame: Frame): void;
 	/** Gets the reply of a call, or a frame of one of its streams. */
 	receive(call: OutgoingCall, frame: Frame): void;
 	/** Ends a call whose result needs no decoding. */
@@ -24,6 +26,8 @@ export interface DirectRoute {
 	stop(reason: "abort" | "kill" | "deadline"): void;
 	/** Passes a frame of a stream to the task. */
 	send(frame: Frame): void;
+	/** From now on the call outlives the thread of its caller. */
+	detach?(): void;
 	/** The rest is for a call that the node may still get. Each of them clears the `route` of its record if the node has it. */
 	refresh?(): void;
 	/** From now on the node cannot take the call, which must be stopped next. */
@@ -59,6 +63,14 @@ export class TaskCall {
 		this.parent = parent;
 		parent.children ??= [];
 		this.position = parent.children.push(this) - 1;
+	}
+
+	/** Writes into the frame for the node which task has made the call. If the node does not know that task, the call is attached to it. */
+	nameParent({ view, start }: Frame, parent: RunningTask | undefined): void {
+		const isOfDirect = parent?.direct !== undefined;
+		if (isOfDirect) this.attach(parent);
+		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
+		setFrameOrigin(view, start, isOfDirect ? OF_DIRECT_TASK : maker);
 	}
 
 	/** Counts the call there until it has ended. */

@@ -19,10 +19,8 @@ import {
 	FrameKind,
 	frameCall,
 	frameKind,
-	NO_CALL,
 	SLOT_MASK,
 	type StreamWindow,
-	setFrameOrigin,
 	waitWatch,
 } from "@skein/kernel";
 import {
@@ -33,7 +31,7 @@ import {
 	type RunningTask,
 	sharedInResults,
 } from "@skein/pool/thread";
-import { type RegisteredFunction, realmFunctions } from "@skein/registry";
+import { realmFunctions } from "@skein/registry";
 import { CallEncoder, withSections } from "../call/call-encoder.js";
 import type { CallFailure, HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "../call/pending-calls.js";
@@ -45,11 +43,11 @@ import { fetchToSend, holdInside } from "../kept/fetch-inside.js";
 import { MapReports } from "../map/progress-reports.js";
 import { isTraced } from "../trace/open-tracing.js";
 import { DirectActivity } from "./direct-activity.js";
-import { DirectMessages } from "./direct-messages.js";
+import { DirectMessages, type RingAccess } from "./direct-messages.js";
 import { LocalSpawns } from "./local-spawns.js";
 import { definitionOf, sectionsOf } from "./relay-sections.js";
 import { RunCall } from "./run-call.js";
-import { type CallSettler, inherit, OF_DIRECT_TASK, TaskCall } from "./task-call.js";
+import { type CallSettler, inherit, TaskCall } from "./task-call.js";
 
 export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	readonly clock: Clock;
@@ -82,23 +80,22 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#encoder = new CallEncoder(origin);
 	}
 
-	/** @param serveRing see `offerRings` */
-	connect(server: ChannelServer, serveRing?: RegisteredFunction): void {
+	connect(server: ChannelServer, rings?: RingAccess): void {
 		this.#server = server;
 		sharedInResults.fetch = fetchToSend;
 		sharedInResults.hold = holdInside;
 		const { clock, node } = this;
 		if (server.direct === undefined || node === undefined) return;
-		const activity = new DirectActivity(server, server.direct.tasks, clock, serveRing && this.#pending);
+		const activity = new DirectActivity(server, server.direct.tasks, clock, rings && this.#pending);
 		const encode = (call: OutgoingCall, args: readonly unknown[]): Frame => this.#encodeDirect(call, args);
-		const relay = (call: OutgoingCall, frame: Frame): void => {
-			setFrameOrigin(frame.view, frame.start, NO_CALL);
-			server.send(withSections(frame, sectionsOf(call, undefined, undefined)));
+		const relay = (record: TaskCall, frame: Frame, parent: RunningTask | undefined): void => {
+			record.nameParent(frame, parent);
+			server.send(withSections(frame, sectionsOf(record.call, undefined, undefined)));
 		};
 		this.#activity = activity;
 		const host = { ...server.direct, caller: this, activity, clock };
 		this.#spawns = server.spawns && new LocalSpawns({ ...host, ...server.spawns }, host.inbox);
-		this.#messages = new DirectMessages({ ...host, node, encode, relay, serveRing });
+		this.#messages = new DirectMessages({ ...host, node, encode, relay, rings });
 	}
 
 	start(call: OutgoingCall, args: readonly unknown[], time?: number): void {
@@ -140,10 +137,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		if (frame.attachments !== undefined) detachMarked(frame.attachments);
 		// Its result may be kept, and then lost.
 		if (call.plan.idempotent) call.remember(frame);
-		const isOfDirect = parent?.direct !== undefined;
-		if (isOfDirect) record.attach(parent);
-		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
-		setFrameOrigin(frame.view, frame.start, isOfDirect ? OF_DIRECT_TASK : maker);
+		record.nameParent(frame, parent);
 		call.relay();
 		const isSpawn = parent !== undefined && call.to === undefined && call.entry.service === undefined;
 		if (isSpawn && this.#spawns?.keeps(record, frame, parent, kindsWritten === before ? args : undefined)) return;
@@ -162,6 +156,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	readonly countTell = (change: 1 | -1): void => this.#activity?.countTell(change);
 
 	onReply(frame: Frame): void {
+		// An earlier reply may be in a ring.
+		this.#server!.direct?.inbox.poll();
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
 		this.#recordOf(call)!.route?.refresh?.();
@@ -209,6 +205,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	detach(call: OutgoingCall): void {
 		call.ownExtras().detached = true;
 		this.#recordOf(call)?.detach();
+		this.#recordOf(call)?.route?.detach?.();
 		this.#sendControl(call, AbortMode.detach);
 		this.#releaseRun(call);
 	}
