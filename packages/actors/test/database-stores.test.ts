@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite } from "@skein/kernel";
-import { loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createVirtualClock, startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 // The store of SQLite has a thread, which loads built code.
@@ -197,6 +197,31 @@ it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replac
 	expect(String(await failure)).toMatch(/no response within 20 s|read timeout/);
 	expect(await failure).toHaveProperty(kind === "Redis" ? "retryable" : "isActorStoreOutage", true);
 	expect(await textIn(store, "silent")).toEqual(["one", revision]);
+	await store.close();
+});
+
+/** The milliseconds until the next keep-alive probe of each open connection to the server. Infinity if it has no such timer. */
+async function keepAliveTimers(uri: string): Promise<number[]> {
+	const [ESTABLISHED, KEEP_ALIVE, TICK_MS] = ["01", "02", 10];
+	const port = Number(new URL(uri).port).toString(16).toUpperCase().padStart(4, "0");
+	return (await readFile("/proc/net/tcp", "utf8")).split("\n").flatMap((line) => {
+		const [, , remote, state, , timer] = line.trim().split(/\s+/);
+		if (remote !== `0100007F:${port}` || state !== ESTABLISHED) return [];
+		const [kind, ticks] = timer!.split(":");
+		return kind === KEEP_ALIVE ? Number.parseInt(ticks!, 16) * TICK_MS : Number.POSITIVE_INFINITY;
+	});
+}
+
+it.for(["Redis", "PostgreSQL"])("%s: an idle connection has TCP keep-alive", async (kind, context) => {
+	const server = kind === "Redis" ? redis : postgres;
+	if (server.missing) context.skip(server.missing);
+	// Only this store connects to the port of the proxy.
+	const { uri } = await proxyOf(server.uri);
+	const store = await openDatabaseStore(uri);
+	await store.load("absent");
+	// Linux shows the retransmission timer instead while a segment is unacknowledged.
+	const isProbed = async () => new Set((await keepAliveTimers(uri)).map((delay) => delay <= KEEP_ALIVE_DELAY));
+	await expect.poll(isProbed).toEqual(new Set([true]));
 	await store.close();
 });
 
