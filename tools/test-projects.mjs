@@ -43,7 +43,7 @@ const OWN_NETWORK = [
 	"packages/channels/test/{datagrams,slow-and-lost-readers}.test.ts",
 	"packages/transport-nats/test/slow/access.test.ts",
 	"packages/transport-tcp/test/{certificates,secret-links,tcp-transport}.test.ts",
-	"tests/e2e/{cluster/certificates,operations/command,workflows/durable-directory}.test.ts",
+	"tests/e2e/{actors/actor-failover,cluster/certificates,operations/command,workflows/durable-directory}.test.ts",
 ];
 
 /** Long tests of parts that shorter tests also cover: many inputs or versions, large sizes, and the tools that find faults. */
