@@ -3,8 +3,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { actorOf, createRuntime, type Runtime, spawnActor } from "skein";
-import { expect, it } from "vitest";
+import { actorOf, actorsOf, createRuntime, type Runtime, spawnActor } from "skein";
+import { expect, it, vi } from "vitest";
 import {
 	AuditedOrder,
 	Diary,
@@ -195,9 +195,15 @@ it("idle actors save at their end although the runtime has no grace, and busy on
 		const runtime = await createRuntime({ pool: { threads: 2 }, actors: { store } });
 		expect(await runtime.run(() => actorOf(Diary, "ann").write(notes.at(-1)!))).toEqual(notes);
 		const busy = runtime.run(() => spawnActor(Diary).think()).outcome();
-		const since = performance.now();
+		const countMessages = async () => {
+			let messages = 0;
+			for await (const { key, waiting } of actorsOf(Diary)) if (key === undefined) messages += waiting;
+			return messages;
+		};
+		await expect.poll(() => runtime.run(countMessages)).toBe(1);
+		// With its clock stopped, the runtime cannot give up waiting for an actor.
+		using _ = vi.spyOn(runtime.clock, "schedule").mockReturnValue({ cancel() {} });
 		await runtime.shutdown();
-		expect(performance.now() - since).toBeLessThan(4_000);
 		expect((await busy).status).not.toBe("ok");
 	}
 });
