@@ -1,6 +1,7 @@
 // Tests that a migration whose result is only the value of a mutation is refused, and no other.
 import { runInThisContext } from "node:vm";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
+import { isAccidentalResult } from "../src/state/accidental-result.js";
 import { decodeState, encodeState } from "../src/state/state-record.js";
 import { migrateValue } from "../src/state/state-version.js";
 
@@ -28,3 +29,15 @@ it.for([
 	["(old) => { old.items.push(2); return old.items; }", [2]],
 	["(old) => old.items = undefined", { count: 1 }],
 ] as const)("%s is accepted", ([source, value]) => expect(migrate(source)).toEqual(value));
+
+it("reads the source of a callback once, and still judges each result", () => {
+	const callback = runInThisContext("(items) => items.push(1)");
+	const readSource = vi.spyOn(callback, "toString");
+	expect([[1], 1, [2], 2].map((result) => isAccidentalResult(callback, [], result))).toEqual([
+		false,
+		true,
+		false,
+		true,
+	]);
+	expect(readSource).toHaveBeenCalledOnce();
+});
