@@ -13,7 +13,7 @@ import { fromItems, readCsv, readJsonl, readParquet } from "skein/data";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { spelled } from "../fixtures/dataset-steps.js";
-import { batchesOn, inZoneTwo, killingB, nodeOf, passedOn, sorted } from "../fixtures/datasets.js";
+import { batchesOn, inZoneTwo, killingB, killingC, nodeOf, passedOn, sorted } from "../fixtures/datasets.js";
 
 vi.setConfig({ testTimeout: 240_000 });
 
@@ -102,6 +102,27 @@ it("keeps the rows of a directory that it reads and writes under two addresses",
 		await expect(readJsonl("skein://a/data//own/").writeJsonl("skein://a/data/own/")).rejects.toThrow("would replace");
 		expect(await keysIn("served/own")).toEqual([1, 2]);
 	}));
+
+it.for(["written", "sorted"])("repeats only the partitions of a lost node when rows are %s", (ending) =>
+	runtime.run(async () => {
+		const logs = mkdtempSync(join(directory, "logs-"));
+		const keys = [...Array(18).keys()];
+		// Each row is a partition, and so large that its block stays on its node.
+		for (const key of keys)
+			writeFileSync(join(logs, `${100 + key}.jsonl`), JSON.stringify({ key, text: "".padEnd(70_000) }));
+		const flags = ["--entry", fixture("datasets.ts"), "--seed", nodes[0]!.address];
+		await using _ = await startNode("c", `unix://${join(logs, "socket")}`, ...flags);
+		await vi.waitUntil(() => runtime.nodes().some(({ name }) => name === "c"), 60_000);
+		const rows = killingC(readJsonl<{ key: number }>(`${logs}/*.jsonl`), logs);
+		await (ending === "sorted" ? sorted(rows) : rows).writeJsonl(`${directory}/${ending}/`);
+		const keysOn = (node: string) => readFileSync(join(logs, node), "utf8").trim().split("\n").map(Number);
+		expect(keysOn("c")).toHaveLength(4);
+		const survived = [...keysOn("a"), ...keysOn("b")].sort((a, b) => a - b);
+		// A part that `c` has written stays, but a block is lost with it.
+		expect(survived).toEqual(ending === "sorted" ? keys : [...new Set(survived)]);
+		expect(await keysIn(ending)).toEqual(keys);
+	}),
+);
 
 it("takes a partition that exceeds the stores' memory through a placed stage, in order", () =>
 	runtime.run(async () => {
