@@ -20,7 +20,12 @@ const RANDOM = /^(?:random(?:UUID|Bytes|Int)|getRandomValues|mkdtemp(?:Sync)?|na
 const DATA_GLOBAL = /^(?:Array|BigInt|Boolean|Buffer|Date|JSON|Map|Math|Number|Object|Set|String|Uint8Array)$/;
 const DATA_FUNCTION = /^(?:readFile(?:Sync)?|text|json|join|tmpdir|parse(?:Int|Float))$/;
 
+/** The search for closures and the check for unshared state both ask for the constants of a module. */
+const cache = new WeakMap<Program, ReadonlyMap<string, VaryingConstant>>();
+
 export function findVaryingConstants(program: Program): ReadonlyMap<string, VaryingConstant> {
+	const cached = cache.get(program);
+	if (cached !== undefined) return cached;
 	const found = new Map<string, VaryingConstant>();
 	for (const { declaration } of topLevel(program)) {
 		if (declaration.type !== "VariableDeclaration" || declaration.kind !== "const") continue;
@@ -37,6 +42,7 @@ export function findVaryingConstants(program: Program): ReadonlyMap<string, Vary
 				for (const name of patternNames(id)) found.set(name, { source, isData: isData || source === SPAWNED });
 		}
 	}
+	cache.set(program, found);
 	return found;
 }
 
