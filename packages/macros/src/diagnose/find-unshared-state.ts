@@ -10,6 +10,7 @@ import { findVaryingConstants, SPAWNED } from "../find/varying-constants.js";
 import type { ScannedSource } from "../scan-source.js";
 import { findBinding } from "../scope/find-binding.js";
 import { forEachFreeReference, type Reference } from "../scope/free-references.js";
+import { constructorOf, memberOf, mutationAt } from "../scope/mutations.js";
 import type { Span } from "../source/position.js";
 import { field, forEachChild, isFunction, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import type { Diagnostic } from "./diagnostic.js";
@@ -107,21 +108,18 @@ function judgeChange(first: Use, uses: readonly Use[], call: SpawnCall): Severit
 	return isInline && (isOnlyWritten || tracksSeen || counts) ? guess : undefined;
 }
 
-const memberOf = (node: SyntaxNode | undefined): string =>
-	node?.type === "MemberExpression" ? String(field(field(node, "property") as SyntaxNode, "name")) : "";
+const ADDING_METHODS = /^(?:push|unshift|add|set)$/;
 
 function changeAt({ name, node, ancestors, scope }: Use): { node: SyntaxNode; isStatement: boolean } | undefined {
 	const isMember = ancestors.length > 0 && field(ancestors.at(-1)!, "object") === node;
 	const [target, change, parent] = [node, ...ancestors.slice(-3).reverse()].slice(isMember ? 1 : 0);
 	if (change === undefined) return undefined;
-	const isCalled = field(change, "callee") === target && /^(?:push|unshift|add|set)$/.test(memberOf(target));
-	const isAssigned = change.type === "AssignmentExpression" && field(change, "left") === target;
-	if (!isCalled && !isAssigned && change.type !== "UpdateExpression") return undefined;
+	const mutation = mutationAt(change, ADDING_METHODS);
+	if (mutation === undefined || mutation.target !== target) return undefined;
+	const isCalled = mutation.method !== undefined;
 	// Clients of databases and views of shared memory are changed in the same way.
 	const value = declaredValue(name, scope);
-	const isCollection =
-		value?.type === "ArrayExpression" ||
-		(value?.type === "NewExpression" && /^(?:Array|Map|Set)$/.test(String(field(value.callee, "name"))));
+	const isCollection = value?.type === "ArrayExpression" || /^(?:Array|Map|Set)$/.test(constructorOf(value));
 	if (isMember && !isCollection && (isCalled || value?.type !== "ObjectExpression")) return undefined;
 	return { node: change, isStatement: parent?.type === "ExpressionStatement" };
 }

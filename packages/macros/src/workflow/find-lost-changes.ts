@@ -1,10 +1,11 @@
 /** Finds the changes that the body of a step makes to variables of its workflow. A replay skips the body, and so loses them. */
 import { findBinding } from "../scope/find-binding.js";
+import { constructorOf, mutationAt } from "../scope/mutations.js";
 import { field, forEachChild, type SyntaxNode } from "../source/syntax-node.js";
 import type { Risk } from "./find-risks.js";
 
-/** Clients of databases have such methods, too, so `set`, `add` and `delete` count only for a Map or a Set. */
-const OF_ARRAY = /^(?:push|unshift|pop|shift|splice)$/;
+const MUTATING_METHODS = /^(?:push|unshift|pop|shift|splice|set|add|delete|clear)$/;
+/** Clients of databases have such methods, too, so these count only for a Map or a Set. */
 const OF_COLLECTION = /^(?:set|add|delete|clear)$/;
 
 const child = (node: SyntaxNode, name: string): SyntaxNode => field(node, name) as SyntaxNode;
@@ -37,15 +38,11 @@ interface Change {
 }
 
 function changeIn(node: SyntaxNode): Change | undefined {
-	if (node.type === "AssignmentExpression") return changeOf(child(node, "left"));
-	if (node.type === "UpdateExpression") return changeOf(child(node, "argument"));
-	if (node.type !== "CallExpression" || child(node, "callee").type !== "MemberExpression") return undefined;
-	const callee = child(node, "callee");
-	const method = nameOf(child(callee, "property"));
-	return OF_ARRAY.test(method) || OF_COLLECTION.test(method) ? changeOf(callee, OF_COLLECTION.test(method)) : undefined;
+	const mutation = mutationAt(node, MUTATING_METHODS);
+	return mutation && changeOf(mutation.target, OF_COLLECTION.test(mutation.method ?? ""));
 }
 
-function changeOf(target: SyntaxNode, needsCollection = false): Change | undefined {
+function changeOf(target: SyntaxNode, needsCollection: boolean): Change | undefined {
 	if (target.type === "MemberExpression") return changeOf(child(target, "object"), needsCollection);
 	return target.type === "Identifier" ? { name: nameOf(target), needsCollection } : undefined;
 }
@@ -57,8 +54,7 @@ function isLost({ name, needsCollection }: Change, scope: SyntaxNode, body: Synt
 	const declaresCollection = (node: SyntaxNode): boolean =>
 		node.type === "VariableDeclarator" &&
 		nameOf(child(node, "id")) === name &&
-		child(node, "init")?.type === "NewExpression" &&
-		/^(?:Map|Set)$/.test(nameOf(child(child(node, "init"), "callee")));
+		/^(?:Map|Set)$/.test(constructorOf(child(node, "init")));
 	return contains(scope, isLaterUse) && (!needsCollection || contains(scope, declaresCollection));
 }
 
