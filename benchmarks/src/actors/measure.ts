@@ -20,6 +20,7 @@ const CONTESTANTS = ["skein", "0.3.0", ...ACTORS, "piscina", "plain"];
 
 const ROWS: Record<string, readonly [title: string, workload: string, threads: number, peers: string[]]> = {
 	"ping-pong": ["ping-pong, one thread: round trips", "pingPong", 1, ACTORS],
+	"ping-pong-2": ["ping-pong between two threads", "pingPong", 2, ["erlang"]],
 	ring: ["ring of 100 actors with 100 tokens, one thread: messages", "ring", 1, ACTORS],
 	"ring-2": ["the ring on two threads", "ring", 2, ["erlang"]],
 	skynet: ["Skynet of 1,111, one thread: actors started and stopped", "skynet", 1, ACTORS],
