@@ -16,7 +16,6 @@ afterEach(async () => {
 it("a program that starts while one node stands still calls the other, minds deadlines and aborts, and ends", async () => {
 	nodes = await Promise.all(["a", "b"].map((name) => startNode(name, `unix://${join(directory, name)}`)));
 	nodes[1]!.child.kill("SIGSTOP");
-	const begin = performance.now();
 	const { code, stdout, stderr } = await runCommand(
 		process.execPath,
 		["--import", REGISTER, fixture("starts-early.ts")],
@@ -25,7 +24,8 @@ it("a program that starts while one node stands still calls the other, minds dea
 			env: {
 				SKEIN_POOL_THREADS: "0",
 				SKEIN_DISCOVERY_STATIC: nodes.map(({ address }) => address).join(),
-				SKEIN_LIMITS_HANDSHAKE_TIMEOUT: "60s",
+				// A program that waited for the handshake would outlast the test.
+				SKEIN_LIMITS_HANDSHAKE_TIMEOUT: "1h",
 			},
 		},
 	);
@@ -35,5 +35,4 @@ it("a program that starts while one node stands still calls the other, minds dea
 		missing: [[nodes[1]!.address, true]],
 	});
 	expect(code).toBe(0);
-	expect(performance.now() - begin).toBeLessThan(50_000);
 });

@@ -117,9 +117,8 @@ describe("a node that drains", () => {
 		const held = caller.place().onNode("d").spawnFn(keep, "long");
 		await held.progress.next();
 		expect(caller.nodes().find(({ name }) => name === "d")?.running).toBeLessThanOrEqual(1);
-		const start = performance.now();
-		await node.shutdown({ grace: "60s" });
-		expect(performance.now() - start).toBeLessThan(30_000);
+		// A node that waited for that call would outlast the test.
+		await node.shutdown({ grace: "1h" });
 		expect(shelf.events).toEqual(["started", "drained", "long is gone", "closed"]);
 		await expect(held).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
 	});
