@@ -22,6 +22,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}) {
 	const newRecovery = () => new Recovery({ folder, mountPoint: "/mnt", log: (line) => lines.push(line) });
 	const recovery = newRecovery();
 	let reply = Buffer.alloc(0);
+	const kernel = { isWaiting: true };
 	const mounted = new MountedDirectory({
 		tree: {
 			list,
@@ -34,6 +35,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}) {
 		isOwn: () => false,
 		write(parts) {
 			reply = Buffer.concat(parts.slice(1));
+			return kernel.isWaiting;
 		},
 		log: ({ message }) => lines.push(message),
 		counts: { errors: 0 },
@@ -52,12 +54,19 @@ function mountWith(list?: MountedTree["list"], writing: object = {}) {
 	};
 	const saved = () =>
 		lines.flatMap((line) => /saved as (\S+)/.exec(line)?.[1] ?? []).map((path) => readFileSync(path, "utf8"));
-	return { ask, write, saved, mounted, clock, lines, folder, recovery, newRecovery };
+	return { ask, write, saved, mounted, kernel, clock, lines, folder, recovery, newRecovery };
 }
 
 const numbers = (...values: number[]): Buffer => Buffer.from(BigUint64Array.from(values, BigInt).buffer);
 const withText = (text: string, ...values: number[]): Buffer =>
 	Buffer.concat([numbers(...values), Buffer.from(`${text}\0`)]);
+
+it("a file whose `open` has timed out does not stay open", async () => {
+	const { ask, mounted, kernel, folder } = mountWith();
+	kernel.isWaiting = false;
+	await ask(Op.create, withText("late", 0, 0));
+	expect([readdirSync(folder), await mounted.close()]).toEqual([[], 0]);
+});
 
 it("a new file is listed although it is stored while the listing is in flight", async () => {
 	const { ask } = mountWith(async () => {

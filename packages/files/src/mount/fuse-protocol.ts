@@ -74,8 +74,6 @@ export function readRequest(bytes: Uint8Array): Request {
 	};
 }
 
-export const opOf = (bytes: Uint8Array): number => new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
-
 export const nameIn = (body: Buffer, at = 0): string => body.toString("utf8", at, body.indexOf(0, at));
 
 export const numberAt = (body: Buffer, at: number): number => Number(body.readBigUInt64LE(at));
@@ -195,6 +193,13 @@ export function openReply(handle: number, { keepsPages = false, writes = false, 
 	reply.writeUInt32LE((isDirect ? 0x1 : 0) | (keepsPages ? 0x2 : 0) | (writes ? 0 : 0x20), 8);
 	return reply;
 }
+
+/** The handle in a reply that ends with an `openReply`. */
+export const handleIn = (reply: Uint8Array): number => numberAt(Buffer.from(reply.subarray(-16)), 0);
+
+/** The length of a write with FUSE_WRITE_CACHE, by which the kernel passes on changes to mapped memory. Otherwise 0. */
+export const mappedBytesOf = ({ op, body }: Request): number =>
+	op === Op.write && (body.readUInt32LE(20) & 0x1) !== 0 ? body.readUInt32LE(16) : 0;
 
 export function writeReply(length: number): Buffer {
 	const reply = Buffer.alloc(8);

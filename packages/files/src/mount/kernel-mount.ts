@@ -5,7 +5,7 @@ import { closeSync, statfsSync, writevSync } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { isMainThread, type MessagePort, type Worker } from "node:worker_threads";
 import { globalSlot, startServiceThread } from "@skein/kernel";
-import { opOf, Reader } from "./fuse-protocol.js";
+import { mappedBytesOf, Reader, readRequest } from "./fuse-protocol.js";
 import { abortConnection, type MountRequest, mountDevice, run, startWatchdog, unmountCommand } from "./mount-device.js";
 import {
 	BACKGROUND_OPS,
@@ -18,10 +18,13 @@ import {
 	takeClaim,
 } from "./mount-threads.js";
 import { currentThread } from "./own-threads.js";
+import { WaitingRequests } from "./waiting-requests.js";
 
 export interface KernelMountOptions extends MountRequest {
-	/** How many milliseconds a request waits while this thread is blocked. */
+	/** How many milliseconds the request of a new user waits while this thread is blocked. */
 	readonly timeout: number;
+	/** The same for all other requests. */
+	readonly finalTimeout: number;
 	/** Whether neither this process nor its children use the mount. Then it needs no deadlines and no watchdog. */
 	readonly isForOthers: boolean;
 	/** Resolves when the request has its reply. */
@@ -30,8 +33,8 @@ export interface KernelMountOptions extends MountRequest {
 }
 
 export interface KernelMount {
-	/** Sends a reply to the kernel. */
-	write(parts: readonly Uint8Array[]): void;
+	/** Sends a reply to the kernel. Returns false if its request has already had one. */
+	write(parts: readonly Uint8Array[]): boolean;
 	/** Resolves when the file system has been unmounted, by anyone. */
 	readonly ended: Promise<void>;
 	/** From now on, open files there return errors. Idempotent. */
@@ -48,15 +51,16 @@ let startQueue: Promise<void> = Promise.resolve();
 
 /** @throws EACCES, EIO */
 export async function openKernelMount(options: KernelMountOptions): Promise<KernelMount> {
-	const { receive, log, timeout, isForOthers, ...request } = options;
+	const { receive, log, timeout, finalTimeout, isForOthers, ...request } = options;
 	const { folder } = request;
 	const state = sharedWord();
-	const shared = { folder, state, pending: sharedWord() };
-	const deadlines = isForOthers ? undefined : await startDeadlineThread({ ...shared, timeout });
+	const shared = { folder, state, pending: sharedWord(), table: new WaitingRequests().memory };
+	const deadlines = isForOthers ? undefined : await startDeadlineThread({ ...shared, timeout, finalTimeout });
 	const device = await mountDevice(request).catch((error: unknown) => {
 		deadlines?.stop();
 		throw error;
 	});
+	deadlines?.setDevice(device);
 	latest.set(folder, device);
 	const reader = startReader({ ...shared, device, server: currentThread(), deadlines: deadlines?.port }, receive);
 	let isOpen = true;
@@ -108,9 +112,12 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 			try {
 				if (isOpen) writevSync(device, parts);
 			} catch (error) {
-				// The request was interrupted, or the file system was unmounted.
-				if (!/^(ENOENT|ENODEV)$/.test((error as NodeJS.ErrnoException).code ?? "")) throw error;
+				// The request was interrupted or has timed out, or the file system was unmounted.
+				const { code } = error as NodeJS.ErrnoException;
+				if (code === "ENOENT") return false;
+				if (code !== "ENODEV") throw error;
 			}
+			return true;
 		},
 		ended,
 		async close() {
@@ -125,24 +132,29 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 function startReader(data: ReaderData, receive: KernelMountOptions["receive"]): Worker {
 	const ports = data.deadlines === undefined ? [] : [data.deadlines];
 	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", data, ports);
+	const waiting = new WaitingRequests(data.table);
 	return reader.on("message", async (message: ForwardedRequest) => {
-		const { request, claim } = "claim" in message ? message : { request: message };
-		const isAwaited = !BACKGROUND_OPS.includes(opOf(request));
-		if (claim === undefined || takeClaim(claim, Claim.served)) await receive(request);
+		const { request, slot, claim } = "request" in message ? message : { request: message };
+		const parsed = readRequest(request);
+		const isAwaited = !BACKGROUND_OPS.includes(parsed.op);
+		// A write of mapped memory may have been confirmed already.
+		const isWanted = slot === undefined || waiting.has(slot, parsed.id) || mappedBytesOf(parsed) > 0;
+		if (isWanted && (claim === undefined || takeClaim(claim, Claim.served))) await receive(request);
+		if (slot !== undefined) waiting.remove(slot, parsed.id);
 		if (isAwaited) Atomics.sub(data.pending, 0, 1);
 	});
 }
 
 /** Resolves when the thread runs, because it may not be able to start once this one is blocked. */
 async function startDeadlineThread(
-	shared: Omit<DeadlineData, "responses" | "isServedByMainThread">,
-): Promise<{ readonly port: MessagePort; stop(): void }> {
+	shared: Omit<DeadlineData, "device" | "responses" | "isServedByMainThread">,
+): Promise<{ readonly port: MessagePort; setDevice(device: number): void; stop(): void }> {
 	const responses = globalSlot<Int32Array>(RESPONSES_SLOT, sharedWord);
-	const data: DeadlineData = { ...shared, responses, isServedByMainThread: isMainThread };
+	const data: DeadlineData = { ...shared, device: sharedWord(), responses, isServedByMainThread: isMainThread };
 	const thread = startServiceThread(new URL("./deadline-thread.js", import.meta.url), "skein-mount-deadlines", data);
 	const [port] = (await once(thread, "message")) as [MessagePort];
 	thread.on("message", () => Atomics.add(responses, 0, 1)).unref();
-	return { port, stop: () => void thread.terminate() };
+	return { port, setDevice: (device) => Atomics.store(data.device, 0, device), stop: () => void thread.terminate() };
 }
 
 /** Sends the request that the reader thread waits for. */

@@ -13,29 +13,39 @@ export interface ReaderData {
 	readonly state: Int32Array;
 	/** The number of forwarded requests for whose replies programs wait. */
 	readonly pending: Int32Array;
+	/** The memory of `WaitingRequests`. */
+	readonly table: SharedArrayBuffer;
 	/** The kernel's id of the serving thread. */
 	readonly server: number;
 	/** Takes each `TimedRequest`. Undefined if the mount has no deadline thread. */
 	readonly deadlines: MessagePort | undefined;
 }
 
-export interface DeadlineData extends Pick<ReaderData, "folder" | "state" | "pending"> {
+export interface DeadlineData extends Pick<ReaderData, "folder" | "state" | "pending" | "table"> {
 	/** In milliseconds. */
 	readonly timeout: number;
+	/** In milliseconds. After it, no request waits any longer. */
+	readonly finalTimeout: number;
 	/** The serving thread raises it whenever it responds. */
 	readonly responses: Int32Array;
 	readonly isServedByMainThread: boolean;
+	/** Has the file descriptor of the device, once it is mounted. */
+	readonly device: Int32Array;
 }
 
 /** No program waits for the replies to these. */
 export const BACKGROUND_OPS: readonly number[] = [Op.release, Op.releasedir, Op.forget, Op.forgetMany, Op.interrupt];
 
-/** Most requests have no deadline, and bare bytes are the cheapest to send. */
-export type ForwardedRequest = Uint8Array | { readonly request: Uint8Array; readonly claim: Int32Array };
+/** Bare bytes have no deadline, and are the cheapest to send. Only the request of a new user has a claim. */
+export type ForwardedRequest =
+	| Uint8Array
+	| { readonly request: Uint8Array; readonly slot: number | undefined; readonly claim: Int32Array | undefined };
 
+/** The request of a new user. */
 export interface TimedRequest {
-	readonly device: number;
 	readonly id: bigint;
+	/** In `WaitingRequests`. */
+	readonly slot: number | undefined;
 	/** One of `Claim`. */
 	readonly claim: Int32Array;
 }

@@ -26,6 +26,8 @@ export interface MountOptions extends DirectoryOptions {
 	readonly recovery?: string;
 	/** @internal Whether neither this process nor its children use the mount. */
 	readonly isForOthers?: boolean;
+	/** @internal How many milliseconds earlier users wait while this thread is blocked. Default: ten times `timeout`. */
+	readonly finalTimeout?: number;
 	/** @internal Called if the mount ends with files that are not stored. */
 	readonly onUnstored?: () => void;
 	/**
@@ -60,6 +62,7 @@ export interface Mount extends AsyncDisposable {
  *
  * This program serves the mount while it runs, so blocking calls such as `readFileSync` fail there with EACCES.
  * After `timeout`, so does starting a child whose executable or `cwd` is in the mount, and a child of `execSync` that uses it.
+ * If such a call blocks for ten times `timeout`, all other users of the mount get ETIMEDOUT until it returns.
  *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
  * @example await using view = await mount("skein://node-a/data", "/mnt/data");
@@ -79,7 +82,7 @@ export async function mount(
 		clock: realClock,
 		log: (message) => openMounts.has(monitor) && log(message),
 	});
-	const { recovery: recoveryDirectory, isForOthers: _, onUnstored: __, ...treeOptions } = options;
+	const { recovery: recoveryDirectory, isForOthers: _, onUnstored: __, finalTimeout: ___, ...treeOptions } = options;
 	const tree = await openTree(from, treeOptions, monitor);
 	let recovery: Recovery | undefined;
 	try {
@@ -104,6 +107,9 @@ function logSafely(line: string): void {
 	console.error(line);
 }
 
+/** Most blocking calls return by themselves, and a user of the mount that only has to wait for that should not fail. */
+const FINAL_TIMEOUT_FACTOR = 10;
+
 interface MountParts {
 	readonly name: string;
 	readonly folder: string;
@@ -117,11 +123,12 @@ async function serve(
 	{ name, folder, tree, monitor, recovery, log }: MountParts,
 	options: MountOptions,
 ): Promise<Mount> {
-	const { allowOthers = false, isForOthers = false } = options;
+	const { timeout } = tree;
+	const { allowOthers = false, isForOthers = false, finalTimeout = FINAL_TIMEOUT_FACTOR * timeout } = options;
 	const write = tree.writing !== undefined;
 	const receive = (request: Uint8Array): Promise<void> => mounted.receive(request);
-	const { timeout } = tree;
-	const kernel = await openKernelMount({ name, write, folder, allowOthers, isForOthers, timeout, receive, log });
+	const deadlines = { isForOthers, timeout, finalTimeout };
+	const kernel = await openKernelMount({ name, write, folder, allowOthers, ...deadlines, receive, log });
 	const closeSync = (): void => {
 		mounted.closeSync();
 		kernel.closeSync();

@@ -18,6 +18,7 @@ import {
 	attributesReply,
 	EMPTY_REPLY,
 	entryReply,
+	handleIn,
 	invalidation,
 	nameIn,
 	numberAt,
@@ -44,8 +45,8 @@ export interface MountedDirectoryOptions {
 	readonly clock: Clock;
 	/** Whether a thread belongs to this process. */
 	readonly isOwn: (thread: number) => boolean;
-	/** Sends a reply to the kernel. */
-	readonly write: (parts: readonly Uint8Array[]) => void;
+	/** Sends a reply to the kernel. Returns false if its request has already had one. */
+	readonly write: (parts: readonly Uint8Array[]) => boolean;
 	/** Called with errors whose cause the kernel does not pass on. */
 	readonly log: (error: Error) => void;
 	readonly counts: { errors: number };
@@ -100,7 +101,9 @@ export class MountedDirectory {
 		try {
 			while (this.#findRename(request) !== undefined) await this.#findRename(request);
 			const reply = await (this.#changes?.handle(request) ?? this.#handle(request));
-			if (reply !== undefined) this.#write(request.id, reply, 0);
+			if (reply === undefined || this.#write(request.id, reply, 0)) return;
+			// The request has timed out, so the kernel will never release the handle.
+			if ([Op.open, Op.opendir, Op.create].some((op) => op === request.op)) await this.#release(handleIn(reply));
 		} catch (error) {
 			const errno = errnoOf(error) ?? "EIO";
 			// A failure to store a file has already been logged.
@@ -127,8 +130,8 @@ export class MountedDirectory {
 		this.#logged = error;
 	}
 
-	#write(id: bigint, reply: Uint8Array, error: number): void {
-		this.#options.write([replyHeader(id, reply.length, error), reply]);
+	#write(id: bigint, reply: Uint8Array, error: number): boolean {
+		return this.#options.write([replyHeader(id, reply.length, error), reply]);
 	}
 
 	#handle({ op, id, inode, thread, body }: Request): Reply {

@@ -1,0 +1,54 @@
+/**
+ * The requests for whose replies programs wait, in memory that the threads of a mount share. A message to the deadline thread for
+ * each would double the cost of a small request. The kernel never uses an id twice, so a thread that comes late
+ * cannot remove the next request in a slot.
+ */
+
+/** Each waiting thread has one request, and the kernel allows only a few more in the background. */
+const SLOTS = 16_384;
+const FREE = 0n;
+
+export class WaitingRequests {
+	readonly memory: SharedArrayBuffer;
+	readonly #ids: BigUint64Array;
+	/** The length of a write of mapped memory, or 0. */
+	readonly #mappedBytes: Int32Array;
+	#next = 0;
+
+	constructor(memory = new SharedArrayBuffer(12 * SLOTS)) {
+		this.memory = memory;
+		this.#ids = new BigUint64Array(memory, 0, SLOTS);
+		this.#mappedBytes = new Int32Array(memory, 8 * SLOTS);
+	}
+
+	/** Only the reader thread adds requests. Returns the slot, or undefined if none is free. */
+	add(id: bigint, mappedBytes: number): number | undefined {
+		for (let count = 0; count < SLOTS; count += 1) {
+			const slot = this.#next;
+			this.#next = (slot + 1) % SLOTS;
+			if (Atomics.load(this.#ids, slot) !== FREE) continue;
+			Atomics.store(this.#mappedBytes, slot, mappedBytes);
+			Atomics.store(this.#ids, slot, id);
+			return slot;
+		}
+		return undefined;
+	}
+
+	has(slot: number, id: bigint): boolean {
+		return Atomics.load(this.#ids, slot) === id;
+	}
+
+	/** Returns false if another thread was first. */
+	remove(slot: number, id: bigint): boolean {
+		return Atomics.compareExchange(this.#ids, slot, id, FREE) === id;
+	}
+
+	/** Removes all requests, also those that are being served. */
+	*removeAll(): Generator<{ readonly id: bigint; readonly mappedBytes: number }> {
+		for (let slot = 0; slot < SLOTS; slot += 1) {
+			const id = Atomics.load(this.#ids, slot);
+			const mappedBytes = Atomics.load(this.#mappedBytes, slot);
+			if (id !== FREE && this.remove(slot, id)) yield { id, mappedBytes };
+		}
+	}
+}

@@ -1,0 +1,42 @@
+// Tests programs that serve a writable mount themselves, each in a mount namespace of its own.
+import { execFile } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { beforeEach, expect, it, onTestFinished } from "vitest";
+
+beforeEach((context) => {
+	if (process.getuid?.() !== 0 || !existsSync("/dev/fuse"))
+		context.skip("missing /dev/fuse, or the rights of root: mounts need them");
+});
+
+/** Runs a program that mounts `own` at `at`. `stored` has the content of each file in `own` afterwards. */
+async function run(fixture: string, maxOpenFiles = 1024) {
+	const cwd = mkdtempSync(join(tmpdir(), "skein-own-mount-"));
+	onTestFinished(() => rmSync(cwd, { recursive: true }));
+	for (const name of ["own", "at"]) mkdirSync(join(cwd, name));
+	const program = fileURLToPath(new URL(`./fixtures/${fixture}`, import.meta.url));
+	// `timeout` also kills the program's children.
+	const line = `ulimit -n ${maxOpenFiles} && exec timeout -s KILL 50 unshare -m "$@"`;
+	const output = await promisify(execFile)("sh", ["-c", line, "sh", process.execPath, program], { cwd });
+	const files = readdirSync(join(cwd, "own"), { withFileTypes: true }).filter((entry) => entry.isFile());
+	const stored = Object.fromEntries(files.map(({ name }) => [name, readFileSync(join(cwd, "own", name), "utf8")]));
+	return { ...output, stored };
+}
+
+it("earlier users of a blocked mount time out, and lose no write that has succeeded", {
+	timeout: 60_000,
+}, async (context) => {
+	if (!existsSync("/usr/bin/python3")) context.skip("missing python3");
+	const { stdout, stderr, stored } = await run("block-with-earlier-users.mjs");
+	expect(stdout.trim().split("\n").sort()).toEqual([
+		"child 0",
+		"mapped ETIMEDOUT",
+		"mkdir ETIMEDOUT",
+		"written ETIMEDOUT",
+	]);
+	expect(stored).toEqual({ written: "acknowledged", mapped: "ACKnowledged" });
+	expect(stderr).toMatch(/^\S+ .* execSync.* ETIMEDOUT after 1.5 s.*\n$/);
+});
