@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -40,6 +40,11 @@ it("a call that finds no free descriptor is retried", () => {
 	expect(transientOf(asFileError({ code: "EMFILE" }, "file:x"))).toBeDefined();
 });
 
+function runWithLimit(maxOpenFiles: number, program: string, ...words: string[]) {
+	const node = [process.execPath, "--input-type=module", "-e", program, ...words];
+	return promisify(execFile)("sh", ["-c", `ulimit -n ${maxOpenFiles} && exec "$@"`, "sh", ...node]);
+}
+
 it("a program has more files open at once than its limit of descriptors", async () => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-many-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -51,7 +56,30 @@ it("a program has more files open at once than its limit of descriptors", async 
 			const files = await Promise.all(Array.from({ length: 260 }, () => openFile(address, { limit: 9 })));
 			console.log(String(Buffer.concat(await Promise.all(files.map((file) => file.read(0, 9)))).length));
 		}`;
-	const node = [process.execPath, "--input-type=module", "-e", program, `file:${folder}/data`, `${server.url}data`];
-	const output = await promisify(execFile)("sh", ["-c", 'ulimit -n 256 && exec "$@"', "sh", ...node]);
+	const output = await runWithLimit(256, program, `file:${folder}/data`, `${server.url}data`);
 	expect(output).toEqual({ stdout: "780\n780\n", stderr: "" });
+});
+
+it("a program writes and copies more files at once than its limit of descriptors", async () => {
+	const folder = mkdtempSync(join(tmpdir(), "skein-many-"));
+	onTestFinished(() => rmSync(folder, { recursive: true }));
+	// A retry would hide a call that has found no descriptor.
+	const program = `
+		import fs from "node:fs";
+		import { syncBuiltinESMExports } from "node:module";
+		import { copyFiles, openFile } from "skein/files";
+		const { open } = fs.promises;
+		fs.promises.open = (...words) => open(...words).catch((error) => {
+			if (error.code === "EMFILE") process.exit(24);
+			throw error;
+		});
+		syncBuiltinESMExports();
+		const [top, names] = [process.argv[1], Array.from({ length: 100 }, (_, i) => String(i))];
+		const files = await Promise.all(names.map((name) => openFile(top + "/written/" + name, "w")));
+		await Promise.all(files.map((file, i) => file.write(names[i]).then(() => file.close())));
+		await Promise.all(names.map((name) => copyFiles(top + "/written/" + name, top + "/copied/")));`;
+	expect(await runWithLimit(80, program, `file:${folder}`)).toEqual({ stdout: "", stderr: "" });
+	const names = readdirSync(join(folder, "copied"));
+	expect(names).toHaveLength(100);
+	expect(names.map((name) => readFileSync(join(folder, "copied", name), "utf8"))).toEqual(names);
 });

@@ -40,3 +40,8 @@ it("earlier users of a blocked mount time out, and lose no write that has succee
 	expect(stored).toEqual({ written: "acknowledged", mapped: "ACKnowledged" });
 	expect(stderr).toMatch(/^\S+ .* execSync.* ETIMEDOUT after 1.5 s.*\n$/);
 });
+
+it("a mount has more changed files open than its limit of descriptors", { timeout: 60_000 }, async () => {
+	const { stderr, stored } = await run("open-many-files.mjs", 112);
+	expect([stderr, Object.values(stored)]).toEqual(["", Array(120).fill("first second")]);
+});

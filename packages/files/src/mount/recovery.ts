@@ -3,7 +3,8 @@
  *
  * R1  a working directory's name has its format version and an id. Its mount holds an abstract socket with that id,
  *     which the kernel releases however the process ends.
- * R2  a mount of another machine or network namespace looks dead. It loses nothing by that, because its files are open.
+ * R2  a mount of another machine or network namespace looks dead. Its open files survive that. One whose descriptor
+ *     `reopenable-file.ts` has closed fails with EIO, and its changes are saved and named by the mount that has taken it.
  */
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { errorMessage, nextTurn } from "@skein/kernel";
 import { asWriteError } from "../file-error.js";
 import { ignoring } from "../source/local-paths.js";
+import { ReopenableFile } from "./reopenable-file.js";
 
 export const CHUNK_BYTES = 1024 * 1024;
 const [CONTENT, ORIGIN] = ["content", "origin.json"];
@@ -20,23 +21,22 @@ export interface WorkingFileOptions {
 export class WorkingFile {
 	readonly #options: WorkingFileOptions;
 	readonly #content: string;
-	/** -1 after `close`, so that a store that is still in flight cannot read another file. */
-	#fd: number;
+	readonly #file: ReopenableFile;
 	#isOnlyCopy = false;
 
 	constructor(options: WorkingFileOptions, flags: "wx+" | "r") {
 		this.#options = options;
 		this.#content = join(options.folder, CONTENT);
-		this.#fd = fs.openSync(this.#content, flags, 0o600);
+		this.#file = new ReopenableFile(this.#content, flags);
 	}
 
 	stat(): fs.Stats {
-		return fs.fstatSync(this.#fd);
+		return fs.fstatSync(this.#file.fd);
 	}
 
 	read(offset: number, length: number): Uint8Array {
 		const bytes = Buffer.allocUnsafe(length);
-		return bytes.subarray(0, fs.readSync(this.#fd, bytes, 0, length, offset));
+		return bytes.subarray(0, fs.readSync(this.#file.fd, bytes, 0, length, offset));
 	}
 
 	*chunks(): Generator<Uint8Array> {
@@ -46,11 +46,11 @@ export class WorkingFile {
 
 	/** Returns how many bytes were written: fewer if the disk has filled up. */
 	write(offset: number, bytes: Uint8Array): number {
-		return this.#onDisk(() => fs.writeSync(this.#fd, bytes, 0, bytes.length, offset));
+		return this.#onDisk(() => fs.writeSync(this.#file.fd, bytes, 0, bytes.length, offset));
 	}
 
 	truncate(size: number): void {
-		this.#onDisk(() => fs.ftruncateSync(this.#fd, size));
+		this.#onDisk(() => fs.ftruncateSync(this.#file.fd, size));
 	}
 
 	/**
@@ -89,10 +89,8 @@ export class WorkingFile {
 	/** Removes the directory, unless `save` has had to leave the content there. */
 	close(): void {
 		const { folder, log } = this.#options;
-		const fd = this.#fd;
-		this.#fd = -1;
 		try {
-			fs.closeSync(fd);
+			this.#file.close();
 			if (!this.#isOnlyCopy) fs.rmSync(folder, { recursive: true, force: true });
 		} catch (error) {
 			log(`${folder} could not be removed: ${errorMessage(error)}`);
