@@ -3,9 +3,9 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { PassThrough } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { RESERVE, type SkeinError } from "@skein/kernel";
+import { platform, RESERVE, type SkeinError } from "@skein/kernel";
 import { fileSources } from "@skein/runtime/seam";
-import { beforeEach, expect, it, vi } from "vitest";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { LocalSource } from "../src/source/local-source.js";
 import { type CopyProgress, copyFiles } from "../src/write/copy-files.js";
 import { writeFile } from "../src/write/write-file.js";
@@ -57,6 +57,27 @@ it("does not replace its own files on a disk that ignores letter case, and copie
 		await copyFiles("s3://b", `file:${folder}/disk/`);
 		expect(contents(keys.map((key) => `disk/${key}`))).toEqual(keys);
 	}
+});
+
+it("does not replace its own files in one directory that ignores letter case (C1)", async () => {
+	const pathOf = (address: string) =>
+		address.slice("mixed://".length).replace(/(?<=\/docs\/).*/, (n) => n.toLowerCase());
+	fileSources.define({ scheme: "mixed", open: (address) => new LocalSource(`${folder}/${pathOf(address)}`, address) });
+	await startMemoryBucket({ "Docs/a": "first", "docs/A": "second", "docs/a": "third" });
+	expect(await missingAfter(copyFiles("s3://b", "mixed://disk/"))).toEqual(["s3://b/docs/a"]);
+	expect(fs.readFileSync(`${folder}/disk/docs/a`, "utf8")).toBe("second");
+});
+
+it("copies similar names to a disk that tells them apart, also on macOS", async () => {
+	const real = { ...platform };
+	onTestFinished(() => void Object.assign(platform, real));
+	Object.assign(platform, { ignoresCase: true });
+	// The files that exist make the copy list the directory, before and after it has added "bB".
+	for (const name of ["a", "bb"]) fs.writeFileSync(`${folder}/${name}`, "old");
+	const keys = ["A", "a", "BB", "bB", "bb"];
+	await startMemoryBucket(Object.fromEntries(keys.map((key) => [key, key])));
+	await copyFiles("s3://b", `file:${folder}/`);
+	expect(keys.map((key) => fs.readFileSync(`${folder}/${key}`, "utf8"))).toEqual(keys);
 });
 
 it("continues after a file or a directory that it may not read (C2)", async () => {

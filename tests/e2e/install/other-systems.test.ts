@@ -6,7 +6,7 @@ import { userProject } from "../../support/user-project.js";
 
 const PROGRAM = `import { distributed, spawnFn } from "skein";
 import { channel, value } from "skein/channels";
-import { copyFiles, mount } from "skein/files";
+import { mount } from "skein/files";
 import { share } from "skein/objects";
 import { spawnProcess } from "skein/process";
 
@@ -22,7 +22,6 @@ const run = spawnProcess("true", [], { memory: "256Mi", cpu: 0.5 });
 console.log((await run).status, JSON.stringify(run.limits));
 await spawnProcess("true", [], { sandbox: true }).then(undefined, report);
 await mount("file:data", "mounted").catch(report);
-await copyFiles("file:data/*", "file:copy/").catch(report);
 `;
 
 /** Stands in for npm, which sets its title and starts commands through a shell. */
@@ -35,7 +34,6 @@ const project = userProject({
 	"wait.js":
 		'process.on("SIGTERM", () => process.exit(console.log("stopped"))); setTimeout(() => {}, 100_000); console.log("ready");',
 	"skein.config.json": '{ "processes": { "allow": ["true"] } }',
-	"data/A.txt": "",
 	"data/a.txt": "",
 });
 afterAll(() => project[Symbol.dispose]());
@@ -51,7 +49,6 @@ it("a program starts without a warning, and what needs Linux is refused where it
 		expect.stringContaining("a sandbox needs Linux, and the node runs on macOS"),
 		expect.stringContaining("mounts need Linux, and this is macOS"),
 	]);
-	expect(stdout).toContain("a.txt has the same destination as file:data/A.txt");
 });
 
 it("the program is stopped when npm is killed", async () => {

@@ -175,9 +175,9 @@ function addEntry(plan: CopyPlan, entry: WalkedEntry, directory: string): void {
 		if (state.kind !== "folder" || isEmpty) refuse(plan, address, obstacle);
 	} else if (state.kind === "file") addFile(plan, copy, state.size);
 	else {
-		const file = plan.files.get(keyOf(copy));
+		const file = plan.files.get(copy.to);
 		if (file !== undefined) refuse(plan, file.from, "has the same name as a directory; copy it separately");
-		plan.files.delete(keyOf(copy));
+		plan.files.delete(copy.to);
 		plan.directories.push({ ...copy, isEmpty });
 	}
 }
@@ -195,12 +195,9 @@ function findObstacle({ path, state }: WalkedEntry, directory: string): string |
 
 const isLocal = (address: string): boolean => /^file:/i.test(address);
 
-/** On Windows and macOS, `A.txt` would replace `a.txt`. */
-const keyOf = ({ to }: Copy): string => (isLocal(to) ? pathKey(to) : to);
-
 function addFile(plan: CopyPlan, copy: Copy, size: number): void {
-	const other = plan.files.get(keyOf(copy)) ?? copy;
-	if (other.from === copy.from) plan.files.set(keyOf(copy), { ...copy, size });
+	const other = plan.files.get(copy.to) ?? copy;
+	if (other.from === copy.from) plan.files.set(copy.to, { ...copy, size });
 	else plan.failures.push({ address: withoutPassword(copy.from), error: sameDestination(copy, other) });
 }
 

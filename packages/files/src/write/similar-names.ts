@@ -9,8 +9,8 @@ import { type Copy, isInStore, sameDestination } from "./plan-copy.js";
 
 export class SimilarNames {
 	readonly #access: Access;
-	/** By the folded destination. */
-	readonly #first = new Map<string, Copy>();
+	/** The copies that have been let through, by their folded destination. */
+	readonly #admitted = new Map<string, Copy[]>();
 	readonly #listings = new Map<string, ReadonlySet<string>>();
 
 	constructor(access: Access) {
@@ -23,20 +23,29 @@ export class SimilarNames {
 		this.#listings.clear();
 		for (const copy of copies) {
 			const key = isInStore(copy.to) ? copy.to : foldCase(copy.to);
-			if (this.#first.has(key)) similar.push(copy);
+			if (this.#admitted.has(key)) similar.push(copy);
 			else {
-				this.#first.set(key, copy);
+				this.#admitted.set(key, [copy]);
 				first.push(copy);
 			}
 		}
 		return { first, similar };
 	}
 
-	/** @throws EINVAL if the destination finds a file under this name, but does not list both spellings */
+	/**
+	 * Compares with each earlier spelling, because Windows and ext4 decide for each directory whether case counts.
+	 * @throws EINVAL if the destination finds a file under this name, but does not list both spellings
+	 */
 	async check(copy: Copy): Promise<void> {
-		const other = this.#first.get(foldCase(copy.to))!;
-		const exists = (address: string): Promise<boolean> => existsAt(address, this.#access);
-		if (!(await exists(copy.to)) || !(await exists(other.to))) return;
+		const others = this.#admitted.get(foldCase(copy.to))!;
+		if (await existsAt(copy.to, this.#access)) for (const other of others) await this.#compare(copy, other);
+		// The copy adds a name.
+		else this.#listings.clear();
+		others.push(copy);
+	}
+
+	async #compare(copy: Copy, other: Copy): Promise<void> {
+		if (!(await existsAt(other.to, this.#access))) return;
 		const [names, otherNames] = [pathOf(copy.to).split("/"), pathOf(other.to).split("/")];
 		const at = names.findIndex((name, index) => name !== otherNames[index]);
 		const parents = copy.to.split("/").slice(0, at - names.length);
