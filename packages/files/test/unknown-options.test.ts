@@ -12,9 +12,9 @@ it("an unknown option of a function that reads is ignored with one warning", asy
 		await expect(mount(import.meta.url, "unused", { writes: true } as object)).rejects.toThrow("not a directory");
 	}
 	expect(warn.mock.calls.map(([message]) => message)).toEqual([
-		'openFile: unknown option "timout" is ignored; did you mean "timeout"?',
-		'lines: unknown option "decompress" is ignored; this call takes encoding, start, end',
-		'stream: unknown option "strat" is ignored; did you mean "start"?',
-		'mount: unknown option "writes" is ignored; did you mean "write"?',
+		expect.stringContaining('openFile: unknown option "timout" is ignored; did you mean "timeout"?'),
+		'lines: unknown option "decompress" is ignored; it takes encoding, start, end',
+		'stream: unknown option "strat" is ignored; did you mean "start"? It takes start, once',
+		expect.stringContaining('mount: unknown option "writes" is ignored; did you mean "write"?'),
 	]);
 });

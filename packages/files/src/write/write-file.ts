@@ -12,7 +12,7 @@ import {
 } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { loadSources, openSource } from "../open-source.js";
-import { unknownNames } from "../unknown-options.js";
+import { refuseUnknownOptions } from "../unknown-options.js";
 import { withRetries } from "../with-retries.js";
 import { discardDraft, WrittenFile, writingOf } from "./written-file.js";
 
@@ -57,7 +57,7 @@ export async function writeFile(
 	options: WriteFileOptions | BufferEncoding = {},
 ): Promise<void> {
 	const all: WriteFileOptions = typeof options === "string" ? { encoding: options } : options;
-	rejectUnknown(all, ["contentType", "encoding", "flag", "signal", "timeout"]);
+	refuseUnknownOptions("writeFile", all, ["contentType", "encoding", "flag", "signal", "timeout"]);
 	const { flag = "w", signal, encoding, isKnown, ...rest } = all;
 	if (!Buffer.isEncoding(encoding ?? "utf8"))
 		throw fileError("EINVAL", `"${encoding}" is not a valid encoding, such as "utf8", "latin1" or "base64"`);
@@ -115,13 +115,6 @@ export async function writeAll(
 const isIterable = (data: object | null): data is Iterable<Piece> | AsyncIterable<Piece> =>
 	data !== null && (Symbol.iterator in data || Symbol.asyncIterator in data);
 
-function rejectUnknown(options: object, known: readonly string[]): void {
-	if (typeof options !== "object" || options === null)
-		throw fileError("EINVAL", `the write options must be an object, not ${String(options)}`);
-	const [name] = unknownNames(options, known);
-	if (name !== undefined) throw fileError("EINVAL", `unknown option "${name}"; this call takes ${known.join(", ")}`);
-}
-
 function headersOf({ contentType }: WriteOptions): FileAttributes["headers"] {
 	if (contentType === undefined) return undefined;
 	if (typeof contentType === "string" && /^[\w.+-]+\/[!-~][ -~]*$/.test(contentType))
@@ -151,7 +144,7 @@ export async function openForWriting(
 			"EINVAL",
 			`a file is always written as a whole; use the flag "w", or "wx" if it must be new, not "${flag}"`,
 		);
-	rejectUnknown(options, ["contentType", "timeout"]);
+	refuseUnknownOptions("openFile", options, ["contentType", "timeout"]);
 	const { isKnown = false, signal, mode, size, headers = headersOf(options) } = attributes;
 	if (addressWithSlashes(address).endsWith("/"))
 		throw fileError("EISDIR", `${address} is a directory; name a file in it`);

@@ -2,23 +2,28 @@
 import { warnOnce } from "../warn-once.js";
 import { nearestName } from "./nearest-name.js";
 
+const warnOfIgnored = (problem: string, hint: string): void =>
+	warnOnce(`${problem} is ignored; ${hint}`, "SKEIN_FUNCTION_OPTIONS");
+
 /**
  * Returns a check that warns once in each thread for each function and option. An option that is `undefined` counts as absent.
  * @param known has every option, so that the compiler notices a missing one
+ * @param report replaces the warning. A new function throws here
  */
-export function unknownOptionCheck<T>(known: Record<keyof T, true>): (options: T | undefined, asked: string) => void {
+export function unknownOptionCheck<T>(
+	known: Record<keyof T, true>,
+	report = warnOfIgnored,
+): (options: T | undefined, asked: string) => void {
 	const names = Object.keys(known);
 	const warn = (problem: string, name?: string): void => {
 		const nearest = name && nearestName(name, names);
 		const hint = `${nearest ? `did you mean "${nearest}"? It` : "it"} takes ${names.join(", ")}`;
-		warnOnce(`${problem}; ${hint}`, "SKEIN_FUNCTION_OPTIONS");
+		report(problem, hint);
 	};
 	return (options, asked) => {
 		if (options === undefined) return;
-		if (typeof options !== "object")
-			return warn(`${asked}: a ${typeof options} in place of the options object is ignored`);
+		if (typeof options !== "object") return warn(`${asked}: a ${typeof options} in place of the options object`);
 		for (const name in options)
-			if (!Object.hasOwn(known, name) && options[name] !== undefined)
-				warn(`${asked}: unknown option "${name}" is ignored`, name);
+			if (!Object.hasOwn(known, name) && options[name] !== undefined) warn(`${asked}: unknown option "${name}"`, name);
 	};
 }
