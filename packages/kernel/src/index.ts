@@ -243,6 +243,7 @@ export { unknownOptionCheck } from "./option/unknown-options.js";
 export {
 	addressWithSlashes,
 	findFileNameProblem,
+	findPathOfUrl,
 	findPathProblem,
 	foldCase,
 	fromUrlPath,

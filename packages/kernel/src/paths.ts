@@ -28,6 +28,15 @@ export const fromUrlPath = (path: string): string =>
 export const storePath = (address: string): string =>
 	address.startsWith("file://") ? fileURLToPath(address) : resolve(fromUrlPath(address.slice("file:".length)));
 
+/** Undefined unless the URL names a file on this system. One from another node may not, such as `file:///srv/a` on Windows. */
+export function findPathOfUrl(url: string): string | undefined {
+	try {
+		return fileURLToPath(url, { windows: platform.isWindows });
+	} catch {
+		return undefined;
+	}
+}
+
 /** Whether a path is the directory or is below it. Both must be normalized. Letter case counts, so it can confine real paths. */
 export function isInside(path: string, directory: string): boolean {
 	const [inner, outer] = [withSlashes(path), withSlashes(directory)];

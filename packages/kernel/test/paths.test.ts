@@ -3,6 +3,7 @@ import type { Clock } from "../src/contract/clock.js";
 import {
 	addressWithSlashes,
 	findFileNameProblem,
+	findPathOfUrl,
 	fromUrlPath,
 	isInside,
 	pathKey,
@@ -25,6 +26,12 @@ it("on Linux, backslashes, drive letters, letter case and device names have no m
 });
 
 describe("on Windows", () => {
+	it("a file URL has a path if it names a drive or a share", () => {
+		onWindows();
+		const urls = ["file:///C:/a%20b/c.js", "file://host/share/c.js", "file:///srv/c.js", "node:fs"];
+		expect(urls.map(findPathOfUrl)).toEqual(["C:\\a b\\c.js", "\\\\host\\share\\c.js", undefined, undefined]);
+	});
+
 	it("only file addresses lose their backslashes", () => {
 		onWindows();
 		expect(["file:a\\b", "s3://x/a\\b"].map(addressWithSlashes)).toEqual(["file:a/b", "s3://x/a\\b"]);

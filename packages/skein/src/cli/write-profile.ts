@@ -1,7 +1,7 @@
 /** Writes the CPU profiles of threads into one file, and prints the hottest functions. */
 import { accessSync, constants, writeFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { findPathOfUrl, isInside } from "@skein/kernel";
 import { type HotFunction, hottestFunctions, mergeProfiles, type ThreadProfile } from "@skein/telemetry/profile";
 import { UsageError } from "./parse-flags.js";
 import { printTable, writeTime } from "./printing.js";
@@ -45,8 +45,7 @@ const rowOf = ({ frame: { functionName, url, lineNumber }, selfMs, share }: HotF
 });
 
 function pathOf(url: string): string {
-	if (!url.startsWith("file:///")) return url;
-	const path = fileURLToPath(url);
-	const inside = relative("", path);
-	return inside.startsWith("..") ? path : inside;
+	const path = findPathOfUrl(url);
+	if (path === undefined) return url;
+	return isInside(path, process.cwd()) ? relative("", path) : path;
 }
