@@ -50,10 +50,17 @@ interface ConfigFile {
 	readonly from: string;
 }
 
+/** The path of the nearest `tsconfig.json`. */
+export function findConfigFile(file: string): string | undefined {
+	const path = join(dirname(file), "tsconfig.json");
+	if (existsSync(path)) return path;
+	return dirname(file) === file ? undefined : findConfigFile(dirname(file));
+}
+
 /** The nearest `tsconfig.json` and the files that it extends. */
 export function configFilesOf(file: string): ConfigFile[] {
-	const path = join(dirname(file), "tsconfig.json");
-	if (!existsSync(path)) return dirname(file) === file ? [] : configFilesOf(dirname(file));
+	const path = findConfigFile(file);
+	if (path === undefined) return [];
 	const files = [{ path, name: path, from: file }];
 	readConfig(path, 0, files);
 	return files;

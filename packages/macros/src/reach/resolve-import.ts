@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { NapiResolveOptions, ResolverFactory } from "oxc-resolver";
-import { type CompilerOptionsCache, compilerOptionsFor } from "../project/compiler-options.js";
+import { type CompilerOptionsCache, compilerOptionsFor, findConfigFile } from "../project/compiler-options.js";
 import { isUserFile } from "../project/nearest-package.js";
 import { SLICE_QUERY } from "../slice-query.js";
 
@@ -29,7 +29,6 @@ function ownConditions(): string[] {
 }
 
 const optionsFor = (kind: ImportKind): NapiResolveOptions => ({
-	tsconfig: "auto",
 	conditionNames: ["node", kind, "module-sync", ...ownConditions()],
 	extensions: [".ts", ".tsx", ".js", ".jsx", ".mts", ".cts", ".mjs", ".cjs", ".json"],
 	extensionAlias: WRITTEN_AS,
@@ -41,16 +40,24 @@ const optionsFor = (kind: ImportKind): NapiResolveOptions => ({
  * `#imports` and packages.
  */
 export function createImportResolver(): ImportResolver {
-	const resolvers = new Map<ImportKind, ResolverFactory>();
-	const make = (kind: ImportKind): ResolverFactory => {
+	const resolvers = new Map<string, ResolverFactory>();
+	const resolverFor = (kind: ImportKind, configFile?: string): ResolverFactory => {
+		const key = configFile === undefined ? kind : `${kind} ${configFile}`;
+		const known = resolvers.get(key);
+		if (known !== undefined) return known;
 		// This is loaded at the first use, because most threads never need it.
 		const { ResolverFactory } = createRequire(import.meta.url)("oxc-resolver") as typeof import("oxc-resolver");
-		const made = new ResolverFactory(optionsFor(kind));
-		resolvers.set(kind, made);
+		const tsconfig = configFile === undefined ? "auto" : ({ configFile, references: "auto" } as const);
+		const made = new ResolverFactory({ ...optionsFor(kind), tsconfig });
+		resolvers.set(key, made);
 		return made;
 	};
-	return (specifier, from, kind = "import") =>
-		(resolvers.get(kind) ?? make(kind)).resolveFileSync(from, specifier).path;
+	return (specifier, from, kind = "import") => {
+		// When oxc-resolver searches for the `tsconfig.json` itself, it takes a `#` in the path for a URL fragment.
+		const configFile = from.includes("#") && isUserFile(from) ? findConfigFile(from) : undefined;
+		const found = configFile && resolverFor(kind, configFile).resolveFileSync(from, specifier).path;
+		return found ?? resolverFor(kind).resolveFileSync(from, specifier).path;
+	};
 }
 
 const TYPESCRIPT_OF: Readonly<Record<string, readonly string[]>> = {
