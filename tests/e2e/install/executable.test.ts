@@ -35,6 +35,11 @@ const word = new URL("./word.txt", import.meta.url);
 const read = distributed(() => readFileSync(word, "utf8") + " from " + currentTask().node);
 const flow = distributed({ idempotent: true }, async (n: number) => step("add", () => n + 1));
 const asNode = distributed(() => String(execFileSync(process.execPath, ["other.cjs"], { env: { SKEIN_UNPACK_DIR: "." } })));
+const withAddon = distributed(async () => {
+	const { getCurrentProcessPriority } = await import("@napi-rs/nice");
+	const addon = readFileSync("/proc/self/maps", "utf8").match(/\\/.*nice.*\\.node$/m)?.[0];
+	return JSON.stringify({ priority: getCurrentProcessPriority(), addon });
+});
 @actor()
 class Visits {
 	count = actorState(0);
@@ -44,6 +49,7 @@ class Visits {
 	}
 }
 if (process.argv[2] === "where") console.log(word.pathname);
+else if (process.argv[2] === "addon") console.log(await spawnFn(withAddon));
 else if (process.argv[2] === "fork") fork(new URL("./child.cjs", import.meta.url), ["a"]);
 else if (process.argv[2] === "other.cjs") console.log("program");
 else if (process.argv[2] === "children") {
@@ -61,7 +67,7 @@ const tool = (args: string[], SKEIN_UNPACK_DIR = cwd) =>
 /** The path of an unpacked file. */
 let word: string;
 beforeAll(async () => {
-	expect(await buildExecutable(FILES, join(cwd, "tool"))).toContain("data files: src/word.txt\n");
+	expect(await buildExecutable(FILES, join(cwd, "tool"), ["@napi-rs/nice"])).toContain("data files: src/word.txt\n");
 	word = (await tool(["where"])).stdout.trim();
 }, 600_000);
 afterAll(() => rmSync(cwd, { recursive: true }));
@@ -75,6 +81,13 @@ it("an executable runs them as a node, too", async () => {
 	const options = { cwd: mkdtempSync(join(cwd, "nodes-")), env: { PATH: "", SKEIN_UNPACK_DIR: cwd } };
 	const { code, stdout, stderr } = await runCommand(join(cwd, "tool"), ["skein", "run", "--nodes", "1"], options);
 	expect([code, stdout, stderr]).toEqual([0, "hello from node-1 1 2\n", ""]);
+});
+
+// piscina depends on this addon, which finds its binary in an optional package for the platform.
+it("a worker thread of an executable calls the native addon of a library, from the unpacked files", async () => {
+	const { code, stdout, stderr } = await tool(["addon"]);
+	expect([code, stderr]).toEqual([0, ""]);
+	expect(JSON.parse(stdout)).toEqual({ priority: expect.any(Number), addon: expect.stringContaining(cwd) });
 });
 
 it("an executable restores a changed file when it starts, and saves what was in it (X1)", async () => {
