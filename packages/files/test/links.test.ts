@@ -20,6 +20,7 @@ async function readLink(link: string): Promise<string | number> {
 		isOwn: () => false,
 		write(parts) {
 			answer = Buffer.concat(parts);
+			return true;
 		},
 		log: () => undefined,
 		counts: { errors: 0 },
