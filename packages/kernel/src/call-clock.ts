@@ -57,6 +57,9 @@ export const callClock: Clock = {
 	},
 };
 
+/** By how many milliseconds `callClock` is ahead of the real clock in this thread. */
+export const skippedCallTime = (): number => moved.skipped;
+
 /** Calls `follow` before each move, until the returned function is called. Worker threads have clocks of their own. */
 export function followCallTime(follow: (milliseconds: number) => void): () => void {
 	moved.followers.add(follow);

@@ -1,7 +1,7 @@
 export { LogAppender, type LogTarget, rotateLog, type ThreadLogLine } from "./append-log.js";
 export { backoff, reconnectBackoff, withJitter } from "./backoff.js";
 export { BoundedMap } from "./bounded-map.js";
-export { callClock, followCallTime, skipCallTime } from "./call-clock.js";
+export { callClock, followCallTime, skipCallTime, skippedCallTime } from "./call-clock.js";
 export { findCompileCache, useCompileCache } from "./compile-cache.js";
 export type { CallClaim } from "./contract/call-claim.js";
 export { findClaimProblem, MAX_CLAIMED } from "./contract/call-claim.js";

@@ -79,6 +79,8 @@ export interface ChannelOpening {
 export interface DirectOptions {
 	/** That of the node, in milliseconds. */
 	readonly stopGrace: number;
+	/** That of the pool. It needs the node to know each call that may be stopped in another thread. */
+	readonly replaceBlocked?: boolean | undefined;
 	/** True in a simulation. Some calls then go through the node for no reason, so that it covers each change of path. */
 	readonly mixesPaths?: boolean;
 }

@@ -1,5 +1,7 @@
 // Tests awaited messages between two threads when one of them blocks or ends. A ring must do what the node does.
+import { readFileSync } from "node:fs";
 import { createRuntime, type Runtime, tell } from "skein";
+import { advance, pause, resume } from "skein/sync";
 import { afterEach, describe, expect, it } from "vitest";
 import { openRing, spawnIn } from "../../support/actor-threads.js";
 import { userProject } from "../../support/user-project.js";
@@ -7,6 +9,13 @@ import { Fuse, Receiver, Sender } from "../fixtures/neighbours.js";
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 const sharedWords = (count: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * count));
+
+/** Spawns a sender in another thread. */
+async function senderApart(runtime: Runtime, to: { thread(): PromiseLike<number> }) {
+	const thread = await to.thread();
+	const spawn = () => runtime.place().spawnActor(Sender);
+	return (await spawnIn(spawn, (own) => own !== thread)).actor;
+}
 
 describe.each([
 	{ path: "the node", direct: false },
@@ -16,11 +25,15 @@ describe.each([
 	afterEach(() => runtime.shutdown({ grace: 0 }));
 
 	async function senderFor(to: { thread(): PromiseLike<number> }) {
-		const thread = await to.thread();
-		const spawn = () => runtime.place().spawnActor(Sender);
-		const { actor: sender } = await spawnIn(spawn, (own) => own !== thread);
-		if (direct) await openRing(runtime, sender, thread);
+		const sender = await senderApart(runtime, to);
+		if (direct) await openRing(runtime, sender, await to.thread());
 		return sender;
+	}
+
+	async function neighbourOf(to: { thread(): PromiseLike<number> }) {
+		const thread = await to.thread();
+		const spawn = () => runtime.place().withTimeout("1h").spawnActor(Receiver);
+		return (await spawnIn(spawn, (own) => own === thread)).actor;
 	}
 
 	async function pair(stopGrace: "1h" | "50ms", timeout: "1h" | "500ms" = "1h") {
@@ -51,6 +64,41 @@ describe.each([
 		await expect.poll(() => runtime.metrics().threadsLost).toBe(1);
 	});
 
+	it("cost the thread that a direct call of theirs blocks after kill()", async () => {
+		const { to, words, sender } = await pair("1h");
+		await to.meet(await neighbourOf(to));
+		expect(await sender.killNested(to, words)).toBe("SKEIN_TASK_CANCELLED");
+		await expect.poll(() => runtime.metrics().threadsLost).toBe(1);
+	});
+
+	it("leave a child process running when they have returned, even if their thread ends", async () => {
+		const { to, sender } = await pair("1h");
+		const pid = await sender.startSleeper(to);
+		await to.exit().outcome();
+		const status = readFileSync(`/proc/${pid}/status`, "utf8");
+		process.kill(pid, "SIGKILL");
+		// It is neither a zombie nor about to be killed.
+		expect(status).toMatch(/^State:\s+[RSD].*^SigPnd:\s+0+$.*^ShdPnd:\s+0+$/ms);
+	});
+
+	it("are refused by a node at its limit, and not lost", async () => {
+		runtime = await createRuntime({ node: { maxCalls: 40 }, pool: { threads: 2, direct } });
+		const to = runtime.place().spawnActor(Receiver);
+		const sender = await senderApart(runtime, to);
+		const outcomes = await sender.outcomes(to, 300);
+		expect(outcomes.filter((code) => code !== "SKEIN_NODE_OVERLOADED")).toEqual(["ok"]);
+	});
+
+	it("reach a thread whose clock a test has moved from one that has started later", async () => {
+		runtime = await createRuntime({ pool: { threads: 2, direct } });
+		const to = runtime.place().spawnActor(Receiver);
+		const first = await senderApart(runtime, to);
+		pause();
+		await advance("1m").finally(resume);
+		await first.exit().outcome();
+		expect(await (await senderFor(to)).outcomes(to, 10)).toEqual(["ok"]);
+	});
+
 	it("cost the thread that they block in native code beyond their timeout", async () => {
 		const { to, sender } = await pair("50ms", "500ms");
 		expect(await sender.stopBlocking(to, "native")).toBe("SKEIN_TASK_DEADLINE");
@@ -59,9 +107,7 @@ describe.each([
 
 	it("settle after an abort while another message blocks their thread", async () => {
 		const { to, words, sender } = await pair("50ms");
-		const thread = await to.thread();
-		const spawn = () => runtime.place().spawnActor(Receiver);
-		const { actor: other } = await spawnIn(spawn, (own) => own === thread);
+		const other = await neighbourOf(to);
 		const outcome = sender.leave(to, words, "abort");
 		await expect.poll(() => words[0]).toBe(1);
 		const gate = words.subarray(2);
@@ -86,9 +132,7 @@ describe.each([
 
 	it("continue then if they are detached", async () => {
 		const { to, words, sender } = await pair("1h");
-		const thread = await to.thread();
-		const spawn = () => runtime.place().withTimeout("1h").spawnActor(Receiver);
-		const { actor: other } = await spawnIn(spawn, (own) => own === thread);
+		const other = await neighbourOf(to);
 		// When this call is aborted, the thread has noticed the end of the other one.
 		const attached = sharedWords(4);
 		await other.share(attached);
@@ -139,4 +183,12 @@ it("a program ends by itself when its actors have called each other through a ri
 		stdout: "direct\n",
 		stderr: "",
 	});
+});
+
+it("awaited messages go through the node if it has to replace blocked threads", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 2, replaceBlocked: true } });
+	const to = runtime.place().spawnActor(Receiver);
+	const sender = await senderApart(runtime, to);
+	for (const _ of upTo(5)) await sender.outcomes(to, 300);
+	expect(await to.direct()).toBe(0);
 });

@@ -4,7 +4,11 @@
  *
  * Only the caller writes. It has a slot from before it sends a call until it has the reply. It writes each time before the word that
  * says that the time is valid.
+ *
+ * The methods take and return times of `callClock`. The memory has those of the real clock, because a test can move each thread's
+ * clock by a different amount.
  */
+import { skippedCallTime } from "@skein/kernel";
 
 /** Further calls go through the node. */
 const MAX_CALLS = 4_096;
@@ -41,7 +45,7 @@ export class PeerCalls {
 	take(deadline: number, grace: number, isDetached: boolean): number {
 		const slot = this.#free.pop() ?? (this.#used < MAX_CALLS ? this.#used++ : -1);
 		if (slot < 0) return slot;
-		this.#times[slot * TIMES_PER_SLOT + DEADLINE] = deadline;
+		this.#times[slot * TIMES_PER_SLOT + DEADLINE] = deadline - skippedCallTime();
 		this.#times[slot * TIMES_PER_SLOT + GRACE] = grace;
 		this.#words[slot * WORDS_PER_SLOT + FLAGS] = isDetached ? DETACHED : 0;
 		return slot;
@@ -53,7 +57,7 @@ export class PeerCalls {
 
 	/** A killed task has no grace period. */
 	stop(slot: number, now: number, isKill: boolean): void {
-		if (!this.isStopped(slot)) this.#times[slot * TIMES_PER_SLOT + STOPPED_AT] = now;
+		if (!this.isStopped(slot)) this.#times[slot * TIMES_PER_SLOT + STOPPED_AT] = now - skippedCallTime();
 		Atomics.or(this.#words, slot * WORDS_PER_SLOT + FLAGS, isKill ? ABORTED | KILLED : ABORTED);
 		Atomics.add(this.#words, STOPS, 1);
 	}
@@ -71,7 +75,7 @@ export class PeerCalls {
 	}
 
 	deadline(slot: number): number {
-		return this.#times[slot * TIMES_PER_SLOT + DEADLINE]!;
+		return this.#times[slot * TIMES_PER_SLOT + DEADLINE]! + skippedCallTime();
 	}
 
 	grace(slot: number): number {
@@ -81,7 +85,7 @@ export class PeerCalls {
 	/** When the grace period ends that follows the stop of the call, or else its deadline. */
 	overdueAt(slot: number): number {
 		const stoppedAt = this.isStopped(slot)
-			? this.#times[slot * TIMES_PER_SLOT + STOPPED_AT]!
+			? this.#times[slot * TIMES_PER_SLOT + STOPPED_AT]! + skippedCallTime()
 			: Number.POSITIVE_INFINITY;
 		return Math.min(stoppedAt, this.deadline(slot)) + this.grace(slot);
 	}

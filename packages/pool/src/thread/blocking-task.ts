@@ -12,7 +12,7 @@ export interface BlockingTask {
 	readonly call?: number | undefined;
 	/** For how many milliseconds the task has been abandoned. Absent if it is not. */
 	readonly left?: number | undefined;
-	/** True if it is the task of a direct call, and its grace period is over. */
+	/** True if it is the task of a direct call, and its grace period or that of a direct task above it is over. */
 	readonly isOverdue?: boolean;
 }
 
@@ -25,7 +25,10 @@ export function exposeBlockingTask(clock: Clock): void {
 	setGlobalFlag(KEY, (): BlockingTask => {
 		const task = currentTaskStore.getStore();
 		const left = task?.leftAt === undefined ? undefined : clock.now() - task.leftAt;
-		const isOverdue = task?.direct !== undefined && task.direct.overdueAt <= clock.now();
+		// The node knows neither the task nor the direct ones above it, with which it is aborted.
+		let isOverdue = false;
+		for (let origin = task?.direct; origin !== undefined; origin = origin.parent?.direct)
+			isOverdue ||= origin.overdueAt <= clock.now();
 		return { thread: threadId, call: task?.root, left, isOverdue };
 	});
 }

@@ -9,6 +9,8 @@ import type { DirectTasks } from "./direct-tasks.js";
 export interface ChannelServer {
 	/** Sends a frame of a nested call to the node. */
 	send(frame: Frame): void;
+	/** Wakes the node for what was sent, before the turn is over. */
+	flush(): void;
 	/** From now on `hook` is called before a task sends a frame to the node. It replaces an earlier one. */
 	beforeReplies?(hook: () => void): void;
 	/** Absent if no nested call may stay in the thread. */

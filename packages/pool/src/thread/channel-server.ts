@@ -114,6 +114,10 @@ class Server implements ChannelServer {
 		this.#sender.send(frame);
 	}
 
+	flush(): void {
+		this.#sender.flush();
+	}
+
 	readonly #turn = (): void => {
 		try {
 			this.#takeTurn();

@@ -319,6 +319,7 @@ export class RunningTask implements CurrentTask {
 	end(): void {
 		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;
+		if (this.direct !== undefined) this.programs?.disown();
 		this.direct = undefined;
 		this.ended?.();
 		if (this.outputs !== undefined) for (const memory of this.outputs.splice(0)) memory.release();

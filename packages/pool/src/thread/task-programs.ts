@@ -35,17 +35,22 @@ interface OwnedProgram {
 	mayBeShared(): boolean;
 }
 
+interface RunningProgram extends OwnedProgram {
+	/** Notifies the node that the process belongs to none of its calls. */
+	disown(): void;
+}
+
 /** The running child processes of one task. */
 export class TaskPrograms {
 	/** How many the task has started in all. */
 	started = 0;
-	readonly #running = new Map<number, OwnedProgram>();
+	readonly #running = new Map<number, RunningProgram>();
 	/** Those that were sent SIGTERM, with their descendants at that time. */
 	#stopped: readonly Program[] = [];
 	/** Those that the abort has ended. */
 	readonly #ended = new Set<number>();
 
-	add(pid: number, program: OwnedProgram): void {
+	add(pid: number, program: RunningProgram): void {
 		this.started += 1;
 		this.#running.set(pid, program);
 	}
@@ -53,6 +58,11 @@ export class TaskPrograms {
 	/** Returns false if the task did not have it. */
 	delete(pid: number): boolean {
 		return this.#running.delete(pid);
+	}
+
+	/** Called when a direct task has ended (G1). The node knows its processes under the id of a call that may continue. */
+	disown(): void {
+		for (const program of this.#running.values()) program.disown();
 	}
 
 	stop(): void {
@@ -125,11 +135,12 @@ function started(child: ChildProcess, pid: number, { current, notify }: Watch): 
 	if (owner !== undefined) {
 		owner.programs ??= new TaskPrograms();
 		const { programs } = owner;
+		const disown = (): void => notify(TaskEvent.starts, NO_CALL, pid);
 		const release = (): void => {
-			if (programs.delete(pid)) notify(TaskEvent.starts, NO_CALL, pid);
+			if (programs.delete(pid)) disown();
 		};
 		const isOtherTask = (): boolean => (current() ?? owner) !== owner;
-		programs.add(pid, watchSharing(child, isOtherTask, release));
+		programs.add(pid, { ...watchSharing(child, isOtherTask, release), disown });
 		watchLateWrites(child, () => programs.hasEnded(pid), current);
 		// A library calls `unref` right after it has started its helper.
 		if (owner.isOver) queueMicrotask(() => programs.kill());

@@ -27,7 +27,10 @@ export function threadOptions(
 			logs,
 			tasks: pool.tasks,
 			// The node can show only the arguments that pass through it.
-			direct: pool.direct === false || showArguments === true ? undefined : { stopGrace: node.stopGrace },
+			direct:
+				pool.direct === false || showArguments === true
+					? undefined
+					: { stopGrace: node.stopGrace, replaceBlocked: pool.replaceBlocked },
 			logLevel: log?.level,
 			logTarget: log?.file === undefined ? undefined : { file: resolve(log.file), rotate: log.rotate },
 			extensions: filesForThreads(),

@@ -5,7 +5,7 @@
  *     the receiver keeps the order in the other direction.
  */
 import { textsOf } from "@skein/codec";
-import { type Frame, keepFrame, platform } from "@skein/kernel";
+import { type Frame, keepFrame } from "@skein/kernel";
 import type { DirectInbox, RunningTask } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
 import type { ThreadOfNode } from "../call/address.js";
@@ -30,6 +30,8 @@ export interface RingAccess {
 	readonly serve: RegisteredFunction;
 	/** The ring from the node to this thread. */
 	readonly channel: SharedArrayBuffer;
+	/** False if only tells may take a ring. */
+	readonly takesCalls: boolean;
 }
 
 /** A thread gets a ring when this many messages to it have gone through the node within WINDOW_MS. */
@@ -76,7 +78,7 @@ export class DirectMessages {
 			record.attach(parent);
 			return true;
 		}
-		const peer = mayBypass && !isHere && fitsRing(call, args[0], parent) ? this.#connect(call) : undefined;
+		const peer = mayBypass && !isHere && this.#fitsRing(call, args[0], parent) ? this.#connect(call) : undefined;
 		const frame = peer?.link?.relayed.has(receiver) === false ? host.encode(call, args) : undefined;
 		if (frame !== undefined && peer!.link!.send(record, frame)) {
 			peer!.bypassed = 0;
@@ -91,6 +93,15 @@ export class DirectMessages {
 		};
 		if (frame !== undefined) host.relay(record, frame, parent);
 		return frame !== undefined;
+	}
+
+	/**
+	 * A tell in a ring cannot be stopped. An awaited message needs a timeout, because only that ends a thread which it blocks in
+	 * native code.
+	 */
+	#fitsRing({ to, timeout, plan }: OutgoingCall, head: unknown, parent: RunningTask | undefined): boolean {
+		if (timeout === 0) return parent?.isOver !== false && to!.receiver!.isTell(head);
+		return this.#host.rings?.takesCalls === true && !plan.idempotent && to!.receiver!.isCall(head);
 	}
 
 	/** Opens a ring to the thread of the message if that is worth it. */
@@ -111,13 +122,4 @@ export class DirectMessages {
 		peer.bypassed = 0;
 		return peer;
 	}
-}
-
-/**
- * A tell in a ring cannot be stopped. An awaited message needs a timeout, because only that ends a thread which it blocks in
- * native code.
- */
-function fitsRing({ to, timeout, plan }: OutgoingCall, head: unknown, parent: RunningTask | undefined): boolean {
-	if (timeout === 0) return parent?.isOver !== false && to!.receiver!.isTell(head);
-	return platform.hasSharedClock && !plan.idempotent && to!.receiver!.isCall(head);
 }

@@ -1,6 +1,6 @@
 /** Opens the channel of a worker thread, and makes `spawnFn` inside its tasks use the node. */
 import { threadId } from "node:worker_threads";
-import { callClock, setGlobalFlag } from "@skein/kernel";
+import { callClock, platform, setGlobalFlag } from "@skein/kernel";
 import {
 	adoptProcessInfo,
 	type ChannelOpening,
@@ -29,7 +29,8 @@ export function openWorkerChannel(opening: ChannelOpening): number {
 	setGlobalFlag("skein.thread", true);
 	const caller = new ThreadCaller(opening.origin, opening.streams, callClock, opening.node);
 	const server = serveChannel(opening, caller, callClock);
-	caller.connect(server, { serve: offerRings(server), channel: opening.toThread });
+	const takesCalls = platform.hasSharedClock && opening.direct?.replaceBlocked !== true;
+	caller.connect(server, { serve: offerRings(server), channel: opening.toThread, takesCalls });
 	const spawner = new Spawner(caller);
 	spawner.configure(opening.functions);
 	setThreadSpawner(spawner);

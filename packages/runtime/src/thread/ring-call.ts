@@ -1,7 +1,7 @@
 /** The caller's end of an awaited message that has gone into a ring. `arrived-message.ts` has the other end. */
 import { type Frame, FrameKind, frameKind, type Timer } from "@skein/kernel";
 import type { PeerCalls, PeerWriter } from "@skein/pool/thread";
-import type { OutgoingCall } from "../call/outgoing-call.js";
+import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 import type { DirectHost } from "./direct-call.js";
 import type { DirectRoute } from "./task-call.js";
 
@@ -37,7 +37,7 @@ export class RingCall implements DirectRoute {
 	stop(reason: "abort" | "kill" | "deadline"): void {
 		const { host, ring, calls } = this.#link;
 		const now = host.clock.now();
-		if (this.#withdraw()) this.#link.release(this);
+		if (this.position >= 0 && ring.withdraw(this.position)) this.#link.release(this);
 		else {
 			calls.stop(this.slot, now, reason === "kill");
 			ring.wake();
@@ -58,15 +58,19 @@ export class RingCall implements DirectRoute {
 		this.#link.sendDown(this, frame);
 	}
 
-	/** Gets the reply, and the reports before it. */
-	onFrame(frame: Frame, now: number): void {
-		const { caller, activity } = this.#link.host;
+	/**
+	 * Gets the reply, and the reports before it.
+	 * @param readAt when the thread began to read its batch
+	 */
+	onFrame(frame: Frame, readAt: number): void {
+		const { caller, activity, clock } = this.#link.host;
 		const kind = frameKind(frame.view, frame.start);
 		if (kind < FrameKind.items) this.#link.release(this);
 		const call = this.#call;
 		if (call === undefined) return;
 		if (kind >= FrameKind.items) return void caller.receive(call, frame);
 		// The other thread may notice the deadline first.
+		const now = kind === FrameKind.ok ? readAt : clock.now();
 		const isCancelled = kind === FrameKind.cancelled || (kind !== FrameKind.ok && now >= call.deadline);
 		if (call.abortAsked || isCancelled) return void this.#cancel(now);
 		this.#end();
@@ -75,19 +79,14 @@ export class RingCall implements DirectRoute {
 	}
 
 	/** Called when the link has ended. */
-	lose(error: Error): void {
+	lose(failure: CallFailure): void {
 		const { caller, activity, clock } = this.#link.host;
-		const mayHaveRun = !this.#withdraw();
 		const call = this.#call;
 		if (call === undefined) return;
 		if (call.abortAsked) return void this.#cancel(clock.now());
 		this.#end();
 		activity.count(call, "lost", 0);
-		caller.fail(call, { kind: "lost", mayHaveRun, error });
-	}
-
-	#withdraw(): boolean {
-		return this.position >= 0 && this.#link.ring.withdraw(this.position);
+		caller.fail(call, failure);
 	}
 
 	#cancel(now: number): void {

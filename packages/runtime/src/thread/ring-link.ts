@@ -15,6 +15,7 @@ import {
 	frameKind,
 	frameOrigin,
 	LinkedQueue,
+	realClock,
 	SkeinError,
 	setFrameCall,
 	setFrameOrigin,
@@ -82,7 +83,8 @@ export class RingLink extends OutgoingCall implements RingSender {
 		tasks.outside(() => {
 			caller.start(this, memories);
 			inbox.sources.add(this);
-			void this.#replies.follow(() => inbox.poll());
+			// A poll may read a refusal, whose search must not overtake the message that is being sent.
+			void Promise.resolve().then(() => this.#replies.follow(() => inbox.poll()));
 			this.#watch();
 		});
 	}
@@ -135,7 +137,8 @@ export class RingLink extends OutgoingCall implements RingSender {
 
 	settleReply(reply: Frame): void {
 		const kind = frameKind(reply.view, reply.start);
-		this.#end(kind === FrameKind.threw || kind === FrameKind.refused ? decodeFailure(reply) : undefined);
+		const isRefused = kind === FrameKind.refused;
+		this.#end(isRefused || kind === FrameKind.threw ? decodeFailure(reply) : undefined, isRefused);
 	}
 
 	settleFailure({ error }: CallFailure): void {
@@ -204,7 +207,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 
 	#watch(): void {
 		if (this.#timer !== undefined || this.state === "done") return;
-		this.host.tasks.outside(() => (this.#timer = this.host.clock.schedule(COLLECT_MS, this.#check)));
+		this.host.tasks.outside(() => (this.#timer = realClock.schedule(COLLECT_MS, this.#check)));
 	}
 
 	readonly #check = (): void => {
@@ -216,7 +219,11 @@ export class RingLink extends OutgoingCall implements RingSender {
 		if (!isIdle || this.#written.size > 0) this.#watch();
 	};
 
-	#end(error: Error = new SkeinError("SKEIN_TASK_LOST", "the ring to the thread of the actor was closed")): void {
+	/** @param isRefused true if the node has refused the link, as it would have refused its messages */
+	#end(
+		error: Error = new SkeinError("SKEIN_TASK_LOST", "the ring to the thread of the actor was closed"),
+		isRefused = false,
+	): void {
 		this.finish();
 		this.ring.close();
 		this.#timer?.cancel();
@@ -224,19 +231,17 @@ export class RingLink extends OutgoingCall implements RingSender {
 		this.#replies.close();
 		const { caller, activity, inbox } = this.host;
 		inbox.sources.delete(this);
-		const loseTell = (call: OutgoingCall, mayHaveRun: boolean): void => {
+		const lose = (message: OutgoingCall | RingCall, mayHaveRun: boolean): void => {
+			const failure: CallFailure = isRefused ? { kind: "unplaced", error } : { kind: "lost", mayHaveRun, error };
+			if (message instanceof RingCall) return void message.lose(failure);
 			activity.leaves();
-			activity.count(call, "lost", 0);
-			caller.fail(call, { kind: "lost", mayHaveRun, error });
+			activity.count(message, "lost", 0);
+			caller.fail(message, failure);
 		};
 		for (const message of this.#open.values())
-			if (!(message instanceof RingCall)) loseTell(message, true);
-			else if (message.position < 0) message.lose(error);
+			if (!(message instanceof RingCall) || message.position < 0) lose(message, true);
 		this.#open.clear();
-		for (let next = this.#written.shift(); next !== undefined; next = this.#written.shift()) {
-			const { message, position } = next;
-			if (message instanceof RingCall) message.lose(error);
-			else if (message !== undefined) loseTell(message, !this.ring.withdraw(position));
-		}
+		for (let next = this.#written.shift(); next !== undefined; next = this.#written.shift())
+			if (next.message !== undefined) lose(next.message, !this.ring.withdraw(next.position));
 	}
 }

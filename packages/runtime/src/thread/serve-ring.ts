@@ -9,6 +9,7 @@ import {
 	frameRemaining,
 	HEADER_BYTES,
 	KEPT_STREAM,
+	realClock,
 	setFrameOrigin,
 	type Timer,
 	writeHeader,
@@ -91,7 +92,7 @@ class ServedRing implements RingReceiver {
 		this.#inbox.sources.add(reader);
 		// The calls after this one may have been sent after the first messages.
 		this.#inbox.mark();
-		this.#timer = task.clock.schedule(POLL_MS, this.#poll);
+		this.#timer = realClock.schedule(POLL_MS, this.#poll);
 		await reader.follow(() => {
 			if (this.calls.stops !== this.#stops) this.#check();
 			return this.#open === 0;
@@ -106,6 +107,8 @@ class ServedRing implements RingReceiver {
 		if (this.#replies.write(frame)) return;
 		this.#forwarded += 1;
 		this.#server.send(wrap(frame, FrameKind.items, this.task.call));
+		// The next message may block the thread.
+		this.#server.flush();
 	}
 
 	ended(): void {
@@ -134,7 +137,7 @@ class ServedRing implements RingReceiver {
 		const isIdle = this.#idlePolls >= MAX_IDLE_POLLS;
 		if (isIdle && this.#open === 0) this.reader.close();
 		if (clock.now() - this.#checkedAt >= CHECK_MS) this.#check();
-		this.#timer = clock.schedule(isIdle ? CHECK_MS : POLL_MS, this.#poll);
+		this.#timer = realClock.schedule(isIdle ? CHECK_MS : POLL_MS, this.#poll);
 	};
 
 	#check(): void {
