@@ -6,11 +6,11 @@
  *     the whole timeout. JavaScript that is only busy does not count: the inspector can interrupt it.
  * D2  from then until the call returns they are refused at once, so that the timeouts of a child's requests do not add up.
  * D3  time is counted in ticks, so a process that was stopped refuses nothing when it continues.
- * D4  earlier users, and requests that are already being served, wait until the final timeout, and then get ETIMEDOUT. They hold
+ * D4  earlier users, and requests that are already being served, wait until `blockedTimeout`, and then get ETIMEDOUT. They hold
  *     the kernel's locks of files and directories, and a child that waits for such a lock sends no request that could be refused.
  *     Their earlier writes stay in the working copy. A request that was being served may still take effect.
- * D5  a write of mapped memory is never refused, because the kernel would drop changes that the program has already made. At the
- *     final timeout it is confirmed, and it is served when the call returns. `msync` and `close` fail until then.
+ * D5  a write of mapped memory is never refused, because the kernel would drop changes that the program has already made. At
+ *     `blockedTimeout` it is confirmed, and it is served when the call returns. `msync` and `close` fail until then.
  */
 import { constants } from "node:os";
 import { MessageChannel, parentPort, workerData } from "node:worker_threads";
@@ -32,16 +32,18 @@ const MIN_TIMEOUT_MS = 1_000;
 const WARN_AFTER_MS = 3_000;
 
 const { folder, device, state, pending, responses, isServedByMainThread, ...data } = workerData as DeadlineData;
-const finalTimeout = Math.max(data.finalTimeout, MIN_TIMEOUT_MS);
-const timeout = Math.min(Math.max(data.timeout, MIN_TIMEOUT_MS), finalTimeout);
+const maxBlockedMs = Math.max(data.maxBlockedMs ?? Number.POSITIVE_INFINITY, MIN_TIMEOUT_MS);
+const timeout = Math.min(Math.max(data.timeout, MIN_TIMEOUT_MS), maxBlockedMs);
 
+const OTHERS =
+	data.maxBlockedMs === undefined ? "wait unless `blockedTimeout` is set" : `ETIMEDOUT after ${maxBlockedMs / 1000} s`;
 const BLOCKED =
 	"a process waits for this mount, but the program that serves it is blocked, for example in execSync, or in starting a child whose " +
 	`executable or directory is in the mount, also through PATH. New processes get EACCES after ${timeout / 1000} s, ` +
-	`and the others ETIMEDOUT after ${finalTimeout / 1000} s. ` +
+	`and the others ${OTHERS}. ` +
 	"Start children asynchronously and through `/bin/sh -c`, or use `skein mount`";
 
-const all = new WaitingRequests(data.table);
+const all = data.table && new WaitingRequests(data.table);
 /** The requests of new users. */
 let waiting: TimedRequest[] = [];
 /** The last ping, with the count of responses before it. */
@@ -67,7 +69,7 @@ function tick(): void {
 		if (ping.age === TICK_MS && isServedByMainThread) interruptMainThread();
 		if (ping.age >= WARN_AFTER_MS) explainOnce(folder, BLOCKED);
 		refuseIfOverdue();
-		if (isBlockedFor(finalTimeout) && isServing()) endAllWaits();
+		if (isBlockedFor(maxBlockedMs) && isServing()) endAllWaits();
 	} else if (Atomics.load(pending, 0) > 0) {
 		ping = { responses: count, age: 0 };
 		parentPort!.postMessage("ping");
@@ -79,7 +81,7 @@ function refuseIfOverdue(): void {
 	explainOnce(folder, BLOCKED);
 	for (const { id, slot, claim } of waiting.splice(0)) {
 		if (!isServing() || !takeClaim(claim, Claim.refused)) continue;
-		if (slot !== undefined) all.remove(slot, id);
+		if (slot !== undefined) all!.remove(slot, id);
 		// After EACCES, a search of PATH continues with the next directory.
 		reply(Atomics.load(device, 0), id, constants.errno.EACCES);
 	}
@@ -87,7 +89,7 @@ function refuseIfOverdue(): void {
 
 /** D4 and D5. The kernel takes only the first reply to a request. */
 function endAllWaits(): void {
-	for (const { id, mappedBytes } of all.removeAll()) {
+	for (const { id, mappedBytes } of all!.removeAll()) {
 		if (mappedBytes > 0) reply(Atomics.load(device, 0), id, 0, writeReply(mappedBytes));
 		else reply(Atomics.load(device, 0), id, constants.errno.ETIMEDOUT);
 	}

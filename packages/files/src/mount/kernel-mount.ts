@@ -23,8 +23,8 @@ import { WaitingRequests } from "./waiting-requests.js";
 export interface KernelMountOptions extends MountRequest {
 	/** How many milliseconds the request of a new user waits while this thread is blocked. */
 	readonly timeout: number;
-	/** The same for all other requests. */
-	readonly finalTimeout: number;
+	/** The same for all other requests. Undefined if they have no limit. */
+	readonly maxBlockedMs: number | undefined;
 	/** Whether neither this process nor its children use the mount. Then it needs no deadlines and no watchdog. */
 	readonly isForOthers: boolean;
 	/** Resolves when the request has its reply. */
@@ -51,11 +51,12 @@ let startQueue: Promise<void> = Promise.resolve();
 
 /** @throws EACCES, EIO */
 export async function openKernelMount(options: KernelMountOptions): Promise<KernelMount> {
-	const { receive, log, timeout, finalTimeout, isForOthers, ...request } = options;
+	const { receive, log, timeout, maxBlockedMs, isForOthers, ...request } = options;
 	const { folder } = request;
 	const state = sharedWord();
-	const shared = { folder, state, pending: sharedWord(), table: new WaitingRequests().memory };
-	const deadlines = isForOthers ? undefined : await startDeadlineThread({ ...shared, timeout, finalTimeout });
+	const table = maxBlockedMs === undefined ? undefined : new WaitingRequests().memory;
+	const shared = { folder, state, pending: sharedWord(), table };
+	const deadlines = isForOthers ? undefined : await startDeadlineThread({ ...shared, timeout, maxBlockedMs });
 	const device = await mountDevice(request).catch((error: unknown) => {
 		deadlines?.stop();
 		throw error;
@@ -132,15 +133,15 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 function startReader(data: ReaderData, receive: KernelMountOptions["receive"]): Worker {
 	const ports = data.deadlines === undefined ? [] : [data.deadlines];
 	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", data, ports);
-	const waiting = new WaitingRequests(data.table);
+	const waiting = data.table && new WaitingRequests(data.table);
 	return reader.on("message", async (message: ForwardedRequest) => {
 		const { request, slot, claim } = "request" in message ? message : { request: message };
 		const parsed = readRequest(request);
 		const isAwaited = !BACKGROUND_OPS.includes(parsed.op);
 		// A write of mapped memory may have been confirmed already.
-		const isWanted = slot === undefined || waiting.has(slot, parsed.id) || mappedBytesOf(parsed) > 0;
+		const isWanted = slot === undefined || waiting!.has(slot, parsed.id) || mappedBytesOf(parsed) > 0;
 		if (isWanted && (claim === undefined || takeClaim(claim, Claim.served))) await receive(request);
-		if (slot !== undefined) waiting.remove(slot, parsed.id);
+		if (slot !== undefined) waiting!.remove(slot, parsed.id);
 		if (isAwaited) Atomics.sub(data.pending, 0, 1);
 	});
 }

@@ -13,8 +13,8 @@ export interface ReaderData {
 	readonly state: Int32Array;
 	/** The number of forwarded requests for whose replies programs wait. */
 	readonly pending: Int32Array;
-	/** The memory of `WaitingRequests`. */
-	readonly table: SharedArrayBuffer;
+	/** The memory of `WaitingRequests`. Undefined without `blockedTimeout`. */
+	readonly table: SharedArrayBuffer | undefined;
 	/** The kernel's id of the serving thread. */
 	readonly server: number;
 	/** Takes each `TimedRequest`. Undefined if the mount has no deadline thread. */
@@ -24,8 +24,8 @@ export interface ReaderData {
 export interface DeadlineData extends Pick<ReaderData, "folder" | "state" | "pending" | "table"> {
 	/** In milliseconds. */
 	readonly timeout: number;
-	/** In milliseconds. After it, no request waits any longer. */
-	readonly finalTimeout: number;
+	/** The option `blockedTimeout`. After it, no request waits any longer. */
+	readonly maxBlockedMs: number | undefined;
 	/** The serving thread raises it whenever it responds. */
 	readonly responses: Int32Array;
 	readonly isServedByMainThread: boolean;

@@ -1,6 +1,6 @@
 /** `mount` makes a remote directory available to every program on this machine. */
 import { resolve } from "node:path";
-import { KeepAlive, onProcessEvent, platform, realClock } from "@skein/kernel";
+import { type Duration, KeepAlive, onProcessEvent, parseDuration, platform, realClock } from "@skein/kernel";
 import { type MountMetrics, openMounts } from "@skein/runtime/seam";
 import { fileError } from "../file-error.js";
 import type { DirectoryOptions } from "../open-file.js";
@@ -24,10 +24,13 @@ export interface MountOptions extends DirectoryOptions {
 	 * Default: `skein/recovery` in `XDG_STATE_HOME`, or else in `~/.local/state`.
 	 */
 	readonly recovery?: string;
+	/**
+	 * How long this program may be blocked, for example in `execSync`, before the system calls of all users of the mount fail with
+	 * ETIMEDOUT until it continues. At least 1 s. Default: no limit, so a child that needs a lock of a waiting user hangs.
+	 */
+	readonly blockedTimeout?: Duration;
 	/** @internal Whether neither this process nor its children use the mount. */
 	readonly isForOthers?: boolean;
-	/** @internal How many milliseconds earlier users wait while this thread is blocked. Default: ten times `timeout`. */
-	readonly finalTimeout?: number;
 	/** @internal Called if the mount ends with files that are not stored. */
 	readonly onUnstored?: () => void;
 	/**
@@ -62,7 +65,7 @@ export interface Mount extends AsyncDisposable {
  *
  * This program serves the mount while it runs, so blocking calls such as `readFileSync` fail there with EACCES.
  * After `timeout`, so does starting a child whose executable or `cwd` is in the mount, and a child of `execSync` that uses it.
- * If such a call blocks for ten times `timeout`, all other users of the mount get ETIMEDOUT until it returns.
+ * Earlier users of the mount wait for such a call, unless `blockedTimeout` is set.
  *
  * @throws SKEIN_FILES_DENIED, SKEIN_FILES_MISSING, SKEIN_FILES_KIND, SKEIN_FILES_SOURCE, SKEIN_FILES_TIMEOUT
  * @example await using view = await mount("skein://node-a/data", "/mnt/data");
@@ -82,7 +85,8 @@ export async function mount(
 		clock: realClock,
 		log: (message) => openMounts.has(monitor) && log(message),
 	});
-	const { recovery: recoveryDirectory, isForOthers: _, onUnstored: __, finalTimeout: ___, ...treeOptions } = options;
+	const { recovery: recoveryDirectory, isForOthers: _, onUnstored: __, blockedTimeout, ...treeOptions } = options;
+	const maxBlockedMs = blockedTimeout === undefined ? undefined : parseDuration(blockedTimeout, "blockedTimeout");
 	const tree = await openTree(from, treeOptions, monitor);
 	let recovery: Recovery | undefined;
 	try {
@@ -91,7 +95,10 @@ export async function mount(
 			throw fileError("EINVAL", `a mount at ${at} would hide its own source; choose another mount point`);
 		recovery = tree.writing && new Recovery({ folder: recoveryDirectory, mountPoint: at, log });
 		await recovery?.open();
-		return await serve({ name: [from].flat()[0] ?? "", folder: at, tree, monitor, recovery, log }, options);
+		return await serve(
+			{ name: [from].flat()[0] ?? "", folder: at, tree, monitor, recovery, log, maxBlockedMs },
+			options,
+		);
 	} catch (error) {
 		recovery?.close();
 		await tree.close();
@@ -107,9 +114,6 @@ function logSafely(line: string): void {
 	console.error(line);
 }
 
-/** Most blocking calls return by themselves, and a user of the mount that only has to wait for that should not fail. */
-const FINAL_TIMEOUT_FACTOR = 10;
-
 interface MountParts {
 	readonly name: string;
 	readonly folder: string;
@@ -117,17 +121,18 @@ interface MountParts {
 	readonly monitor: MountMonitor;
 	readonly recovery: Recovery | undefined;
 	readonly log: (message: string) => void;
+	readonly maxBlockedMs: number | undefined;
 }
 
 async function serve(
-	{ name, folder, tree, monitor, recovery, log }: MountParts,
+	{ name, folder, tree, monitor, recovery, log, maxBlockedMs }: MountParts,
 	options: MountOptions,
 ): Promise<Mount> {
 	const { timeout } = tree;
-	const { allowOthers = false, isForOthers = false, finalTimeout = FINAL_TIMEOUT_FACTOR * timeout } = options;
+	const { allowOthers = false, isForOthers = false } = options;
 	const write = tree.writing !== undefined;
 	const receive = (request: Uint8Array): Promise<void> => mounted.receive(request);
-	const deadlines = { isForOthers, timeout, finalTimeout };
+	const deadlines = { isForOthers, timeout, maxBlockedMs };
 	const kernel = await openKernelMount({ name, write, folder, allowOthers, ...deadlines, receive, log });
 	const closeSync = (): void => {
 		mounted.closeSync();

@@ -65,7 +65,15 @@ export async function openTree(
 	options: DirectoryOptions & { readonly write?: boolean; readonly links?: boolean },
 	monitor: MountMonitor,
 ): Promise<MountedTree> {
-	warnOfUnknownOptions("mount", options, [...READ_OPTIONS, "allowOthers", "links", "owner", "recovery", "write"]);
+	warnOfUnknownOptions("mount", options, [
+		...READ_OPTIONS,
+		"allowOthers",
+		"blockedTimeout",
+		"links",
+		"owner",
+		"recovery",
+		"write",
+	]);
 	const settings = await readSettings(options, from);
 	const { source: plain, address, block = settings.block } = await openDirectory(from, options);
 	const origin = options.write === true || options.links === true ? (plain.withLinks?.() ?? plain) : plain;

@@ -37,7 +37,7 @@ const REFUSED =
 	"this program serves the mount, so its blocking calls there fail with EACCES; use asynchronous calls, or `skein mount`";
 
 const { folder, device, state, pending, table, server, deadlines } = workerData as ReaderData;
-const waiting = new WaitingRequests(table);
+const waiting = table && new WaitingRequests(table);
 /** The claim of each thread's last request as a new user. Least recently seen first. */
 const claims = new Map<number, Int32Array>();
 const buffer = new Uint8Array(BUFFER_BYTES);
@@ -77,7 +77,7 @@ function forwardAwaited(request: Uint8Array<ArrayBuffer>, parsed: Request): void
 	let message: ForwardedRequest = request;
 	if (deadlines !== undefined) {
 		const mappedBytes = mappedBytesOf(parsed);
-		const slot = waiting.add(parsed.id, mappedBytes);
+		const slot = waiting?.add(parsed.id, mappedBytes);
 		message = { request, slot, claim: mappedBytes > 0 ? undefined : startDeadline(parsed, slot) };
 	}
 	parentPort?.postMessage(message, [request.buffer]);
@@ -85,7 +85,7 @@ function forwardAwaited(request: Uint8Array<ArrayBuffer>, parsed: Request): void
 
 /**
  * Returns the request's claim, if it is that of a new user. A thread that has been served is older than any child that blocks the
- * serving thread later. So only the final timeout applies to it.
+ * serving thread later. So only `blockedTimeout` applies to it.
  */
 function startDeadline({ id, thread }: Request, slot: number | undefined): Int32Array | undefined {
 	const last = claims.get(thread);
