@@ -65,7 +65,6 @@ describe.each([
 
 	it("return small, large and transferred results in order", async () => {
 		const { to, sender } = await pair();
-		expect(await sender.isDirect(to)).toBe(hasRing === true || (direct && threads === 1));
 		const sizes = [8, 8, 100_000, 8, 8, 100_000, 8, 3_000_000, 8];
 		expect(await sender.results(to, sizes)).toEqual(sizes.map((size, n) => [n, size]));
 	});

@@ -46,6 +46,7 @@ describe.each([
 
 	it("return their results in order after the caller has blocked", async () => {
 		const { to, words, sender } = await pair("1h");
+		expect(await sender.isDirect(to)).toBe(direct);
 		expect(await sender.unread(to, words, 400)).toEqual(upTo(400));
 	});
 
