@@ -20,7 +20,7 @@ const CONTESTANTS = ["skein", "0.3.0", ...ACTORS, "piscina", "plain"];
 
 const ROWS: Record<string, readonly [title: string, workload: string, threads: number, peers: string[]]> = {
 	"ping-pong": ["ping-pong, one thread: round trips", "pingPong", 1, ACTORS],
-	"ping-pong-2": ["ping-pong between two threads", "pingPong", 2, ["erlang"]],
+	"ping-pong-2": ["ping-pong on two threads", "pingPong", 2, ["erlang"]],
 	ring: ["ring of 100 actors with 100 tokens, one thread: messages", "ring", 1, ACTORS],
 	"ring-2": ["the ring on two threads", "ring", 2, ["erlang"]],
 	skynet: ["Skynet of 1,111, one thread: actors started and stopped", "skynet", 1, ACTORS],
@@ -94,11 +94,12 @@ async function measureRow(name: string): Promise<void> {
 	if (ours === undefined) return;
 	// A round of the chain must span its garbage collections, and it reuses memory only after each thread has run it a few times.
 	// Its loops run at one of two speeds on a shared machine, so the median needs more rounds.
+	// Single rounds of ping-pong differ by a third, too.
 	const length = isChain ? 1_500 : 450;
 	const measure = { kind: "throughput", inFlight: 1, warmUp: 4 } as const;
 	const rounds = flags.quick
 		? { rounds: 3, length: (2 * length) / 3, retryBudgetMs: 0 }
-		: { rounds: isChain ? 15 : 5, length, retryBudgetMs: 1_500 };
+		: { rounds: isChain || workload === "pingPong" ? 15 : 5, length, retryBudgetMs: 1_500 };
 	const row = await runSubject(
 		{ area: "actors", title, measure, ours, against },
 		{ ...rounds, profile: flags.profile },
