@@ -9,14 +9,20 @@ import type { DirectTasks } from "./direct-tasks.js";
 export interface ChannelServer {
 	/** Sends a frame of a nested call to the node. */
 	send(frame: Frame): void;
-	/** Wakes the node for what was sent, before the turn is over. */
-	flush(): void;
 	/** From now on `hook` is called before a task sends a frame to the node. It replaces an earlier one. */
 	beforeReplies?(hook: () => void): void;
 	/** Absent if no nested call may stay in the thread. */
 	readonly spawns?: SpawnPort | undefined;
 	/** Absent if all calls of tasks go through the node. */
-	readonly direct?: { readonly tasks: DirectTasks; readonly inbox: DirectInbox } | undefined;
+	readonly direct?: DirectPort | undefined;
+}
+
+/** For the calls that bypass the node. */
+export interface DirectPort {
+	readonly tasks: DirectTasks;
+	readonly inbox: DirectInbox;
+	/** Wakes the node for what was sent to it, before the turn is over. */
+	readonly flush: () => void;
 }
 
 export interface NestedCalls {

@@ -97,7 +97,8 @@ class Server implements ChannelServer {
 		const watched = opening.isOwnThread ? undefined : words;
 		const direct = opening.direct && new DirectTasks({ ...opening, clock, onLeft }, opening.direct, watched);
 		// A message may block the thread.
-		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, () => this.#sender.flush()) };
+		const flush = (): void => void this.#sender.flush();
+		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, flush), flush };
 		this.#tasks.kept.poll = () => this.#pollBetweenTurns();
 		this.spawns = openSpawnPort(opening, this.#sender, this.#tasks.kept.poll);
 		this.#isOwnThread = opening.isOwnThread === true;
@@ -112,10 +113,6 @@ class Server implements ChannelServer {
 
 	send(frame: Frame): void {
 		this.#sender.send(frame);
-	}
-
-	flush(): void {
-		this.#sender.flush();
 	}
 
 	readonly #turn = (): void => {

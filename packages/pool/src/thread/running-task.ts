@@ -319,13 +319,12 @@ export class RunningTask implements CurrentTask {
 	end(): void {
 		if (process.exitCode !== undefined) reportExitCode(this.function);
 		this.isOver = true;
-		if (this.direct !== undefined) this.programs?.disown();
-		this.direct = undefined;
 		this.ended?.();
 		if (this.outputs !== undefined) for (const memory of this.outputs.splice(0)) memory.release();
 		this.#reporter?.end();
 		this.streams?.close();
-		if (this.aborted) this.programs?.kill();
+		this.programs?.onTaskEnd(this.aborted, this.direct !== undefined);
+		this.direct = undefined;
 	}
 
 	#told(): TaskReporter {

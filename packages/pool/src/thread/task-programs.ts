@@ -60,9 +60,10 @@ export class TaskPrograms {
 		return this.#running.delete(pid);
 	}
 
-	/** Called when a direct task has ended (G1). The node knows its processes under the id of a call that may continue. */
-	disown(): void {
-		for (const program of this.#running.values()) program.disown();
+	/** G1 and G2. The node knows the processes of a direct task under the id of another call, which may continue. */
+	onTaskEnd(isAborted: boolean, isDirect: boolean): void {
+		if (isAborted) this.kill();
+		else if (isDirect) for (const program of this.#running.values()) program.disown();
 	}
 
 	stop(): void {

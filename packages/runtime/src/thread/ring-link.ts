@@ -96,8 +96,8 @@ export class RingLink extends OutgoingCall implements RingSender {
 		if (this.#defined[index] === undefined && this.#write(encodeDefinition({ index, id, module: "" })) < 0)
 			return false;
 		this.#defined[index] = true;
-		record.route =
-			call.timeout > 0 ? this.#sendAwaited(call, frame) : this.#write(frame, call) < 0 ? undefined : ONE_WAY;
+		if (call.timeout > 0) record.route = this.#sendAwaited(call, frame);
+		else if (this.#write(frame, call) >= 0) record.route = ONE_WAY;
 		if (record.route !== undefined) this.host.activity.begins();
 		return record.route !== undefined;
 	}

@@ -108,7 +108,7 @@ class ServedRing implements RingReceiver {
 		this.#forwarded += 1;
 		this.#server.send(wrap(frame, FrameKind.items, this.task.call));
 		// The next message may block the thread.
-		this.#server.flush();
+		this.#server.direct!.flush();
 	}
 
 	ended(): void {
