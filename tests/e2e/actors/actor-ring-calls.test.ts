@@ -86,8 +86,8 @@ describe.each([
 		runtime = await createRuntime({ node: { maxCalls: 40 }, pool: { threads: 2, direct } });
 		const to = runtime.place().spawnActor(Receiver);
 		const sender = await senderApart(runtime, to);
-		const outcomes = await sender.outcomes(to, 300);
-		expect(outcomes.filter((code) => code !== "SKEIN_NODE_OVERLOADED")).toEqual(["ok"]);
+		expect(await sender.overload(to, sharedWords(2))).toEqual(["ok", "SKEIN_NODE_OVERLOADED"]);
+		expect(runtime.metrics().functions.filter(({ lost }) => lost > 0)).toEqual([]);
 	});
 
 	it("reach a thread whose clock a test has moved from one that has started later", async () => {

@@ -9,7 +9,7 @@ import { type ChannelServer, type DirectTasks, encodeJsonFrame } from "@skein/po
 import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, EndedAs } from "../call/ended-call.js";
-import type { OutgoingCall } from "../call/outgoing-call.js";
+import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 import { decodeFailure, type PendingCalls } from "../call/pending-calls.js";
 
 /** The payload of a frame of the kind `directCalls`. */
@@ -107,6 +107,12 @@ export class DirectActivity {
 			return void this.count(call, kind === FrameKind.ok ? "ok" : "cancelled", milliseconds);
 		const group = this.count(call, kind === FrameKind.lost ? "lost" : "threw", milliseconds);
 		group.failure ??= describeFailure(decodeFailure(reply));
+	}
+
+	/** For a call that was lost or refused without a reply of its own. */
+	countFailure(call: OutgoingCall, { kind, error }: CallFailure): void {
+		const group = this.count(call, kind === "lost" ? "lost" : "threw", 0);
+		if (error !== undefined) group.failure ??= describeFailure(error);
 	}
 
 	flush(): void {

@@ -85,7 +85,7 @@ export class RingCall implements DirectRoute {
 		if (call === undefined) return;
 		if (call.abortAsked) return void this.#cancel(clock.now());
 		this.#end();
-		activity.count(call, "lost", 0);
+		activity.countFailure(call, failure);
 		caller.fail(call, failure);
 	}
 

@@ -235,7 +235,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 			const failure: CallFailure = isRefused ? { kind: "unplaced", error } : { kind: "lost", mayHaveRun, error };
 			if (message instanceof RingCall) return void message.lose(failure);
 			activity.leaves();
-			activity.count(message, "lost", 0);
+			activity.countFailure(message, failure);
 			caller.fail(message, failure);
 		};
 		for (const message of this.#open.values())
