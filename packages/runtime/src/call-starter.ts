@@ -1,5 +1,6 @@
 /** Starts a call as soon as its address is known and its arguments can be sent. */
 import { ValueNotReady, type WaitingCall } from "@skein/codec";
+import { waitWatch } from "@skein/kernel";
 import { currentTaskStore, findCurrentTask } from "@skein/pool/thread";
 import { Address, type Use } from "./call/address.js";
 import { LateArguments } from "./call/late-arguments.js";
@@ -40,7 +41,10 @@ export class CallStarter {
 		if (open === undefined || call instanceof StreamedCall) kept?.keep();
 		else if (kept !== undefined) call.lateArguments = kept;
 		if (open !== undefined) this.begin(call, args, open, now);
-		else to.use(inTime(call, clock, inCurrentTask(begin, kept === undefined && !call.hasStreams)));
+		else {
+			announceEffect(call);
+			to.use(inTime(call, clock, inCurrentTask(begin, kept === undefined && !call.hasStreams)));
+		}
 		call.late?.made();
 	}
 
@@ -106,4 +110,10 @@ function inCurrentTask(use: Use, isPlain: boolean): Use {
 		isPlain && task.direct !== undefined && address instanceof Address && address.node === task.node
 			? currentTaskStore.runAtOnce(task, () => use(address))
 			: task.enter(() => use(address));
+}
+
+/** A durable run may have ended by the time that the address is known, so it is notified of the call now. */
+function announceEffect({ plan, entry }: SpawnedCall): void {
+	if (plan.idempotent || entry.service !== undefined || findCurrentTask()?.fence === undefined) return;
+	waitWatch.call?.(() => undefined, entry.id)?.();
 }

@@ -71,7 +71,8 @@ import { durable, sleep, sleepUntil, step } from "skein/durable";
 export const mail = distributed(() => 1);
 export const square = distributed({ idempotent: true }, () => 1);
 export const calls = distributed({ idempotent: true }, async () => { await actorOf(Account, "a").add(); await sleep(1); });
-export const tells = distributed({ idempotent: true }, async () => { tell(actorOf(Account, "b")).add(); await sleep(1); });
+// The step is stored before the first actor of the program has an address.
+export const tells = distributed({ idempotent: true }, async () => { await sleep(1); tell(actorOf(Account, "b")).add(); await step("next", () => 1); });
 export const spawns = distributed({ idempotent: true }, async () => { await spawnFn(mail); await sleep(1); });
 export const right = distributed({ idempotent: true }, async () => {
 	await spawnFn(square);
@@ -80,13 +81,13 @@ export const right = distributed({ idempotent: true }, async () => {
 });
 export const reads = distributed({ idempotent: true }, async () => { await (await durable().spawnFn(square)).status(); await sleep(1); });
 await sleepUntil(Date.now() / 1000);
-for (const fn of [calls, tells, spawns, reads, right]) await (await durable().spawnFn(fn)).result();
+for (const fn of [tells, calls, spawns, reads, right]) await (await durable().spawnFn(fn)).result();
 await step("block", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_050), { timeout: 1 });
 durable({ delay: Date.now() });
 await step("charge", Promise.resolve()).catch((error) => console.error(error.message));`,
 	});
 	const { stderr } = await project.skein("run", "main.ts");
-	expect.soft(stderr.match(/\w+(?= calls .+ outside of a step)/g)).toEqual(["calls", "tells", "spawns", "reads"]);
+	expect.soft(stderr.match(/\w+(?= calls .+ outside of a step)/g)).toEqual(["tells", "calls", "spawns", "reads"]);
 	expect.soft(stderr).toContain("has outlasted its timeout");
 	expect.soft(stderr).toContain("the sleep ends at once");
 	expect.soft(stderr).toContain("delay: the number looks like a timestamp");
