@@ -94,12 +94,11 @@ async function measureRow(name: string): Promise<void> {
 	if (ours === undefined) return;
 	// A round of the chain must span its garbage collections, and it reuses memory only after each thread has run it a few times.
 	// Its loops run at one of two speeds on a shared machine, so the median needs more rounds.
-	// Single rounds of ping-pong differ by a third, too.
 	const length = isChain ? 1_500 : 450;
 	const measure = { kind: "throughput", inFlight: 1, warmUp: 4 } as const;
 	const rounds = flags.quick
 		? { rounds: 3, length: (2 * length) / 3, retryBudgetMs: 0 }
-		: { rounds: isChain || workload === "pingPong" ? 15 : 5, length, retryBudgetMs: 1_500 };
+		: { rounds: isChain ? 15 : 5, length, retryBudgetMs: 1_500 };
 	const row = await runSubject(
 		{ area: "actors", title, measure, ours, against },
 		{ ...rounds, profile: flags.profile },
