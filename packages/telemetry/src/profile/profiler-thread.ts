@@ -32,6 +32,8 @@ interface Reply {
 
 /** How long the threads have for their reports. One that is in a native call responds only after it. */
 const REPORT_TIMEOUT_MS = 10_000;
+/** How much longer than the main thread another thread is sampled at most, if its profiler started later. */
+const MAX_OVERTIME_MS = 3_000;
 
 const { durationMs, hasCoverage, isConnected } = workerData as ProfilerOptions;
 const session = new Session();
@@ -41,6 +43,7 @@ const over = new Promise<void>((resolve) => {
 	endSampling = resolve;
 	realClock.schedule(durationMs + REPORT_TIMEOUT_MS, resolve);
 });
+const overtimeEnded = over.then(() => wait(realClock, MAX_OVERTIME_MS));
 const late = over.then(() => wait(realClock, REPORT_TIMEOUT_MS));
 const replyListeners = new Map<number, (reply: Reply) => void>();
 const endListeners = new Map<string, () => void>();
@@ -91,9 +94,9 @@ function profileThread(thread: number, send: Send, ended: Promise<void>): Promis
 
 async function takeProfile(send: Send): Promise<Profiler.Profile> {
 	await start(send);
-	// The start takes a while in a large process, and does not count.
-	if (send === sendToMain) void wait(realClock, durationMs).then(endSampling);
-	await over;
+	// The start takes a while in a large process or on a busy machine, so each thread's duration begins after it.
+	await Promise.race([wait(realClock, durationMs), overtimeEnded]);
+	if (send === sendToMain) endSampling();
 	const { profile } = await send<Profiler.StopReturnType>("Profiler.stop");
 	const urls = [...new Set(profile.nodes.map(({ callFrame }) => callFrame.url))].filter((url) => /^file:/.test(url));
 	// Only the thread knows the maps of the code that it has loaded. The files may have changed since.
