@@ -154,6 +154,24 @@ await spawnFn(order);`,
 	expect(stderr).toContain("the mail was not sent");
 });
 
+it("a thread that is blocked when it should write its buffered output is reported as blocked", async () => {
+	using project = userProject({
+		"app.js": `import { distributed, spawnFn } from "skein";
+import pino from ${JSON.stringify(createRequire(import.meta.url).resolve("pino"))};
+export const log = distributed((blocked) => {
+	pino(pino.destination({ dest: "short.log", minLength: 4096 })).info("only");
+	setInterval(() => Atomics.compareExchange(blocked, 0, 1, 2) === 1 && Atomics.wait(blocked, 0, 2), 5);
+});
+const blocked = new Int32Array(new SharedArrayBuffer(4));
+await spawnFn(log, blocked);
+Atomics.store(blocked, 0, 1);
+while (Atomics.load(blocked, 0) === 1) await new Promise(setImmediate);`,
+	});
+	const { stderr } = await project.node("app.js");
+	expect(stderr).toMatch(/SKEIN_TASK_UNAWAITED.* ends without flushing its buffered logs and warnings, if it has any/);
+	expect(stderr).not.toContain("Await the writes");
+});
+
 describe("an uncaught error of no task", () => {
 	const program = (body: string) => ({
 		"app.js": `import { createRuntime } from "skein";

@@ -20,6 +20,7 @@ import {
 /** The thread has its own timeout and reports what is late. This one is for a thread whose event loop is blocked. */
 const TIMEOUT_MS = DISPOSE_TIMEOUT_MS + 1_000;
 const BLOCKED = `a worker thread was blocked for ${TIMEOUT_MS / 1_000} s, and ends without disposing of its threadLocal values`;
+const UNFLUSHED = `a worker thread did not respond within ${TIMEOUT_MS / 1_000} s, and ends without flushing its buffered logs and warnings, if it has any. Look for code that blocks it`;
 
 const warnOfWrites = (what = "files"): void =>
 	warnAtOnce(
@@ -131,9 +132,11 @@ export class ThreadDisposal implements ValueHolder {
 	}
 
 	#warnOfTimeout(): void {
+		const isWriting = Atomics.load(this.#writes, 0) > 0;
 		if (this.hasValues) warnOfDisposal(BLOCKED);
-		else warnOfWrites(findWriteDescription(this.#writes));
-		if (Atomics.load(this.#writes, 0) > 0) Atomics.store(this.#writes, LOST_WRITE, 1);
+		else if (isWriting) warnOfWrites(findWriteDescription(this.#writes));
+		else warnAtOnce("SKEIN_TASK_UNAWAITED", UNFLUSHED);
+		if (isWriting) Atomics.store(this.#writes, LOST_WRITE, 1);
 		this.#reportLostWrite();
 	}
 
