@@ -13,11 +13,10 @@ export interface WaitWatch {
 	begin: (() => (() => void) | undefined) | undefined;
 	/** Called in place of the function of a durable run, which is `body`. */
 	attempt?: (task: object, body: () => unknown) => unknown;
-	/**
-	 * Called when a durable run makes a call. The result, if there is one, is called when that call has ended.
-	 * @param effect the id of the function, unless it is idempotent
-	 */
-	call?: (abort: () => void, effect?: string) => (() => void) | undefined;
+	/** Called when a durable run makes a call. The result, if there is one, is called when that call has ended. */
+	call?: (abort: () => void) => (() => void) | undefined;
+	/** Called with the id of the function when a durable run makes a call that is not idempotent. */
+	effect?: (id: string) => void;
 	/** The live set of open waits of the durable run whose code calls this. Undefined in a step, and outside of runs. */
 	durableWaits?: () => ReadonlySet<unknown> | undefined;
 	/** Lets a new thread take the next calls, while this one finishes its tasks. Absent if tasks run in the main thread. */

@@ -115,5 +115,5 @@ function inCurrentTask(use: Use, isPlain: boolean): Use {
 /** A durable run may have ended by the time that the address is known, so it is notified of the call now. */
 function announceEffect({ plan, entry }: SpawnedCall): void {
 	if (plan.idempotent || entry.service !== undefined || findCurrentTask()?.fence === undefined) return;
-	waitWatch.call?.(() => undefined, entry.id)?.();
+	waitWatch.effect?.(entry.id);
 }

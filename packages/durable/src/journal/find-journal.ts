@@ -19,10 +19,11 @@ const usesJournal = new Map<string, boolean>();
 /** In milliseconds. A function that has worked for so long without its journal counts as a plain job. */
 const JOB_MS = 1_000;
 
-waitWatch.call = (abort, effect) => {
-	const endOutsideSteps = OwnWork.beginCall();
-	if (endOutsideSteps !== undefined && effect !== undefined) noteUnrecordedCall(findCurrentTask()!, effect);
-	return endOutsideSteps ?? StepAttempt.find()?.beginCall(abort);
+waitWatch.call = (abort) => OwnWork.beginCall() ?? StepAttempt.find()?.beginCall(abort);
+
+waitWatch.effect = (id) => {
+	const isOutsideSteps = waitWatch.durableWaits?.() !== undefined;
+	if (isOutsideSteps) noteUnrecordedCall(findCurrentTask()!, id);
 };
 
 waitWatch.attempt = (attempt, body) => {

@@ -20,7 +20,8 @@ export class RunCall {
 	constructor(call: OutgoingCall, parent: RunningTask, abort: () => void) {
 		this.#call = call;
 		this.#parent = parent;
-		this.release = parent.fence && waitWatch.call?.(abort, call.plan.idempotent ? undefined : call.entry.id);
+		this.release = parent.fence && waitWatch.call?.(abort);
+		if (parent.fence && !call.plan.idempotent) waitWatch.effect?.(call.entry.id);
 		if (!parent.isOver && !call.plan.background) call.ownExtras().isForRun = true;
 	}
 
