@@ -10,7 +10,7 @@ export { remainingUntil, SLOT_WORD } from "./ring/call-slots.js";
 export { PeerCalls } from "./ring/peer-calls.js";
 export { type Acknowledgement, PeerReader, PeerWriter } from "./ring/peer-ring.js";
 export { ReplyRingReader, ReplyRingWriter } from "./ring/reply-ring.js";
-export { isClosedOf } from "./ring/ring-memory.js";
+export { isRingClosed, openRing, type RingMemory } from "./ring/ring-memory.js";
 export { REPORT_WINDOW } from "./stream/lossy-sender.js";
 export { StreamInbox } from "./stream/stream-inbox.js";
 export { StreamSender, sharedInResults } from "./stream/stream-sender.js";

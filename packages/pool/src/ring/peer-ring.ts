@@ -7,7 +7,7 @@
  */
 import { atTurnEnd, type Frame, FrameKind, frameLength, LARGE_FRAME } from "@skein/kernel";
 import { followRing, wakePeer } from "./follow-ring.js";
-import { allocateRing, around, claim, IN_RING, openRing, paddedSize, WORD } from "./ring-memory.js";
+import { allocateRing, around, claim, IN_RING, isRingClosed, openRing, paddedSize, WORD } from "./ring-memory.js";
 import { RingReader } from "./ring-reader.js";
 import { RingWriter } from "./ring-writer.js";
 
@@ -30,7 +30,7 @@ export class PeerWriter {
 	#unannounced = 0;
 
 	get isClosed(): boolean {
-		return Atomics.load(this.#ring.memory.words, WORD.closed) !== 0;
+		return isRingClosed(this.#ring.memory);
 	}
 
 	/** Returns the position of the frame, or -1 if it has to take another path. */
@@ -83,16 +83,14 @@ export class PeerReader {
 	}
 
 	get isClosed(): boolean {
-		return Atomics.load(this.#ring.memory.words, WORD.closed) !== 0;
+		return isRingClosed(this.#ring.memory);
 	}
 
 	poll(): void {
 		const ring = this.#ring;
-		const { bytes, view, words } = ring.memory;
-		for (const tail = Atomics.load(words, WORD.tail); ring.seen !== tail; ring.seen = ring.after(ring.seen)) {
-			const start = ring.at(ring.seen);
-			if (start >= 0)
-				this.#onFrame({ bytes, view, start, end: start + frameLength(view, start), attachments: undefined });
+		for (const tail = ring.tail(); ring.seen !== tail; ring.seen = ring.after(ring.seen)) {
+			const frame = ring.frameAt(ring.seen);
+			if (frame !== undefined) this.#onFrame(frame);
 		}
 	}
 

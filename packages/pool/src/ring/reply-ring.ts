@@ -1,5 +1,5 @@
 /** The ring that carries replies from one worker thread back to another. `peer-ring.ts` has the one for the calls. */
-import { type Frame, frameLength, LARGE_FRAME } from "@skein/kernel";
+import { type Frame, LARGE_FRAME } from "@skein/kernel";
 import { followRing, wakePeer } from "./follow-ring.js";
 import { allocateRing, openRing } from "./ring-memory.js";
 import { RingReader } from "./ring-reader.js";
@@ -33,10 +33,9 @@ export class ReplyRingReader {
 	/** The oldest frame, which is valid until `shift`. */
 	peek(): Frame | undefined {
 		const ring = this.#ring;
-		const { bytes, view } = ring.memory;
 		for (; ring.seen !== ring.tail(); this.shift()) {
-			const start = ring.at(ring.seen);
-			if (start >= 0) return { bytes, view, start, end: start + frameLength(view, start), attachments: undefined };
+			const frame = ring.frameAt(ring.seen);
+			if (frame !== undefined) return frame;
 		}
 		return undefined;
 	}

@@ -75,11 +75,7 @@ export function openRing(shared: SharedArrayBuffer): RingMemory {
 	};
 }
 
-/** Returns a function that says whether the ring is closed. */
-export function isClosedOf(shared: SharedArrayBuffer): () => boolean {
-	const { words } = openRing(shared);
-	return () => Atomics.load(words, WORD.closed) !== 0;
-}
+export const isRingClosed = ({ words }: RingMemory): boolean => Atomics.load(words, WORD.closed) !== 0;
 
 /** Brings a position, or the distance between two, back into the range of positions. */
 export const around = (position: number): number => position & 0x7fff_ffff;

@@ -7,7 +7,7 @@
  * R1  a frame stays readable and unchanged until `free` has passed it.
  * R2  `sleep` never sleeps while something published was not read: see W3 of the writer.
  */
-import { frameLength } from "@skein/kernel";
+import { type Frame, frameLength } from "@skein/kernel";
 import { around, CAPACITY, paddedSize, type RingMemory, WORD } from "./ring-memory.js";
 
 /** After this many bytes that were read and not freed, the writer is notified even in the middle of a run. */
@@ -30,6 +30,15 @@ export class RingReader {
 	at(position: number): number {
 		const index = position & (CAPACITY - 1);
 		return this.memory.view.getUint32(index, true) === 0 ? -1 : index;
+	}
+
+	/** The frame at `position`. Undefined if the writer continued at the beginning of the memory. */
+	frameAt(position: number): Frame | undefined {
+		const { bytes, view } = this.memory;
+		const start = this.at(position);
+		return start < 0
+			? undefined
+			: { bytes, view, start, end: start + frameLength(view, start), attachments: undefined };
 	}
 
 	after(position: number): number {

@@ -19,10 +19,12 @@ import {
 	type DirectInbox,
 	type DirectTasks,
 	findCurrentTask,
-	isClosedOf,
+	isRingClosed,
+	openRing,
 	PeerCalls,
 	PeerReader,
 	ReplyRingWriter,
+	type RingMemory,
 	type RunningTask,
 } from "@skein/pool/thread";
 import { findFunctionById, type RegisteredFunction, registerFunction } from "@skein/registry";
@@ -61,7 +63,8 @@ class ServedRing implements RingReceiver {
 	readonly #server: ChannelServer;
 	readonly #inbox: DirectInbox;
 	readonly #replies: ReplyRingWriter;
-	readonly #isWriterGone: () => boolean;
+	/** The ring from the node to the writer. */
+	readonly #channel: RingMemory;
 	/** The number of frames that were seen, and are not completed. */
 	#open = 0;
 	/** How many replies have gone through the node. */
@@ -77,11 +80,11 @@ class ServedRing implements RingReceiver {
 		this.reader = new PeerReader(messages, (frame) => this.#arrive(frame));
 		this.calls = new PeerCalls(calls);
 		this.#replies = new ReplyRingWriter(replies);
-		this.#isWriterGone = isClosedOf(channel);
+		this.#channel = openRing(channel);
 	}
 
 	get isWriterGone(): boolean {
-		return this.#isWriterGone();
+		return isRingClosed(this.#channel);
 	}
 
 	async serve(): Promise<void> {
