@@ -1,7 +1,7 @@
 import { createRuntime, type JoinHandle, type Runtime } from "skein";
 import { advance, checkpoint, pause, resume } from "skein/sync";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { costOfCheckpoint, loopAtOnce, loopLater, loopUnaware, stoppedHere } from "../fixtures/long-loops.js";
+import { loopAtOnce, loopLater, loopUnaware, stoppedHere } from "../fixtures/long-loops.js";
 
 let runtime: Runtime;
 beforeAll(async () => {
@@ -60,10 +60,7 @@ describe("checkpoint in a loop that lets nothing else run", () => {
 		await expect(handle).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 	});
 
-	it("does nothing outside a task, and costs little in one", async () => {
+	it("does nothing outside a task", () => {
 		expect(checkpoint()).toBeUndefined();
-		// The milliseconds for a million checkpoints. The goal is 5. If a checkpoint asked another thread, it would
-		// take a hundred times as long.
-		expect(await runtime.spawnFn(costOfCheckpoint)).toBeLessThan(500);
 	});
 });

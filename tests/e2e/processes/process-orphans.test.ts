@@ -13,9 +13,6 @@ import { fixture, type NodeProcess, REGISTER, startNode } from "../../support/st
  */
 const FAMILY = "sleep 601 & one=$!; setsid sleep 602 & echo $$ $one $!; wait";
 
-/** In milliseconds. It usually takes two seconds at most, and longer on a busy machine. */
-const SOON = 9_000;
-
 let node: NodeProcess;
 let runtime: Runtime;
 beforeAll(async () => {
@@ -41,27 +38,19 @@ async function startFamily(options?: ProcessOptions): Promise<{ run: ProcessRun;
 /** A zombie counts, too. */
 const isThere = (id: number): boolean => existsSync(`/proc/${id}`);
 
-/** Returns the milliseconds until none of them exists. */
-async function endOf(ids: readonly number[]): Promise<number> {
-	const since = performance.now();
-	while (ids.some(isThere)) {
-		if (performance.now() - since > 10_000) throw new Error(`still there: ${ids.filter(isThere).join()}`);
-		await new Promise((turn) => setImmediate(turn));
-	}
-	return performance.now() - since;
-}
+const expectEnded = (ids: readonly number[]) => expect.poll(() => ids.filter(isThere)).toEqual([]);
 
 it("when the program is killed", async () => {
 	const { run, ids } = await startFamily();
 	run.kill("SIGKILL");
-	expect(await endOf(ids)).toBeLessThan(SOON);
+	await expectEnded(ids);
 	expect(await run).toMatchObject({ signal: "SIGKILL" });
 });
 
 it("when its time is up", async () => {
 	const { run, ids } = await startFamily({ timeout: "3s" });
 	expect(await run).toMatchObject({ status: "timeout" });
-	expect(await endOf(ids)).toBeLessThan(SOON);
+	await expectEnded(ids);
 });
 
 it("when its caller is killed", async () => {
@@ -74,7 +63,7 @@ it("when its caller is killed", async () => {
 		},
 	});
 	expect(ids).toHaveLength(3);
-	expect(await endOf(ids)).toBeLessThan(SOON);
+	await expectEnded(ids);
 });
 
 it("when its node is killed, at the latest: a detached one outlives its caller", async () => {
@@ -82,9 +71,9 @@ it("when its node is killed, at the latest: a detached one outlives its caller",
 	const { stdout, stderr } = await runCommand(process.execPath, program);
 	const detached = idsIn(stdout);
 	expect([stderr, detached.length]).toEqual(["", 3]);
-	const { run, ids } = await startFamily({ timeout: "1m" });
+	const { run, ids } = await startFamily({ timeout: "1h" });
 	expect(detached.map(isThere)).toEqual([true, true, true]);
 	await node.kill();
-	expect(await endOf([...ids, ...detached])).toBeLessThan(SOON);
+	await expectEnded([...ids, ...detached]);
 	await expect(run).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
 });
