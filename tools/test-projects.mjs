@@ -46,24 +46,26 @@ const OWN_NETWORK = [
 	"tests/e2e/{actors/actor-failover,cluster/certificates,operations/command,workflows/durable-directory}.test.ts",
 ];
 
-/** Long tests of parts that shorter tests also cover: many inputs or versions, large sizes, and the tools that find faults. */
+/** Tests that CI has no time for: many inputs or versions, large sizes, and the details of tools and of the further parts. */
 const LONG = [
-	"packages/channels/test/slow/ring-steps.test.ts",
-	"tests/bundlers/{bundlers,libraries,watching}.test.ts",
-	"tests/compiler/{closures,codec-agreement,rolling-change,shared-codecs,shared-results}.test.ts",
+	"packages/channels/test/{other-programs,slow/ring-steps}.test.ts",
+	"tests/bundlers/{bundlers,deployed,libraries,watching}.test.ts",
+	"tests/compiler/{build-command,closures,codec-agreement,rolling-change,shared-codecs,shared-results}.test.ts",
+	"tests/docs/site.test.ts",
 	"tests/e2e/calls/stream-{memory,slow-reader}.test.ts",
 	"tests/e2e/channels/channels-{between-processes,in-browser}.test.ts",
-	"tests/e2e/cluster/many-nodes.test.ts",
-	"tests/e2e/files/mount.test.ts",
-	"tests/e2e/gateway/python-client.test.ts",
-	"tests/e2e/install/{docs-index,examples}.test.ts",
+	"tests/e2e/cluster/{cluster-command,many-nodes}.test.ts",
+	"tests/e2e/files/{mount,mount-write}.test.ts",
+	"tests/e2e/gateway/{gateway-python,python-client}.test.ts",
+	"tests/e2e/install/{docs-index,examples,executable}.test.ts",
 	"tests/e2e/mesh/mesh-{examples,takeover}.test.ts",
 	"tests/e2e/objects/{lost-results,remote-memory}.test.ts",
 	"tests/e2e/operations/dashboard-{at-size,lists,story}.test.ts",
 	"tests/e2e/operations/tasks-and-top.test.ts",
+	"tests/e2e/programs/edit-loop.test.ts",
 	"tests/hosts/rolling-change.test.ts",
 	"tests/house/slow/test-command.test.ts",
-	"tests/simulation/{declared-faults,planted-mistakes}.test.ts",
+	"tests/simulation/{declared-faults,event-hash,planted-mistakes}.test.ts",
 ];
 
 /** @param {string} directory below `tests`; its last part names the project */

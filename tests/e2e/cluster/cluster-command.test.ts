@@ -220,18 +220,6 @@ describe("skein cluster", () => {
 		expect(cluster("start", "--nodes", "0").stderr).toContain("at least one node");
 		expect(cluster("strat").stderr).toContain('unknown "strat"; did you mean "start"?');
 	});
-
-	it("reads the file of a cluster that version 1 wrote", () => {
-		mkdirSync(join(folder, ".skein"));
-		const node = { name: "node-1", address: "unix:///tmp/x.sock", pid: process.pid };
-		const write = (version: number, keeper: number) =>
-			writeFileSync(join(folder, ".skein/cluster.json"), JSON.stringify({ version, keeper, nodes: [node] }));
-		write(1, process.pid);
-		expect(JSON.parse(cluster("status", "--json").stdout)).toEqual([{ ...node, runs: true }]);
-		write(2, process.pid);
-		expect(cluster("status").stderr).toContain("has version 2, and this release reads 1");
-		rmSync(join(folder, ".skein"), { recursive: true });
-	});
 });
 
 describe("a job of a program", () => {

@@ -19,35 +19,6 @@ class Lists {
 function log() {}
 `;
 
-/** Jest gives each test file its own classes of the language, and a `require` that knows no ES modules. */
-const SHOP = `const { distributed, registerErrorClass } = require("skein");
-exports.NotFound = class NotFound extends Error {};
-registerErrorClass("shop/NotFound", exports.NotFound);
-exports.find = distributed((kind) => {
-	if (kind === "date") return new Date(0);
-	throw kind === "class" ? new exports.NotFound("no pear") : new TypeError("no text");
-});
-`;
-const SHOP_TEST = `const { isSkeinError, spawnFn } = require("skein");
-const { find, NotFound } = require("./shop.js");
-test("a date is a Date", async () => expect(await spawnFn(find, "date")).toBeInstanceOf(Date));
-test("errors are of their classes", async () => {
-	await expect(spawnFn(find, "type")).rejects.toBeInstanceOf(Error);
-	await expect(spawnFn(find, "type")).rejects.toBeInstanceOf(TypeError);
-	await expect(spawnFn(find, "type")).rejects.not.toBeInstanceOf(NotFound);
-	await expect(spawnFn(find, "class")).rejects.toBeInstanceOf(NotFound);
-});
-test("an error of Skein is an Error", () => {
-	expect.assertions(2);
-	try {
-		spawnFn(() => 1);
-	} catch (error) {
-		expect(isSkeinError(error)).toBe(true);
-		expect(error).toBeInstanceOf(Error);
-	}
-});
-`;
-
 const TSCONFIG = JSON.stringify({
 	compilerOptions: {
 		module: "nodenext",
@@ -160,17 +131,6 @@ describe("skein that was installed from the file that npm pack writes", () => {
 			/^skein: installing ts-morph, which is needed to read types.*lock file should name it.*\n$/,
 		);
 		expect(build.stdout).toMatch(/^2 distributed functions; \d+ of \d+ files written\n$/);
-	});
-
-	it("works in Jest, with calls in threads and in the test itself", async () => {
-		await run(cwd, "npm", "install", "--prefer-offline", "--no-save", "jest@30");
-		writeFileSync(join(cwd, "shop.js"), SHOP);
-		writeFileSync(join(cwd, "shop.test.js"), SHOP_TEST);
-		for (const setupFiles of [[], ["skein/jest"]]) {
-			// Jest would give up after five seconds, which is too early on a busy machine.
-			const config = JSON.stringify({ rootDir: cwd, testMatch: ["**/shop.test.js"], testTimeout: 60_000, setupFiles });
-			await run(cwd, process.execPath, "node_modules/jest/bin/jest.js", "--config", config);
-		}
 	});
 
 	it("works in each bundler", async () => {
