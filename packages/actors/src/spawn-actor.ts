@@ -2,7 +2,7 @@
 import { SkeinError, unknownOptionCheck, warnOnce } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle, Placer } from "@skein/runtime";
-import { addPlaceVerb, findCurrentTask, place, wordsOf } from "@skein/runtime/seam";
+import { addPlaceVerb, findCurrentTask, optionsOfPlacer, place } from "@skein/runtime/seam";
 import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
@@ -61,7 +61,7 @@ function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly
 	const { id: name, entry, options } = requireActor(of);
 	const { restart } = options as ActorOptions;
 	const id = nextId();
-	const words = wordsOf(where);
+	const words = optionsOfPlacer(where);
 	if (words.logs === true) warnOfPlacer(name, "withLogs");
 	if (words.labels !== undefined) warnOfPlacer(name, "withLabels");
 	const limits = withRestarts(callLimits(of, words), restart !== undefined);

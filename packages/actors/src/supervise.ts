@@ -2,7 +2,7 @@
 import { type Duration, isSkeinError, parseDuration, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { type ActorClass, findFunction, requireActor } from "@skein/registry";
 import type { JoinHandle } from "@skein/runtime";
-import { callHere, place, wordsOf } from "@skein/runtime/seam";
+import { callHere, optionsOfPlacer, place } from "@skein/runtime/seam";
 import type { ActorRef } from "./actor-refs.js";
 import { createRef, RemoteActor } from "./actor-refs.js";
 import type { ActorAddress } from "./home-actor.js";
@@ -114,7 +114,7 @@ export function supervise<const C extends Children>(
 	});
 	const id = nextId();
 	const remote = new RemoteActor({ id, entry: superviseActors, streams: [], by });
-	const started = callHere(by).spawnFn(superviseActors, id, wordsOf(by), tree);
+	const started = callHere(by).spawnFn(superviseActors, id, optionsOfPlacer(by), tree);
 	remote.settleBy(started);
 	for (const settle of refs) settle(started);
 	return createRef(remote, { children }) as SupervisorRef<C>;

@@ -2,7 +2,7 @@
 import { inspect } from "node:util";
 import { isSkeinError, SkeinError, warnOnce } from "@skein/kernel";
 import { requireFunction } from "@skein/registry";
-import { type Placer, unwrapClosure, wordsOf } from "@skein/runtime/seam";
+import { optionsOfPlacer, type Placer, unwrapClosure } from "@skein/runtime/seam";
 import type { UserFunction } from "./plan.js";
 import type { Fold } from "./task/task.js";
 
@@ -19,7 +19,7 @@ const RULES = {
 	progress: BOOLEAN,
 	resume: BOOLEAN,
 	partitionSize: [(value: unknown) => ["string", "number"].includes(typeof value), 'a size such as "4Mi"'],
-	place: [(value: unknown) => wordsOf(value as Placer) !== undefined, "a result of place()"],
+	place: [(value: unknown) => optionsOfPlacer(value as Placer) !== undefined, "a result of place()"],
 	signal: [(value: unknown) => value instanceof AbortSignal, "an AbortSignal"],
 	size: [(value: unknown) => Number.isInteger(value) && (value as number) >= 1, "a whole number of at least 1"],
 } as const;
@@ -36,7 +36,7 @@ export function otherOptions(method: string, options: unknown, names: readonly O
 		const value = others[name];
 		if (value !== undefined && !isValid(value))
 			throw invalid(method, `${name} must be ${expected}, not ${show(value)}`);
-		if (name === "place" && wordsOf(value as Placer)?.logs === true)
+		if (name === "place" && optionsOfPlacer(value as Placer)?.logs === true)
 			throw invalid(method, "withLogs() is not supported, because partitions have no handles");
 		delete others[name];
 	}

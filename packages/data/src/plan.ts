@@ -1,6 +1,6 @@
 /** What a dataset will do, as an immutable value, and how its steps are fused into stages. */
 import type { RegisteredFunction } from "@skein/registry";
-import { type Placer, type PlacerOptions, wordsOf } from "@skein/runtime/seam";
+import { optionsOfPlacer, type Placer, type PlacerOptions } from "@skein/runtime/seam";
 import type { Source } from "./formats/format.js";
 import type { Shuffle, Step } from "./task/task.js";
 
@@ -67,7 +67,7 @@ export function explainPlan(plan: Plan): string {
 	return allStages(plan)
 		.map(({ names, place, placement }, at) => {
 			const where =
-				placement === undefined ? "" : ` on ${JSON.stringify({ ...placement, ...(place && wordsOf(place)) })}`;
+				placement === undefined ? "" : ` on ${JSON.stringify({ ...placement, ...(place && optionsOfPlacer(place)) })}`;
 			return `${at + 1}. ${names.join(" → ")}${where}`;
 		})
 		.join("\n");

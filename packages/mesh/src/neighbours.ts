@@ -26,7 +26,7 @@ export class Neighbours {
 	readonly #times = new Map<string, number>();
 	#reviewAt: number;
 	#interval = FIRST_REVIEW_MS;
-	#lookAt = 0;
+	#scanAt = 0;
 
 	/** @param nodes returns all nodes of the cluster, beginning with this one */
 	constructor(random: Random, clock: Clock, nodes: () => readonly NodeView[]) {
@@ -39,7 +39,7 @@ export class Neighbours {
 	get names(): readonly string[] {
 		const now = this.#clock.now();
 		const isFull = this.#chosen.length + this.#known.length === MAX_NEIGHBOURS + KNOWN;
-		if (now >= (isFull ? this.#reviewAt : this.#lookAt)) this.#refresh(now);
+		if (now >= (isFull ? this.#reviewAt : this.#scanAt)) this.#refresh(now);
 		while (this.#chosen.length < MAX_NEIGHBOURS && this.#known.length > 0) this.#chosen.push(this.#known.pop()!);
 		return this.#chosen;
 	}
@@ -57,7 +57,7 @@ export class Neighbours {
 
 	#refresh(now: number): void {
 		const isDue = now >= this.#reviewAt;
-		this.#lookAt = now + SCAN_INTERVAL_MS;
+		this.#scanAt = now + SCAN_INTERVAL_MS;
 		const [, ...others] = this.#nodes();
 		const strangers = new Set(others.filter(takesWork).map(({ name }) => name));
 		this.#chosen = this.#chosen.filter((name) => strangers.has(name));

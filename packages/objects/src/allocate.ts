@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { parseBytes, SkeinError } from "@skein/kernel";
 import type { Placer } from "@skein/runtime";
-import { addPlaceVerb, callAt, callHere, inBackground, place, withOptions, wordsOf } from "@skein/runtime/seam";
+import { addPlaceVerb, callAt, callHere, inBackground, optionsOfPlacer, place, withOptions } from "@skein/runtime/seam";
 import { HeldCall } from "./held-call.js";
 import { holdMemory, readMemory, writeMemory } from "./memory-service.js";
 import { createMemory, isLost, type RemoteMemory } from "./remote-memory.js";
@@ -115,7 +115,7 @@ interface Opened {
 /** If the placer names a node, that node has the memory. Otherwise the memory is used where it is, or is new. */
 async function openByName(placer: Placer, name: string, size: number): Promise<Opened> {
 	const here = callHere(placer);
-	const isPlaced = wordsOf(placer).node !== undefined;
+	const isPlaced = optionsOfPlacer(placer).node !== undefined;
 	const { call, first } = await HeldCall.start<Sought>(here.spawnFn(seekMemory, name, isPlaced));
 	try {
 		const { node, exclude = [] } = first;

@@ -61,12 +61,12 @@ export {
 	type AddressedSpawns,
 	findSpawns,
 	type GivesValue,
+	optionsOfPlacer,
 	type Placer,
 	type PlacerOptions,
 	type Spawnable,
 	type Streamed,
 	withOptions,
-	wordsOf,
 } from "./place/placer.js";
 export type { ArgumentsOf, Arrived, StandIn } from "./place/stand-in.js";
 export { type MountMetrics, openMounts } from "./runtime-metrics.js";

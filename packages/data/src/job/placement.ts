@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import { type Placer, withOptions, wordsOf } from "@skein/runtime/seam";
+import { optionsOfPlacer, type Placer, withOptions } from "@skein/runtime/seam";
 import type { Stage } from "../plan.js";
 import { hashUsedCode } from "../task/code-hashes.js";
 import type { CodeHash, Refusal } from "../task/task.js";
@@ -47,7 +47,7 @@ export class Placement {
 				throw error ?? new SkeinError("SKEIN_FUNCTION_LOAD", `no thread of node ${node} loads the dataset's functions`);
 			if (error === undefined) continue;
 			state.excluded ??= error;
-			state.placer = withOptions(state.placer, { exclude: [...(wordsOf(state.placer).exclude ?? []), node] });
+			state.placer = withOptions(state.placer, { exclude: [...(optionsOfPlacer(state.placer).exclude ?? []), node] });
 		}
 	}
 
@@ -90,6 +90,6 @@ export class Placement {
 	/** As in other calls, `place()` overrides the options of the function. */
 	#placerOf(stage: Stage | undefined): Placer {
 		const given = stage?.place ?? this.#placer;
-		return withOptions(withOptions(given, stage?.placement ?? {}), wordsOf(given)).withSignal(this.#signal);
+		return withOptions(withOptions(given, stage?.placement ?? {}), optionsOfPlacer(given)).withSignal(this.#signal);
 	}
 }

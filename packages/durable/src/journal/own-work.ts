@@ -64,7 +64,7 @@ export class OwnWork {
 	#isUnknown = false;
 	#isClosed = false;
 	#isHooked = false;
-	#isLooking = false;
+	#isCheckScheduled = false;
 
 	/**
 	 * Runs what belongs to the journal and not to the function.
@@ -285,15 +285,15 @@ export class OwnWork {
 	/** Follows promises at least until the next turn. */
 	#hook(): void {
 		if (!this.#needsHooks) return;
-		if (!this.#isLooking) nextTurn(this.#look);
-		this.#isLooking = true;
+		if (!this.#isCheckScheduled) nextTurn(this.#check);
+		this.#isCheckScheduled = true;
 		if (this.#isHooked) return;
 		this.#isHooked = true;
 		if (followed++ === 0) stopHooks = promiseHooks.createHook(OwnWork.#hooks) as () => void;
 	}
 
-	readonly #look = (): void => {
-		this.#isLooking = false;
+	readonly #check = (): void => {
+		this.#isCheckScheduled = false;
 		this.#previous = undefined;
 		if (this.#isClosed) return;
 		if (this.#linked.length > MAX_LINKED) {

@@ -78,10 +78,10 @@ function serve(): void {
 
 	const doorbell = openDoorbell(options.directory, readHints);
 	const countWrites = flushAhead(options.directory);
-	const lookAgain = (): void => {
+	const pollAgain = (): void => {
 		checkLog();
 		readHints();
-		realClock.schedule(POLL_INTERVAL_MS, lookAgain);
+		realClock.schedule(POLL_INTERVAL_MS, pollAgain);
 	};
 
 	async function respond(asked: ThreadRequest): Promise<void> {
@@ -104,7 +104,7 @@ function serve(): void {
 		port.close();
 	});
 	post({ number: 0 });
-	lookAgain();
+	pollAgain();
 }
 
 try {

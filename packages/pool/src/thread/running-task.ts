@@ -199,7 +199,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	report(progress: unknown): void {
-		(this.next ?? this).#told().report(progress);
+		(this.next ?? this).#openReporter().report(progress);
 	}
 
 	log(...data: unknown[]): void {
@@ -299,7 +299,7 @@ export class RunningTask implements CurrentTask {
 
 	/** From now on the caller gets what the task writes. */
 	openLogs(): void {
-		this.#told().openLogs(this.#identity.since);
+		this.#openReporter().openLogs(this.#identity.since);
 	}
 
 	/** Called with output of the task. Returns false if the caller does not want it. */
@@ -327,7 +327,7 @@ export class RunningTask implements CurrentTask {
 		this.direct = undefined;
 	}
 
-	#told(): TaskReporter {
+	#openReporter(): TaskReporter {
 		this.#reporter ??= new TaskReporter(this.call, this.#host.clock, this.#host.send);
 		return this.#reporter;
 	}

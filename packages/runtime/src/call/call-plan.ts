@@ -228,12 +228,12 @@ function claimOf(
 
 /** Undefined for a call that only counts as one more. */
 function bookingOf(request: PlacementRequest, claim: CallClaim | undefined): Booking | undefined {
-	const { amounts, tolerations: _, stopGrace: _grace, tasks: _tasks, reservation, ...told } = claim ?? {};
-	const isTold = Object.keys(told).length > 0 || dependsOnRunningCalls(request);
-	if (amounts === undefined && reservation === undefined && !isTold) return undefined;
+	const { amounts, tolerations: _, stopGrace: _grace, tasks: _tasks, reservation, ...constraints } = claim ?? {};
+	const isGroup = Object.keys(constraints).length > 0 || dependsOnRunningCalls(request);
+	if (amounts === undefined && reservation === undefined && !isGroup) return undefined;
 	const id = request.function === undefined ? {} : { function: request.function };
 	const held = claim?.preemptible === true && amounts !== undefined ? { amounts } : {};
-	return { amounts, group: isTold ? { count: 1, ...id, ...told, ...held } : undefined };
+	return { amounts, group: isGroup ? { count: 1, ...id, ...constraints, ...held } : undefined };
 }
 
 /** Whether the choice of the node depends on what runs on nodes. */

@@ -12,7 +12,7 @@ const START = 4_000;
 export class ClusterWarnings {
 	readonly #table: () => ClusterTable;
 	readonly #clock: Clock;
-	readonly #said = new Set<string>();
+	readonly #warned = new Set<string>();
 	/** The addresses at which a node has responded. It may be gone again, and that is no reason for this warning. */
 	readonly #met = new Set<string>();
 	#timer: Timer | undefined;
@@ -44,8 +44,8 @@ export class ClusterWarnings {
 	}
 
 	#warn(code: string, message: string): void {
-		if (this.#said.has(message)) return;
-		this.#said.add(message);
+		if (this.#warned.has(message)) return;
+		this.#warned.add(message);
 		process.emitWarning(message, { type: "SkeinWarning", code });
 	}
 }

@@ -109,9 +109,9 @@ export const withOptions = (placer: Placer, more: PlanOverrides): Placer => next
 /** The options of a placer as data, so that something can be placed again later, perhaps in another thread. */
 export type PlacerOptions = PlanOverrides;
 
-const saidOf = new WeakMap<object, PlanOverrides>();
+const overridesByPlacer = new WeakMap<object, PlanOverrides>();
 
-export const wordsOf = (placer: Placer): PlacerOptions => saidOf.get(placer)!;
+export const optionsOfPlacer = (placer: Placer): PlacerOptions => overridesByPlacer.get(placer)!;
 
 /**
  * An immutable builder for the options of a call. `place()` returns one, and each `with…` method returns a new one. Its
@@ -275,7 +275,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 	) as Placer;
 	spawnsOf.set(placer, words);
 	nextOf.set(placer, next);
-	saidOf.set(placer, overrides);
+	overridesByPlacer.set(placer, overrides);
 	return placer;
 }
 

@@ -26,7 +26,7 @@ export interface KeepAliveOptions {
 	/** @param busy true if the peer is busy, and has been for too long */
 	onSilent(busy: boolean): void;
 	/** Called each time the timer fires. `stoodStill` is true if it fired far too late (K2). */
-	onLook?(now: number, stoodStill: boolean): void;
+	onCheck?(now: number, stoodStill: boolean): void;
 }
 
 export interface KeepAlive {
@@ -94,7 +94,7 @@ class Watch implements KeepAlive {
 			this.lastReceivedAt = now;
 			this.unanswered = 0;
 		}
-		this.options.onLook?.(now, stoodStill);
+		this.options.onCheck?.(now, stoodStill);
 		if (this.stopped) return;
 		const silence = now - this.lastReceivedAt;
 		const unknown = Math.min(silence, now - this.lastVouched);

@@ -119,7 +119,7 @@ class StreamLink implements Link {
 			onBusy: (busy) => this.guard(() => this.deliver((handlers) => handlers.onBusy?.(busy))),
 			onGone: () => this.fail(createLostError(peer.node.name)),
 			onSilent: (busy) => this.fail(createSilenceError(peer.node.name, limits, busy)),
-			onLook: (now, stoodStill) => this.onLook(now, stoodStill),
+			onCheck: (now, stoodStill) => this.onCheck(now, stoodStill),
 		});
 	}
 
@@ -169,7 +169,7 @@ class StreamLink implements Link {
 		this.guard(() => this.reader.push(bytes));
 	}
 
-	private onLook(now: number, stoodStill: boolean): void {
+	private onCheck(now: number, stoodStill: boolean): void {
 		if (stoodStill) this.frameWatch.restart(now);
 		else if (this.frameWatch.isStuck(now))
 			this.fail(createSlowFrameError(this.peer.node.name, this.limits.frameTimeout));

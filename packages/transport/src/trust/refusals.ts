@@ -11,7 +11,7 @@ import type { TransportObserver } from "../transport-options.js";
 export class Refusals {
 	readonly #observer: TransportObserver | undefined;
 	/** The reasons that were already printed. A peer that dials again and again is reported only once. */
-	readonly #said = new Set<string>();
+	readonly #warned = new Set<string>();
 
 	constructor(observer: TransportObserver | undefined) {
 		this.#observer = observer;
@@ -27,8 +27,8 @@ export class Refusals {
 
 	/** Prints the message on the error output, unless the reason was already printed. */
 	warn(reason: string, message: string, code: ErrorCode = "SKEIN_LINK_HANDSHAKE"): void {
-		if (this.#said.has(reason)) return;
-		this.#said.add(reason);
+		if (this.#warned.has(reason)) return;
+		this.#warned.add(reason);
 		process.emitWarning(message, { type: "SkeinWarning", code });
 	}
 }
