@@ -58,11 +58,9 @@ describe("calls", () => {
 	it("do not wait behind a long one while another thread is idle", async () => {
 		const { call } = start(2);
 		await Promise.all([call("busy", 1).reply, call("busy", 1).reply]);
-		const order: string[] = [];
-		const long = call("busy", 400).reply.then(() => order.push("long"));
-		const short = Promise.all([1, 2, 3, 4].map((n) => call("add", n, n).reply)).then(() => order.push("short"));
-		await Promise.all([long, short]);
-		expect(order).toEqual(["short", "long"]);
+		const long = call("busy", 1_000_000);
+		const short = await Promise.all([1, 2, 3, 4].map((n) => call("add", n, n).reply));
+		expect([short.map(({ value }) => value), long.answers]).toEqual([[2, 4, 6, 8], 0]);
 	});
 
 	it("sent behind one that blocks move to another thread and run there before it ends", async () => {
