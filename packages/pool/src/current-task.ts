@@ -17,8 +17,7 @@ export function currentTask(): CurrentTask {
 			"currentTask() was called outside of a task; it works only inside a spawned function",
 		);
 	}
-	task.isSeen = true;
-	return task;
+	return task.chunk?.itemTask() ?? task;
 }
 
 export const findCurrentTask = (): RunningTask | undefined => currentTaskStore.getStore();

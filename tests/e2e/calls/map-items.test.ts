@@ -1,8 +1,8 @@
-// What `spawnMap` does with its items: it copies those of an iterator, and closes streams that it gives up.
+// What `spawnMap` does with its items: it copies those of an iterator, gives each a task, and closes streams that it gives up.
 import { once } from "node:events";
 import { Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { createRuntime, currentTask, distributed, type Runtime, sendable, transfer } from "skein";
+import { type CurrentTask, createRuntime, currentTask, distributed, type Runtime, sendable, transfer } from "skein";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 
 export class Price {
@@ -14,6 +14,25 @@ export const echo = distributed((value: unknown) => value);
 export const waitOrFail = distributed(async (n: number) => {
 	if (n > 0) throw new Error(`bad ${n}`);
 	await once(currentTask().signal, "abort");
+});
+
+const seen = new Set<CurrentTask>();
+export const readShared = distributed(async (_: number) => {
+	const task = currentTask();
+	const isNew = !seen.has(task);
+	seen.add(task);
+	await 0;
+	return `${isNew && task === currentTask()} ${task.node} ${task.attempt} ${task.gpus.length}`;
+});
+
+const retained: CurrentTask[] = [];
+/** The last item reads the tasks of those before it, and then has its own aborted. */
+export const retainTask = distributed(async (n: number, last: number, found: Int32Array) => {
+	retained.push(currentTask());
+	if (n < last) return;
+	Atomics.store(found, 0, new Set(retained.map(({ id }) => id)).size);
+	await once(currentTask().signal, "abort");
+	Atomics.store(found, 1, retained.filter(({ signal }) => signal.aborted).length);
 });
 
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
@@ -30,6 +49,26 @@ beforeAll(async () => {
 	runtime = await createRuntime({ pool: { threads: 2 } });
 });
 afterAll(() => runtime.shutdown());
+
+describe("the task of an item", () => {
+	it("is an object of its own, and lets the item share a call if it reads only what all items have", async () => {
+		const before = runtime.tasks().finished;
+		const results = await runtime.spawnMap(readShared, range(20_000));
+		expect(new Set(results)).toEqual(new Set([`true ${runtime.nodes()[0]!.name} 0 0`]));
+		expect(runtime.tasks().finished - before).toBeLessThan(5_000);
+	});
+
+	it("has neither the id nor the signal of a later item of its chunk", async () => {
+		await using single = await createRuntime({ pool: { threads: 1 } });
+		const found = counters(2);
+		const last = 49;
+		const map = single.spawnMap((n) => retainTask(n, last, found), range(last + 1), { chunk: last + 1 });
+		await expect.poll(() => found[0]).toBe(last + 1);
+		map.abort();
+		await expect(map).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+		await expect.poll(() => found[1]).toBe(1);
+	});
+});
 
 describe("items of an iterator", () => {
 	it.each([

@@ -216,7 +216,7 @@ describe("chunks", () => {
 		const mixed = runtime.spawnMap((n) => {
 			Atomics.add(runs, n, 1);
 			if (n % 211 === 0) return nextTurn(n);
-			if (n % 307 === 0) currentTask();
+			if (n % 307 === 0) currentTask().signal.throwIfAborted();
 			if (n % 401 === 0) throw new Error("expected");
 			if (n % 2_003 === 0) Atomics.wait(runs, n, 1, 10);
 			return n % 2 === 0 ? n : Promise.resolve(n);

@@ -10,7 +10,7 @@
  */
 import { SkeinError } from "@skein/kernel";
 import { learnOptionsOf, realmFunctions } from "@skein/registry";
-import { currentService, currentTask, distributed, type NodeService, type RunningTask } from "@skein/runtime/seam";
+import { currentService, distributed, findCurrentTask, type NodeService } from "@skein/runtime/seam";
 import type { ServeFunctionsRequest, ServeFunctionsResponse } from "../generated/skein/gateway/v1/gateway.js";
 import { type FindMemory, readExact, type ValueMemory, writeExact } from "./exact-json.js";
 import { serviceOf } from "./python-function.js";
@@ -75,7 +75,7 @@ export class ServedProcess {
 
 	/** Must run inside a task. */
 	async run(id: string, args: readonly unknown[]): Promise<unknown> {
-		const { signal, gpus, deadline, attempt, trace = new Uint8Array() } = currentTask() as RunningTask;
+		const { signal, gpus, deadline, attempt, trace = new Uint8Array() } = findCurrentTask()!;
 		this.#lastCall = (this.#lastCall % 0xffff_ffff) + 1;
 		const number = this.#lastCall;
 		const send = (message: Partial<ServeFunctionsResponse>): void =>

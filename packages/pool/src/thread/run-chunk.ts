@@ -3,8 +3,8 @@
  *
  * H1  the last item that starts is the task: its outcome is the reply. So errors, aborts and results that are not plain
  *     data take the same way as for any call.
- * H2  no further item starts after one that has thrown, has waited for more than microtasks, or has asked for
- *     `currentTask()`, or when the budget is used up.
+ * H2  no further item starts after one that has thrown, has waited for more than microtasks, or has used its own
+ *     part of `currentTask()` (`item-task.ts`), or when the budget is used up.
  * H3  one report precedes the reply. It has the results before the last item, and thereby says which items never start.
  * H4  a result is encoded before the next item starts, which may change it.
  */
@@ -25,6 +25,7 @@ import {
 import type { RegisteredFunction } from "@skein/registry";
 import { type Captured, withCaptured } from "./captured-values.js";
 import { watchVariables } from "./change-check.js";
+import { ItemTask } from "./item-task.js";
 import type { RunningTask } from "./running-task.js";
 
 /** The maximum size of the results in a report. With them it is still a small frame. */
@@ -68,6 +69,8 @@ class ChunkRun {
 	#args: unknown[] = [];
 	#check: ((args: readonly unknown[]) => void) | undefined;
 	#results: ValuePacker | undefined;
+	/** Undefined until the running item asks for its task. */
+	#itemTask: ItemTask | undefined;
 	#startedAt = 0;
 	#isOverBudget = false;
 	#isReported = false;
@@ -90,7 +93,7 @@ class ChunkRun {
 			? watchVariables(entry.id, captured?.inGaps(args) ?? args.slice(0, skip))
 			: undefined;
 		this.#startedAt = task.clock.now();
-		task.isSeen = false;
+		if (this.#items.length > 0) task.chunk = this;
 		task.ended = () => {
 			this.#report(false);
 			captured?.changes.afterChunk(entry.id, task.clock);
@@ -109,6 +112,11 @@ class ChunkRun {
 		}
 	}
 
+	itemTask(): ItemTask {
+		this.#itemTask ??= new ItemTask(this.#context.task);
+		return this.#itemTask;
+	}
+
 	async #continueAsync(first: PromiseLike<unknown>): Promise<unknown> {
 		afterMicrotasks(() => this.#report(true));
 		for (let pending: unknown = first; ; pending = this.#callNext()) {
@@ -121,7 +129,8 @@ class ChunkRun {
 	#pack(result: unknown): boolean {
 		const { task } = this.#context;
 		const results = this.#results;
-		if (results === undefined || results.count === this.#items.length || task.isSeen || task.aborted) return false;
+		if (results === undefined || results.count === this.#items.length || task.aborted) return false;
+		if (this.#itemTask !== undefined && ItemTask.isUsed(this.#itemTask)) return false;
 		this.#isOverBudget = task.clock.now() - this.#startedAt > this.#budget;
 		return !this.#isOverBudget && results.add(result);
 	}
@@ -129,6 +138,8 @@ class ChunkRun {
 	#callNext(): unknown {
 		const { fn, owner } = this.#context.entry;
 		const args = this.#args;
+		if (this.#itemTask !== undefined) ItemTask.end(this.#itemTask, this.#results!.count - 1);
+		this.#itemTask = undefined;
 		if (!this.#omitsItem) args[args.length - 1] = this.#items[this.#results!.count - 1];
 		this.#check?.(args);
 		return args.length === 1 ? fn.call(owner, args[0]) : fn.apply(owner, args);

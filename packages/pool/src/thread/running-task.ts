@@ -74,8 +74,8 @@ export class RunningTask implements CurrentTask {
 	declare outputs: OutputMemory[] | undefined;
 	/** @internal Set if its call names one. */
 	declare tenant: string | undefined;
-	/** True once `currentTask()` has returned this task. The items of a chunk cannot share it then. */
-	declare isSeen: boolean | undefined;
+	/** Set only for a chunk of a map with several items. Returns what `currentTask()` is for the running item. */
+	declare chunk: { itemTask(): CurrentTask } | undefined;
 	/** Set only for a chunk of a map: how often its item was attempted in earlier calls. */
 	declare earlierAttempts: number | undefined;
 	/** Called when the task is over. Set only for an attempt, and for a chunk. */
