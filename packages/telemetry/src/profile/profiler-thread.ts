@@ -32,7 +32,7 @@ interface Reply {
 
 /** How long the threads have for their reports. One that is in a native call responds only after it. */
 const REPORT_TIMEOUT_MS = 10_000;
-/** How much longer than the main thread another thread is sampled at most, if its profiler started later. */
+/** How much longer than the main thread another thread is sampled at most, if its profiler was slower to start. */
 const MAX_OVERTIME_MS = 3_000;
 
 const { durationMs, hasCoverage, isConnected } = workerData as ProfilerOptions;
@@ -48,6 +48,8 @@ const late = over.then(() => wait(realClock, REPORT_TIMEOUT_MS));
 const replyListeners = new Map<number, (reply: Reply) => void>();
 const endListeners = new Map<string, () => void>();
 let lastId = 0;
+/** True once all threads that existed at the beginning were announced. */
+let areThreadsListed = false;
 
 parentPort!.once("message", finish);
 Atomics.store(isConnected, 0, 1);
@@ -64,7 +66,9 @@ session.on("NodeWorker.receivedMessageFromWorker", ({ params }) => {
 	const reply = JSON.parse(params.message) as Reply;
 	replyListeners.get(reply.id ?? 0)?.(reply);
 });
-session.post("NodeWorker.enable", { waitForDebuggerOnStart: false });
+session.post("NodeWorker.enable", { waitForDebuggerOnStart: false }, () => {
+	areThreadsListed = true;
+});
 
 void over.then(async () => {
 	for (const report of [...reports]) parentPort!.postMessage(await report);
@@ -93,9 +97,10 @@ function profileThread(thread: number, send: Send, ended: Promise<void>): Promis
 }
 
 async function takeProfile(send: Send): Promise<Profiler.Profile> {
+	const latestEnd = areThreadsListed ? over : overtimeEnded;
 	await start(send);
 	// The start takes a while in a large process or on a busy machine, so each thread's duration begins after it.
-	await Promise.race([wait(realClock, durationMs), overtimeEnded]);
+	await Promise.race([wait(realClock, durationMs), latestEnd]);
 	if (send === sendToMain) endSampling();
 	const { profile } = await send<Profiler.StopReturnType>("Profiler.stop");
 	const urls = [...new Set(profile.nodes.map(({ callFrame }) => callFrame.url))].filter((url) => /^file:/.test(url));
