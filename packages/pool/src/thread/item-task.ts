@@ -21,7 +21,7 @@ export class ItemTask implements CurrentTask {
 		return item.#isUsed;
 	}
 
-	/** From now on, code that the item has left behind sees a task that has ended. */
+	/** From now on, this object stands for a task that has ended. */
 	static end(item: ItemTask, position: number): void {
 		item.#endedAs = position;
 	}
