@@ -47,7 +47,7 @@ async function eventsOn(node: string): Promise<string> {
 	const folder = mkdtempSync(join(tmpdir(), "skein-hashes-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));
 	const env = { PATH: `${dirname(node)}${delimiter}${process.env.PATH}`, SKEIN_TEST_HASH_FILE: join(folder, "events") };
-	const args = ["node_modules/vitest/vitest.mjs", "run", "--project=simulation", fileURLToPath(import.meta.url)];
+	const args = ["node_modules/vitest/vitest.mjs", "run", fileURLToPath(import.meta.url)];
 	const { code, stdout, stderr } = await runCommand(node, args, { cwd: ROOT, env });
 	expect(code, stdout + stderr).toBe(0);
 	return readFileSync(env.SKEIN_TEST_HASH_FILE, "utf8");
