@@ -17,6 +17,8 @@ const restart = { limit: 5, within: "1m" } as const;
 const countIn = (...actors: ActorRef<Mortal>[]): Promise<number[]> => Promise.all(actors.map((one) => one.add(1)));
 /** Ends the instance, and waits until the next one responds. */
 async function fail(actor: ActorRef<Mortal>): Promise<void> {
+	// The old instance may still respond after `failLater`, and must not count to 1 then.
+	await actor.add(1);
 	await actor.failLater();
 	while ((await actor.add(1)) !== 1);
 }
