@@ -242,11 +242,11 @@ function valid(labels: NodeChange["setLabels"]): NodeChange["setLabels"] {
 
 /** What has changed, for display: `+old=yes:NoSchedule -zone=eu-1 +zone=eu-2`. */
 function nameChanges(before: NodeDescription, after: NodeDescription): string {
-	const optionsOfPlacer = ({ taints, labels }: NodeDescription): string[] => [
+	const taintsAndLabelsOf = ({ taints, labels }: NodeDescription): string[] => [
 		...taints.map(formatTaint),
 		...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
 	];
-	const [old, now] = [optionsOfPlacer(before), optionsOfPlacer(after)];
+	const [old, now] = [taintsAndLabelsOf(before), taintsAndLabelsOf(after)];
 	const gone = old.filter((word) => !now.includes(word)).map((word) => `-${word}`);
 	return [...gone, ...now.filter((word) => !old.includes(word)).map((word) => `+${word}`)].join(" ");
 }
