@@ -53,13 +53,13 @@ describe("a task that blocks its thread when its grace period is over", () => {
 describe("a task that only waits for something", () => {
 	it("frees its slot at the end of its grace period, and ends no thread", async () => {
 		const { call, pool } = start(1);
-		const [hangs, later] = [call("hang"), call("later", 100_000, "value")];
-		await begun(hangs, later);
+		const [hangs, stays, later] = [call("hang"), call("later", 100_000, 1), call("later", 300, "value")];
+		await begun(hangs, stays);
 		pool.abort(hangs, 50);
 		pool.abort(hangs, 50);
 		expect(await hangs.reply).toMatchObject({ kind: FrameKind.cancelled, answers: 1 });
-		expect([pool.stats().running, later.answers]).toEqual([1, 0]);
-		expect((await call("add", 1, 1).reply).value).toBe(2);
+		expect((await later.reply).value).toBe("value");
+		expect([pool.stats().running, stays.answers]).toEqual([1, 0]);
 		expect(pool.stats().threadsLost).toBe(0);
 	});
 
