@@ -32,15 +32,16 @@ export class TaskWaits {
 
 	/** Returns a function to call when this wait is over. */
 	begin(): () => void {
-		this.#change(1);
+		this.change(1);
 		let isOver = false;
 		return () => {
-			if (!isOver) this.#change(-1);
+			if (!isOver) this.change(-1);
 			isOver = true;
 		};
 	}
 
-	#change(by: 1 | -1): void {
+	/** @internal Counts a wait that begins, or one that is over. Unlike `begin`, it needs no closure for each. */
+	change(by: 1 | -1): void {
 		this.#count += by;
 		if (this.#count === (by === 1 ? 1 : 0)) this.#listener?.(by === 1);
 	}
@@ -63,14 +64,16 @@ export function reportWaits(
 	});
 }
 
+/** Returns undefined if the task has ended. */
+export function waitsOf(task: WaitingTask | undefined): TaskWaits | undefined {
+	if (task === undefined || task.isOver) return undefined;
+	task.waits ??= new TaskWaits();
+	return task.waits;
+}
+
 /** @param current returns the task that runs the code which calls it */
 export function watchWaits(current: () => WaitingTask | undefined): void {
-	waitWatch.begin = () => {
-		const task = current();
-		if (task === undefined || task.isOver) return undefined;
-		task.waits ??= new TaskWaits();
-		return task.waits.begin();
-	};
+	waitWatch.begin = () => waitsOf(current())?.begin();
 }
 
 /** The members of `RunningTask` that this file uses. */

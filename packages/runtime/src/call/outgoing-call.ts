@@ -72,6 +72,8 @@ export abstract class OutgoingCall {
 	sent = 0;
 	/** The address of the call. A call with an address is never sent elsewhere, and never sent twice. */
 	to: Address | undefined;
+	/** @internal What a worker thread has recorded of the call, while that is pending there. */
+	record: object | undefined = undefined;
 	/** Set only if the call has a late address, and arguments that the caller can change. */
 	declare lateArguments: { keep(frame: Frame): void } | undefined;
 	/** To change one of them, use `ownExtras()`. */

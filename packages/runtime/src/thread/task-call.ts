@@ -1,6 +1,6 @@
 /** What a thread records of each call that it has made, until the call has an outcome. */
 import { type Frame, NO_CALL, SkeinError, setFrameOrigin } from "@skein/kernel";
-import type { RunningTask } from "@skein/pool/thread";
+import { type RunningTask, type TaskWaits, waitsOf } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
 /** Stands for the parent of a call to the node if that is a direct task, whose id the node does not know. */
@@ -44,17 +44,19 @@ export class TaskCall {
 	position = 0;
 	/** Undefined if the node has the call. */
 	route: DirectRoute | undefined = undefined;
-	/** Notifies the task that it no longer waits for this call. */
-	resume: (() => void) | undefined;
 	/** Called with the first frame that the callee sends, or else at the end. */
 	onArrived: (() => void) | undefined = undefined;
 	#countedIn: { relayed: number } | undefined = undefined;
+	/** Set while the task that has made the call counts as waiting for it. */
+	#waits: TaskWaits | undefined;
 	readonly #caller: CallSettler;
 
-	constructor(call: OutgoingCall, caller: CallSettler, resume: (() => void) | undefined) {
+	/** @param maker the task that makes the call. A direct one takes no slot of the node, which a wait would free */
+	constructor(call: OutgoingCall, caller: CallSettler, maker: RunningTask | undefined) {
 		this.call = call;
 		this.#caller = caller;
-		this.resume = resume;
+		this.#waits = maker?.direct === undefined ? waitsOf(maker) : undefined;
+		this.#waits?.change(1);
 	}
 
 	/** From now on the call is aborted with this task. */
@@ -100,7 +102,8 @@ export class TaskCall {
 	/** Called when the caller has an outcome. Idempotent. */
 	ended(): void {
 		this.detach();
-		this.resume?.();
+		this.#waits?.change(-1);
+		this.#waits = undefined;
 		if (this.#countedIn !== undefined) this.#countedIn.relayed -= 1;
 		this.#countedIn = undefined;
 	}

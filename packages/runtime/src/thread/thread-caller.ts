@@ -19,9 +19,7 @@ import {
 	FrameKind,
 	frameCall,
 	frameKind,
-	SLOT_MASK,
 	type StreamWindow,
-	waitWatch,
 } from "@skein/kernel";
 import {
 	type ChannelServer,
@@ -61,8 +59,6 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	readonly #pending: PendingCalls;
 	readonly #encoder: CallEncoder;
 	readonly #defined: boolean[] = [];
-	/** By the slots of the pending calls. */
-	readonly #records: (TaskCall | undefined)[] = [];
 	readonly #ofRuns = new Map<OutgoingCall, RunCall>();
 	#server: ChannelServer | undefined;
 	#activity: DirectActivity | undefined;
@@ -109,8 +105,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 			this.#defined[call.entry.index] = true;
 		}
 		this.#pending.add(call, now);
-		const record = new TaskCall(call, this, parent?.direct === undefined ? waitWatch.begin?.() : undefined);
-		this.#records[call.call & SLOT_MASK] = record;
+		const record = new TaskCall(call, this, parent);
+		call.record = record;
 		const isOfRun = (parent?.fence !== undefined || parent?.isForRun === true) && call.entry.service === undefined;
 		if (isOfRun) this.#holdRun(call, parent!);
 		try {
@@ -160,7 +156,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		this.#server!.direct?.inbox.poll();
 		const call = this.#pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined) return;
-		this.#recordOf(call)!.route?.refresh?.();
+		recordOf(call)!.route?.refresh?.();
 		if (call.state !== "done") this.receive(call, frame);
 		else if (frameKind(frame.view, frame.start) < FrameKind.items) this.#remove(call);
 	}
@@ -168,7 +164,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	receive(call: OutgoingCall, frame: Frame): void {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind >= FrameKind.items) {
-			this.#recordOf(call)!.arrived();
+			recordOf(call)!.arrived();
 			call.onStream(frame);
 			return;
 		}
@@ -191,7 +187,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	}
 
 	send(call: OutgoingCall, frame: Frame): void {
-		(this.#recordOf(call)?.route ?? this.#server!).send(frame);
+		(recordOf(call)?.route ?? this.#server!).send(frame);
 	}
 
 	abort(call: OutgoingCall): void {
@@ -204,8 +200,8 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	detach(call: OutgoingCall): void {
 		call.ownExtras().detached = true;
-		this.#recordOf(call)?.detach();
-		this.#recordOf(call)?.route?.detach?.();
+		recordOf(call)?.detach();
+		recordOf(call)?.route?.detach?.();
 		this.#sendControl(call, AbortMode.detach);
 		this.#releaseRun(call);
 	}
@@ -224,16 +220,10 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 		};
 	}
 
-	/** Undefined if the call is not pending. */
-	#recordOf(call: OutgoingCall): TaskCall | undefined {
-		const record = this.#records[call.call & SLOT_MASK];
-		return record?.call === call ? record : undefined;
-	}
-
 	#stop(call: OutgoingCall, how: "abort" | "kill"): void {
 		call.abortAsked = true;
-		this.#recordOf(call)?.route?.pin?.();
-		const route = this.#recordOf(call)?.route;
+		recordOf(call)?.route?.pin?.();
+		const route = recordOf(call)?.route;
 		// A call that waits for its arguments was never sent.
 		if (call.isUnplaced) call.settleFailure({ kind: "cancelled", deadline: false });
 		else if (route !== undefined) route.stop(how);
@@ -244,7 +234,7 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	#expire(call: OutgoingCall): void {
 		// The node has its deadline, or it gets one when its turn has come in this thread.
 		if (isTimedTell(call)) return;
-		const record = this.#recordOf(call)!;
+		const record = recordOf(call)!;
 		record.route?.pin?.();
 		if (record.route !== undefined) return void record.route.stop("deadline");
 		this.#sendControl(call, AbortMode.abort);
@@ -254,10 +244,10 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 	}
 
 	#remove(call: OutgoingCall): void {
-		const record = this.#recordOf(call);
+		const record = recordOf(call);
 		if (record === undefined) return;
 		this.#pending.remove(call);
-		this.#records[call.call & SLOT_MASK] = undefined;
+		call.record = undefined;
 		record.arrived();
 		record.ended();
 		if (this.#ofRuns.size > 0) this.#releaseRun(call);
@@ -274,9 +264,12 @@ export class ThreadCaller implements Caller, NestedCalls, CallSettler {
 
 	/** Does nothing unless the node has the call, or can still get it. */
 	#sendControl(call: OutgoingCall, mode: AbortMode): void {
-		const record = this.#recordOf(call);
+		const record = recordOf(call);
 		record?.route?.relay?.();
 		if (record !== undefined && record.route === undefined)
 			this.#server!.send(bareFrame(FrameKind.abort, call.call, mode));
 	}
 }
+
+/** Undefined if the call is not pending. */
+const recordOf = (call: OutgoingCall): TaskCall | undefined => call.record as TaskCall | undefined;
