@@ -31,7 +31,8 @@ import { type ActorMethod, type Birth, Turn } from "./turn.js";
 export type { ActorMethod };
 
 /** One message of an actor. */
-export class ActorTurn extends Turn<ActorCell> {}
+export type ActorTurn = Turn<ActorCell>;
+export const ActorTurn = Turn<ActorCell>;
 
 export interface CellOptions {
 	readonly id: string;

@@ -40,8 +40,12 @@ interface NodeCells {
 
 export function cellsOn({ clock, node }: Pick<RunningTask, "clock" | "node">): Map<string, ActorCell> {
 	// The list nearly always has one entry.
+	const first = nodes.get(clock)?.[0];
+	return first?.node === node ? first.cells : findCells(clock, node);
+}
+
+function findCells(clock: RunningTask["clock"], node: string): Map<string, ActorCell> {
 	const here = nodes.get(clock) ?? nodes.set(clock, []);
-	if (here[0]?.node === node) return here[0].cells;
 	for (const known of here) if (known.node === node) return known.cells;
 	const cells = new CellTable();
 	here.push({ node, cells });

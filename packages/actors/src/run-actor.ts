@@ -49,6 +49,19 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 			return handleMessage(of, task, head, args);
 		case "tell":
 			return tell(of, task, head, args);
+		default:
+			return handleRequest(of, task, head, args);
+	}
+}
+
+/** Handles what the runtime itself asks. With these cases, `runActor` would be too large for V8 to inline. */
+function handleRequest(
+	of: ActorClass,
+	task: RunningTask,
+	head: Exclude<ActorHead | LateHead, MessageHead>,
+	args: unknown[],
+): unknown {
+	switch (head[0]) {
 		case "locate":
 			return task.node;
 		case "release":

@@ -2,7 +2,7 @@
 import { ValueNotReady, type WaitingCall } from "@skein/codec";
 import { waitWatch } from "@skein/kernel";
 import { currentTaskStore, findCurrentTask } from "@skein/pool/thread";
-import { Address, type Use } from "./call/address.js";
+import { Address, type LateAddress, type Use } from "./call/address.js";
 import { LateArguments } from "./call/late-arguments.js";
 import { inTime, LateCall } from "./call/late-call.js";
 import type { SpawnedCall } from "./call/spawned-call.js";
@@ -25,22 +25,29 @@ export class CallStarter {
 	 * @param now the time, if the caller has just read it
 	 */
 	begin(call: SpawnedCall, args: readonly unknown[], to: AnyAddress | undefined, now?: number): void {
-		if (to === undefined || to instanceof Address) {
-			call.to = to;
-			this.#caller.start(call, args, now);
-			if (to !== undefined) to.last = call.sequence;
-			return;
-		}
+		if (to === undefined || to instanceof Address) this.#start(call, args, to, now);
+		else this.#beginLate(call, args, to, now);
+	}
+
+	#start(call: SpawnedCall, args: readonly unknown[], to: Address | undefined, now?: number): void {
+		call.to = to;
+		this.#caller.start(call, args, now);
+		if (to !== undefined) to.last = call.sequence;
+	}
+
+	#beginLate(call: SpawnedCall, args: readonly unknown[], to: LateAddress, now: number | undefined): void {
 		const { clock, countTell } = this.#caller;
 		const kept = LateArguments.of(args);
 		const begin: Use = (address) => this.#beginAt(address, call, kept?.read(call.entry) ?? args);
 		const count = countTell && to.finder?.receiver?.isTell(args[0]) ? countTell : undefined;
 		if (to.finder !== undefined) call.late = new LateCall(call, to, clock, begin, count, now);
 		const { open } = to;
-		// The frame of a call with streams cannot be decoded without them.
-		if (open === undefined || call instanceof StreamedCall) kept?.keep();
-		else if (kept !== undefined) call.lateArguments = kept;
-		if (open !== undefined) this.begin(call, args, open, now);
+		if (kept !== undefined) {
+			// The frame of a call with streams cannot be decoded without them.
+			if (open === undefined || call instanceof StreamedCall) kept.keep();
+			else call.lateArguments = kept;
+		}
+		if (open !== undefined) this.#start(call, args, open, now);
 		else {
 			announceEffect(call);
 			to.use(inTime(call, clock, inCurrentTask(begin, kept === undefined && !call.hasStreams)));
@@ -66,7 +73,7 @@ export class CallStarter {
 		else if (address instanceof Error) fail(address);
 		else {
 			try {
-				this.begin(call, args, address);
+				this.#start(call, args, address);
 			} catch (error) {
 				const waitsFor = ValueNotReady.in(error);
 				if (waitsFor === undefined) fail(error as Error);

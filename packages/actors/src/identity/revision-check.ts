@@ -19,7 +19,10 @@ const warnedAt = new WeakMap<Clock, Map<ActorClass, number>>();
 /** Returns the method for a message that arrives now. If the state is outdated, the activation ends and the caller finds the next one. */
 export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMethod {
 	const known = doubts.get(turn.cell);
-	if (known === undefined) return method;
+	return known === undefined ? method : withCheck(turn, method, known);
+}
+
+function withCheck(turn: ActorTurn, method: ActorMethod, known: Doubt): ActorMethod {
 	known.arrived += 1;
 	const number = known.arrived;
 	return async function (this: unknown, ...args: unknown[]) {

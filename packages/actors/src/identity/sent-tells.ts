@@ -136,7 +136,10 @@ export function holdMessages(actor: object, predecessors: readonly Predecessor[]
 
 /** Called before each message to an actor. If the message has to wait (T2), this blocks the address. */
 export function waitIfHeld(receiver: string, address: LateAddress): void {
-	if (!mayHold) return;
+	if (mayHold) waitForPredecessors(receiver, address);
+}
+
+function waitForPredecessors(receiver: string, address: LateAddress): void {
 	const task = findCurrentTask();
 	const sender = senderOf(task);
 	const byReceiver = sender && holds.get(sender);

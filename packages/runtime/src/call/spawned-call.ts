@@ -243,10 +243,11 @@ export class SpawnedCall extends OutgoingCall {
 		this.#reports?.end();
 		this.status = status;
 		this.value = value;
-		if (status === "ok") {
-			this.resolve!(value);
-			return;
-		}
+		if (status === "ok") this.resolve!(value);
+		else this.#reject(status, value);
+	}
+
+	#reject(status: TaskStatus, value: unknown): void {
 		this.kept?.drop();
 		// If nobody awaits a failed call, the failure is printed. Unlike an ordinary promise, it does not end the
 		// process.

@@ -79,6 +79,19 @@ export class DirectMessages {
 			return true;
 		}
 		const peer = mayBypass && !isHere && this.#fitsRing(call, args[0], parent) ? this.#connect(call) : undefined;
+		return this.#sendAway(record, args, parent, peer);
+	}
+
+	/** Tries the ring to that thread. Otherwise it counts the message as on its way through the node (M1). */
+	#sendAway(
+		record: TaskCall,
+		args: readonly unknown[],
+		parent: RunningTask | undefined,
+		peer: Peer | undefined,
+	): boolean {
+		const host = this.#host;
+		const { call } = record;
+		const receiver = call.to!.receiver!;
 		const frame = peer?.link?.relayed.has(receiver) === false ? host.encode(call, args) : undefined;
 		if (frame !== undefined && peer!.link!.send(record, frame)) {
 			peer!.bypassed = 0;
