@@ -245,10 +245,9 @@ describe("a mounted directory", () => {
 		const mounted = await startMount("--timeout", "2s");
 		far.child.kill("SIGSTOP");
 		expect(await shell("cat mounted/large")).toContain("Connection timed out");
-		const start = performance.now();
-		expect(await shell("for i in 1 2 3 4 5 6 7 8 9; do cat mounted/many/$i; done")).toContain("Connection timed out");
-		// Each of them alone would wait for 2 s.
-		expect(performance.now() - start).toBeLessThan(9_000);
+		// If each of them waited for 2 s, the test would time out.
+		const errors = await shell("for i in $(seq 100); do cat mounted/many/$i; done");
+		expect(errors.match(/Connection timed out/g)).toHaveLength(100);
 		far.child.kill("SIGCONT");
 		expect(await shell("until cat mounted/many/7 2>/dev/null; do :; done")).toBe("file 7");
 		await mounted.end("SIGTERM");
