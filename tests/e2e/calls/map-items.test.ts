@@ -35,6 +35,13 @@ export const retainTask = distributed(async (n: number, last: number, found: Int
 	Atomics.store(found, 1, retained.filter(({ signal }) => signal.aborted).length);
 });
 
+const USES = {
+	deadline: (task: CurrentTask) => task.deadline === undefined,
+	log: (task: CurrentTask) => task.log() === undefined,
+	output: (task: CurrentTask) => task.output(Uint8Array, 3).join() === "0,0,0",
+};
+export const useTask = distributed((use: keyof typeof USES) => USES[use](currentTask()));
+
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
 const counters = (length: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * length));
 
@@ -56,6 +63,12 @@ describe("the task of an item", () => {
 		const results = await runtime.spawnMap(readShared, range(20_000));
 		expect(new Set(results)).toEqual(new Set([`true ${runtime.nodes()[0]!.name} 0 0`]));
 		expect(runtime.tasks().finished - before).toBeLessThan(5_000);
+	});
+
+	it.each(["deadline", "log", "output"] as const)("gets a call of its own if the item uses `%s`", async (use) => {
+		const before = runtime.tasks().finished;
+		expect(await runtime.spawnMap(useTask, [use, use, use], { chunk: 3 })).toEqual([true, true, true]);
+		await expect.poll(() => runtime.tasks().finished - before).toBeGreaterThanOrEqual(3);
 	});
 
 	it("has neither the id nor the signal of a later item of its chunk", async () => {
