@@ -5,7 +5,7 @@ import { fixture } from "../../support/start-node.js";
 
 interface Cost {
 	readonly steps: number;
-	readonly time: number;
+	readonly elements: number;
 }
 
 it("one of 10,000 things costs as much as one of 500", { timeout: 120_000 }, async () => {
@@ -15,7 +15,7 @@ it("one of 10,000 things costs as much as one of 500", { timeout: 120_000 }, asy
 	expect(costs.length).toBeGreaterThan(10);
 	for (const [name, { few, many }] of costs) {
 		expect(many.steps, `steps of ${name}`).toBeLessThan(few.steps * 2);
-		// If each of them had to pass all others, the time would be 20 times as long.
-		expect(many.time, `microseconds of ${name}`).toBeLessThan(Math.max(few.time, 5) * 8);
+		// An operation that moves or searches an array of all others visits thousands of elements.
+		expect(many.elements, `array elements of ${name}`).toBeLessThan(50);
 	}
 });
