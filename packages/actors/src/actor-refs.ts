@@ -212,7 +212,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	async find(address: CallAddress, error: unknown): Promise<ActorAddress> {
 		const isGone = isSkeinError(error, "SKEIN_ACTOR_GONE");
 		const left = isGone ? (error.details.generation as number | undefined) : this.generation;
-		// Further calls may be on their way back from there, and no new one may overtake them.
+		// Further calls may still be returning from there, and no new one may overtake them.
 		if (isGone) this.#busy?.pauseAll(address, () => error);
 		const refused = isGone ? this.reached(address) : undefined;
 		const [found] = await Promise.all([

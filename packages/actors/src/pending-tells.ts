@@ -16,7 +16,7 @@ const POLL_MS = 10;
 class PendingTells {
 	/** The number of tells that have neither arrived nor failed. */
 	count = 0;
-	/** The reports of dropped tells that are on their way to the node. */
+	/** The reports of dropped tells that are in flight to the node. */
 	readonly reports = new Set<Promise<void>>();
 	/** The number of dropped tells whose reports have failed. */
 	unreported = 0;

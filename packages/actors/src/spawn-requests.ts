@@ -14,7 +14,7 @@ import type { ActorRequest } from "./home-actor.js";
 import { makeActor, makeActors } from "./home-calls.js";
 import { BURST_MS } from "./thread-choice.js";
 
-/** The first spawns of a burst are sent at once, so that these actors start even if their task goes on computing. */
+/** The first spawns of a burst are sent at once, so that these actors start even if their task keeps computing. */
 const UNBATCHED = 16;
 export const MAX_BATCH = 256;
 /** Together with MAX_BATCH, this bounds the size of a call. */

@@ -65,7 +65,7 @@ interface Followed {
 	readonly mirror: LogMirror;
 	/** All its listeners, including those that are not ready. */
 	readonly users: Set<Listener & Pick<ListenOptions, "onError">>;
-	/** Resolves when all nodes have said what they have. */
+	/** Resolves when all nodes have reported what they have. */
 	readonly started: Promise<void>;
 	readonly start: () => void;
 	failure?: unknown;

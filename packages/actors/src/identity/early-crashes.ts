@@ -2,7 +2,7 @@
  * Detects a keyed actor that crashes before any message of a caller has started. If it stops or kills itself that
  * early, this counts as a crash, too. Moves and stops by others do not.
  *
- * The thread refuses the messages that were on their way, with the error of the crash. Their sender then activates the actor again with
+ * The thread refuses the messages that were in flight, with the error of the crash. Their sender then activates the actor again with
  * backoff, and finally fails them with that error (activation-budget.ts). A crash after a message has started does not count, because the callers make progress.
  * That is not true of the messages that the actor has sent to itself.
  */

@@ -1,7 +1,7 @@
 /**
  * Lets the subscriptions of a keyed actor follow it when it leaves a draining node.
  *
- * H1  before the actor ends, its node parks each subscription, which goes on buffering, and announces that to all nodes.
+ * H1  before the actor ends, its node parks each subscription, which keeps buffering, and announces that to all nodes.
  * H2  a node that activates an actor first takes over its parked subscriptions. Positions decide which values come from which node, so
  *     none is missed or repeated.
  * H3  when the actor subscribes to the topic again, it gets the parked subscription.

@@ -40,9 +40,9 @@ export interface Subscription<T> extends AsyncIterableIterator<T> {
 export const topic = <T>(name: string): Topic<T> => ({
 	name,
 	publish(value) {
-		const told = Promise.resolve(outliveAbort(() => callHere().spawnFn(publishValue, name, encodeState(value))));
-		told.catch(() => undefined);
-		return told;
+		const published = Promise.resolve(outliveAbort(() => callHere().spawnFn(publishValue, name, encodeState(value))));
+		published.catch(() => undefined);
+		return published;
 	},
 	subscribe: () => new TopicReader<T>(name),
 });
