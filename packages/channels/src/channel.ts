@@ -80,10 +80,10 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	blockingClaim(): Slot<T>;
 
 	/**
-	 * Returns as many of the next slots as are free, at most `most` and at least one. It waits for the first one as
+	 * Returns as many of the next slots as are free, at most `max` and at least one. It waits for the first one as
 	 * `claim` does.
 	 */
-	claimMany(most: number): Promise<Slot<T>[]>;
+	claimMany(max: number): Promise<Slot<T>[]>;
 	/**
 	 * Sends the messages in these slots, and wakes readers once for all of them. `lengths` is for channels of `bytes`, as
 	 * in `commit`.
@@ -98,10 +98,10 @@ export interface Channel<T, V = T> extends ValueOfKind<"skein.channel">, AsyncIt
 	/** Returns a copy of the next message. Returns undefined if the channel is closed and everything was read. */
 	receive(): Promise<V | undefined>;
 	/**
-	 * Returns copies of the messages that are there, at most `most`. It waits for the first one. The result is empty if
+	 * Returns copies of the messages that are there, at most `max`. It waits for the first one. The result is empty if
 	 * the channel is closed and everything was read.
 	 */
-	receiveMany(most: number): Promise<V[]>;
+	receiveMany(max: number): Promise<V[]>;
 	/** Returns a copy of the next message without waiting, or undefined if there is none. */
 	tryReceive(): V | undefined;
 	/** Like `receive`, but blocks the thread until there is a message. For worker threads only. */

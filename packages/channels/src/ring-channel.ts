@@ -127,10 +127,10 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		return this.#claimed(this.#producing.blocking());
 	}
 
-	async claimMany(most: number): Promise<Slot<T>[]> {
-		checkCount("claimMany", most);
+	async claimMany(max: number): Promise<Slot<T>[]> {
+		checkCount("claimMany", max);
 		const slots = [await this.claim()];
-		while (slots.length < most) {
+		while (slots.length < max) {
 			const slot = this.#producing.now();
 			if (slot < 0) break;
 			slots.push(this.#claimed(slot));
@@ -159,8 +159,8 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		return this.#reader.receive();
 	}
 
-	receiveMany(most: number): Promise<V[]> {
-		return this.#reader.receiveMany(most);
+	receiveMany(max: number): Promise<V[]> {
+		return this.#reader.receiveMany(max);
 	}
 
 	tryReceive(): V | undefined {

@@ -37,15 +37,15 @@ export class RingReader<T, V> {
 		return this.copy(slot >= 0 ? slot : await this.side.later());
 	}
 
-	async receiveMany(most: number): Promise<V[]> {
-		checkCount("receiveMany", most);
+	async receiveMany(max: number): Promise<V[]> {
+		checkCount("receiveMany", max);
 		const now = this.side.onLoop();
 		let slot = now >= 0 ? now : await this.side.later();
 		// This throws if the channel has not ended in the regular way.
 		if (slot < 0) this.frame(slot);
 		const values: V[] = [];
 		try {
-			for (; slot >= 0; slot = values.length < most ? this.side.now() : NONE) {
+			for (; slot >= 0; slot = values.length < max ? this.side.now() : NONE) {
 				const frame = this.#taken(slot);
 				try {
 					values.push(this.#options.of.copy(frame.data));

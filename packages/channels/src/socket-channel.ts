@@ -117,8 +117,8 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 		return this.#now()?.tryClaim();
 	}
 
-	async claimMany(most: number): Promise<Slot<T>[]> {
-		return (this.#open ?? (await holdLoop(this.#opening))).channel.claimMany(most);
+	async claimMany(max: number): Promise<Slot<T>[]> {
+		return (this.#open ?? (await holdLoop(this.#opening))).channel.claimMany(max);
 	}
 
 	commitMany(slots: readonly Slot<T>[], lengths?: readonly number[]): void {
@@ -134,8 +134,8 @@ export class SocketChannel<T, V = T> implements Channel<T, V> {
 		return (await this.#reading()).receive();
 	}
 
-	async receiveMany(most: number): Promise<V[]> {
-		return (await this.#reading()).receiveMany(most);
+	async receiveMany(max: number): Promise<V[]> {
+		return (await this.#reading()).receiveMany(max);
 	}
 
 	tryReceive(): V | undefined {

@@ -95,15 +95,15 @@ const MAX_DIMENSIONS = 7;
 const HEAD = 4 * (1 + MAX_DIMENSIONS);
 
 /**
- * A message type for tensors of any shape with at most `most` elements.
+ * A message type for tensors of any shape with at most `max` elements.
  * @example shaped("u8", 3 * 1080 * 1920)
  */
 export function shaped<E extends Exclude<ElementType, "f16">>(
 	element: E,
-	most: number,
+	max: number,
 ): MessageType<Shaped<ArrayOf<E>>> {
 	const Numbers = arrayOf(element);
-	checkCount("the number of elements of a message", most);
+	checkCount("the number of elements of a message", max);
 	const size = Numbers.BYTES_PER_ELEMENT;
 
 	class Data implements Shaped<ArrayOf<E>> {
@@ -120,7 +120,7 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 		}
 
 		set shape(shape: readonly number[]) {
-			countIn(shape, most);
+			countIn(shape, max);
 			this.#head[0] = shape.length;
 			this.#head.set(shape, 1);
 		}
@@ -131,11 +131,11 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 	}
 
 	return {
-		description: { kind: "shaped", element, most },
-		bytes: HEAD + most * size,
+		description: { kind: "shaped", element, most: max },
+		bytes: HEAD + max * size,
 		view: (memory, start, length) => new Data(memory, start, length),
 		fill(data, { shape, values }) {
-			const count = countIn(shape, most);
+			const count = countIn(shape, max);
 			if (values.length !== count) {
 				const message = `a message with the shape ${shape.join("×")} must have ${count} numbers, but ${values.length} were given`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
@@ -151,10 +151,10 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 const product = (shape: readonly number[]): number => shape.reduce((count, length) => count * length, 1);
 
 /** @throws SKEIN_CHANNEL_MESSAGE */
-function countIn(shape: readonly number[], most: number): number {
+function countIn(shape: readonly number[], max: number): number {
 	const count = product(shape);
 	const isShape = shape.length <= MAX_DIMENSIONS && shape.every((length) => Number.isInteger(length) && length >= 0);
-	if (isShape && count <= most) return count;
-	const message = `the shape of a message can have at most ${MAX_DIMENSIONS} dimensions and ${most} elements, but is [${shape.join(", ")}]`;
+	if (isShape && count <= max) return count;
+	const message = `the shape of a message can have at most ${MAX_DIMENSIONS} dimensions and ${max} elements, but is [${shape.join(", ")}]`;
 	throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 }

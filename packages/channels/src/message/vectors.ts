@@ -60,44 +60,44 @@ export interface SparseData<A> extends Sparse<A> {
 const HEAD = 8;
 
 /**
- * A message type for vectors of `length` elements, of which at most `most` are non-zero.
+ * A message type for vectors of `length` elements, of which at most `max` are non-zero.
  * @example sparse("f32", 1_000_000, 500)
  */
 export function sparse<E extends Exclude<ElementType, "f16">>(
 	element: E,
 	length: number,
-	most: number,
+	max: number,
 ): MessageType<SparseData<ArrayOf<E>>, Sparse<ArrayOf<E>>> {
 	const Numbers = arrayOf(element);
 	checkCount("the length of a vector", length);
-	checkCount("the number of its non-zero elements", most, length);
-	const indicesFrom = HEAD + most * Numbers.BYTES_PER_ELEMENT;
+	checkCount("the number of its non-zero elements", max, length);
+	const indicesFrom = HEAD + max * Numbers.BYTES_PER_ELEMENT;
 	const padded = Math.ceil(indicesFrom / 4) * 4;
 	return {
-		description: { kind: "sparse", element, length, most },
-		bytes: padded + 4 * most,
+		description: { kind: "sparse", element, length, most: max },
+		bytes: padded + 4 * max,
 		view(memory, start) {
 			const head = new Uint32Array(memory, start, 1);
 			return {
 				get count() {
-					return Math.min(head[0]!, most);
+					return Math.min(head[0]!, max);
 				},
 				set count(count) {
 					head[0] = count;
 				},
-				values: new Numbers(memory, start + HEAD, most),
-				indices: new Uint32Array(memory, start + padded, most),
+				values: new Numbers(memory, start + HEAD, max),
+				indices: new Uint32Array(memory, start + padded, max),
 			};
 		},
 		fill(data, { indices, values }) {
-			if (indices.length !== values.length || indices.length > most || indices.some((index) => index >= length)) {
-				const message = `a message of this channel can have at most ${most} values, each with an index below ${length}`;
+			if (indices.length !== values.length || indices.length > max || indices.some((index) => index >= length)) {
+				const message = `a message of this channel can have at most ${max} values, each with an index below ${length}`;
 				throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 			}
 			data.count = indices.length;
 			data.indices.set(indices);
 			data.values.set(values as never);
-			return padded + 4 * most;
+			return padded + 4 * max;
 		},
 		copy: ({ count, indices, values }) => ({
 			indices: indices.slice(0, count),

@@ -225,9 +225,9 @@ export class BroadcastRing extends Ring {
 			for (let used = Atomics.load(words, WORD.places); used <= i; used = Atomics.load(words, WORD.places))
 				Atomics.compareExchange(words, WORD.places, used, i + 1);
 			const oldest = Atomics.load(words, WORD.head);
-			const behind = this.#next === NONE ? 0 : this.#distance(this.#next, oldest);
-			if (behind > 0) this.#missed += behind;
-			Atomics.store(words, place + NEXT, behind > 0 || this.#next === NONE ? oldest : this.#next);
+			const lag = this.#next === NONE ? 0 : this.#distance(this.#next, oldest);
+			if (lag > 0) this.#missed += lag;
+			Atomics.store(words, place + NEXT, lag > 0 || this.#next === NONE ? oldest : this.#next);
 			Atomics.store(words, place + HELD, NONE);
 			Atomics.store(words, place + MISSED, 0);
 			Atomics.store(words, place + OWNER, peerNumber);

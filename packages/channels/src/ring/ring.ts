@@ -330,8 +330,8 @@ export class Ring {
 	 */
 	protected catchUp(side: number, position: number, word: number, part: Part = this.#from): void {
 		const lap = position >>> this.indexBits;
-		const behind = ((word >>> LAP_SHIFT) - lap) & this.lapMask;
-		const over = (((lap + Math.max(0, behind - 2)) & this.lapMask) << this.indexBits) | (position & this.indexMask);
+		const lag = ((word >>> LAP_SHIFT) - lap) & this.lapMask;
+		const over = (((lap + Math.max(0, lag - 2)) & this.lapMask) << this.indexBits) | (position & this.indexMask);
 		Atomics.compareExchange(this.words, side, position, this.after(over, part));
 	}
 

@@ -68,8 +68,8 @@ interface HandshakeAccepted {
 
 type HandshakeResponse = HandshakeAccepted | { readonly refused: string; readonly code: ErrorCode };
 
-export function sendHandshake(socket: Socket, words: Handshake | HandshakeResponse): void {
-	const text = Buffer.from(JSON.stringify(words));
+export function sendHandshake(socket: Socket, message: Handshake | HandshakeResponse): void {
+	const text = Buffer.from(JSON.stringify(message));
 	const length = Buffer.alloc(4);
 	length.writeUInt32LE(text.length);
 	socket.write(Buffer.concat([length, text]));
@@ -87,8 +87,8 @@ export async function readHandshake(
 	const length = (await source.exactly(4))?.readUInt32LE() ?? 0;
 	const text = length > 0 && length <= LIMIT ? await source.exactly(length) : undefined;
 	try {
-		const words: unknown = JSON.parse(String(text));
-		return typeof words === "object" && words !== null ? words : undefined;
+		const message: unknown = JSON.parse(String(text));
+		return typeof message === "object" && message !== null ? message : undefined;
 	} catch {
 		return undefined;
 	}

@@ -277,10 +277,10 @@ export class Hub {
 			}
 			return slot;
 		};
-		const room = new RingSide(ring.room, claim, { holds: false });
+		const freeSlots = new RingSide(ring.room, claim, { holds: false });
 		const nextSlot = (): number | Promise<number> => {
-			const slot = room.onLoop();
-			return slot === NONE ? room.later() : slot;
+			const slot = freeSlots.onLoop();
+			return slot === NONE ? freeSlots.later() : slot;
 		};
 		const incoming = new IncomingMessages(ring, nextSlot, { onConfirm: () => socket.write(Buffer.of(CONFIRMED)) });
 		try {

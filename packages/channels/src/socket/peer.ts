@@ -151,13 +151,13 @@ export class Peer {
 			if (slot >= 0) this.#claimed += 1;
 			return slot;
 		};
-		const room = new RingSide(from.room, claim, { holds: false });
+		const freeSlots = new RingSide(from.room, claim, { holds: false });
 		/** How many of the claimed slots have a message. They are next to each other. */
 		let filled = 0;
 		let missed = 0;
 		const ask = async (): Promise<void> => {
-			for (let asked = 0; (await room.later()) >= 0; asked = this.#claimed) {
-				while (room.now() >= 0);
+			for (let asked = 0; (await freeSlots.later()) >= 0; asked = this.#claimed) {
+				while (freeSlots.now() >= 0);
 				const credit = Buffer.alloc(4);
 				credit.writeUInt32LE(this.#claimed - asked);
 				socket.write(credit);
