@@ -2,7 +2,7 @@
  * The requests of a client, across its connections. It connects while there are any, with exponential backoff.
  *
  * R1  requests are sent in the order in which they were made.
- * R2  a call is sent again only if the gateway has said that it did not start.
+ * R2  a call is sent again only if the gateway has reported that it did not start.
  * R3  an established subscription is retried until it succeeds or is refused for good.
  * R4  a gateway that shuts down keeps only its calls and streams. A call waits for those of its actor there, which may not have started.
  */
