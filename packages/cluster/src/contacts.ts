@@ -106,7 +106,7 @@ export class Contacts {
 		return this.#meetings > 0;
 	}
 
-	/** @param introduced settles when the dialled peers have said which nodes they know */
+	/** @param introduced settles when the dialled peers have reported which nodes they know */
 	async meetAll(introduced: Promise<void>): Promise<void> {
 		this.#meetings += 1;
 		await introduced;

@@ -43,7 +43,7 @@ class GossipMembership implements Membership {
 		const { instance = "", self, clock, describe } = options;
 		this.#table = new MemberTable(self.name);
 		const onLink = (link: Link): void => this.#add(link, true);
-		const dial = async (uri: string): Promise<Link> => this.#gossip.sayIfLeft(await options.dial(uri));
+		const dial = async (uri: string): Promise<Link> => this.#gossip.announceIfLeft(await options.dial(uri));
 		const onRefused = (node: string, reason: string): void => options.onEvent?.({ kind: "refused", node, reason });
 		this.#contacts = new Contacts({
 			...options,
@@ -212,7 +212,7 @@ class GossipMembership implements Membership {
 
 	#add(link: Link, isDialled: boolean): void {
 		if (this.#left) {
-			void this.#gossip.sayIfLeft(link).close();
+			void this.#gossip.announceIfLeft(link).close();
 			return;
 		}
 		const { peer: hello } = link;
@@ -278,7 +278,7 @@ class GossipMembership implements Membership {
 		this.#options.onEvent?.({ kind, node: member.name }, member);
 	}
 
-	/** Reports the changes that came from what others said. */
+	/** Reports the changes that came from other nodes' announcements. */
 	#flush(): void {
 		if (this.#view === undefined) this.#options.onChange();
 	}

@@ -20,7 +20,7 @@ interface ExchangeOptions {
 	/** This node and all others that live. */
 	readonly living: () => readonly MemberUpdate[];
 	/** Sends the peer the list of live nodes. */
-	readonly tellAll: (link: Link, digest?: number) => void;
+	readonly sendMembers: (link: Link, digest?: number) => void;
 }
 
 export class Exchange {
@@ -48,7 +48,7 @@ export class Exchange {
 		const both = `${own} ${digest}`;
 		if (own === digest || this.#lastSent.get(link) === both) return;
 		this.#lastSent.set(link, both);
-		this.#options.tellAll(link, isRequest ? own : undefined);
+		this.#options.sendMembers(link, isRequest ? own : undefined);
 	}
 
 	close(): void {

@@ -66,8 +66,8 @@ export class Gossip {
 		this.#options = options;
 		this.roster = new Roster(options.instance ?? "", (update) => this.#noteUpdate(update));
 		const living = (): readonly MemberUpdate[] => this.roster.living();
-		const tellAll = (link: Link, digest?: number): void => this.#sendUpdates(link, living(), true, digest);
-		this.#exchange = new Exchange({ ...options, living, tellAll });
+		const sendMembers = (link: Link, digest?: number): void => this.#sendUpdates(link, living(), true, digest);
+		this.#exchange = new Exchange({ ...options, living, sendMembers });
 	}
 
 	/**
@@ -173,7 +173,7 @@ export class Gossip {
 		this.#burial?.cancel();
 		this.#exchange.close();
 		for (const peer of this.#options.peers()) {
-			this.sayIfLeft(peer.connection.link!);
+			this.announceIfLeft(peer.connection.link!);
 			this.#onResponse(peer);
 		}
 	}
@@ -182,7 +182,7 @@ export class Gossip {
 	 * After `close`, this notifies the peer that this node leaves. A link whose handshake ends late needs that, too.
 	 * Returns the link.
 	 */
-	sayIfLeft(link: Link): Link {
+	announceIfLeft(link: Link): Link {
 		const { self } = this.roster;
 		if (!this.#isClosed || link.peer.dialsLate !== true || self === undefined) return link;
 		const { instance, name, address, incarnation = 0 } = self;
@@ -198,7 +198,7 @@ export class Gossip {
 		const { clock, peers, findPeer } = this.#options;
 		const now = clock.now();
 		this.roster.suspect(instance, now);
-		if (!this.#lostLinks.areMost(now, peers().length)) return;
+		if (!this.#lostLinks.isMajorityLost(now, peers().length)) return;
 		for (const one of this.roster.living()) {
 			if (findPeer(one.instance) === undefined) this.roster.suspect(one.instance, now);
 		}
@@ -258,7 +258,7 @@ export class Gossip {
 		const { address = () => "", self, describe } = this.#options;
 		if (!this.#hasOwnUpdate || address() === "") return;
 		this.#hasOwnUpdate = false;
-		this.roster.say({ name: self.name, address: address(), ...describe?.() });
+		this.roster.announce({ name: self.name, address: address(), ...describe?.() });
 	}
 
 	#spread(): void {

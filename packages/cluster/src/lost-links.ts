@@ -15,7 +15,7 @@ export class LostLinks {
 	 * @param left the number of links that still exist
 	 * @returns true if most links are lost. After that, the counting starts again
 	 */
-	areMost(now: number, left: number): boolean {
+	isMajorityLost(now: number, left: number): boolean {
 		this.#times = this.#times.filter((time) => now - time <= LOSS_WINDOW_MS);
 		this.#times.push(now);
 		if (this.#times.length <= left) return false;

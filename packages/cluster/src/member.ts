@@ -1,5 +1,5 @@
 /**
- * Keeps what this node knows of another one: what that node said about itself, and what this node sent there. Its
+ * Keeps what this node knows of another one: what that node announced about itself, and what this node sent there. Its
  * connection knows whether there is a link.
  *
  * The object is also the node's entry in the view. The scheduler reads it, and only this file changes it.
@@ -97,7 +97,7 @@ export class Member implements NodeView {
 	#others = 0;
 	#busy = false;
 	/** Not part of the state, because an earlier state may still arrive on another link. */
-	#hasSaidGoodbye = false;
+	#hasSentLeave = false;
 	/** Each of these sets collects the members that changed since its owner emptied it. */
 	readonly #followers: readonly Set<Member>[];
 	readonly #ledger = new GroupLedger();
@@ -151,7 +151,7 @@ export class Member implements NodeView {
 	/** Records that its last link has ended while the node is alive. */
 	loseTouch(): void {
 		this.#touch();
-		this.#hasSaidGoodbye = false;
+		this.#hasSentLeave = false;
 		this.#applyState({ free: this.capacity, running: this.threads + this.#own, draining: false });
 	}
 
@@ -168,7 +168,7 @@ export class Member implements NodeView {
 	}
 
 	get draining(): boolean {
-		return this.#hasSaidGoodbye || this.#state.draining;
+		return this.#hasSentLeave || this.#state.draining;
 	}
 
 	/** The number of calls there: unanswered ones of this node, and those of others at the node's last report. */
@@ -244,7 +244,7 @@ export class Member implements NodeView {
 			// A function that was registered during the handshake is reported twice. It keeps its first index.
 			this.#offer(message.functions.filter(({ id }) => !this.#offers.has(id)));
 		} else if (message.kind === "beat") this.beatPort = message.port;
-		else if (message.kind === "goodbye") this.#hasSaidGoodbye = true;
+		else if (message.kind === "goodbye") this.#hasSentLeave = true;
 		else if (message.kind === "description") {
 			this.labels = message.node.labels;
 			this.taints = message.node.taints;

@@ -39,7 +39,7 @@ interface Known {
 export class Roster {
 	readonly #instance: string;
 	readonly #onUpdate: (update: MemberUpdate) => void;
-	/** What this node announces about itself. It is undefined until `say` was called. */
+	/** What this node announces about itself. It is undefined until `announce` was called. */
 	self: MemberUpdate | undefined;
 	/** The other nodes, by instance. */
 	readonly #known = new Map<string, Known>();
@@ -84,8 +84,8 @@ export class Roster {
 	}
 
 	/** This is called when the description of this node has changed. */
-	say(said: Omit<MemberUpdate, "instance" | "status" | "incarnation">): void {
-		this.#raise({ ...said, instance: this.#instance }, this.self?.incarnation ?? 0);
+	announce(description: Omit<MemberUpdate, "instance" | "status" | "incarnation">): void {
+		this.#raise({ ...description, instance: this.#instance }, this.self?.incarnation ?? 0);
 	}
 
 	/** This is called when the link to the node was lost. */
@@ -178,8 +178,8 @@ export class Roster {
 		this.#raise(own, incarnation);
 	}
 
-	#raise(said: Omit<MemberUpdate, "status" | "incarnation">, above: number): void {
-		this.self = { ...said, status: "alive", incarnation: Math.min(MAX_INCARNATION, above + 1) };
+	#raise(description: Omit<MemberUpdate, "status" | "incarnation">, above: number): void {
+		this.self = { ...description, status: "alive", incarnation: Math.min(MAX_INCARNATION, above + 1) };
 		this.#onUpdate(this.self);
 	}
 }

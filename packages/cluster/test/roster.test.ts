@@ -12,7 +12,7 @@ function start(): { readonly roster: Roster; readonly heard: string[] } {
 	const roster = new Roster("a", ({ instance, status, incarnation }) =>
 		heard.push(`${instance} ${status} ${incarnation}`),
 	);
-	roster.say({ name: "a", address: "memory://a" });
+	roster.announce({ name: "a", address: "memory://a" });
 	return { roster, heard };
 }
 
