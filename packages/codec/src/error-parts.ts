@@ -264,7 +264,7 @@ function create(prototype: Error, message: string, name: string): Error {
 	return prototype === Error.prototype ? error : Object.setPrototypeOf(error, prototype);
 }
 
-/** Makes sure that the error has all properties that a SkeinError promises, whatever the bytes said. */
+/** Makes sure that the error has all properties that a SkeinError promises, whatever the bytes contain. */
 function brand(error: Error, fields: Map<string, unknown>): void {
 	Object.defineProperty(error, BRAND, { value: true });
 	fields.set("retryable", errorCodes[fields.get("code") as keyof typeof errorCodes].retryable);
