@@ -53,7 +53,7 @@ export interface StageProgress extends Pick<MapTracker, "setTotal"> {
 	finish(): void;
 }
 
-/** A thread has its next partition while the result of the last one is on its way. */
+/** A thread has its next partition while the result of the last one is in flight. */
 const TASKS_PER_THREAD = 2;
 /** Results without rows are small, so many of them may wait for one slow partition. */
 const MAX_UNREAD_SUMMARIES = 4096;

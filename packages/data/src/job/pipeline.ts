@@ -1,4 +1,4 @@
-/** Takes partitions through the stages of a plan. Each goes on as soon as it can, so the stages run concurrently. */
+/** Takes partitions through the stages of a plan. Each continues as soon as it can, so the stages run concurrently. */
 import { endingOf, type Plan, type Stage, stagesOf } from "../plan.js";
 import type { Output, Step, TaskResult } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
