@@ -154,9 +154,9 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
  * Returns the key as it is stored.
  * @throws SKEIN_FUNCTION_OPTIONS
  */
-export function checkKey(key: unknown, option: string, asked?: string): string {
+export function checkKey(key: unknown, option: string, caller?: string): string {
 	if (typeof key === "number" ? Number.isFinite(key) : typeof key === "string" && key !== "") return String(key);
-	throw refusal(option, "a non-empty string or a number", key, asked);
+	throw refusal(option, "a non-empty string or a number", key, caller);
 }
 
 let hasWarnedOfHalfCharacter = false;
@@ -198,8 +198,8 @@ function checkedRules({ steps, onCancel }: DurableOptions): CheckedOptions["rule
 
 function checkedLimit(limit: DurableLimit): LimitRule {
 	const { key, concurrency, rate, per = "1s" } = limit;
-	const isCount = (count: number | undefined, most: number): boolean =>
-		count === undefined || (Number.isInteger(count) && count >= 1 && count <= most);
+	const isCount = (count: number | undefined, max: number): boolean =>
+		count === undefined || (Number.isInteger(count) && count >= 1 && count <= max);
 	checkKey(key, "limit.key");
 	warnOfLimit(limit, "durable(): limit");
 	if (!isCount(concurrency, MAX_LIMITED_STARTS))

@@ -259,11 +259,11 @@ export class RunAttempt {
 	): Promise<void> {
 		const { run } = this;
 		const message = describeThrown(error).slice(0, ERROR_TEXT) + advice;
-		const said = { message, at: new Date(realDate()).toISOString(), node };
+		const attemptError = { message, at: new Date(realDate()).toISOString(), node };
 		const failures = (run.head.failures ?? 0) + 1;
 		const head = {
 			...cleared(run.head),
-			errors: [...(run.head.errors ?? []), said].slice(-ERRORS),
+			errors: [...(run.head.errors ?? []), attemptError].slice(-ERRORS),
 			failures,
 			attempts: this.#number + 1,
 			...(this.usesJournal ? { hasJournal: true as const } : {}),

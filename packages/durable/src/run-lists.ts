@@ -21,15 +21,15 @@ export async function requireRun(store: RunStore, id: string, generation?: numbe
 	return run;
 }
 
-/** The first `most` runs of each status. A run whose status changes meanwhile may be given twice. */
+/** The first `limit` runs of each status. A run whose status changes meanwhile may be given twice. */
 export async function* runsWith(
 	store: RunStore,
 	statuses: readonly RunQuery["status"][],
-	most = Number.POSITIVE_INFINITY,
+	limit = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<FoundRun, void> {
 	for (const status of statuses) {
 		let after: string | undefined;
-		for (let left = most; left > 0; ) {
+		for (let left = limit; left > 0; ) {
 			const { runs, next } = await store.list({ status, limit: Math.min(left, PAGE_SIZE), after });
 			yield* runs;
 			left = next === undefined ? 0 : left - runs.length;

@@ -91,20 +91,20 @@ const warnOfBackoff = unknownOptionCheck<NonNullable<StepOptions["backoff"]>>({ 
  * Returns only what the options have set.
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
  */
-export function checkStepOptions(options: StepOptions, asked: string): Partial<StepPolicy> {
+export function checkStepOptions(options: StepOptions, caller: string): Partial<StepPolicy> {
 	const { retries, backoff: pauses, timeout } = options;
-	warnOfOptions(options, asked);
+	warnOfOptions(options, caller);
 	if (retries !== undefined && (!Number.isInteger(retries) || retries < 0))
-		throw refusal("retries", "a whole number of 0 or more", retries, asked);
+		throw refusal("retries", "a whole number of 0 or more", retries, caller);
 	if (pauses !== undefined && (typeof pauses !== "object" || pauses === null))
-		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', pauses, asked);
-	if (pauses !== undefined) warnOfBackoff(pauses, `${asked}: backoff`);
+		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', pauses, caller);
+	if (pauses !== undefined) warnOfBackoff(pauses, `${caller}: backoff`);
 	const policy: { -readonly [K in keyof StepPolicy]?: number } = retries === undefined ? {} : { retries };
-	if (timeout !== undefined) policy.timeout = parseDuration(timeout, `${asked}: timeout`);
-	if (pauses?.from !== undefined) policy.from = parseDuration(pauses.from, `${asked}: backoff.from`);
-	if (pauses?.to !== undefined) policy.to = parseDuration(pauses.to, `${asked}: backoff.to`);
+	if (timeout !== undefined) policy.timeout = parseDuration(timeout, `${caller}: timeout`);
+	if (pauses?.from !== undefined) policy.from = parseDuration(pauses.from, `${caller}: backoff.from`);
+	if (pauses?.to !== undefined) policy.to = parseDuration(pauses.to, `${caller}: backoff.to`);
 	if (policy.from !== undefined && policy.from > (policy.to ?? Number.POSITIVE_INFINITY))
-		throw refusal("backoff.to", "at least backoff.from", pauses?.to, asked);
+		throw refusal("backoff.to", "at least backoff.from", pauses?.to, caller);
 	return policy;
 }
 
@@ -120,7 +120,7 @@ export function retryDelayAfter(
 ): number | undefined {
 	const marks = (typeof error === "object" && error !== null ? error : {}) as Readonly<Record<string, unknown>>;
 	if (failures > retries || marks.isNonRetryable === true) return undefined;
-	const asked = marks.isRetryAfter === true ? Number(marks.retryAfterMs) : Number.NaN;
-	const pause = asked >= 0 ? asked : withJitter(backoff(failures - 1, from, Math.max(from, to)), random);
+	const retryAfter = marks.isRetryAfter === true ? Number(marks.retryAfterMs) : Number.NaN;
+	const pause = retryAfter >= 0 ? retryAfter : withJitter(backoff(failures - 1, from, Math.max(from, to)), random);
 	return Math.min(pause, MAX_DELAY_MS);
 }

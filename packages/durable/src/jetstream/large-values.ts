@@ -1,5 +1,5 @@
 /**
- * Arguments and results that are too large for a record. They are stored beside it, and the record has their name
+ * Arguments and results that are too large for a record. They are stored separately, and the record has their name
  * instead.
  */
 import { randomUUID } from "node:crypto";
@@ -9,7 +9,7 @@ import type { RunQueue } from "./run-queue.js";
 import type { ValueKind } from "./streams.js";
 
 interface Named {
-	/** Set if the value is stored beside the record. */
+	/** Set if the value is stored outside the record. */
 	readonly value?: string;
 }
 

@@ -129,11 +129,11 @@ export async function watchSleeping(
 			idle_heartbeat: HEARTBEAT_MS * NANOSECONDS,
 		});
 	};
-	const look = (): void => {
+	const checkSilence = (): void => {
 		// If the cluster does not respond yet, it stays silent, and is asked at the next check.
 		if (!hasReceived) ask().catch(() => undefined);
 		hasReceived = false;
-		timer = clock.schedule(SILENCE, look);
+		timer = clock.schedule(SILENCE, checkSilence);
 	};
 	try {
 		await ask();
@@ -141,7 +141,7 @@ export async function watchSleeping(
 		stop();
 		throw error;
 	}
-	timer = clock.schedule(SILENCE, look);
+	timer = clock.schedule(SILENCE, checkSilence);
 	return stop;
 }
 
@@ -162,8 +162,8 @@ const deliveryOf = ({ subject, reply }: Msg): Delivery => ({
 
 export function readAckSubject(subject: string): Omit<Delivery, "id"> {
 	// $JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.delivery.time.pending[.random]
-	const words = subject.split(".");
-	const [deliveries, sequence, , time] = words.slice(words.length > 9 ? 6 : 4).map(Number);
+	const tokens = subject.split(".");
+	const [deliveries, sequence, , time] = tokens.slice(tokens.length > 9 ? 6 : 4).map(Number);
 	return { sequence: sequence!, deliveries: deliveries!, queuedAt: Math.floor(time! / NANOSECONDS) };
 }
 

@@ -134,9 +134,9 @@ async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
 	await runSignals.add(queue, run, { name: CANCEL_SIGNAL, bytes: NOTHING, key: CANCEL_SIGNAL }, randomUUID());
 	const sleeping = await findIn(queue, "waits", id);
 	if (sleeping !== undefined && sleeping.head.claim === undefined) await wakeNow(queue, sleeping);
-	const asked = (await runSignals.list(queue, id, 0)).find(({ name }) => name === CANCEL_SIGNAL)?.at ?? 0;
+	const requestedAt = (await runSignals.list(queue, id, 0)).find(({ name }) => name === CANCEL_SIGNAL)?.at ?? 0;
 	for (const { child, since } of await runLinks.list(queue, id)) {
-		const found = child === undefined || Date.parse(since) > asked ? undefined : await locateRun(queue, child);
+		const found = child === undefined || Date.parse(since) > requestedAt ? undefined : await locateRun(queue, child);
 		if (found !== undefined && found.head.status !== "completed") await cancel(queue, found);
 	}
 	return true;

@@ -133,8 +133,8 @@ export class RunQueue {
 		bytes: Uint8Array,
 		options: Partial<JetStreamPublishOptions>,
 	): Promise<number | undefined> {
-		const most = this.largestRecord;
-		if (bytes.length > most) throw tooLarge(bytes.length, most);
+		const maxBytes = this.largestRecord;
+		if (bytes.length > maxBytes) throw tooLarge(bytes.length, maxBytes);
 		try {
 			return (await unlessOtherWrote(() => this.#client.publish(subject, bytes, options)))?.seq;
 		} catch (error) {
@@ -149,10 +149,10 @@ export class RunQueue {
 		return found === null ? undefined : storedOf(found);
 	}
 
-	/** The oldest `most` records of a stream, or of one id in it, after the record with the number `after`. */
-	async list(stream: StreamName, most: number, { id = "*", after = 0 } = {}): Promise<readonly Listed[]> {
+	/** The oldest `limit` records of a stream, or of one id in it, after the record with the number `after`. */
+	async list(stream: StreamName, limit: number, { id = "*", after = 0 } = {}): Promise<readonly Listed[]> {
 		const found: Listed[] = [];
-		for (let from = after + 1; found.length < most; from = found.at(-1)!.sequence + 1) {
+		for (let from = after + 1; found.length < limit; from = found.at(-1)!.sequence + 1) {
 			const next = await this.#reader.getMessage(STREAMS[stream], {
 				seq: from,
 				next_by_subj: `skein.${stream}.${id}`,
@@ -264,9 +264,9 @@ const notStored = (error: JetStreamApiError): SkeinError =>
 		cause: error,
 	});
 
-const tooLarge = (bytes: number, most: number): SkeinError =>
+const tooLarge = (bytes: number, maxBytes: number): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_TOO_LARGE",
-		`a durable call of ${bytes} bytes exceeds the server's limit of ${most}; store large data elsewhere and pass its address, or raise the server's max_payload`,
-		{ details: { bytes, most } },
+		`a durable call of ${bytes} bytes exceeds the server's limit of ${maxBytes}; store large data elsewhere and pass its address, or raise the server's max_payload`,
+		{ details: { bytes, most: maxBytes } },
 	);

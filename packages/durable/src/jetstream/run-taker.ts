@@ -47,7 +47,7 @@ export class RunTaker implements Claims {
 	readonly #sweep: QueueSweep;
 	#queue: RunQueue;
 	#requests: WorkRequests | undefined;
-	/** How many runs are on their way to the node. */
+	/** How many runs are in flight to the node. */
 	readonly #coming: Record<QueueKind, number> = { plain: 0, ranked: 0 };
 	/** What `stop` waits for. */
 	readonly #pending = new Set<Promise<void>>();
@@ -131,7 +131,7 @@ export class RunTaker implements Claims {
 		return this.#stopping.signal.aborted || this.#queue.isDrained ? 0 : Math.min(node.free(queueKind), node.free());
 	}
 
-	/** How many more runs of a queue may be on their way. */
+	/** How many more runs of a queue may be in flight. */
 	#capacity(queueKind: QueueKind): number {
 		const { plain, ranked } = this.#coming;
 		return Math.min(this.#free(queueKind) - this.#coming[queueKind], this.#options.node.free() - plain - ranked);

@@ -84,11 +84,11 @@ export class StreamRun implements ClaimedRun {
 		const args =
 			head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
 		const attempt = this.#attempt(args);
-		for (; last !== undefined && lease.stands; last = await this.#lastToken()) {
+		for (; last !== undefined && lease.isValid; last = await this.#lastToken()) {
 			const token = await use((queue) => queue.put("begun", this.id, retainedRun.begun(attempt), { sequence: last }));
 			if (token === undefined) continue;
 			// After a pause of more than `durable.keep`, the record of a later attempt has expired.
-			if (!lease.stands && (await this.#isOver())) return undefined;
+			if (!lease.isValid && (await this.#isOver())) return undefined;
 			this.#begun = { ...attempt, token };
 			return { token, args };
 		}
@@ -164,7 +164,7 @@ export class StreamRun implements ClaimedRun {
 			const staleUntil = await runRemains.closeJournal(queue, id);
 			return largeValues.put(queue, "arguments", { head: { ...head, due: realDate(), staleUntil }, body: args });
 		});
-		if (!(await this.#isLatest()) || !lease.stands) return use((queue) => largeValues.remove(queue, record.head));
+		if (!(await this.#isLatest()) || !lease.isValid) return use((queue) => largeValues.remove(queue, record.head));
 		await use((queue) => queue.put("waits", id, writeRecord(record.head, record.body), { rank: rankOf(head) }));
 		this.#done();
 		await use((queue) => largeValues.remove(queue, this.#record.head));
@@ -182,7 +182,7 @@ export class StreamRun implements ClaimedRun {
 	async release(): Promise<void> {
 		const { use, lease, released } = this.#options;
 		try {
-			if (this.#isSettled || !lease.stands || !(await this.#isLatest())) return;
+			if (this.#isSettled || !lease.isValid || !(await this.#isLatest())) return;
 			if (this.#begun === undefined)
 				await use((queue) => queue.put("begun", this.id, retainedRun.begun(this.#attempt(this.#record.body))));
 			this.#taken.giveBack();
@@ -230,7 +230,7 @@ export class StreamRun implements ClaimedRun {
 			use((queue) => queue.find("steps", id)),
 			use((queue) => runNotes.find(queue, "large", id)),
 		]);
-		if (!isLatest || !lease.stands) return false;
+		if (!isLatest || !lease.isValid) return false;
 		const marks = definedOf({ value, isReused, hasJournal: steps && true, hasLargeEntries: large && true });
 		const record = writeRecord({ attempts: head.failures ?? 0, ...head, ...marks }, this.#record.body);
 		await use((queue) => queue.put(stream, id, record, options));
@@ -243,7 +243,7 @@ export class StreamRun implements ClaimedRun {
 		const [isCurrent, isReplaced] = await this.#options.use((queue) =>
 			Promise.all([
 				// Only a cancel removes the record of a first attempt, and that replaces the attempt.
-				(token !== undefined && this.#isFirst && this.#options.lease.stands) || this.#isCurrent(queue),
+				(token !== undefined && this.#isFirst && this.#options.lease.isValid) || this.#isCurrent(queue),
 				token !== undefined && retainedRun.isReplaced(queue, this.id, token),
 			]),
 		);

@@ -175,7 +175,7 @@ export class StreamStore implements Contract.RunStore {
 		last: number,
 	): Promise<readonly number[] | undefined> {
 		const { queue } = this;
-		const asked = queue.clock.now();
+		const requestedAt = queue.clock.now();
 		if (await retainedRun.isReplaced(queue, id, token)) return undefined;
 		const numbers: number[] = [];
 		for (const entry of entries) {
@@ -185,7 +185,7 @@ export class StreamStore implements Contract.RunStore {
 			numbers.push(number);
 		}
 		// During a pause, another attempt may have completed the run. Its journal is then empty again, and takes a first entry.
-		const wasPaused = last === 0 && queue.clock.now() - asked > queue.lease / 3;
+		const wasPaused = last === 0 && queue.clock.now() - requestedAt > queue.lease / 3;
 		return wasPaused && (await retainedRun.isReplaced(queue, id, token)) ? undefined : numbers;
 	}
 

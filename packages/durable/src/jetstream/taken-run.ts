@@ -21,7 +21,7 @@ export interface TakenRun {
 	done(): void;
 	/** Lets other nodes take the run. */
 	giveBack(): void;
-	/** Resolves when the server knows what this node has said of a run that it has claimed in `waits`. */
+	/** Resolves when the server knows what this node has reported about a run that it has claimed in `waits`. */
 	written?(): Promise<void>;
 }
 
@@ -43,7 +43,7 @@ export class Lease {
 	}
 
 	/** False after this process was stopped or blocked for too long, because another node may have the run by then. */
-	get stands(): boolean {
+	get isValid(): boolean {
 		return this.#clock.now() - this.#extended < this.#length;
 	}
 
@@ -53,7 +53,7 @@ export class Lease {
 
 	#later(): Timer {
 		return this.#clock.schedule(this.#length / 3, () => {
-			if (this.stands) this.#extended = this.#clock.now();
+			if (this.isValid) this.#extended = this.#clock.now();
 			this.#run.extend();
 			this.#timer = this.#later();
 		});

@@ -56,7 +56,7 @@ export class OpenWaits {
 
 	constructor(execution: WaitHost) {
 		this.#execution = execution;
-		this.#runs = new AwaitedRuns(execution, () => this.look());
+		this.#runs = new AwaitedRuns(execution, () => this.scheduleCheck());
 		this.signals = new ReceivedSignals(execution, {
 			listens: () => this.#expectsCancel,
 			onSignal: (signal) => this.#onSignal(signal),
@@ -80,7 +80,7 @@ export class OpenWaits {
 
 	addTimer(timer: OpenTimer): void {
 		this.#timers.splice(this.#timers.findLastIndex(({ due }) => due <= timer.due) + 1, 0, timer);
-		this.look();
+		this.scheduleCheck();
 	}
 
 	/** Keeps a timeout that is due until the next signal is taken (E3). */
@@ -90,11 +90,11 @@ export class OpenWaits {
 
 	addRun(run: string, name: string, isInStep: boolean): void {
 		this.#runs.add(run, name, isInStep);
-		this.look();
+		this.scheduleCheck();
 	}
 
 	/** Stores the events that have happened. */
-	look(): void {
+	scheduleCheck(): void {
 		this.#hasChanged = true;
 		if (!this.#isStoring) void this.#storeEvents();
 	}
@@ -115,7 +115,7 @@ export class OpenWaits {
 	resume(): void {
 		this.signals.listen();
 		this.#runs.resume();
-		this.look();
+		this.scheduleCheck();
 	}
 
 	/** Asks the store whether an event has happened that the function has not got yet. */
@@ -127,7 +127,7 @@ export class OpenWaits {
 			return true;
 		}
 		if (!this.#isStoring && !this.isCancelling && this.#earliest() === undefined) return false;
-		this.look();
+		this.scheduleCheck();
 		return true;
 	}
 
@@ -141,23 +141,23 @@ export class OpenWaits {
 	/** Keeps the error of the cancel from a step that has failed, which may be the loser of a race, until the others have ended. */
 	holdCancelled(step: Named): void {
 		this.#held.push(step);
-		this.look();
+		this.scheduleCheck();
 	}
 
 	/**
 	 * Gives the error of the cancel to all open waits. Inside a step, that only ends the step, and the function has not got it yet.
-	 * @param asked gets it first
+	 * @param first the wait that gets it before the others
 	 */
 	async throwCancel(
-		asked?: Named,
-		isInner = asked !== undefined && this.#execution.journal.isInner(asked),
+		first?: Named,
+		isInner = first !== undefined && this.#execution.journal.isInner(first),
 	): Promise<void> {
 		const { journal, run, task } = this.#execution;
 		const isMeant = (named: Named): boolean => !isInner || journal.isInner(named);
 		const timers = [...this.#postponed.splice(0), ...this.#timers.splice(0)];
 		this.#timers.push(...timers.filter((timer) => !isMeant(timer)));
 		const open = [
-			...(asked ? [asked] : []),
+			...(first ? [first] : []),
 			...(isInner ? [] : this.#held.splice(0)),
 			...timers.filter(isMeant),
 			...this.signals.takeAll(isMeant),
@@ -188,7 +188,7 @@ export class OpenWaits {
 		if (isHeld)
 			this.#grace ??= task.clock.schedule(CANCEL_GRACE_MS, () => {
 				this.#grace = "over";
-				this.look();
+				this.scheduleCheck();
 			});
 		return false;
 	}
@@ -199,7 +199,7 @@ export class OpenWaits {
 			this.#cancelledAt = at;
 			this.onCancel();
 		}
-		this.look();
+		this.scheduleCheck();
 	}
 
 	async #storeEvents(): Promise<void> {
@@ -310,7 +310,7 @@ export class OpenWaits {
 		this.#alarm?.timer.cancel();
 		const timer = task.clock.schedule(Math.min(Math.max(1, due - realDate()), CLOCK_CHECK_MS), () => {
 			this.#alarm = undefined;
-			this.look();
+			this.scheduleCheck();
 		});
 		this.#alarm = { due, timer };
 	}

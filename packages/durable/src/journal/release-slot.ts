@@ -11,7 +11,7 @@ const slots = createAttached<RunningTask, RemoteSlot>();
 
 /** Also lets another task begin in this thread. Returns a function to call when the run continues. */
 export function releaseSlot(task: RunningTask): () => void {
-	const goesOn = task.enter(() => waitWatch.begin?.());
+	const endWait = task.enter(() => waitWatch.begin?.());
 	const { run } = task.fence!;
 	const slot =
 		slots.get(task) ??
@@ -26,7 +26,7 @@ export function releaseSlot(task: RunningTask): () => void {
 	slots.set(task, slot);
 	slot.countWaits(1);
 	return () => {
-		goesOn?.();
+		endWait?.();
 		slot.countWaits(-1);
 	};
 }

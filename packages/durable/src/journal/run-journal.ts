@@ -97,7 +97,7 @@ export class RunJournal {
 			waits: () => this.#wait.stay(),
 			store: (note) => this.store(note),
 		});
-		if (options.own !== undefined) options.own.onChange = () => this.#wait.look();
+		if (options.own !== undefined) options.own.onChange = () => this.#wait.scheduleCheck();
 	}
 
 	get isReplaying(): boolean {
@@ -188,8 +188,8 @@ export class RunJournal {
 	store(entry: NewEntry): Promise<void> {
 		if (isNote(entry)) return this.writer.write(entry);
 		const wait = this.#waits.get(idOf(entry));
-		const beside = this.#waits.size - this.#inner.size - (wait === undefined ? 0 : 1);
-		return this.writer.write(wait?.step !== undefined ? { ...entry, isInner: true } : { ...entry, beside });
+		const concurrent = this.#waits.size - this.#inner.size - (wait === undefined ? 0 : 1);
+		return this.writer.write(wait?.step !== undefined ? { ...entry, isInner: true } : { ...entry, beside: concurrent });
 	}
 
 	/** Resolves when no step or call is in flight, and all is stored. */

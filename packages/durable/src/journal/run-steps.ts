@@ -181,7 +181,7 @@ export class RunSteps {
 		const working = execution.journal.work(named, () => this.#run(step, failures, round));
 		void working.then((next) => {
 			if (next !== undefined) this.#pause(step, next);
-			else if (execution.waits.isCancelling) execution.waits.look();
+			else if (execution.waits.isCancelling) execution.waits.scheduleCheck();
 		});
 	}
 

@@ -42,7 +42,7 @@ export class RunWait {
 	/** What happens here must not count as work of the function, whose code may have caused it. */
 	readonly #scope = new AsyncResource("RunWait");
 	#state: WaitState = "busy";
-	#isLooking = false;
+	#isCheckScheduled = false;
 	#timer: Timer | undefined;
 	/** What is called when the run continues. */
 	readonly #ends: (() => void)[] = [];
@@ -55,13 +55,13 @@ export class RunWait {
 	/** Called when the run has got an outcome, or has asked for one. */
 	reset(): void {
 		this.#end();
-		this.look();
+		this.scheduleCheck();
 	}
 
 	/** Reads the state of the run in the next turn, when the function has done all that it can do now. */
-	look(): void {
-		if (this.#isLooking || (this.#state === "busy" && this.#run.isBusy())) return;
-		this.#isLooking = true;
+	scheduleCheck(): void {
+		if (this.#isCheckScheduled || (this.#state === "busy" && this.#run.isBusy())) return;
+		this.#isCheckScheduled = true;
 		nextTurn(() => this.#scope.runInAsyncScope(this.#read, this));
 	}
 
@@ -71,7 +71,7 @@ export class RunWait {
 	}
 
 	#read(): void {
-		this.#isLooking = false;
+		this.#isCheckScheduled = false;
 		const state = this.#run.state();
 		if (state === this.#state) return;
 		this.#end();

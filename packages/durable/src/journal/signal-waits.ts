@@ -86,7 +86,7 @@ export class SignalWaits {
 			if (unseen?.wait !== wait.name) continue;
 			waits.signals.unseen.set(wait.signal, { ...unseen, order: 0 });
 			void journal.store({ group: "unseen", name: wait.name, bytes: NOTHING });
-			waits.look();
+			waits.scheduleCheck();
 		}
 	}
 
@@ -154,7 +154,7 @@ export class SignalWaits {
 		};
 		unseen.set(signal, { wait: name, order, bytes: valueBytes.ofResult(value), onTaken });
 		if (wait.attempt !== undefined) this.#unseenInSteps.add(wait);
-		if (journal.isLive) waits.look();
+		if (journal.isLive) waits.scheduleCheck();
 	}
 
 	#findLastStored(): ReadonlyMap<string, JournalEntry> {
@@ -184,7 +184,7 @@ export class SignalWaits {
 		this.#restoreUnseen();
 		if (attempt !== undefined && attempt.attempt > 0 && this.#wasResolved(withoutRetry(name)))
 			this.#warnings.waitsAgain(attempt.name, signal);
-		use.onChange = () => waits.look();
+		use.onChange = () => waits.scheduleCheck();
 		waits.signals.add(signal, {
 			wait: name,
 			order,
@@ -194,7 +194,7 @@ export class SignalWaits {
 				taken?.(bytes);
 			},
 		});
-		waits.look();
+		waits.scheduleCheck();
 		if (time === undefined) return;
 		const timer: OpenTimer = {
 			group: "signal",

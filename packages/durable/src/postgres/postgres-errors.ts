@@ -24,7 +24,7 @@ export function storeError(address: string, error: unknown): SkeinError {
 	if (Object(error).syscall === "connect") return unreachable(address, error, "durable.store");
 	const reason = errorMessage(error);
 	const isFromServer = error instanceof Error && "severity" in error;
-	const known = KNOWN.find(([codes, words]) => codes.test(code) || words?.test(reason));
+	const known = KNOWN.find(([codes, pattern]) => codes.test(code) || pattern?.test(reason));
 	if (known === undefined && (!isFromServer || OUTAGES.test(code))) return unreachable(address, error, "durable.store");
 	const [, , kind, advice] = known ?? UNEXPECTED;
 	return withoutStack(new SkeinError(kind, `${store} cannot be used: ${reason}; ${advice}`, { cause: error, details }));

@@ -45,22 +45,22 @@ export async function claimRuns(
 	demand: Demand,
 ): Promise<Pick<Outcome, "claims" | "next" | "needed" | "hasLapsedLease">> {
 	const { tx, now } = rows;
-	const look = async (): Promise<Outlook> => (await tx.all<Outlook>(OUTLOOK, owner))[0]!;
+	const readOutlook = async (): Promise<Outlook> => (await tx.all<Outlook>(OUTLOOK, owner))[0]!;
 	const isDue = (time: number | null): boolean => time !== null && time <= now;
-	let outlook = await look();
+	let outlook = await readOutlook();
 	const woken = isDue(outlook.wake) ? await wakeDue(rows) : 0;
 	const freed = isDue(outlook.lease) && demand.recovers ? await freeLost(rows, owner) : 0;
-	if ((await openQueues(rows)) || woken + freed > 0) outlook = await look();
+	if ((await openQueues(rows)) || woken + freed > 0) outlook = await readOutlook();
 
 	const claims = new ClaimList(rows, owner);
 	const total = outlook.drained === "1" ? 0 : demand.total;
-	const most = Math.min(total, demand.ranked);
+	const max = Math.min(total, demand.ranked);
 	const lowest = outlook.waiting === null && !demand.hasBacklog ? Number.MIN_SAFE_INTEGER : 0;
 	// If the queues share their slots, neither may overtake the other.
 	const before = total < demand.plain + demand.ranked ? outlook.waiting : null;
-	const ranked = { most, lowest, before, functions: demand.functions, claims };
-	const hasChangedQueues = most > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
-	const hasRankedCapacity = claims.all.length < most;
+	const ranked = { most: max, lowest, before, functions: demand.functions, claims };
+	const hasChangedQueues = max > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
+	const hasRankedCapacity = claims.all.length < max;
 	const plain = outlook.waiting === null ? 0 : Math.min(demand.plain, total - claims.all.length);
 	const waiting = plain > 0 ? await claims.read(PLAIN, owner, Math.floor(now - RESERVED), plain) : [];
 	await claims.start(waiting);

@@ -57,12 +57,12 @@ class DirectoryLink implements SqlLink {
 		return this.#opening;
 	}
 
-	#ask<T>(asked: ThreadRequest): Promise<T> {
+	#ask<T>(request: ThreadRequest): Promise<T> {
 		const worker = this.#worker;
-		if (worker === undefined) return this.open().then(() => this.#ask(asked));
+		if (worker === undefined) return this.open().then(() => this.#ask(request));
 		return new Promise((resolve, reject) => {
-			this.#pending.set(asked.number, { resolve, reject });
-			worker.postMessage(asked);
+			this.#pending.set(request.number, { resolve, reject });
+			worker.postMessage(request);
 		});
 	}
 

@@ -84,19 +84,20 @@ function serve(): void {
 		realClock.schedule(POLL_INTERVAL_MS, pollAgain);
 	};
 
-	async function respond(asked: ThreadRequest): Promise<void> {
-		const { number } = asked;
+	async function respond(request: ThreadRequest): Promise<void> {
+		const { number } = request;
 		checkLog();
-		if ("reads" in asked) return post({ number, value: await host.read(asked.reads) });
-		const outcome = await host.exchange(asked.exchange);
+		if ("reads" in request) return post({ number, value: await host.read(request.reads) });
+		const outcome = await host.exchange(request.exchange);
 		if (outcome.hasWritten) checkLog();
 		if (hasHints(outcome)) doorbell.ring();
 		post({ number, value: outcome });
 		countWrites(outcome.replies.length);
 	}
 
-	receiveRequests((asked: ThreadRequest | "close") => {
-		if (asked !== "close") return void respond(asked).catch((error: unknown) => replyWithError(asked.number, error));
+	receiveRequests((request: ThreadRequest | "close") => {
+		if (request !== "close")
+			return void respond(request).catch((error: unknown) => replyWithError(request.number, error));
 		// The last process that closes the file deletes its log, and requests may still follow.
 		checkLog = () => undefined;
 		doorbell.close();

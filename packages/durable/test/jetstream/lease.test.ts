@@ -18,7 +18,7 @@ function hold() {
 it("a lease is extended three times in its length until it is released", () => {
 	const { clock, run, lease } = hold();
 	clock.advance(60_000);
-	expect([run.extended, lease.stands]).toEqual([20, true]);
+	expect([run.extended, lease.isValid]).toEqual([20, true]);
 	lease.release();
 	clock.advance(60_000);
 	expect(run.extended).toBe(20);
@@ -28,7 +28,7 @@ it("a lease is over when the process stood still for longer, also after it conti
 	const { clock, lease } = hold();
 	clock.advance(3_000);
 	clock.stall(10_000);
-	expect(lease.stands).toBe(false);
+	expect(lease.isValid).toBe(false);
 	clock.advance(60_000);
-	expect(lease.stands).toBe(false);
+	expect(lease.isValid).toBe(false);
 });
