@@ -214,7 +214,7 @@ export class MountedDirectory {
 		});
 	}
 
-	/** Undefined if the source has the state. Writers of a stale file go on, so that their changes reach recovery. */
+	/** Undefined if the source has the state. Writers of a stale file continue, so that their changes reach recovery. */
 	#localState(inode: Inode): VisibleState | undefined {
 		const files = this.#changes?.files;
 		if (!inode.isStale) return files?.stateOf(inode) ?? (inode.isRemoved ? inode.seen : undefined);

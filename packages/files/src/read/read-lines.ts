@@ -113,7 +113,7 @@ async function findText(file: TextFile, options: TextOptions): Promise<EncodedTe
 	if (start >= Math.min(end, size)) return undefined;
 	const head = heads.get(file) ?? (await headOf(file.chunks(0, HEAD_BYTES, once)));
 	if (start > 0) heads.set(file, head);
-	/** Reads ahead up to `expectedEnd`, and beyond it in growing steps for as long as the caller goes on. */
+	/** Reads ahead up to `expectedEnd`, and beyond it in growing steps for as long as the caller keeps reading. */
 	async function* read(offset: number, expectedEnd = size): AsyncGenerator<Uint8Array> {
 		if (offset < head.length) yield head.subarray(offset);
 		for (let [from, step] = [Math.max(offset, head.length), TAIL_BYTES]; from < size; step *= 4) {

@@ -22,11 +22,12 @@ export const hasWriter = async (path: string): Promise<boolean> => (await detect
 function detectWriter(path: string): Promise<boolean | string> {
 	if (!platform.isLinux) return Promise.resolve("detecting writers needs Linux");
 	return new Promise((resolve) => {
-		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: LEASE_TIMEOUT_MS }, (failure, said) => {
+		execFile("/usr/bin/perl", ["-e", LEASE_SCRIPT, path], { env: {}, timeout: LEASE_TIMEOUT_MS }, (failure, stdout) => {
 			if (failure === null || failure.code === 11) resolve(failure !== null);
 			else if (failure.killed === true) resolve(`the check for writers timed out after ${LEASE_TIMEOUT_MS / 1000} s`);
-			else if (said === "") resolve(`/usr/bin/perl, which detects writers, failed (${failure.code ?? failure.signal})`);
-			else resolve(`a lease on the file was refused (${said}); it needs ownership or CAP_LEASE, and a local disk`);
+			else if (stdout === "")
+				resolve(`/usr/bin/perl, which detects writers, failed (${failure.code ?? failure.signal})`);
+			else resolve(`a lease on the file was refused (${stdout}); it needs ownership or CAP_LEASE, and a local disk`);
 		});
 	});
 }
