@@ -6,7 +6,7 @@ import type { GatewaySettings } from "@skein/runtime/config";
 type Authorize = NonNullable<GatewaySettings["authorize"]>;
 
 /** Resolves with the client's identity. @throws SKEIN_GATEWAY_ACCESS, SKEIN_GATEWAY_AUTHORIZE */
-export type Identify = (...asked: Parameters<Authorize>) => Promise<unknown>;
+export type Identify = (...args: Parameters<Authorize>) => Promise<unknown>;
 
 /** Clients can cause errors at will, so each kind is reported once. */
 const MAX_WARNINGS = 100;

@@ -38,7 +38,7 @@ export class ErrorStatuses {
 	readonly #retained = new Map<string, string>();
 	#length = 0;
 
-	/** @param clientLimit how many bytes of trailers the client accepts, if it has said so */
+	/** @param clientLimit how many bytes of trailers the client accepts, if it has declared a limit */
 	statusOf(error: unknown, metadata: Metadata, clientLimit: number): StatusObject {
 		const problem = error instanceof CachedProblem ? error.problem : problemOf(error);
 		const maxBytes =
