@@ -52,8 +52,8 @@ function hasDay({ days, months, weekdays, isEitherDay }: CronFields, date: Date)
 
 /** @param day midnight of the day, as if the clocks there showed UTC */
 function ticksOf(day: number, { hours, minutes }: CronFields, offset: (at: number) => number): number[] {
-	const [before, behind] = [offset(day - DAY), offset(day + 2 * DAY)];
-	const offsets = before === behind ? [before] : [before, behind];
+	const [before, after] = [offset(day - DAY), offset(day + 2 * DAY)];
+	const offsets = before === after ? [before] : [before, after];
 	return hours.flatMap((hour) =>
 		minutes.flatMap((minute) => {
 			const local = day + (hour * 60 + minute) * MINUTE;

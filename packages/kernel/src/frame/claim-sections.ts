@@ -13,12 +13,12 @@ import { eachSection, encodeSection, findSection, SECTION_HEADER_BYTES, SectionT
 export function encodeClaim(claim: CallClaim): Uint8Array | undefined {
 	const { amounts, tenant, priority, reservation } = claim;
 	const { labels, preemptible, avoids, tolerations, stopGrace, tasks } = claim;
-	const words = { labels, preemptible, avoids, tolerations, stopGrace, tasks };
+	const terms = { labels, preemptible, avoids, tolerations, stopGrace, tasks };
 	const parts: Uint8Array[] = [];
 	const json = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
 	if (amounts !== undefined) parts.push(encodeSection(SectionTag.resources, json(amounts)), encodeDevices(amounts.gpu));
-	if (Object.values(words).some((word) => word !== undefined)) {
-		parts.push(encodeSection(SectionTag.claim, json(words)));
+	if (Object.values(terms).some((term) => term !== undefined)) {
+		parts.push(encodeSection(SectionTag.claim, json(terms)));
 	}
 	if (reservation !== undefined) {
 		parts.push(encodeSection(SectionTag.reservation, new Uint8Array(Uint32Array.of(reservation).buffer)));
@@ -67,10 +67,12 @@ const READERS: Readonly<Record<number, (claim: Draft, content: Uint8Array) => vo
 		if (gpus.length > 0) claim.gpus = gpus;
 	},
 	[SectionTag.claim](claim, content) {
-		const said = parse(content, "the placement terms of a call");
-		const { labels, preemptible, avoids, tolerations, stopGrace, tasks } = isRecord(said) ? (said as CallClaim) : {};
+		const parsed = parse(content, "the placement terms of a call");
+		const { labels, preemptible, avoids, tolerations, stopGrace, tasks } = isRecord(parsed)
+			? (parsed as CallClaim)
+			: {};
 		const texts = labels === undefined || (isRecord(labels) && Object.values(labels).every(isText));
-		if (!isRecord(said) || !texts || !isListOfTerms(avoids) || !isListOfRecords(tolerations)) {
+		if (!isRecord(parsed) || !texts || !isListOfTerms(avoids) || !isListOfRecords(tolerations)) {
 			throw malformed("the resource claim of a call is malformed");
 		}
 		if (labels !== undefined) claim.labels = labels;

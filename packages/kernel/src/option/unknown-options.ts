@@ -13,17 +13,17 @@ const warnOfIgnored = (problem: string, hint: string): void =>
 export function unknownOptionCheck<T>(
 	known: Record<keyof T, true>,
 	report = warnOfIgnored,
-): (options: T | undefined, asked: string) => void {
+): (options: T | undefined, caller: string) => void {
 	const names = Object.keys(known);
 	const warn = (problem: string, name?: string): void => {
 		const nearest = name && nearestName(name, names);
 		const hint = `${nearest ? `did you mean "${nearest}"? It` : "it"} takes ${names.join(", ")}`;
 		report(problem, hint);
 	};
-	return (options, asked) => {
+	return (options, caller) => {
 		if (options === undefined) return;
-		if (typeof options !== "object") return warn(`${asked}: a ${typeof options} in place of the options object`);
+		if (typeof options !== "object") return warn(`${caller}: a ${typeof options} in place of the options object`);
 		for (const name in options)
-			if (!Object.hasOwn(known, name) && options[name] !== undefined) warn(`${asked}: unknown option "${name}"`, name);
+			if (!Object.hasOwn(known, name) && options[name] !== undefined) warn(`${caller}: unknown option "${name}"`, name);
 	};
 }
