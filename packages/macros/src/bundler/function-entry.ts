@@ -177,15 +177,18 @@ function leadToFunctions({ hooks, webpack }: OutputCompiler, filename: string): 
 	hooks.thisCompilation.tap("skein", (compilation) => {
 		compilation.hooks.processAssets.tap({ name: "skein", stage }, (assets) => {
 			for (const [name, asset] of Object.entries(assets)) {
-				const way = posix.relative(posix.dirname(name), filename);
+				const relativePath = posix.relative(posix.dirname(name), filename);
 				const text = name === filename || !/\.[cm]?js(?:\?|$)/.test(name) ? "" : String(asset.source());
 				if (!text.includes(filename)) continue;
 				const replaced = new webpack.sources.ReplaceSource(asset);
 				for (let at = text.indexOf(filename); at >= 0; at = text.indexOf(filename, at + 1)) {
-					replaced.replace(at, at + filename.length - 1, way);
+					replaced.replace(at, at + filename.length - 1, relativePath);
 				}
-				const mark = tracerMark(way, filename.endsWith(".mjs"));
-				compilation.updateAsset(name, new webpack.sources.ConcatSource(way === filename ? asset : replaced, mark));
+				const mark = tracerMark(relativePath, filename.endsWith(".mjs"));
+				compilation.updateAsset(
+					name,
+					new webpack.sources.ConcatSource(relativePath === filename ? asset : replaced, mark),
+				);
 			}
 		});
 	});

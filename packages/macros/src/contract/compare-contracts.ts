@@ -224,9 +224,9 @@ const misfitOf = (given: Scoped, expected: Scoped, path: string): Misfit => ({
 	expected: typeText(expected.type),
 });
 
-function first<T>(list: readonly T[], look: (one: T) => Misfit | undefined): Misfit | undefined {
+function first<T>(list: readonly T[], check: (one: T) => Misfit | undefined): Misfit | undefined {
 	for (const one of list) {
-		const misfit = look(one);
+		const misfit = check(one);
 		if (misfit !== undefined) return misfit;
 	}
 	return undefined;

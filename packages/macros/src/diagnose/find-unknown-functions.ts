@@ -15,10 +15,10 @@ import type { Diagnostic } from "./diagnostic.js";
 export function findUndistributed(engine: TypeEngine, described: readonly ProjectFile[]): Diagnostic[] {
 	const known = new Map(described.map((one) => [one.file, one]));
 	// A package of the workspace does not belong to this project, but its functions are distributed anyway.
-	const beside = new Map<string, ScannedSource | undefined>();
+	const neighbours = new Map<string, ScannedSource | undefined>();
 	const scanWorkspaceFile = (file: string): ScannedSource | undefined => {
-		if (!beside.has(file)) beside.set(file, scanSource({ file, code: engine.read(file), packageName: "" }));
-		return beside.get(file);
+		if (!neighbours.has(file)) neighbours.set(file, scanSource({ file, code: engine.read(file), packageName: "" }));
+		return neighbours.get(file);
 	};
 	const isDistributed = ({ file, span }: DeclaredValue): boolean =>
 		(known.get(file)?.scanned ?? scanWorkspaceFile(file))?.found.some(

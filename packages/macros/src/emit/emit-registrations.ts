@@ -113,11 +113,11 @@ const classesOf = ({ hasSendables, moduleUrl }: Emission): string[] =>
 function importsOf(emission: Emission, codecs: Codecs, isScript: boolean): string[] {
 	const { functions, errorClasses, hasSendables, registerImport } = emission;
 	const imports: string[] = [];
-	const ways = new Set(functions.map(({ registration }) => registration.how));
-	if (ways.delete("actor")) imports.push(`registerActor as ${REGISTER_ACTOR}`);
-	if (ways.has("member")) imports.push(`actorEntry as ${ACTOR_ENTRY}`);
-	ways.delete("itself");
-	if (ways.size > 0) imports.push(`registerFunction as ${REGISTER}`);
+	const kinds = new Set(functions.map(({ registration }) => registration.how));
+	if (kinds.delete("actor")) imports.push(`registerActor as ${REGISTER_ACTOR}`);
+	if (kinds.has("member")) imports.push(`actorEntry as ${ACTOR_ENTRY}`);
+	kinds.delete("itself");
+	if (kinds.size > 0) imports.push(`registerFunction as ${REGISTER}`);
 	if (functions.some(hasCheckpoints)) imports.push(`checkpoint as ${CHECKPOINT}`);
 	if (errorClasses.length > 0) imports.push(`registerErrorClass as ${REGISTER_ERROR_CLASS}`);
 	if (hasSendables) imports.push(`registerClasses as ${REGISTER_CLASSES}`);

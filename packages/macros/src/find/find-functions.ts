@@ -61,11 +61,11 @@ function refuseStrayUse(module: ParsedModule, names: DistributedNames, found: re
 		const { start, end } = use.at;
 		throw macroError("SKEIN_MACRO_UNSUPPORTED", what, { ...module, offset: start, length: end - start });
 	};
-	const words = [...names.direct, ...names.namespaces];
+	const searched = [...names.direct, ...names.namespaces];
 	for (const statement of module.program.body) {
 		// Most statements do not contain the word. Searching the text is much faster than walking the syntax tree.
 		const text = module.code.slice(statementStart(statement), statement.end);
-		if (words.some((word) => text.includes(word))) forEachFreeReference(statement, check);
+		if (searched.some((word) => text.includes(word))) forEachFreeReference(statement, check);
 	}
 }
 

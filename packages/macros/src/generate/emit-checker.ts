@@ -32,15 +32,15 @@ export class CheckerEmitter {
 	emitArguments(name: string, { items, rest }: TupleModel): string {
 		const code = new CodeWriter(this.#names);
 		const required = items.filter(({ optional }) => !optional).length;
-		const most = rest === undefined ? items.length : undefined;
+		const max = rest === undefined ? items.length : undefined;
 		const expected =
-			most === required
+			max === required
 				? `${required} arguments`
-				: most === undefined
+				: max === undefined
 					? `at least ${required} arguments`
-					: `${required} to ${most} arguments`;
+					: `${required} to ${max} arguments`;
 		code.line(`function ${name}(v, skip = 0) {`, "const n = v.length;");
-		const wrong = most === undefined ? `n < ${required}` : `n < ${required} || n > ${most}`;
+		const wrong = max === undefined ? `n < ${required}` : `n < ${required} || n > ${max}`;
 		if (wrong !== "n < 0") {
 			code.line(
 				`if (${wrong}) return { argument: 0, path: "", expected: ${JSON.stringify(expected)}, got: String(n) };`,
@@ -163,9 +163,9 @@ export class CheckerEmitter {
 
 	#tuple(code: CodeWriter, { type, scope }: { type: TupleModel; scope: Scope }, at: { v: string; path: string }): void {
 		const required = type.items.filter(({ optional }) => !optional).length;
-		const most = type.rest === undefined ? ` || ${at.v}.length > ${type.items.length}` : "";
+		const max = type.rest === undefined ? ` || ${at.v}.length > ${type.items.length}` : "";
 		code.line(
-			`if (${at.v}.length < ${required}${most}) return k.violation(${at.path}, ${JSON.stringify(shown(type))}, ${at.v});`,
+			`if (${at.v}.length < ${required}${max}) return k.violation(${at.path}, ${JSON.stringify(shown(type))}, ${at.v});`,
 		);
 		type.items.forEach((item, i) => {
 			const y = code.fresh("v");

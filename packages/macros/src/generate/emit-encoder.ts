@@ -107,8 +107,8 @@ export class EncoderEmitter {
 	#tuple(code: CodeWriter, { type, scope }: { type: TupleModel; scope: Scope }, v: string): void {
 		const { items, rest } = type;
 		const required = items.filter(({ optional }) => !optional).length;
-		const most = rest !== undefined && minSize({ type: rest, scope }) === 0 ? MAX_EMPTY : MAX_COUNT;
-		if (rest !== undefined) code.line(`if (${v}.length < ${required} || ${v}.length > ${most}) return false;`);
+		const max = rest !== undefined && minSize({ type: rest, scope }) === 0 ? MAX_EMPTY : MAX_COUNT;
+		if (rest !== undefined) code.line(`if (${v}.length < ${required} || ${v}.length > ${max}) return false;`);
 		else if (required === items.length) code.line(`if (${v}.length !== ${required}) return false;`);
 		else code.line(`if (${v}.length < ${required} || ${v}.length > ${items.length}) return false;`);
 		items.forEach((item, at) => {

@@ -43,13 +43,13 @@ export function sliceModule(module: ParsedModule, text: MagicString, roots: Slic
 	const listed = listedExports(units);
 	const stub = stubWriter(module, listed);
 	if (roots.marksEffects) markEffects(units, text);
-	const says = (word: string): boolean =>
+	const mentions = (word: string): boolean =>
 		[...kept, ...holes].some(({ start, end }) => module.code.slice(start, end).includes(word));
 	for (const group of byStatement(units)) {
 		const dropped = group.filter((unit) => unit.kind !== "always" && unit.kind !== "export-list" && !kept.has(unit));
 		if (dropped.length === 0) continue;
 		const { statement } = group[0]!;
-		const stubs = dropped.map((unit) => verbImport(unit, says) + stub(unit)).join("");
+		const stubs = dropped.map((unit) => verbImport(unit, mentions) + stub(unit)).join("");
 		if (dropped.length === group.length) {
 			replace(module, text, { start: statementStart(statement), end: statement.end, by: stubs, holes });
 			continue;
@@ -76,10 +76,10 @@ export function rootTest({
  */
 const VERBS: Readonly<Record<string, string>> = { "skein/process": ".spawnProcess(" };
 
-function verbImport({ statement }: SliceUnit, says: (word: string) => boolean): string {
+function verbImport({ statement }: SliceUnit, mentions: (word: string) => boolean): string {
 	const source = statement.type === "ImportDeclaration" ? statement.source.value : "";
 	const verb = Object.hasOwn(VERBS, source) ? VERBS[source] : undefined;
-	return verb !== undefined && says(verb) ? `import ${JSON.stringify(source)};` : "";
+	return verb !== undefined && mentions(verb) ? `import ${JSON.stringify(source)};` : "";
 }
 
 /** Modules of the program that it imports without using a name from them may do some of its work. */

@@ -73,9 +73,9 @@ export class ArgumentValues {
 			case "LogicalExpression": {
 				const left = of(node.left);
 				if (left === undefined) return undefined;
-				const goesOn =
+				const evaluatesRight =
 					node.operator === "??" ? (left.value ?? null) === null : !left.value === (node.operator === "||");
-				return goesOn ? of(node.right) : left;
+				return evaluatesRight ? of(node.right) : left;
 			}
 			case "BinaryExpression": {
 				const [left, right, compare] = [of(node.left), of(node.right), COMPARISONS[node.operator]];

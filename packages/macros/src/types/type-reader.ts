@@ -240,8 +240,9 @@ export class TypeReader {
 	/** The tag of a type that extends `ValueOfKind<"…">`. Its values can be sent, whatever else they are. */
 	#valueKind(type: ts.Type): string | undefined {
 		const mark = this.#checker.getPropertiesOfType(type).find(({ name }) => name.startsWith("__@valueKind@"));
-		const said = mark && this.#checker.getNonNullableType(this.#checker.getTypeOfSymbolAtLocation(mark, this.#node));
-		return said?.isStringLiteral() === true ? said.value : undefined;
+		const markType =
+			mark && this.#checker.getNonNullableType(this.#checker.getTypeOfSymbolAtLocation(mark, this.#node));
+		return markType?.isStringLiteral() === true ? markType.value : undefined;
 	}
 
 	/** Instances of classes need `sendable`, because a class is more than its fields. */
