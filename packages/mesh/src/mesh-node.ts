@@ -144,23 +144,23 @@ export class WorkFlow {
 		this.#around = around;
 	}
 
-	/** Goes on until no pieces of the node wait. */
+	/** Polls until no pieces of the node wait. */
 	start(node: MeshNode): void {
 		if (this.#isOn) return;
 		this.#isOn = true;
 		this.#interval = MIN_POLL_INTERVAL_MS;
-		const look = (): void => {
+		const poll = (): void => {
 			this.#isOn = node.waiting.size > 0;
 			if (!this.#isOn) return;
-			this.#look(node);
-			this.#clock.schedule(this.#interval, look);
+			this.#poll(node);
+			this.#clock.schedule(this.#interval, poll);
 			this.#interval = Math.min(2 * this.#interval, MAX_POLL_INTERVAL_MS);
 		};
 		// Pieces that arrive together are all there then.
-		this.#clock.schedule(0, look);
+		this.#clock.schedule(0, poll);
 	}
 
-	#look(node: MeshNode): void {
+	#poll(node: MeshNode): void {
 		// They wait for something other than a slot: for help, or for nodes that can vote.
 		if (node.hasCapacity || !node.hasThreads) for (const batch of [...node.waiting]) batch.wake();
 		if (!node.hasEnergy) return;
@@ -173,21 +173,21 @@ export class WorkFlow {
 				if (level === undefined || 2 * level > node.level) return;
 				const share = (node.level - level) / (neighbours.length + 1);
 				// One that has nothing to do gets at least one piece. A node without threads gives everything away at last.
-				const most = level === 0 || !node.hasThreads ? Math.ceil(share) : Math.floor(share);
-				if (give(node, name, most)) this.#interval = MIN_POLL_INTERVAL_MS;
+				const max = level === 0 || !node.hasThreads ? Math.ceil(share) : Math.floor(share);
+				if (give(node, name, max)) this.#interval = MIN_POLL_INTERVAL_MS;
 			});
 		}
 	}
 }
 
 /** Returns whether there was something to give. */
-function give(node: MeshNode, neighbour: string, most: number): boolean {
-	let left = most;
+function give(node: MeshNode, neighbour: string, max: number): boolean {
+	let left = max;
 	for (const batch of node.waiting) {
 		if (left <= 0) break;
 		const pieces = Math.min(left, batch.fitFor(neighbour));
 		if (pieces > 0) batch.give(neighbour, pieces);
 		left -= pieces;
 	}
-	return left < most;
+	return left < max;
 }

@@ -62,11 +62,11 @@ export class MeshService implements NodeService {
 
 	/** The node asks for itself and for all of its jobs, so the call does not end with one of them. */
 	async #askLevel(name: string): Promise<number | undefined> {
-		const asked = realClock.now();
+		const requestedAt = realClock.now();
 		const calls = callAt({ node: name }, { timeout: TIMEOUT, background: true }, this.#runtime!.place());
 		const level = await Promise.resolve(calls.spawnFn(levelHere)).catch(() => undefined);
 		if (level === undefined) this.#neighbours.lose(name);
-		else this.#neighbours.note(name, realClock.now() - asked);
+		else this.#neighbours.note(name, realClock.now() - requestedAt);
 		return level;
 	}
 

@@ -172,9 +172,9 @@ export class KnownData {
 	#size = 0;
 	#timer: Timer | undefined;
 
-	constructor(clock: Clock, most = MAX_CACHE_BYTES) {
+	constructor(clock: Clock, maxBytes = MAX_CACHE_BYTES) {
 		this.#clock = clock;
-		this.#maxSize = most;
+		this.#maxSize = maxBytes;
 	}
 
 	/** How many bytes the values have together. */
