@@ -7,6 +7,7 @@ import { HeldCall } from "./held-call.js";
 import { holdMemory, readMemory, writeMemory } from "./memory-service.js";
 import { createMemory, isLost, type RemoteMemory } from "./remote-memory.js";
 import {
+	announceMemory,
 	memoryAway,
 	type OpenedMemory,
 	openMemory,
@@ -14,7 +15,6 @@ import {
 	removeMemory,
 	type Sought,
 	seekMemory,
-	tellOfMemory,
 	writeKept,
 } from "./seek-memory.js";
 
@@ -101,7 +101,7 @@ async function keepBytes(placer: Placer, name: string, size: number): Promise<Re
 		write: (offset, bytes) => resultOf(calls.spawnFn(writeKept, name, offset, bytes)),
 		free: async () => {
 			await resultOf(calls.spawnFn(removeMemory, name));
-			await here.spawnFn(tellOfMemory, name, at, false);
+			await here.spawnFn(announceMemory, name, at, false);
 		},
 	});
 }
@@ -124,7 +124,7 @@ async function openByName(placer: Placer, name: string, size: number): Promise<O
 		const at = await opening;
 		if (at.byteLength !== size)
 			throw invalid(`node ${at.node} already has the named memory "${name}" with ${at.byteLength} bytes, not ${size}`);
-		await here.spawnFn(tellOfMemory, name, at, true);
+		await here.spawnFn(announceMemory, name, at, true);
 		return { at, node: opening.node ?? at.node };
 	} finally {
 		await call.end();

@@ -16,16 +16,16 @@ export async function* inParts<T>(
 	length: number,
 	ask: (start: number, end: number) => PromiseLike<T>,
 ): AsyncGenerator<T, void, undefined> {
-	const asked: Promise<T>[] = [];
-	for (let next = 0; next < length || asked.length > 0; ) {
-		while (next < length && asked.length < PARTS) {
+	const requests: Promise<T>[] = [];
+	for (let next = 0; next < length || requests.length > 0; ) {
+		while (next < length && requests.length < PARTS) {
 			const part = Promise.resolve(ask(next, Math.min(next + PART, length)));
 			// This promise is awaited in its turn, unless an earlier one fails.
 			part.catch(() => undefined);
-			asked.push(part);
+			requests.push(part);
 			next += PART;
 		}
-		yield await asked.shift()!;
+		yield await requests.shift()!;
 	}
 }
 

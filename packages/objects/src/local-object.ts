@@ -113,7 +113,7 @@ export class LocalObject implements Resident {
 	}
 
 	/** Undefined for a copy, and until the bytes are here. */
-	async look(): Promise<ObjectView | undefined> {
+	async inspect(): Promise<ObjectView | undefined> {
 		const { address, owner } = this.#options;
 		if (owner === undefined || (this.#bytes ?? this.#stored) === undefined) return undefined;
 		const { id, of } = address;

@@ -35,7 +35,7 @@ export class LocalObjects {
 
 	/** Describes those that are complete and belong to somebody. */
 	async list(): Promise<readonly ObjectView[]> {
-		const views = await Promise.all([...this.#objects.values()].map((object) => object.look()));
+		const views = await Promise.all([...this.#objects.values()].map((object) => object.inspect()));
 		return views.filter((view) => view !== undefined);
 	}
 }

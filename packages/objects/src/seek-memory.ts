@@ -105,7 +105,7 @@ const askForMemory = distributed(
 
 async function find(name: string, { nodes, exclude, silent: before }: Keepers): Promise<Sought> {
 	const silent = [...before];
-	const asked = nodes.map(async (node) => {
+	const requests = nodes.map(async (node) => {
 		try {
 			return [{ node, ...(await callAt({ node }, { timeout: TIMEOUT }).spawnFn(askForMemory, name)) }];
 		} catch {
@@ -113,7 +113,7 @@ async function find(name: string, { nodes, exclude, silent: before }: Keepers): 
 			return [];
 		}
 	});
-	const responses = (await Promise.all(asked)).flat();
+	const responses = (await Promise.all(requests)).flat();
 	// S2
 	const [newest] = responses.flatMap(({ node, since }) => (since === undefined ? [] : [{ node, since }])).sort(byAge);
 	// A note about a node that is there is out of date if the node does not have the memory.
@@ -165,7 +165,7 @@ export const removeMemory = distributed(
 );
 
 /** Notifies all nodes of where the memory is, or that it was freed. One that does not respond in time learns it later. */
-export const tellOfMemory = distributed(
+export const announceMemory = distributed(
 	{ id: "skein/memory/tell", ...origin },
 	async (name: string, at: MemoryAddress, isThere: boolean): Promise<void> => {
 		const { nodes } = currentService<MemoryKeeper>().keepers();
