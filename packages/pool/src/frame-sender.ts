@@ -75,7 +75,7 @@ export class FrameSender {
 	/**
 	 * Returns the frame's position in the ring, or -1 if the frame is queued. Afterwards its attachments belong to the
 	 * receiver.
-	 * @param fits true if `fits` has just said so
+	 * @param fits true if `fits` has just returned true
 	 */
 	send(frame: Frame, fits = false): number {
 		if (!this.#flushing) {

@@ -64,7 +64,7 @@ describe("a reply", () => {
 		expect(hold.ends(109.5)).toBe(false);
 		expect(hold.starts(10, 109.5)).toBe(false);
 		expect(hold.ends(120)).toBe(true);
-		hold.told(120);
+		hold.onNodeWoken(120);
 		expect(hold.starts(900, 120), "nothing waits").toBe(false);
 	});
 });

@@ -102,14 +102,14 @@ export class CallQueue {
 	#store(frame: Frame): { home: Chunk | Frame; start: number } {
 		const length = frame.end - frame.start;
 		if (frame.attachments !== undefined || length > LARGE_FRAME) return { home: keepFrame(frame), start: 0 };
-		const chunk = this.#room(length);
+		const chunk = this.#chunkFor(length);
 		const start = chunk.used;
 		chunk.bytes.set(frame.bytes.subarray(frame.start, frame.end), start);
 		chunk.used += length;
 		return { home: chunk, start };
 	}
 
-	#room(length: number): Chunk {
+	#chunkFor(length: number): Chunk {
 		const size = this.#last?.bytes.length ?? 0;
 		if (this.#last === undefined || size - this.#last.used < length) {
 			const bytes = new Uint8Array(Math.min(Math.max(MIN_CHUNK_BYTES, 2 * size), MAX_CHUNK_BYTES));

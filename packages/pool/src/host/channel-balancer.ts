@@ -52,7 +52,7 @@ export class ChannelBalancer {
 		this.watch.turn();
 		const { channels } = this.#options.queued;
 		if (channel.waiting > 0 || channels.length === 1 || !channels.includes(channel)) return;
-		const busiest = channels.reduce((most, other) => (other.backlog > most.backlog ? other : most));
+		const busiest = channels.reduce((best, other) => (other.backlog > best.backlog ? other : best));
 		if (busiest.movable > 1 && busiest.backlog >= MIN_STEAL) this.#move(busiest, channel);
 	}
 

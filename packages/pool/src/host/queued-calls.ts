@@ -154,8 +154,8 @@ export class QueuedCalls {
 
 	/** Gives half of the calls that one thread has not started to another one, as far as the limits allow. */
 	move(from: WorkerChannel, to: WorkerChannel): void {
-		const room = Math.min(this.limit - to.active, to.quota === NO_QUOTA ? this.limit : to.quota);
-		from.yieldHalf(to, room, ({ target, tasks = BY_MEMORY, pinnedUntil }, moved) => {
+		const capacity = Math.min(this.limit - to.active, to.quota === NO_QUOTA ? this.limit : to.quota);
+		from.yieldHalf(to, capacity, ({ target, tasks = BY_MEMORY, pinnedUntil }, moved) => {
 			if (pinnedUntil !== undefined && pinnedUntil > this.#options.clock.now()) return false;
 			if (this.memory.of[target]?.isPaced === true && (moved > 0 || to.holds(target))) return false;
 			// Of the functions with their own limits, one call moves at a time.

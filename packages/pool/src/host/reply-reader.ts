@@ -67,7 +67,7 @@ export class ReplyReader {
 			}
 			const spins = all && taken <= MAX_FRAMES_OF_LONE_CALL && isLone() && this.#spinner.start();
 			Atomics.store(ring.memory.words, WORD.spins, spins ? 1 : 0);
-			// If a message is on its way, its arrival leads to the next read.
+			// If a message is in flight, its arrival leads to the next read.
 			if (spins || sender.closed || ring.sleep() || !all) break;
 		}
 		onTurn();

@@ -161,7 +161,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		return this.#sender.fits(frame);
 	}
 
-	/** @param fits whether `fits` has just said so */
+	/** @param fits whether `fits` has just returned true */
 	call(call: PoolCall, frame: Frame, fits = true): void {
 		const isDefined = this.#sentFunctions[call.target] === this.#owner.classModules.size;
 		if (!isDefined) this.define(call.target);
@@ -197,12 +197,12 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 
 	/**
 	 * Withdraws the newer half of the calls that the thread has not started, and gives them to `other` in their order.
-	 * @param room how many tasks `other` may take
+	 * @param capacity how many tasks `other` may take
 	 * @param mayMove whether a call may go there, after this many others
 	 */
-	yieldHalf(other: WorkerChannel, room: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
+	yieldHalf(other: WorkerChannel, capacity: number, mayMove: (call: PoolCall, moved: number) => boolean): void {
 		if (this.movable === 0) return;
-		const count = Math.min(room, Math.ceil(this.movable / 2));
+		const count = Math.min(capacity, Math.ceil(this.movable / 2));
 		this.unstarted.takeNewest(count, mayMove, (call, frame) => other.call(this.movedAway(call), frame, false));
 	}
 

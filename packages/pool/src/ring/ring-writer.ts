@@ -28,8 +28,8 @@ export class RingWriter {
 	/** Whether there is capacity for a frame of `length` bytes now. */
 	fits(length: number): boolean {
 		const index = this.#tail & (CAPACITY - 1);
-		const room = paddedSize(length);
-		const needed = index + room > CAPACITY ? CAPACITY - index + room : room;
+		const padded = paddedSize(length);
+		const needed = index + padded > CAPACITY ? CAPACITY - index + padded : padded;
 		if (CAPACITY - around(this.#tail - this.#head) >= needed) return true;
 		this.#head = Atomics.load(this.memory.words, WORD.head);
 		return CAPACITY - around(this.#tail - this.#head) >= needed;
@@ -39,8 +39,8 @@ export class RingWriter {
 	write(frame: Frame, length: number): number {
 		const { memory } = this;
 		let index = this.#tail & (CAPACITY - 1);
-		const room = paddedSize(length);
-		if (index + room > CAPACITY) {
+		const padded = paddedSize(length);
+		if (index + padded > CAPACITY) {
 			memory.view.setUint32(index, 0, true);
 			this.#tail = around(this.#tail + CAPACITY - index);
 			index = 0;
@@ -48,7 +48,7 @@ export class RingWriter {
 		if (length <= SMALL) copySmall(frame, length, memory.view, index);
 		else memory.bytes.set(frame.bytes.subarray(frame.start, frame.start + length), index);
 		const position = this.#tail;
-		this.#tail = around(position + room);
+		this.#tail = around(position + padded);
 		return position;
 	}
 

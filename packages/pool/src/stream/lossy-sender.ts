@@ -55,9 +55,9 @@ export class LossySender<T> {
 		this.#send(MAX_BUFFERED);
 	}
 
-	#send(most: number): void {
+	#send(max: number): void {
 		const { call, stream, encode, send } = this.#route;
-		const values = this.#waiting.splice(0, most).map(encode);
+		const values = this.#waiting.splice(0, max).map(encode);
 		if (values.length === 0) return;
 		this.#credit -= values.length;
 		send(itemsFrame(call, stream, values));

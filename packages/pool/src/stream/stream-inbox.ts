@@ -120,7 +120,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		const { start, end, attachments } = findPayload(frame);
 		if (start === end && frameRemaining(view, frame.start) > 0)
 			throw new SkeinError("SKEIN_LINK_FRAME", "a frame of a stream arrived without its values");
-		const beside = sizeOf(attachments);
+		const attachedBytes = sizeOf(attachments);
 		for (let at = start; at < end; ) {
 			const head = end - at < LENGTH_BYTES ? end : view.getUint32(at, true);
 			const isTyped = head >= TYPED_VALUE;
@@ -129,7 +129,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 			if (length > end - from) throw new SkeinError("SKEIN_LINK_FRAME", "a value of a stream is longer than its frame");
 			at = from + length;
 			// The attachments belong to the last value.
-			const size = at === end ? length + beside : length;
+			const size = at === end ? length + attachedBytes : length;
 			this.#admit(size, frameTarget(view, frame.start));
 			const value = this.#decode({ bytes, view, start: from, end: at, attachments }, isTyped);
 			const late = takeLate();

@@ -103,14 +103,14 @@ export class StreamSender {
 		for (;;) {
 			if (!this.#hasCredit && !this.#isStopped) await this.#paused();
 			if (this.#isStopped || this.#failure !== undefined) break;
-			const asked = this.#route.clock.now();
+			const requestedAt = this.#route.clock.now();
 			const { done, value } = await this.#next(iterator);
 			if (this.#isStopped) break;
 			if (done === true) {
 				this.#flush();
 				return this.#ended(value);
 			}
-			await this.#give(value, asked);
+			await this.#give(value, requestedAt);
 		}
 		await this.#return();
 		return this.#ended(undefined);
@@ -147,7 +147,7 @@ export class StreamSender {
 	 * @throws the error that keeps the value from being sent; the values before it are then sent and the source was
 	 * closed
 	 */
-	async #give(given: unknown, asked: number): Promise<void> {
+	async #give(given: unknown, requestedAt: number): Promise<void> {
 		try {
 			const fetched = this.#route.stream === RESULT_STREAM ? sharedInResults.fetch?.(given) : undefined;
 			const value = fetched === undefined ? given : await fetched;
@@ -160,7 +160,7 @@ export class StreamSender {
 		const now = this.#route.clock.now();
 		if (!this.#inTurn) this.#beginTurn(now);
 		if (this.#count === 1) this.#oldest = now;
-		const isLate = now - asked > HOLD || now - this.#oldest > HOLD;
+		const isLate = now - requestedAt > HOLD || now - this.#oldest > HOLD;
 		if (this.#isNew || isLate || this.#writer.position >= FULL) this.#flush();
 		if (now - this.#turnBegan > SLICE) await new Promise<void>((resolve) => nextTurn(resolve));
 	}

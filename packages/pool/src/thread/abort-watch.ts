@@ -38,10 +38,10 @@ export function createAbortWatch(ring: RingReader, tasks: Tasks, direct: DirectT
 	};
 
 	const { words } = ring.memory;
-	let looks = 0;
+	let polls = 0;
 	return () => {
-		looks = (looks + 1) & (ATOMIC - 1);
-		const tail = looks === 0 ? ring.tail() : words[WORD.tail];
+		polls = (polls + 1) & (ATOMIC - 1);
+		const tail = polls === 0 ? ring.tail() : words[WORD.tail];
 		if (tail === checked && aborted.size === 0 && tasks.aborting.size === 0 && !direct?.size) return;
 		readAhead(ring.tail());
 		const task = currentTaskStore.getStore();

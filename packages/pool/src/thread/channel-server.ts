@@ -141,7 +141,7 @@ class Server implements ChannelServer {
 			}
 			this.#sender.flush();
 			if (ring.free()) this.#sender.nudge();
-			// If a message is on its way, its arrival starts the next turn, unless a task has polled and taken it meanwhile.
+			// If a message is in flight, its arrival starts the next turn, unless a task has polled and taken it meanwhile.
 			if (this.#spinner.start() || ring.sleep() || postedAt === ring.seen) {
 				if (ring.head === ring.seen) this.#tasks.rest();
 				this.#hold.sleeps();

@@ -126,7 +126,7 @@ export class DirectTasks {
 		for (const { task } of this.#requests.values()) this.tasks.hurry(task);
 	}
 
-	/** Makes the node examine this thread if it is blocked for so many milliseconds, or for fewer if that was said before. */
+	/** Makes the node examine this thread if it is blocked for so many milliseconds, or for fewer if that was requested before. */
 	watch(milliseconds: number): void {
 		const after = Math.min(MAX_WORD, Math.floor(milliseconds));
 		if (after >= this.#watchAfter || this.#words === undefined) return;

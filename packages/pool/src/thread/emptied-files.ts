@@ -7,7 +7,7 @@
  * F2  it warns if the file does not begin with what it was to write.
  * F3  a file that it opens with "w" is opened for appending (`reopened-files.ts`).
  * F4  removing or renaming such a file only gets a warning. The code that follows may rely on the file being gone.
- * F5  work that a module has not awaited goes on after the import, and cannot be distinguished from its timers. For a
+ * F5  work that a module has not awaited continues after the import, and cannot be distinguished from its timers. For a
  *     short time its writes are left out if the file begins with their data, and otherwise they happen. Both get a
  *     warning, unless nothing changes.
  * F6  code belongs to an import by its async context. What an earlier module does meanwhile is not part of it.

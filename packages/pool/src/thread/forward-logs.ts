@@ -36,10 +36,10 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 	const send = openLogChannel(node, log);
 	/** True while output is written that was already forwarded. */
 	let isForwarded = false;
-	const forward = (said: LoggedLine, print: (line: string) => void): void => {
-		const isLeftOut = isBelow(said.level, minLevel);
+	const forward = (logged: LoggedLine, print: (line: string) => void): void => {
+		const isLeftOut = isBelow(logged.level, minLevel);
 		if (isLeftOut && form === "json") return;
-		const described = describeLine(node, said);
+		const described = describeLine(node, logged);
 		if (!isLeftOut) send(writeLine(inLogOrder(described)));
 		isForwarded = true;
 		try {
@@ -67,10 +67,10 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 	const { stdout } = process;
 	const write = stdout.write.bind(stdout) as (...args: unknown[]) => boolean;
 	stdout.write = ((...args: unknown[]): boolean => {
-		const said = isForwarded ? undefined : readLoggerLine(args[0]);
-		if (said === undefined) return write(...args);
+		const logged = isForwarded ? undefined : readLoggerLine(args[0]);
+		if (logged === undefined) return write(...args);
 		let hasCapacity = true;
-		forward(said, (line) => {
+		forward(logged, (line) => {
 			hasCapacity = form === "text" ? write(...args) : write(`${line}\n`, ...args.slice(1));
 		});
 		return hasCapacity;

@@ -63,7 +63,7 @@ export class ReplyHold {
 	}
 
 	/** Called when the node was woken in the middle of the work. */
-	told(now: number): void {
+	onNodeWoken(now: number): void {
 		this.#since = now;
 		this.#waits = false;
 	}

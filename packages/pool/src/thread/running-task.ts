@@ -107,7 +107,7 @@ export class RunningTask implements CurrentTask {
 	#reporter: TaskReporter | undefined = undefined;
 	#isHolding = false;
 	#controller: AbortController | undefined;
-	/** The reason of the signal, after the node has said that it is about to end. */
+	/** The reason of the signal, after the node has announced that it is about to end. */
 	#hurried: SkeinError | undefined = undefined;
 	/** The child processes that the task has started. Undefined if there are none. */
 	programs: TaskPrograms | undefined = undefined;

@@ -145,7 +145,7 @@ async function watch({ find, isShared }: MeasuredTasks): Promise<{ isBusy: boole
 	const [tasks, until] = [find(), realClock.now() + MAX_LOADING_MS];
 	const readsFiles = (): boolean => process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"));
 	let moved = 0;
-	for (let looks = 1; ; looks += 1) {
+	for (let samples = 1; ; samples += 1) {
 		const [before, youngBefore] = [usedBytes(), youngBytes()];
 		await wait(realClock, SAMPLE_MS);
 		const growth = usedBytes() - before;
@@ -154,7 +154,7 @@ async function watch({ find, isShared }: MeasuredTasks): Promise<{ isBusy: boole
 		const isCalm = moved < STABLE_BYTES;
 		if (tasks.every(({ isOver }) => isOver) || realClock.now() > until) return { isBusy: !isShared(), isCalm };
 		// Other functions may never let the thread be idle.
-		if (!readsFiles() && (change < SMALL_TASK_BYTES || (looks > 2 && isShared()))) return { isBusy: false, isCalm };
+		if (!readsFiles() && (change < SMALL_TASK_BYTES || (samples > 2 && isShared()))) return { isBusy: false, isCalm };
 	}
 }
 

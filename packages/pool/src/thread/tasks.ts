@@ -237,7 +237,7 @@ export class Tasks {
 	}
 
 	#flush(): void {
-		this.#hold.told(this.now);
+		this.#hold.onNodeWoken(this.now);
 		this.#sender.flush();
 	}
 
