@@ -8,7 +8,7 @@ import type { AnyFunction, RegisteredFunction } from "./registration.js";
 /** @throws SKEIN_FUNCTION_UNREGISTERED, SKEIN_FUNCTION_UNNAMED, SKEIN_FUNCTION_DUPLICATE, and the macro's errors for a file */
 export function requireFunction(
 	fn: AnyFunction,
-	asked: string,
+	caller: string,
 	functions: FunctionTable = realmFunctions,
 ): RegisteredFunction {
 	const entry = functions.find(fn) ?? nameFunction(fn);
@@ -16,14 +16,14 @@ export function requireFunction(
 	if (typeof fn !== "function") {
 		throw new SkeinError(
 			"SKEIN_FUNCTION_UNREGISTERED",
-			`${asked}: the first argument is ${fn === null ? "null" : typeof fn}, not a distributed function`,
+			`${caller}: the first argument is ${fn === null ? "null" : typeof fn}, not a distributed function`,
 		);
 	}
 	const name = fn.name === "" ? "an anonymous function" : `"${fn.name}"`;
 	throw new SkeinError(
 		"SKEIN_FUNCTION_UNREGISTERED",
 		[
-			`${asked}: ${name} has no id, so no other thread could find it. Three ways to fix it:`,
+			`${caller}: ${name} has no id, so no other thread could find it. Three ways to fix it:`,
 			"  1. declare it at the top level of its module: export const f = distributed((…) => …); or, together with 2, /** @distributed */ function f(…) {}",
 			"  2. run the program with Skein's source transform: node --import skein/register app.ts, skein run app.ts, or skein/vitest in tests; only the transform sees that tag, decorators, and functions written where they are spawned, in modules that import from skein",
 			'  3. without a build step: distributed({ id: "my-app/f", module: import.meta.url }, fn); under Jest, which has no such transform, use distributed(…) as in 1',
