@@ -196,8 +196,8 @@ export class Runtime implements AsyncDisposable {
 	 * @internal Makes calls for one address, as `callAt` of `@skein/runtime/seam` does.
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
-	at(...words: Parameters<Spawner["at"]>): AddressedSpawns {
-		return this.#spawner.at(...words);
+	at(...args: Parameters<Spawner["at"]>): AddressedSpawns {
+		return this.#spawner.at(...args);
 	}
 
 	/** Runs `body` with this runtime as the current one, including everything after its awaits. */

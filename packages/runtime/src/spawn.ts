@@ -201,7 +201,7 @@ class TaskRuntime extends Runtime {
 	override async shutdown(): Promise<void> {}
 }
 
-function refusal(asked: string): SkeinError {
-	const message = `Runtime.current().${asked}() inside a task: it is only available to the main program; a task can only make calls`;
+function refusal(caller: string): SkeinError {
+	const message = `Runtime.current().${caller}() inside a task: it is only available to the main program; a task can only make calls`;
 	return new SkeinError("SKEIN_RUNTIME_IN_TASK", message);
 }

@@ -121,10 +121,10 @@ export class Spawner {
 		overrides: PlanOverrides | undefined,
 		fn: AnyFunction,
 		args: unknown[],
-		asked: string,
+		caller: string,
 		to?: AnyAddress,
 	): JoinHandle<T> {
-		const entry = requireFunction(fn, asked, this.#caller.functions);
+		const entry = requireFunction(fn, caller, this.#caller.functions);
 		let plan: CallPlan;
 		if (overrides === undefined) plan = this.#plans.default(entry);
 		else plan = to === undefined ? this.#plans.with(entry, overrides) : this.#plans.recent(entry, overrides);
@@ -172,10 +172,10 @@ export class Spawner {
 		overrides: PlanOverrides | undefined,
 		fn: AnyFunction,
 		args: unknown[],
-		asked: string,
+		caller: string,
 		to?: AnyAddress,
 	): StreamHandle<T, R> {
-		const entry = requireFunction(fn, asked, this.#caller.functions);
+		const entry = requireFunction(fn, caller, this.#caller.functions);
 		const plan = overrides === undefined ? this.#plans.default(entry) : this.#plans.with(entry, overrides);
 		const sent = findArgumentStreams(args) ?? { args: [], sources: [], values: args };
 		const { call, handle } = this.#start<R>({ entry, plan, isStream: true, sent }, to);

@@ -143,7 +143,7 @@ function requestOf(
 	{ node, exclude, data }: { readonly [K in "node" | "exclude" | "data"]: PlanOverrides[K] },
 ): PlacementRequest {
 	const { affinity = {}, tolerations, spread, priority, preemptible } = options;
-	const said = {
+	const fields = {
 		function: id,
 		nodeSelector: options.nodeSelector,
 		required: affinity.required,
@@ -163,7 +163,7 @@ function requestOf(
 		priority,
 		preemptible,
 	};
-	const given = Object.entries(said).filter(([, value]) => value !== undefined);
+	const given = Object.entries(fields).filter(([, value]) => value !== undefined);
 	return Object.freeze(Object.fromEntries(given)) as PlacementRequest;
 }
 
@@ -210,7 +210,7 @@ function claimOf(
 	const avoids = request.callAntiAffinity?.required?.map(asText) ?? [];
 	// Only tolerations of `NoExecute` can keep a running call on its node, so the others are left out.
 	const tolerations = (request.tolerations ?? []).filter(({ effect }) => !effect || effect === "NoExecute");
-	const said = {
+	const fields = {
 		amounts,
 		labels: request.labels,
 		tenant: request.tenant,
@@ -222,7 +222,7 @@ function claimOf(
 		stopGrace,
 		tasks,
 	};
-	const given = Object.entries(said).filter(([, value]) => value !== undefined);
+	const given = Object.entries(fields).filter(([, value]) => value !== undefined);
 	return given.length === 0 ? undefined : (Object.fromEntries(given) as CallClaim);
 }
 

@@ -151,11 +151,11 @@ function withOthers(deadline: number, clock: Clock, then: () => void): Timer {
 
 function atDeadline(deadline: number, clock: Clock, then: () => void): Timer {
 	// A timer may fire slightly too early.
-	const look = (): void => {
+	const checkDeadline = (): void => {
 		if (clock.now() >= deadline) then();
 		else timer = arm();
 	};
-	const arm = (): Timer => clock.schedule(delayUntil(deadline, clock), look);
+	const arm = (): Timer => clock.schedule(delayUntil(deadline, clock), checkDeadline);
 	let timer = arm();
 	return { cancel: () => timer.cancel() };
 }

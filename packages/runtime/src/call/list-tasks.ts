@@ -194,7 +194,7 @@ export function explainTask(
 	const { entry, node, attempt } = call;
 	const waits = call.isUnplaced || node === undefined;
 	const place = waits ? {} : { node };
-	const said = {
+	const basics = {
 		task,
 		function: entry.id,
 		status: waits ? ("pending" as const) : ("running" as const),
@@ -202,7 +202,7 @@ export function explainTask(
 		...place,
 	};
 	const { summary, remedy, scores, rejections } = explain(call);
-	const whole = { ...said, summary, ...(remedy === undefined ? {} : { remedy }), scores, rejections };
+	const whole = { ...basics, summary, ...(remedy === undefined ? {} : { remedy }), scores, rejections };
 	if (JSON.stringify(whole).length <= MAX_EXPLANATION) return whole;
 	return { ...whole, summary: summary.slice(0, SUMMARY), scores: {}, rejections: {} };
 }

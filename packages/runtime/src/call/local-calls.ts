@@ -34,28 +34,28 @@ export class LocalCalls {
 		const again = mayComeAgain(call, frame);
 		const moment = log.now ?? log.moment;
 		const claim = call.plan.claim && claimOfCall(call, preempts, again);
-		const asked = new AdmittedCall(call.entry.index, claim, this.#sink, call.call);
-		asked.isKept = call.extras.isKept;
+		const admitted = new AdmittedCall(call.entry.index, claim, this.#sink, call.call);
+		admitted.isKept = call.extras.isKept;
 		const thread = call.plan.overrides?.fence?.thread;
-		if (thread !== undefined) asked.thread = thread;
-		asked.isNested = node.draining && call.isNested;
-		call.enterHere(this.#name, frame, moment, asked);
+		if (thread !== undefined) admitted.thread = thread;
+		admitted.isNested = node.draining && call.isNested;
+		call.enterHere(this.#name, frame, moment, admitted);
 		if (again) this.#retained.keep(call.call, frame);
 		setFrameTarget(frame.view, frame.start, call.entry.index);
 		// The frame of a call that was made just now says how much time it has.
 		if (call.deadline !== 0 && call.made !== moment) stampRemaining(frame, call.deadline, clock);
 		if (call.to !== undefined || call.entry.service !== undefined) {
-			const refusal = this.#host(asked, call);
+			const refusal = this.#host(admitted, call);
 			if (refusal !== undefined) return refusal;
 		}
-		return node.submit(asked, again ? copyToMove(frame) : frame);
+		return node.submit(admitted, again ? copyToMove(frame) : frame);
 	}
 
 	/** Starts a call that does not go to the shared threads. */
-	#host(asked: AdmittedCall, { entry, to }: OutgoingCall): SkeinError | undefined {
+	#host(admitted: AdmittedCall, { entry, to }: OutgoingCall): SkeinError | undefined {
 		try {
-			asked.host = this.#options.hosts?.of(entry, to?.key);
-			asked.isServed = entry.service !== undefined;
+			admitted.host = this.#options.hosts?.of(entry, to?.key);
+			admitted.isServed = entry.service !== undefined;
 			return undefined;
 		} catch (error) {
 			return error as SkeinError;

@@ -23,7 +23,7 @@ export interface PlanOverrides extends DistributedOptions {
 	readonly background?: boolean;
 	/** `timeout` also counts while the call waits for a late address, and does not restart when the call follows its receiver. */
 	readonly countsWaiting?: boolean;
-	/** Nobody needs the reply, so the call goes on if the thread that has made it ends. */
+	/** Nobody needs the reply, so the call continues if the thread that has made it ends. */
 	readonly oneWay?: boolean;
 	/** How many bytes of the call's data each node has, by the node's name. */
 	readonly data?: Readonly<Record<string, number>>;

@@ -124,10 +124,10 @@ export class SpawnedCall extends OutgoingCall {
 		else readFor(this.#owner.placer, () => this.#openReports().receive(frame));
 	}
 
-	#onKept(said: KeptOffer | string | undefined): void {
-		if (typeof said === "string") this.#owner.send(this, (this.inputs ?? new CallInputs()).respondToLost(said, this));
-		else if (this.kept === undefined || said === undefined) this.#owner.send(this, declineFrame(this.call));
-		else this.kept.offered(said);
+	#onKept(offer: KeptOffer | string | undefined): void {
+		if (typeof offer === "string") this.#owner.send(this, (this.inputs ?? new CallInputs()).respondToLost(offer, this));
+		else if (this.kept === undefined || offer === undefined) this.#owner.send(this, declineFrame(this.call));
+		else this.kept.offered(offer);
 	}
 
 	#openReports(): ReportInboxes {
@@ -194,8 +194,8 @@ export class SpawnedCall extends OutgoingCall {
 				mayHaveRun: failure.mayHaveRun,
 				cause: failure.error,
 			});
-			const goesOn = failure.mayHaveRun ? late?.doubts(failure) : late?.follows(error, false);
-			if (goesOn !== true) this.#finish("lost", error);
+			const continues = failure.mayHaveRun ? late?.doubts(failure) : late?.follows(error, false);
+			if (continues !== true) this.#finish("lost", error);
 		} else if (failure.deadline) {
 			const inherited = this.timeout === this.plan.timeout ? "" : " that remained of its parent task's deadline";
 			const message = `${what} did not finish within the ${Math.ceil(this.timeout)} ms${inherited} and was aborted${whyOf(failure)}`;

@@ -90,9 +90,9 @@ export function createCallerPart(
 		}),
 		clock,
 		log,
-		view: (looks) => {
+		view: (needsRunningCalls) => {
 			// The new call may be one that must not be near others.
-			if (looks) isAvoided = true;
+			if (needsRunningCalls) isAvoided = true;
 			if (isAvoided) return withCalls.view;
 			const { view } = membership();
 			return view.nodes.length < MIN_INDEXED_NODES ? view : indexed.view;

@@ -46,7 +46,7 @@ export class ControlHandler {
 	readonly #pending = new Map<number, (text: string) => void>();
 	/** Functions to call when a node has sent a new description of itself. */
 	readonly #described = new Set<(name: string) => void>();
-	#asked = 0;
+	#lastRequestId = 0;
 
 	constructor(options: ControlHandlerOptions) {
 		this.#options = options;
@@ -178,8 +178,8 @@ export class ControlHandler {
 			};
 			timer = this.#options.clock.schedule(relayed ? REQUEST_TIMEOUT_MS : SEARCH_TIMEOUT_MS, () => over(""));
 			for (const peer of peers) {
-				this.#asked = (this.#asked + 1) >>> 0;
-				const request = this.#asked;
+				this.#lastRequestId = (this.#lastRequestId + 1) >>> 0;
+				const request = this.#lastRequestId;
 				requests.push(request);
 				this.#pending.set(request, (text) => {
 					left -= 1;
@@ -204,9 +204,9 @@ const isText = (response: unknown): response is string =>
 /** The response of another node is untrusted input. */
 function readExplanation(text: string): TaskExplanation | undefined {
 	try {
-		const said = JSON.parse(text) as Partial<TaskExplanation> | null;
-		const isOne = typeof said?.task === "string" && typeof said.summary === "string";
-		return isOne ? ({ scores: {}, rejections: {}, ...said } as TaskExplanation) : undefined;
+		const parsed = JSON.parse(text) as Partial<TaskExplanation> | null;
+		const isOne = typeof parsed?.task === "string" && typeof parsed.summary === "string";
+		return isOne ? ({ scores: {}, rejections: {}, ...parsed } as TaskExplanation) : undefined;
 	} catch {
 		return undefined;
 	}

@@ -45,8 +45,8 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 	const txt = { cluster: cluster.slice(0, MAX_NAME_LENGTH) };
 	const offer = findOffer(own);
 	const cards = new Map<string, Card>();
-	const find = ({ name, referer, port, txt: said }: Service): void => {
-		if (said?.cluster === txt.cluster && name !== offer?.name && referer !== undefined)
+	const find = ({ name, referer, port, txt: advertised }: Service): void => {
+		if (advertised?.cluster === txt.cluster && name !== offer?.name && referer !== undefined)
 			onFound(`tcp://${referer.address}:${port}`);
 	};
 	const ask = (bonjour: Bonjour): Browser => {

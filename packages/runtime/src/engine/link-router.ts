@@ -260,15 +260,15 @@ export class LinkRouter implements ReplySink {
 			const target = frameTarget(frame.view, frame.start);
 			const entry = this.#options.functions.list[target];
 			if (entry === undefined) throw new SkeinError("SKEIN_FUNCTION_UNKNOWN", `no function has the index ${target}`);
-			const asked = new AdmittedCall(target, readClaim(frame), this, call);
-			const { claim } = asked;
+			const admitted = new AdmittedCall(target, readClaim(frame), this, call);
+			const { claim } = admitted;
 			this.access?.check(entry, claim?.reservation ? { ...claim, ...this.reserved?.get(claim.reservation) } : claim);
 			if (entry.service !== undefined || frameSections(frame.view, frame.start) !== 0) {
-				asked.host = this.#options.hosts?.of(entry, findAddress(frame)?.key);
-				asked.thread = findPreferredThread(frame);
-				asked.isServed = entry.service !== undefined;
+				admitted.host = this.#options.hosts?.of(entry, findAddress(frame)?.key);
+				admitted.thread = findPreferredThread(frame);
+				admitted.isServed = entry.service !== undefined;
 			}
-			const refusal = this.#admitStreams(frame, asked) ?? this.#options.node.submit(asked, frame);
+			const refusal = this.#admitStreams(frame, admitted) ?? this.#options.node.submit(admitted, frame);
 			if (refusal === undefined) return;
 			this.#streamed.delete(call);
 			this.#refused(call, refusal);

@@ -73,7 +73,7 @@ export class NodeLinks {
 			return router.read;
 		}
 		const known = this.#ended.get(first);
-		// Calls may still be on their way on that link. They must not start any more.
+		// Calls may still be in flight on that link. They must not start any more.
 		if (known === undefined) this.#remember({ first, read: 0, unbegun: [] });
 		return known?.read ?? 0;
 	}

@@ -105,7 +105,7 @@ export class Upcalls {
 		}
 	}
 
-	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. Its tells go on. */
+	/** Called when a thread has ended. Nobody waits any longer for the calls of its tasks, except for detached ones. Its tells are still delivered. */
 	onClosed(origin: UpcallOrigin): void {
 		this.#options.maps?.onThreadEnd(origin);
 		this.direct.forget(origin);

@@ -1,4 +1,4 @@
-/** Items of a map with consecutive indexes, on their way between the input and a call. */
+/** Items of a map with consecutive indexes, in transit between the input and a call. */
 import type { Batch } from "./pulled-items.js";
 
 export interface ItemRange extends Batch {

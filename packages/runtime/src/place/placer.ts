@@ -224,16 +224,16 @@ const KNOWN = 64;
  * The same options always return the same placer, so that a plan is compiled only once, however often `place()` is
  * called.
  */
-export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, overrides: PlanOverrides = {}): Placer {
+export function createPlacer(spawns: Spawns, cluster?: Cluster<ClusterSchema>, overrides: PlanOverrides = {}): Placer {
 	const known = new Map<string, Placer>();
 	const next = (more: PlanOverrides): Placer => {
-		const said = written(more);
-		const before = said === undefined ? undefined : known.get(said);
+		const cacheKey = written(more);
+		const before = cacheKey === undefined ? undefined : known.get(cacheKey);
 		if (before !== undefined) return before;
 		if (cluster !== undefined) checkOptions(cluster, more);
-		const placer = createPlacer(words, cluster, copyOf(mergeOptions([overrides, more])));
+		const placer = createPlacer(spawns, cluster, copyOf(mergeOptions([overrides, more])));
 		if (known.size >= KNOWN) known.clear();
-		if (said !== undefined) known.set(said, placer);
+		if (cacheKey !== undefined) known.set(cacheKey, placer);
 		return placer;
 	};
 	const near = (node: string | undefined): Placer => {
@@ -252,7 +252,7 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 			withTimeout: (timeout) => next({ timeout }),
 			withRunTimeout: (runTimeout) => next({ runTimeout }),
 			// Signals cannot be told apart when serialized, so this placer is not cached.
-			withSignal: (signal) => createPlacer(under(signal, words), cluster, overrides),
+			withSignal: (signal) => createPlacer(under(signal, spawns), cluster, overrides),
 			withRetries: (retries) => next({ retries }),
 			withPriority: (priority) => next({ priority }),
 			preemptible: () => next({ preemptible: true }),
@@ -266,29 +266,29 @@ export function createPlacer(words: Spawns, cluster?: Cluster<ClusterSchema>, ov
 			withLogs: () => next({ logs: true }),
 			waitForNodes: () => next({ waitForNodes: true }),
 			near: ({ node }) => near(node),
-			spawnFn: (fn, ...args) => words.value(overrides, fn, args),
-			spawnStream: (fn, ...args) => words.stream(overrides, fn, args),
-			spawnMap: (fn, items, options) => words.map(overrides, fn, items, options) as never,
-			spawnGroup: (members, strategy) => words.group(overrides, members, strategy) as never,
+			spawnFn: (fn, ...args) => spawns.value(overrides, fn, args),
+			spawnStream: (fn, ...args) => spawns.stream(overrides, fn, args),
+			spawnMap: (fn, items, options) => spawns.map(overrides, fn, items, options) as never,
+			spawnGroup: (members, strategy) => spawns.group(overrides, members, strategy) as never,
 		} satisfies OwnMethods,
 		verbs,
 	) as Placer;
-	spawnsOf.set(placer, words);
+	spawnsOf.set(placer, spawns);
 	nextOf.set(placer, next);
 	overridesByPlacer.set(placer, overrides);
 	return placer;
 }
 
 /** The same functions, whose calls the signal stops. */
-function under(signal: AbortSignal, words: Spawns): Spawns {
+function under(signal: AbortSignal, spawns: Spawns): Spawns {
 	const link = stoppedBy(signal);
 	return {
-		value: (overrides, fn, args) => link(words.value(overrides, fn, args)),
-		stream: (overrides, fn, args) => link(words.stream(overrides, fn, args)),
-		map: (...given) => link(words.map(...given)),
-		group: (overrides, members, strategy) => words.group(overrides, members, strategy).map(link),
+		value: (overrides, fn, args) => link(spawns.value(overrides, fn, args)),
+		stream: (overrides, fn, args) => link(spawns.stream(overrides, fn, args)),
+		map: (...given) => link(spawns.map(...given)),
+		group: (overrides, members, strategy) => spawns.group(overrides, members, strategy).map(link),
 		at(to, options) {
-			const there = words.at(to, options);
+			const there = spawns.at(to, options);
 			return {
 				countsTells: there.countsTells,
 				spawnFn: (fn, ...args) => link(there.spawnFn(fn, ...args)),
@@ -299,8 +299,8 @@ function under(signal: AbortSignal, words: Spawns): Spawns {
 }
 
 /** Checks options that the type checker has not seen. */
-function checkOptions(cluster: Cluster<ClusterSchema>, said: PlanOverrides): void {
-	const { nodeSelector, affinity, resources, topologySpread, tolerations = [] } = said;
+function checkOptions(cluster: Cluster<ClusterSchema>, cacheKey: PlanOverrides): void {
+	const { nodeSelector, affinity, resources, topologySpread, tolerations = [] } = cacheKey;
 	const request = {
 		...(topologySpread === undefined ? {} : { topologySpread }),
 		...(nodeSelector === undefined ? {} : { nodeSelector }),

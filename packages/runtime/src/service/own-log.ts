@@ -10,9 +10,9 @@ export interface NodeLogLine {
 }
 
 const NAME = "skein.said";
-const said = channel(NAME);
+const logChannel = channel(NAME);
 
-export const writeNodeLog = (line: NodeLogLine): void => said.publish(line);
+export const writeNodeLog = (line: NodeLogLine): void => logChannel.publish(line);
 
 /** @returns a function that unsubscribes */
 export function subscribeToNodeLog(node: string, onLine: (line: NodeLogLine) => void): () => void {

@@ -1,7 +1,7 @@
 /**
  * Chooses the path of each message that a thread sends to an actor of its own node.
  *
- * M1  a message takes a direct path only if no earlier one of this thread to that actor is still on its way through the node. The inbox of
+ * M1  a message takes a direct path only if no earlier one of this thread to that actor is still in flight through the node. The inbox of
  *     the receiver keeps the order in the other direction.
  */
 import { textsOf } from "@skein/codec";
@@ -82,7 +82,7 @@ export class DirectMessages {
 		return this.#sendAway(record, args, parent, peer);
 	}
 
-	/** Tries the ring to that thread. Otherwise it counts the message as on its way through the node (M1). */
+	/** Tries the ring to that thread. Otherwise it counts the message as in flight through the node (M1). */
 	#sendAway(
 		record: TaskCall,
 		args: readonly unknown[],

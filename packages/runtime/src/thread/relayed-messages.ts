@@ -1,6 +1,6 @@
 import type { Receiver } from "../call/address.js";
 
-/** The number of messages that are on their way through the node, by the ids of their actors. */
+/** The number of messages that are in flight through the node, by the ids of their actors. */
 export class RelayedMessages {
 	readonly #counts = new Map<string, number>();
 

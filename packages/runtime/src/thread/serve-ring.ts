@@ -31,7 +31,7 @@ import { findFunctionById, type RegisteredFunction, registerFunction } from "@sk
 import { ArrivedCall, ArrivedTell, type RingReceiver } from "./arrived-message.js";
 
 const ID = "$skein/threads/ring";
-/** A writer that goes on computing does not wake the reader, so the ring is also read this often. */
+/** A writer that keeps computing does not wake the reader, so the ring is also read this often. */
 const POLL_MS = 5;
 /** A writer closes an idle ring much sooner, unless it is blocked, has ended, or awaits a reply. */
 const MAX_IDLE_POLLS = 100;

@@ -149,7 +149,7 @@ function readTrace(trace: Uint8Array, api: OpenTelemetry): SpanContext | undefin
 	const [parent = "", state] = Buffer.from(trace).toString("latin1").split("\n", 2);
 	const [, traceId, spanId, flags] = PARENT.exec(parent) ?? [];
 	if (traceId === undefined || spanId === undefined || flags === undefined) return undefined;
-	const said = { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true };
-	const context = state === undefined ? said : { ...said, traceState: api.createTraceState(state) };
+	const ids = { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true };
+	const context = state === undefined ? ids : { ...ids, traceState: api.createTraceState(state) };
 	return api.trace.isSpanContextValid(context) ? context : undefined;
 }
