@@ -23,8 +23,8 @@ export function parseGpuNeed({ gpu = 0 }: ResourceRequest): GpuNeed | undefined 
 	const amount = parseQuantity(count, "resources.gpu");
 	if (amount === 0) return undefined;
 	const bytes = parseQuantity(memory, "resources.gpu.memory");
-	const words = ["gpu", model, bytes > 0 ? formatAmount("memory", bytes) : undefined];
-	const label = words.filter((word) => word !== undefined).join(" ");
+	const parts = ["gpu", model, bytes > 0 ? formatAmount("memory", bytes) : undefined];
+	const label = parts.filter((part) => part !== undefined).join(" ");
 	return { devices: Math.max(1, amount), share: Math.min(1, amount), model, memory: bytes, label };
 }
 

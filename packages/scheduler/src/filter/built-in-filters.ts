@@ -182,22 +182,22 @@ function refusal({ name, amount }: Need, amounts: ResourceAmounts, mayChange: bo
 /** Counts devices. If the call needs a share of one, it says how much is free on the device with the most left. */
 function gpuRefusal(need: GpuNeed, node: NodeView, mayChange: boolean): Refusal {
 	const have = need.share === 1 ? countSuiting(node, need, mayChange) : largestShare(node, need, mayChange);
-	const asked = need.share === 1 ? need.devices : need.share;
+	const requested = need.share === 1 ? need.devices : need.share;
 	const undescribed = need.label !== "gpu" && node.gpus === undefined && deviceCount(node) > 0;
 	const why = undescribed ? "; the node does not describe its devices" : "";
 	return {
-		message: `${need.label}: need ${formatAmount("gpu", asked)}, have ${formatAmount("gpu", have)}${why}`,
+		message: `${need.label}: need ${formatAmount("gpu", requested)}, have ${formatAmount("gpu", have)}${why}`,
 		mayChange,
-		shortage: { resource: need.label, need: asked, have },
+		shortage: { resource: need.label, need: requested, have },
 	};
 }
 
 function largestShare(node: NodeView, need: GpuNeed, now: boolean): number {
-	let most = 0;
+	let max = 0;
 	for (let position = 0; position < deviceCount(node); position += 1) {
-		if (suits(node, position, need)) most = Math.max(most, now ? freeShare(node, position) : 1);
+		if (suits(node, position, need)) max = Math.max(max, now ? freeShare(node, position) : 1);
 	}
-	return most;
+	return max;
 }
 
 /** The reasons against a node are listed in this order. */

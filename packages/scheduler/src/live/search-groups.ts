@@ -30,19 +30,19 @@ export function searchGroups(index: PlanIndex): Found | undefined {
 	if (plan.likedWeight > 0) addLiking(index, groups);
 	const { weight } = plan;
 	let best = -1;
-	let most = 0;
+	let max = 0;
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
 		if (!group.allowed) continue;
 		const position = ranking.bestOf(group);
 		const score = weight === 0 ? 0 : (group.heap.bestKey + group.bonus) / weight;
-		const ahead = score - most;
+		const ahead = score - max;
 		if (best === -1 || ahead > 0 || (ahead === 0 && ranking.ranks[position]! > ranking.ranks[best]!)) {
 			best = position;
-			most = score;
+			max = score;
 		}
 	}
-	return { position: best, score: most };
+	return { position: best, score: max };
 }
 
 /** Sets `allowed` and `counts` of every group, and its `bonus` to 0. Returns false if no group is allowed. */
@@ -85,17 +85,17 @@ function addCrowding(index: PlanIndex, groups: readonly NodeGroup[]): void {
 	}
 	const weights = topology.evenly.map(({ term }) => domainWeight(countDomains(index, groups, term)));
 	let least = Number.POSITIVE_INFINITY;
-	let most = 0;
+	let max = 0;
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
 		if (!group.rated) continue;
 		group.raw = crowding(topology, weights, group.counts);
 		least = Math.min(least, group.raw);
-		most = Math.max(most, group.raw);
+		max = Math.max(max, group.raw);
 	}
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
-		if (group.rated) group.bonus += index.plan.evenlyWeight * scaleCrowding(group.raw, least, most);
+		if (group.rated) group.bonus += index.plan.evenlyWeight * scaleCrowding(group.raw, least, max);
 	}
 }
 
@@ -117,16 +117,16 @@ function countDomains({ terms }: PlanIndex, groups: readonly NodeGroup[], term: 
 
 function addLiking(index: PlanIndex, groups: readonly NodeGroup[]): void {
 	let least = Number.POSITIVE_INFINITY;
-	let most = Number.NEGATIVE_INFINITY;
+	let max = Number.NEGATIVE_INFINITY;
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
 		if (!group.allowed) continue;
 		group.raw = liking(index.topology!, group.counts);
 		least = Math.min(least, group.raw);
-		most = Math.max(most, group.raw);
+		max = Math.max(max, group.raw);
 	}
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
-		if (group.allowed) group.bonus += index.plan.likedWeight * scaleLiking(group.raw, least, most);
+		if (group.allowed) group.bonus += index.plan.likedWeight * scaleLiking(group.raw, least, max);
 	}
 }

@@ -67,8 +67,8 @@ function offerOf(plan: Plan, priority: number, nodes: readonly NodeView[], posit
 }
 
 /** Stopping more calls never frees less capacity, so the smallest sufficient number can be found by halving. */
-function fewest(most: number, isEnough: (count: number) => boolean): number {
-	let [low, high] = [0, most];
+function fewest(max: number, isEnough: (count: number) => boolean): number {
+	let [low, high] = [0, max];
 	while (low < high) {
 		const middle = (low + high) >> 1;
 		if (isEnough(middle)) high = middle;

@@ -148,8 +148,8 @@ const balancedAllocation: NodeScore = {
 	weight: { spread: 0, pack: 1, balanced: 1, locality: 1 },
 	prepare({ needs }) {
 		if (needs.length === 0) return undefined;
-		const beside = ["cpu", "memory"].filter((name) => needs.every((need) => need.name !== name));
-		const extras = [...needs, ...beside.map((name) => ({ name, amount: 0 }))];
+		const unrequested = ["cpu", "memory"].filter((name) => needs.every((need) => need.name !== name));
+		const extras = [...needs, ...unrequested.map((name) => ({ name, amount: 0 }))];
 		return (node) => 100 * (1 - deviation(node, extras));
 	},
 };

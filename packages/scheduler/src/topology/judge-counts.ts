@@ -59,12 +59,12 @@ export function explainRules(
 	for (const { term, maxSkew, self, minDomains } of spread) {
 		const { key } = terms[term]!;
 		const count = counts[term]!;
-		const least = tallies[term]!.least(minDomains);
+		const min = tallies[term]!.least(minDomains);
 		if (count < 0) lacks("topologySpread", key);
-		else if (count + self - least > maxSkew) {
-			const skew = `${count + self} calls in its ${key}, ${least} in the emptiest, maxSkew ${maxSkew}`;
+		else if (count + self - min > maxSkew) {
+			const skew = `${count + self} calls in its ${key}, ${min} in the emptiest, maxSkew ${maxSkew}`;
 			const phrase = `would break the spread over ${key} (maxSkew ${maxSkew})`;
-			refuse("topologySpread", `would have ${skew}`, phrase, `raise maxSkew over ${key} to ${count + self - least}`);
+			refuse("topologySpread", `would have ${skew}`, phrase, `raise maxSkew over ${key} to ${count + self - min}`);
 		}
 	}
 	if (near !== undefined && !passesRules({ ...topology, spread: [], apart: [] }, tallies, counts)) {
@@ -108,8 +108,8 @@ export function crowding({ evenly }: Topology, weights: Counts, counts: Counts):
 }
 
 /** The least crowded of all rated nodes gets the highest score. */
-export function scaleCrowding(raw: number, least: number, most: number): number {
-	return most === 0 ? 100 : Math.floor((100 * (most + least - raw)) / most);
+export function scaleCrowding(raw: number, min: number, max: number): number {
+	return max === 0 ? 100 : Math.floor((100 * (max + min - raw)) / max);
 }
 
 export function liking({ liked }: Topology, counts: Counts): number {
@@ -122,6 +122,6 @@ export function liking({ liked }: Topology, counts: Counts): number {
 	return sum;
 }
 
-export function scaleLiking(raw: number, least: number, most: number): number {
-	return most === least ? 0 : Math.trunc((100 * (raw - least)) / (most - least));
+export function scaleLiking(raw: number, min: number, max: number): number {
+	return max === min ? 0 : Math.trunc((100 * (raw - min)) / (max - min));
 }
