@@ -83,7 +83,7 @@ export class SimulatedNetwork implements Road {
 	}
 
 	delay(one: string, other: string, milliseconds: number): void {
-		this.#delays.set(wayOf(one, other), milliseconds);
+		this.#delays.set(routeKey(one, other), milliseconds);
 	}
 
 	/** The node has ended like a process that was killed: nobody listens there, and its peers see their connections end. */
@@ -98,9 +98,9 @@ export class SimulatedNetwork implements Road {
 	}
 
 	carry(from: string, to: Machine, arrive: () => void): void {
-		let way = MIN_LATENCY_MS + this.#random.next() * (this.#slowest - MIN_LATENCY_MS);
-		for (let pause = RETRANSMIT_MS; this.#loss > 0 && this.#random.next() < this.#loss; pause *= 2) way += pause;
-		to.schedule((this.#delays.get(wayOf(from, to.name)) ?? 0) + way, arrive);
+		let latency = MIN_LATENCY_MS + this.#random.next() * (this.#slowest - MIN_LATENCY_MS);
+		for (let pause = RETRANSMIT_MS; this.#loss > 0 && this.#random.next() < this.#loss; pause *= 2) latency += pause;
+		to.schedule((this.#delays.get(routeKey(from, to.name)) ?? 0) + latency, arrive);
 	}
 
 	isRepeated(): boolean {
@@ -129,7 +129,7 @@ export class SimulatedNetwork implements Road {
 }
 
 const directionOf = (from: string, to: string): string => `${from} ${to}`;
-const wayOf = (one: string, other: string): string => [one, other].sort().join(" ");
+const routeKey = (one: string, other: string): string => [one, other].sort().join(" ");
 
 export interface Road {
 	/** Whether anything can get from one node to the other now. */

@@ -232,7 +232,7 @@ const simulatedRandomness = {
 	randomInt({ random }: Machine, ...args: readonly (number | Done<number>)[]): number | undefined {
 		const numbers = args.filter((arg) => typeof arg === "number");
 		const done = args.find((arg) => typeof arg === "function");
-		const [least, most] = numbers.length > 1 ? [numbers[0]!, numbers[1]!] : [0, numbers[0]!];
-		return give(least + Math.floor(random.next() * (most - least)), done);
+		const [min, max] = numbers.length > 1 ? [numbers[0]!, numbers[1]!] : [0, numbers[0]!];
+		return give(min + Math.floor(random.next() * (max - min)), done);
 	},
 };

@@ -87,14 +87,14 @@ export class SimulatedRuns {
 
 	/** Messages of one direction arrive in their order. */
 	#roadOf(node: Machine): StoreRoad {
-		const way = (to: Machine) => {
+		const route = (to: Machine) => {
 			let last = 0;
 			return (deliver: () => void): void => {
 				last = Math.max(last, to.now() + this.#random.next() * MAX_LATENCY_MS);
 				to.schedule(last - to.now(), deliver);
 			};
 		};
-		const [toStore, toNode] = [way(this.#machine), way(node)];
+		const [toStore, toNode] = [route(this.#machine), route(node)];
 		return {
 			get isOpen() {
 				return !node.isOver;

@@ -117,15 +117,15 @@ function findCycle(first: string, waits: ReadonlyMap<string, readonly Wait[]>): 
 	const visit = (task: string): readonly Wait[] | undefined => {
 		if (known.has(task)) return known.get(task);
 		known.set(task, []);
-		let way: readonly Wait[] | undefined;
+		let path: readonly Wait[] | undefined;
 		for (const wait of waits.get(task) ?? []) {
-			const ways = wait.targets().map(visit);
-			if (ways.length === 0 || ways.includes(undefined)) continue;
-			way = [wait, ...ways[0]!];
+			const paths = wait.targets().map(visit);
+			if (paths.length === 0 || paths.includes(undefined)) continue;
+			path = [wait, ...paths[0]!];
 			break;
 		}
-		known.set(task, way);
-		return way;
+		known.set(task, path);
+		return path;
 	};
 	return visit(first);
 }

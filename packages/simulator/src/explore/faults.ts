@@ -50,7 +50,7 @@ export class Faults implements Harm {
 	readonly #share: number;
 	/** The mean time between two other opportunities in milliseconds. */
 	readonly #pace: number;
-	readonly #most: number;
+	readonly #maxFaults: number;
 	#chances = 0;
 	/** When the program has begun. */
 	#begin = 0;
@@ -61,7 +61,7 @@ export class Faults implements Harm {
 		this.#random = random;
 		this.#share = between(random, 0.01, 0.5);
 		this.#pace = between(random, 1, LAST_FAULT_MS / 4);
-		this.#most = 1 + random.integer(MAX_FAULTS);
+		this.#maxFaults = 1 + random.integer(MAX_FAULTS);
 	}
 
 	start(): void {
@@ -93,7 +93,7 @@ export class Faults implements Harm {
 	}
 
 	get #hasFaultsLeft(): boolean {
-		return this.#options.hasNodeFaults && this.happened.length - this.workflowFaults.length < this.#most;
+		return this.#options.hasNodeFaults && this.happened.length - this.workflowFaults.length < this.#maxFaults;
 	}
 
 	#tick(random: SeededRandom, times: { readonly pace: number; readonly until: number }, inject: () => void): void {

@@ -89,22 +89,22 @@ export class OutsideWorld {
 		const args = given.map(copyOf);
 		const call = story.asks(method);
 		return new Promise((resolve, reject) => {
-			machine.schedule(this.#way(), () => {
+			machine.schedule(this.#latency(), () => {
 				this.#calls.get(method)!.push(args);
 				call?.arrived();
 				const response = program.run(async () => respond(...args));
 				response.then(
 					(value) => {
 						const isLost = call?.isLost() === true;
-						caller.schedule(this.#way(), () => (isLost ? reject(lost(method)) : resolve(copyOf(value))));
+						caller.schedule(this.#latency(), () => (isLost ? reject(lost(method)) : resolve(copyOf(value))));
 					},
-					(error: unknown) => caller.schedule(this.#way(), () => reject(error)),
+					(error: unknown) => caller.schedule(this.#latency(), () => reject(error)),
 				);
 			});
 		});
 	}
 
-	#way(): number {
+	#latency(): number {
 		return MIN_LATENCY_MS * (MAX_LATENCY_MS / MIN_LATENCY_MS) ** (this.#options.random.next() ** 3);
 	}
 }

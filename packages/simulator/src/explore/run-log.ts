@@ -16,7 +16,7 @@ export interface Action {
 	readonly isAgain: boolean;
 	/** The methods of services that it has called, and those of them that have not got the call yet. */
 	readonly asked: Set<string>;
-	readonly onTheWay: string[];
+	readonly inFlight: string[];
 	/** How many responses of services may still be lost, because the step is retried after an error. */
 	spare: number;
 	readonly lost: string[];
@@ -55,10 +55,10 @@ export class RunLog {
 		const action = this.#actionHere();
 		if (action === undefined) return undefined;
 		action.asked.add(method);
-		action.onTheWay.push(method);
+		action.inFlight.push(method);
 		return {
 			arrived: () => {
-				action.onTheWay.splice(action.onTheWay.indexOf(method), 1);
+				action.inFlight.splice(action.inFlight.indexOf(method), 1);
 				this.onMoment(action.task.node);
 			},
 			isLost: () => {
@@ -145,7 +145,7 @@ export class RunLog {
 	#begin(task: RunningTask, name: string, id: string): Action {
 		const isAgain = this.#events.some((event) => isAction(event) && event.id === id);
 		const asked = new Set<string>();
-		const action = { task, name, id, isAgain, asked, onTheWay: [], spare: 0, lost: [], isStored: false };
+		const action = { task, name, id, isAgain, asked, inFlight: [], spare: 0, lost: [], isStored: false };
 		this.#events.push(action);
 		return action;
 	}
@@ -156,10 +156,10 @@ const nameOf = ({ function: id }: Pick<RunningTask, "function">): string => id.s
 
 function textOf(event: Action | Fault): string {
 	if (!isAction(event)) return event.text;
-	const { task, name, isAgain, asked, onTheWay, lost } = event;
+	const { task, name, isAgain, asked, inFlight, lost } = event;
 	const again = isAgain ? " again" : "";
 	const calls = asked.size === 0 ? "" : `, which calls ${[...asked].join(", ")}${again}`;
-	const late = onTheWay.length === 0 ? "" : `; the call of ${onTheWay.join(", ")} was still in flight at the end`;
+	const late = inFlight.length === 0 ? "" : `; the call of ${inFlight.join(", ")} was still in flight at the end`;
 	const lostReplies = lost.length === 0 ? "" : `; the reply of ${lost.join(", ")} is lost`;
 	return `${task.node} runs ${name}${again}${calls}${lostReplies}${late}`;
 }

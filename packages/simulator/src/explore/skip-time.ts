@@ -7,7 +7,7 @@ const POLL_MS = 500;
 /** Shorter sleeps pass in simulated time. */
 const MIN_SKIP_MS = 60_000;
 
-/** Goes on until the cluster's time stops. */
+/** Runs until the cluster's time stops. */
 export async function skipTime(cluster: SimulatedCluster, calls: ProgramCalls): Promise<never> {
 	const { outside, runs } = cluster;
 	for (let before: string | undefined; ; ) {
