@@ -75,8 +75,8 @@ export class ProgramCgroup {
 	get ranOutOfMemory(): boolean {
 		if (this.#memory === undefined) return false;
 		const { version, path } = this.#memory;
-		const said = read(join(path, version === 1 ? "memory.oom_control" : "memory.events"));
-		return /^oom_kill [1-9]/m.test(said);
+		const events = read(join(path, version === 1 ? "memory.oom_control" : "memory.events"));
+		return /^oom_kill [1-9]/m.test(events);
 	}
 }
 

@@ -83,14 +83,14 @@ const UNITS: Readonly<Record<string, number>> = { "": 2 ** 10, k: 2 ** 10, m: 2 
 export function watchMemory(group: number, bytes: number, onExceeded: () => void): () => void {
 	let isOver = false;
 	let next: Timer | undefined;
-	const look = (): void => {
+	const poll = (): void => {
 		execFile("ps", ["-A", "-o", "pgid,rss"], (error, stdout) => {
 			if (isOver) return;
 			if (error === null && usedBy(group, stdout) > bytes) onExceeded();
-			else next = realClock.schedule(POLL_INTERVAL_MS, look);
+			else next = realClock.schedule(POLL_INTERVAL_MS, poll);
 		});
 	};
-	look();
+	poll();
 	return () => {
 		isOver = true;
 		next?.cancel();

@@ -46,7 +46,7 @@ export class GpuService implements NodeService {
 	}
 }
 
-export const tellGpus = distributed(
+export const reportGpus = distributed(
 	{ id: "skein/gpus/read", module: import.meta.url, service: "gpus" },
 	(): Promise<readonly GpuReading[]> => readGpus(),
 );

@@ -100,8 +100,8 @@ function busOf(library: Library, device: bigint): string {
 /** The result is undefined for a GPU that is not cut into slices. */
 function slicesOf(library: Library, device: bigint): readonly GpuReading[] | undefined {
 	if (numberOf(library, "isSliced", device) !== 1) return undefined;
-	const most = numberOf(library, "mostSlices", device) ?? 0;
-	return Array.from({ length: most }, (_, at) => handleOf(library.slice, device, at)).flatMap((slice) => {
+	const max = numberOf(library, "mostSlices", device) ?? 0;
+	return Array.from({ length: max }, (_, at) => handleOf(library.slice, device, at)).flatMap((slice) => {
 		if (slice === undefined) return [];
 		const gpuInstance = numberOf(library, "gpuInstance", slice);
 		const computeInstance = numberOf(library, "computeInstance", slice);

@@ -268,7 +268,7 @@ class DrainedNode {
 		for (let idle = false; ; ) {
 			const { actors, calls } = await this.#remains();
 			this.actors = actors;
-			// One check is not enough, because a call that was placed earlier may still have been on its way.
+			// One check is not enough, because a call that was placed earlier may still have been in flight.
 			if (calls <= 0 && idle) return true;
 			idle = calls <= 0;
 			if (!idle && milliseconds !== undefined && realClock.now() - start >= milliseconds) return false;

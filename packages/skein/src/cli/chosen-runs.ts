@@ -43,9 +43,9 @@ export async function requireMatch(store: RunStore, id: string, filters: Filters
 
 /** The runs that match the filters, without duplicates. */
 export async function chosenRuns(store: RunStore, { all, limit, filters }: Choice): Promise<Chosen> {
-	const most = limit ?? (Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : 100);
+	const max = limit ?? (Object.values(filters).some((one) => one !== undefined) ? Number.POSITIVE_INFINITY : 100);
 	// The store can only select by status.
-	const toRead = (filters.function ?? filters.search) === undefined ? most + 1 : Number.POSITIVE_INFINITY;
+	const toRead = (filters.function ?? filters.search) === undefined ? max + 1 : Number.POSITIVE_INFINITY;
 	const isWanted = (status: Kind[number]): boolean =>
 		filters.status === undefined || filters.status === (status === "dismissed" ? "failed" : status);
 	const found = new Map<string, FoundRun>();
@@ -54,8 +54,8 @@ export async function chosenRuns(store: RunStore, { all, limit, filters }: Choic
 		const runs: FoundRun[] = [];
 		for await (const run of runsWith(store, kind.filter(isWanted), toRead)) if (matches(run, filters)) runs.push(run);
 		if (kind === FINISHED) runs.sort((one, other) => Date.parse(one.since) - Date.parse(other.since));
-		hasMore ||= runs.length > most;
-		for (const run of runs.slice(0, most)) found.set(run.id, run);
+		hasMore ||= runs.length > max;
+		for (const run of runs.slice(0, max)) found.set(run.id, run);
 	}
 	return { runs: [...found.values()], hasMore };
 }

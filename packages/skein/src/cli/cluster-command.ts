@@ -112,9 +112,9 @@ async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 		once(keeper, "exit").then(() => false),
 	]);
 	if (!isReady) {
-		const said = readFileSync(clusterLog(), "utf8").trim();
+		const logText = readFileSync(clusterLog(), "utf8").trim();
 		removeClusterFiles();
-		throw new UsageError(`the cluster did not start: ${said}`);
+		throw new UsageError(`the cluster did not start: ${logText}`);
 	}
 	keeper.disconnect();
 	keeper.unref();

@@ -81,7 +81,7 @@ const OWN_FLAGS: Readonly<Record<string, FlagNames>> = {
 
 const DRAIN_POLL_MS = 500;
 
-interface Asked {
+interface VerbRequest {
 	readonly store: RunStore;
 	readonly id: string;
 	readonly signal: { readonly name: string; readonly bytes: Uint8Array };
@@ -96,10 +96,10 @@ interface Asked {
 /** Runs after the store is closed, and returns the exit code. */
 type Later = (config: ResolvedConfig, entries: readonly string[]) => Promise<number>;
 
-const VERBS: Readonly<Record<string, (asked: Asked) => Promise<Later | undefined>>> = {
-	async list({ store, json, ...asked }) {
-		const all = asked.all || asked.filters.status === "completed" || asked.filters.status === "cancelled";
-		const { runs, hasMore } = await chosenRuns(store, { ...asked, all });
+const VERBS: Readonly<Record<string, (request: VerbRequest) => Promise<Later | undefined>>> = {
+	async list({ store, json, ...request }) {
+		const all = request.all || request.filters.status === "completed" || request.filters.status === "cancelled";
+		const { runs, hasMore } = await chosenRuns(store, { ...request, all });
 		if (await store.isDrained()) printError("the queue is drained: nodes take no runs until `skein durable resume`");
 		if (json) printJson(runs.map(shownRun), 2);
 		else printTable(runs.map(rowOf));
@@ -174,8 +174,8 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const nearest = nearestName(verb, [...Object.keys(VERBS), "move", "schema"]);
 	if (run === undefined && verb !== "schema" && verb !== "move")
 		throw new UsageError(`${nearest === undefined ? "" : `did you mean "${nearest}"? `}${USAGE}`);
-	const [least, most] = verb === "signal" ? [1, 2] : [0, 0];
-	const isRight = (name === undefined) === WITHOUT_RUN.includes(verb) && rest.length >= least && rest.length <= most;
+	const [min, max] = verb === "signal" ? [1, 2] : [0, 0];
+	const isRight = (name === undefined) === WITHOUT_RUN.includes(verb) && rest.length >= min && rest.length <= max;
 	const { status, function: ofFunction, search } = flags as Filters;
 	if (status !== undefined && !STATUSES.includes(status)) throw unknownArgument(status, STATUSES, USAGE);
 	const filters = { status, function: ofFunction, search };
@@ -208,7 +208,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 	const limit = wholeNumber(flags.limit, "limit");
 	const step = flags.step as string | undefined;
 	const signal = { name: rest[0] ?? "", bytes: valueBytes.ofResult(signalValue(rest[1] ?? "")) };
-	const asked = {
+	const request = {
 		signal,
 		json: flags.json === true,
 		all: flags.all === true,
@@ -223,13 +223,13 @@ export async function durableCommand(args: string[]): Promise<number> {
 		if (!isForMany) {
 			const id = name === undefined ? "" : await idOf(store, name);
 			if (isFiltered) await requireMatch(store, id, filters);
-			return run({ store, id, ...asked });
+			return run({ store, id, ...request });
 		}
-		const { runs, hasMore } = await chosenRuns(store, asked);
+		const { runs, hasMore } = await chosenRuns(store, request);
 		const chosen = runs.slice(0, left);
 		for (const { id } of chosen) {
 			left -= 1;
-			await run({ store, id, ...asked });
+			await run({ store, id, ...request });
 		}
 		if (hasMore || chosen.length < runs.length) printError("skein: more runs match, which --limit has left unchanged");
 		else if (runs.length === 0) print("no matching runs");

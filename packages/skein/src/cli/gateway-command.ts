@@ -55,8 +55,8 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const stop = stopRequested();
 	const alive = new KeepAlive();
 	// The gateway has its defaults, whatever the configuration says.
-	const asked = mergeConfig({ gateway: {} }, configFromFlags(flags));
-	const config = await loadConfig({ file: flags.config as string | undefined, flags: asked });
+	const requested = mergeConfig({ gateway: {} }, configFromFlags(flags));
+	const config = await loadConfig({ file: flags.config as string | undefined, flags: requested });
 	// The log service reopens its file on SIGHUP only if that signal has a listener.
 	if (config.log?.file !== undefined && flags.mcp !== true && !hasTerminal()) process.on("SIGHUP", () => undefined);
 	const http = (flags.http as string | undefined) ?? (flags.mcp === true ? undefined : "127.0.0.1:8080");
@@ -107,9 +107,9 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		await runtime.ready;
 		process.send?.({ ready: server?.origin, grpc: rpc?.address, node: runtime.address });
 		alive.hold();
-		const told = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
-		const areAllAborted = told === "aborted" && server === undefined && rpc === undefined;
-		const grace = told === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
+		const cause = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
+		const areAllAborted = cause === "aborted" && server === undefined && rpc === undefined;
+		const grace = cause === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
 		const closed = Promise.all([server?.close(grace), rpc?.close(grace)]);
 		awaitInGrace(runtime, closed);
 		// A node that shuts down activates no actors, which the accepted calls may still need.

@@ -92,15 +92,15 @@ export async function channelsCommand(args: string[]): Promise<number> {
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${CHANNELS_USAGE}`);
 	return askCluster(flags, async (response) => {
-		const look = async (): Promise<Sample> => {
+		const takeSample = async (): Promise<Sample> => {
 			const { answers, ...others } = await askAround<readonly ChannelView[]>(response.runtime, "$skein/channels");
 			const rows = answers.flatMap(({ node, answer: channels }) => channels.map((one) => ({ node, ...one })));
 			return { at: realClock.now(), rows, ...others };
 		};
-		let before = await look();
+		let before = await takeSample();
 		if (response.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
 		return eachSecond(flags.watch === true, async () => {
-			const now = await look();
+			const now = await takeSample();
 			const rows = now.rows.map((row) => ({ ...row, ...ratesOf(row, before, now.at) }));
 			if (flags.json === true) printJson(rows, flags.watch === true ? undefined : 2);
 			else printChannels(rows);

@@ -293,10 +293,10 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 		written = JSON.stringify(state);
 		writeClusterFile({ keeper: process.pid, nodes: state });
 	};
-	let next = realClock.schedule(0, look);
-	function look(): void {
+	let next = realClock.schedule(0, poll);
+	function poll(): void {
 		write();
-		next = realClock.schedule(POLL_MS, look);
+		next = realClock.schedule(POLL_MS, poll);
 	}
 	write();
 	process.send?.("ready");

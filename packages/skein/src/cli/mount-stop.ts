@@ -15,7 +15,7 @@ export class MountStop {
 
 	constructor() {
 		for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => this.#receive(signal));
-		// A lost message must not end a mount: its programs would go on writing, into the directory beneath it.
+		// A lost message must not end a mount: its programs would keep writing, into the directory beneath it.
 		for (const stream of [process.stdout, process.stderr])
 			stream.removeAllListeners("error").on("error", () => undefined);
 	}

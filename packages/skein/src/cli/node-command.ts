@@ -51,12 +51,12 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const stop = stopRequested({ ignoresConsole: platform.isWindows && programArgs !== undefined });
 	receiveStop();
 	const alive = new KeepAlive();
-	const asked = {
+	const requested = {
 		file: flags.config as string | undefined,
 		flags: mergeConfig(configFromFlags(flags), gpusOf(flags)),
 		withMacro: true,
 	};
-	const written = await loadConfig(asked);
+	const written = await loadConfig(requested);
 	const config = await withOwnGpus(written, flags["gpu-share"] as string | undefined);
 	if (config.logs === "json") forwardLogs(config.node.name, "json", config.log);
 	const { files, functions, built } = offerEntries(config.entry);
@@ -71,7 +71,7 @@ export async function nodeCommand(args: string[]): Promise<number> {
 			: (await import("./faulty-node.js")).startFaultyNode(offered, flags.faults as string);
 	const { name } = config.node;
 	/** With `logs: "json"`, the log of the node prints the line. */
-	const say: Say = (level, message) => {
+	const log: Log = (level, message) => {
 		if (config.logs !== "json") (level === "info" ? print : printError)(message);
 		writeNodeLog({ node: name, level, message });
 	};
@@ -85,13 +85,13 @@ export async function nodeCommand(args: string[]): Promise<number> {
 		process.on("SIGHUP", async () => {
 			await runtime.ready;
 			manager.reloading();
-			await renew(runtime, asked, say);
+			await renew(runtime, requested, log);
 			reportReady();
 		});
 	}
 	await runtime.ready;
 	const status = reportReady();
-	if (flags.quiet !== true) say("info", status);
+	if (flags.quiet !== true) log("info", status);
 	process.send?.({ ready: runtime.address });
 	alive.hold();
 	const cause = await stop;
@@ -113,25 +113,25 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	await notified;
 	if (chaosGrace !== undefined) return EXIT_RESTART;
 	const dropped = runtime.deadLetters - deadLetters;
-	if (dropped > 0) say("error", describeDropped(name, dropped));
+	if (dropped > 0) log("error", describeDropped(name, dropped));
 	return runtime.hasLostData || dropped > 0 ? 1 : 0;
 }
 
 const describeDropped = (node: string, count: number): string =>
 	`skein: node ${node} dropped ${count} ${count === 1 ? "message" : "messages"} to actors while it was shutting down, and exits with 1. Give it a longer --grace, and keep another node running for the receivers`;
 
-type Say = (level: "info" | "error", message: string) => void;
+type Log = (level: "info" | "error", message: string) => void;
 
 let readings = 0;
 
 /** Reloads the configuration. An invalid one changes nothing. */
-async function renew(runtime: Runtime, asked: LoadOptions, say: Say): Promise<void> {
+async function renew(runtime: Runtime, requested: LoadOptions, log: Log): Promise<void> {
 	readings += 1;
 	try {
-		await runtime.renew(await loadConfig({ ...asked, readings }));
-		say("info", "skein: the configuration was read again: secret, access and revoked certificates");
+		await runtime.renew(await loadConfig({ ...requested, readings }));
+		log("info", "skein: the configuration was read again: secret, access and revoked certificates");
 	} catch (error) {
-		say("error", `skein: the configuration was not read again: ${(error as Error).message}`);
+		log("error", `skein: the configuration was not read again: ${(error as Error).message}`);
 	}
 }
 
@@ -163,29 +163,29 @@ function findServiceManager(environment: NodeJS.ProcessEnv, clock: Clock): Servi
 	const { NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID = String(process.pid) } = environment;
 	if (!NOTIFY_SOCKET) return { ready() {}, reloading() {}, stopping: async () => {} };
 	let last: Promise<void> = Promise.resolve();
-	const tell = (...words: string[]): Promise<void> => {
+	const notify = (...parts: string[]): Promise<void> => {
 		// The messages must arrive in order.
-		last = last.then(() => send(words, environment));
+		last = last.then(() => send(parts, environment));
 		return last;
 	};
 	const watchdog = WATCHDOG_PID === String(process.pid) ? Number(WATCHDOG_USEC) / 1_000 : 0;
 	const live = (): void => {
-		void tell("WATCHDOG=1");
+		void notify("WATCHDOG=1");
 		clock.schedule(watchdog / 2, live);
 	};
 	if (watchdog > 0) clock.schedule(watchdog / 2, live);
 	return {
-		ready: (status) => void tell("READY=1", `STATUS=${status}`),
-		reloading: () => void tell("RELOADING=1"),
-		stopping: () => tell("STOPPING=1"),
+		ready: (status) => void notify("READY=1", `STATUS=${status}`),
+		reloading: () => void notify("RELOADING=1"),
+		stopping: () => notify("STOPPING=1"),
 	};
 }
 
 let isMissing = false;
 
-function send(words: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
+function send(parts: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
 	return new Promise((sent) => {
-		const child = spawn("systemd-notify", words, { env, stdio: "ignore" });
+		const child = spawn("systemd-notify", parts, { env, stdio: "ignore" });
 		child.on("exit", () => sent());
 		child.on("error", ({ message }) => {
 			if (!isMissing) {

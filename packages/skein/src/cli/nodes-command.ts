@@ -1,6 +1,6 @@
 /** `skein nodes` queries the configured addresses, and prints the nodes that respond and those that were lost within the last hour. */
 import { isClusterNode, type NodeView, realDate, UNSCHEDULABLE } from "@skein/kernel";
-import { type GpuReading, tellGpus } from "@skein/process/gpus";
+import { type GpuReading, reportGpus } from "@skein/process/gpus";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
 import { askEach, listKnown } from "@skein/telemetry/introspection";
@@ -173,7 +173,7 @@ async function rowsOf(runtime: Runtime, node: NodeView): Promise<GpuRow[]> {
 
 /** The result is empty for a node that does not respond, or whose version does not know this query. */
 async function ask(runtime: Runtime, node: string): Promise<readonly GpuReading[]> {
-	const asked = callAt({ node }, { timeout: "12s" }, runtime.place()).spawnFn(tellGpus);
+	const asked = callAt({ node }, { timeout: "12s" }, runtime.place()).spawnFn(reportGpus);
 	const outcome = await asked.outcome();
 	return outcome.status === "ok" ? outcome.value : [];
 }

@@ -88,12 +88,12 @@ export async function replayRun(run: ReplayedRun, config: ResolvedConfig, entrie
 		},
 	};
 	const isAtEnd = new Promise<"waits">((over) => {
-		const look = (): void => {
+		const poll = (): void => {
 			quiet += 1;
 			if (asked.length > 0 && quiet > MAX_IDLE_POLLS) over("waits");
-			else realClock.schedule(POLL_MS, look);
+			else realClock.schedule(POLL_MS, poll);
 		};
-		look();
+		poll();
 	});
 	const facts = JSON.stringify({ key: run.key, hasRun: true });
 	const fence = { token: run.journal.length + 1, attempt: run.attempt, run: run.id, timeout: 0, facts };

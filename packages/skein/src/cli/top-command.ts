@@ -38,12 +38,12 @@ export async function topCommand(args: string[]): Promise<number> {
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${USAGE}`);
 	return askCluster(flags, async (response) => {
 		const { runtime } = response;
-		const look = async () => ({ ...(await inspectCluster(runtime, { most: 0 })), at: realClock.now() });
-		let before = await look();
+		const takeSample = async () => ({ ...(await inspectCluster(runtime, { most: 0 })), at: realClock.now() });
+		let before = await takeSample();
 		// The first rates are those of a second, too.
 		if (response.nodes.length > 0) await wait(realClock, SAMPLE_INTERVAL_MS);
 		return eachSecond(process.stdout.isTTY && flags.json !== true, async () => {
-			const [now, { answers }] = await Promise.all([look(), askAround<Report>(runtime, "$skein/report")]);
+			const [now, { answers }] = await Promise.all([takeSample(), askAround<Report>(runtime, "$skein/report")]);
 			const activity = measureActivity(runtime.nodes().slice(1), before, now);
 			const [problems, changes, maps] = [findProblems(answers), findChanges(answers), mergeMaps(answers)];
 			before = now;
@@ -85,8 +85,8 @@ interface FunctionActivity extends Count {
 function measureActivity(views: readonly NodeView[], before: Sample, now: Sample): Activity {
 	const seconds = (now.at - before.at) / 1000;
 	const rate = (later: number, earlier = later): number => Math.max(0, later - earlier) / seconds;
-	const completed = (look: Sample, name: string): number | undefined =>
-		look.snapshots.find(({ by }) => by === name)?.metrics.completed;
+	const completed = (takeSample: Sample, name: string): number | undefined =>
+		takeSample.snapshots.find(({ by }) => by === name)?.metrics.completed;
 	const nodes = views.map(({ name, threads, running, capacity, free, draining, busy }): NodeActivity => {
 		const callsPerSecond = rate(completed(now, name) ?? 0, completed(before, name));
 		const state = draining ? "draining" : busy === true ? "busy" : "ready";

@@ -19,15 +19,18 @@ provideControl(
 				openFunctions: async () => (await import("@skein/gateway")).openFunctionHandler(runtime),
 				queries: new Map<string, QueryHandler>([
 					...lists,
-					["/placement", async (asked) => (await placement()).findFitting(runtime.nodes(), asked)],
+					["/placement", async (params) => (await placement()).findFitting(runtime.nodes(), params)],
 					["/runs", async () => (await jobs()).listDurable(runtime)],
-					["/journal", async (asked) => (await jobs()).describeJournal(runtime, asked.get("id") ?? "", showArguments)],
+					[
+						"/journal",
+						async (params) => (await jobs()).describeJournal(runtime, params.get("id") ?? "", showArguments),
+					],
 				]),
 				changes: new Map<string, QueryHandler>([
 					...nodeChanges(runtime),
-					["/node", async (asked) => (await placement()).changeDescription(runtime, asked)],
-					["/run", async (asked) => (await jobs()).changeDurable(runtime, asked)],
-					["/job", async (asked) => (await jobs()).countWords(runtime, asked)],
+					["/node", async (params) => (await placement()).changeDescription(runtime, params)],
+					["/run", async (params) => (await jobs()).changeDurable(runtime, params)],
+					["/job", async (params) => (await jobs()).countWords(runtime, params)],
 				]),
 			});
 			const forget = recordDay(runtime, address);

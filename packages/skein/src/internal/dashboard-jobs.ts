@@ -68,17 +68,17 @@ export const undeliveredSignal = (run: string, signal: string): string =>
 	`the run ${run} has finished or is a schedule, so it cannot receive the signal ${JSON.stringify(signal)}`;
 
 /** @throws SKEIN_DURABLE_UNKNOWN */
-export async function changeDurable(runtime: Runtime, asked: URLSearchParams): Promise<void> {
+export async function changeDurable(runtime: Runtime, params: URLSearchParams): Promise<void> {
 	const { changeRun } = await import("@skein/durable/service");
-	const how = asked.get("how");
+	const how = params.get("how");
 	if (how === "signal") {
-		const text = asked.get("value") ?? "";
-		await storedRuns(runtime).signal(asked.get("id") ?? "", asked.get("name") ?? "", signalValue(text));
+		const text = params.get("value") ?? "";
+		await storedRuns(runtime).signal(params.get("id") ?? "", params.get("name") ?? "", signalValue(text));
 		return;
 	}
 	if (how !== "retry" && how !== "cancel")
 		throw new SkeinError("SKEIN_CONFIG_INVALID", `a run can be retried, cancelled or signalled, not "${how}"`);
-	await callHere(runtime.place()).spawnFn(changeRun, asked.get("id") ?? "", how);
+	await callHere(runtime.place()).spawnFn(changeRun, params.get("id") ?? "", how);
 }
 
 /** How many of the words are sent to the page. */
@@ -92,10 +92,10 @@ interface Counted {
 }
 
 /** @throws SKEIN_MESH_INVALID, SKEIN_MESH_FAILED, or the error of the file system */
-export async function countWords(runtime: Runtime, asked: URLSearchParams): Promise<Counted> {
+export async function countWords(runtime: Runtime, params: URLSearchParams): Promise<Counted> {
 	const { diffuse, wordCount } = await import("@skein/mesh");
-	const options = { energy: Number(asked.get("energy") ?? 8), replicas: Number(asked.get("replicas") ?? 1) };
-	const counts = await runtime.run(() => diffuse(wordCount, asked.get("path") ?? "", options));
+	const options = { energy: Number(params.get("energy") ?? 8), replicas: Number(params.get("replicas") ?? 1) };
+	const counts = await runtime.run(() => diffuse(wordCount, params.get("path") ?? "", options));
 	const sorted = [...counts].sort(([, one], [, other]) => other - one);
 	return { count: counts.size, words: sorted.slice(0, MAX_WORDS) };
 }

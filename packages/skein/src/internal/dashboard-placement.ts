@@ -21,9 +21,9 @@ interface Fitting {
 }
 
 /** @throws SKEIN_SCHEDULER_INVALID, UsageError */
-export function findFitting(nodes: readonly NodeView[], asked: URLSearchParams): Fitting {
-	const words = (name: string): string[] => (asked.get(name) ?? "").split(/[\s,]+/).filter(Boolean);
-	const text = [...asked].filter(([, value]) => value.trim() !== "");
+export function findFitting(nodes: readonly NodeView[], params: URLSearchParams): Fitting {
+	const words = (name: string): string[] => (params.get(name) ?? "").split(/[\s,]+/).filter(Boolean);
+	const text = [...params].filter(([, value]) => value.trim() !== "");
 	const request = placementRequest({
 		...Object.fromEntries(text),
 		label: words("label"),
@@ -47,7 +47,7 @@ export function findFitting(nodes: readonly NodeView[], asked: URLSearchParams):
 }
 
 /** @throws SKEIN_SCHEDULER_INVALID, UsageError, SKEIN_LINK_CLOSED, SKEIN_LINK_TIMEOUT */
-export async function changeDescription(runtime: Runtime, asked: URLSearchParams): Promise<void> {
-	const change = { ...readLabels(asked.getAll("label")), ...readTaints(asked.getAll("taint")) };
-	await runtime.changeNode(asked.get("node") ?? "", change);
+export async function changeDescription(runtime: Runtime, params: URLSearchParams): Promise<void> {
+	const change = { ...readLabels(params.getAll("label")), ...readTaints(params.getAll("taint")) };
+	await runtime.changeNode(params.get("node") ?? "", change);
 }

@@ -137,13 +137,13 @@ provideService({
 	startsLater({ durable, leavesMachine }, start) {
 		if (durable === undefined || leavesMachine !== false) return () => undefined;
 		const directory = directoryOf(durable);
-		const stop = (): void => unwatchFile(directory, look);
-		const look = (): void => {
+		const stop = (): void => unwatchFile(directory, check);
+		const check = (): void => {
 			if (!existsSync(directory)) return;
 			stop();
 			start();
 		};
-		watchFile(directory, { persistent: false, interval: 1_000 }, look);
+		watchFile(directory, { persistent: false, interval: 1_000 }, check);
 		return stop;
 	},
 	load: async (settings) => new (await modules.durableService()).DurableService(settings),
