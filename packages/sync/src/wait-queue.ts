@@ -61,7 +61,7 @@ export class WaitQueue<T = void, N = void> {
 				reject(signal?.reason);
 				onAbort?.();
 			};
-			const goesOn = waitWatch.begin?.();
+			const endWait = waitWatch.begin?.();
 			const waiter: Waiter<T, N> = {
 				need,
 				resolve,
@@ -69,7 +69,7 @@ export class WaitQueue<T = void, N = void> {
 				leave: () => {
 					this.#waiters.remove(place);
 					signal?.removeEventListener("abort", abort);
-					goesOn?.();
+					endWait?.();
 				},
 			};
 			listenForAbort(signal, abort);

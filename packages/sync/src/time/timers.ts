@@ -38,15 +38,15 @@ export function sleepUntil(instant: number | Date, { signal }: Waiting = {}): Pr
 function waitUntil(instant: number, { signal }: Waiting = {}): Promise<void> {
 	if (signal?.aborted === true) return Promise.reject(signal.reason);
 	return new Promise((resolve, reject) => {
-		const goesOn = waitWatch.begin?.();
+		const endWait = waitWatch.begin?.();
 		const abort = (): void => {
 			timer.cancel();
-			goesOn?.();
+			endWait?.();
 			reject(signal?.reason);
 		};
 		const timer = schedule("sleep", instant, () => {
 			signal?.removeEventListener("abort", abort);
-			goesOn?.();
+			endWait?.();
 			resolve();
 		});
 		listenForAbort(signal, abort);
