@@ -76,8 +76,8 @@ const BUFFER_CAPACITY = 64;
 class Pipe {
 	readonly #here = new Set<Side>();
 	#permission: Permission = { allowed: 0, isClosed: false };
-	#tellGiver: (permission: Permission) => void = () => undefined;
-	#tellTaker: () => void = () => undefined;
+	#notifyGiver: (permission: Permission) => void = () => undefined;
+	#notifyTaker: () => void = () => undefined;
 	#sink: Sink;
 	#source: Source;
 	/** The sides whose ends are on this loop. */
@@ -95,7 +95,7 @@ class Pipe {
 	/** The giver is in another thread. Resolves when the last value was taken over. */
 	async give(batches: AsyncIterable<Batch>, tell: (permission: Permission) => void): Promise<void> {
 		this.#enter("giver");
-		this.#tellGiver = tell;
+		this.#notifyGiver = tell;
 		tell(this.#permission);
 		await this.#pour(batches);
 	}
@@ -106,7 +106,7 @@ class Pipe {
 	 */
 	take(allowed: AsyncIterable<number>, tell: () => void): AsyncGenerator<Batch, void, undefined> {
 		this.#enter("taker");
-		this.#tellTaker = tell;
+		this.#notifyTaker = tell;
 		void this.#follow(allowed);
 		return this.#leaving();
 	}
@@ -115,10 +115,10 @@ class Pipe {
 	giveFrom(source: Source): void {
 		this.#enter("giver");
 		this.#source = source;
-		this.#tellGiver = ({ isClosed }) => {
+		this.#notifyGiver = ({ isClosed }) => {
 			if (isClosed) source.close();
 		};
-		this.#tellGiver(this.#permission);
+		this.#notifyGiver(this.#permission);
 		this.#begin("giver");
 	}
 
@@ -135,7 +135,7 @@ class Pipe {
 	leave(side: Side): void {
 		if (side === "taker") {
 			this.#drop();
-			this.#tellTaker();
+			this.#notifyTaker();
 		} else if (this.#here.has("giver")) this.#permit({ isClosed: true });
 		else this.#sink.end();
 	}
@@ -195,6 +195,6 @@ class Pipe {
 	#permit(change: Partial<Permission>): void {
 		this.#permission = { ...this.#permission, ...change };
 		this.#gate.set(this.#permission);
-		this.#tellGiver(this.#permission);
+		this.#notifyGiver(this.#permission);
 	}
 }
