@@ -107,12 +107,12 @@ export class AccessToken {
  */
 export function noteAction(node: string, { socket, url = "" }: IncomingMessage): void {
 	const [path, query] = url.split("?", 2);
-	const words = new URLSearchParams(query);
+	const params = new URLSearchParams(query);
 	// The value of a signal to a run may be secret.
-	words.delete("value");
+	params.delete("value");
 	// The rest stays encoded, so it cannot look like another line.
-	const asked = `${path}${words.size > 0 ? `?${words}` : ""}`.replaceAll("%2F", "/");
-	const message = `dashboard of ${node}: ${socket.remoteAddress} requested ${asked}`;
+	const requested = `${path}${params.size > 0 ? `?${params}` : ""}`.replaceAll("%2F", "/");
+	const message = `dashboard of ${node}: ${socket.remoteAddress} requested ${requested}`;
 	process.stderr.write(`skein: ${message}\n`);
 	writeNodeLog({ node, level: "info", message });
 }

@@ -7,7 +7,7 @@ import type { InsideNode, TaskView } from "@skein/runtime";
 import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
 import { describeThreads } from "./find-problems.js";
-import { listOf, plural, timeInWords } from "./format-amounts.js";
+import { describeDuration, listOf, plural } from "./format-amounts.js";
 
 export interface Change {
 	readonly kind: "draining" | "updating" | "left";
@@ -53,7 +53,7 @@ function updating(name: string, nodes: Reports, versionOf: (report: Report) => s
 	const [version, updated] = latest;
 	const { node, answer } = updated[0]!;
 	const others = earlier.map(([old, ones]) => `${old} still runs on ${listOf(ones.map((one) => one.node))}`);
-	const text = `${name} is at version ${version} on ${updated.length} of ${plural(known.length, "node")}; the latest, ${node}, started ${timeInWords(answer.program.up)} ago. ${others.join(", and ")}.`;
+	const text = `${name} is at version ${version} on ${updated.length} of ${plural(known.length, "node")}; the latest, ${node}, started ${describeDuration(answer.program.up)} ago. ${others.join(", and ")}.`;
 	return [{ kind: "updating", text, program: name }];
 }
 
@@ -65,7 +65,7 @@ function left(reports: Reports): Change[] {
 		.sort((one, other) => (one.ago ?? 0) - (other.ago ?? 0));
 	const names = [...new Set(gone.map(({ name }) => name))];
 	if (names.length === 0) return [];
-	const ago = `${timeInWords(gone[0]!.ago ?? 0)} ago`;
+	const ago = `${describeDuration(gone[0]!.ago ?? 0)} ago`;
 	const text =
 		names.length === 1
 			? `Node ${names[0]} shut down cleanly ${ago} and has not rejoined.`
@@ -76,12 +76,12 @@ function left(reports: Reports): Change[] {
 /** Says what a call does in the node that has it, for the dashboard and `skein explain`. */
 export function describeInside(node: string, { queued, calls, threads }: InsideNode): string {
 	if (queued !== undefined)
-		return `It has waited ${timeInWords(queued)} for a thread on ${node}. ${describeThreads(node, threads)}`;
+		return `It has waited ${describeDuration(queued)} for a thread on ${node}. ${describeThreads(node, threads)}`;
 	if (calls.length === 0) return `It is on a thread of ${node}, and is not waiting for any other call.`;
 	return `It is on a thread of ${node}, and is waiting for ${listOf(calls.map(describeCallState))}.`;
 }
 
 const describeCallState = ({ function: name, id, node, age, waited }: TaskView): string =>
 	node === undefined
-		? `${name} (task ${id}), which has waited ${timeInWords(age)} for a node`
-		: `${name} (task ${id}), which has been on ${node} for ${timeInWords(age - waited)}`;
+		? `${name} (task ${id}), which has waited ${describeDuration(age)} for a node`
+		: `${name} (task ${id}), which has been on ${node} for ${describeDuration(age - waited)}`;

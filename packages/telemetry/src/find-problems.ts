@@ -6,7 +6,7 @@ import { groupBy } from "@skein/kernel";
 import type { FunctionState, KnownNode, ThreadsState } from "@skein/runtime";
 import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
-import { listOf, plural, timeInWords } from "./format-amounts.js";
+import { describeDuration, listOf, plural } from "./format-amounts.js";
 
 export interface Problem {
 	readonly kind: "lost" | "silent" | "refused" | "apart" | "outage" | "waiting" | "failing";
@@ -103,7 +103,7 @@ function nodesGone(reports: readonly NodeResponse<Report>[]): Problem[] {
 	}
 	return [
 		...[...lost.values()].map(({ name, ago = 0 }): Problem => {
-			const text = `Node ${name} was lost ${timeInWords(ago)} ago: it crashed, or the network is partitioned.`;
+			const text = `Node ${name} was lost ${describeDuration(ago)} ago: it crashed, or the network is partitioned.`;
 			return { kind: "lost", text, node: name };
 		}),
 		...[...unreached.values()].flatMap(({ one: { name, state, reason }, by }): Problem[] => {
@@ -170,8 +170,8 @@ function waitingForThreads(reports: readonly NodeResponse<Report>[]): Problem[] 
 
 const describeWaiting = (name: string, count: number, longest: number, what: string): string =>
 	count === 1
-		? `A call to ${name} has waited ${timeInWords(longest)} for ${what}`
-		: `${plural(count, "call")} to ${name} are waiting for ${what}, the oldest for ${timeInWords(longest)}`;
+		? `A call to ${name} has waited ${describeDuration(longest)} for ${what}`
+		: `${plural(count, "call")} to ${name} are waiting for ${what}, the oldest for ${describeDuration(longest)}`;
 
 /** What keeps the threads of a node busy. */
 export function describeThreads(node: string, { threads, running }: ThreadsState): string {
@@ -192,7 +192,7 @@ function failing(reports: readonly NodeResponse<Report>[]): Problem[] {
 		if (!isFailing || first === undefined) return [];
 		const share = failed === ended ? `all ${plural(ended, "call")}` : `${failed} of ${plural(ended, "call")}`;
 		const counted = ended === 1 ? "the only call" : share;
-		const text = `${name} is failing: ${counted} in the last five minutes, starting ${timeInWords(first.since)} ago. ${first.error}`;
+		const text = `${name} is failing: ${counted} in the last five minutes, starting ${describeDuration(first.since)} ago. ${first.error}`;
 		return [{ kind: "failing", text, function: name, task: first.task }];
 	});
 }

@@ -1,6 +1,6 @@
 /** Formats durations, numbers and lists of names for use in a sentence. */
 
-export function timeInWords(milliseconds: number): string {
+export function describeDuration(milliseconds: number): string {
 	const seconds = Math.round(milliseconds / 1_000);
 	if (seconds < 1) return "less than a second";
 	if (seconds < 120) return `${seconds} s`;

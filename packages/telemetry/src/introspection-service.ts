@@ -122,8 +122,8 @@ export async function askAround<T>(
 		askEach(runtime, others, relay, id, known, ...args),
 	]);
 	// Several nodes may have a link to the same program.
-	const behind = new Map(relayed.answers.flatMap(({ answer }) => answer).map((one) => [one.node, one]));
-	return { ...own, answers: [...own.answers, ...behind.values()] as NodeResponse<T>[] };
+	const relayedByNode = new Map(relayed.answers.flatMap(({ answer }) => answer).map((one) => [one.node, one]));
+	return { ...own, answers: [...own.answers, ...relayedByNode.values()] as NodeResponse<T>[] };
 }
 
 /** Asks `runtime` itself, too. */

@@ -13,10 +13,10 @@ import type { Runtime } from "@skein/runtime";
 import { subscribeToNodeLog } from "@skein/runtime/seam";
 
 /** Lines below the level of the log are left out. */
-export type Say = (level: LogLevel, message: string, fields?: object) => void;
+export type WriteLog = (level: LogLevel, message: string, fields?: object) => void;
 
 /** @param write gets each line as JSON, without a line feed */
-export async function openLines(node: string, level: LogLevel, write: (line: string) => void): Promise<Say> {
+export async function openLines(node: string, level: LogLevel, write: (line: string) => void): Promise<WriteLog> {
 	const { default: pino } = await import("pino");
 	const logger = pino(
 		{
@@ -90,7 +90,7 @@ const EVENT_LINES: Readonly<Record<string, readonly [level: LogLevel, what: stri
  * Writes what happens to other nodes into the logs of a node.
  * Programs that only make calls are left out: each command would be in the logs. Ends with the runtime.
  */
-export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, say: Say): Promise<void> {
+export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, log: WriteLog): Promise<void> {
 	const known = new Set([runtime.nodes()[0]!.name]);
 	for await (const { kind, node, reason } of runtime.events()) {
 		if (kind === "met") continue;
@@ -99,7 +99,7 @@ export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, say:
 		if (!known.has(node) && kind !== "refused") continue;
 		if (kind === "left" || kind === "lost") known.delete(node);
 		const [level, what] = EVENT_LINES[kind]!;
-		say(level, `node ${node} ${what}${reason === undefined ? "" : `: ${reason}`}`);
+		log(level, `node ${node} ${what}${reason === undefined ? "" : `: ${reason}`}`);
 	}
 }
 
@@ -109,10 +109,10 @@ export async function logEvents(runtime: Pick<Runtime, "events" | "nodes">, say:
  * all that its main thread prints
  * @returns a function that stops it
  */
-export function logNodeMessages(node: string, say: Say, withWarnings: boolean): () => void {
-	const forget = subscribeToNodeLog(node, ({ level, message }) => say(level, message));
+export function logNodeMessages(node: string, log: WriteLog, withWarnings: boolean): () => void {
+	const forget = subscribeToNodeLog(node, ({ level, message }) => log(level, message));
 	const warn = ({ name, message, code }: Error & { code?: string }): void => {
-		if (name === "SkeinWarning") say("warn", message, code === undefined ? {} : { code });
+		if (name === "SkeinWarning") log("warn", message, code === undefined ? {} : { code });
 	};
 	const stopWarnings = withWarnings ? onProcessEvent("warning", warn) : undefined;
 	return () => {

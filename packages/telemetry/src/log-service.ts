@@ -38,13 +38,13 @@ export class LogService implements NodeService {
 		});
 		this.#ends.push(forwardThreadLogs(node, ofTasks));
 		const file = await opening;
-		const say = await openLines(node, level, (line) => {
+		const log = await openLines(node, level, (line) => {
 			file?.write(line);
 			kept.add(line);
 			if (this.#format === "json") process.stdout.write(`${line}\n`);
 		});
-		this.#ends.push(logNodeMessages(node, say, this.#format === "text"));
-		void logEvents(runtime, say);
+		this.#ends.push(logNodeMessages(node, log, this.#format === "text"));
+		void logEvents(runtime, log);
 	}
 
 	async #openFile(): Promise<LogFile | undefined> {

@@ -12,7 +12,7 @@ import { readLogs } from "./log-service.js";
 import { mergeFailures, mergeFunctionDetails, mergeMaps, mergeTasks } from "./merge-reports.js";
 
 /** A query or a change from a page. The response is sent as JSON. */
-export type QueryHandler = (asked: URLSearchParams) => Promise<unknown>;
+export type QueryHandler = (params: URLSearchParams) => Promise<unknown>;
 /** Loads a function that every node can handle. It is loaded only when somebody opens the page. */
 export type NodeList = () => Promise<Spawnable<[], unknown>>;
 
@@ -31,17 +31,17 @@ export function nodeQueries(runtime: Runtime, lists: Readonly<Record<string, Nod
 		["/objects", () => askAll(runtime, "$skein/objects")],
 		["/files", () => askAll(runtime, "$skein/files")],
 		["/troubles", () => describeProblems(runtime)],
-		["/function", (asked) => describeFunction(runtime, asked.get("id") ?? "")],
-		["/day", (asked) => describeDay(runtime, asked.get("id") ?? "")],
+		["/function", (params) => describeFunction(runtime, params.get("id") ?? "")],
+		["/day", (params) => describeDay(runtime, params.get("id") ?? "")],
 		[
 			"/node-day",
-			async (asked) =>
-				(await askEach(runtime, [{ name: asked.get("node") ?? "" }], inspectNodeDay)).answers[0]?.answer ?? [],
+			async (params) =>
+				(await askEach(runtime, [{ name: params.get("node") ?? "" }], inspectNodeDay)).answers[0]?.answer ?? [],
 		],
-		["/on", (asked) => tasksOn(runtime, asked.get("node") ?? "")],
-		["/call", (asked) => describeCall(runtime, asked.get("id") ?? "")],
-		["/links", async (asked) => (await askEach(runtime, [{ name: asked.get("node") ?? "" }], listLinks)).answers[0]],
-		["/logs", async (asked) => ({ lines: await logsOf(runtime, asked.get("node") ?? "", asked.get("task") ?? "") })],
+		["/on", (params) => tasksOn(runtime, params.get("node") ?? "")],
+		["/call", (params) => describeCall(runtime, params.get("id") ?? "")],
+		["/links", async (params) => (await askEach(runtime, [{ name: params.get("node") ?? "" }], listLinks)).answers[0]],
+		["/logs", async (params) => ({ lines: await logsOf(runtime, params.get("node") ?? "", params.get("task") ?? "") })],
 	]);
 }
 
@@ -58,8 +58,8 @@ export const nodeChanges = (runtime: Runtime): Map<string, QueryHandler> =>
 	new Map([
 		[
 			"/stop",
-			async (asked) => {
-				const name = asked.get("function") ?? "";
+			async (params) => {
+				const name = params.get("function") ?? "";
 				const { answers, silent, denials } = await askEach(runtime, runtime.nodes(), stopCalls, name);
 				return { stopped: answers.reduce((sum, { answer }) => sum + answer, 0), silent, denials };
 			},

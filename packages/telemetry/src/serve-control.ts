@@ -73,25 +73,25 @@ export async function serveControl(
 		const foreign = refuseForeign(headers, undefined, scheme);
 		if (foreign !== undefined) return [403, foreign];
 		const [path = "", query] = url.split("?", 2);
-		const asked = new URLSearchParams(query);
+		const params = new URLSearchParams(query);
 		const change = changes?.get(path);
 		if (method === "POST" && (change !== undefined || path.startsWith(CALL))) {
 			if (!token.isIn(headers)) return [401, UNKNOWN];
 			noteAction(runtime.nodes()[0]?.name ?? "", request);
-			return change === undefined ? "call" : toResponse(change(asked));
+			return change === undefined ? "call" : toResponse(change(params));
 		}
 		if (method !== "GET" && method !== "HEAD") return [405, "Only GET is allowed.", { allow: "GET, HEAD" }];
 		const ofMachine = await machines.respond(path);
 		if (ofMachine !== undefined) return ofMachine;
-		if (path === "/" && token.matches(asked.get("token") ?? ""))
+		if (path === "/" && token.matches(params.get("token") ?? ""))
 			return [303, "The dashboard is at /", { location: "/", "set-cookie": token.setCookie }];
 		if (!token.isIn(headers)) return [401, UNKNOWN];
 		if (path === "/events") return "events";
-		if (path === "/task") return toResponse(runtime.explainTask(asked.get("id") ?? ""));
-		if (path === "/tasks") return json(runtime.tasks(filterIn(asked)));
+		if (path === "/task") return toResponse(runtime.explainTask(params.get("id") ?? ""));
+		if (path === "/tasks") return json(runtime.tasks(filterIn(params)));
 		if (path === "/openapi.json") return describeFunctions();
 		const handler = queries?.get(path);
-		if (handler !== undefined) return toResponse(handler(asked));
+		if (handler !== undefined) return toResponse(handler(params));
 		const file = pageFiles.get(path);
 		return file === undefined ? [404, "Not found."] : [200, file.text, { "content-type": file.type }];
 	}
@@ -127,9 +127,11 @@ async function toResponse(result: Promise<unknown>): Promise<ControlResponse> {
 
 const json = (value: unknown): ControlResponse => [200, JSON.stringify(value), JSON_TEXT];
 
-function filterIn(asked: URLSearchParams): TaskFilter {
-	const said = ["function", "node", "status"].flatMap((name) => (asked.has(name) ? [[name, asked.get(name)]] : []));
-	return { most: 200, ...Object.fromEntries(said) };
+function filterIn(params: URLSearchParams): TaskFilter {
+	const filters = ["function", "node", "status"].flatMap((name) =>
+		params.has(name) ? [[name, params.get(name)]] : [],
+	);
+	return { most: 200, ...Object.fromEntries(filters) };
 }
 
 function send(response: ServerResponse, [status, body, headers = {}]: ControlResponse): void {
