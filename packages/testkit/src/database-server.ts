@@ -44,8 +44,8 @@ export async function startPostgres(): Promise<DatabaseServer> {
 	if (program === undefined) return absent("missing postgres: not installed");
 	const { folder, user } = directoryOfPostgres();
 	const data = join(folder, "data");
-	const words = ["-D", data, "-U", "skein", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"];
-	const made = spawnSync(program.replace(/postgres$/, "initdb"), words, { ...user, cwd: folder, encoding: "utf8" });
+	const initArgs = ["-D", data, "-U", "skein", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"];
+	const made = spawnSync(program.replace(/postgres$/, "initdb"), initArgs, { ...user, cwd: folder, encoding: "utf8" });
 	if (made.status !== 0) throw new Error(`initdb failed: ${made.stderr}`);
 	const port = await freePort();
 	const args = ["-D", data, "-p", `${port}`, "-h", "127.0.0.1", "-k", folder, "-c", "fsync=off"];

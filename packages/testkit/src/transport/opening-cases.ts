@@ -102,12 +102,12 @@ export const addressCases: readonly TransportCase[] = [
 const FUNCTIONS = 10_000;
 
 /** A dial whose hello has one mistake must fail, and the listener must continue as before. */
-async function expectRefusal(stage: Stage, hello: Partial<Hello>, words: RegExp): Promise<void> {
+async function expectRefusal(stage: Stage, hello: Partial<Hello>, message: RegExp): Promise<void> {
 	const server = await stage.open("far");
 	const dial = stage.transport.dial(server.listener.address, createSampleSetup("near", { hello }));
 	await assert.rejects(stage.within("the dial", dial), (error) => {
 		assert.ok(isSkeinError(error, "SKEIN_LINK_HANDSHAKE"), `rejected with ${error}`);
-		assert.match(error.message, words);
+		assert.match(error.message, message);
 		return true;
 	});
 	const arrival = server.next();

@@ -134,7 +134,7 @@ function createRecorder(stepTimeout: number): Recorder {
 	const frames: SeenFrame[] = [];
 	const controls: ControlMessage[] = [];
 	let timesAllSent = 0;
-	let look = (): void => {};
+	let check = (): void => {};
 	return {
 		events,
 		frames,
@@ -149,22 +149,22 @@ function createRecorder(stepTimeout: number): Recorder {
 			}
 			// The bytes are valid only until this returns. A transport that still needs them must have a copy.
 			bytes.fill(0xee, start, end);
-			look();
+			check();
 		},
 		onControl(message) {
 			controls.push(message);
 			events.push({ what: "control", message });
-			look();
+			check();
 		},
 		onAllSent() {
 			timesAllSent += 1;
 			events.push({ what: "all sent" });
-			look();
+			check();
 		},
 		until(what, condition) {
 			const promise = new Promise<void>((resolve) => {
-				look = () => condition() && resolve();
-				look();
+				check = () => condition() && resolve();
+				check();
 			});
 			return within(stepTimeout, what, promise).catch((error: Error) => {
 				const seen = `${frames.length} frames, ${controls.length} control messages, all sent ${timesAllSent} times`;
