@@ -35,7 +35,7 @@ export interface ByteStream {
 	attach(handlers: ByteStreamHandlers): void;
 	/** Queues all chunks as one write. After `end` or `destroy` they are dropped. */
 	write(chunks: readonly Uint8Array[]): void;
-	/** Stops `onData` soon. Bytes that are on their way may still arrive, and nothing is lost. */
+	/** Stops `onData` soon. Bytes that are in flight may still arrive, and nothing is lost. */
 	pause(): void;
 	resume(): void;
 	/** Writes what is pending, and then notifies the peer that nothing more will come. */

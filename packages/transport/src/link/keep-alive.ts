@@ -56,7 +56,7 @@ class Watch implements KeepAlive {
 	private due = 0;
 	private timer: Timer | undefined;
 	private stopped = false;
-	private readonly onTimer = (): void => this.look();
+	private readonly onTimer = (): void => this.check();
 
 	constructor(options: KeepAliveOptions) {
 		this.options = options;
@@ -85,7 +85,7 @@ class Watch implements KeepAlive {
 		this.timer?.cancel();
 	}
 
-	private look(): void {
+	private check(): void {
 		const { clock, limits, onPing, onSilent } = this.options;
 		const { pingInterval, idleTimeout, busyTimeout } = limits;
 		const now = clock.now();
@@ -121,10 +121,10 @@ class Watch implements KeepAlive {
 		const { clock, askPeer, onGone } = this.options;
 		if (this.asking || askPeer === undefined) return;
 		this.asking = true;
-		const asked = clock.now();
+		const requestedAt = clock.now();
 		void askPeer().then((response) => {
 			this.asking = false;
-			if (this.stopped || this.lastReceivedAt >= asked) return;
+			if (this.stopped || this.lastReceivedAt >= requestedAt) return;
 			if (response === "gone") onGone();
 			if (response !== "busy") return;
 			this.lastVouched = clock.now();

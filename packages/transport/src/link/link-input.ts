@@ -125,7 +125,7 @@ export class FrameWatch {
 	#begin = -1;
 	#progress = 0;
 	#since = 0;
-	#looked = 0;
+	#checkedAt = 0;
 	#received = 0;
 
 	constructor(frames: FrameProgress, timeout: number) {
@@ -136,8 +136,8 @@ export class FrameWatch {
 	/** Whether a frame takes too long (F1). */
 	isStuck(now: number): boolean {
 		const { received, incomplete } = this.#frames;
-		if (received === this.#received) this.#since += now - this.#looked;
-		this.#looked = now;
+		if (received === this.#received) this.#since += now - this.#checkedAt;
+		this.#checkedAt = now;
 		this.#received = received;
 		const begin = received - incomplete;
 		if (incomplete === 0 || begin !== this.#begin || incomplete - this.#progress >= MIN_PROGRESS_BYTES) {
@@ -151,7 +151,7 @@ export class FrameWatch {
 	/** Ignores the time until now. */
 	restart(now: number): void {
 		this.#since = now;
-		this.#looked = now;
+		this.#checkedAt = now;
 	}
 }
 

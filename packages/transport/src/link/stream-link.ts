@@ -249,11 +249,11 @@ class StreamLink implements Link {
 	}
 
 	/** Writes what is queued and waits for the other side, with time limits. */
-	private leave(end: LinkEnd, lastWord?: CloseMessage): void {
+	private leave(end: LinkEnd, closeMessage?: CloseMessage): void {
 		this.retire(end);
 		this.output.writeBulk();
-		if (lastWord !== undefined) {
-			this.sendLast(lastWord);
+		if (closeMessage !== undefined) {
+			this.sendLast(closeMessage);
 			this.stream.hold(true);
 		}
 		this.output.flush();

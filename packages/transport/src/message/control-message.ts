@@ -174,8 +174,8 @@ const STATUSES: Readonly<Record<MemberStatus, wire.MemberStatus>> = {
 	left: wire.MemberStatus.MEMBER_STATUS_LEFT,
 };
 
-const fromMember = ({ status, incarnation, node, functions, from, ...said }: MemberUpdate): wire.Member => ({
-	...said,
+const fromMember = ({ status, incarnation, node, functions, from, ...fields }: MemberUpdate): wire.Member => ({
+	...fields,
 	status: status === undefined ? wire.MemberStatus.MEMBER_STATUS_UNSPECIFIED : STATUSES[status],
 	incarnation: incarnation ?? 0,
 	node: node && fromNode(node),
@@ -183,12 +183,12 @@ const fromMember = ({ status, incarnation, node, functions, from, ...said }: Mem
 	from: from ?? "",
 });
 
-function toMember({ status, incarnation, node, functions, from, ...said }: wire.Member): MemberUpdate {
+function toMember({ status, incarnation, node, functions, from, ...fields }: wire.Member): MemberUpdate {
 	const known = (Object.keys(STATUSES) as MemberStatus[]).find((name) => STATUSES[name] === status);
 	return {
-		instance: checkName(said.instance, "the instance of a member"),
-		name: checkName(said.name, "the name of a member"),
-		address: checkName(said.address, "the address of a member"),
+		instance: checkName(fields.instance, "the instance of a member"),
+		name: checkName(fields.name, "the name of a member"),
+		address: checkName(fields.address, "the address of a member"),
 		...(known === undefined ? {} : { status: known }),
 		...(incarnation === 0 ? {} : { incarnation }),
 		...(node === undefined ? {} : { node: toNode(node) }),

@@ -74,8 +74,8 @@ function countUntil(reader: BinaryReader, end: number, rules: FieldRules): void 
 			if (length > end - reader.pos) throw new RangeError(`field ${field} is longer than its message`);
 			countUntil(reader, reader.pos + length, rule.fields);
 		} else if (type === WireType.LengthDelimited && rule.packed) {
-			const most = MAX_VARINT_BYTES * rule.max;
-			if (reader.bytes().length > most) throw new RangeError(`field ${field} has more than ${rule.max} numbers`);
+			const maxBytes = MAX_VARINT_BYTES * rule.max;
+			if (reader.bytes().length > maxBytes) throw new RangeError(`field ${field} has more than ${rule.max} numbers`);
 		} else reader.skip(type, field);
 	}
 	if (reader.pos > end) throw new RangeError("the last field is longer than its message");

@@ -2,7 +2,7 @@
  * The certificates that get no link, as people and tools write them down: by name, serial number or fingerprint.
  *
  * V1 A line is understood, or it is a problem that names the line. No line is skipped.
- * V2 If a file cannot be read, what it said before stays in force.
+ * V2 If a file cannot be read, its earlier content stays in force.
  */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
