@@ -251,7 +251,7 @@ export class Endpoint {
 	#onMessage(arrived: Msg): void {
 		const { data, subject } = arrived;
 		const token = subject.slice(subject.lastIndexOf(".") + 1);
-		if (isNoResponders(arrived)) this.#onNobody(token);
+		if (isNoResponders(arrived)) this.#onNoResponders(token);
 		const message = readMessage(data);
 		if (message !== undefined) this.#sort(token, message, arrived.reply ?? "");
 	}
@@ -282,7 +282,7 @@ export class Endpoint {
 	 * Called when the server reports that nobody listens on the subject to which the stream `token` sent its last
 	 * message.
 	 */
-	#onNobody(token: string): void {
+	#onNoResponders(token: string): void {
 		const problem = `cannot reach ${this.#options.shown}: no node of that name is connected there`;
 		this.#claims.get(token)?.resolve(false);
 		this.#streams.get(token)?.peerAway();
