@@ -97,7 +97,7 @@ export class Member implements NodeView {
 	#others = 0;
 	#busy = false;
 	/** Not part of the state, because an earlier state may still arrive on another link. */
-	#hasSentLeave = false;
+	#hasSentGoodbye = false;
 	/** Each of these sets collects the members that changed since its owner emptied it. */
 	readonly #followers: readonly Set<Member>[];
 	readonly #ledger = new GroupLedger();
@@ -151,7 +151,7 @@ export class Member implements NodeView {
 	/** Records that its last link has ended while the node is alive. */
 	loseTouch(): void {
 		this.#touch();
-		this.#hasSentLeave = false;
+		this.#hasSentGoodbye = false;
 		this.#applyState({ free: this.capacity, running: this.threads + this.#own, draining: false });
 	}
 
@@ -168,7 +168,7 @@ export class Member implements NodeView {
 	}
 
 	get draining(): boolean {
-		return this.#hasSentLeave || this.#state.draining;
+		return this.#hasSentGoodbye || this.#state.draining;
 	}
 
 	/** The number of calls there: unanswered ones of this node, and those of others at the node's last report. */
@@ -244,7 +244,7 @@ export class Member implements NodeView {
 			// A function that was registered during the handshake is reported twice. It keeps its first index.
 			this.#offer(message.functions.filter(({ id }) => !this.#offers.has(id)));
 		} else if (message.kind === "beat") this.beatPort = message.port;
-		else if (message.kind === "goodbye") this.#hasSentLeave = true;
+		else if (message.kind === "goodbye") this.#hasSentGoodbye = true;
 		else if (message.kind === "description") {
 			this.labels = message.node.labels;
 			this.taints = message.node.taints;

@@ -124,10 +124,11 @@ export class SpawnedCall extends OutgoingCall {
 		else readFor(this.#owner.placer, () => this.#openReports().receive(frame));
 	}
 
-	#onKept(offer: KeptOffer | string | undefined): void {
-		if (typeof offer === "string") this.#owner.send(this, (this.inputs ?? new CallInputs()).respondToLost(offer, this));
-		else if (this.kept === undefined || offer === undefined) this.#owner.send(this, declineFrame(this.call));
-		else this.kept.offered(offer);
+	#onKept(message: KeptOffer | string | undefined): void {
+		if (typeof message === "string")
+			this.#owner.send(this, (this.inputs ?? new CallInputs()).respondToLost(message, this));
+		else if (this.kept === undefined || message === undefined) this.#owner.send(this, declineFrame(this.call));
+		else this.kept.offered(message);
 	}
 
 	#openReports(): ReportInboxes {

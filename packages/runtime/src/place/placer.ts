@@ -299,8 +299,8 @@ function under(signal: AbortSignal, spawns: Spawns): Spawns {
 }
 
 /** Checks options that the type checker has not seen. */
-function checkOptions(cluster: Cluster<ClusterSchema>, cacheKey: PlanOverrides): void {
-	const { nodeSelector, affinity, resources, topologySpread, tolerations = [] } = cacheKey;
+function checkOptions(cluster: Cluster<ClusterSchema>, overrides: PlanOverrides): void {
+	const { nodeSelector, affinity, resources, topologySpread, tolerations = [] } = overrides;
 	const request = {
 		...(topologySpread === undefined ? {} : { topologySpread }),
 		...(nodeSelector === undefined ? {} : { nodeSelector }),

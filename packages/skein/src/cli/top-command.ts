@@ -85,8 +85,8 @@ interface FunctionActivity extends Count {
 function measureActivity(views: readonly NodeView[], before: Sample, now: Sample): Activity {
 	const seconds = (now.at - before.at) / 1000;
 	const rate = (later: number, earlier = later): number => Math.max(0, later - earlier) / seconds;
-	const completed = (takeSample: Sample, name: string): number | undefined =>
-		takeSample.snapshots.find(({ by }) => by === name)?.metrics.completed;
+	const completed = (sample: Sample, name: string): number | undefined =>
+		sample.snapshots.find(({ by }) => by === name)?.metrics.completed;
 	const nodes = views.map(({ name, threads, running, capacity, free, draining, busy }): NodeActivity => {
 		const callsPerSecond = rate(completed(now, name) ?? 0, completed(before, name));
 		const state = draining ? "draining" : busy === true ? "busy" : "ready";
