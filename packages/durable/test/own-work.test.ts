@@ -1,8 +1,11 @@
-// Proves that work outside of steps is told from waiting (O1 to O3), for each way in which code can make a promise.
+// Proves that work outside of steps is told from waiting (O1 to O3, O6), for each way in which code can make a promise.
 import { EventEmitter, once } from "node:events";
 import { stat } from "node:fs/promises";
-import { expect, it } from "vitest";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { OwnWork } from "../src/journal/own-work.js";
+import { RunJournal } from "../src/journal/run-journal.js";
+import { valueBytes } from "../src/stored-record.js";
 
 const turn = (): Promise<void> => new Promise((over) => setImmediate(over));
 const never = (): Promise<void> => new Promise(() => undefined);
@@ -95,4 +98,63 @@ it("O3 code that makes very many promises is not followed, and counts as working
 	};
 	expect(await isWorking(busy)).toBe(true);
 	expect(await isWorking(() => Promise.all(Array.from({ length: 1_000 }, twice)))).toBe(false);
+});
+
+/** Replays the steps 0 to 99. */
+function replay(body: (step: (number: number) => Promise<unknown>) => Promise<unknown>): {
+	readonly own: OwnWork;
+	readonly journal: RunJournal;
+} {
+	const own = new OwnWork();
+	const entries = Array.from({ length: 100 }, (_, number) => ({
+		...({ group: "step", name: `${number}`, number, token: 1 } as const),
+		bytes: valueBytes.ofResult(number),
+	}));
+	const ignore = (): void => undefined;
+	const journal = new RunJournal({
+		...{ own, clock: createVirtualClock(), open: async () => entries, add: async () => [] },
+		...{ rest: () => ignore, park: ignore, lose: ignore, fail: (error) => expect.unreachable(String(error)) },
+	});
+	own.enter(() => body((number) => OwnWork.apart(() => journal.ask("step", `${number}`, ignore), false, `${number}`)));
+	onTestFinished(() => own.close());
+	return { own, journal };
+}
+
+const replayed = async (journal: RunJournal): Promise<void> => {
+	while (journal.isReplaying) await turn();
+};
+
+it("O6 a replay reads no stack for the steps that it delivers next, but for the first one that is not stored", async () => {
+	const capture = vi.spyOn(Error, "captureStackTrace");
+	onTestFinished(() => capture.mockRestore());
+	const { own, journal } = replay(async (step) => {
+		for (let number = 0; number <= 100; number += 1) await step(number);
+	});
+	await replayed(journal);
+	// The function's promise, its await before the journal is read, and its last one.
+	expect(capture).toHaveBeenCalledTimes(3);
+	// So the run can be suspended between the retries of that step.
+	expect(own.isWorking).toBe(false);
+});
+
+it("O6 work that follows a replayed step in its `then` is seen", async () => {
+	const { own, journal } = replay(async (step) => {
+		for (let number = 0; number < 99; number += 1) await step(number);
+		await Promise.all([step(99).then(() => ofOthers), open()]);
+	});
+	await replayed(journal);
+	expect(own.isWorking).toBe(true);
+});
+
+it("O6 a wait that follows replayed steps is known to be in a branch that has lost its race", async () => {
+	const { own, journal } = replay(async (step) => {
+		const branch = async (): Promise<void> => {
+			for (let number = 0; number < 100; number += 1) await step(number);
+			await open();
+		};
+		await Promise.race([branch(), over()]);
+		await new Promise(() => undefined);
+	});
+	await replayed(journal);
+	expect([...own.waits].map((wait) => wait.findLostBranch() !== undefined)).toEqual([true]);
 });

@@ -46,6 +46,8 @@ export interface ReplayOptions {
 export class JournalReplayer {
 	/** The outcome for which the function must ask next. */
 	blocking: JournalEntry | undefined;
+	/** The outcome that the function gets in the next turn, if it asks for it. */
+	next: JournalEntry | undefined;
 	/** Called when the function has asked for something or has ended. */
 	tell = (): void => undefined;
 	readonly #options: ReplayOptions;
@@ -78,7 +80,9 @@ export class JournalReplayer {
 		for (const entry of entries) if (entry.group === "send") this.#sends.set(idOf(entry), entry);
 		for (const entry of entries) {
 			if (isNote(entry)) continue;
+			this.next = entry;
 			await turn();
+			this.next = undefined;
 			const isSend = entry.group === "send";
 			if ((isSend && !this.#sends.delete(idOf(entry))) || this.#options.deliver(entry)) continue;
 			if (!isSend && isOrdered(entry)) await this.#waitForAsk(entry, entries);

@@ -8,13 +8,14 @@
  * O3  what is not known counts as work: a promise that other code has made, and all code that makes very many promises.
  * O4  the hooks slow down every promise of the thread. So they are off while no function can continue without its journal.
  * O5  while a wait for a signal is open or has an unseen signal, each use of it is seen: also in steps, and after `giveUp`.
+ * O6  a replay reads no stacks while the function itself awaits one stored step after the other. Nothing depends on them.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn, waitWatch } from "@skein/kernel";
 import { createAttached } from "./attached.js";
 import { FollowedPromise } from "./followed-promise.js";
-import { captureTrace, isOfLimiter, weightOf } from "./promise-origin.js";
+import { captureTrace, isOfLimiter, NO_TRACE, weightOf } from "./promise-origin.js";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
@@ -36,6 +37,8 @@ waitWatch.durableWaits = () => ownCode.getStore()?.waits;
 export class OwnWork {
 	/** Called when the values of the getters below may have changed. */
 	onChange = (): void => undefined;
+	/** Whether a replay is about to deliver the outcome of this step. */
+	isNextInReplay = (_step: string | undefined): boolean => false;
 	/** The open sleeps, and waits for signals and runs. */
 	readonly waits: Set<Followed> = new Set();
 	/** The open promises that the function has created. */
@@ -212,7 +215,7 @@ export class OwnWork {
 				return;
 			}
 			// The first frame may be the one in which Node calls all hooks, and a wait for a signal has its own `then`.
-			const trace = captureTrace(OwnWork.#hooks.init, work.#watched ? 4 : 3);
+			const trace = work.#needsTrace(used) ? captureTrace(OwnWork.#hooks.init, work.#watched ? 4 : 3) : NO_TRACE;
 			const made = new FollowedPromise(work, trace, parent !== undefined);
 			known.set(promise, made);
 			used?.use(used.owner === work ? made : undefined);
@@ -239,6 +242,15 @@ export class OwnWork {
 		if (made.onSeen === undefined) this.#watched?.delete(made);
 		if (!this.#needsHooks) this.#unhook();
 		this.#hook();
+	}
+
+	/**
+	 * Without its stack, a promise counts as work until its callback runs, and what follows it counts as needed. The first is
+	 * harmless if that is in the next turn. The second is true if no other async function and no race is open (O6).
+	 */
+	#needsTrace(parent: Followed | undefined): boolean {
+		const isAlone = this.#result?.isOpen === true && this.open.size === (this.#running === undefined ? 1 : 2);
+		return !(isAlone && this.isNextInReplay(parent && this.#steps.get(parent)));
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */

@@ -97,7 +97,9 @@ export class RunJournal {
 			waits: () => this.#wait.stay(),
 			store: (note) => this.store(note),
 		});
-		if (options.own !== undefined) options.own.onChange = () => this.#wait.scheduleCheck();
+		if (options.own === undefined) return;
+		options.own.onChange = () => this.#wait.scheduleCheck();
+		options.own.isNextInReplay = (step) => this.replayer.next?.group === "step" && this.replayer.next.name === step;
 	}
 
 	get isReplaying(): boolean {
