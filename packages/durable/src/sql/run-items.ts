@@ -20,12 +20,9 @@ export const readItems = (queries: Queries, run: number, kind: number, after = -
 	);
 
 export const readJournal = async (queries: Queries, run: number, after?: number): Promise<JournalEntry[]> =>
-	(await readItems(queries, run, ITEM.entry, after)).map(({ number, since, head, bytes }) => ({
-		...(JSON.parse(head) as Omit<NewEntry, "bytes">),
-		number,
-		since: new Date(since).toISOString(),
-		bytes,
-	}));
+	(await readItems(queries, run, ITEM.entry, after)).map(({ number, since, head, bytes }) =>
+		Object.assign(JSON.parse(head) as Omit<NewEntry, "bytes">, { number, since: new Date(since).toISOString(), bytes }),
+	);
 
 /** Collects the new items of a transaction for one statement. Each other method writes them first. */
 export class RunItems {

@@ -1,6 +1,8 @@
 /** The store contract on SQLite and PostgreSQL. */
+
 import type { Clock } from "@skein/kernel";
-import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
+import type { PackedJournal } from "../journal/packed-journal.js";
+import type { NewEntry } from "../journal/stored-journal.js";
 import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
@@ -148,7 +150,7 @@ export class SqlStore implements Contract.RunStore {
 		return typeof found === "string" ? undefined : found;
 	}
 
-	openJournal(id: string, token: number, _isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
+	openJournal(id: string, token: number, _isFirst: boolean, after = 0): Promise<PackedJournal> {
 		return this.#session.keep("openJournal", [{ id, token }, after]);
 	}
 
