@@ -123,11 +123,11 @@ function pickWhole(node: NodeView, positions: readonly number[], count: number):
 function closest(node: NodeView, positions: readonly number[], count: number): number[] {
 	const indexes = positions.map((position) => deviceAt(node, position).index);
 	let best = 0;
-	let least = Number.POSITIVE_INFINITY;
+	let min = Number.POSITIVE_INFINITY;
 	for (let start = 0; start + count <= positions.length; start += 1) {
 		const span = indexes[start + count - 1]! - indexes[start]!;
 		const cost = span * (positions.length + 1) + (span === count - 1 ? runLength(indexes, start) : 0);
-		if (cost < least) [best, least] = [start, cost];
+		if (cost < min) [best, min] = [start, cost];
 	}
 	return positions.slice(best, best + count);
 }

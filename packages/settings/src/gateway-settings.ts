@@ -130,9 +130,9 @@ export const gatewayTable = {
 	/** The maximum size of a request body, in bytes or as a string such as `"64Mi"`. Default 16 MiB. */
 	maxBody: bytes({ default: "16Mi" }),
 	/** The maximum size of a WebSocket message, and of the body of an actor's call. Default 1 MiB. */
-	maxMessage: bytes({ default: "1Mi", least: 1 }),
+	maxMessage: bytes({ default: "1Mi", min: 1 }),
 	/** A client that falls this many bytes behind its events is disconnected. Default 4 MiB. */
-	maxUnread: bytes({ default: "4Mi", least: 1 }),
+	maxUnread: bytes({ default: "4Mi", min: 1 }),
 	/** The maximum number of subscriptions and streams of one WebSocket, and of one identity over HTTP. Default 100. */
 	maxSubscriptions: whole({ default: 100 }),
 	/** The maximum number of WebSockets, and that of HTTP streams from actors and runs. Default 50,000. */

@@ -13,8 +13,8 @@ type Options<Written, Default extends Written | undefined> = Pick<
 type Or<Value, Default> = Value | (undefined extends Default ? undefined : never);
 
 interface Bounds {
-	readonly least?: number;
-	readonly most?: number;
+	readonly min?: number;
+	readonly max?: number;
 }
 
 const isText = (value: unknown): value is string => typeof value === "string";
@@ -75,19 +75,19 @@ export function yesNo<D extends boolean | undefined = undefined>(
 
 /** A whole number. */
 export function whole<D extends number | undefined = undefined>({
-	least = 0,
+	min = 0,
 	...options
-}: Options<number, D> & { least?: number } = {}): Setting<number, Or<number, D>> {
-	const limits = `${least} or more`;
+}: Options<number, D> & { min?: number } = {}): Setting<number, Or<number, D>> {
+	const limits = `${min} or more`;
 	return {
 		wants: "a whole number of 0 or more",
 		fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 		read: readNumber,
 		resolve(written, source, key) {
-			if (written < least) throw invalid(source, key, limits, written);
+			if (written < min) throw invalid(source, key, limits, written);
 			return written;
 		},
-		...(least > 0 && { limits }),
+		...(min > 0 && { limits }),
 		...options,
 	};
 }
@@ -105,37 +105,37 @@ const amount = { wants: "a number or a string", fits: isAmount, read: lastOf };
 
 /** Bytes, or a string such as `"64Mi"`. */
 export function bytes<D extends number | string | undefined = undefined>({
-	least = 0,
-	most = Number.POSITIVE_INFINITY,
+	min = 0,
+	max = Number.POSITIVE_INFINITY,
 	...options
 }: Options<number | string, D> & Bounds = {}): Setting<number | string, Or<number, D>> {
-	const limits = most === Number.POSITIVE_INFINITY ? `${least} or more` : `between ${least} and ${most} bytes`;
+	const limits = max === Number.POSITIVE_INFINITY ? `${min} or more` : `between ${min} and ${max} bytes`;
 	return {
 		...amount,
 		resolve(written, source, key) {
 			const value = parseBytes(written, `${source}: ${key}`);
-			if (value < least || value > most) throw invalid(source, key, limits, written);
+			if (value < min || value > max) throw invalid(source, key, limits, written);
 			return value;
 		},
-		...(least > 0 && { limits }),
+		...(min > 0 && { limits }),
 		...options,
 	};
 }
 
 /** Milliseconds, or a string such as `"5m"`. */
 export function duration<D extends Duration | undefined = undefined>({
-	least = 0,
+	min = 0,
 	...options
-}: Options<Duration, D> & { least?: number } = {}): Setting<Duration, Or<number, D>> {
-	const limits = `${least % 1_000 === 0 ? `${least / 1_000} s` : `${least} ms`} or more`;
+}: Options<Duration, D> & { min?: number } = {}): Setting<Duration, Or<number, D>> {
+	const limits = `${min % 1_000 === 0 ? `${min / 1_000} s` : `${min} ms`} or more`;
 	return {
 		...(amount as Pick<Setting<Duration>, "wants" | "fits" | "read">),
 		resolve(written, source, key) {
 			const value = parseDuration(written, `${source}: ${key}`);
-			if (value < least) throw invalid(source, key, limits, written);
+			if (value < min) throw invalid(source, key, limits, written);
 			return value;
 		},
-		...(least > 0 && { limits }),
+		...(min > 0 && { limits }),
 		...options,
 	};
 }

@@ -64,7 +64,7 @@ export const actorTable = {
 	 * How many keyed actors a node keeps active. Beyond that, the least recently used idle one saves its changed states and is
 	 * deactivated. Busy actors stay, so the node can exceed the limit for a while. Default: no limit.
 	 */
-	maxActive: whole({ least: 1 }),
+	maxActive: whole({ min: 1 }),
 };
 
 /** The message does not show the object, which may hold a password. */
@@ -95,16 +95,16 @@ export const durableTable = {
 	 * How long a finished run is retained. During that time, a call with the same key does not run again. On a server, the
 	 * value applies when the streams are created. Default 7 d.
 	 */
-	keep: duration({ default: "7d", least: 1_000 }),
+	keep: duration({ default: "7d", min: 1_000 }),
 	/**
 	 * How many runs work at once on this node. A run that only waits for a timer, a signal or a child does not count. Default: four
 	 * for each thread, and as many again for runs with a priority or a limit.
 	 */
-	concurrency: whole({ least: 1 }),
+	concurrency: whole({ min: 1 }),
 	/** How long the function of a sleeping run stays in memory, so that it continues without a replay. Default 1 minute. */
-	idle: duration({ default: "1m", least: 0 }),
+	idle: duration({ default: "1m", min: 0 }),
 	/** How long after a node's last heartbeat another node takes over its runs. Default 10 s. */
-	lease: duration({ default: "10s", least: 1_000 }),
+	lease: duration({ default: "10s", min: 1_000 }),
 	/**
 	 * The durability of `store` on power loss: `"normal"` can lose the latest calls, and `"full"` loses nothing but writes
 	 * more slowly. Default `"normal"`.

@@ -154,9 +154,9 @@ export function nameSkippedStep(entries: readonly JournalEntry[]): string | unde
 
 /** Names the steps, children and sends that have succeeded since a step failed, also before earlier retries of steps. They may have undone work. */
 export function nameEffectsAfter(entries: readonly JournalEntry[], step: string): readonly string[] {
-	const first = entries.reduce((least, { group, name, failed, number }) => {
-		if (group === "redo") return Math.min(least, Number(name));
-		return group === "step" && name === step && failed === true ? Math.min(least, number) : least;
+	const first = entries.reduce((min, { group, name, failed, number }) => {
+		if (group === "redo") return Math.min(min, Number(name));
+		return group === "step" && name === step && failed === true ? Math.min(min, number) : min;
 	}, Number.POSITIVE_INFINITY);
 	return entries
 		.filter(

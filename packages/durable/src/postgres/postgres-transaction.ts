@@ -67,8 +67,8 @@ export class PostgresTransaction implements Transaction {
 		return (await this.all<{ token: number }>(sql, count)).map(({ token }) => token);
 	}
 
-	async raiseToken(least: number): Promise<void> {
-		await this.all("SELECT setval('skein.tokens', ?) FROM skein.tokens WHERE last_value <= ?", least, least);
+	async raiseToken(min: number): Promise<void> {
+		await this.all("SELECT setval('skein.tokens', ?) FROM skein.tokens WHERE last_value <= ?", min, min);
 	}
 
 	async lockQueues(): Promise<void> {

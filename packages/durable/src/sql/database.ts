@@ -27,7 +27,7 @@ export interface Transaction extends Queries {
 	/** Different numbers, each greater than any that an earlier committed transaction got. */
 	nextTokens(count: number): Promise<readonly number[]>;
 	/** From now on, `nextTokens` returns numbers above this one. */
-	raiseToken(least: number): Promise<void>;
+	raiseToken(min: number): Promise<void>;
 	/** Waits until no other transaction has called this. It guards the tables `queues` and `limits`. */
 	lockQueues(): Promise<void>;
 	/** Removes and returns the runs that committed transactions of users have stored, oldest first. Absent for SQLite. */

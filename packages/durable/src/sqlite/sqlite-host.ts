@@ -118,8 +118,8 @@ export class SqliteHost {
 				const last = Number(this.all<{ value: string }>("SELECT value FROM settings WHERE name = 'token'")[0]!.value);
 				return Array.from({ length: count }, (_, index) => last - count + 1 + index);
 			},
-			raiseToken: async (least) => {
-				this.all("UPDATE settings SET value = CAST(max(value + 0, ?) AS INTEGER) WHERE name = 'token'", least);
+			raiseToken: async (min) => {
+				this.all("UPDATE settings SET value = CAST(max(value + 0, ?) AS INTEGER) WHERE name = 'token'", min);
 			},
 			// SQLite has one writer at a time.
 			lockQueues: async () => undefined,

@@ -242,16 +242,16 @@ export const ownTable = {
 		 * channel, a lock or a sleep) do not count, and neither do messages to actors. Default: 4,096, or fewer for a function
 		 * whose tasks keep the thread busy or use a lot of memory.
 		 */
-		tasks: whole({ least: 1 }),
+		tasks: whole({ min: 1 }),
 		/**
 		 * Replaces a thread between tasks, for libraries that leak memory. The old thread finishes its calls first, and stays for
 		 * the actors that it hosts. Default: threads are not replaced.
 		 */
 		recycle: {
 			/** The number of tasks after which a thread is replaced. Messages to actors do not count. Default: no limit. */
-			tasks: whole({ least: 1 }),
+			tasks: whole({ min: 1 }),
 			/** A thread is replaced when a task ends and its heap and buffers exceed this size, such as `"1Gi"`. Default: no limit. */
-			memory: bytes({ least: 1 }),
+			memory: bytes({ min: 1 }),
 		},
 		/**
 		 * Replaces a thread that native code holds for the whole grace period of an aborted task, even if the native call may
@@ -279,30 +279,30 @@ export const ownTable = {
 	/** Limits and timeouts of links, streams and pending calls. */
 	limits: {
 		/** The maximum frame size, in bytes or as a string such as `"64Mi"`. Default 2 GiB. */
-		maxFrame: bytes({ default: defaultLinkLimits.maxFrame, least: 64 * 1024, most: LARGEST }),
+		maxFrame: bytes({ default: defaultLinkLimits.maxFrame, min: 64 * 1024, max: LARGEST }),
 		/** How many calls may wait for a node. Default 1,000,000. */
 		maxPending: whole({ default: 1_000_000 }),
 		/** The maximum number of calls in flight on one link. Further calls wait. Default 16,384. */
-		window: whole({ default: 16_384, least: 1 }),
+		window: whole({ default: 16_384, min: 1 }),
 		/** The flow control window of a stream, in values. Default 1,024. */
-		streamItems: whole({ default: defaultStreamWindow.items, least: 1 }),
+		streamItems: whole({ default: defaultStreamWindow.items, min: 1 }),
 		/** The flow control window of a stream, in bytes or as a string such as `"4Mi"`. It can be exceeded by one value. Default 1 MiB. */
-		streamBytes: bytes({ default: defaultStreamWindow.bytes, least: 1, most: LARGEST }),
+		streamBytes: bytes({ default: defaultStreamWindow.bytes, min: 1, max: LARGEST }),
 		/** The maximum number of streaming calls that a node runs for one link. Further ones are rejected. Default 1,024. */
 		maxStreams: whole({ default: 1_024 }),
 		/**
 		 * The maximum number of inbound handshakes in progress. Beyond that, the newest replaces the oldest. The same number
 		 * of connections may wait to start a handshake, and further ones are rejected. Default 1,024.
 		 */
-		maxHandshakes: whole({ default: defaultLinkLimits.maxHandshakes, least: 1 }),
+		maxHandshakes: whole({ default: defaultLinkLimits.maxHandshakes, min: 1 }),
 		/** How many inbound handshakes start per second when many peers connect. The others wait up to a second. Default 500. */
-		handshakesPerSecond: whole({ default: defaultLinkLimits.handshakesPerSecond, least: 1 }),
+		handshakesPerSecond: whole({ default: defaultLinkLimits.handshakesPerSecond, min: 1 }),
 		/** The timeout for connecting and the handshake. Default 5 s. */
-		handshakeTimeout: duration({ default: defaultLinkLimits.handshakeTimeout, least: 1 }),
+		handshakeTimeout: duration({ default: defaultLinkLimits.handshakeTimeout, min: 1 }),
 		/** A partly received frame must complete, or grow by 64 KiB, within this time. Default 5 s. */
-		frameTimeout: duration({ default: defaultLinkLimits.frameTimeout, least: 1 }),
+		frameTimeout: duration({ default: defaultLinkLimits.frameTimeout, min: 1 }),
 		/** A link is pinged after this much silence. Default 2 s. */
-		pingInterval: duration({ default: defaultLinkLimits.pingInterval, least: 1 }),
+		pingInterval: duration({ default: defaultLinkLimits.pingInterval, min: 1 }),
 		/** A link is closed after this much silence. Default 10 s. */
 		idleTimeout: duration({ default: defaultLinkLimits.idleTimeout }),
 		/**
@@ -311,7 +311,7 @@ export const ownTable = {
 		 */
 		busyTimeout: duration({ default: defaultLinkLimits.busyTimeout }),
 		/** How many bytes may be buffered for a peer before backpressure applies. Default 4 MiB. */
-		highWaterMark: bytes({ default: defaultLinkLimits.highWaterMark, least: 1 }),
+		highWaterMark: bytes({ default: defaultLinkLimits.highWaterMark, min: 1 }),
 	},
 	/**
 	 * Tenants by name: each one's fair share when calls are queued here, and its quota, which limits the resources that its

@@ -84,18 +84,18 @@ function addCrowding(index: PlanIndex, groups: readonly NodeGroup[]): void {
 		group.rated = group.allowed && !isUnrated(topology, group.counts);
 	}
 	const weights = topology.evenly.map(({ term }) => domainWeight(countDomains(index, groups, term)));
-	let least = Number.POSITIVE_INFINITY;
+	let min = Number.POSITIVE_INFINITY;
 	let max = 0;
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
 		if (!group.rated) continue;
 		group.raw = crowding(topology, weights, group.counts);
-		least = Math.min(least, group.raw);
+		min = Math.min(min, group.raw);
 		max = Math.max(max, group.raw);
 	}
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
-		if (group.rated) group.bonus += index.plan.evenlyWeight * scaleCrowding(group.raw, least, max);
+		if (group.rated) group.bonus += index.plan.evenlyWeight * scaleCrowding(group.raw, min, max);
 	}
 }
 
@@ -116,17 +116,17 @@ function countDomains({ terms }: PlanIndex, groups: readonly NodeGroup[], term: 
 }
 
 function addLiking(index: PlanIndex, groups: readonly NodeGroup[]): void {
-	let least = Number.POSITIVE_INFINITY;
+	let min = Number.POSITIVE_INFINITY;
 	let max = Number.NEGATIVE_INFINITY;
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
 		if (!group.allowed) continue;
 		group.raw = liking(index.topology!, group.counts);
-		least = Math.min(least, group.raw);
+		min = Math.min(min, group.raw);
 		max = Math.max(max, group.raw);
 	}
 	for (let at = 0; at < groups.length; at += 1) {
 		const group = groups[at]!;
-		if (group.allowed) group.bonus += index.plan.likedWeight * scaleLiking(group.raw, least, max);
+		if (group.allowed) group.bonus += index.plan.likedWeight * scaleLiking(group.raw, min, max);
 	}
 }

@@ -76,8 +76,8 @@ const MAX_GROUPS = 6;
 interface Group {
 	readonly reason: Reason;
 	count: number;
-	least: number;
-	most: number;
+	min: number;
+	max: number;
 }
 
 /**
@@ -103,10 +103,10 @@ function count(groups: Map<string, Group>, reason: Reason): void {
 	const { shortage } = reason;
 	const key = shortage === undefined ? plainPhrase(reason) : `${shortage.resource} ${shortage.need}`;
 	const have = shortage?.have ?? 0;
-	const group = groups.get(key) ?? { reason, count: 0, least: have, most: have };
+	const group = groups.get(key) ?? { reason, count: 0, min: have, max: have };
 	group.count += 1;
-	group.least = Math.min(group.least, have);
-	group.most = Math.max(group.most, have);
+	group.min = Math.min(group.min, have);
+	group.max = Math.max(group.max, have);
 	groups.set(key, group);
 }
 
@@ -119,8 +119,8 @@ function plainPhrase({ phrase, rule, message }: Reason): string {
 	return phrase ?? `are refused by ${rule} (${message})`;
 }
 
-function shortagePhrase({ resource, need }: Shortage, { least, most }: Group): string {
-	const [from, to] = [formatAmount(resource, least), formatAmount(resource, most)];
+function shortagePhrase({ resource, need }: Shortage, { min, max }: Group): string {
+	const [from, to] = [formatAmount(resource, min), formatAmount(resource, max)];
 	return `lack ${resource} (need ${formatAmount(resource, need)}, have ${from === to ? from : `${from} to ${to}`})`;
 }
 

@@ -129,19 +129,19 @@ function addCrowding(weight: number, tally: TopologyTally, nodes: readonly NodeV
 	const { fitting, bonuses, ratings, count } = board;
 	const { topology } = tally;
 	const weights = weightsOf(tally, nodes, board);
-	let least = Number.POSITIVE_INFINITY;
+	let min = Number.POSITIVE_INFINITY;
 	let max = 0;
 	for (let slot = 0; slot < count; slot += 1) {
 		const counts = tally.read(nodes[fitting[slot]!]!);
 		const raw = isUnrated(topology, counts) ? -1 : crowding(topology, weights, counts);
 		ratings[slot] = raw;
 		if (raw === -1) continue;
-		least = Math.min(least, raw);
+		min = Math.min(min, raw);
 		max = Math.max(max, raw);
 	}
 	for (let slot = 0; slot < count; slot += 1) {
 		const raw = ratings[slot]!;
-		if (raw !== -1) bonuses[slot] = bonuses[slot]! + weight * scaleCrowding(raw, least, max);
+		if (raw !== -1) bonuses[slot] = bonuses[slot]! + weight * scaleCrowding(raw, min, max);
 	}
 }
 
@@ -160,16 +160,16 @@ function weightsOf(tally: TopologyTally, nodes: readonly NodeView[], { fitting, 
 
 function addLiking(weight: number, tally: TopologyTally, nodes: readonly NodeView[], board: ScoreBoard): void {
 	const { fitting, bonuses, ratings, count } = board;
-	let least = Number.POSITIVE_INFINITY;
+	let min = Number.POSITIVE_INFINITY;
 	let max = Number.NEGATIVE_INFINITY;
 	for (let slot = 0; slot < count; slot += 1) {
 		const raw = liking(tally.topology, tally.read(nodes[fitting[slot]!]!));
 		ratings[slot] = raw;
-		least = Math.min(least, raw);
+		min = Math.min(min, raw);
 		max = Math.max(max, raw);
 	}
 	for (let slot = 0; slot < count; slot += 1) {
-		bonuses[slot] = bonuses[slot]! + weight * scaleLiking(ratings[slot]!, least, max);
+		bonuses[slot] = bonuses[slot]! + weight * scaleLiking(ratings[slot]!, min, max);
 	}
 }
 

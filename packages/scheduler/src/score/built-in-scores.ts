@@ -129,12 +129,12 @@ const gpuSharing: NodeScore = {
 
 function rateSharing(need: GpuNeed): RateNode {
 	return (node) => {
-		let least = 1;
+		let min = 1;
 		for (let position = 0; position < deviceCount(node); position += 1) {
 			const free = freeShare(node, position);
-			if (free < least && free + ROUNDING >= need.share && suits(node, position, need)) least = free;
+			if (free < min && free + ROUNDING >= need.share && suits(node, position, need)) min = free;
 		}
-		return least + ROUNDING >= 1 ? 0 : 60 + 40 * Math.min(1, 1 - (least - need.share));
+		return min + ROUNDING >= 1 ? 0 : 60 + 40 * Math.min(1, 1 - (min - need.share));
 	};
 }
 

@@ -188,13 +188,13 @@ export function evictionDelay(
 	tolerations: readonly Toleration[],
 	options?: TolerationOptions,
 ): number | undefined {
-	let least: number | undefined;
+	let min: number | undefined;
 	for (const taint of taints) {
 		if (taint.effect !== "NoExecute") continue;
 		const used = tolerations.find((toleration) => tolerates(taint, [toleration], options));
 		if (used === undefined) return 0;
 		const seconds = used.tolerationSeconds ?? undefined;
-		if (seconds !== undefined) least = Math.max(0, Math.min(least ?? seconds, seconds));
+		if (seconds !== undefined) min = Math.max(0, Math.min(min ?? seconds, seconds));
 	}
-	return least;
+	return min;
 }

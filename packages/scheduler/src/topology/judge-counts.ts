@@ -16,7 +16,7 @@ export function passesRules(topology: Topology, tallies: readonly DomainTally[],
 	for (let index = 0; index < spread.length; index += 1) {
 		const { term, maxSkew, self, minDomains } = spread[index]!;
 		const count = counts[term]!;
-		if (count < 0 || count + self - tallies[term]!.least(minDomains) > maxSkew) return false;
+		if (count < 0 || count + self - tallies[term]!.min(minDomains) > maxSkew) return false;
 	}
 	for (let index = 0; index < apart.length; index += 1) if (counts[apart[index]!.term]! > 0) return false;
 	if (near === undefined) return true;
@@ -59,7 +59,7 @@ export function explainRules(
 	for (const { term, maxSkew, self, minDomains } of spread) {
 		const { key } = terms[term]!;
 		const count = counts[term]!;
-		const min = tallies[term]!.least(minDomains);
+		const min = tallies[term]!.min(minDomains);
 		if (count < 0) lacks("topologySpread", key);
 		else if (count + self - min > maxSkew) {
 			const skew = `${count + self} calls in its ${key}, ${min} in the emptiest, maxSkew ${maxSkew}`;

@@ -55,7 +55,7 @@ export class DomainTally {
 	readonly #nodes: number[] = [];
 	/** How many domains with such nodes have a certain number of calls. */
 	readonly #having = new Map<number, number>();
-	#least = 0;
+	#min = 0;
 	#domains = 0;
 	/** The number of all calls. */
 	total = 0;
@@ -96,8 +96,8 @@ export class DomainTally {
 	}
 
 	/** The calls of the domain with the fewest. 0 if there are fewer domains than `minDomains`. */
-	least(minDomains: number): number {
-		return this.#domains < minDomains || this.#domains === 0 ? 0 : this.#least;
+	min(minDomains: number): number {
+		return this.#domains < minDomains || this.#domains === 0 ? 0 : this.#min;
 	}
 
 	#move(before: number, after: number): void {
@@ -109,10 +109,10 @@ export class DomainTally {
 		const left = (this.#having.get(calls) ?? 0) + change;
 		if (left > 0) this.#having.set(calls, left);
 		else this.#having.delete(calls);
-		if (left > 0 && (calls < this.#least || this.#having.size === 1)) this.#least = calls;
-		else if (left === 0 && calls === this.#least && this.#having.size > 0) {
+		if (left > 0 && (calls < this.#min || this.#having.size === 1)) this.#min = calls;
+		else if (left === 0 && calls === this.#min && this.#having.size > 0) {
 			// This is nearly always true, because the domain usually got just one more call.
-			this.#least = this.#having.has(calls + 1) ? calls + 1 : Math.min(...this.#having.keys());
+			this.#min = this.#having.has(calls + 1) ? calls + 1 : Math.min(...this.#having.keys());
 		}
 	}
 }

@@ -107,8 +107,8 @@ class Assembly implements FrameAssembly {
 	/** The full memory has exactly the length of the frame, so a complete frame need not be cut. */
 	private grow(needed: number): void {
 		if (needed <= this.bytes.length) return;
-		const least = needed <= FIRST_CAPACITY_BYTES ? FIRST_CAPACITY_BYTES : SECOND_CAPACITY_BYTES;
-		const capacity = Math.min(this.length, Math.max(least, needed, this.bytes.length * GROWTH));
+		const min = needed <= FIRST_CAPACITY_BYTES ? FIRST_CAPACITY_BYTES : SECOND_CAPACITY_BYTES;
+		const capacity = Math.min(this.length, Math.max(min, needed, this.bytes.length * GROWTH));
 		const larger = Buffer.allocUnsafe(capacity);
 		larger.set(this.bytes.subarray(0, this.size));
 		this.bytes = larger;
