@@ -6,7 +6,7 @@ export class FollowedPromise<Owner = unknown> {
 	readonly hasParent: boolean;
 	readonly isOfJournal: boolean;
 	isOpen = true;
-	/** What it adds to the sum of its `OwnWork`, and whether its origin is part of that. */
+	/** What it adds to the sum of its `PromiseWeights`, and whether its origin is part of that. */
 	weight = 0;
 	isWeighed = false;
 	/** For a promise of `then`, the one that was resolved with its parent. */

@@ -46,17 +46,21 @@ export interface ReplayOptions {
 export class JournalReplayer {
 	/** The outcome for which the function must ask next. */
 	blocking: JournalEntry | undefined;
-	/** The outcome that the function gets in the next turn, if it asks for it. */
-	next: JournalEntry | undefined;
 	/** Called when the function has asked for something or has ended. */
 	tell = (): void => undefined;
 	readonly #options: ReplayOptions;
 	/** By id: the outcomes for which the function may ask later or never, and the sends that the replay has not reached. */
 	readonly #unordered = new Map<string, JournalEntry>();
 	readonly #sends = new Map<string, JournalEntry>();
+	/** The outcome that the function gets in the next turn, if it asks for it. */
+	#next: JournalEntry | undefined;
 
 	constructor(options: ReplayOptions) {
 		this.#options = options;
+	}
+
+	isNextStep(name: string | undefined): boolean {
+		return this.#next?.group === "step" && this.#next.name === name;
 	}
 
 	/** Returns true if the function will get a stored outcome that it need not have asked for. */
@@ -80,9 +84,9 @@ export class JournalReplayer {
 		for (const entry of entries) if (entry.group === "send") this.#sends.set(idOf(entry), entry);
 		for (const entry of entries) {
 			if (isNote(entry)) continue;
-			this.next = entry;
+			this.#next = entry;
 			await turn();
-			this.next = undefined;
+			this.#next = undefined;
 			const isSend = entry.group === "send";
 			if ((isSend && !this.#sends.delete(idOf(entry))) || this.#options.deliver(entry)) continue;
 			if (!isSend && isOrdered(entry)) await this.#waitForAsk(entry, entries);

@@ -15,7 +15,9 @@ import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn, waitWatch } from "@skein/kernel";
 import { createAttached } from "./attached.js";
 import { FollowedPromise } from "./followed-promise.js";
-import { captureTrace, isOfLimiter, NO_TRACE, weightOf } from "./promise-origin.js";
+import type { JournalReplayer } from "./journal-replay.js";
+import { captureTrace, isOfLimiter, NO_TRACE } from "./promise-origin.js";
+import { PromiseWeights } from "./promise-weights.js";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
@@ -37,16 +39,13 @@ waitWatch.durableWaits = () => ownCode.getStore()?.waits;
 export class OwnWork {
 	/** Called when the values of the getters below may have changed. */
 	onChange = (): void => undefined;
-	/** Whether a replay is about to deliver the outcome of this step. */
-	isNextInReplay = (_step: string | undefined): boolean => false;
+	/** Says whether a replay is about to deliver the outcome of a step. */
+	replayer: Pick<JournalReplayer, "isNextStep"> | undefined;
 	/** The open sleeps, and waits for signals and runs. */
 	readonly waits: Set<Followed> = new Set();
 	/** The open promises that the function has created. */
 	readonly open: Set<Followed> = new Set();
-	/** Of their weights. */
-	#sum = 0;
-	/** Those whose origins may not be part of the sum yet. */
-	readonly #unread: Followed[] = [];
+	readonly #weights = new PromiseWeights();
 	readonly #linked: Followed[] = [];
 	/** The promise of the function itself. */
 	#result: Followed | undefined;
@@ -172,10 +171,7 @@ export class OwnWork {
 
 	/** Whether something else than the journal can let the function continue. It must not be read in a callback of a promise. */
 	get isWorking(): boolean {
-		if (this.#isUnknown) return true;
-		for (const made of this.#unread.splice(0))
-			if (!made.isWeighed) this.#weigh(made, made.weight + weightOf(made.origin, made.hasParent));
-		return this.#sum > 0;
+		return this.#isUnknown || this.#weights.sum > 0;
 	}
 
 	/** False if the function has only kept the waits for later that it has asked for since `forgetWaits`. */
@@ -250,21 +246,21 @@ export class OwnWork {
 	 */
 	#needsTrace(parent: Followed | undefined): boolean {
 		const isAlone = this.#result?.isOpen === true && this.open.size === (this.#running === undefined ? 1 : 2);
-		return !(isAlone && this.isNextInReplay(parent && this.#steps.get(parent)));
+		return !(isAlone && this.replayer?.isNextStep(parent && this.#steps.get(parent)));
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
 	#begin(made: Followed | undefined): void {
 		this.#running = made !== undefined && this.open.has(made) ? made : undefined;
 		this.#previous = undefined;
-		if (this.#running !== undefined) this.#weigh(this.#running, 1);
+		if (this.#running !== undefined) this.#weights.set(this.#running, 1);
 	}
 
 	#settle(made: Followed): void {
 		made.settle();
 		if (!this.open.delete(made)) return;
-		this.#weigh(made, 0);
-		if (made.follower?.isOpen) this.#weigh(made.follower, 1);
+		this.#weights.set(made, 0);
+		if (made.follower?.isOpen) this.#weights.set(made.follower, 1);
 		made.follower = undefined;
 		this.#hook();
 		this.onChange();
@@ -277,16 +273,13 @@ export class OwnWork {
 		made.link(parent, this.#previous, running);
 		this.#previous = made;
 		this.open.add(made);
-		if (!this.#isUnknown) this.#unread.push(made);
+		// Nothing shows when a parent that is not followed is settled.
+		if (!this.#isUnknown) this.#weights.add(made, made.hasParent && parent === undefined ? 1 : 0);
 		this.#linked.push(made);
 		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
-		else if (made.hasParent) {
-			made.weight = 1;
-			this.#sum += 1;
-		}
 		if (made.hasParent && running?.isOpen) {
 			made.follower = running;
-			this.#weigh(running, 0);
+			this.#weights.set(running, 0);
 		}
 		this.#left -= 1;
 		if (this.#left < 0) this.giveUp();
@@ -332,11 +325,5 @@ export class OwnWork {
 		if (!this.#isHooked) return;
 		this.#isHooked = false;
 		if (--followed === 0) stopHooks();
-	}
-
-	#weigh(made: Followed, weight: number): void {
-		this.#sum += weight - made.weight;
-		made.weight = weight;
-		made.isWeighed = true;
 	}
 }

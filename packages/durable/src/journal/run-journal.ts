@@ -77,7 +77,7 @@ export class RunJournal {
 	#cancelled: Error | undefined;
 
 	constructor(options: JournalOptions) {
-		const { clock, replay, add, lose, fail } = options;
+		const { clock, own, replay, add, lose, fail } = options;
 		this.#options = options;
 		this.#wait = new RunWait(options, {
 			state: () => this.state,
@@ -97,9 +97,8 @@ export class RunJournal {
 			waits: () => this.#wait.stay(),
 			store: (note) => this.store(note),
 		});
-		if (options.own === undefined) return;
-		options.own.onChange = () => this.#wait.scheduleCheck();
-		options.own.isNextInReplay = (step) => this.replayer.next?.group === "step" && this.replayer.next.name === step;
+		if (own !== undefined) own.onChange = () => this.#wait.scheduleCheck();
+		if (own !== undefined) own.replayer = this.replayer;
 	}
 
 	get isReplaying(): boolean {
