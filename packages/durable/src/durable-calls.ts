@@ -2,11 +2,9 @@
  * The calls that a program and its tasks make to their own node, which has the connection to the server. These are
  * ordinary calls, so one without a response keeps the process alive, and ends with its caller.
  */
-
 import { callTracing, SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
-import type { PackedJournal } from "./journal/packed-journal.js";
 import { findClaimer } from "./journal/remote-slot.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import { callableBy, checkedRun, retryFor } from "./run-access.js";
@@ -157,7 +155,7 @@ export const durableCalls = {
 	/** What the run has waited for in earlier attempts, which can store nothing any more. */
 	openJournal: distributed(
 		{ id: "skein/durable/open-journal", ...origin },
-		(id: string, token: number, isFirst: boolean, after: number): Promise<PackedJournal> =>
+		(id: string, token: number, isFirst: boolean, after: number): Promise<readonly JournalEntry[]> =>
 			service().openJournal(checkedId(id), token, isFirst, after),
 	),
 	/** Returns the numbers of the entries. Undefined if a later attempt has begun. */

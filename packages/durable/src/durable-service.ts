@@ -1,11 +1,9 @@
 /** What a node does for durable calls: it stores and finds them for its program and its tasks, and claims runs from the store. */
-
 import { backoff, realClock, realRandom, SkeinError, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type NodeService, type ServiceSettings, serviceFunctions, warnOfNewStore } from "@skein/runtime/seam";
 import { DirectCalls } from "./direct-calls.js";
-import { type PackedJournal, packJournal } from "./journal/packed-journal.js";
-import type { NewEntry } from "./journal/stored-journal.js";
+import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import "./inspect-runs.js";
 import { openStore } from "./open-store.js";
 import { QueueCounter } from "./queue-counter.js";
@@ -119,13 +117,13 @@ export class DurableService implements NodeService {
 		return this.persist((store) => store.signals(id, after, signal), signal);
 	}
 
-	async openJournal(id: string, token: number, isFirst: boolean, after: number): Promise<PackedJournal> {
+	async openJournal(id: string, token: number, isFirst: boolean, after: number): Promise<readonly JournalEntry[]> {
 		const attempt = this.#worker?.attemptOf(id);
 		if (attempt?.token === token) {
 			const isEmpty = attempt.run.isNew && !attempt.usesJournal;
 			attempt.usesJournal = true;
 			this.#worker!.functions.withJournal.add(attempt.run.head.function);
-			if (isEmpty) return packJournal([]);
+			if (isEmpty) return [];
 		}
 		return this.persist((store) => store.openJournal(id, token, isFirst, after));
 	}

@@ -7,7 +7,6 @@
  * S4  a method that rejects because the store cannot be reached is called again with the same arguments. That must be safe.
  */
 
-import type { PackedJournal } from "./journal/packed-journal.js";
 import type { Parked } from "./journal/run-facts.js";
 import type { JournalEntry, NewEntry } from "./journal/stored-journal.js";
 import type { RunHead, RunStatus } from "./run-records.js";
@@ -82,7 +81,7 @@ export interface RunStore {
 	 * another node than the one that has claimed the run.
 	 * @param after only entries with greater numbers are read. Default: 0
 	 */
-	openJournal(id: string, token: number, isFirst: boolean, after?: number): Promise<PackedJournal>;
+	openJournal(id: string, token: number, isFirst: boolean, after?: number): Promise<readonly JournalEntry[]>;
 	/**
 	 * Returns the numbers of the entries, or undefined if the attempt is no longer the latest. The signals that they name are taken.
 	 * @param last the number of the last entry that the attempt knows

@@ -1,7 +1,6 @@
 export { durableCalls } from "./durable-calls.js";
 export { DurableService } from "./durable-service.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./inspect-runs.js";
-export { type PackedJournal, packJournal } from "./journal/packed-journal.js";
 export { stepWatch } from "./journal/step-watch.js";
 export {
 	awaitedSignal,

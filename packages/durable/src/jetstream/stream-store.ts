@@ -1,8 +1,6 @@
 /** The store of the runs on a JetStream server, used over one connection. Nodes of 0.3.0 work on the same streams. */
-
 import { realRandom } from "@skein/kernel";
-import { type PackedJournal, packJournal } from "../journal/packed-journal.js";
-import type { NewEntry } from "../journal/stored-journal.js";
+import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { isRunId, unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
@@ -159,11 +157,15 @@ export class StreamStore implements Contract.RunStore {
 		}
 	}
 
-	async openJournal(id: string, token: number, isFirst: boolean, after = 0): Promise<PackedJournal> {
+	async openJournal(id: string, token: number, isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
 		const { queue } = this;
-		if (await retainedRun.isReplaced(queue, id, token)) return packJournal(await storedJournal.list(queue, id));
-		const retryChild = (run: string) => runControl.retryChild(queue, run, id);
-		return packJournal(await storedJournal.open(queue, id, { token, isFirst, after, retryChild }));
+		if (await retainedRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
+		return storedJournal.open(queue, id, {
+			token,
+			isFirst,
+			after,
+			retryChild: (run) => runControl.retryChild(queue, run, id),
+		});
 	}
 
 	async addEntries(

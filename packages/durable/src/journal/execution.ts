@@ -5,7 +5,6 @@
  * X2  an interruption is no outcome. After the task's signal has fired, no error is stored or delivered, and nothing new begins.
  * X3  only if the run was cancelled does the function get an error, so that its `finally` runs.
  */
-
 import { isSkeinError, type Timer } from "@skein/kernel";
 import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
@@ -13,7 +12,6 @@ import { valueBytes } from "../stored-record.js";
 import { turn } from "./journal-writer.js";
 import { OpenWaits } from "./open-waits.js";
 import type { OwnWork } from "./own-work.js";
-import { unpackJournal } from "./packed-journal.js";
 import { releaseSlot } from "./release-slot.js";
 import { keepResident, type Resident } from "./residents.js";
 import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, suspension } from "./run-facts.js";
@@ -206,7 +204,7 @@ export class Execution implements Resident {
 		const isFirst = task.attempt === 0 && after === 0;
 		const entries = this.facts.isNew
 			? []
-			: unpackJournal(await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after)));
+			: await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
 		if (entries.length > 0 || this.facts.onCancel !== undefined) await this.waits.open(entries);
 		return entries;
 	}

@@ -1,8 +1,7 @@
 /** What an attempt stores. Each write names the attempt's fencing token, and is ignored unless the run is running with that token. */
 
-import { type PackedJournal, packJournal } from "../journal/packed-journal.js";
 import type { Parked } from "../journal/run-facts.js";
-import { awaitedRun, callsOf, type NewEntry, splitEntries } from "../journal/stored-journal.js";
+import { awaitedRun, callsOf, type JournalEntry, type NewEntry, splitEntries } from "../journal/stored-journal.js";
 import type { RunHead } from "../run-records.js";
 import type { Channel, OutputItem } from "../run-store.js";
 import { resume } from "./control-writes.js";
@@ -110,18 +109,18 @@ export const ATTEMPT_WRITES = {
 	},
 
 	/** A stale attempt reads the journal too, so that it repeats no step before its first write is refused. */
-	async openJournal(rows: RunRows, attempt: Attempt, after: number): Promise<PackedJournal> {
+	async openJournal(rows: RunRows, attempt: Attempt, after: number): Promise<readonly JournalEntry[]> {
 		const row = rows.get(attempt.id);
-		if (row === undefined) return packJournal([]);
-		if (after > 0) return packJournal(await rows.items.journal(row.seq, after));
+		if (row === undefined) return [];
+		if (after > 0) return rows.items.journal(row.seq, after);
 		const { kept, again } = splitEntries(await rows.items.journal(row.seq));
-		if (fenced(rows, attempt) === undefined) return packJournal(kept);
+		if (fenced(rows, attempt) === undefined) return kept;
 		for (const { group, name } of again) {
 			const child = group === "run" ? await rows.find(awaitedRun({ name })) : undefined;
 			if (child?.state === STATE.failed && headOf(child).parent === row.id) await resume(rows, child);
 		}
 		await rows.items.remove(row.seq, ITEM.entry, again);
-		return packJournal(kept);
+		return kept;
 	},
 
 	addEntries(rows: RunRows, attempt: Attempt, entries: readonly NewEntry[], last: number): boolean | Promise<boolean> {

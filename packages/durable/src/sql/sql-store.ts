@@ -1,8 +1,6 @@
 /** The store contract on SQLite and PostgreSQL. */
-
 import type { Clock } from "@skein/kernel";
-import type { PackedJournal } from "../journal/packed-journal.js";
-import type { NewEntry } from "../journal/stored-journal.js";
+import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
 import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
@@ -150,7 +148,7 @@ export class SqlStore implements Contract.RunStore {
 		return typeof found === "string" ? undefined : found;
 	}
 
-	openJournal(id: string, token: number, _isFirst: boolean, after = 0): Promise<PackedJournal> {
+	openJournal(id: string, token: number, _isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
 		return this.#session.keep("openJournal", [{ id, token }, after]);
 	}
 

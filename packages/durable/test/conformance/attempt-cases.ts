@@ -1,8 +1,6 @@
 /** Attempts: their numbers and tokens, their leases, their journals, and what a stale one can still do. */
-
 import { realClock } from "@skein/kernel";
 import { expect } from "vitest";
-import { unpackJournal } from "../../src/journal/packed-journal.js";
 import { type Attempt, bytesOf, textOf, until } from "./fake-node.js";
 import { type Declare, FUNCTION, forever, HOUR, NO_RUN, UNKNOWN } from "./store-under-test.js";
 
@@ -190,7 +188,7 @@ export function journalCases(it: Declare): void {
 
 	it("an attempt can use the journal through another node", async (world) => {
 		const { id, token } = await world.start(await world.node());
-		expect(unpackJournal(await world.store.openJournal(id, token, true))).toEqual([]);
+		expect(await world.store.openJournal(id, token, true)).toEqual([]);
 		await world.store.addEntries(id, token, [{ group: "step", name: "charge", bytes: bytesOf("") }], 0);
 		expect((await world.store.history(id))!.journal).toMatchObject([{ name: "charge" }]);
 	});

@@ -1,7 +1,5 @@
 /** A node for the conformance suite. It claims runs as a real one does, and leaves it to the test what becomes of them. */
-
 import { type Clock, realClock, wait } from "@skein/kernel";
-import { unpackJournal } from "../../src/journal/packed-journal.js";
 import type { Parked } from "../../src/journal/run-facts.js";
 import type { JournalEntry, NewEntry } from "../../src/journal/stored-journal.js";
 import type { RunHead } from "../../src/run-records.js";
@@ -136,7 +134,7 @@ export class Attempt {
 
 	/** Returns the journal without the notes by which a store may mark attempts. */
 	async open(): Promise<readonly JournalEntry[]> {
-		const entries = unpackJournal(await this.#node.store.openJournal(this.id, this.token, this.run.isNew));
+		const entries = await this.#node.store.openJournal(this.id, this.token, this.run.isNew);
 		this.#last = entries.at(-1)?.number ?? 0;
 		return entries.filter(({ group }) => group !== "attempt");
 	}

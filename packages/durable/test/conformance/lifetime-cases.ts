@@ -1,7 +1,5 @@
 /** What lets a run continue for years, and be watched: restarts, requests to cancel, wakes, and its stream and state. */
-
 import { expect } from "vitest";
-import { unpackJournal } from "../../src/journal/packed-journal.js";
 import { CANCEL_SIGNAL } from "../../src/run-records.js";
 import type { OutputItem } from "../../src/run-store.js";
 import { bytesOf, textOf, until } from "./fake-node.js";
@@ -84,7 +82,7 @@ export function lifetimeCases(it: Declare): void {
 		await first.park();
 		await until(() => world.store.wake(id));
 		const second = await world.expectNext(node, id);
-		const later = unpackJournal(await world.store.openJournal(id, second.token, false, last));
+		const later = await world.store.openJournal(id, second.token, false, last);
 		expect([second.head.worksAside, later.filter(({ group }) => group !== "attempt")]).toEqual([true, []]);
 	});
 

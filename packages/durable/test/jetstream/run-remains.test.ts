@@ -1,11 +1,9 @@
 // Tests that what belongs to a run stays while the run can continue, and no longer. The server is a real one.
-
 import { Objm } from "@nats-io/obj";
 import { expect, it } from "vitest";
 import { findIn } from "../../src/jetstream/locate-run.js";
 import { endExpiry, removeRemains, repairWakes } from "../../src/jetstream/queue-sweep.js";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
-import { unpackJournal } from "../../src/journal/packed-journal.js";
 import type { Parked } from "../../src/journal/run-facts.js";
 import type { NewEntry } from "../../src/journal/stored-journal.js";
 import { valueBytes, writeRecord } from "../../src/stored-record.js";
@@ -58,7 +56,7 @@ it("a key whose failed run has expired starts without that run's journal, signal
 	await expect.poll(() => queue.find("ends", id), { timeout: 10_000 }).toBeUndefined();
 	await Promise.all([add("cart"), add("cart")]);
 	const second = await node.begin();
-	expect(unpackJournal(await store.openJournal(id, second.token, true))).toEqual([]);
+	expect(await store.openJournal(id, second.token, true)).toEqual([]);
 	expect(await store.signals(id, 0, AbortSignal.abort())).toEqual([]);
 	expect(await addChild()).not.toBe(child);
 	expect(await store.count()).toMatchObject({ failed: 0, waiting: 0 });
@@ -76,7 +74,7 @@ it("a large step is in the object store until its run ends, and keeps nodes of 0
 	expect(Buffer.from((await queue.find("waits", id))!.bytes).toString()).toMatch(/^\{"version":4,/);
 	await store.retry(id);
 	const { run, token } = await node.begin();
-	expect(LARGE.equals(unpackJournal(await store.openJournal(id, token, false))[0]!.bytes)).toBe(true);
+	expect(LARGE.equals((await store.openJournal(id, token, false))[0]!.bytes)).toBe(true);
 	await run.complete(NOTHING, true);
 	expect(LARGE.equals((await store.history(id))!.journal[0]!.bytes)).toBe(true);
 	expect(await countValues(queue)).toBe(0);

@@ -9,15 +9,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import {
-	DurableService,
-	type JournalEntry,
-	journalLines,
-	type PackedJournal,
-	packJournal,
-	RunMemory,
-	stepWatch,
-} from "@skein/durable/service";
+import { DurableService, type JournalEntry, journalLines, RunMemory, stepWatch } from "@skein/durable/service";
 import { isSkeinError, realClock, realDate, SkeinError, setGlobalFlag, withSlashes } from "@skein/kernel";
 import { type KnownFunction, knownFunctions } from "@skein/macros";
 import { findFunctionById } from "@skein/registry";
@@ -58,8 +50,8 @@ class ReplayedRuns extends DurableService {
 		this.#journal = journal;
 	}
 
-	override async openJournal(): Promise<PackedJournal> {
-		return packJournal(this.#journal);
+	override async openJournal(): Promise<readonly JournalEntry[]> {
+		return this.#journal;
 	}
 
 	override async addEntries(_id: string, _token: number, entries: readonly unknown[], last: number): Promise<number[]> {
