@@ -158,3 +158,20 @@ it("O6 a wait that follows replayed steps is known to be in a branch that has lo
 	await replayed(journal);
 	expect([...own.waits].map((wait) => wait.findLostBranch() !== undefined)).toEqual([true]);
 });
+
+it("O6 that is also known while an open wait for a signal makes it follow a function that it had given up", async () => {
+	const { own, journal } = replay(async (step) => {
+		await step(0);
+		own.giveUp();
+		await step(1);
+		const stop = open();
+		OwnWork.watch(stop);
+		const branch = async (): Promise<void> => {
+			for (let number = 2; number < 100; number += 1) await step(number);
+			await open();
+		};
+		await Promise.race([branch(), over()]);
+	});
+	await replayed(journal);
+	expect([...own.waits].map((wait) => wait.findLostBranch() !== undefined)).toEqual([false, true]);
+});

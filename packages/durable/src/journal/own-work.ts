@@ -245,7 +245,8 @@ export class OwnWork {
 	 * harmless if that is in the next turn. The second is true if no other async function and no race is open (O6).
 	 */
 	#needsTrace(parent: Followed | undefined): boolean {
-		const isAlone = this.#result?.isOpen === true && this.open.size === (this.#running === undefined ? 1 : 2);
+		if (this.#isUnknown || this.#result?.isOpen !== true) return true;
+		const isAlone = this.open.size === (this.#running === undefined ? 1 : 2);
 		return !(isAlone && this.replayer?.isNextStep(parent && this.#steps.get(parent)));
 	}
 
