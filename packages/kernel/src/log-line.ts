@@ -4,7 +4,7 @@
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** Whether a log that begins at `least` leaves out lines of this level. */
+/** Whether a log that begins at `min` leaves out lines of this level. */
 export const isBelow = (level: LogLevel, min: LogLevel): boolean => LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(min);
 
 /** A line that a node logs when its configuration asks for JSON. */

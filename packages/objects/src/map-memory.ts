@@ -141,6 +141,6 @@ function findFreeAddress(from: number, byteLength: number): number {
 
 const roundDown = (position: number): number => position - (position % HUGE_PAGE);
 
-/** The first address from `least` on that has the same offset in a huge page as `position`. */
+/** The first address from `min` on that has the same offset in a huge page as `position`. */
 const alignedLike = (position: number, min: number): number =>
 	min + ((((position - min) % HUGE_PAGE) + HUGE_PAGE) % HUGE_PAGE);

@@ -26,7 +26,7 @@ const keepSites = (_: Error, sites: NodeJS.CallSite[]): unknown => sites;
 const isShown = (site: NodeJS.CallSite): boolean =>
 	site.getFileName() !== "node:internal/promise_hooks" && site.getFunctionName() !== OWN_THEN;
 
-/** Its origin is `unknown`. */
+/** It has no stack, so its origin is `unknown`. */
 export const NO_TRACE: object = {};
 
 /** Records so many frames below the call of `hook`. */
@@ -40,7 +40,6 @@ export function captureTrace(hook: (...args: never[]) => void, frames: number): 
 }
 
 export function readOrigin(trace: { readonly stack?: unknown }, hasParent: boolean): Origin {
-	if (trace === NO_TRACE) return { kind: "unknown" };
 	const { prepareStackTrace } = Error;
 	Error.prepareStackTrace = keepSites;
 	const { stack } = trace;
