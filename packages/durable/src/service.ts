@@ -1,3 +1,4 @@
+export { drainRuns } from "./drain-runs.js";
 export { durableCalls } from "./durable-calls.js";
 export { DurableService } from "./durable-service.js";
 export { changeRun, functionOf, hasLink, listRuns } from "./inspect-runs.js";

@@ -20,6 +20,21 @@ it.concurrent("a program that only reads a run's stream is notified that the que
 	expect((await project.skein("run", "main.ts")).stderr).toMatch(/still waiting for the run .* the queue is drained/);
 });
 
+it.concurrent("a drain ends after a node was killed, and says that its run is left", async () => {
+	using project = userProject({
+		"skein.config.json": JSON.stringify({ durable: { lease: "1s" } }),
+		"main.ts": `import { distributed } from "skein";
+import { durable } from "skein/durable";
+export const crash = distributed({ idempotent: true }, () => process.kill(process.pid, "SIGKILL"));
+await (await durable().spawnFn(crash)).result();`,
+	});
+	expect((await project.skein("run", "main.ts")).code).toBe(137);
+	expect(await project.skein("durable", "drain")).toMatchObject({
+		code: 0,
+		stderr: expect.stringContaining("their leases have expired; they continue after `skein durable resume`"),
+	});
+});
+
 it.concurrent.for([
 	{ settings: { functions: { "my-app/sell": { nodeSelector: { zone: "eu" } } } }, cause: "zone" },
 	{ settings: { pool: { threads: 0 } }, cause: "no worker threads" },

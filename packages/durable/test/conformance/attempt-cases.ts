@@ -1,6 +1,7 @@
 /** Attempts: their numbers and tokens, their leases, their journals, and what a stale one can still do. */
 import { realClock } from "@skein/kernel";
 import { expect } from "vitest";
+import { drainRuns } from "../../src/drain-runs.js";
 import { type Attempt, bytesOf, textOf, until } from "./fake-node.js";
 import { type Declare, FUNCTION, forever, HOUR, NO_RUN, UNKNOWN } from "./store-under-test.js";
 
@@ -119,6 +120,20 @@ export function leaseCases(it: Declare): void {
 					expect(await world.store.progress(attempt.id, 0, forever())).toBeUndefined();
 				}
 				await world.expectIdle(node, head);
+			},
+			{ lease: 2_000 },
+		);
+
+		it(
+			`a drain ends although a lost node has a ${queueKind} run, which continues after it`,
+			async (world) => {
+				const lost = await world.node({ slots: 1 });
+				const { id } = await world.start(lost, undefined, { head });
+				lost.freeze();
+				await lost.claims.stop();
+				expect(await drainRuns(world.store, realClock, 0)).toEqual({ hasLostRuns: true });
+				await world.store.setDrained(false);
+				expect(countsOf(await world.expectNext(await world.node(), id))).toEqual({ attempts: 1, lost: 1 });
 			},
 			{ lease: 2_000 },
 		);

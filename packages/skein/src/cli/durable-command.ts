@@ -1,16 +1,16 @@
 /** `skein durable` shows the runs in a store, retries or cancels them, and drains the queue. */
 import {
+	drainRuns,
 	hasRuns,
 	journalLines,
 	nameEffectsAfter,
 	type RunStore,
 	requireRun,
-	runsWith,
 	schemaOf,
 	schemaSql,
 	valueBytes,
 } from "@skein/durable/service";
-import { nearestName, realClock, wait } from "@skein/kernel";
+import { nearestName, realClock } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
 import { chosenRuns, type Filters, idOf, requireMatch } from "./chosen-runs.js";
@@ -79,8 +79,6 @@ const OWN_FLAGS: Readonly<Record<string, FlagNames>> = {
 	move: ["to", "timeout", "json"],
 };
 
-const DRAIN_POLL_MS = 500;
-
 interface VerbRequest {
 	readonly store: RunStore;
 	readonly id: string;
@@ -91,6 +89,8 @@ interface VerbRequest {
 	readonly limit: number | undefined;
 	readonly filters: Filters;
 	readonly step: string | undefined;
+	/** Milliseconds. */
+	readonly lease: number;
 }
 
 /** Runs after the store is closed, and returns the exit code. */
@@ -147,9 +147,12 @@ const VERBS: Readonly<Record<string, (request: VerbRequest) => Promise<Later | u
 			);
 		};
 	},
-	async drain({ store }) {
-		await store.setDrained(true);
-		while (await areRunning(store)) await wait(realClock, DRAIN_POLL_MS);
+	async drain({ store, lease }) {
+		const { hasLostRuns } = await drainRuns(store, realClock, lease);
+		if (hasLostRuns)
+			printError(
+				"skein: some runs are still listed as running, but their node is lost or blocked and their leases have expired; they continue after `skein durable resume`",
+			);
 		print("no durable run is running, and nodes take none until `skein durable resume`");
 	},
 	async resume({ store }) {
@@ -216,6 +219,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 		limit,
 		filters,
 		step,
+		lease: durable.lease,
 	};
 	// The query is repeated after a lost connection, and the limit holds for all tries together.
 	let left = limit ?? Number.POSITIVE_INFINITY;
@@ -247,10 +251,4 @@ async function retryStep(store: RunStore, id: string, step: string): Promise<voi
 		printError(
 			`skein: ${id}: what the run did after the failure stays recorded: ${effects.join(", ")}. If that undid earlier steps, the run continues without their effects, because they are not repeated; in that case cancel it, or restore those effects`,
 		);
-}
-
-/** Whether a node has a run, or had one when it was lost. */
-async function areRunning(store: RunStore): Promise<boolean> {
-	// The count of a server leaves out the runs with a priority or a limit.
-	return (await store.count()).running > 0 || (await runsWith(store, ["running"], 1).next()).done !== true;
 }
