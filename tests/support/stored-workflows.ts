@@ -44,7 +44,9 @@ export const hold = distributed({ idempotent: true }, async (name) => {
 	return currentTask().attempt;
 });`;
 
-const FILL = `import { writeFileSync } from "node:fs";
+const FILL = `import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { promisify } from "node:util";
 import { durable, durableRun } from "skein/durable";
 import { approve, order, sell, ship, until } from "./shop.js";
 const runs = {};
@@ -64,6 +66,8 @@ runs.child = durableRun((await runs.parent.journal()).find(({ what }) => what ==
 await until(async () => (await runs.approval.journal()).some(({ what }) => what === "signal"));
 for (const key of ["approval", "child"]) await reach(runs[key], "sleeping");
 writeFileSync("ids.json", JSON.stringify(Object.fromEntries(Object.entries(runs).map(([key, { id }]) => [key, id]))));
+// A run is reported as sleeping before its node has released it. If the node exited in between, a drain of 0.3.0 would never end.
+await promisify(execFile)(process.execPath, ["node_modules/skein/bin/skein.js", "durable", "drain"]);
 process.exit(0);`;
 
 /** Stores runs that wait, if the queue is drained or the program has no threads. */
@@ -131,12 +135,8 @@ export function shopProject(files: Readonly<Record<string, string>> = {}): Shop 
 /** Leaves twelve runs in a drained store. */
 export async function fillStore(shop: Shop, env: Readonly<Record<string, string>> = {}): Promise<void> {
 	// A drained node of 0.3.0 takes a woken run before it gives it back, so the last program gets no thread.
-	for (const [threads, ...args] of [
-		["1", "run", "fill.js"],
-		["1", "durable", "drain"],
-		["0", "run", "queue.js"],
-	] as const) {
-		const { code, stderr } = await shop.cli(args, { ...env, SKEIN_POOL_THREADS: threads });
+	for (const [program, threads] of Object.entries({ "fill.js": "1", "queue.js": "0" })) {
+		const { code, stderr } = await shop.cli(["run", program], { ...env, SKEIN_POOL_THREADS: threads });
 		expect(code, stderr).toBe(0);
 	}
 }
