@@ -27,6 +27,7 @@ const everyProject = {
 		NODE_EXTRA_CA_CERTS: "",
 		REGISTRY_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? "",
 	},
+	setupFiles: ["tests/support/name-open-commands.ts"],
 	testTimeout: 120_000,
 	hookTimeout: 120_000,
 	// The default is a second, which a busy machine passes.

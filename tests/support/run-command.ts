@@ -26,6 +26,9 @@ export const FOR_REGISTRY: NodeJS.ProcessEnv = {
 	NODE_EXTRA_CA_CERTS: process.env.REGISTRY_CA_CERTS || process.env.NODE_EXTRA_CA_CERTS,
 };
 
+/** For each command that has not ended, a function that describes it and the end of its output. */
+export const openCommands = new Set<() => string>();
+
 export async function runCommand(
 	command: string,
 	args: readonly string[],
@@ -48,7 +51,10 @@ export async function runCommand(
 	child.stderr!.setEncoding("utf8").on("data", (piece: string) => {
 		stderr += piece;
 	});
-	const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
+	const describe = (): string => `${args.join(" ")}\nstdout: ${stdout.slice(-1_000)}\nstderr: ${stderr.slice(-1_000)}`;
+	openCommands.add(describe);
+	const closed = once(child, "close").finally(() => openCommands.delete(describe));
+	const [code, signal] = (await closed) as [number | null, NodeJS.Signals | null];
 	const { SKEIN_SECRET: secret = "" } = env;
 	if (secret !== "" && (stdout + stderr).includes(secret)) throw new Error(`${args.join(" ")} prints its secret`);
 	return { code, signal, stdout, stderr };
