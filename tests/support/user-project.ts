@@ -1,8 +1,9 @@
 /** Makes a small project as users have them, in a directory outside of this one, with `skein` installed. */
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { removeDirectory } from "./remove-directory.js";
 import { type CommandResult, runCommand } from "./run-command.js";
 import { CLI } from "./start-node.js";
 
@@ -47,6 +48,6 @@ export function userProject(files: Readonly<Record<string, string>>, threads = 1
 		skein: (...args) => runCommand(process.execPath, [CLI, ...args], options),
 		node: (...args) => runCommand(process.execPath, args, options),
 		lines: (name) => readFileSync(join(folder, name), "utf8").trimEnd().split("\n"),
-		[Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }),
+		[Symbol.dispose]: () => removeDirectory(folder),
 	};
 }
