@@ -256,7 +256,7 @@ export {
 	toUrlPath,
 	withSlashes,
 } from "./paths.js";
-export { platform, readProc, readProcessStat } from "./platform.js";
+export { isAlive, platform, readProc, readProcessStat } from "./platform.js";
 export { KeepAlive, keepAliveUntil, MAX_TIMER_MS, realClock, realDate, realRandom } from "./real-world.js";
 export { announceConsumer, consumersStarted, RESERVE, type ReservedInput, reserveInput } from "./reserve-input.js";
 export { mayBeOpen, retryWhileOpen, retryWhileOpenSync } from "./retry-while-open.js";

@@ -34,3 +34,17 @@ export const readProcessStat = (pid: number): string[] | undefined =>
 	readProc(`${pid}/stat`)
 		?.replace(/^.*\) /s, "")
 		.split(" ");
+
+/** Whether a process has not exited. On Linux a zombie has, because a container without an init process never reaps it. */
+export function isAlive(pid: number): boolean {
+	try {
+		process.kill(pid, 0);
+	} catch (error) {
+		// A process of another user gives EPERM.
+		if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
+	}
+	const fields = readProcessStat(pid);
+	const [state, threads] = [fields?.[0], fields?.[17]];
+	// The state is that of the first thread, which may exit before the others.
+	return state !== "Z" || Number(threads) > 1;
+}

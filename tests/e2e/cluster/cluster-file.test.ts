@@ -1,4 +1,6 @@
 import { expect, it } from "vitest";
+import { runCommand } from "../../support/run-command.js";
+import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 
 const node = { name: "node-1", address: "unix:///tmp/x.sock", pid: process.pid };
@@ -13,4 +15,15 @@ async function statusWith(version: number, ...flags: string[]) {
 it("skein cluster reads the file of version 1, and refuses a later one", async () => {
 	expect(JSON.parse((await statusWith(1, "--json")).stdout)).toEqual([{ ...node, runs: true }]);
 	expect((await statusWith(2)).stderr).toContain("has version 2, and this release reads 1");
+});
+
+it("skein cluster stop ends in a container whose first process reaps no orphans", async () => {
+	using project = userProject({
+		"first.js": `import { execFileSync } from "node:child_process";
+for (const args of [["start", "--nodes", "1"], ["stop"]])
+	execFileSync(process.execPath, [process.argv[2], "cluster", ...args], { stdio: "inherit" });`,
+	});
+	const container = ["--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"];
+	const ran = await runCommand("unshare", [...container, process.execPath, "first.js", CLI], { cwd: project.folder });
+	expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("1 nodes stopped") });
 });

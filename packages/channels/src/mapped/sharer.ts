@@ -1,12 +1,12 @@
 /** An end of an `ipc://` channel that uses the ring of another process, or of another thread, directly. */
 import { threadId } from "node:worker_threads";
-import { SkeinError } from "@skein/kernel";
+import { isAlive, SkeinError } from "@skein/kernel";
 import { openRing } from "../ring/create-ring.js";
 import type { Ring } from "../ring/ring.js";
 import { END, enterRing, openMemory, WORD } from "../ring/ring-memory.js";
 import { type Connection, handshake, type PeerOptions } from "../socket/connect.js";
 import { type MappedFile, type OtherMapping, openMapping } from "./map-file.js";
-import { isAlive, NUMBER_FOR_OTHERS, ProcessDoorbell } from "./sharers.js";
+import { NUMBER_FOR_OTHERS, ProcessDoorbell } from "./sharers.js";
 
 export interface SharerOptions extends PeerOptions {
 	readonly slots: number;

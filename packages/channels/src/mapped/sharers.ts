@@ -1,7 +1,7 @@
 /** The end of an `ipc://` channel whose ring other processes and threads use directly. */
 import { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
-import { realClock, wait } from "@skein/kernel";
+import { isAlive, realClock, wait } from "@skein/kernel";
 import { openRing } from "../ring/create-ring.js";
 import type { Doorbell } from "../ring/gate.js";
 import type { Ring } from "../ring/ring.js";
@@ -47,14 +47,6 @@ export function nameOfThread(number: number, owner: number): string {
 	const [id, thread] =
 		number < OTHERS ? [owner, number] : [isAlive(known) ? known : known + PROCESSES, number % THREADS];
 	return thread === 0 ? `process ${id}` : `process ${id}, thread ${thread}`;
-}
-
-export function isAlive(id: number): boolean {
-	try {
-		return process.kill(id, 0);
-	} catch (error) {
-		return (error as NodeJS.ErrnoException).code !== "ESRCH";
-	}
 }
 
 export class Sharers {
@@ -180,9 +172,10 @@ export class ProcessDoorbell implements Doorbell {
 		this.#options = options;
 	}
 
-	sleep(_words: Int32Array, at: number, value: number): void {
+	sleep(words: Int32Array, at: number, value: number): void {
 		this.#options.futex.wait(at, value);
-		this.#options.check?.();
+		// The check reads a file, which is too slow for each message.
+		if (Atomics.load(words, at) === value) this.#options.check?.();
 	}
 
 	sleepOnLoop(words: Int32Array, at: number, value: number): Promise<unknown> | undefined {

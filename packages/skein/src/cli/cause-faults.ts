@@ -3,8 +3,8 @@
  * made to compute wrong results. The same seed chooses the same nodes and times.
  */
 import { rmSync } from "node:fs";
-import { type Clock, KeepAlive, platform, type Random, wait } from "@skein/kernel";
-import { beginFault, endFault, faultDirectory, isAlive, requireCluster } from "./cluster-file.js";
+import { type Clock, isAlive, KeepAlive, platform, type Random, wait } from "@skein/kernel";
+import { beginFault, endFault, faultDirectory, requireCluster } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { sendStop } from "./stop-signal.js";
 import { print } from "./terminal.js";

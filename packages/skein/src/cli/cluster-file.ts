@@ -13,7 +13,7 @@ import {
 	writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { realClock, retryWhileOpenSync } from "@skein/kernel";
+import { isAlive, realClock, retryWhileOpenSync } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 
 const DIRECTORY = ".skein";
@@ -70,15 +70,6 @@ export function removeClusterFiles(): void {
 		rmdirSync(DIRECTORY);
 	} catch {
 		// The directory has files of other programs.
-	}
-}
-
-export function isAlive(pid: number): boolean {
-	try {
-		process.kill(pid, 0);
-		return true;
-	} catch {
-		return false;
 	}
 }
 

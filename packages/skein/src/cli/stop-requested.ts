@@ -1,7 +1,6 @@
 /** Detects when a long-running command must stop. */
 import { spawnSync } from "node:child_process";
-import { platform, readProc, readProcessStat, realClock, wait } from "@skein/kernel";
-import { isAlive } from "./cluster-file.js";
+import { isAlive, platform, readProc, readProcessStat, realClock, wait } from "@skein/kernel";
 
 /** How long the running calls of a local node have when the command that has started it stops it. */
 export const LOCAL_GRACE_MS = 3_000;
