@@ -30,7 +30,7 @@ export interface RingChannelOptions<T, V> {
 	readonly close?: () => void;
 	/** Resolves when the other side of the closed channel has everything. Default: it has the same memory. */
 	readonly arrived?: () => Promise<void>;
-	/** Why the channel ended without being closed. */
+	/** Called once the ring is closed. Returns the error if the channel has not ended in the regular way. */
 	readonly lost?: () => SkeinError | undefined;
 }
 

@@ -7,7 +7,7 @@ import { type Channel, channel, vector } from "skein/channels";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { fixture, REGISTER } from "../../support/start-node.js";
-import { countInto, readBlocked, readOnLoop, writeBlocked, writeOnLoop } from "../fixtures/frames.js";
+import { countInto, discardBlocked, readBlocked, readOnLoop, writeBlocked, writeOnLoop } from "../fixtures/frames.js";
 
 const MESSAGES = 5_000;
 const of = vector("f64", 1);
@@ -68,6 +68,15 @@ it("two programs use the same memory, and get back what a killed one held", asyn
 	expect(await program([address, "500", "1000", "close"])).toMatchObject({ code: 0, stdout: "memory\n", stderr: "" });
 	expect(await reading).toEqual(upTo(1000));
 	expect(readdirSync("/dev/shm").filter((name) => name.startsWith(`skein-${process.pid}-`))).toEqual([]);
+});
+
+it("a reader that blocks its thread notices that the program with the ring has died", async () => {
+	const address = newAddress();
+	const sending = program([address, "0", "500", "crash"]);
+	await expect.poll(() => existsSync(address.slice("ipc://".length))).toBe(true);
+	const reading = runtime.spawnBlocking(discardBlocked, channel(address, { of }));
+	await expect(reading).rejects.toMatchObject({ code: "SKEIN_CHANNEL_LOST" });
+	expect(await sending).toMatchObject({ stdout: "memory\n", signal: "SIGKILL" });
 });
 
 it("a second program cannot write to a channel that grows and has one writer", async () => {

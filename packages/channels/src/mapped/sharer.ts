@@ -15,8 +15,6 @@ export interface SharerOptions extends PeerOptions {
 
 export class Sharer {
 	readonly ring: Ring;
-	/** Why the channel ended without being closed. */
-	lost: SkeinError | undefined;
 	readonly #options: SharerOptions;
 	readonly #mapping: OtherMapping;
 	readonly #bell: ProcessDoorbell;
@@ -48,6 +46,16 @@ export class Sharer {
 		this.#mapping.ring();
 	}
 
+	/** For a ring that is closed: the error, unless its host has closed it. Another end may have noticed the loss first. */
+	findLoss(): SkeinError | undefined {
+		if (this.#hasHostClosed) return undefined;
+		return new SkeinError("SKEIN_CHANNEL_LOST", `the process that hosts the channel ${this.#options.address} is gone`);
+	}
+
+	get #hasHostClosed(): boolean {
+		return Atomics.load(this.ring.memory.words, WORD.end) === END.regular;
+	}
+
 	/** Subscribes to changes. The connection also lets the other process notice when this one exits. */
 	async #listen(number: number): Promise<void> {
 		let connection: Connection | undefined;
@@ -70,9 +78,6 @@ export class Sharer {
 	}
 
 	#lose(): void {
-		if (this.lost !== undefined || Atomics.load(this.ring.memory.words, WORD.end) === END.regular) return;
-		const message = `the process that hosts the channel ${this.#options.address} is gone`;
-		this.lost = new SkeinError("SKEIN_CHANNEL_LOST", message);
-		this.ring.close();
+		if (!this.#hasHostClosed) this.ring.close();
 	}
 }

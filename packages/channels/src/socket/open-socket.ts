@@ -105,6 +105,6 @@ export function shareRing<T, V>(settings: ChannelSettings<T, V>, file: MappedFil
 	});
 	if (sharer === undefined) return undefined;
 	const { ring } = sharer;
-	const [close, lost] = [() => sharer.close(), () => sharer.lost];
+	const [close, lost] = [() => sharer.close(), () => sharer.findLoss()];
 	return new RingChannel({ ...settings, to: ring, from: ring, close, lost, file });
 }
