@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, realpathSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,13 +13,14 @@ it("a directory is removed although a process keeps writing in it, and its neigh
 	if (!platform.isLinux) context.skip("only Linux shows where processes work");
 	const parent = realpathSync(mkdtempSync(join(tmpdir(), "skein-removed-")));
 	onTestFinished(() => removeDirectory(parent));
-	const start = async (name: string): Promise<number> => {
+	const start = async (name: string): Promise<ChildProcess> => {
 		mkdirSync(join(parent, name));
 		const child = spawn(process.execPath, ["-e", WRITER], { cwd: join(parent, name) });
 		await once(child.stdout, "data");
-		return child.pid!;
+		return child;
 	};
-	const pids = await Promise.all(["app", "app2"].map(start));
+	const [writer, neighbour] = await Promise.all([start("app"), start("app2")]);
 	removeDirectory(join(parent, "app"));
-	expect([existsSync(join(parent, "app")), ...pids.map(isAlive)]).toEqual([false, false, true]);
+	expect([existsSync(join(parent, "app")), isAlive(neighbour.pid!)]).toEqual([false, true]);
+	expect(await once(writer, "exit")).toEqual([null, "SIGKILL"]);
 });
