@@ -63,12 +63,12 @@ async function call(): Promise<void> {
 		}
 		outcome = await handle.outcome();
 	}
-	const said = outcome.status === "ok" ? outcome.value : outcome.status === "threw" ? outcome.error : "";
+	const detail = outcome.status === "ok" ? outcome.value : outcome.status === "threw" ? outcome.error : "";
 	write(directory, {
 		event: "settled",
 		id,
 		status: outcome.status,
-		said: said instanceof Error ? `${said.name}: ${said.message}` : String(said),
+		detail: detail instanceof Error ? `${detail.name}: ${detail.message}` : String(detail),
 		...(outcome.status === "lost" ? { mayHaveRun: outcome.mayHaveRun } : {}),
 		after: performance.now() - at,
 	});

@@ -14,7 +14,7 @@ export type ChaosEvent =
 			readonly event: "settled";
 			readonly id: string;
 			readonly status: string;
-			readonly said: string;
+			readonly detail: string;
 			readonly mayHaveRun?: boolean;
 			readonly after: number;
 	  }

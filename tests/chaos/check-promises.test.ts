@@ -4,11 +4,11 @@ import { checkPromises } from "./check-promises.js";
 
 const made = (kind: Kind, timeout = 0): ChaosEvent => ({ event: "made", id: "x-1", kind, timeout, at: 0 });
 const began = (attempt = 0): ChaosEvent => ({ event: "began", id: "x-1", node: "a", attempt });
-const settled = (status: string, said = "", more = {}): ChaosEvent => ({
+const settled = (status: string, detail = "", more = {}): ChaosEvent => ({
 	event: "settled",
 	id: "x-1",
 	status,
-	said,
+	detail,
 	after: 10,
 	...more,
 });

@@ -26,14 +26,14 @@ const PROMISES: Readonly<Record<string, Promised>> = {
 		(began.length <= ATTEMPTS && new Set(began.map(({ attempt }) => attempt)).size === began.length),
 	"`ok`: the function returned, and this is its value": ({ made, settled, began, values }) =>
 		settled.every(
-			({ status, said }) =>
+			({ status, detail }) =>
 				status !== "ok" ||
 				(began.length > 0 &&
-					(made.kind === "numbers" ? values.length === VALUES : said === made.id && made.kind !== "fails")),
+					(made.kind === "numbers" ? values.length === VALUES : detail === made.id && made.kind !== "fails")),
 		),
 	"`threw`: the task's own error": ({ made, settled }) =>
 		settled.every(
-			({ status, said }) => status !== "threw" || (made.kind === "fails" && said === `RangeError: ${made.id}`),
+			({ status, detail }) => status !== "threw" || (made.kind === "fails" && detail === `RangeError: ${made.id}`),
 		),
 	"`cancelled`: aborted, or its timeout passed": ({ made, aborted, settled }) =>
 		settled.every(({ status }) => status !== "cancelled" || aborted || made.timeout > 0),

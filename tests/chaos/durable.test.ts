@@ -142,9 +142,9 @@ it.for(["on a server", "in a folder", "in PostgreSQL"] as const)(
 			const wrong: string[] = [];
 			const check = async ([id, run]: readonly [string, string]): Promise<void> => {
 				const result = runtime.run(() => durableRun(run).result()).catch(String);
-				const said = await Promise.race([result, wait(LAST_RUN_TIMEOUT, "no result", { ref: false })]);
-				if (said !== id) wrong.push(`${id}: ${String(said)}`);
-				if (said !== id || !/[05]$/.test(id)) return;
+				const returned = await Promise.race([result, wait(LAST_RUN_TIMEOUT, "no result", { ref: false })]);
+				if (returned !== id) wrong.push(`${id}: ${String(returned)}`);
+				if (returned !== id || !/[05]$/.test(id)) return;
 				const steps = (await runtime.run(() => durableRun(run).journal())).filter(({ name }) => name === "token");
 				if (steps.length !== 1) wrong.push(`${id}: a step is stored ${steps.length} times`);
 			};

@@ -82,8 +82,8 @@ test("a node finds the devices of nvidia-smi, and a program gets one of them, wi
 		if (!hasSandbox) t.diagnostic("missing bubblewrap: no sandbox was tried");
 		for (const sandbox of hasSandbox ? [false, true] : [false]) {
 			const run = runtime.place().onGpuNodes(1).spawnProcess(process.execPath, ["-e", SEEN], { sandbox, cwd: ROOT });
-			const [said, wrong] = await Promise.all([text(run.stdout), text(run.stderr)]);
-			const seen = said.trim().split("\n");
+			const [output, wrong] = await Promise.all([text(run.stdout), text(run.stderr)]);
+			const seen = output.trim().split("\n");
 			assert.equal(wrong, "", `sandbox: ${sandbox}`);
 			assert.equal(seen.length, 1, `sandbox: ${sandbox}`);
 			if (!isSliced)
@@ -111,8 +111,8 @@ test("a node has the devices that CUDA_VISIBLE_DEVICES leaves it", { skip: isSli
 });
 
 test("kernels read and write the slots of channels", () => {
-	const said = execFileSync(process.execPath, [COMMAND, "run", EXAMPLE], { encoding: "utf8" });
-	assert.equal(said, "100 frames, mean brightness 75.75\n");
+	const output = execFileSync(process.execPath, [COMMAND, "run", EXAMPLE], { encoding: "utf8" });
+	assert.equal(output, "100 frames, mean brightness 75.75\n");
 });
 
 after(() => {

@@ -58,7 +58,7 @@ interface Container {
 	/** Resolves when the status and the response of the node have the form, as a probe gets them. */
 	answers(port: number, path: string, form: RegExp): Promise<void>;
 	/** What the node has printed so far. */
-	said(): string;
+	output(): string;
 }
 
 /** Starts the image on a machine, as an engine does. */
@@ -70,9 +70,9 @@ function startContainer(host: Host, settings: NodeJS.ProcessEnv): Container {
 		child.kill("SIGKILL");
 		await once(child, "exit");
 	});
-	let said = "";
+	let output = "";
 	child.stdout.on("data", (piece) => {
-		said += piece;
+		output += piece;
 	});
 	const run: Container["run"] = (command) => {
 		const [program, args] = host.command(...image.command(command));
@@ -85,7 +85,7 @@ function startContainer(host: Host, settings: NodeJS.ProcessEnv): Container {
 			const { stdout } = await run(["node", "-e", ASK, `http://127.0.0.1:${port}${path}`, form.source]);
 			expect(stdout).toMatch(form);
 		},
-		said: () => said,
+		output: () => output,
 	};
 }
 
@@ -139,7 +139,7 @@ describe("the manifests for Kubernetes", () => {
 		expect(drained).toMatchObject({ code: 0, stdout: expect.stringMatching(/^skein-1 is drained/) });
 		pods[1]!.child.kill("SIGTERM");
 		expect(await once(pods[1]!.child, "exit")).toEqual([0, null]);
-		expect(pods[1]!.said()).toMatch(/skein-1 changed: \+\S+:NoSchedule, by \S+@/);
+		expect(pods[1]!.output()).toMatch(/skein-1 changed: \+\S+:NoSchedule, by \S+@/);
 	});
 });
 

@@ -73,15 +73,15 @@ try {
 
 /** @param {import("node:child_process").ChildProcess} app */
 async function addressIn(app) {
-	let said = "";
+	let output = "";
 	for await (const piece of /** @type {import("node:stream").Readable} */ (app.stderr).iterator({
 		destroyOnReturn: false,
 	})) {
-		said += piece;
-		const [address] = /http:\S+token=\S+(?=\s)/.exec(said) ?? [];
+		output += piece;
+		const [address] = /http:\S+token=\S+(?=\s)/.exec(output) ?? [];
 		if (address !== undefined) return address;
 	}
-	throw new Error(`the program has no dashboard:\n${said}`);
+	throw new Error(`the program has no dashboard:\n${output}`);
 }
 
 /** @param {string} address */

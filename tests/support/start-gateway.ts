@@ -24,12 +24,12 @@ export async function startGateway(folder: string, env: NodeJS.ProcessEnv = {}, 
 		errors += piece;
 	});
 	const ended = once(child, "close");
-	const [said] = await Promise.race([once(child, "message"), ended]);
-	if (said?.ready === undefined) throw new Error(`the gateway did not start: ${errors}`);
+	const [first] = await Promise.race([once(child, "message"), ended]);
+	if (first?.ready === undefined) throw new Error(`the gateway did not start: ${errors}`);
 	return {
 		child,
-		origin: said.ready,
-		grpc: said.grpc,
+		origin: first.ready,
+		grpc: first.grpc,
 		errors: () => errors,
 		async [Symbol.asyncDispose]() {
 			child.kill();

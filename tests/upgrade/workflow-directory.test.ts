@@ -44,10 +44,10 @@ it("a process of 0.3.0 that has the directory open stores nothing more and says 
 	const holds = (): { at: number; token: number }[] =>
 		existsSync(join(shop.folder, "holds")) ? shop.lines("holds").map((line) => JSON.parse(line)) : [];
 	await shop.install("0.3.0");
-	let said = "";
+	let output = "";
 	const onStart = (child: ChildProcess): void => {
 		child.stderr!.on("data", (text) => {
-			said += text;
+			output += text;
 		});
 		onTestFinished(() => void child.kill("SIGKILL"));
 	};
@@ -60,7 +60,7 @@ it("a process of 0.3.0 that has the directory open stores nothing more and says 
 	expect(listed.map(({ status }) => status)).toEqual(["running", "running"]);
 	writeFileSync(join(shop.folder, "release"), "");
 	expect(await shop.cli(["run", "hold.js"])).toMatchObject({ stdout: "[1,1]\n", stderr: "" });
-	await vi.waitFor(() => expect(said).toContain("has durable runs of version 2"), patient);
+	await vi.waitFor(() => expect(output).toContain("has durable runs of version 2"), patient);
 
 	expect(shop.lines("ledger").sort()).toEqual(["begin plain", "begin ranked", "end plain", "end ranked"]);
 	const [before, after] = [holds().slice(0, 2), holds().slice(2)];

@@ -93,7 +93,7 @@ describe("a node", () => {
 });
 
 it("two nodes that receive the same updates in another order know the same (R3)", () => {
-	const said = [
+	const updates = [
 		update("b"),
 		update("b", { status: "suspect", from: "c" }),
 		update("b", { incarnation: 2 }),
@@ -105,6 +105,6 @@ it("two nodes that receive the same updates in another order know the same (R3)"
 		for (const one of order) roster.learn(one, 0);
 		return roster.find("b");
 	};
-	expect(known(said)).toMatchObject({ status: "alive", incarnation: 3 });
-	expect(known(said.toReversed())).toEqual(known(said));
+	expect(known(updates)).toMatchObject({ status: "alive", incarnation: 3 });
+	expect(known(updates.toReversed())).toEqual(known(updates));
 });

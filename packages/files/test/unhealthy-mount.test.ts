@@ -48,16 +48,16 @@ beforeEach((context) => {
 });
 
 /** Runs a shell command in the mounted bucket, in a mount namespace of its own. */
-async function run(command: string, way = "fetch"): Promise<{ said: string; code: number | null }> {
+async function run(command: string, way = "fetch"): Promise<{ output: string; code: number | null }> {
 	const words = ["-m", process.execPath, PROGRAM, "s3://bucket/data", join(place, "at"), command, way];
 	const env = { ...process.env, NODE_OPTIONS: "", AWS_ENDPOINT_URL: store.url, AWS_EC2_METADATA_DISABLED: "true" };
 	const child = spawn("unshare", words, { stdio: ["ignore", "pipe", "pipe"], env });
 	onTestFinished(() => void child.kill("SIGKILL"));
-	let said = "";
-	for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (said += text));
+	let output = "";
+	for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (text) => (output += text));
 	const [code] = (await once(child, "close")) as [number | null];
 	// The mount says when failures follow each other for three seconds, which is non-deterministic here.
-	return { said: said.replace(/^.*: the source (?:is unhealthy: .*|is responding again)\n/gm, ""), code };
+	return { output: output.replace(/^.*: the source (?:is unhealthy: .*|is responding again)\n/gm, ""), code };
 }
 
 it.each(["fetch", "node:http"])(
@@ -95,7 +95,7 @@ it.each(["fetch", "node:http"])(
 			requests += 1;
 			return requests % 4 === 0 && ways[(requests / 4) % ways.length]!(request, response);
 		};
-		expect(await run("sha256sum *", way)).toEqual({ said: `${sums.join("")}closed\n`, code: 0 });
+		expect(await run("sha256sum *", way)).toEqual({ output: `${sums.join("")}closed\n`, code: 0 });
 		for (const times of Object.values(count)) expect(times).toBeGreaterThan(0);
 	},
 );
@@ -122,13 +122,13 @@ it("a program that handles a signal reads on", async () => {
 		# Its handler is gone before the process is.
 		$SIG{USR1} = "IGNORE";
 		print "read\\n"'`;
-	expect(await run(reads)).toEqual({ said: "read\nclosed\n", code: 0 });
+	expect(await run(reads)).toEqual({ output: "read\nclosed\n", code: 0 });
 });
 
 it("the first file of a large directory is opened without a list of the directory", async () => {
 	trouble = () => false;
 	store.asked.length = 0;
-	expect(await run("wc -c < 11")).toEqual({ said: "30000\nclosed\n", code: 0 });
+	expect(await run("wc -c < 11")).toEqual({ output: "30000\nclosed\n", code: 0 });
 	// So it takes as long among a million files.
 	expect(store.asked.filter((line) => line.includes("list-type") && !line.includes("max-keys=1&"))).toEqual([]);
 	expect(store.asked.length).toBeLessThan(30);

@@ -339,12 +339,12 @@ export const spawnBlocking = spawnFn; export const spawnMap = spawnFn; export co
 	it("runs, captures per turn of a loop, and keeps the user's lines", async () => {
 		await using program = createProgram(FILES);
 		program.write({ "app.js": APP });
-		const { said, stderr, stdout } = await program.run("app.js", {
+		const { printed, stderr, stdout } = await program.run("app.js", {
 			execArgv: ["--import", new URL("../dist/register.js", import.meta.url).href],
 		});
 		expect(stderr).toBe("");
 		expect(stdout).toMatch(/^the program runs\n/);
-		expect(said).toEqual([
+		expect(printed).toEqual([
 			["__skein_closure0", "s1px"],
 			["render.js:1:87)", "app.js:9:4)", "app.js:9:27)"],
 			["__skein_closure0", "s2px"],
@@ -388,8 +388,8 @@ export const spawnBlocking = spawnFn; export const spawnMap = spawnFn; export co
 			"app.js": sliced.code,
 			"main.js": 'import "./app.js"; console.log(JSON.stringify(globalThis.registered.map(({ fn }) => fn)));',
 		});
-		const { said, stderr } = await program.run("main.js");
+		const { printed, stderr } = await program.run("main.js");
 		expect(stderr).toBe("");
-		expect(said).toEqual([["__skein_closure0", "__skein_closure1", "__skein_closure2"]]);
+		expect(printed).toEqual([["__skein_closure0", "__skein_closure1", "__skein_closure2"]]);
 	});
 });

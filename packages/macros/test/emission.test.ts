@@ -14,7 +14,7 @@ async function run(code: string): Promise<ProgramRun & { readonly registered: un
 	program.write({ "app.js": made?.code ?? code });
 	const result = await program.run("app.js");
 	expect(result.stderr).toBe("");
-	const registered = (result.said.at(-1) as Record<string, unknown>[]).map(({ module, ...rest }) => {
+	const registered = (result.printed.at(-1) as Record<string, unknown>[]).map(({ module, ...rest }) => {
 		if (module !== undefined) expect(module).toBe(program.url("app.js"));
 		return rest;
 	});
@@ -41,18 +41,18 @@ describe("the code that registers", () => {
 		expect(made.code.split("\n")).toHaveLength(code.split("\n").length);
 	});
 	it("the call form wraps the function, which the constant still is", async () => {
-		const { registered, said } = await run(
+		const { registered, printed } = await run(
 			`${HEAD}function plain(n) { return n + 1; }\nexport const f = distributed({ gpu: 1 }, plain);\nconsole.log(JSON.stringify(f === plain && f(1) === 2));${REPORT}`,
 		);
-		expect(said[0]).toBe(true);
+		expect(printed[0]).toBe(true);
 		expect(registered).toEqual([{ id: "my-app/f", line: 3, fn: "plain" }]);
 	});
 
 	it("a tagged function is registered before the first statement, because it can be spawned there", async () => {
-		const { said } = await run(
+		const { printed } = await run(
 			`${HEAD}console.log(JSON.stringify(registered().map(({ id }) => id)));\n/** @distributed */\nexport async function* f() {}${REPORT}`,
 		);
-		expect(said[0]).toEqual(["my-app/f"]);
+		expect(printed[0]).toEqual(["my-app/f"]);
 	});
 
 	it("a tagged constant keeps its own name for its function", async () => {

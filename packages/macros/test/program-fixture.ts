@@ -38,7 +38,7 @@ export interface ProgramRun {
 	readonly stderr: string;
 	readonly status: number | null;
 	/** The lines of stdout that are JSON, in order. */
-	readonly said: unknown[];
+	readonly printed: unknown[];
 }
 
 export interface RunOptions {
@@ -88,7 +88,7 @@ function runNode(cwd: string, entry: string, { args = [], execArgv = [], env = {
 	child.stderr.on("data", (text) => (stderr += text));
 	return new Promise((resolve, reject) => {
 		child.on("error", reject);
-		child.on("close", (status) => resolve({ stdout, stderr, status, said: jsonLines(stdout) }));
+		child.on("close", (status) => resolve({ stdout, stderr, status, printed: jsonLines(stdout) }));
 	});
 }
 

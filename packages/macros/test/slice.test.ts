@@ -25,10 +25,10 @@ async function slice(code: string, files: Record<string, string> = {}, after = "
 			${after}
 			console.log(JSON.stringify({ exports: Object.fromEntries(shown), registered }));`,
 	});
-	const { stdout, stderr, said } = await program.run("main.js");
+	const { stdout, stderr, printed } = await program.run("main.js");
 	expect(stderr).toBe("");
 	expect(made.split("\n")).toHaveLength(code.split("\n").length);
-	return { ...(said.at(-1) as Pick<SliceRun, "exports" | "registered">), stdout, code: made };
+	return { ...(printed.at(-1) as Pick<SliceRun, "exports" | "registered">), stdout, code: made };
 }
 
 describe("the functions-only variant of a module", () => {
@@ -176,10 +176,10 @@ class Unneeded { static x = console.log("ran"); }`);
 	});
 
 	it("keeps what is said of an actor below its class, with what that needs", () => {
-		const said = 'const MAY = ["name"];\nexport class Room { name() {} }\nactor(Room, { reentrant: MAY });';
-		const code = `import { actor, spawnActor } from "skein";\n${said}\nconst room = spawnActor(Room);`;
+		const source = 'const MAY = ["name"];\nexport class Room { name() {} }\nactor(Room, { reentrant: MAY });';
+		const code = `import { actor, spawnActor } from "skein";\n${source}\nconst room = spawnActor(Room);`;
 		const made = transformSource({ code, file: "/p/app.js", packageName: "my-app", slice: true })!.code;
-		expect(made).toContain(said);
+		expect(made).toContain(source);
 		expect(made).not.toContain("spawnActor(Room)");
 	});
 

@@ -65,12 +65,12 @@ test("here", () => {
 		);
 		symlinkSync(`${ROOT}node_modules/vitest`, program.path("node_modules/vitest"));
 		program.write({ "vitest.mjs": `await import(${JSON.stringify(`${ROOT}node_modules/vitest/vitest.mjs`)});` });
-		const { stdout, stderr, said, status } = await program.run("vitest.mjs", {
+		const { stdout, stderr, printed, status } = await program.run("vitest.mjs", {
 			args: ["run", "--no-color"],
 			env: { NO_COLOR: "1" },
 		});
 		expect(status, stdout + stderr).toBe(0);
-		expect(said).toEqual([
+		expect(printed).toEqual([
 			[
 				{ id: "my-app/twice", module: program.url("src/math.ts"), line: 2, fn: "" },
 				{ id: "my-app/own", module: `${program.url("src/math.test.ts")}?skein=functions`, line: 4, fn: "" },

@@ -38,9 +38,9 @@ it("when half of the nodes die, the job takes at most 10 % longer than the other
 	times.sort((a, b) => a - b);
 	const [half, most] = [times[times.length >> 1]!, times.at(-1)!];
 	const [a, b, c, d] = [undisturbed, alone, half, most].map((time) => time.toFixed(1));
-	const said = `${NODES} nodes: ${a} s; half of them alone: ${b} s; half dying: ${c} s, at most ${d} s`;
-	await annotate(said);
-	if (process.env.SKEIN_TEST_MESH_SEEDS !== undefined) console.log(said);
+	const summary = `${NODES} nodes: ${a} s; half of them alone: ${b} s; half dying: ${c} s, at most ${d} s`;
+	await annotate(summary);
+	if (process.env.SKEIN_TEST_MESH_SEEDS !== undefined) console.log(summary);
 	expect(most / undisturbed).toBeLessThan(2.2);
 	expect(most).toBeLessThan(1.1 * alone);
 });

@@ -11,8 +11,8 @@ it.each([
 	['{"level":30, no JSON}\n', undefined],
 	["plain text\n", undefined],
 	[new Uint8Array(2), undefined],
-])("a logger's line is distinguished from other text: %j", (text, said) => {
-	expect(readLoggerLine(text)).toEqual(said);
+])("a logger's line is distinguished from other text: %j", (text, expected) => {
+	expect(readLoggerLine(text)).toEqual(expected);
 });
 
 it("keeps the digits of long integers, and fields whose names the log uses", () => {

@@ -8,11 +8,11 @@ it("says when a program and its children have more memory than allowed", async (
 	const take = "const taken = Buffer.alloc(150e6, 1); console.log(taken.length); setInterval(() => taken, 1000)";
 	const both = `"${process.execPath}" -e '${take}' & exec "${process.execPath}" -e '${take}'`;
 	const child = spawn("sh", ["-c", both], { detached: true, stdio: ["ignore", "pipe", "inherit"] });
-	let said = "";
+	let output = "";
 	child.stdout.on("data", (piece) => {
-		said += piece;
+		output += piece;
 	});
-	while (said.split("\n").length < 3) await once(child.stdout, "data");
+	while (output.split("\n").length < 3) await once(child.stdout, "data");
 	try {
 		let isMore = false;
 		const end = watchMemory(child.pid!, 600e6, () => {

@@ -9,9 +9,9 @@ describe("memory limits of threads", () => {
 		],
 		["--inspect --max_old_space_size 300", /overridden by --max_old_space_size:/],
 		["--max-semi-space-size=64", /maxYoungGenerationSizeMb is overridden by --max-semi-space-size:/],
-	])("are overruled by %s, which is said", (flags, said) => {
+	])("are overruled by %s, which is said", (flags, message) => {
 		const limits = { maxOldGenerationSizeMb: 48, maxYoungGenerationSizeMb: 8 };
-		expect(findOverruled(limits, flags)).toMatch(said);
+		expect(findOverruled(limits, flags)).toMatch(message);
 	});
 
 	it("hold without such a flag, and none is missed that nobody set", () => {

@@ -57,8 +57,8 @@ describe("a placer", () => {
 	it("asks for GPUs by count, share or request", () => {
 		const { root, ask } = setUp();
 		const gpu = { count: 2, model: "H200", memory: "40Gi" };
-		const said = [root.onGpuNodes(), root.onGpuNodes(0.25), root.onGpuNodes(gpu)];
-		expect(said.map((placer) => ask(placer).resources)).toEqual([{ gpu: 1 }, { gpu: 0.25 }, { gpu }]);
+		const placers = [root.onGpuNodes(), root.onGpuNodes(0.25), root.onGpuNodes(gpu)];
+		expect(placers.map((placer) => ask(placer).resources)).toEqual([{ gpu: 1 }, { gpu: 0.25 }, { gpu }]);
 	});
 
 	it("is near the nodes of handles, each as much as the others", () => {
@@ -121,17 +121,18 @@ describe("a placer", () => {
 
 	it("tells words apart that are written alike", () => {
 		const { root, ask } = setUp();
-		const said = [100, "100", Number.NaN, Number.POSITIVE_INFINITY, null, undefined, 100n, "100n"];
-		const options = said.map((timeout) => ask(root.withTimeout(timeout as number)));
-		expect(options.map(({ timeout }) => timeout)).toEqual(said);
-		expect(new Set(options).size).toBe(said.length);
+		const inputs = [100, "100", Number.NaN, Number.POSITIVE_INFINITY, null, undefined, 100n, "100n"];
+		const options = inputs.map((timeout) => ask(root.withTimeout(timeout as number)));
+		expect(options.map(({ timeout }) => timeout)).toEqual(inputs);
+		expect(new Set(options).size).toBe(inputs.length);
 	});
 
 	it("keeps what was said when the caller's own object changes later", () => {
 		const { root, ask } = setUp();
 		const values = ["a"];
 		const required = { terms: [{ expressions: [{ key: "zone", operator: "In" as const, values }] }] };
-		const valuesOf = (said: PlanOverrides): unknown => said.affinity?.required?.terms?.[0]?.expressions?.[0]?.values;
+		const valuesOf = (overrides: PlanOverrides): unknown =>
+			overrides.affinity?.required?.terms?.[0]?.expressions?.[0]?.values;
 		const placer = root.withAffinity({ required });
 		values[0] = "b";
 		expect(valuesOf(ask(placer))).toEqual(["a"]);

@@ -73,7 +73,7 @@ describe("a setting means the same in a file, a variable and a flag", () => {
 		["logs.level", "loud", '"debug" or "info"'],
 		["insecure", "maybe", "true or false"],
 	])("and is refused everywhere with what it could be: %s %s", (key, text, words) => {
-		for (const said of Object.values(meaningsOf(key, text))) expect(said).toContain(words);
+		for (const meaning of Object.values(meaningsOf(key, text))) expect(meaning).toContain(words);
 	});
 
 	const word = fc.stringMatching(/^[a-z][\w./-]{0,8}$/);

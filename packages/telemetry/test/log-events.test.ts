@@ -6,7 +6,7 @@ import { forwardThreadLogs, logEvents, logNodeMessages, openLines } from "../src
 
 it("the log of a node says which actor did not respond and is restarted", async () => {
 	await using runtime = await createRuntime({ node: { name: "a" }, pool: { threads: 0 } });
-	const written = new Promise<unknown[]>((write) => void logEvents(runtime, (...said) => write(said)));
+	const written = new Promise<unknown[]>((write) => void logEvents(runtime, (...args) => write(args)));
 	runtime.noteReplaced("a", "Cart restarts");
 	expect(await written).toEqual(["warn", "node a replaced an actor: Cart restarts"]);
 });

@@ -46,7 +46,7 @@ async function dial(trust: Trust, port: number): Promise<string> {
 }
 
 it("nodes link during each step of a change of the secret, and no others do", async () => {
-	const said = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const warned = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const steps = { before: [OLD], first: [OLD, NEW], second: [NEW, OLD], after: [NEW] } as const;
 	const ports = Object.fromEntries(
 		await Promise.all(
@@ -72,7 +72,7 @@ it("nodes link during each step of a change of the secret, and no others do", as
 			expect([from, to, await dial(trustOf(first, ...more), ports[to!])]).toEqual([from, to, "linked"]);
 		}
 	}
-	expect(said).not.toHaveBeenCalled();
+	expect(warned).not.toHaveBeenCalled();
 	for (const name of Object.keys(steps))
 		expect(await dial(trustOf(OTHER), ports[name])).toMatch(/a different `secret`/);
 	expect(await dial(trustOf(OLD), ports.after!)).toMatch(/a different `secret`/);

@@ -47,12 +47,12 @@ function inParts(lane: number, whole: Buffer, size: number): Buffer[] {
 describe("a link over a stream that reads in place", () => {
 	it("puts frames of all sizes together, and goes on when they are taken away at once", async () => {
 		const sizes = [0, 40_000, MEGABYTE, 1, 3 * MEGABYTE, 100_000, 65_504, 65_536, 0, 131_072, 2 * MEGABYTE];
-		const said = Buffer.concat(sizes.map((size, call) => callFrame(call, size)));
+		const sent = Buffer.concat(sizes.map((size, call) => callFrame(call, size)));
 		for (const most of [1_000, CHUNK / 2, 219_264, 10 * MEGABYTE]) {
 			const { link, stream } = await createLinked();
 			const taken = takeAway(link);
 			await settle();
-			stream.read(said, { chunk: CHUNK, most });
+			stream.read(sent, { chunk: CHUNK, most });
 			expect(stream.isDestroyed, `${most} bytes at most`).toBe(false);
 			const seen = taken.map(({ call, bytes }) => [call, bytes.length - HEADER_BYTES]);
 			expect(seen).toEqual(sizes.map((size, call) => [call, size]));
@@ -67,16 +67,16 @@ describe("a link over a stream that reads in place", () => {
 		const { link, stream } = await createLinked();
 		takeAway(link);
 		await settle();
-		const said = Buffer.concat([callFrame(1, MEGABYTE), callFrame(2, MEGABYTE)]);
-		const { inPlace, copied } = stream.read(said, { chunk: CHUNK, most: 200_000 });
+		const sent = Buffer.concat([callFrame(1, MEGABYTE), callFrame(2, MEGABYTE)]);
+		const { inPlace, copied } = stream.read(sent, { chunk: CHUNK, most: 200_000 });
 		expect(copied).toBeLessThanOrEqual(2 * CHUNK);
-		expect(inPlace + copied).toBe(said.length);
+		expect(inPlace + copied).toBe(sent.length);
 	});
 
 	it("puts parts of two frames where they belong, whichever read they come with", async () => {
 		const [call, reply] = [callFrame(5, 3 * MEGABYTE), frame(FrameKind.ok, new Uint8Array(2 * MEGABYTE).fill(9), 9)];
 		const [calls, replies] = [inParts(0, call, 512 * 1024), inParts(1, reply, 300_000)];
-		const said = Buffer.concat([
+		const sent = Buffer.concat([
 			...calls.flatMap((one, i) => [one, ...replies.slice(i, i + 1)]),
 			...replies.slice(calls.length),
 		]);
@@ -84,7 +84,7 @@ describe("a link over a stream that reads in place", () => {
 			const { link, stream } = await createLinked();
 			const taken = takeAway(link);
 			await settle();
-			const { copied } = stream.read(said, { chunk: CHUNK, most });
+			const { copied } = stream.read(sent, { chunk: CHUNK, most });
 			const seen = taken.map(({ call: number, bytes }) => [number, bytes.length]).sort();
 			expect(seen).toEqual([
 				[5, call.length],

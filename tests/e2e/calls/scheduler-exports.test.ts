@@ -3,7 +3,7 @@ import { createRuntime } from "skein";
 import { expect, it } from "vitest";
 import { placementWords } from "../fixtures/placement-words.js";
 
-const said = {
+const expected = {
 	taint: { key: "dedicated", value: "ml", effect: "NoSchedule" },
 	text: "dedicated=ml:NoSchedule",
 	tolerated: true,
@@ -15,6 +15,6 @@ const said = {
 
 it("the words of the scheduler say the same in a program and in a task", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
-	expect(await runtime.run(() => placementWords())).toEqual(said);
-	expect(await runtime.spawnFn(placementWords)).toEqual(said);
+	expect(await runtime.run(() => placementWords())).toEqual(expected);
+	expect(await runtime.spawnFn(placementWords)).toEqual(expected);
 });

@@ -31,7 +31,7 @@ const hold = distributed(async (name: string): Promise<void> => {
 
 /** Which node counts depends on the name, so some of these are counted on each side. */
 const NAMES = Array.from({ length: 12 }, (_, at) => `lock ${at}`);
-const said = (what: Event["what"]): number => [...events.values()].flat().filter((one) => one.what === what).length;
+const countOf = (what: Event["what"]): number => [...events.values()].flat().filter((one) => one.what === what).length;
 
 /**
  * On node-1, tasks hold all locks. On node-4, others want them. Then node-1 and node-2 are cut off, perhaps as soon as the
@@ -48,7 +48,7 @@ async function cut(
 	};
 	await cluster.advance("2s");
 	holdAll("node-1");
-	while (said("holds") < NAMES.length) await cluster.advance("1ms");
+	while (countOf("holds") < NAMES.length) await cluster.advance("1ms");
 	if (!atOnce) {
 		holdAll("node-4");
 		await cluster.advance("1s");
@@ -66,7 +66,7 @@ it.each([
 	"the part that goes on gets a lock after its holder beyond the cut has lost it (seed %i, at once: %s)",
 	(seed, atOnce) =>
 		cut({ seed, atOnce, split: { strategy: "keep-majority" } }, async (cluster) => {
-			await advanceUntil(cluster, () => said("holds") === 2 * NAMES.length);
+			await advanceUntil(cluster, () => countOf("holds") === 2 * NAMES.length);
 			for (const [name, all] of events) {
 				expect([name, ...all.map(({ node, what }) => `${node} ${what}`)]).toEqual([
 					name,
@@ -84,7 +84,7 @@ it.each([1, 2, 3])(
 		const lostInTime: string[][] = [];
 		for (const atOnce of [false, true]) {
 			await cut({ seed, atOnce, split: { strategy: "keep-all" } }, async (cluster) => {
-				await advanceUntil(cluster, () => said("holds") === 2 * NAMES.length);
+				await advanceUntil(cluster, () => countOf("holds") === 2 * NAMES.length);
 				const names = new Map<string, string[]>();
 				for (const [name, all] of events) {
 					const order = all.map(({ node, what }) => `${node} ${what}`).join(", ");

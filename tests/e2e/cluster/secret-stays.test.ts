@@ -13,9 +13,9 @@ const KEY = scryptSync(SECRET, "skein:skein", 32, { N: 2 ** 15, r: 8, p: 1, maxm
 const MARKS = ["marker-of-a", KEY.toString("hex"), KEY.toString("base64"), KEY.toString("latin1")];
 
 /** The output of all processes. */
-let said = "";
+let output = "";
 const hear = (text: unknown): void => {
-	said += typeof text === "string" ? text : inspect(text, { depth: 12, showHidden: true, getters: true });
+	output += typeof text === "string" ? text : inspect(text, { depth: 12, showHidden: true, getters: true });
 };
 let address = "";
 let control = "";
@@ -92,6 +92,6 @@ it("the secret and its key are in no output, error, metric, page or inspected ob
 	await ended;
 	// The output contains something of each kind.
 	for (const word of [/skein_/, /guarded/, /a different `secret`/, /a peer at 127/, /at least 16/])
-		expect(said).toMatch(word);
-	for (const mark of MARKS) expect(said.includes(mark), "what must not be said").toBe(false);
+		expect(output).toMatch(word);
+	for (const mark of MARKS) expect(output.includes(mark), "what must not be said").toBe(false);
 });

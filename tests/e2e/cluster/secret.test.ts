@@ -42,8 +42,8 @@ it.each([
 	const program = await programOf(secret);
 	await expect(program.spawnFn(add, 40, 2)).rejects.toThrow(words);
 	// It says so by itself, too, because a node may make no calls.
-	const said = () => warnings.mock.calls.map(([text]) => String(text)).find((text) => /^no link/.test(text)) ?? "";
-	await expect.poll(said).toMatch(words);
+	const refusal = () => warnings.mock.calls.map(([text]) => String(text)).find((text) => /^no link/.test(text)) ?? "";
+	await expect.poll(refusal).toMatch(words);
 	await program.shutdown();
 	warnings.mockRestore();
 });
@@ -72,10 +72,10 @@ it("a node reads a new secret at SIGHUP, and the calls that run there go on", as
 		if (child.exitCode === null && child.signalCode === null) await once(child, "exit");
 		rmSync(folder, { recursive: true });
 	});
-	const said: string[] = [];
-	for (const output of [child.stdout, child.stderr]) output.on("data", (piece) => said.push(String(piece)));
-	await vi.waitFor(() => expect(said.join("")).toContain("listens on"), 30_000);
-	const [address = ""] = /tcp:\S+/.exec(said.join("")) ?? [];
+	const chunks: string[] = [];
+	for (const output of [child.stdout, child.stderr]) output.on("data", (piece) => chunks.push(String(piece)));
+	await vi.waitFor(() => expect(chunks.join("")).toContain("listens on"), 30_000);
+	const [address = ""] = /tcp:\S+/.exec(chunks.join("")) ?? [];
 	const start = async (secret: string | readonly string[]) => {
 		const program = await createRuntime({
 			secret,
@@ -90,10 +90,10 @@ it("a node reads a new secret at SIGHUP, and the calls that run there go on", as
 	await expect.poll(() => running.status).not.toBe("pending");
 	write([after]);
 	child.kill("SIGHUP");
-	await vi.waitFor(() => expect(said.join("")).toContain("was read again"), 60_000);
+	await vi.waitFor(() => expect(chunks.join("")).toContain("was read again"), 60_000);
 	expect(await (await start([after, before])).spawnFn(add, 1, 2)).toBe(3);
 	vi.spyOn(process, "emitWarning").mockReturnValue();
 	await expect((await start(before)).spawnFn(add, 1, 2)).rejects.toThrow(/a different `secret`/);
 	await running;
-	expect(said.join("")).not.toContain(after);
+	expect(chunks.join("")).not.toContain(after);
 });

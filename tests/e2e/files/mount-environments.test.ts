@@ -40,7 +40,7 @@ let far: NodeProcess;
 /** Keeps the namespace open. */
 let holder: ChildProcess;
 /** The error output of the command that was started last. */
-let said = "";
+let output = "";
 let missing: string | undefined;
 
 const deployed = (name: string): string => readFileSync(new URL(`../../../deploy/${name}`, import.meta.url), "utf8");
@@ -71,9 +71,9 @@ async function start(words: readonly string[], who: readonly string[] = []) {
 		return (await exited)[0];
 	};
 	onTestFinished(async () => void (await end("SIGKILL")));
-	said = "";
-	child.stderr.on("data", (text) => (said += text));
-	expect(await Promise.race([once(child.stdout, "data").then(() => "started"), exited.then(() => said)])).toBe(
+	output = "";
+	child.stderr.on("data", (text) => (output += text));
+	expect(await Promise.race([once(child.stdout, "data").then(() => "started"), exited.then(() => output)])).toBe(
 		"started",
 	);
 	return end;
@@ -219,7 +219,7 @@ it("the CSI driver makes, publishes and takes back a volume", async () => {
 		parameters: { address: parameters.address },
 	});
 	await expect
-		.poll(() => said)
+		.poll(() => output)
 		.toMatch(/volume fixed: its access mode allows writing.*volume fixed: these mountOptions/s);
 	const block = ask("Controller", "CreateVolume", { name: "two", volumeCapabilities: [{ block: {} }], parameters });
 	await expect(block).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });

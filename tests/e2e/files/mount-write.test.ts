@@ -47,8 +47,8 @@ async function startMount(address: string, name: string, ...more: string[]): Pro
 	const child = spawn("nsenter", command(process.execPath, CLI, "mount", address, join(place, name), ...flags));
 	mounts.push(child);
 	child.stderr.on("data", (text) => (logged += text));
-	const [said] = await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
-	expect(String(said), logged).toContain("is at");
+	const [output] = await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+	expect(String(output), logged).toContain("is at");
 }
 
 beforeAll(async () => {
@@ -363,8 +363,10 @@ it("a program that was made executable runs, and a store says that it keeps no r
 });
 
 it("a directory that is offered for reading is not mounted for writing", async () => {
-	const said = await shell(`mkdir no; ${skein} mount skein://far/fixed no --write --seed ${far.address} --cache cache`);
-	expect(said).toContain('needs files: { fixed: { folder: "…", write: true } }');
+	const output = await shell(
+		`mkdir no; ${skein} mount skein://far/fixed no --write --seed ${far.address} --cache cache`,
+	);
+	expect(output).toContain('needs files: { fixed: { folder: "…", write: true } }');
 });
 
 it.each(["close", "exit", "SIGINT"])(

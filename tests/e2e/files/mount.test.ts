@@ -60,8 +60,8 @@ async function mountAt(folder: string, copies: readonly string[], ...flags: stri
 	];
 	const child = spawn("nsenter", command(...words), { stdio: ["ignore", "pipe", "ignore"] });
 	const exited = once(child, "exit") as Promise<[number | null]>;
-	const [said] = (await Promise.race([once(child.stdout!, "data"), exited])) as [unknown];
-	expect(String(said)).toBe(`${copies[0]} is at ${folder}\n`);
+	const [output] = (await Promise.race([once(child.stdout!, "data"), exited])) as [unknown];
+	expect(String(output)).toBe(`${copies[0]} is at ${folder}\n`);
 	const end = async (signal: NodeJS.Signals): Promise<number | null> => {
 		child.kill(signal);
 		return (await exited)[0];

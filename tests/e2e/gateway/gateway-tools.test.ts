@@ -190,10 +190,10 @@ describe("with grpcurl", () => {
 			const onOutput = (): void => {
 				if (!heard.has(service) && heard.add(service).size === 3) strict.child.kill();
 			};
-			const said = await grpcurl(["grpc.health.v1.Health/Watch"], ["-d", JSON.stringify({ service })], strict, {
+			const reply = await grpcurl(["grpc.health.v1.Health/Watch"], ["-d", JSON.stringify({ service })], strict, {
 				onOutput,
 			});
-			return said.match(/[A-Z_]{5,}/g);
+			return reply.match(/[A-Z_]{5,}/g);
 		};
 		const ends = ["SERVING", "NOT_SERVING"];
 		expect(await Promise.all(["", "my_app.Functions", "other"].map(watch))).toEqual([ends, ends, ["SERVICE_UNKNOWN"]]);

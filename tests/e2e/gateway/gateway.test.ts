@@ -133,9 +133,9 @@ describe("a function behind the gateway", () => {
 		["/call/my-app/late", "[]", 504, { code: "SKEIN_TASK_DEADLINE" }],
 		["/call/my-app/count", "[-1]", 500, { name: "RangeError", detail: "down is not up" }],
 	])("%s responds to %s with %i", async (path, sent, status, problem) => {
-		const said = await curl(path, "--data", sent);
-		expect(JSON.parse(said.body)).toMatchObject({ status, ...problem });
-		expect([said.status, said.type]).toEqual([status, "application/problem+json"]);
+		const reply = await curl(path, "--data", sent);
+		expect(JSON.parse(reply.body)).toMatchObject({ status, ...problem });
+		expect([reply.status, reply.type]).toEqual([status, "application/problem+json"]);
 	});
 
 	it("refuses a body that is too long or compressed, and another method", async () => {

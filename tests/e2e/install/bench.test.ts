@@ -11,14 +11,14 @@ const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 const WITHOUT = new URL("../fixtures/without-nats-server.mjs", import.meta.url).href;
 
 /** Returns the text of the three rows that need nats-server. */
-async function benchNats(env: NodeJS.ProcessEnv): Promise<{ result: CommandResult; said: string[] }> {
+async function benchNats(env: NodeJS.ProcessEnv): Promise<{ result: CommandResult; statuses: string[] }> {
 	const args = ["benchmarks/dist/main.js", "--quick", "--rounds", "1", "--match", "NATS"];
 	const result = await runCommand(process.execPath, args, {
 		cwd: ROOT,
 		env: { NODE_OPTIONS: `--import ${WITHOUT}`, ...env },
 	});
 	const rows = result.stdout.split("\n").filter((line) => line.startsWith("| remote"));
-	return { result, said: rows.map((row) => row.split(" | ")[1]!) };
+	return { result, statuses: rows.map((row) => row.split(" | ")[1]!) };
 }
 
 describe("the benchmarks", () => {
@@ -30,8 +30,8 @@ describe("the benchmarks", () => {
 	});
 
 	it("skip the rows that need nats-server where it is not installed", async () => {
-		const { result, said } = await benchNats({});
-		expect(said).toEqual(Array(3).fill("skipped: nats-server is not installed"));
+		const { result, statuses } = await benchNats({});
+		expect(statuses).toEqual(Array(3).fill("skipped: nats-server is not installed"));
 		expect(result.stderr).toContain("over NATS, one thread, 1 in flight, p50: skipped: nats-server is not installed");
 		expect(result.code).toBe(0);
 	});
@@ -55,8 +55,10 @@ describe("the benchmarks", () => {
 	});
 
 	it("keep their results when a contestant fails", async () => {
-		const { result, said } = await benchNats({ FOUND_BY_PARENT: "1" });
-		expect(said, result.stderr).toEqual(Array(3).fill(expect.stringMatching(/^failed: skein: .*missing nats-server/)));
+		const { result, statuses } = await benchNats({ FOUND_BY_PARENT: "1" });
+		expect(statuses, result.stderr).toEqual(
+			Array(3).fill(expect.stringMatching(/^failed: skein: .*missing nats-server/)),
+		);
 		expect(result.code).toBe(1);
 	});
 });

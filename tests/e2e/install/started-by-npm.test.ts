@@ -19,11 +19,11 @@ it.each([
 		cwd: project.folder,
 		stdio: ["ignore", "pipe", "inherit"],
 	});
-	let said = "";
+	let output = "";
 	for await (const piece of npm.stdout) {
-		said += String(piece);
-		if (/ runs/.test(said)) npm.kill(signal);
+		output += String(piece);
+		if (/ runs/.test(output)) npm.kill(signal);
 	}
 	// The output has ended, so nobody has it any longer.
-	expect(said).toMatch(/ runs/);
+	expect(output).toMatch(/ runs/);
 });

@@ -176,11 +176,11 @@ it("makes a form from the types that a function imports, on a node without a com
 	const args = [CLI, "node", "--transport", `unix://${join(folder, "plain")}`, "--threads", "1", ...entries];
 	const node = spawn(process.execPath, args, { env, stdio: ["ignore", "pipe", "pipe"] });
 	onTestFinished(() => void node.kill("SIGKILL"));
-	let said = "";
-	node.stderr.on("data", (text) => (said += text));
+	let output = "";
+	node.stderr.on("data", (text) => (output += text));
 	// The node prints its address when it is ready.
 	await once(node.stdout, "data");
-	const address = await vi.waitFor(() => /the dashboard is at (\S+)\n/.exec(said)![1]!, TIMEOUT_MS);
+	const address = await vi.waitFor(() => /the dashboard is at (\S+)\n/.exec(output)![1]!, TIMEOUT_MS);
 	const page = await openPage();
 	await page.goto(address);
 	await page.getByRole("link", { name: "Functions" }).click();

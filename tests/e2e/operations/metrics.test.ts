@@ -50,13 +50,13 @@ afterAll(async () => {
 	rmSync(folder, { recursive: true, force: true });
 });
 
-async function promtool(args: readonly string[], input = ""): Promise<readonly [said: string, code: number | null]> {
+async function promtool(args: readonly string[], input = ""): Promise<readonly [printed: string, code: number | null]> {
 	const check = spawn("promtool", args, { stdio: ["pipe", "pipe", "pipe"] });
-	const said: string[] = [];
-	for (const output of [check.stdout, check.stderr]) output.on("data", (piece) => said.push(String(piece)));
+	const printed: string[] = [];
+	for (const output of [check.stdout, check.stderr]) output.on("data", (piece) => printed.push(String(piece)));
 	check.stdin.end(input);
 	const [code] = await once(check, "close");
-	return [said.join(""), code];
+	return [printed.join(""), code];
 }
 
 it("finds nothing to complain of in the text", async (context) => {

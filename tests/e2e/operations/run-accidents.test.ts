@@ -47,8 +47,8 @@ describe("skein run", () => {
 		const run = spawn(process.execPath, [CLI, "run", fixture("run-code.mjs"), "--", file], {
 			stdio: ["ignore", "pipe", "inherit"],
 		});
-		const [said] = (await once(run.stdout, "data")) as [Buffer];
-		const pid = Number(said.toString());
+		const [output] = (await once(run.stdout, "data")) as [Buffer];
+		const pid = Number(output.toString());
 		expect(alive(pid)).toBe(true);
 		run.kill("SIGKILL");
 		await vi.waitFor(() => expect(alive(pid)).toBe(false), { timeout: 20_000 });

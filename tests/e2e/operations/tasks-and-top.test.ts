@@ -258,8 +258,8 @@ it("says what is wrong, and what a call waits for inside its node", async () => 
 	expect(await waits).toBe(3);
 	const outer = program.spawnFn(callUntilAborted);
 	await vi.waitFor(async () => {
-		const said = await skein("explain", outer.id);
-		expect(said.stdout).toMatch(/is waiting for skein-e2e\/untilAborted \(task \S+\), which has been on a for/);
+		const explained = await skein("explain", outer.id);
+		expect(explained.stdout).toMatch(/is waiting for skein-e2e\/untilAborted \(task \S+\), which has been on a for/);
 	}, 60_000);
 	outer.abort();
 	await outer.outcome();

@@ -43,10 +43,10 @@ const PROGRAM = { "app.ts": APP, "say.ts": SAY, "worker.ts": WORKER, "circle.ts"
 describe("node --import skein/register", () => {
 	it("runs TypeScript with the macro in the program, its worker threads and its child processes", async () => {
 		await using program = createProgram(PROGRAM);
-		const { said, stderr, status } = await program.run("app.ts", withMacro());
+		const { printed, stderr, status } = await program.run("app.ts", withMacro());
 		expect(stderr).toBe("");
 		expect(status).toBe(0);
-		expect(said).toMatchObject([
+		expect(printed).toMatchObject([
 			{ where: "program", registered: ["my-app/paint"], mark: REGISTER },
 			{ where: "worker", registered: ["my-app/paint"], called: "red" },
 			{ where: "program", registered: ["my-app/paint"], mark: REGISTER },
@@ -55,18 +55,18 @@ describe("node --import skein/register", () => {
 
 	it("loads the program's entry in a thread once, as its functions only, also when a circle of imports meets it", async () => {
 		await using program = createProgram(PROGRAM);
-		const { said } = await program.run("app.ts", withMacro({ args: ["child"] }));
-		expect(said).toHaveLength(1);
+		const { printed } = await program.run("app.ts", withMacro({ args: ["child"] }));
+		expect(printed).toHaveLength(1);
 		const inThread = await program.run("app.ts", withMacro());
-		expect(inThread.said.filter((one) => (one as { where: string }).where === "worker")).toMatchObject([
+		expect(inThread.printed.filter((one) => (one as { where: string }).where === "worker")).toMatchObject([
 			{ same: true },
 		]);
 	});
 
 	it("shows the user's lines in the stacks of worker threads", async () => {
 		await using program = createProgram(PROGRAM);
-		const { said } = await program.run("app.ts", withMacro());
-		const { stack } = said[1] as { stack: string[] };
+		const { printed } = await program.run("app.ts", withMacro());
+		const { stack } = printed[1] as { stack: string[] };
 		expect(stack[0]).toBe("RangeError: no red");
 		expect(stack[1]).toMatch(/app\.ts:10:19\)?$/);
 	});
@@ -105,11 +105,11 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 
 	it("may be imported twice", async () => {
 		await using program = createProgram(PROGRAM);
-		const { said } = await program.run("app.ts", {
+		const { printed } = await program.run("app.ts", {
 			args: ["child"],
 			execArgv: ["--import", REGISTER, "--import", `${REGISTER}?again`],
 		});
-		expect(said).toMatchObject([{ registered: ["my-app/paint"], mark: REGISTER }]);
+		expect(printed).toMatchObject([{ registered: ["my-app/paint"], mark: REGISTER }]);
 	});
 
 	it("survives threads that end one after the other", async () => {
@@ -121,7 +121,7 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 				console.log(JSON.stringify("survived"));`,
 			"worker.ts": "export const a: number = 1;",
 		});
-		expect((await program.run("app.mjs", withMacro())).said).toEqual(["survived"]);
+		expect((await program.run("app.mjs", withMacro())).printed).toEqual(["survived"]);
 	});
 
 	it("shows a syntax error as the user's line, not as a stack of this tool", async () => {
@@ -153,9 +153,9 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 			"node_modules/installed/package.json": '{ "name": "installed", "type": "module", "exports": "./index.js" }',
 			"node_modules/installed/index.js": code,
 		});
-		const { said, stderr } = await program.run("app.mjs", withMacro());
+		const { printed, stderr } = await program.run("app.mjs", withMacro());
 		expect(stderr).toBe("");
-		expect(said).toEqual([["my-app/f", "other/f"]]);
+		expect(printed).toEqual([["my-app/f", "other/f"]]);
 	});
 
 	it("leaves the built modules of the runtime itself alone, which the registration needs", async () => {
@@ -168,8 +168,8 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 			"mine/package.json": '{ "name": "@mine/kernel", "type": "module" }',
 			"mine/index.js": code,
 		});
-		const { said } = await program.run("app.mjs", withMacro());
-		expect(said).toEqual([[{ errorClass: "@mine/kernel/SkeinError", fn: "SkeinError" }]]);
+		const { printed } = await program.run("app.mjs", withMacro());
+		expect(printed).toEqual([[{ errorClass: "@mine/kernel/SkeinError", fn: "SkeinError" }]]);
 	});
 
 	it("finds the runtime for a package that does not depend on it itself", async () => {
@@ -178,9 +178,9 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 			"app.ts": `import ${JSON.stringify(apart.url("lib.ts"))}; console.log(JSON.stringify(globalThis.registered));`,
 		});
 		apart.write({ "node_modules/skein/package.json": '{ "name": "skein", "exports": {} }' });
-		const { said, stderr } = await program.run("app.ts", withMacro());
+		const { printed, stderr } = await program.run("app.ts", withMacro());
 		expect(stderr).toBe("");
-		expect(said).toEqual([[{ errorClass: "my-app/LibError", fn: "LibError" }]]);
+		expect(printed).toEqual([[{ errorClass: "my-app/LibError", fn: "LibError" }]]);
 	});
 
 	it.each([
@@ -196,9 +196,9 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 			"deep/other.ts": "",
 		});
 		const [, query = ""] = specifier.split("?");
-		const { said, stderr } = await program.run("app.ts", withMacro());
+		const { printed, stderr } = await program.run("app.ts", withMacro());
 		expect(stderr).toBe("");
-		expect(said).toEqual([program.url(name) + (query === "" ? "" : `?${query}`)]);
+		expect(printed).toEqual([program.url(name) + (query === "" ? "" : `?${query}`)]);
 	});
 
 	it("prefers a .js file that exists", async () => {
@@ -207,7 +207,7 @@ const inline = distributed((): void => tagged()); try { inline(); } catch (error
 			"lib.ts": 'export const lib = "ts";',
 			"lib.js": 'export const lib = "js";',
 		});
-		expect((await program.run("app.ts", withMacro())).said).toEqual(["js"]);
+		expect((await program.run("app.ts", withMacro())).printed).toEqual(["js"]);
 	});
 
 	it("says which file is missing when there is neither", async () => {

@@ -132,13 +132,13 @@ describe.each([
 	it("a handle that is awaited after the fact says the same as its outcome", () =>
 		holds(async ({ calls, outcomes }) => {
 			for (const [number, outcome] of outcomes.entries()) {
-				const said = await calls[number]!.handle.then(
+				const settled = await calls[number]!.handle.then(
 					(value) => ({ value }),
 					(error: unknown) => ({ error }),
 				);
-				if (outcome.status === "ok") expect(said).toEqual({ value: outcome.value });
-				else if (outcome.status === "threw") expect(said).toEqual({ error: outcome.error });
-				else expect((said as { error: unknown }).error).toBeInstanceOf(JoinError);
+				if (outcome.status === "ok") expect(settled).toEqual({ value: outcome.value });
+				else if (outcome.status === "threw") expect(settled).toEqual({ error: outcome.error });
+				else expect((settled as { error: unknown }).error).toBeInstanceOf(JoinError);
 			}
 		}));
 
