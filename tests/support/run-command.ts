@@ -60,6 +60,15 @@ export async function runCommand(
 	return { code, signal, stdout, stderr };
 }
 
+/** From /proc. A process that has exited, and that its parent has not reaped yet, does not count. */
+export function isRunning(pid: number): boolean {
+	try {
+		return !/^.*\) Z/s.test(readFileSync(`/proc/${pid}/stat`, "latin1"));
+	} catch {
+		return false;
+	}
+}
+
 /** Returns the child processes of `pid`, and their children, from /proc. */
 export function childrenOf(pid: number): number[] {
 	const parents = new Map<number, number>();

@@ -1,5 +1,6 @@
 // Tests when a drain ends. The conformance suite has a drain after a lost node in each real store.
-import type { Clock } from "@skein/kernel";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { drainRuns } from "../src/drain-runs.js";
 import type { RunStore } from "../src/run-store.js";
@@ -12,23 +13,17 @@ interface Story {
 
 /** Drains in virtual time, with a grace of 10 s. */
 async function drain({ endsAt, isLeased }: Story): Promise<{ at: number; hasLostRuns: boolean }> {
-	let now = 0;
-	const clock: Clock = {
-		now: () => now,
-		schedule(delay, callback) {
-			now += delay;
-			setImmediate(callback);
-			return { cancel: () => undefined };
-		},
-	};
+	const clock = createVirtualClock();
 	const store = {
 		setDrained: async () => undefined,
-		count: async () => ({ running: now < endsAt ? 1 : 0 }),
+		count: async () => ({ running: clock.now() < endsAt ? 1 : 0 }),
 		list: async () => ({ runs: [] }),
-		transfer: { isBusy: async () => now < endsAt && isLeased(now) },
+		transfer: { isBusy: async () => clock.now() < endsAt && isLeased(clock.now()) },
 	} as unknown as RunStore;
-	const outcome = await drainRuns(store, clock, 10_000);
-	return { at: now, ...outcome };
+	const drained = drainRuns(store, clock, 10_000);
+	do await nextTurn();
+	while (clock.step(Number.POSITIVE_INFINITY));
+	return { at: clock.now(), ...(await drained) };
 }
 
 it("a drain waits as long as a node renews the lease of a run", async () => {

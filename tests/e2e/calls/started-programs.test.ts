@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { isRunning } from "../../support/run-command.js";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import {
 	blockBesidePrograms,
@@ -15,15 +16,6 @@ import {
 
 const folder = mkdtempSync(join(tmpdir(), "skein-programs-"));
 afterAll(() => rmSync(folder, { recursive: true }));
-
-/** An entry of a program that has ended, and that the system keeps for its parent, does not count. */
-function isThere(id: number): boolean {
-	try {
-		return !/^.*\) Z/s.test(readFileSync(`/proc/${id}/stat`, "latin1"));
-	} catch {
-		return false;
-	}
-}
 
 async function until(isSo: () => boolean): Promise<void> {
 	while (!isSo()) await new Promise((turn) => setImmediate(turn));
@@ -55,7 +47,7 @@ describe.each(["threads", "a node"] as const)("on %s", (place) => {
 	async function startedBy(call: { readonly progress: AsyncIterator<unknown> }): Promise<number[]> {
 		const [programs, detached] = (await call.progress.next()).value as [number[], number];
 		left.push(detached);
-		expect([...programs, detached].map(isThere)).toEqual(Array(8).fill(true));
+		expect([...programs, detached].map(isRunning)).toEqual(Array(8).fill(true));
 		return programs;
 	}
 
@@ -66,15 +58,15 @@ describe.each(["threads", "a node"] as const)("on %s", (place) => {
 		const call = program.spawnFn(waitForPrograms);
 		const programs = await startedBy(call);
 		stop(call);
-		await until(() => !programs.some(isThere));
-		expect(isThere(left[0]!)).toBe(true);
+		await until(() => !programs.some(isRunning));
+		expect(isRunning(left[0]!)).toBe(true);
 	});
 
 	it("they end with a task that blocks its thread", async () => {
 		const call = program.spawnFn(blockBesidePrograms);
 		const programs = await startedBy(call);
 		call.abort();
-		await until(() => !programs.some(isThere));
+		await until(() => !programs.some(isRunning));
 	});
 
 	it("a program ends for which the thread waits in the system", async () => {
@@ -82,9 +74,9 @@ describe.each(["threads", "a node"] as const)("on %s", (place) => {
 		const call = program.spawnFn(waitInSystem, file.replace(" ", "-"));
 		await until(() => existsSync(file.replace(" ", "-")));
 		const programs = readFileSync(file.replace(" ", "-"), "latin1").trim().split(" ").map(Number);
-		expect(programs.map(isThere)).toEqual([true, true]);
+		expect(programs.map(isRunning)).toEqual([true, true]);
 		call.abort();
-		await until(() => !programs.some(isThere));
+		await until(() => !programs.some(isRunning));
 	});
 
 	it("those of a task that has returned go on, also when its thread is ended", async () => {
@@ -94,6 +86,6 @@ describe.each(["threads", "a node"] as const)("on %s", (place) => {
 		await program.spawnFn(leavePrograms).then((ids) => left.push(...ids));
 		other.kill();
 		await other.outcome();
-		expect(programs.map(isThere)).toEqual(Array(7).fill(true));
+		expect(programs.map(isRunning)).toEqual(Array(7).fill(true));
 	});
 });

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { createRuntime, distributed, place, threadLocal } from "skein";
 import { createTestCluster } from "skein/testing";
 import { afterAll, describe, expect, it, vi } from "vitest";
+import { isRunning } from "../../support/run-command.js";
 import { userProject } from "../../support/user-project.js";
 import {
 	compile,
@@ -26,15 +27,6 @@ const oneThread = () => createRuntime({ pool: { threads: 1 } });
 const until = (isSo: () => boolean | Promise<boolean>) => vi.waitUntil(isSo, { timeout: 50_000 });
 const firstReport = async <T>(call: PromiseLike<T> & { readonly progress: AsyncIterator<unknown> }): Promise<T> =>
 	(await call.progress.next()).value as T;
-
-/** A process that has ended, and whose entry the system keeps for its parent, does not count. */
-function isRunning(pid: number): boolean {
-	try {
-		return !/^.*\) Z/s.test(readFileSync(`/proc/${pid}/stat`, "latin1"));
-	} catch {
-		return false;
-	}
-}
 
 describe("a threadLocal in a worker thread", () => {
 	it("is made once, outside of the first task, survives its abort, and is disposed of at shutdown", async () => {

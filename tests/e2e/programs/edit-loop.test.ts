@@ -5,7 +5,7 @@ import { SourceMap } from "node:module";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
-import { childrenOf, runCommand } from "../../support/run-command.js";
+import { childrenOf, isRunning, runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { type UserProject, userProject } from "../../support/user-project.js";
 
@@ -34,14 +34,6 @@ function start(project: UserProject, ...args: string[]) {
 		return match[1] ?? match[0];
 	}
 	return { child, ended, next, temporary };
-}
-
-function isRunning(pid: number): boolean {
-	try {
-		return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
-	} catch {
-		return false;
-	}
 }
 
 function saveByRename({ folder }: UserProject, name: string, text: string): void {

@@ -1,11 +1,12 @@
 // Takes the patterns of `examples/workflows` through crashes and deploys of their node, and checks what the outside world has seen.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { ROOT } from "../../support/install-skein.js";
+import { removeDirectory } from "../../support/remove-directory.js";
 import { CLI } from "../../support/start-node.js";
 
 const MAIN = join(ROOT, "examples/workflows/main.ts");
@@ -34,7 +35,7 @@ it.each(["SIGKILL", "SIGTERM"] as const)(
 			onTestFinished(() => void child.kill("SIGKILL"));
 			return child;
 		};
-		onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+		onTestFinished(() => removeDirectory(folder));
 		const requests = (): string[] =>
 			(existsSync(ledger) ? readdirSync(ledger) : [])
 				.map((name) => join(ledger, name))
