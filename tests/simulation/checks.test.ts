@@ -160,7 +160,7 @@ describe("replies of an actor that no order explains", () => {
 		expect(await found("order", program)).toContain("add(true) returns 1, but an actor that loses nothing returns 2");
 	});
 
-	it("nothing is said of an actor whose replies depend on the time", () =>
+	it("does not report an actor whose replies depend on the time", () =>
 		explore((world) => sellTwice(world, true, () => actorOf(Tickets, "opera").stamp()), { runs: 1, nodes: 1 }));
 
 	it("nothing is found when calls are lost at any moment", () =>

@@ -33,7 +33,7 @@ it("an idempotent call is retried if its task ends with the AbortError that a st
 		expect(stays.map(({ isAborted }) => isAborted)).toEqual([true, false]);
 	}));
 
-it("no call overtakes those that were sent into a cut, and of which the node has not said yet whether they have begun", () =>
+it("no call overtakes those that were sent into a network partition, until the node reports whether they have begun", () =>
 	once(async ({ cluster }) => {
 		const send = (call: number): Promise<unknown> => endOf(place().onNode("node-1").spawnFn(workOnce, call, 5));
 		cluster.delay("program", "node-1", "100ms");

@@ -87,7 +87,7 @@ describe("the load of a peer", () => {
 	const state = (running: number) =>
 		({ kind: "state", state: { free: { cpu: 4 }, running, draining: false } }) as const;
 
-	it("is what it said at first, and what this node sent there since", () => {
+	it("is its first reported load, plus the calls that this node has sent to it", () => {
 		const a = peer({ state: { free: {}, running: 2, draining: false } });
 		expect(a.running).toBe(2);
 		a.count(1);
@@ -123,7 +123,7 @@ describe("what is free on a peer", () => {
 		expect(a.free).toEqual({ cpu: 3, gpu: 2 });
 	});
 
-	it("is booked on a value of its own: what the peer said stays as it was", () => {
+	it("is reserved on a copy, and leaves the peer's report unchanged", () => {
 		const { peer: hello } = linkTo("a");
 		const a = new Member({ ...hello, name: "a" }, () => true);
 		a.meet(hello);

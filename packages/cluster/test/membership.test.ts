@@ -140,7 +140,7 @@ describe("a node that joins", () => {
 });
 
 describe("a peer", () => {
-	it("stands in the view with what it said of itself, and its owner gets the link first (M2)", () => {
+	it("appears in the view as it described itself, and its owner gets the link first (M2)", () => {
 		const { membership, events, peersOf } = setUp();
 		const link = linkTo("a", { functions: [{ id: "app/f", contract: "", serves: [], aliases: [] }] });
 		membership.accept(link);
@@ -251,7 +251,7 @@ describe("a peer", () => {
 		expect(events).toEqual(["news of a, view self a", "news of a, view self a"]);
 	});
 
-	it("is busy in the view while it is said to be, and known by the port of the thread that says so", () => {
+	it("is busy in the view while it is reported busy, and has the port of its heartbeat thread", () => {
 		const { membership, events } = setUp();
 		membership.accept(linkTo("a"));
 		const peer = membership.find("a")!;
@@ -340,7 +340,7 @@ describe("a seed", () => {
 		expect(names()).toEqual(["self", "a"]);
 	});
 
-	it("is missing, with the reason, by the time that its node is said to be gone", async () => {
+	it("is missing, with the reason, by the time that its node is reported as gone", async () => {
 		const seen: unknown[] = [];
 		const link = linkTo("a");
 		const membership = createMembership({

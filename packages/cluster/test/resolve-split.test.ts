@@ -73,7 +73,7 @@ describe("of a partition", () => {
 		}
 	});
 
-	it("a quorum must be said", () => {
+	it("needs a quorum for static-quorum", () => {
 		expect(() => decide("a", "b", { strategy: "static-quorum" })).toThrow(
 			"needs a quorum that is a whole number of 1 or more, not undefined",
 		);

@@ -175,7 +175,7 @@ class Unneeded { static x = console.log("ran"); }`);
 		expect(registered.sort()).toEqual(["my-app/Images.thumb", "my-app/MyError", "my-app/constant", "my-app/tagged"]);
 	});
 
-	it("keeps what is said of an actor below its class, with what that needs", () => {
+	it("keeps the options of an actor below its class, and the declarations that they use", () => {
 		const source = 'const MAY = ["name"];\nexport class Room { name() {} }\nactor(Room, { reentrant: MAY });';
 		const code = `import { actor, spawnActor } from "skein";\n${source}\nconst room = spawnActor(Room);`;
 		const made = transformSource({ code, file: "/p/app.js", packageName: "my-app", slice: true })!.code;

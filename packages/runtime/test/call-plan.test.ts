@@ -231,7 +231,7 @@ describe("overrides that cannot be", () => {
 		}
 	});
 
-	it("are accepted when the function is idempotent, or is said to be", () => {
+	it("are accepted when the function is idempotent, or is declared to be", () => {
 		expect(plan({ idempotent: true }, undefined, { retries: 2 }).retries).toBe(2);
 		expect(plan({}, { idempotent: true, retries: 2 }).retries).toBe(2);
 	});

@@ -34,7 +34,7 @@ it("warns within five seconds about an address that does not respond, and about 
 	]);
 });
 
-it("says nothing of an address whose node has responded and then ended", () => {
+it("does not warn of an address whose node has responded and then ended", () => {
 	const clock = createVirtualClock();
 	let addresses: KnownAddress[] = [{ uri: "tcp://a:1", state: "met" }];
 	const told = new ClusterWarnings(() => ({ nodes: [], addresses }), clock);

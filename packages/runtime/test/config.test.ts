@@ -388,7 +388,7 @@ describe("the environment", () => {
 		expect(warnings).toEqual([expect.stringContaining("SKEIN_SECRET has surrounding quotes")]);
 	});
 
-	it("says nothing of variables of others, of its own that are not configuration, and of unset ones", () => {
+	it("does not warn of other programs' variables, of its own that are not configuration, or of unset ones", () => {
 		const environment = {
 			PATH: "/bin",
 			MY_SKEIN_TRANSPORT: "x",

@@ -127,7 +127,7 @@ describe("a placer", () => {
 		expect(new Set(options).size).toBe(inputs.length);
 	});
 
-	it("keeps what was said when the caller's own object changes later", () => {
+	it("keeps its options when the caller's own object changes later", () => {
 		const { root, ask } = setUp();
 		const values = ["a"];
 		const required = { terms: [{ expressions: [{ key: "zone", operator: "In" as const, values }] }] };
@@ -148,7 +148,7 @@ describe("a placer", () => {
 		expect(ask(root.withNodeSelector(cycle as never)).nodeSelector).toMatchObject({ self: {} });
 	});
 
-	it("forgets words, not their meaning, when very many were said", () => {
+	it("gives the right options after 1,000 different ones", () => {
 		const { root, ask } = setUp();
 		for (let timeout = 1; timeout <= 1_000; timeout += 1) expect(ask(root.withTimeout(timeout))).toEqual({ timeout });
 		expect(ask(root.withTimeout(1))).toEqual({ timeout: 1 });

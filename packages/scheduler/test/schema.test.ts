@@ -57,7 +57,7 @@ describe("a cluster's schema", () => {
 	])("with a %s that no label can have is refused", (_, schema, field) => {
 		expect(() => defineCluster(schema)).toThrow(`${field}: `);
 	});
-	it("that says nothing of labels lets any by", () => {
+	it("that declares no labels accepts any", () => {
 		expect(defineCluster({}).request({ nodeSelector: { any: "thing" } })).toEqual({ nodeSelector: { any: "thing" } });
 	});
 });

@@ -124,7 +124,7 @@ describe("a list of revoked certificates", () => {
 		expect(await new CertificateFiles(files).read((problem) => expect.unreachable(problem))).toBe(true);
 	});
 
-	it("keeps what a file said before while the file cannot be read", async () => {
+	it("keeps the last contents of a file while the file cannot be read", async () => {
 		const path = join(folder, "later.txt");
 		writeFileSync(path, "node-a\n");
 		const list = new RevokedList([`file:${path}`, "node-x"]);

@@ -153,7 +153,7 @@ it("an actor that hangs while somebody stops it responds again", async () => {
 	await stopped;
 });
 
-it("an actor that is replaced while its node stops goes on elsewhere, and nothing is said to be unsaved", async () => {
+it("an actor that is replaced while its node stops goes on elsewhere, and no state is reported as unsaved", async () => {
 	const printed = vi.spyOn(console, "log");
 	onTestFinished(() => printed.mockRestore());
 	const cart = run(() => actorOf(Cart, "ann"));

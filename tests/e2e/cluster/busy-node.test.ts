@@ -110,7 +110,7 @@ describe("a program whose own main loop is held up longer than a link may be sil
 });
 
 describe("a node that is busy, then frozen", () => {
-	it("is gone when its thread has said nothing for as long as a link may be silent", async () => {
+	it("is gone when its thread has sent no heartbeat for as long as a link may be silent", async () => {
 		await start("tcp://127.0.0.1:0");
 		const handle = program.spawnFn(untilStopped);
 		child.send(60_000);

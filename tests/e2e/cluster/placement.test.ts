@@ -63,7 +63,7 @@ describe("calls that go by what runs", () => {
 		await db;
 	});
 
-	it("keep others away that said nothing of them, as long as they run", async () => {
+	it("keep away calls that have no affinity of their own, as long as they run", async () => {
 		const selector = { function: "skein-e2e/whereAmI" };
 		const alone = program
 			.place()

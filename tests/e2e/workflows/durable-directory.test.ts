@@ -130,7 +130,7 @@ it("a node that was started before the first durable call of its directory takes
 	expect((await node).code).toBe(0);
 });
 
-it("a node that may have links to other machines refuses, unless somebody has said where the runs are", async () => {
+it("a node that may have links to other machines refuses, unless a store is configured", async () => {
 	const listening = { transport: "tcp://0.0.0.0:0", insecure: true, pool: { threads: 0 } } as const;
 	using project = userProject({});
 	const refused = await createRuntime(listening);

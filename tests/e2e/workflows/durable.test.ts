@@ -196,7 +196,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(lines()).toEqual(["3 on program"]);
 		}));
 
-	it("a schedule runs at its times, once however often it is said, until it is cancelled", (context) => {
+	it("a schedule runs at its times, once however often it is registered, until it is cancelled", (context) => {
 		needProcesses(context);
 		return runtime.run(async () => {
 			const every = (cron: string) => durable({ cron }).spawnFn(sendInvoice, log, 5);

@@ -215,7 +215,7 @@ describe("at its exact location is reported", () => {
 	});
 });
 
-describe("nothing is said of", () => {
+describe("there is no diagnostic for", () => {
 	it.each<[string, string]>([
 		[
 			"a cache that fills itself",

@@ -43,7 +43,7 @@ it(`a stream that gets ${rounds} mutated messages lives, or ends with an error, 
 		console.log(`${rounds} messages, ${ended} streams ended, ${delivered} deliveries, RSS ${grown >> 20} MiB more`);
 }, 3_600_000);
 
-it("whoever publishes mutated messages on a node's subjects harms neither its links nor its door (W113)", async ({
+it("whoever publishes mutated messages on a node's subjects harms neither its links nor its listener (W113)", async ({
 	skip,
 }) => {
 	const server = await startNatsServer();
