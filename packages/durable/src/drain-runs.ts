@@ -5,24 +5,33 @@ import type { RunStore } from "./run-store.js";
 
 const POLL_MS = 500;
 
+interface DrainLimits {
+	/** For how many milliseconds all leases must stay expired. After an outage, nodes need time to renew theirs. */
+	readonly grace: number;
+	/** The time of the clock at which the wait ends, even if runs are still running. */
+	readonly deadline: number;
+}
+
 /**
  * The runs of a lost node keep the status `running` until another node recovers them, which may never happen in a drained
  * queue. So the wait also ends once their leases have expired.
- *
- * @param grace for how many milliseconds all leases must stay expired. After an outage, nodes need time to renew theirs
- * @returns whether such runs remain
  */
-export async function drainRuns(store: RunStore, clock: Clock, grace: number): Promise<{ hasLostRuns: boolean }> {
+export async function drainRuns(
+	store: RunStore,
+	clock: Clock,
+	{ grace, deadline }: DrainLimits,
+): Promise<"drained" | "leases-expired" | "timed-out"> {
 	await store.setDrained(true);
 	let expiredSince: number | undefined;
 	while (await areRunning(store)) {
 		const checkedAt = clock.now();
 		if (await store.transfer.isBusy()) expiredSince = undefined;
 		else if (expiredSince === undefined) expiredSince = clock.now();
-		else if (checkedAt - expiredSince >= grace) return { hasLostRuns: true };
+		else if (checkedAt - expiredSince >= grace) return "leases-expired";
+		if (checkedAt >= deadline) return "timed-out";
 		await wait(clock, POLL_MS);
 	}
-	return { hasLostRuns: false };
+	return "drained";
 }
 
 async function areRunning(store: RunStore): Promise<boolean> {

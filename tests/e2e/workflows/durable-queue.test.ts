@@ -44,8 +44,13 @@ it("a drained queue keeps all calls, finishes those that run, and starts no othe
 		const gate = join(folder, "gate");
 		const first = await durable().spawnFn(sendSlowly, log, gate);
 		await expect.poll(() => existsSync(log)).toBe(true);
+		expect(await command("drain", "--timeout", "1ms")).toMatchObject({
+			code: 1,
+			stdout: "",
+			stderr: expect.stringContaining("runs are still running after 1ms"),
+		});
+		expect((await command("list")).stderr).toContain("the queue is drained");
 		const drained = command("drain");
-		await expect.poll(async () => (await command("list")).stderr).toContain("the queue is drained");
 		const later = [
 			await durable().spawnFn(sendSlowly, log, gate),
 			await durable({ priority: 1 }).spawnFn(sendSlowly, log, gate),

@@ -131,7 +131,9 @@ export function leaseCases(it: Declare): void {
 				const { id } = await world.start(lost, undefined, { head });
 				lost.freeze();
 				await lost.claims.stop();
-				expect(await drainRuns(world.store, realClock, 0)).toEqual({ hasLostRuns: true });
+				expect(await drainRuns(world.store, realClock, { grace: 0, deadline: Number.POSITIVE_INFINITY })).toBe(
+					"leases-expired",
+				);
 				await world.store.setDrained(false);
 				expect(countsOf(await world.expectNext(await world.node(), id))).toEqual({ attempts: 1, lost: 1 });
 			},

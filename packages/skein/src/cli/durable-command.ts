@@ -1,6 +1,5 @@
 /** `skein durable` shows the runs in a store, retries or cancels them, and drains the queue. */
 import {
-	drainRuns,
 	hasRuns,
 	journalLines,
 	nameEffectsAfter,
@@ -10,10 +9,11 @@ import {
 	schemaSql,
 	valueBytes,
 } from "@skein/durable/service";
-import { nearestName, realClock } from "@skein/kernel";
+import { nearestName } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
 import { chosenRuns, type Filters, idOf, requireMatch } from "./chosen-runs.js";
+import { drainQueue } from "./drain-queue.js";
 import { reportIgnored } from "./ignored-arguments.js";
 import { type MoveFlags, moveCommand } from "./move-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
@@ -47,7 +47,10 @@ const FLAGS = {
 		help: "list: the maximum number of runs of each kind, oldest first; default 100, or all with a filter. retry, cancel: the maximum number of matching runs to change",
 	},
 	to: { type: "string", help: "move: the target, file:<directory> or postgres://…" },
-	timeout: { type: "string", help: "move: how long to wait for running runs; default 10m" },
+	timeout: {
+		type: "string",
+		help: "drain, move: how long to wait for running runs; default: no limit for drain, 10m for move",
+	},
 	json: { type: "boolean", help: "list, show, move: print JSON" },
 } as const;
 
@@ -76,6 +79,7 @@ const OWN_FLAGS: Readonly<Record<string, FlagNames>> = {
 	retry: ["step"],
 	cancel: ["force"],
 	replay: ["entry"],
+	drain: ["timeout"],
 	move: ["to", "timeout", "json"],
 };
 
@@ -89,8 +93,6 @@ interface VerbRequest {
 	readonly limit: number | undefined;
 	readonly filters: Filters;
 	readonly step: string | undefined;
-	/** Milliseconds. */
-	readonly lease: number;
 }
 
 /** Runs after the store is closed, and returns the exit code. */
@@ -147,14 +149,6 @@ const VERBS: Readonly<Record<string, (request: VerbRequest) => Promise<Later | u
 			);
 		};
 	},
-	async drain({ store, lease }) {
-		const { hasLostRuns } = await drainRuns(store, realClock, lease);
-		if (hasLostRuns)
-			printError(
-				"skein: some runs are still listed as running, but their node is lost or blocked and their leases have expired; they continue after `skein durable resume`",
-			);
-		print("no durable run is running, and nodes take none until `skein durable resume`");
-	},
 	async resume({ store }) {
 		await store.setDrained(false);
 		print("nodes take durable runs again");
@@ -174,8 +168,8 @@ export async function durableCommand(args: string[]): Promise<number> {
 	}
 	const [verb = "", name, ...rest] = positionals;
 	const run = Object.hasOwn(VERBS, verb) ? VERBS[verb] : undefined;
-	const nearest = nearestName(verb, [...Object.keys(VERBS), "move", "schema"]);
-	if (run === undefined && verb !== "schema" && verb !== "move")
+	const nearest = nearestName(verb, [...Object.keys(VERBS), ...WITHOUT_RUN]);
+	if (run === undefined && !WITHOUT_RUN.includes(verb))
 		throw new UsageError(`${nearest === undefined ? "" : `did you mean "${nearest}"? `}${USAGE}`);
 	const [min, max] = verb === "signal" ? [1, 2] : [0, 0];
 	const isRight = (name === undefined) === WITHOUT_RUN.includes(verb) && rest.length >= min && rest.length <= max;
@@ -207,6 +201,7 @@ export async function durableCommand(args: string[]): Promise<number> {
 		throw new UsageError(
 			`there are no durable runs in ${durable?.store}; go to the directory in which the program was started, or use --store or --server`,
 		);
+	if (verb === "drain") return drainQueue(durable, flags.timeout as string | undefined);
 	if (run === undefined) return moveCommand(durable, flags as MoveFlags);
 	const limit = wholeNumber(flags.limit, "limit");
 	const step = flags.step as string | undefined;
@@ -219,7 +214,6 @@ export async function durableCommand(args: string[]): Promise<number> {
 		limit,
 		filters,
 		step,
-		lease: durable.lease,
 	};
 	// The query is repeated after a lost connection, and the limit holds for all tries together.
 	let left = limit ?? Number.POSITIVE_INFINITY;
