@@ -33,6 +33,20 @@ describe("a module that fails to load once", () => {
 		const replies = await Promise.all([1, 2, 3, 4, 5].map((n) => pool.call("price", n).reply));
 		expect(replies.map(({ kind }) => kind)).toEqual([FrameKind.refused, ...new Array(4).fill(FrameKind.ok)]);
 	});
+
+	it("leaves a key in its thread until no other call with a key is in flight there", async () => {
+		failTimes(1);
+		await using pool = startPool(1);
+		const threadOfKey = async (): Promise<unknown> => (await pool.keyed("brokenIn", -1).reply).value;
+		const session = pool.keyed("untilAborted");
+		const first = await threadOfKey();
+		expect((await pool.keyed("price", 1).reply).kind).toBe(FrameKind.refused);
+		expect(await threadOfKey()).toBe(first);
+		pool.pool.abort(session);
+		await session.reply;
+		expect((await pool.keyed("price", 1).reply).kind).toBe(FrameKind.refused);
+		expect(await pool.keyed("price", 2).reply).toMatchObject({ value: 6 });
+	});
 });
 
 describe("a module that never loads", () => {

@@ -297,7 +297,8 @@ class ThreadPool implements PoolOfThreads {
 		const microseconds = frameRemaining(reply.view, reply.start);
 		if (microseconds > 0) this.#estimate.learn(call.target, microseconds);
 		if (!this.#failures.note(channel, call.target, reply)) return;
-		if (call.key !== undefined) this.#queued.keyed.leave(channel);
+		// Actors have a call with a key as long as they live, and their messages must continue to reach them.
+		if (call.key !== undefined && channel.keyed === 0) this.#queued.keyed.leave(channel);
 		this.#channels.replace(channel);
 		channel.redefine(call.target);
 	}
