@@ -164,6 +164,24 @@ describe("a stream", () => {
 		},
 	);
 
+	it("ends if the value that uses up its window cannot be sent", async () => {
+		const source = counting(10, () => new Uint8Array(100_000));
+		const sender = new StreamSender({
+			clock: realClock,
+			kind: FrameKind.items,
+			call: () => 7,
+			stream: 1,
+			send() {
+				throw new RangeError("too long");
+			},
+			enter: (body) => body(),
+		});
+		sender.grant({ items: 10, bytes: 1_000 });
+		const outcome = sender.run(source).catch(String);
+		expect(await Promise.race([outcome, turns()])).toBe("RangeError: too long");
+		expect(source.isStopped).toBe(true);
+	});
+
 	it("that nobody has asked for does not begin (W95)", async () => {
 		const source = counting(10);
 		const { inbox } = connect(source, { items: 5, bytes: 1_000 }, false);

@@ -101,7 +101,7 @@ export class StreamSender {
 		// `stop` may have been called before the iterator existed, so the iterator still has to be closed.
 		this.#stopping = undefined;
 		for (;;) {
-			if (!this.#hasCredit && !this.#isStopped) await this.#paused();
+			if (!this.#hasCredit && !this.#isStopped && this.#failure === undefined) await this.#paused();
 			if (this.#isStopped || this.#failure !== undefined) break;
 			const requestedAt = this.#route.clock.now();
 			const { done, value } = await this.#next(iterator);
