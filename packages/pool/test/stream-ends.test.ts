@@ -11,6 +11,7 @@ import {
 	type StreamWindow,
 } from "@skein/kernel";
 import { StreamInbox, StreamSender } from "@skein/pool/thread";
+import { heldBytes } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 
 /** Waits for more turns than a stream needs, because a slow stream lets the event loop turn in between. */
@@ -332,6 +333,19 @@ describe("a reader", () => {
 		expect(() => {
 			for (const frame of frames) inbox.receive(frame);
 		}).toThrow("stream 3 of a call: the sender exceeded the flow-control window of 4 values and 1000 bytes");
+	});
+
+	it("that is always behind its sender needs no memory for the values that it has taken", async () => {
+		const [frame] = await framesOf(1);
+		const inbox = reader();
+		inbox.receive(frame!);
+		const before = heldBytes();
+		for (let i = 0; i < 300_000; i += 1) {
+			inbox.receive(frame!);
+			void inbox.next();
+		}
+		expect(heldBytes() - before).toBeLessThan(2_000_000);
+		expect(await inbox.next()).toEqual({ done: false, value: 0 });
 	});
 
 	it("refuses a frame whose lengths do not add up (W92)", async () => {

@@ -96,7 +96,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 	 */
 	async return(value?: unknown): Promise<IteratorResult<unknown, unknown>> {
 		const isOver = this.#end !== undefined;
-		this.#clear();
+		this.#dropBefore(this.#values.length);
 		this.#end = { value: undefined };
 		for (const taker of this.#takers.splice(0)) taker.resolve({ done: true, value: undefined });
 		if (!isOver) await this.#dropped();
@@ -209,7 +209,8 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		const size = this.#sizes[at]!;
 		this.#values[at] = undefined;
 		this.#head = at + 1;
-		if (this.#head === this.#values.length) this.#clear();
+		// The lists of a reader that is slower than its sender never become empty.
+		if (this.#head === this.#values.length || this.#head >= this.#window.items) this.#dropBefore(this.#head);
 		this.#taken(size);
 		return value;
 	}
@@ -225,9 +226,9 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		this.#ask(more);
 	}
 
-	#clear(): void {
-		this.#values = [];
-		this.#sizes = [];
+	#dropBefore(position: number): void {
+		this.#values = this.#values.slice(position);
+		this.#sizes = this.#sizes.slice(position);
 		this.#head = 0;
 	}
 
