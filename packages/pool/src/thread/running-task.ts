@@ -199,7 +199,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	report(progress: unknown): void {
-		(this.next ?? this).#openReporter().report(progress);
+		if (!(this.next ?? this).isOver) (this.next ?? this).#openReporter().report(progress);
 	}
 
 	log(...data: unknown[]): void {
