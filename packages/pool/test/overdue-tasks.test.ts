@@ -117,6 +117,14 @@ function stage(task?: BlockingTask, replaceBlocked = false) {
 	return { channel, calls, clock, ended, questions, tasks, pass };
 }
 
+it("more tasks may be asked to stop than a function takes arguments", async () => {
+	const { channel, clock, tasks, pass } = stage();
+	tasks.watch();
+	for (let id = 0; id < 150_000; id += 1) tasks.asked({ id, channel } as unknown as PoolCall, 10_000);
+	await pass(1);
+	expect(clock.pending).toBe(1);
+});
+
 describe("a thread that native code holds for one of two tasks (O5)", () => {
 	function abortOne(replaceBlocked = true) {
 		const staged = stage(undefined, replaceBlocked);

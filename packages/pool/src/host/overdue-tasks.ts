@@ -163,7 +163,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		this.#armedFor = Number.POSITIVE_INFINITY;
 		const later = [...this.#stopping.values()].map(({ due }) => due).filter((due) => due > now);
 		if (suspects.length > 0) later.push(this.#clock.now() + this.#delayMs);
-		if (later.length > 0) this.#arm(Math.min(...later));
+		if (later.length > 0) this.#arm(later.reduce((first, due) => Math.min(first, due)));
 	}
 
 	/** Instructs the thread to complete the call now, whatever its task does. */
