@@ -83,6 +83,20 @@ describe("a generated codec and the generic one", () => {
 		}
 	});
 
+	it("keep the order of keys if the memory of an earlier message is reused or transferred", () => {
+		const codec = codecOf(parseTypeText("[{ a: number; b: number; c: number }]") as TupleModel);
+		const through = (writer: ByteWriter, row: object): string => {
+			writer.reset();
+			const typed = codec.encodeArguments(writer, [row]);
+			return JSON.stringify(codec.decodeArguments(writer.takeFrame(), typed)[0]);
+		};
+		const writer = new ByteWriter();
+		expect(through(writer, { c: 1, b: 2, a: 3 })).toBe('{"c":1,"b":2,"a":3}');
+		expect(through(writer, { b: 1, a: 2, c: 3 })).toBe('{"b":1,"a":2,"c":3}');
+		structuredClone(writer.bytes, { transfer: [writer.bytes.buffer as ArrayBuffer] });
+		expect(through(new ByteWriter(), { a: 1, b: 2, c: 3 })).toBe('{"a":1,"b":2,"c":3}');
+	});
+
 	it("give the same results", () => {
 		const cases = types.chain((type) => fc.tuple(fc.constant(type), valuesOf(type)));
 		fc.assert(

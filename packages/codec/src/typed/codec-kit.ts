@@ -244,7 +244,8 @@ function readOrder(order: MemberOrder, reader: TypedReader, at: number): number 
 	const count = places.length;
 	for (let i = 0; i < count; i++) {
 		if (bytes[at + i] === places[i]) continue;
-		const given = bytes.slice(at, at + count);
+		// The `slice` of a Buffer would share the memory of the message.
+		const given = new Uint8Array(bytes.subarray(at, at + count));
 		const isWhole =
 			given.length === count && new Set(given).size === count && given.every((position) => position < count);
 		if (!isWhole) reader.bad("an invalid key order");
