@@ -56,3 +56,15 @@ it("a contract names the kind", () => {
 	expect(compareTypes(room, typeOf('ValueKind<"test.later">'))).toMatchObject({ given: 'ValueKind<"test.room">' });
 	expect(compareTypes(room, room)).toBeUndefined();
 });
+
+it("the parts of a value of a kind are complete when its read function gets them", async () => {
+	class Wrapper {}
+	registerValueKind<Wrapper>({
+		tag: "test.wrapper",
+		is: (value) => value instanceof Wrapper,
+		write: (_, out) => out.add({ inner: new Later() }),
+		read: (input) => JSON.stringify(input.next()),
+	});
+	const args = codecOf(takes("[unknown]")).decoded([new Wrapper()]);
+	expect(await completeValue(args, takeLate()!)).toEqual(['{"inner":[7]}']);
+});

@@ -212,11 +212,11 @@ export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unk
 	const parts = isGraph ? readGraph(decoding, decode) : decode(decoding);
 	if (!Array.isArray(parts)) return decoding.fail(`a value of kind ${tag} without parts`);
 	if (tag === GRAPH_KIND) return readGraphMessage(decoding, decode);
+	// A `read` function must not see placeholders.
+	const values = late?.values.slice(lateBefore) ?? [];
 	if (tag.startsWith(CLASS_KIND)) {
 		const isShown = readAs !== undefined;
-		const values = parts[1] === CUSTOM_FORM ? late?.values.slice(lateBefore) : undefined;
-		if (values === undefined || values.length === 0) return readInstance(decoding, { tag, parts }, isShown);
-		// The class's `read` must not see placeholders.
+		if (parts[1] !== CUSTOM_FORM || values.length === 0) return readInstance(decoding, { tag, parts }, isShown);
 		const complete = completeValue(parts, { values, check: undefined });
 		return LateValue.unless(
 			tag,
@@ -226,7 +226,19 @@ export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unk
 	const other = readAs?.(tag, parts);
 	if (other !== undefined) return other;
 	const kind = table.kinds.get(tag);
-	if (kind !== undefined) return LateValue.unless(tag, read(kind, parts));
+	if (kind !== undefined && values.length === 0) return LateValue.unless(tag, read(kind, parts));
+	const loading = kind === undefined ? loadKind(decoding, tag) : undefined;
+	const placer = readingFor;
+	const readNow = boundReading.to(() => {
+		const registered = table.kinds.get(tag);
+		if (registered === undefined) throw new Error(`the module of value kind ${tag} does not register it`);
+		return readFor(placer, () => read(registered, parts));
+	});
+	const complete = values.length === 0 ? undefined : completeValue(parts, { values, check: undefined });
+	return LateValue.unless(tag, Promise.all([loading, complete]).then(readNow));
+}
+
+function loadKind(decoding: Decoding, tag: string): Promise<unknown> {
 	const load = table.modules.get(tag);
 	if (load === undefined) return decoding.fail(`unknown value kind ${tag}; import the module that defines it`);
 	const loading = load();
@@ -235,14 +247,7 @@ export function readKind(decoding: Decoding, decode: (decoding: Decoding) => unk
 	function noMore(): void {
 		if (kindLoading === settled) kindLoading = undefined;
 	}
-	const placer = readingFor;
-	const readNow = boundReading.to(() => {
-		const registered = table.kinds.get(tag);
-		if (registered === undefined) throw new Error(`the module of value kind ${tag} does not register it`);
-		return readFor(placer, () => read(registered, parts));
-	});
-	const loaded = loading.then(readNow);
-	return LateValue.unless(tag, loaded);
+	return loading;
 }
 
 function read(kind: ValueKind, parts: readonly unknown[]): unknown {
