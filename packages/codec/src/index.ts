@@ -13,6 +13,7 @@ export { hasReference } from "./has-reference.js";
 export { findUnreadableClass } from "./instances.js";
 export {
 	checkWhole,
+	completeThrown,
 	completeValue,
 	type Late,
 	late as lateValues,

@@ -25,10 +25,12 @@ export let late: Late | undefined;
 export class LateValue {
 	readonly tag: string;
 	readonly promise: Promise<unknown>;
+	/** A note until the value was read. */
 	value: unknown;
 
 	constructor(tag: string, promise: Promise<unknown>) {
 		this.tag = tag;
+		this.value = `[${tag}]`;
 		this.promise = promise.then((value) => {
 			this.value = value;
 		});
@@ -67,8 +69,14 @@ export async function completeValue<T>(value: T, { values, check }: Late): Promi
 	return whole;
 }
 
+/** Like `completeValue`, for a thrown value. It never rejects: a value that cannot be read becomes a note. */
+export async function completeThrown(thrown: unknown, { values }: Late): Promise<unknown> {
+	await Promise.allSettled(values.map(({ promise }) => promise));
+	return withValues(thrown);
+}
+
 /** Changes the message in place. That is safe because nobody else has it yet. */
-function withValues(value: unknown): unknown {
+export function withValues(value: unknown): unknown {
 	const ready = (member: unknown): unknown => (member instanceof LateValue ? member.value : member);
 	for (const container of objectsIn(value)) replaceMembers(container, ready);
 	return ready(value);

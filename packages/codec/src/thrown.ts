@@ -23,6 +23,7 @@ import { Encoding } from "./encoding.js";
 import { writeGraphText } from "./error-extras.js";
 import { writeBareError } from "./error-parts.js";
 import { writeGraphMessage } from "./graph.js";
+import { takeLate, withValues } from "./late-values.js";
 import { type CodecLimits, defaultCodecLimits } from "./limits.js";
 import { objectsIn } from "./members.js";
 import { isNewKey, writeShape } from "./shapes.js";
@@ -78,11 +79,12 @@ function append(
 
 /**
  * Decodes the value that was thrown. An error becomes an instance of its class if that class is known here
- * (`registerErrorClass`), and otherwise a plain Error that keeps the name.
+ * (`registerErrorClass`), and otherwise a plain Error that keeps the name. Values that take time to read become notes.
  * @throws SKEIN_CODEC_MALFORMED, SKEIN_CODEC_LIMIT
  */
 export function decodeError(bytes: Uint8Array, start: number, end: number, limits?: CodecLimits): unknown {
-	return decodeValue(bytes, start, end, limits);
+	const thrown = decodeValue(bytes, start, end, limits);
+	return takeLate() === undefined ? thrown : withValues(thrown);
 }
 
 /**

@@ -1,7 +1,17 @@
 // Tests values of kinds that capabilities add, in arguments, results and streams.
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { describe as describeAll, HeldReference, Loan, lend, lendAll, refer, sumAll } from "../fixtures/value-kinds.js";
+import {
+	describe as describeAll,
+	failWhileReading,
+	HeldReference,
+	Loan,
+	lend,
+	lendAll,
+	refer,
+	sumAll,
+	throwLoan,
+} from "../fixtures/value-kinds.js";
 
 let runtime: Runtime;
 beforeAll(async () => {
@@ -34,5 +44,20 @@ it("what a kind reads is there before the function starts, and in results before
 it("what cannot be read is the error of the call, and the function does not start", async () => {
 	const lost = new Loan("lost") as unknown as number[];
 	await expect(runtime.spawnFn(sumAll, lost, { by: 1 })).rejects.toThrow("what was lent is lost");
+	expect(await runtime.spawnFn(sumAll, [1], { by: 1 })).toEqual({ sum: 1, reading: 0 });
+});
+
+it("a value of a kind in a thrown error is read, or becomes a note, and fails no later call", async () => {
+	await expect(runtime.spawnFn(throwLoan, "money")).rejects.toMatchObject({ message: "overdrawn", loan: "money" });
+	await expect(runtime.spawnFn(throwLoan, "lost")).rejects.toMatchObject({ message: "overdrawn", loan: "[test.loan]" });
+	expect(await runtime.spawnFn(sumAll, [1], { by: 1 })).toEqual({ sum: 1, reading: 0 });
+});
+
+it("one that takes time to read becomes a note in the error of a stream argument", async () => {
+	async function* source(): AsyncGenerator<number> {
+		yield 1;
+		throw Object.assign(new Error("overdrawn"), { loan: new Loan("lost") });
+	}
+	expect(await runtime.spawnFn(failWhileReading, source())).toBe("[test.loan]");
 	expect(await runtime.spawnFn(sumAll, [1], { by: 1 })).toEqual({ sum: 1, reading: 0 });
 });

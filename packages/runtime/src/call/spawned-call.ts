@@ -1,5 +1,5 @@
 /** The caller's record of one spawned task. It decodes the outcome for the handle that shows it. */
-import { completeValue, decodeError, lateValues, readFor, takeLate } from "@skein/codec";
+import { completeThrown, completeValue, decodeValue, lateValues, readFor, takeLate } from "@skein/codec";
 import {
 	CancelCause,
 	creditFrame,
@@ -162,9 +162,11 @@ export class SpawnedCall extends OutgoingCall {
 				if (lateValues === undefined) this.#finish("ok", value);
 				else this.#finishWith(completeValue(value, takeLate()!));
 			} else {
-				const error = decodeError(payload.bytes, payload.start, payload.end);
+				const error = decodeValue(payload.bytes, payload.start, payload.end);
+				const unread = takeLate();
 				if (this.late?.follows(error, true) === true || this.#waitsForLost(error)) return;
-				this.#finish("threw", joinStacks(error, this.#spawned, placeOf(this.id, this)));
+				if (unread === undefined) this.#threw(error);
+				else void completeThrown(error, unread).then((whole) => this.#threw(whole));
 			}
 		} catch (error) {
 			this.#finish("threw", error);
@@ -226,6 +228,10 @@ export class SpawnedCall extends OutgoingCall {
 			() => this.state === "done" || this.#finish("threw", error),
 		);
 		return true;
+	}
+
+	#threw(error: unknown): void {
+		this.#finish("threw", joinStacks(error, this.#spawned, placeOf(this.id, this)));
 	}
 
 	/** The result takes time to read. */
