@@ -70,6 +70,11 @@ export class CountedCall extends SpawnedCall {
 
 type Run = (number: number, ...args: unknown[]) => unknown;
 
+export interface Settings {
+	readonly joinTimeout?: number;
+	readonly tenants?: typeof DEFAULTS.tenants;
+}
+
 export interface SimulatedNode extends Pick<Engine, "node" | "dispatcher" | "membership" | "open" | "close"> {
 	readonly name: string;
 	readonly pool: SimulatedPool;
@@ -88,6 +93,7 @@ export class SimulatedCluster {
 	/** The program's end of every link that was ever created. */
 	readonly links: SimulatedLink[] = [];
 	readonly #run: Run;
+	readonly #settings: Settings;
 	/** All nodes share it. Nodes with the same random numbers would mistake each other for one node. */
 	readonly #random = createSeededRandom(1);
 	readonly #encoder = new CallEncoder(ORIGIN);
@@ -104,8 +110,10 @@ export class SimulatedCluster {
 		run: Run,
 		capacity: ResourceAmounts | Readonly<Record<string, ResourceAmounts>> = {},
 		programs: readonly string[] = ["program"],
+		settings: Settings = {},
 	) {
 		this.#run = run;
+		this.#settings = settings;
 		this.nodes = names.map((name) =>
 			this.#createNode(name, { capacity: (capacity[name] ?? capacity) as ResourceAmounts, listens: true }),
 		);
@@ -222,10 +230,12 @@ export class SimulatedCluster {
 		name: string,
 		{ capacity, listens, seeds = [] }: { capacity: ResourceAmounts; listens: boolean; seeds?: readonly string[] },
 	): SimulatedNode {
+		const { joinTimeout = 1e9, tenants = DEFAULTS.tenants } = this.#settings;
 		const config = {
 			...DEFAULTS,
+			tenants,
 			listen: listens ? addressOf(name) : undefined,
-			discovery: { static: seeds, joinTimeout: 1e9 },
+			discovery: { static: seeds, joinTimeout },
 			node: { ...DEFAULTS.node, name, capacity, maxCalls: 1_000 },
 			pool: { threads: listens ? 1 : 0 },
 			window: listens ? DEFAULTS.window : WINDOW,

@@ -4,7 +4,6 @@
  * The dispatcher places them.
  */
 import type { Explanation, Frame, NodeView } from "@skein/kernel";
-import type { TenantOptions } from "@skein/scheduler";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { placeNested } from "./place-nested.js";
@@ -34,17 +33,17 @@ export class PendingQueue {
 	readonly #timed = new Set<OutgoingCall>();
 
 	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: PendingQueueOwner) {
-		const { scheduler, view, clock, maxPending, tenants = {} } = options;
+		const { scheduler, clock, maxPending, tenants = {} } = options;
 		this.#options = options;
 		this.#retained = retained;
 		this.#owner = owner;
-		const fits = (call: OutgoingCall): boolean =>
-			scheduler.place(call.plan.request, view(call.plan.looks)).ok || placeNested(options, call) !== undefined;
-		this.#turns = turnsOf(tenants, fits);
+		const isDue = (call: OutgoingCall, awaitsNode: boolean): boolean => this.#isDue(call, awaitsNode);
+		this.#turns = Object.keys(tenants).length === 0 ? undefined : new TenantTurns(tenants, isDue);
 		this.#waiting = new WaitingCalls({
 			limit: maxPending,
 			clock,
 			place: (call) => owner.place(call),
+			onAwaitsNode: (call, remove) => this.#limitJoinWait(call, remove),
 			mayFit: (request, node) => scheduler.mayFit(request, node),
 			turns: this.#turns,
 		});
@@ -75,19 +74,13 @@ export class PendingQueue {
 
 	/** Adds a call that no node takes now, with the reasons. */
 	wait(call: OutgoingCall, frame: Frame, placement: Unplaced): void {
-		const { joinTimeout, missingSeeds, isMeeting, peers } = this.#options;
-		const isHopeless = placement.code === "SKEIN_UNSCHEDULABLE" && !call.plan.waitForNodes;
-		const giveUp = () => this.#owner.unplaced(call, hopeless(call, placement, peers(), missingSeeds()));
-		const missing = missingSeeds();
-		// Every address, and every node that was named there, was tried, and the errors are known.
-		const isTried = !isMeeting() && missing.every(({ error }) => error !== undefined);
-		if (isHopeless && isTried && (missing.length === 0 || joinTimeout === 0)) {
-			giveUp();
+		const awaitsNode = needsOtherNode(call, placement);
+		if (awaitsNode && !this.#mayNodeJoin()) {
+			this.#giveUp(call, placement);
 			return;
 		}
 		call.ownExtras().waiting = () => placement.explain();
-		if (!this.#keep(call, frame)) return;
-		if (isHopeless && joinTimeout > 0) this.#waiting.expire(call, joinTimeout, giveUp);
+		this.#keep(call, frame, awaitsNode);
 	}
 
 	/**
@@ -129,10 +122,53 @@ export class PendingQueue {
 		if (this.#turns?.done(call) === true) this.#waiting.wake();
 	}
 
-	#keep(call: OutgoingCall, frame: Frame): boolean {
+	#mayNodeJoin(): boolean {
+		const { joinTimeout, missingSeeds, isMeeting } = this.#options;
+		const missing = missingSeeds();
+		// Every address, and every node that was named there, was tried, and the errors are known.
+		const isTried = !isMeeting() && missing.every(({ error }) => error !== undefined);
+		return !isTried || (missing.length > 0 && joinTimeout > 0);
+	}
+
+	#limitJoinWait(call: OutgoingCall, remove: () => boolean): void {
+		const { clock, joinTimeout } = this.#options;
+		if (joinTimeout === 0) return;
+		clock.schedule(joinTimeout, () => {
+			if (!remove()) return;
+			// A call has no turn while its tenant is at its quota, so its node may have joined since it was last placed.
+			const refusal = this.#findRefusal(call);
+			if (refusal !== undefined && needsOtherNode(call, refusal)) this.#giveUp(call, refusal);
+			else this.defer(call, this.#retained.get(call.call)!);
+		});
+	}
+
+	#giveUp(call: OutgoingCall, placement: Unplaced): void {
+		const { missingSeeds, peers } = this.#options;
+		this.#owner.unplaced(call, hopeless(call, placement, peers(), missingSeeds()));
+	}
+
+	#isDue(call: OutgoingCall, awaitsNode: boolean): boolean {
+		const refusal = this.#findRefusal(call);
+		if (refusal === undefined) return true;
+		return needsOtherNode(call, refusal) ? !awaitsNode || !this.#mayNodeJoin() : awaitsNode;
+	}
+
+	/** Undefined if a node can take the call now. */
+	#findRefusal(call: OutgoingCall): Unplaced | undefined {
+		const { scheduler, view } = this.#options;
+		try {
+			const placement = scheduler.place(call.plan.request, view(call.plan.looks));
+			return placement.ok || placeNested(this.#options, call) !== undefined ? undefined : placement;
+		} catch {
+			// A score of the program has thrown. The call fails with that error when it is placed.
+			return undefined;
+		}
+	}
+
+	#keep(call: OutgoingCall, frame: Frame, awaitsNode = false): boolean {
 		call.ownExtras().hasWaited = true;
 		try {
-			this.#waiting.add(call);
+			this.#waiting.add(call, awaitsNode);
 			this.#retained.keep(call.call, frame);
 		} catch (error) {
 			this.#owner.unplaced(call, error as Error);
@@ -160,9 +196,6 @@ export class PendingQueue {
 	}
 }
 
-function turnsOf(
-	tenants: Readonly<Record<string, TenantOptions>>,
-	fits: (call: OutgoingCall) => boolean,
-): TenantTurns | undefined {
-	return Object.keys(tenants).length === 0 ? undefined : new TenantTurns(tenants, fits);
-}
+/** Whether the call fails unless a node joins that can run it. */
+const needsOtherNode = ({ plan }: OutgoingCall, { code }: Unplaced): boolean =>
+	code === "SKEIN_UNSCHEDULABLE" && !plan.waitForNodes;

@@ -7,6 +7,8 @@
  * W3  among calls with equal requests, none is placed after one that had to wait again in the same turn. So a change
  *     costs as much as the calls that it helps, however many wait.
  * W4  a call that joins the queue is placed in the same turn, after those that go before it.
+ * W5  calls that wait for a node to join have a line of their own. So each call in a line learns that no present node
+ *     can run it, or that one can now.
  */
 import type { Clock, NodeView, PlacementRequest } from "@skein/kernel";
 import { type CallQueue, createCallQueue, PriorityQueue, type QueuedCall, type TenantOptions } from "@skein/scheduler";
@@ -17,6 +19,8 @@ export interface WaitingOptions {
 	readonly limit: number;
 	readonly clock: Clock;
 	readonly place: (call: OutgoingCall) => void;
+	/** Called for a call that begins to wait for a node to join. `remove` returns false if it no longer waits for that. */
+	readonly onAwaitsNode: (call: OutgoingCall, remove: () => boolean) => void;
 	/** Whether the node alone could take such a call now. */
 	readonly mayFit: (request: PlacementRequest, node: NodeView) => boolean;
 	/** Decides whose turn it is if tenants share the cluster. By default, priority and age decide. */
@@ -28,9 +32,10 @@ type NextCall = (hopeless: Set<string>) => Waiting | undefined;
 
 interface Waiting {
 	readonly call: OutgoingCall;
-	/** The request, serialized as a key. Calls that `place()` made have equal requests, but not the same object. */
+	/** The key of its line. Calls that `place()` made have equal requests, but not the same object. */
 	readonly request: string;
 	readonly priority: number;
+	readonly awaitsNode: boolean;
 }
 
 export class WaitingCalls {
@@ -56,19 +61,25 @@ export class WaitingCalls {
 		return this.#calls.size > 0 && this.#byPriority.highestPriority! >= priority;
 	}
 
-	/** @throws SKEIN_OVERLOADED */
-	add(call: OutgoingCall): void {
+	/**
+	 * @param awaitsNode true if the call fails unless a node joins that can run it
+	 * @throws SKEIN_OVERLOADED
+	 */
+	add(call: OutgoingCall, awaitsNode: boolean): void {
 		if (this.#calls.size >= this.#options.limit) throw overloaded(this.#calls.size);
 		call.retreat();
-		this.#options.turns?.add(call);
-		if (this.#woken?.call === call) {
+		this.#options.turns?.add(call, awaitsNode);
+		if (this.#woken?.call === call && this.#woken.awaitsNode === awaitsNode) {
 			this.#calls.set(call, this.#woken);
 			this.#woken = undefined;
 			return;
 		}
-		const waiting = { call, request: textOf(call.plan.request), priority: call.priority };
+		const text = textOf(call.plan.request);
+		const request = awaitsNode ? `join ${text}` : call.plan.waitForNodes ? `wait ${text}` : text;
+		const waiting = { call, request, priority: call.priority, awaitsNode };
 		this.#calls.set(call, waiting);
 		this.#byPriority.add(waiting, waiting.priority);
+		if (awaitsNode) this.#options.onAwaitsNode(call, () => this.#calls.get(call) === waiting && this.remove(call));
 	}
 
 	/** Returns false if the call was not waiting. */
@@ -96,13 +107,6 @@ export class WaitingCalls {
 		this.#options.clock.schedule(milliseconds, () => this.wake());
 	}
 
-	/** Calls `expired` after this time, unless the call was placed or ended before. */
-	expire(call: OutgoingCall, milliseconds: number, expired: () => void): void {
-		this.#options.clock.schedule(milliseconds, () => {
-			if (this.remove(call)) expired();
-		});
-	}
-
 	#placeAll(): void {
 		this.#waking = false;
 		const changed = this.#changed && [...this.#changed];
@@ -123,7 +127,7 @@ export class WaitingCalls {
 	/** A change of one node is not enough to choose a tenant, so all waiting calls are considered. */
 	#nextByTurn(turns: TenantTurns): NextCall {
 		return (hopeless) => {
-			const call = turns.next((call) => !hopeless.has(textOf(call.plan.request)));
+			const call = turns.next((call) => !hopeless.has(this.#calls.get(call)!.request));
 			return call && this.#calls.get(call);
 		};
 	}
@@ -157,20 +161,26 @@ function textOf(request: PlacementRequest): string {
 
 interface Turn extends QueuedCall {
 	readonly call: OutgoingCall;
+	readonly awaitsNode: boolean;
 }
+
+/** Whether a call has to be placed now, because a node can take it, or because it has to wait differently or fail. */
+type IsDue = (call: OutgoingCall, awaitsNode: boolean) => boolean;
 
 /** Decides whose call goes next when tenants share the cluster: by their weights, and within their quotas. */
 export class TenantTurns {
 	readonly #queue: CallQueue<Turn>;
-	readonly #fits: (call: OutgoingCall) => boolean;
+	readonly #isDue: IsDue;
+	/** A line has the calls with the same request object, so calls that wait for a node to join use a copy (W5). */
+	readonly #copies = new WeakMap<PlacementRequest, PlacementRequest>();
 	readonly #waiting = new Map<OutgoingCall, Turn>();
 	/** The calls whose turn has come, until they have ended or wait again. */
 	readonly #taken = new Map<OutgoingCall, Turn>();
 
 	/** @throws SKEIN_SCHEDULER_INVALID */
-	constructor(tenants: Readonly<Record<string, TenantOptions>>, fits: (call: OutgoingCall) => boolean) {
+	constructor(tenants: Readonly<Record<string, TenantOptions>>, isDue: IsDue) {
 		this.#queue = createCallQueue<Turn>({ tenants });
-		this.#fits = fits;
+		this.#isDue = isDue;
 	}
 
 	/** Whether the turn of the call has come. */
@@ -178,9 +188,11 @@ export class TenantTurns {
 		return this.#taken.has(call);
 	}
 
-	add(call: OutgoingCall): void {
+	add(call: OutgoingCall, awaitsNode: boolean): void {
 		this.done(call);
-		const turn = { call, request: call.plan.request };
+		const { request } = call.plan;
+		if (awaitsNode && !this.#copies.has(request)) this.#copies.set(request, Object.freeze({ ...request }));
+		const turn = { call, request: awaitsNode ? this.#copies.get(request)! : request, awaitsNode };
 		this.#waiting.set(call, turn);
 		this.#queue.add(turn);
 	}
@@ -192,9 +204,9 @@ export class TenantTurns {
 		this.#queue.remove(turn);
 	}
 
-	/** Returns the next call among those that `isWanted` accepts and that some node can take now. */
+	/** Returns the next call among those that `isWanted` accepts and that are due. */
 	next(isWanted: (call: OutgoingCall) => boolean): OutgoingCall | undefined {
-		const turn = this.#queue.next(({ call }) => isWanted(call) && this.#fits(call))?.call;
+		const turn = this.#queue.next(({ call, awaitsNode }) => isWanted(call) && this.#isDue(call, awaitsNode))?.call;
 		if (turn === undefined) return undefined;
 		this.#waiting.delete(turn.call);
 		this.#taken.set(turn.call, turn);

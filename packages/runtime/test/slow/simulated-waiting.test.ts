@@ -1,10 +1,10 @@
-// Tests what an update of a node costs while many calls wait for capacity. The dispatcher, the membership and the nodes' inboxes
-// are the real ones.
+// Tests calls that wait for a node, and what an update of a node costs while many do. The dispatcher, the membership and the
+// nodes' inboxes are the real ones.
 import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { PlanOverrides } from "../../src/call/merge-options.js";
-import { SimulatedCluster } from "../simulated-cluster.js";
+import { type CountedCall, type Settings, SimulatedCluster } from "../simulated-cluster.js";
 
 const ID = "simulated/waits";
 registerFunction((number: number) => number, { id: ID });
@@ -88,4 +88,72 @@ it("a call that waits, or never will run, says why and what would help", async (
 	const never = cluster.spawn(ID, 4, { resources: { slots: 3 } });
 	await expect(never.handle).rejects.toThrow("; ask for slots 2 instead of 3: 2 nodes would fit");
 	cluster.close();
+});
+
+const SLOT = { resources: { slots: 1 }, tenant: "small" };
+const JOIN_TIMEOUT = 2_000;
+const codesOf = (calls: CountedCall[]): unknown[] =>
+	calls.map(({ status, value }) => (status === "threw" ? (value as { code: string }).code : status));
+
+async function pass(cluster: SimulatedCluster, milliseconds: number): Promise<void> {
+	for (let time = 0; time < milliseconds; time += 200) {
+		await settle(cluster);
+		cluster.clock.advance(200);
+	}
+	await settle(cluster);
+}
+
+/** The program has started, and its only seed has not. */
+async function withoutSeed(settings: Settings): Promise<SimulatedCluster> {
+	const all = { ...settings, joinTimeout: JOIN_TIMEOUT };
+	const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 1 }, undefined, all);
+	await cluster.program.open();
+	await settle(cluster);
+	return cluster;
+}
+
+describe.each([
+	["without tenants", {}],
+	["with tenants", { tenants: { big: { weight: 3 } } }],
+	["with a quota", { tenants: { small: { quota: { slots: 1 } } } }],
+])("%s", (_, settings: Settings) => {
+	it("calls that no node can ever run fail, also behind one that waits for nodes", async () => {
+		const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 1 }, undefined, settings);
+		await cluster.join();
+		const tooLarge = { resources: { slots: 2 } };
+		const options = [{ node: "absent" }, { ...tooLarge, waitForNodes: true }, tooLarge];
+		const calls = options.map((overrides, number) => cluster.spawn(ID, number, overrides));
+		await settle(cluster);
+		expect(codesOf(calls)).toEqual(["SKEIN_UNSCHEDULABLE", "pending", "SKEIN_UNSCHEDULABLE"]);
+		cluster.close();
+	});
+
+	it("each call that waits for a seed fails after its own joinTimeout", async () => {
+		const cluster = await withoutSeed(settings);
+		const calls = [0, 1].map((number) => cluster.spawn(ID, number, SLOT));
+		await pass(cluster, JOIN_TIMEOUT / 2);
+		calls.push(cluster.spawn(ID, 2, SLOT));
+		await pass(cluster, JOIN_TIMEOUT / 2);
+		expect(codesOf(calls)).toEqual(["SKEIN_UNSCHEDULABLE", "SKEIN_UNSCHEDULABLE", "pending"]);
+		await pass(cluster, JOIN_TIMEOUT / 2);
+		expect(codesOf(calls)).toEqual(calls.map(() => "SKEIN_UNSCHEDULABLE"));
+		cluster.close();
+	});
+
+	it("calls whose seed has joined wait for its capacity beyond joinTimeout, and keep their order", async () => {
+		const cluster = await withoutSeed(settings);
+		const calls = [0, 1, 2].map((number) => cluster.spawn(ID, number, { ...SLOT, priority: number === 0 ? 1 : 0 }));
+		await settle(cluster);
+		const [node] = cluster.nodes;
+		await node!.open();
+		await pass(cluster, 2 * JOIN_TIMEOUT);
+		for (const _ of calls) {
+			node!.pool.start();
+			node!.pool.end(0);
+			await pass(cluster, 200);
+		}
+		expect(codesOf(calls)).toEqual(["ok", "ok", "ok"]);
+		expect(node!.pool.started.map(({ number }) => number)).toEqual([0, 1, 2]);
+		cluster.close();
+	});
 });
