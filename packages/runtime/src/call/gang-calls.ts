@@ -36,6 +36,8 @@ export class GangCalls {
 	readonly #retained: RetainedFrames;
 	readonly #owner: GangOwner;
 	readonly #gangs = new Set<Gang>();
+	/** The gangs that no present nodes could run when they were last placed. */
+	readonly #awaitingNodes = new WeakSet<Gang>();
 	readonly #asked = new Map<number, { gang: Gang; reserved: Reservation }>();
 	#ids = 0;
 	#waking = false;
@@ -136,9 +138,11 @@ export class GangCalls {
 		const { missingSeeds, isMeeting, peers, joinTimeout } = this.#options;
 		for (const [at, call] of gang.members.entries()) call.ownExtras().waiting = () => refused[at]!.explain();
 		const isHopeless = refused.some(({ code }) => code === "SKEIN_UNSCHEDULABLE");
+		if (!isHopeless) this.#awaitingNodes.delete(gang);
 		if (!isHopeless || gang.members.some(({ plan }) => plan.waitForNodes)) return;
+		this.#awaitingNodes.add(gang);
 		const giveUp = (): void => {
-			if (gang.isOver || gang.rooms.length > 0) return;
+			if (gang.isOver || !this.#awaitingNodes.has(gang)) return;
 			this.#fail(gang, (call) => hopeless(call, refused[0]!, peers(), missingSeeds()));
 		};
 		if ((missingSeeds().length === 0 && !isMeeting()) || joinTimeout === 0) giveUp();
@@ -146,6 +150,7 @@ export class GangCalls {
 	}
 
 	#ask(gang: Gang, placements: readonly Extract<Placement, { ok: true }>[]): void {
+		this.#awaitingNodes.delete(gang);
 		const byNode = new Map<string, Reservation[]>();
 		for (const [at, { node, gpus }] of placements.entries()) {
 			this.#ids = (this.#ids % 0xffff_fffe) + 1;

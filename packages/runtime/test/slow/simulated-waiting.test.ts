@@ -157,3 +157,18 @@ describe.each([
 		cluster.close();
 	});
 });
+
+it("a gang whose seed has joined waits for its capacity beyond joinTimeout", async () => {
+	const cluster = await withoutSeed({});
+	const calls = [cluster.spawn(ID, 0, SLOT), ...cluster.spawnGroup(ID, [1], SLOT, undefined)];
+	const [node] = cluster.nodes;
+	await node!.open();
+	await pass(cluster, 2 * JOIN_TIMEOUT);
+	for (const _ of calls) {
+		node!.pool.start();
+		node!.pool.end(0);
+		await pass(cluster, 200);
+	}
+	expect(codesOf(calls)).toEqual(["ok", "ok"]);
+	cluster.close();
+});
