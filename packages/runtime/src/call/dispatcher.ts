@@ -71,7 +71,7 @@ export class Dispatcher implements ReplySink {
 		});
 		this.pending = new PendingCalls(options.clock, (call) => this.#expire(call));
 		this.doubts = new InDoubtCalls(options, {
-			isPending: (call) => this.pending.get(call.call) === call,
+			isPending: (call) => this.pending.has(call),
 			again: (call) => this.#placeAgain(call),
 			lost: (call, cause, mayHaveRun) => this.#lost(call, cause, mayHaveRun),
 		});
@@ -112,6 +112,8 @@ export class Dispatcher implements ReplySink {
 
 	stop(call: OutgoingCall, mode: typeof AbortMode.abort | typeof AbortMode.kill): void {
 		call.abortAsked = true;
+		// While a call waits for a new address or reads its result, another one may have its slot.
+		if (!this.pending.has(call)) call.call = -1;
 		if (call.state === "local") this.#here.stop(call.here!, mode);
 		else if (call.state === "remote") this.links.tell(call, mode);
 		else if (call.state !== "done") this.#cancel(call, false);
@@ -132,7 +134,7 @@ export class Dispatcher implements ReplySink {
 
 	/** The frame of a call that may have to be sent again. */
 	frameOf(call: OutgoingCall): Frame | undefined {
-		return this.#retained.get(call.call);
+		return this.pending.has(call) ? this.#retained.get(call.call) : undefined;
 	}
 
 	/** Gets a reply frame from this node's own threads. */
@@ -164,9 +166,8 @@ export class Dispatcher implements ReplySink {
 			call.ownExtras().hasSpoken = true;
 			call.onStream(frame);
 			return;
-		} else if (kind !== FrameKind.ok && isWithdrawalResponse(frame)) {
-			this.mover.onAnswer(call, kind);
-		} else {
+		} else if (kind !== FrameKind.ok && isWithdrawalResponse(frame)) this.mover.onAnswer(call, kind);
+		else {
 			// The callee has read the whole call, so none of it is still being written.
 			if (link !== undefined) this.#options.recycle(this.#retained.attachments(call.call));
 			if (call.deadline !== 0) this.pending.tells.onReply(call);

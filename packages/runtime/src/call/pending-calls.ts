@@ -80,6 +80,11 @@ export class PendingCalls {
 		return this.#table.get(id);
 	}
 
+	/** @internal */
+	has(call: OutgoingCall): boolean {
+		return this.#table.get(call.call) === call;
+	}
+
 	remove(call: OutgoingCall): void {
 		if (this.#table.delete(call.call) === undefined) return;
 		if (call.deadline !== 0) this.#deadlines[call.call & SLOT_MASK] = NEVER;
@@ -148,7 +153,7 @@ export class PendingCalls {
 		if (nearest < NEVER) this.#arm(nearest);
 		for (const call of due) {
 			// The end of another call may have ended this one.
-			if (this.#table.get(call.call) !== call) continue;
+			if (!this.has(call)) continue;
 			const later = this.tells.extend(call);
 			if (later === undefined) this.#expired(call);
 			else {

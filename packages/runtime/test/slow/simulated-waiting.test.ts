@@ -172,3 +172,27 @@ it("a gang whose seed has joined waits for its capacity beyond joinTimeout", asy
 	expect(codesOf(calls)).toEqual(["ok", "ok"]);
 	cluster.close();
 });
+
+it("an abort of a call that has left the dispatcher leaves alone the call that has its slot now", async () => {
+	const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 1 });
+	await cluster.join();
+	const { pool } = cluster.nodes[0]!;
+	const left = cluster.spawn(ID, 0);
+	// It stays unsettled after its reply, like a message whose actor has moved, or a result that takes time to read.
+	vi.spyOn(left, "settleReply").mockImplementation(() => undefined);
+	const running = cluster.spawn(ID, 1, SLOT);
+	await settle(cluster);
+	pool.start();
+	pool.end(0);
+	await settle(cluster);
+	const waiting = cluster.spawn(ID, 2, SLOT);
+	expect(cluster.program.dispatcher.frameOf(left)).toBeUndefined();
+	left.handle.abort();
+	for (let round = 0; round < 2; round += 1) {
+		pool.start();
+		pool.end(0);
+		await pass(cluster, 200);
+	}
+	expect(codesOf([left, running, waiting])).toEqual(["cancelled", "ok", "ok"]);
+	cluster.close();
+});
