@@ -188,3 +188,17 @@ it("a map names no item if it is aborted before an ordered loop has got the resu
 	map.abort();
 	expect(await read).toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 });
+
+it("outcomes() has each item or throws, if the input aborts its map and ends", async () => {
+	function* items(): Generator<number> {
+		yield* range(3);
+		map.abort();
+	}
+	const map = runtime.spawnMap(echo, items(), { chunk: 10 });
+	const end = await toArray(map.outcomes()).then(
+		({ length }) => length,
+		({ code }) => code,
+	);
+	// On a slow machine, the map may have taken all items before the abort.
+	expect(["SKEIN_TASK_CANCELLED", 3]).toContain(end);
+});

@@ -173,6 +173,8 @@ export class MapRun {
 		if (batch === undefined) return undefined;
 		// The input may have aborted the map.
 		if (this.#closing !== undefined) {
+			// These items get no outcome, so the input does not count as read to its end.
+			source.isEnded = false;
 			closeItems(batch.items);
 			return undefined;
 		}
