@@ -25,9 +25,6 @@ import { POLL_MS, ReminderShard, type ShardOptions } from "./reminder-shard.js";
 import type { StoredReminders } from "./stored-reminders.js";
 import { VersionChoice } from "./version-choice.js";
 
-/** After these events, the cluster has the same nodes as before. */
-const NO_CHANGE: ReadonlySet<string> = new Set(["suspected", "changed", "replaced", "moved"]);
-
 export class ReminderWaker implements Waker {
 	readonly delivery: ReminderDelivery;
 	readonly #runtime: Runtime;
@@ -121,15 +118,21 @@ export class ReminderWaker implements Waker {
 		if (!this.#isClosed) this.#timer = this.#clock.schedule(delay, () => void this.pollAll());
 	}
 
-	/** Shards get other owners when members join and leave. */
+	/** Shards get other owners when members join and leave, and when one is cut off or takes part again. */
 	async #watch(): Promise<void> {
 		await this.#runtime.settled;
+		const listMembers = (): string => this.#nodes[1].members().join();
+		let members = "";
 		const onChange = (): void => {
+			members = listMembers();
 			this.#version.update();
 			void this.pollAll();
 		};
 		onChange();
-		for await (const { kind } of this.#runtime.events()) if (!NO_CHANGE.has(kind)) onChange();
+		for await (const { kind } of this.#runtime.events()) {
+			if (kind === "replaced" || kind === "moved") continue;
+			if ((kind !== "suspected" && kind !== "changed") || listMembers() !== members) onChange();
+		}
 	}
 
 	#findOldNodes(): string[] {
