@@ -24,3 +24,14 @@ it("an activation asks only the nodes that have announced its class, and all of 
 	void handovers.takeOver("app/Room\neve");
 	expect(asked).toEqual(["a", "b"]);
 });
+
+it("the late end of a subscription leaves that of the next activation, which has the same number in another thread", async () => {
+	const runtime = { clock: createVirtualClock(), nodes: () => [{ name: "self", instance: "self" }] };
+	const receivers = { add: vi.fn(), delete: vi.fn() };
+	const handovers = new Handovers(runtime as never, receivers as never);
+	const id = { actor: "app/Room\nann", topic: "ticks", number: 1 };
+	const [killed, next] = [handovers.open(id), handovers.open(id)];
+	handovers.closed(id, killed);
+	await handovers.park(id);
+	expect(receivers.delete).toHaveBeenCalledExactlyOnceWith(next);
+});

@@ -127,15 +127,15 @@ export class Handovers implements HandoverHandlers {
 		return missed;
 	}
 
-	/** Called when the stream of a subscription has ended. */
-	closed(id: SubscriptionId): void {
-		this.#open.delete(keyOf(id));
+	/** Called when the stream of a subscription has ended. Each thread numbers its own, so the next instance may have the same id by now. */
+	closed(id: SubscriptionId, subscription: Subscription): void {
+		if (this.#open.get(keyOf(id)) === subscription) this.#open.delete(keyOf(id));
 	}
 
 	async park(id: SubscriptionId): Promise<void> {
 		const open = this.#open.get(keyOf(id));
 		if (open !== undefined) {
-			this.closed(id);
+			this.closed(id, open);
 			this.#add(id, open).received = open.received;
 			this.#receivers.delete(open);
 			open.end();

@@ -184,7 +184,7 @@ export class Topics {
 			yield* subscription.read();
 		} finally {
 			subscription.end();
-			if (id !== undefined) this.handoversOf(id.actor).closed(id);
+			if (id !== undefined) this.handoversOf(id.actor).closed(id, subscription);
 			this.#receivers.delete(subscription);
 		}
 	}
