@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { syncDirectory } from "@skein/kernel";
 import { startNatsServer, stateStoreConformance } from "@skein/testkit";
-import { afterAll, describe, expect, it, vi } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openStore } from "../src/state/open-store.js";
 
 vi.mock("@skein/kernel", async (importOriginal) => {
@@ -27,6 +27,14 @@ for (const [name, address, missing] of [
 	["a NATS server", nats.uri, nats.missing],
 ] as const) {
 	stateStoreConformance({ describe, it }, name, { open: () => openStore({ store: address, login: {} }), missing });
+
+	it(`${name}: a writer that knows no state cannot delete one`, async (context) => {
+		if (missing !== undefined) context.skip(missing);
+		const store = await openStore({ store: address, login: {} });
+		onTestFinished(() => store.close());
+		await store.save("unknown", text("one"), 0);
+		expect(await store.delete("unknown", 0)).toBe(false);
+	});
 }
 
 it("a file of a state is alone in its directory, whatever became of its writers", async () => {

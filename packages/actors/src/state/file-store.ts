@@ -26,7 +26,8 @@ export function openFileStore(root: string): StateStore {
 			const directory = join(root, name);
 			if (revision > 0) await noteDeleted(join(root, DELETED), revision);
 			const revisions = await revisionsIn(directory);
-			if (revisions.at(-1) !== revision) return revision === 0;
+			if ((revisions.at(-1) ?? 0) !== revision) return false;
+			if (revision === 0) return true;
 			// The oldest goes first, so that it never becomes the current state again.
 			for (const one of revisions) await removeRevision(directory, one);
 			await syncDirectory(directory);

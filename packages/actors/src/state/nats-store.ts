@@ -43,7 +43,7 @@ class NatsStore implements StateStore {
 	}
 
 	async delete(name: string, revision: number): Promise<boolean> {
-		if (revision === 0) return true;
+		if (revision === 0) return (await this.load(name)) === undefined;
 		return (await this.#write((states) => states.delete(name, { previousSeq: revision }).then(() => true))) ?? false;
 	}
 
