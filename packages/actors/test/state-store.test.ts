@@ -2,14 +2,14 @@
 import { mkdtemp, open, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { syncDirectory } from "@skein/kernel";
+import { retryWhileOpen, syncDirectory } from "@skein/kernel";
 import { startNatsServer, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openStore } from "../src/state/open-store.js";
 
 vi.mock("@skein/kernel", async (importOriginal) => {
 	const kernel = await importOriginal<typeof import("@skein/kernel")>();
-	return { ...kernel, syncDirectory: vi.fn(kernel.syncDirectory) };
+	return { ...kernel, syncDirectory: vi.fn(kernel.syncDirectory), retryWhileOpen: vi.fn(kernel.retryWhileOpen) };
 });
 
 const folder = await mkdtemp(join(tmpdir(), "skein-state-"));
@@ -72,6 +72,17 @@ it("a revision that a killed writer has left does not come back after a delete",
 	await writeFile(join(folder, "left/a/2"), "two");
 	expect(await store.delete("a", 2)).toBe(true);
 	expect(await store.load("a")).toBeUndefined();
+});
+
+it("a delete reports a conflict if another process saves just before the file is removed", async () => {
+	const store = await openStore({ store: `file:${folder}/overtaken`, login: {} });
+	await store.save("a", text("one"), 0);
+	vi.mocked(retryWhileOpen).mockImplementationOnce(async (remove) => {
+		expect(await store.save("a", text("two"), 1)).toBe(2);
+		return remove();
+	});
+	expect(await store.delete("a", 1)).toBe(false);
+	expect(await store.load("a")).toEqual({ bytes: text("two"), revision: 2 });
 });
 
 it("F4: a revision does not come again after a delete, also in another process", async () => {

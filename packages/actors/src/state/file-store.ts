@@ -30,6 +30,8 @@ export function openFileStore(root: string): StateStore {
 			if (revision === 0) return true;
 			// The oldest goes first, so that it never becomes the current state again.
 			for (const one of revisions) await removeRevision(directory, one);
+			// Another process may have saved the next revision while this one was still there.
+			if ((await revisionsIn(directory)).length > 0) return false;
 			await syncDirectory(directory);
 			// This fails if another process writes into the directory just now.
 			await rmdir(directory).catch(() => undefined);
