@@ -1,6 +1,7 @@
 // Tests how `skein durable show` prints the errors in a journal, and `skein call` a result.
 import { expect, it, vi } from "vitest";
 import { printResult } from "../src/cli/call-command.js";
+import { printTable } from "../src/cli/printing.js";
 import { writeJournalLine } from "../src/cli/stored-runs.js";
 import { printJsonWithNotes } from "../src/cli/terminal.js";
 
@@ -15,6 +16,13 @@ it("JSON has a note in place of a cycle, and shared objects twice if there is no
 		'[{"to":"bank","errors":[]},{"to":"bank","errors":[]}]',
 		'{"error":{"name":"Error","message":"declined","request":{"to":"bank","errors":["[cycle]"]}}}',
 	]);
+});
+
+it("a table has more rows than a function can take arguments", () => {
+	const lines: string[] = [];
+	const rows = Array.from({ length: 300_000 }, (_, at) => ({ key: `${at}`, status: "completed" }));
+	printTable(rows, (line) => lines.push(line));
+	expect([lines.length, lines[0], lines.at(-1)]).toEqual([300_001, "KEY     STATUS", "299999  completed"]);
 });
 
 it("a message of several lines stays on the line of its step", () => {

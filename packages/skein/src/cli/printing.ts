@@ -12,7 +12,7 @@ export function printTable(
 	if (first === undefined) return;
 	const names = Object.keys(first);
 	const shown = rows.map((row) => names.map((name) => plainText(row[name] ?? "")));
-	const widths = names.map((name, at) => Math.max(name.length, ...shown.map((cells) => cells[at]!.length)));
+	const widths = names.map((name, at) => shown.reduce((max, cells) => Math.max(max, cells[at]!.length), name.length));
 	const line = (cells: readonly string[]): string =>
 		cells
 			.map((cell, at) => cell.padEnd(widths[at]!))
