@@ -8,6 +8,7 @@ import {
 	Loan,
 	lend,
 	lendAll,
+	loanReads,
 	refer,
 	sumAll,
 	throwLoan,
@@ -45,6 +46,16 @@ it("what cannot be read is the error of the call, and the function does not star
 	const lost = new Loan("lost") as unknown as number[];
 	await expect(runtime.spawnFn(sumAll, lost, { by: 1 })).rejects.toThrow("what was lent is lost");
 	expect(await runtime.spawnFn(sumAll, [1], { by: 1 })).toEqual({ sum: 1, reading: 0 });
+});
+
+it.for(["result", "error"])("a call that is aborted while its %s is read stays cancelled", async (what) => {
+	const handle = what === "result" ? runtime.spawnFn(lend, [1]) : runtime.spawnFn(throwLoan, "money");
+	loanReads.onStart = () => queueMicrotask(() => handle.abort());
+	await expect(handle).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+	delete loanReads.onStart;
+	// Loans are read in order, so the first one is complete after this one.
+	await runtime.spawnFn(lend, [2]);
+	expect(await handle.outcome()).toMatchObject({ status: "cancelled" });
 });
 
 it("a value of a kind in a thrown error is read, or becomes a note, and fails no later call", async () => {

@@ -166,7 +166,7 @@ export class SpawnedCall extends OutgoingCall {
 				const unread = takeLate();
 				if (this.late?.follows(error, true) === true || this.#waitsForLost(error)) return;
 				if (unread === undefined) this.#threw(error);
-				else void completeThrown(error, unread).then((whole) => this.#threw(whole));
+				else void completeThrown(error, unread).then((whole) => this.state === "done" || this.#threw(whole));
 			}
 		} catch (error) {
 			this.#finish("threw", error);
@@ -234,11 +234,11 @@ export class SpawnedCall extends OutgoingCall {
 		this.#finish("threw", joinStacks(error, this.#spawned, placeOf(this.id, this)));
 	}
 
-	/** The result takes time to read. */
+	/** The result takes time to read. The call may be aborted meanwhile. */
 	#finishWith(value: Promise<unknown>): void {
 		value.then(
-			(whole) => this.#finish("ok", whole),
-			(error: unknown) => this.#finish("threw", error),
+			(whole) => this.state === "done" || this.#finish("ok", whole),
+			(error: unknown) => this.state === "done" || this.#finish("threw", error),
 		);
 	}
 
