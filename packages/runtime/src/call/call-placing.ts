@@ -82,13 +82,11 @@ export class CallPlacing {
 
 	/** A call of higher priority may preempt others if that helps. Otherwise it waits. */
 	#wait(call: OutgoingCall, frame: Frame, placement: Unplaced): void {
-		const { scheduler, view } = this.#options;
-		const important = placement.code === "SKEIN_NODE_OVERLOADED" && call.plan.claim?.priority !== undefined;
-		const preemption = important ? scheduler.preempt(call.plan.request, view(true)) : undefined;
-		if (preemption === undefined) this.queue.wait(call, frame, placement);
+		const node = this.queue.findNodeToPreempt(call, placement);
+		if (node === undefined) this.queue.wait(call, frame, placement);
 		else {
 			recordChoice(call, frame, [], { preempts: true });
-			this.#owner.send(call, frame, preemption.node, true);
+			this.#owner.send(call, frame, node, true);
 		}
 	}
 }

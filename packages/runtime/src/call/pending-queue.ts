@@ -3,7 +3,8 @@
  *
  * The dispatcher places them.
  */
-import type { Explanation, Frame, NodeView } from "@skein/kernel";
+import { type Explanation, type Frame, type NodeView, warnOnce } from "@skein/kernel";
+import type { CallPlan } from "./call-plan.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { placeNested } from "./place-nested.js";
@@ -31,14 +32,15 @@ export class PendingQueue {
 	readonly #turns: TenantTurns | undefined;
 	/** The calls whose waiting time is measured. */
 	readonly #timed = new Set<OutgoingCall>();
+	readonly #warned = new WeakSet<CallPlan>();
 
 	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: PendingQueueOwner) {
 		const { scheduler, clock, maxPending, tenants = {} } = options;
 		this.#options = options;
 		this.#retained = retained;
 		this.#owner = owner;
-		const isDue = (call: OutgoingCall, awaitsNode: boolean): boolean => this.#isDue(call, awaitsNode);
-		this.#turns = Object.keys(tenants).length === 0 ? undefined : new TenantTurns(tenants, isDue);
+		this.#turns =
+			Object.keys(tenants).length === 0 ? undefined : new TenantTurns(tenants, (call) => this.#mayHaveTurn(call));
 		this.#waiting = new WaitingCalls({
 			limit: maxPending,
 			clock,
@@ -70,6 +72,12 @@ export class PendingQueue {
 	/** Whether a call of higher priority waits, which may need the resources that this one asks for. */
 	outranks(call: OutgoingCall): boolean {
 		return call.plan.amounts !== undefined && this.#waiting.goBefore(call.priority + 1);
+	}
+
+	/** The node on which a call that fits nowhere can preempt calls of lower priority. */
+	findNodeToPreempt({ plan }: OutgoingCall, { code }: Unplaced): string | undefined {
+		if (code !== "SKEIN_NODE_OVERLOADED" || plan.claim?.priority === undefined) return undefined;
+		return this.#options.scheduler.preempt(plan.request, this.#options.view(true))?.node;
 	}
 
 	/** Adds a call that no node takes now, with the reasons. */
@@ -123,11 +131,14 @@ export class PendingQueue {
 	}
 
 	#mayNodeJoin(): boolean {
-		const { joinTimeout, missingSeeds, isMeeting } = this.#options;
-		const missing = missingSeeds();
-		// Every address, and every node that was named there, was tried, and the errors are known.
-		const isTried = !isMeeting() && missing.every(({ error }) => error !== undefined);
-		return !isTried || (missing.length > 0 && joinTimeout > 0);
+		const { joinTimeout, missingSeeds } = this.#options;
+		return !this.#hasTriedAllNodes() || (missingSeeds().length > 0 && joinTimeout > 0);
+	}
+
+	/** Whether every address, and every node that was named there, was tried, so that the errors are known. */
+	#hasTriedAllNodes(): boolean {
+		const { missingSeeds, isMeeting } = this.#options;
+		return !isMeeting() && missingSeeds().every(({ error }) => error !== undefined);
 	}
 
 	#limitJoinWait(call: OutgoingCall, remove: () => boolean): void {
@@ -135,7 +146,7 @@ export class PendingQueue {
 		if (joinTimeout === 0) return;
 		clock.schedule(joinTimeout, () => {
 			if (!remove()) return;
-			// A call has no turn while its tenant is at its quota, so its node may have joined since it was last placed.
+			// With tenants, a call is placed only when it fits, so its node may have joined meanwhile.
 			const refusal = this.#findRefusal(call);
 			if (refusal !== undefined && needsOtherNode(call, refusal)) this.#giveUp(call, refusal);
 			else this.defer(call, this.#retained.get(call.call)!);
@@ -147,10 +158,18 @@ export class PendingQueue {
 		this.#owner.unplaced(call, hopeless(call, placement, peers(), missingSeeds()));
 	}
 
-	#isDue(call: OutgoingCall, awaitsNode: boolean): boolean {
+	/** With tenants, a call that no node can run waits for one, because programs rely on that. */
+	#mayHaveTurn(call: OutgoingCall): boolean {
 		const refusal = this.#findRefusal(call);
-		if (refusal === undefined) return true;
-		return needsOtherNode(call, refusal) ? !awaitsNode || !this.#mayNodeJoin() : awaitsNode;
+		if (refusal === undefined || this.findNodeToPreempt(call, refusal) !== undefined) return true;
+		if (!needsOtherNode(call, refusal) || this.#warned.has(call.plan) || !this.#hasTriedAllNodes()) return false;
+		this.#warned.add(call.plan);
+		const { missingSeeds, peers } = this.#options;
+		const { message, code } = hopeless(call, refusal, peers(), missingSeeds());
+		const advice =
+			"Because `tenants` is set, the call waits for such a node. Limit that with a timeout, or confirm it with waitForNodes()";
+		warnOnce(`${message}. ${advice}`, code, call.entry.id);
+		return false;
 	}
 
 	/** Undefined if a node can take the call now. */

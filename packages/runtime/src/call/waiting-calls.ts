@@ -68,7 +68,7 @@ export class WaitingCalls {
 	add(call: OutgoingCall, awaitsNode: boolean): void {
 		if (this.#calls.size >= this.#options.limit) throw overloaded(this.#calls.size);
 		call.retreat();
-		this.#options.turns?.add(call, awaitsNode);
+		this.#options.turns?.add(call);
 		if (this.#woken?.call === call && this.#woken.awaitsNode === awaitsNode) {
 			this.#calls.set(call, this.#woken);
 			this.#woken = undefined;
@@ -161,26 +161,20 @@ function textOf(request: PlacementRequest): string {
 
 interface Turn extends QueuedCall {
 	readonly call: OutgoingCall;
-	readonly awaitsNode: boolean;
 }
-
-/** Whether a call has to be placed now, because a node can take it, or because it has to wait differently or fail. */
-type IsDue = (call: OutgoingCall, awaitsNode: boolean) => boolean;
 
 /** Decides whose call goes next when tenants share the cluster: by their weights, and within their quotas. */
 export class TenantTurns {
 	readonly #queue: CallQueue<Turn>;
-	readonly #isDue: IsDue;
-	/** A line has the calls with the same request object, so calls that wait for a node to join use a copy (W5). */
-	readonly #copies = new WeakMap<PlacementRequest, PlacementRequest>();
+	readonly #fits: (call: OutgoingCall) => boolean;
 	readonly #waiting = new Map<OutgoingCall, Turn>();
 	/** The calls whose turn has come, until they have ended or wait again. */
 	readonly #taken = new Map<OutgoingCall, Turn>();
 
 	/** @throws SKEIN_SCHEDULER_INVALID */
-	constructor(tenants: Readonly<Record<string, TenantOptions>>, isDue: IsDue) {
+	constructor(tenants: Readonly<Record<string, TenantOptions>>, fits: (call: OutgoingCall) => boolean) {
 		this.#queue = createCallQueue<Turn>({ tenants });
-		this.#isDue = isDue;
+		this.#fits = fits;
 	}
 
 	/** Whether the turn of the call has come. */
@@ -188,11 +182,9 @@ export class TenantTurns {
 		return this.#taken.has(call);
 	}
 
-	add(call: OutgoingCall, awaitsNode: boolean): void {
+	add(call: OutgoingCall): void {
 		this.done(call);
-		const { request } = call.plan;
-		if (awaitsNode && !this.#copies.has(request)) this.#copies.set(request, Object.freeze({ ...request }));
-		const turn = { call, request: awaitsNode ? this.#copies.get(request)! : request, awaitsNode };
+		const turn = { call, request: call.plan.request };
 		this.#waiting.set(call, turn);
 		this.#queue.add(turn);
 	}
@@ -204,9 +196,9 @@ export class TenantTurns {
 		this.#queue.remove(turn);
 	}
 
-	/** Returns the next call among those that `isWanted` accepts and that are due. */
+	/** Returns the next call among those that `isWanted` accepts and that some node can take now. */
 	next(isWanted: (call: OutgoingCall) => boolean): OutgoingCall | undefined {
-		const turn = this.#queue.next(({ call, awaitsNode }) => isWanted(call) && this.#isDue(call, awaitsNode))?.call;
+		const turn = this.#queue.next(({ call }) => isWanted(call) && this.#fits(call))?.call;
 		if (turn === undefined) return undefined;
 		this.#waiting.delete(turn.call);
 		this.#taken.set(turn.call, turn);

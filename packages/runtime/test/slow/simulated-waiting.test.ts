@@ -112,31 +112,62 @@ async function withoutSeed(settings: Settings): Promise<SimulatedCluster> {
 	return cluster;
 }
 
+it("calls that no node can ever run fail, also behind one that waits for nodes", async () => {
+	const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 1 });
+	await cluster.join();
+	const tooLarge = { resources: { slots: 2 } };
+	const options = [{ node: "absent" }, { ...tooLarge, waitForNodes: true }, tooLarge];
+	const calls = options.map((overrides, number) => cluster.spawn(ID, number, overrides));
+	await settle(cluster);
+	expect(codesOf(calls)).toEqual(["SKEIN_UNSCHEDULABLE", "pending", "SKEIN_UNSCHEDULABLE"]);
+	cluster.close();
+});
+
+it("each call that waits for a seed fails after its own joinTimeout", async () => {
+	const cluster = await withoutSeed({});
+	const calls = [0, 1].map((number) => cluster.spawn(ID, number, SLOT));
+	await pass(cluster, JOIN_TIMEOUT / 2);
+	calls.push(cluster.spawn(ID, 2, SLOT));
+	await pass(cluster, JOIN_TIMEOUT / 2);
+	expect(codesOf(calls)).toEqual(["SKEIN_UNSCHEDULABLE", "SKEIN_UNSCHEDULABLE", "pending"]);
+	await pass(cluster, JOIN_TIMEOUT / 2);
+	expect(codesOf(calls)).toEqual(calls.map(() => "SKEIN_UNSCHEDULABLE"));
+	cluster.close();
+});
+
+it("with tenants, a call that no node can run waits for one, with one warning that says why", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const cluster = await withoutSeed({ tenants: { big: { weight: 3 } } });
+	const confirmed = cluster.spawn(ID, 0, { waitForNodes: true });
+	await pass(cluster, 200);
+	const warnings = () => warn.mock.calls.filter(([text]) => String(text).startsWith(ID));
+	expect(warnings()).toEqual([]);
+	const calls = [confirmed, cluster.spawn(ID, 1, SLOT), cluster.spawn(ID, 2, SLOT)];
+	await pass(cluster, 2 * JOIN_TIMEOUT);
+	expect(codesOf(calls)).toEqual(["pending", "pending", "pending"]);
+	expect(warnings()).toEqual([
+		[expect.stringMatching(/the call waits for such a node/), { type: "SkeinWarning", code: "SKEIN_UNSCHEDULABLE" }],
+	]);
+	cluster.close();
+});
+
 describe.each([
 	["without tenants", {}],
 	["with tenants", { tenants: { big: { weight: 3 } } }],
 	["with a quota", { tenants: { small: { quota: { slots: 1 } } } }],
 ])("%s", (_, settings: Settings) => {
-	it("calls that no node can ever run fail, also behind one that waits for nodes", async () => {
+	it("a call with a priority preempts one of another tenant", async () => {
 		const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 1 }, undefined, settings);
 		await cluster.join();
-		const tooLarge = { resources: { slots: 2 } };
-		const options = [{ node: "absent" }, { ...tooLarge, waitForNodes: true }, tooLarge];
-		const calls = options.map((overrides, number) => cluster.spawn(ID, number, overrides));
-		await settle(cluster);
-		expect(codesOf(calls)).toEqual(["SKEIN_UNSCHEDULABLE", "pending", "SKEIN_UNSCHEDULABLE"]);
-		cluster.close();
-	});
-
-	it("each call that waits for a seed fails after its own joinTimeout", async () => {
-		const cluster = await withoutSeed(settings);
-		const calls = [0, 1].map((number) => cluster.spawn(ID, number, SLOT));
-		await pass(cluster, JOIN_TIMEOUT / 2);
-		calls.push(cluster.spawn(ID, 2, SLOT));
-		await pass(cluster, JOIN_TIMEOUT / 2);
-		expect(codesOf(calls)).toEqual(["SKEIN_UNSCHEDULABLE", "SKEIN_UNSCHEDULABLE", "pending"]);
-		await pass(cluster, JOIN_TIMEOUT / 2);
-		expect(codesOf(calls)).toEqual(calls.map(() => "SKEIN_UNSCHEDULABLE"));
+		const { pool } = cluster.nodes[0]!;
+		cluster.spawn(ID, 0, { ...SLOT, tenant: "big", preemptible: true, idempotent: true });
+		await pass(cluster, 1_000);
+		const important = cluster.spawn(ID, 1, { ...SLOT, priority: 5 });
+		await pass(cluster, 1_000);
+		pool.start();
+		pool.end(0);
+		await pass(cluster, 200);
+		expect(important.status).toBe("ok");
 		cluster.close();
 	});
 
