@@ -1,5 +1,5 @@
 /** A run that this node has claimed in an SQL store. */
-import { realDate } from "@skein/kernel";
+import { type Clock, isSkeinError, realDate } from "@skein/kernel";
 import type { InFlight } from "../in-flight.js";
 import type { Parked } from "../journal/run-facts.js";
 import type { RunHead } from "../run-records.js";
@@ -8,9 +8,13 @@ import type { Attempt } from "./attempt-writes.js";
 import { type Claim, exact } from "./exchange.js";
 import type { SqlSession } from "./sql-session.js";
 
+/** In milliseconds. After this time, a release that the store has refused is repeated. */
+const RELEASE_RETRY = 1_000;
+
 interface SqlRunOptions {
 	readonly session: SqlSession;
 	readonly connection: StoreAccess;
+	readonly clock: Clock;
 }
 
 export class SqlRun implements ClaimedRun {
@@ -79,6 +83,7 @@ export class SqlRun implements ClaimedRun {
 		return this.#end((session) => session.keep("restart", [this.#attempt(), head, new Uint8Array(args)], args.length));
 	}
 
+	/** The node holds the run until the store has it back. All its runs share one lease, so no other node would free this one. */
 	async release(): Promise<void> {
 		const { head } = this;
 		try {
@@ -87,9 +92,13 @@ export class SqlRun implements ClaimedRun {
 					{ ...head, attempts: (head.attempts ?? head.failures ?? 0) + 1, lost: (head.lost ?? 0) + 1 },
 					0,
 				);
-		} finally {
-			this.#held.delete(this.#key);
+		} catch (error) {
+			// The caller reports the first failure.
+			if (!isSkeinError(error, "SKEIN_RUNTIME_CLOSED"))
+				this.#options.clock.schedule(RELEASE_RETRY, () => void this.release().catch(() => undefined));
+			throw error;
 		}
+		this.#held.delete(this.#key);
 	}
 
 	#attempt(others = this.head.parent === undefined ? undefined : ([this.head.parent] as readonly string[])): Attempt {

@@ -1,5 +1,7 @@
 // What one exchange of the SQL store claims and cancels.
-import { expect, it } from "vitest";
+import { SkeinError } from "@skein/kernel";
+import { expect, it, vi } from "vitest";
+import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
 import { simulate } from "./simulate.js";
 import { DAY } from "./store-under-test.js";
 
@@ -20,6 +22,31 @@ it("a node whose lease has ended in a stall of the store gets a second to renew 
 		},
 		DAY,
 		10_000,
+	));
+
+it("a run is claimed again if the store has refused both its result and its release", () =>
+	simulate(
+		async (world, pass) => {
+			const node = await world.node();
+			const attempt = await world.start(node);
+			const refusal = new SkeinError("SKEIN_CONFIG_INVALID", "password authentication failed");
+			const exchange = vi.spyOn(SqliteHost.prototype, "exchange").mockRejectedValue(refusal);
+			try {
+				await expect(attempt.complete()).rejects.toBe(refusal);
+				await expect(attempt.lose()).rejects.toBe(refusal);
+			} finally {
+				exchange.mockRestore();
+			}
+			expect(node.warnings.splice(0)).toContain(refusal);
+			const other = await world.node();
+			for (let times = 0; times < 3; times += 1) {
+				await pass(30_000, node);
+				await pass(0, other);
+			}
+			expect([...node.claimed, ...other.claimed]).toMatchObject([{ id: attempt.id, head: { lost: 1 } }]);
+		},
+		DAY,
+		60_000,
 	));
 
 it.each([0, 1])("large arguments are claimed a few at a time, with priority %i", (priority) =>
