@@ -110,6 +110,19 @@ it("a move waits for a running run, and reports it after the timeout", async () 
 	expect(await move(source, target, { onWait })).toMatchObject({ runs: { completed: 1 }, missing: 0 });
 });
 
+it("a parent that begins to wait after its child was copied is woken by that child's end", async () => {
+	const [source, target] = [await open(), await open()];
+	const id = await add(source, "parent");
+	const parent = await claimOne(source);
+	const child = await add(source, "child", { head: { function: "sell", key: "child", retries: 0, parent: id } });
+	expect(await move(source, target, { timeout: 0 })).toMatchObject({ missing: 1, written: 1 });
+	await parent.park(parent.head, { why: "waits", until: undefined, signal: undefined, runs: [child] });
+	await parent.release();
+	expect(await move(source, target)).toMatchObject({ runs: { waiting: 1, sleeping: 1 }, missing: 0 });
+	await target.cancel(child);
+	expect((await target.find(id))!.status).toBe("waiting");
+});
+
 it("the run of a lost node is copied as waiting, and its next attempt has a greater token", async () => {
 	let later = 0;
 	const memory = newMemory(() => realDate() + later);

@@ -15,7 +15,7 @@ import {
 } from "../whole-run.js";
 import { setSetting } from "./control-writes.js";
 import type { Queries } from "./database.js";
-import { headOf, isOpen, type RunRows } from "./run-rows.js";
+import { headOf, isOpen, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
 const PAGE_RUNS = 500;
@@ -71,6 +71,10 @@ export const TRANSFER_WRITES = {
 		await store(rows, [
 			...new Map(runs.filter((_, at) => outcomes[at] === "copied").map((run) => [run.id, run])).values(),
 		]);
+		// The fingerprint of a run stays when another one begins to wait for it.
+		for (const [at, run] of runs.entries())
+			if (outcomes[at] === "known" && run.state !== STATE.pointer)
+				for (const waiter of waitersOf(run)) rows.addWaiter(rows.get(run.id)!, waiter);
 		return outcomes;
 	},
 };
