@@ -132,17 +132,19 @@ export class SqlSession {
 	async #exchange(requests: readonly Request[]): Promise<readonly Reply[]> {
 		this.#exchanges += 1;
 		this.#isUrgent &&= this.#writes.size > 0;
-		const exchange = { owner: this.#owner, number: this.#exchanges, requests, ...this.claimer?.plan() };
+		// A claimer that arrives meanwhile has no part in this exchange.
+		const { claimer } = this;
+		const exchange = { owner: this.#owner, number: this.#exchanges, requests, ...claimer?.plan() };
 		let outcome: Outcome;
 		try {
 			outcome = await this.#link.exchange(exchange);
 		} catch (error) {
 			// The exchange may have claimed runs that this process knows nothing of. Their lease must end.
 			if (isInDoubt(error)) this.#owner = randomUUID();
-			this.claimer?.failed(error);
+			claimer?.failed(error);
 			throw error;
 		}
-		this.claimer?.accept(outcome, exchange);
+		claimer?.accept(outcome, exchange);
 		if (outcome.hints.changed.length > 0) this.#notify({ ...outcome.hints, hasWork: false });
 		return outcome.replies;
 	}

@@ -1,6 +1,7 @@
 // What one exchange of the SQL store claims and cancels.
 import { SkeinError } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
+import type { RunConsumer } from "../../src/run-store.js";
 import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
 import { simulate } from "./simulate.js";
 import { DAY } from "./store-under-test.js";
@@ -48,6 +49,24 @@ it("a run is claimed again if the store has refused both its result and its rele
 		DAY,
 		60_000,
 	));
+
+it("signals are stored once if their node begins to claim runs while they are in flight", () =>
+	simulate(async (world) => {
+		const { store } = world;
+		const id = await world.add();
+		const node: RunConsumer = {
+			...{ name: "late", free: () => 0, hasFunction: () => true },
+			...{ take() {}, cancelled() {}, warn() {} },
+		};
+		const exchange = vi.spyOn(SqliteHost.prototype, "exchange");
+		exchange.mockImplementationOnce(function (this: SqliteHost, sent) {
+			exchange.mockRestore();
+			void store.claim({ use: (ask) => ask(store), onOpen() {} }, node).stop();
+			return this.exchange(sent);
+		});
+		await Promise.all(["paid", "shipped"].map((name) => store.signal(id, { name, bytes: new Uint8Array() })));
+		expect((await store.signals(id, 0)).map(({ name }) => name)).toEqual(["paid", "shipped"]);
+	}));
 
 it.each([0, 1])("large arguments are claimed a few at a time, with priority %i", (priority) =>
 	simulate(async (world, pass) => {
