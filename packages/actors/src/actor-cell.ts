@@ -175,7 +175,7 @@ export class ActorCell {
 		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
 		const result = turn.run(method, args);
 		this.#concurrent ??= new ConcurrentTasks();
-		this.#concurrent.add(turn.task, result);
+		this.#concurrent.add(turn.task, result, turn.isStream);
 		return result;
 	}
 

@@ -84,10 +84,11 @@ export class ConcurrentTasks {
 	#limit = 16;
 	#onFail = (): void => undefined;
 
-	add(task: RunningTask, result: unknown): void {
+	/** @param isStream the result may then be a promise of the generator, which settles long before the stream ends */
+	add(task: RunningTask, result: unknown, isStream: boolean): void {
 		if (this.#tasks.size >= this.#limit) this.#limit = 16 + 2 * this.#running;
 		this.#tasks.set(task, result);
-		if (!isThenable(result)) return;
+		if (isStream || !isThenable(result)) return;
 		const over = (): void => void this.#tasks.delete(task);
 		result.then(over, over);
 	}

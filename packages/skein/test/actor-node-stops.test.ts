@@ -2,7 +2,7 @@
 import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { actor, actorOf, actorState, currentTask, spawnActor, supervise, tell } from "../src/index.js";
+import { actor, actorOf, actorState, currentTask, spawnActor, stopActor, supervise, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 const states = new Map<string, StoredState>();
@@ -73,6 +73,9 @@ class SlowTicker extends Ticker {
 	}
 }
 actor(SlowTicker, { id: "stops/SlowTicker", module: import.meta.url });
+
+class SleepyTicker extends Ticker {}
+actor(SleepyTicker, { id: "stops/SleepyTicker", module: import.meta.url, idleTimeout: "20s" });
 
 function watchWarnings(): () => string {
 	const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
@@ -177,6 +180,23 @@ it("a node that stops saves what a stream changes during the last save", async (
 	const warnings = watchWarnings();
 	expect(await moveWhileTicking(Ticker)).toBe(0);
 	expect(warnings()).toBe("");
+});
+
+it("a stream that starts with a check of the revision keeps its actor active, and ends with it", async () => {
+	await using cluster = await startCluster(2);
+	await cluster.program.run(async () => {
+		const ticker = actorOf(SleepyTicker, "ann");
+		await stop(cluster, (await ticker.node()) === "node-1" ? "node-2" : "node-1");
+		const ticks = ticker.tick();
+		await ticks.next();
+		await cluster.advance("30s");
+		expect(await ticker.read()).toBeGreaterThan(0);
+		await stopActor(ticker);
+		const readRest = async (): Promise<void> => {
+			for await (const _ of ticks);
+		};
+		await expect(readRest()).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
+	});
 });
 
 it("a node that stops warns of what a stream changes during the disposer", async () => {
