@@ -181,11 +181,11 @@ function handleMessage(of: ActorClass, task: RunningTask, head: MessageHead, giv
 	turn.method = name;
 	turn.client = client;
 	if (chain !== undefined) method = unlessWithdrawn(turn, method);
-	method = withRevisionCheck(turn, method);
 	turn.isTell = kind === "tell";
 	turn.isStream = kind === "stream";
 	turn.isOwn = !cell.hasHandledMessage && isOwnMessage(cell, turn);
 	if (turn.isTell) turn.limit = tellLimit;
+	method = withRevisionCheck(turn, method);
 	cell.idle?.called();
 	if (cell.lastUsed !== undefined) cell.lastUsed = task.clock.now();
 	if (isConcurrent || turn.isStream) return cell.beside(turn, method, args);

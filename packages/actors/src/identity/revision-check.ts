@@ -3,12 +3,13 @@
  * While it is in doubt, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
  * If the store does not respond, the doubt stays. The message then starts with a warning, or fails if the class has `staleReads: false`.
  */
-import { type Clock, errorMessage, SkeinError } from "@skein/kernel";
+import { type Clock, errorMessage, SkeinError, wait } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import type { ActorOptions } from "../actor.js";
 import type { ActorMethod, ActorTurn } from "../actor-cell.js";
 import { describeActor } from "../cell-errors.js";
+import { runWithin, toPromise } from "../message-limits.js";
 import { fieldsOf } from "../state/saved-fields.js";
 import { type Doubt, doubts } from "./doubts.js";
 
@@ -25,17 +26,29 @@ export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMe
 function withCheck(turn: ActorTurn, method: ActorMethod, known: Doubt): ActorMethod {
 	known.arrived += 1;
 	const number = known.arrived;
+	// If the check used up the time limit of a tell, nobody would learn that the method has not run. So each gets the whole limit.
+	const { task, limit } = turn;
+	turn.limit = 0;
 	return async function (this: unknown, ...args: unknown[]) {
-		if (number > known.checked) await check(turn, known);
-		return turn.task.aborted ? undefined : method.apply(this, args);
+		if (number > known.checked) await check(turn, known, limit);
+		if (task.aborted) return undefined;
+		return limit === 0 ? method.apply(this, args) : runWithin(task, limit, () => toPromise(method.apply(this, args)));
 	};
 }
 
-async function check(turn: ActorTurn, known: Doubt): Promise<void> {
+/** @param limit in milliseconds. With 0, only the deadline of the message applies */
+async function compare({ cell, task }: ActorTurn, limit: number): Promise<boolean | { error: unknown } | undefined> {
+	const ask = () => fieldsOf(cell)?.isCurrent();
+	if (limit === 0) return ask();
+	const late = wait(task.clock, limit).then(() => ({ error: `no response within ${limit} ms` }));
+	return Promise.race([task.detached(ask), late]);
+}
+
+async function check(turn: ActorTurn, known: Doubt, limit: number): Promise<void> {
 	const { cell } = turn;
 	const task = findCurrentTask()!;
 	const [{ arrived }, isLast] = [known, task.clock.now() >= known.until];
-	const isCurrent = await fieldsOf(cell)?.isCurrent();
+	const isCurrent = await compare(turn, limit);
 	if (isCurrent === false) {
 		void cell.stop(false, task);
 		throw cell.gone(task);
