@@ -271,7 +271,8 @@ export class ActorCell {
 	#missed(turn?: ActorTurn, refused = turn): SkeinError {
 		const isOwn = this.#hook && turn?.chain && deadlockOf(turn.chain, this, this.#hook.number);
 		if (isOwn && identityOf(this.id)) return this.#running === undefined ? calledByOwnDisposer(this) : isOwn;
-		this.onMissed();
+		// Nobody sends a timer's tick or a move to the next activation.
+		if (refused?.method !== undefined) this.onMissed();
 		return this.gone(refused?.task);
 	}
 

@@ -1,7 +1,7 @@
 // Tests that a caller who waits in a lookup starts the timeout of a disposer, in simulated time.
 import { UNSCHEDULABLE } from "@skein/kernel";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { actor, actorOf, actorState, currentTask, stopActor } from "../src/index.js";
+import { actor, actorOf, actorState, currentActor, currentTask, stopActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 /** The keys whose disposers hang. */
@@ -22,6 +22,21 @@ class Stuck {
 	}
 }
 actor(Stuck, { id: "hung/Stuck", module: import.meta.url, timeout: "2s", stopGrace: 100 });
+
+class SlowSaver {
+	readonly isSaved = actorState(false);
+	constructor() {
+		currentActor().every(500, () => undefined);
+	}
+	read(): boolean {
+		return this.isSaved.value;
+	}
+	async [Symbol.asyncDispose](): Promise<void> {
+		await new Promise((resolve) => setTimeout(resolve, 5_000));
+		await this.isSaved.update(() => true);
+	}
+}
+actor(SlowSaver, { id: "hung/SlowSaver", module: import.meta.url, timeout: "2s", stopGrace: 100 });
 
 beforeEach(() => {
 	[hanging, hangs] = [[], false];
@@ -66,5 +81,16 @@ it("a disposer times out in a rebalancing move, but only once a caller waits", a
 		expect(await actorOf(Stuck, hanging[0]!).node().outcome()).toMatchObject({ status: "cancelled" });
 		await cluster.advance("1s");
 		expect(await actorOf(Stuck, hanging[0]!).node()).toBe("node-2");
+	});
+});
+
+it("a timer of the actor does not start the timeout of its disposer", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.advance("5s");
+	await cluster.program.run(async () => {
+		const saver = actorOf(SlowSaver, "ann");
+		await saver.read();
+		await stopActor(saver);
+		expect(await saver.read()).toBe(true);
 	});
 });
