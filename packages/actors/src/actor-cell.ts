@@ -19,7 +19,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import { deadlockOf } from "./actor-call.js";
 import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
-import { ConcurrentTasks, type Message, MessageQueue } from "./cell-messages.js";
+import { ConcurrentTasks, type Message, MessageQueue, startQueued } from "./cell-messages.js";
 import { awaitNextActivation, dispose } from "./dispose-actor.js";
 import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
@@ -173,10 +173,7 @@ export class ActorCell {
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		if (!this.isOpen) throw this.#missed(turn);
 		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
-		const result = turn.run(method, args);
-		this.#concurrent ??= new ConcurrentTasks();
-		this.#concurrent.add(turn.task, result, turn.isStream);
-		return result;
+		return this.#runBeside(turn, method, args);
 	}
 
 	/**
@@ -221,6 +218,7 @@ export class ActorCell {
 		this.birth = undefined;
 		this.#hook = undefined;
 		this.#next();
+		for (const next of this.#waiting?.takeConcurrent() ?? []) startQueued(next, (message) => this.#runQueued(message));
 	}
 
 	/** Ends an instance whose `onStart` has failed. The queued messages get the error. */
@@ -321,6 +319,11 @@ export class ActorCell {
 		return result;
 	}
 
+	#runBeside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
+		this.#concurrent ??= new ConcurrentTasks();
+		return this.#concurrent.add(turn.task, turn.run(method, args), turn.isStream);
+	}
+
 	#block(turn: ActorTurn, result: unknown, wasQueued: boolean): void {
 		this.#running = turn;
 		if (turn.task.aborted) this.stopping(turn);
@@ -342,18 +345,13 @@ export class ActorCell {
 		while (this.#running === undefined && this.outcome === undefined) {
 			const next = this.#waiting?.take();
 			if (next === undefined) return;
-			const { resolve, reject } = next;
-			const { turn, method, args, isConcurrent = false } = next.message;
-			// The caller aborted the message while it was queued.
-			if (turn.task.aborted) resolve(undefined);
-			else {
-				try {
-					const run = () => (isConcurrent ? this.beside(turn, method, args) : this.#run(turn, method, args, true));
-					resolve(turn.task.enter(run));
-				} catch (error) {
-					reject(error);
-				}
-			}
+			startQueued(next, (message) => this.#runQueued(message));
 		}
+	}
+
+	/** An actor that drains its mailbox handles all of it, except for streams. They would end with it, so their readers get the next one. */
+	#runQueued({ turn, method, args, isConcurrent }: Message<ActorTurn>): unknown {
+		if (isConcurrent !== true) return this.#run(turn, method, args, true);
+		return turn.isStream ? this.beside(turn, method, args) : this.#runBeside(turn, method, args);
 	}
 }

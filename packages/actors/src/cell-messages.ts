@@ -18,7 +18,7 @@ interface Waiting<M> {
 }
 
 /** The mailbox: a FIFO queue of messages. */
-export class MessageQueue<M extends { readonly turn: { readonly isTell: boolean } }> {
+export class MessageQueue<M extends Message<{ readonly isTell: boolean }>> {
 	readonly #messages = new LinkedQueue<Waiting<M>>();
 	readonly #onEmpty: (() => void)[] = [];
 	readonly #tells: Int32Array | undefined;
@@ -51,6 +51,19 @@ export class MessageQueue<M extends { readonly turn: { readonly isTell: boolean 
 		return next;
 	}
 
+	/** Removes the messages that have waited only for the instance, and returns them in order. */
+	takeConcurrent(): Waiting<M>[] {
+		const taken: Waiting<M>[] = [];
+		for (let left = this.size; left > 0; left -= 1) {
+			const next = this.#messages.shift()!;
+			if (next.message.isConcurrent === true) {
+				this.#count(next.message, -1);
+				taken.push(next);
+			} else this.#messages.push(next);
+		}
+		return taken;
+	}
+
 	/** Resolves when `take` finds the queue empty. */
 	emptied(): Promise<void> {
 		return new Promise((resolve) => this.#onEmpty.push(resolve));
@@ -73,6 +86,20 @@ export class MessageQueue<M extends { readonly turn: { readonly isTell: boolean 
 	}
 }
 
+/** Runs a message that has left the mailbox in its task, and passes on its result. */
+export function startQueued<M extends Message<{ readonly task: RunningTask }>>(
+	{ message, resolve, reject }: Waiting<M>,
+	run: (message: M) => unknown,
+): void {
+	const { task } = message.turn;
+	try {
+		// The caller may have aborted the message while it was queued.
+		resolve(task.aborted ? undefined : task.enter(() => run(message)));
+	} catch (error) {
+		reject(error);
+	}
+}
+
 /**
  * Tracks the tasks that run concurrently with the messages of an actor: reentrant methods, and streams, which last as long as they are
  * read.
@@ -84,13 +111,17 @@ export class ConcurrentTasks {
 	#limit = 16;
 	#onFail = (): void => undefined;
 
-	/** @param isStream the result may then be a promise of the generator, which settles long before the stream ends */
-	add(task: RunningTask, result: unknown, isStream: boolean): void {
+	/**
+	 * Returns `result`.
+	 * @param isStream the result may then be a promise of the generator, which settles long before the stream ends
+	 */
+	add(task: RunningTask, result: unknown, isStream: boolean): unknown {
 		if (this.#tasks.size >= this.#limit) this.#limit = 16 + 2 * this.#running;
 		this.#tasks.set(task, result);
-		if (isStream || !isThenable(result)) return;
+		if (isStream || !isThenable(result)) return result;
 		const over = (): void => void this.#tasks.delete(task);
 		result.then(over, over);
+		return result;
 	}
 
 	get isEmpty(): boolean {
