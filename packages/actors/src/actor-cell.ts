@@ -171,7 +171,7 @@ export class ActorCell {
 
 	/** Runs the method concurrently with other messages, bypassing the mailbox. */
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (!this.isOpen) throw this.#missed(turn);
+		if (!this.isOpen && !this.#waitsFor(turn)) throw this.#missed(turn);
 		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
 		return this.#runBeside(turn, method, args);
 	}
@@ -263,6 +263,12 @@ export class ActorCell {
 		const response = this.#waiting.push(message);
 		if (this.#isOverdue) this.#handleOverdue();
 		return response;
+	}
+
+	/** Whether the running message waits for this one. An actor that stops cannot end before it, so it must not go to the next instance. */
+	#waitsFor({ chain }: ActorTurn): boolean {
+		const running = this.outcome === undefined && this.#hook === undefined ? this.#running : undefined;
+		return running !== undefined && chain !== undefined && deadlockOf(chain, this, running.number) !== undefined;
 	}
 
 	/** Callers of a keyed actor wait for its next activation, which its own disposer must not do. */

@@ -91,6 +91,10 @@ class Gate {
 	add(item: number): Promise<void> {
 		return actorOf(List, "gate").save(item);
 	}
+	async addLater(item: number): Promise<void> {
+		await sleep(1_000);
+		await currentActor<Gate>().ref.add(item);
+	}
 }
 
 actor(Gate, { id: "moves/Gate", module: import.meta.url, reentrant: ["open", "add"] });
@@ -599,6 +603,18 @@ describe("a reentrant method", () => {
 			await cluster.program.changeNode("node-2", { removeTaints: [{ key: UNSCHEDULABLE }] });
 			await stop(cluster, "node-1");
 			expect(await actorOf(List, "gate").read()).toEqual([1]);
+		});
+	});
+
+	it("runs in an actor that is leaving if the running message waits for it", async () => {
+		await using cluster = await startCluster(2);
+		await cordon(cluster, "node-2");
+		await cluster.program.run(async () => {
+			const added = actorOf(Gate, "ann").addLater(1).outcome();
+			await cluster.advance(1_500);
+			await cluster.program.changeNode("node-2", { removeTaints: [{ key: UNSCHEDULABLE }] });
+			await stop(cluster, "node-1");
+			expect(await added).toMatchObject({ status: "ok" });
 		});
 	});
 });
