@@ -200,6 +200,7 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 		result.then(undefined, (error: unknown) => {
 			// The actor may have ended while the message waited.
 			if (isGone(error, head[1])) reportDroppedTell(task);
+			else if (isStartError(task, error)) reportDroppedTell(task, describeFailure(of, head, error));
 			else task.log(describeFailure(of, head, error));
 		});
 	} catch (error) {
@@ -208,6 +209,12 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 		if (isSkeinError(error, "SKEIN_ACTOR_MAILBOX_FULL")) reportDroppedTell(task, describeFailure(of, head, error));
 		else task.log(describeFailure(of, head, error));
 	}
+}
+
+/** Whether the message has got the error of `onStart`, and so has not run. */
+function isStartError({ heir }: RunningTask, error: unknown): boolean {
+	const { outcome, hasHandledMessage } = (heir as ActorTurn).cell;
+	return !hasHandledMessage && outcome?.reason === "crashed" && outcome.error === error;
 }
 
 const describeFailure = (of: ActorClass, [, , method]: MessageHead, error: unknown): string =>

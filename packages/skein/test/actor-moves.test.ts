@@ -584,6 +584,18 @@ it("a tell whose actor cannot be activated is printed and counted", async () => 
 	expect(log.mock.calls.join()).toContain('moves/List "ann": add: the tell was dropped: the store is down');
 });
 
+it("a tell that waits for an onStart that fails is printed and counted", async () => {
+	using log = vi.spyOn(console, "log").mockImplementation(() => undefined);
+	using _ = vi.spyOn(console, "error").mockImplementation(() => undefined);
+	await using cluster = await startCluster(1);
+	await cluster.program.run(async () => {
+		tell(actorOf(Gate, "broken")).wait();
+		await cluster.advance("5s");
+	});
+	expect(cluster.runtimeOf("node-1")!.metrics().deadLetters).toBe(1);
+	expect(log.mock.calls.join()).toContain("moves/Gate: wait: no connection");
+});
+
 describe("a reentrant method", () => {
 	it("that has waited for onStart does not wait for an earlier message", async () => {
 		await using cluster = await startCluster(1);
