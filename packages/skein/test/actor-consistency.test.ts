@@ -22,7 +22,6 @@ const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const createStore = () => ({
 	states: new Map<string, StoredState>(),
 	saveTime: 0,
-	loadTime: 0,
 	isDown: false,
 	losesAnswer: false,
 	refusals: 0,
@@ -41,7 +40,6 @@ vi.spyOn(stateStores, "find").mockReturnValue({
 	scheme: "memory",
 	open: () => ({
 		async load(name) {
-			if (store.loadTime > 0) await sleep(store.loadTime);
 			if (store.loadsLeft-- === 0) store.isDown = true;
 			checkUp();
 			return store.states.get(name);
@@ -169,10 +167,6 @@ actor(Order, { id: "consistency/Order", module: import.meta.url });
 class StrictOrder extends Order {}
 
 actor(StrictOrder, { id: "consistency/StrictOrder", module: import.meta.url, staleReads: false });
-
-class HastyOrder extends Order {}
-
-actor(HastyOrder, { id: "consistency/HastyOrder", module: import.meta.url, timeout: "2s" });
 
 class Narrow {
 	async work(): Promise<void> {
@@ -429,18 +423,6 @@ describe("an actor whose revision the store does not confirm", () => {
 			await expect(outdated.note("called")).rejects.toMatchObject({ code: "SKEIN_ACTOR_STATE_UNCONFIRMED" });
 			store.isDown = false;
 			expect(await outdated.notes()).toEqual(["told"]);
-		});
-	});
-
-	it("loses no tell if the store is silent for longer than the timeout of the class", async () => {
-		watchWarnings();
-		await run(async (cluster) => {
-			const order = await outdate(cluster, HastyOrder);
-			store.loadTime = 3_000;
-			tell(order).note("told");
-			await cluster.advance("4s");
-			store.loadTime = 0;
-			expect(await order.notes()).toEqual(["told"]);
 		});
 	});
 

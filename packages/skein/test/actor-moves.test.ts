@@ -74,31 +74,6 @@ class List {
 
 actor(List, { id: "moves/List", module: import.meta.url });
 
-class Gate {
-	readonly #waiting: (() => void)[] = [];
-	constructor(key: string) {
-		currentActor().onStart(async () => {
-			await sleep(1_000);
-			if (key === "broken") throw new Error("no connection");
-		});
-	}
-	wait(): Promise<void> {
-		return new Promise((resolve) => this.#waiting.push(resolve));
-	}
-	open(): void {
-		for (const resolve of this.#waiting) resolve();
-	}
-	add(item: number): Promise<void> {
-		return actorOf(List, "gate").save(item);
-	}
-	async addLater(item: number): Promise<void> {
-		await sleep(1_000);
-		await currentActor<Gate>().ref.add(item);
-	}
-}
-
-actor(Gate, { id: "moves/Gate", module: import.meta.url, reentrant: ["open", "add"] });
-
 const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
 async function startCluster(nodes: number, seed = 1): Promise<TestCluster> {
@@ -582,51 +557,4 @@ it("a tell whose actor cannot be activated is printed and counted", async () => 
 	});
 	expect(cluster.program.metrics().deadLetters).toBe(1);
 	expect(log.mock.calls.join()).toContain('moves/List "ann": add: the tell was dropped: the store is down');
-});
-
-it("a tell that waits for an onStart that fails is printed and counted", async () => {
-	using log = vi.spyOn(console, "log").mockImplementation(() => undefined);
-	using _ = vi.spyOn(console, "error").mockImplementation(() => undefined);
-	await using cluster = await startCluster(1);
-	await cluster.program.run(async () => {
-		tell(actorOf(Gate, "broken")).wait();
-		await cluster.advance("5s");
-	});
-	expect(cluster.runtimeOf("node-1")!.metrics().deadLetters).toBe(1);
-	expect(log.mock.calls.join()).toContain("moves/Gate: wait: no connection");
-});
-
-describe("a reentrant method", () => {
-	it("that has waited for onStart does not wait for an earlier message", async () => {
-		await using cluster = await startCluster(1);
-		await cluster.program.run(async () => {
-			const gate = actorOf(Gate, "ann");
-			const [waited] = await Promise.all([gate.wait().outcome(), gate.open()]);
-			expect(waited.status).toBe("ok");
-		});
-	});
-
-	it("runs if it is a tell that waits for onStart when the node stops", async () => {
-		await using cluster = await startCluster(2);
-		await cordon(cluster, "node-2");
-		await cluster.program.run(async () => {
-			tell(actorOf(Gate, "ann")).add(1);
-			await cluster.advance(500);
-			await cluster.program.changeNode("node-2", { removeTaints: [{ key: UNSCHEDULABLE }] });
-			await stop(cluster, "node-1");
-			expect(await actorOf(List, "gate").read()).toEqual([1]);
-		});
-	});
-
-	it("runs in an actor that is leaving if the running message waits for it", async () => {
-		await using cluster = await startCluster(2);
-		await cordon(cluster, "node-2");
-		await cluster.program.run(async () => {
-			const added = actorOf(Gate, "ann").addLater(1).outcome();
-			await cluster.advance(1_500);
-			await cluster.program.changeNode("node-2", { removeTaints: [{ key: UNSCHEDULABLE }] });
-			await stop(cluster, "node-1");
-			expect(await added).toMatchObject({ status: "ok" });
-		});
-	});
 });

@@ -7,12 +7,16 @@ import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 const states = new Map<string, StoredState>();
 let saveTime = 0;
+let loadTime = 0;
 
 // A simulated cluster has no option for its store.
 vi.spyOn(stateStores, "find").mockReturnValue({
 	scheme: "memory",
 	open: () => ({
-		load: async (name) => states.get(name),
+		async load(name) {
+			if (loadTime > 0) await new Promise((resolve) => setTimeout(resolve, loadTime));
+			return states.get(name);
+		},
 		async save(name, bytes, revision) {
 			if (saveTime > 0) await new Promise((resolve) => setTimeout(resolve, saveTime));
 			if ((states.get(name)?.revision ?? 0) !== revision) return undefined;
@@ -41,6 +45,9 @@ class List extends Worker {
 	}
 }
 actor(List, { id: "stops/List", module: import.meta.url, reentrant: ["add"] });
+
+class HastyList extends List {}
+actor(HastyList, { id: "stops/HastyList", module: import.meta.url, timeout: "2s" });
 
 class Reporter extends List {
 	[Symbol.dispose](): void {
@@ -84,7 +91,7 @@ function watchWarnings(): () => string {
 }
 
 async function startCluster(nodes: number, seed = 1): Promise<TestCluster> {
-	saveTime = 0;
+	[saveTime, loadTime] = [0, 0];
 	const cluster = createTestCluster({ nodes, seed });
 	await cluster.advance("5s");
 	return cluster;
@@ -203,4 +210,19 @@ it("a node that stops warns of what a stream changes during the disposer", async
 	const warnings = watchWarnings();
 	expect(await moveWhileTicking(SlowTicker)).toBeGreaterThan(0);
 	expect(warnings()).toContain("the changed state of 1 actor could not be saved: it was changed after the last save");
+});
+
+it("a tell runs although the check of the revision outlasts the timeout of its class", async () => {
+	const warnings = watchWarnings();
+	await using cluster = await startCluster(2);
+	await cluster.program.run(async () => {
+		const list = actorOf(HastyList, "ann");
+		await stop(cluster, (await list.node()) === "node-1" ? "node-2" : "node-1");
+		loadTime = 3_000;
+		tell(list).add(1);
+		await cluster.advance("4s");
+		loadTime = 0;
+		expect(await list.read()).toEqual([1]);
+	});
+	expect(warnings()).toContain("the store did not confirm its revision");
 });
