@@ -3,7 +3,7 @@
  * While it is in doubt, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
  * If the store does not respond, the doubt stays. The message then starts with a warning, or fails if the class has `staleReads: false`.
  */
-import { type Clock, errorMessage, SkeinError, wait } from "@skein/kernel";
+import { type Clock, errorMessage, SkeinError, waitAtMost } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import { findCurrentTask } from "@skein/runtime/seam";
 import type { ActorOptions } from "../actor.js";
@@ -40,8 +40,8 @@ function withCheck(turn: ActorTurn, method: ActorMethod, known: Doubt): ActorMet
 async function compare({ cell, task }: ActorTurn, limit: number): Promise<boolean | { error: unknown } | undefined> {
 	const ask = () => fieldsOf(cell)?.isCurrent();
 	if (limit === 0) return ask();
-	const late = wait(task.clock, limit).then(() => ({ error: `no response within ${limit} ms` }));
-	return Promise.race([task.detached(ask), late]);
+	const response = await waitAtMost(task.clock, limit, Promise.all([task.detached(ask)]));
+	return response === false ? { error: `no response within ${limit} ms` } : response[0];
 }
 
 async function check(turn: ActorTurn, known: Doubt, limit: number): Promise<void> {
