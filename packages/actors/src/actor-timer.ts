@@ -37,7 +37,8 @@ export class ActorTimer implements Disposable {
 		this.#clock = options.task.clock;
 		options.cell.timers += 1;
 		options.cell.signal.addEventListener("abort", this.#onEnd, { once: true });
-		this.#wait();
+		if (options.cell.outcome === undefined) this.#wait();
+		else this.cancel();
 	}
 
 	/** Stops the timer: no further tick starts. Idempotent. */

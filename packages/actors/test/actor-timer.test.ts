@@ -49,3 +49,10 @@ it("does not fire when it was cancelled, or when the actor has ended", () => {
 	clock.advance(10_000);
 	expect(ticks).toEqual([]);
 });
+
+it("does not start when the actor has ended already", () => {
+	const { cell, start } = createActor();
+	cell.end({ reason: "killed" });
+	start(1_000, true);
+	expect(cell.timers).toBe(0);
+});
