@@ -13,7 +13,7 @@ export interface MemberWatchOptions {
 	readonly home: ActorHome;
 	readonly nodes: NodeNames;
 	readonly partition: PartitionGuard;
-	/** The actors that are active or activating here. */
+	/** The actors that are active or activating here, with a value of its own for each activation. */
 	readonly living: ReadonlyMap<string, unknown>;
 	/** Makes the actors here check their revisions for this many milliseconds and once after that. */
 	readonly doubt: (duration: number) => void;
@@ -55,9 +55,12 @@ export class MemberWatch {
 	/** The surviving side of the partition may activate them again soon. */
 	#endAll(): void {
 		const { home, living } = this.#options;
-		for (const id of living.keys()) {
+		for (const [id, activation] of living) {
 			void home.stop(id, false);
-			home.clock.schedule(STOP_GRACE_MS, () => home.kill(id));
+			home.clock.schedule(STOP_GRACE_MS, () => {
+				// If the partition has healed, the key may have another activation here.
+				if (living.get(id) === activation) home.kill(id);
+			});
 		}
 	}
 }
