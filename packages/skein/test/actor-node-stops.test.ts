@@ -2,7 +2,17 @@
 import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { actor, actorOf, actorState, currentTask, spawnActor, stopActor, supervise, tell } from "../src/index.js";
+import {
+	type ActorState,
+	actor,
+	actorOf,
+	actorState,
+	currentTask,
+	spawnActor,
+	stopActor,
+	supervise,
+	tell,
+} from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 const states = new Map<string, StoredState>();
@@ -55,6 +65,19 @@ class Reporter extends List {
 	}
 }
 actor(Reporter, { id: "stops/Reporter", module: import.meta.url });
+
+class LazyList extends Worker {
+	#items: ActorState<number[]> | undefined;
+	async addLater(item: number): Promise<void> {
+		await new Promise((resolve) => setTimeout(resolve, 1_000));
+		this.read().push(item);
+	}
+	read(): number[] {
+		this.#items ??= actorState<number[]>([]);
+		return this.#items.value;
+	}
+}
+actor(LazyList, { id: "stops/LazyList", module: import.meta.url });
 
 class Ticker {
 	readonly ticks = actorState(0);
@@ -225,4 +248,14 @@ it("a tell runs although the check of the revision outlasts the timeout of its c
 		expect(await list.read()).toEqual([1]);
 	});
 	expect(warnings()).toContain("the store did not confirm its revision");
+});
+
+it("a node that stops saves a state that a method creates meanwhile", async () => {
+	await using cluster = await startCluster(2);
+	await cluster.program.run(async () => {
+		const list = actorOf(LazyList, "ann");
+		const node = await list.node();
+		await Promise.all([list.addLater(1), list.addLater(2), cluster.advance(100).then(() => stop(cluster, node))]);
+		expect(await list.read()).toEqual([1, 2]);
+	});
 });

@@ -133,8 +133,9 @@ export class Evacuation {
 		await Promise.all(Array.from({ length: Math.min(ids.length, options.concurrency) }, work));
 	}
 
-	/** Ends an actor that may not stay. One without states first handles its mailbox. */
+	/** Ends an actor that may not stay. One without states first handles its mailbox, and saves a state that it creates meanwhile. */
 	async #evict(cell: ActorCell, { retryFor }: EvacuationOptions): Promise<void> {
+		let isLost = false;
 		try {
 			if (await this.end(cell, () => true)) return;
 		} catch (error) {
@@ -145,10 +146,12 @@ export class Evacuation {
 				return;
 			}
 			this.#lose(cell, error);
+			isLost = true;
 		}
 		// Another instance may have replaced it meanwhile.
 		const now = cellsOn(this.#task).get(cell.id);
-		if (now?.stay === cell.stay) await now.stop(true, this.#task, () => parkSubscriptions(now));
+		if (now?.stay === cell.stay)
+			await now.stop(true, this.#task, () => (isLost ? parkSubscriptions(now) : this.#saveAtEnd(now)));
 	}
 
 	async #saveAtEnd(cell: ActorCell): Promise<void> {
