@@ -113,8 +113,10 @@ export async function stopActor(ref: ActorRef<unknown>, options: { readonly drai
 	const remote = remoteOf(ref);
 	const turn = findCurrentTask()?.heir;
 	const isItself = turn instanceof ActorTurn && turn.cell.id === remote.id;
-	if (!refuseActivation(remote.id))
-		await end(isItself ? remote : remote.senderFor(), isItself ? "leave" : drain ? "drain" : "stop", drain);
+	if (refuseActivation(remote.id)) return;
+	await end(isItself ? remote : remote.senderFor(), isItself ? "leave" : drain ? "drain" : "stop", drain);
+	// The home does not stop an instance before it knows that it has started.
+	if (isItself && turn.cell.isOpen) void turn.cell.stop(drain, turn.task);
 }
 
 /**
