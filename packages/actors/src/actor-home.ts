@@ -128,11 +128,11 @@ export class ActorHome implements ProgramActors {
 		return this.#instances.start(actor);
 	}
 
-	/** Ends the instance of an actor that may start again. In a planned move it first handles its mailbox. After `limit` milliseconds the instance is killed. */
-	async halt(actor: HomeActor, limit: number, move?: PlannedMove): Promise<void> {
+	/** Ends the instance of an actor that may start again. With `drain` it first handles its mailbox. After `limit` milliseconds the instance is killed. */
+	async halt(actor: HomeActor, limit: number, drain: boolean, move?: PlannedMove): Promise<void> {
 		if (actor.phase !== "running") return;
 		actor.enter("halting");
-		this.#instances.stop(actor, move !== undefined);
+		this.#instances.stop(actor, drain);
 		const timer = this.clock.schedule(limit, () => this.#instances.abandon(actor, move));
 		await actor.left("halting");
 		timer.cancel();
@@ -185,7 +185,7 @@ export class ActorHome implements ProgramActors {
 		if (actor === undefined) return;
 		const ended = new Promise<ActorEnd>((resolve) => actor.watch(resolve));
 		if (actor.supervisor !== undefined) {
-			await actor.supervisor.stop();
+			await actor.supervisor.stop(undefined, drain);
 			this.end(actor, { reason: "stopped" });
 		} else if (actor.phase === "running") {
 			actor.enter("stopping");

@@ -18,6 +18,7 @@ import { flushSpawns, requestSpawn } from "./spawn-requests.js";
 import { refuseActivation } from "./start-hooks.js";
 import { stopInBatch } from "./stop-requests.js";
 import { streamsOf } from "./stream-methods.js";
+import { childrenOf } from "./supervise.js";
 
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {
@@ -140,12 +141,8 @@ async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<vo
 		return task.detached(() => end(remote, how, drain));
 	flushSpawns();
 	recordOwnEnd(remote.id, how === "kill" ? "killed" : "stopped");
-	// The messages that were sent before have to reach it first. A restarting actor ends without a new instance.
-	const mayWait = remote.home === undefined || remote.address.address !== undefined;
-	if (mayWait && how !== "kill") await remote.address.passed();
-	const { address } = remote.address;
-	const isKnown = address !== undefined && !(address instanceof Error) && address.node !== "";
-	if (how === "drain" && isKnown) await remote.reached(address);
+	if (how !== "kill" && mayWait(remote)) await remote.address.passed();
+	if (how === "drain") await Promise.all((childrenOf.get(remote) ?? [remote]).map(untilArrived));
 	try {
 		// While the actor first starts, its home may not know it yet.
 		const hasStarted = remote.home !== undefined;
@@ -157,6 +154,15 @@ async function end(remote: RemoteActor, how: EndMode, drain = false): Promise<vo
 		const isGone = error instanceof SkeinError && /^SKEIN_(ACTOR_GONE|TASK_LOST|UNSCHEDULABLE)$/.test(error.code);
 		if (!isGone) throw error;
 	}
+}
+
+/** The messages that were sent before a stop have to reach the actor first. A restarting actor ends without a new instance. */
+const mayWait = ({ home, address }: RemoteActor): boolean => home === undefined || address.address !== undefined;
+
+async function untilArrived(remote: RemoteActor): Promise<void> {
+	if (remote.address.open === undefined && mayWait(remote)) await remote.address.passed();
+	const { address } = remote.address;
+	if (address !== undefined && !(address instanceof Error) && address.node !== "") await remote.reached(address);
 }
 
 type End = IteratorResult<ActorEnd, void>;

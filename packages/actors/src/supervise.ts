@@ -76,6 +76,9 @@ export type SupervisorRef<C> = ActorRef<unknown> & {
 	readonly children: { readonly [K in keyof C]: RefOf<C[K]> };
 };
 
+/** @internal All actors below each supervisor that this thread has started. */
+export const childrenOf: WeakMap<RemoteActor, readonly RemoteActor[]> = new WeakMap();
+
 /**
  * Starts a supervision tree, as in Erlang/OTP: a group of actors that are restarted when they fail. It returns the
  * references immediately, and calls wait until their actor has started. If a child fails to start, the earlier ones are
@@ -92,6 +95,7 @@ export function supervise<const C extends Children>(
 ): SupervisorRef<C> {
 	const by = place();
 	const refs: ((started: JoinHandle<unknown>) => void)[] = [];
+	const remotes: RemoteActor[] = [];
 	const { tree, children } = describe(options, (id, of) => {
 		const remote = new RemoteActor({
 			id,
@@ -100,6 +104,7 @@ export function supervise<const C extends Children>(
 			limits: withRestarts(callLimits(of)),
 			by,
 		});
+		remotes.push(remote);
 		const find = (): JoinHandle<ActorAddress> => callHere(by).spawnFn(findActor, id);
 		refs.push((started) => {
 			// While the arguments of a child wait for something, such as an actor that starts, the home does not know the children.
@@ -116,6 +121,7 @@ export function supervise<const C extends Children>(
 	const remote = new RemoteActor({ id, entry: superviseActors, streams: [], by });
 	const started = callHere(by).spawnFn(superviseActors, id, optionsOfPlacer(by), tree);
 	remote.settleBy(started);
+	childrenOf.set(remote, remotes);
 	for (const settle of refs) settle(started);
 	return createRef(remote, { children }) as SupervisorRef<C>;
 }

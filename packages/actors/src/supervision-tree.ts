@@ -96,9 +96,9 @@ class ActorChild implements SupervisedChild {
 		}
 	}
 
-	stop(move?: PlannedMove): Promise<void> {
+	stop(move?: PlannedMove, drain = false): Promise<void> {
 		this.#actor.onExit = undefined;
-		return this.#home.halt(this.#actor, this.#shutdown, move);
+		return this.#home.halt(this.#actor, this.#shutdown, drain || move !== undefined, move);
 	}
 
 	close(end: ActorEnd): void {

@@ -22,8 +22,8 @@ export interface SupervisedChild {
 	readonly isOver: boolean;
 	/** Rejects if the child cannot start. `onEnd` is called once, if the child ends and was not stopped, with `move` if it has left a draining node. */
 	start(onEnd: (end: ActorEnd, move?: PlannedMove) => void): Promise<void>;
-	/** Resolves when the child has stopped. It may be started again. In a planned move it first handles its mailbox. */
-	stop(move?: PlannedMove): Promise<void>;
+	/** Resolves when the child has stopped. It may be started again. In a planned move, or with `drain`, it first handles its mailbox. */
+	stop(move?: PlannedMove, drain?: boolean): Promise<void>;
 	/** Called when the child will not be started again. */
 	close(end: ActorEnd): void;
 	/** A child that is a supervisor describes itself, and those below it. */
@@ -69,7 +69,7 @@ export class Supervisor implements SupervisedChild {
 	#isUp = false;
 	#restarts = 0;
 	#onEnd: (end: ActorEnd) => void = () => undefined;
-	/** The start and all failures, which are handled one after the other. */
+	/** The start, all failures and the stops, which are handled one after the other. */
 	#work: Promise<void> = Promise.resolve();
 
 	/** @throws SKEIN_CONFIG_INVALID */
@@ -93,10 +93,10 @@ export class Supervisor implements SupervisedChild {
 		throw failure.error;
 	}
 
-	async stop(move?: PlannedMove): Promise<void> {
+	stop(move?: PlannedMove, drain = false): Promise<void> {
 		this.#isUp = false;
-		await this.#work;
-		await this.#stopAll(this.#members, move);
+		this.#work = this.#work.then(() => this.#stopAll(this.#members, move, drain));
+		return this.#work;
 	}
 
 	close(end: ActorEnd): void {
@@ -184,11 +184,11 @@ export class Supervisor implements SupervisedChild {
 	}
 
 	/** Stops all members, the last one first. Temporary ones are not restarted. */
-	async #stopAll(members: readonly Member[], move?: PlannedMove): Promise<void> {
+	async #stopAll(members: readonly Member[], move?: PlannedMove, drain = false): Promise<void> {
 		for (const member of members.toReversed()) {
 			if (!member.isUp) continue;
 			member.isUp = false;
-			await member.child.stop(move);
+			await member.child.stop(move, drain);
 			if (this.#isUp && member.child.restart === "temporary") closeFor(member, { reason: "stopped" });
 		}
 	}

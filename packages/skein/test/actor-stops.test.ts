@@ -1,6 +1,6 @@
 // Tests `stopActor` for supervisors, and for actors that are starting, in simulated time.
 import { beforeEach, expect, it } from "vitest";
-import { actor, currentActor, spawnActor, stopActor, watchActor } from "../src/index.js";
+import { actor, currentActor, spawnActor, stopActor, supervise, tell, watchActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 /** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
@@ -41,5 +41,30 @@ it("a spawned actor that stops itself in onStart ends after it", async () => {
 		await expect(quitter.add(1)).rejects.toMatchObject({ code: "SKEIN_ACTOR_GONE" });
 		expect((await watchActor(quitter).next()).value).toEqual({ reason: "stopped" });
 		expect(log).toEqual(["started", "disposed"]);
+	});
+});
+
+it.each([1, 2])(
+	"the children of a supervisor that is stopped with drain by %i callers handle their mailboxes",
+	async (stops) => {
+		await using cluster = createTestCluster({ nodes: 1 });
+		await cluster.program.run(async () => {
+			const team = supervise({ children: { inner: { children: { worker: [Worker] } } } });
+			const { worker } = team.children.inner;
+			await worker.add(0);
+			for (const item of [1, 2, 3]) tell(worker).add(item);
+			await Promise.all(Array.from({ length: stops }, () => stopActor(team, { drain: true })));
+			expect(log).toEqual([0, 1, 2, 3, "disposed"]);
+		});
+	},
+);
+
+it("a supervisor that is stopped with drain waits for the messages that are on their way to its children", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const team = supervise({ children: { worker: [Worker] } });
+		for (const item of [1, 2, 3]) tell(team.children.worker).add(item);
+		await stopActor(team, { drain: true });
+		expect(log).toEqual([1, 2, 3, "disposed"]);
 	});
 });
