@@ -223,6 +223,10 @@ export function deadlockOf(chain: CallChain, { id, name }: Callee, running: numb
 	return new SkeinError("SKEIN_ACTOR_DEADLOCK", message, { details: { chain: names } });
 }
 
+/** Whether the chain has a message of the actor whose number matches. */
+export const hasLink = (chain: CallChain | undefined, id: string, matches: (message: number) => unknown): boolean =>
+	chain?.some(([actor, , message]) => actor === id && matches(message)) === true;
+
 /** The pool of `internString`, so that ten thousand actors of a class do not each hold a copy of its name. */
 const known = new Map<string, string>();
 /** How many strings are cached. They are names of classes, modules and nodes, which are few. */

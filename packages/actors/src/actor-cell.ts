@@ -16,8 +16,7 @@ import { setMaxListeners } from "node:events";
 import { afterMicrotasks, isThenable, SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
-import type { ActorEnd } from "./actor-call.js";
-import { deadlockOf } from "./actor-call.js";
+import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
 import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
 import { ConcurrentTasks, type Message, MessageQueue, startQueued } from "./cell-messages.js";
 import { awaitNextActivation, dispose } from "./dispose-actor.js";
@@ -171,9 +170,16 @@ export class ActorCell {
 
 	/** Runs the method concurrently with other messages, bypassing the mailbox. */
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (!this.isOpen && !this.#waitsFor(turn)) throw this.#missed(turn);
+		if (this.waitsFor(turn.chain)) return this.#runBeside(turn, method, args);
+		if (!this.isOpen) throw this.#missed(turn);
 		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
 		return this.#runBeside(turn, method, args);
+	}
+
+	/** @internal Whether the actor stops, and cannot end before the call with this chain. That call must not go to the next instance. */
+	waitsFor(chain: CallChain | undefined): boolean {
+		const running = this.#hook === undefined && this.outcome === undefined ? this.#running?.number : undefined;
+		return this.isStopping && hasLink(chain, this.id, (number) => number === running || this.#concurrent?.has(number));
 	}
 
 	/**
@@ -263,12 +269,6 @@ export class ActorCell {
 		const response = this.#waiting.push(message);
 		if (this.#isOverdue) this.#handleOverdue();
 		return response;
-	}
-
-	/** Whether the running message waits for this one. An actor that stops cannot end before it, so it must not go to the next instance. */
-	#waitsFor({ chain }: ActorTurn): boolean {
-		const running = this.outcome === undefined && this.#hook === undefined ? this.#running : undefined;
-		return running !== undefined && chain !== undefined && deadlockOf(chain, this, running.number) !== undefined;
 	}
 
 	/** Callers of a keyed actor wait for its next activation, which its own disposer must not do. */

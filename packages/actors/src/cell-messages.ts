@@ -1,10 +1,10 @@
 /** The messages of an actor: those in its mailbox, and those that run concurrently. */
 import { isThenable, LinkedQueue } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
-import type { ActorMethod } from "./turn.js";
+import type { ActorMethod, Turn } from "./turn.js";
 
-export interface Message<Turn> {
-	readonly turn: Turn;
+export interface Message<T> {
+	readonly turn: T;
 	readonly method: ActorMethod;
 	readonly args: unknown[];
 	/** True if it bypasses the mailbox, and is queued only because there is no instance yet. */
@@ -109,6 +109,7 @@ export class ConcurrentTasks {
 	readonly #tasks = new Map<RunningTask, unknown>();
 	/** At this size, finished tasks are removed. */
 	#limit = 16;
+	#added = 0;
 	#onFail = (): void => undefined;
 
 	/**
@@ -118,6 +119,7 @@ export class ConcurrentTasks {
 	add(task: RunningTask, result: unknown, isStream: boolean): unknown {
 		if (this.#tasks.size >= this.#limit) this.#limit = 16 + 2 * this.#running;
 		this.#tasks.set(task, result);
+		this.#added += 1;
 		if (isStream || !isThenable(result)) return result;
 		const over = (): void => void this.#tasks.delete(task);
 		result.then(over, over);
@@ -128,12 +130,24 @@ export class ConcurrentTasks {
 		return this.#running === 0;
 	}
 
-	/** Resolves when the methods that run now are done, or have failed. It does not wait for streams. */
+	/** Whether the message with this number is a method that still runs. */
+	has(number: number): boolean {
+		for (const [{ heir }, result] of this.#tasks) {
+			const turn = heir as Turn<never>;
+			if (turn.number === number) return !turn.isStream && isThenable(result);
+		}
+		return false;
+	}
+
+	/** Resolves when the methods are done or have failed, including those that start meanwhile. It does not wait for streams. */
 	async settled(): Promise<void> {
 		const failed = new Promise<void>((resolve) => {
 			this.#onFail = resolve;
 		});
-		await Promise.race([Promise.allSettled(this.#tasks.values()), failed]);
+		for (let seen = -1; seen !== this.#added; ) {
+			seen = this.#added;
+			await Promise.race([Promise.allSettled(this.#tasks.values()), failed]);
+		}
 	}
 
 	/** All callers get the error at once. */

@@ -164,7 +164,7 @@ function handleMessage(of: ActorClass, task: RunningTask, head: MessageHead, giv
 	// An array pattern would create an iterator.
 	const { 0: kind, 1: id, 2: name, 3: chain, 4: client } = head;
 	const cell = cellsOn(task).get(id);
-	if (cell === undefined || isFenced(task, id)) {
+	if (cell === undefined || (isFenced(task, id) && !cell.waitsFor(chain))) {
 		fenceSender(task, id);
 		throw refusalOf(id, cell === undefined ? findRecentCrash(id, task.clock) : undefined) ?? actorGoneWithoutStack(id);
 	}

@@ -3,7 +3,7 @@
  *
  * After a refusal the thread refuses all messages of that sender for that actor, until the sender asks whether the thread `holds` the actor.
  * It asks that after its last message in flight, and then sends the refused ones again in order. A fence that the sender does not know of, for
- * example after an aborted call, only makes it send one message twice.
+ * example after an aborted call, only makes it send one message twice. A call that a stopping actor waits for passes the fence.
  */
 import type { Clock } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";

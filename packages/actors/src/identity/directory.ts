@@ -86,6 +86,9 @@ export class Directory {
 	 */
 	async find(id: string, activate: (() => Promise<Spot>) | undefined, isMissed: boolean): Promise<OwnerResponse> {
 		await this.sync();
+		const from = activate === undefined || isMissed ? undefined : this.#known.get(id)?.move?.from;
+		// The move waits for the running message, which may wait for this caller. If the actor refuses the caller, it asks again.
+		if (from !== undefined) return { isOwner: true, spot: from };
 		if (activate !== undefined) void this.#reportWait(id);
 		if (isMissed) await this.#check(id).then(() => this.sync());
 		if (this.ownerOf(id) !== this.#options.self) return { isOwner: false };
@@ -97,7 +100,7 @@ export class Directory {
 	}
 
 	/**
-	 * Moves an actor. Lookups wait meanwhile. Nothing happens if the actor does not live at `from`.
+	 * Moves an actor. Callers that have missed it wait meanwhile. Nothing happens if the actor does not live at `from`.
 	 * @param move resolves with the address that the actor has then
 	 */
 	async move(id: string, from: Spot, move: () => Promise<Spot>): Promise<boolean> {

@@ -1,0 +1,106 @@
+// Tests reentrant calls that come back to a keyed actor while it moves, in simulated time.
+import { expect, it } from "vitest";
+import { actor, actorOf, actorState, currentTask, tell } from "../src/index.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
+
+/** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+class Order {
+	readonly items = actorState<number[]>([]);
+	readonly #key: string;
+	constructor(key: string) {
+		this.#key = key;
+	}
+	node(): string {
+		return currentTask().node;
+	}
+	read(): number[] {
+		return this.items.value;
+	}
+	add(item: number): void {
+		this.items.value.push(item);
+	}
+	async addLater(item: number, delay: number): Promise<void> {
+		await sleep(delay);
+		await actorOf(Order, this.#key).add(item);
+	}
+	addConcurrently(item: number, delay: number): Promise<void> {
+		return this.addLater(item, delay);
+	}
+	async addAfterTell(item: number, delay: number): Promise<void> {
+		await sleep(delay);
+		tell(actorOf(Order, this.#key)).node();
+		await actorOf(Order, this.#key).add(item);
+	}
+	async addWithoutWaiting(item: number, delay: number): Promise<void> {
+		await sleep(delay);
+		void actorOf(Order, this.#key).addSlowly(item).outcome();
+		await sleep(200);
+	}
+	async addSlowly(item: number): Promise<void> {
+		await sleep(1_000);
+		this.add(item);
+	}
+}
+actor(Order, {
+	id: "callbacks/Order",
+	module: import.meta.url,
+	reentrant: ["add", "addConcurrently", "addWithoutWaiting", "addSlowly"],
+});
+
+async function startCluster(): Promise<TestCluster> {
+	const cluster = createTestCluster({ nodes: 2, seed: 1 });
+	await cluster.advance("5s");
+	return cluster;
+}
+
+it.each([
+	["waits for", "addConcurrently"],
+	["does not wait for", "addWithoutWaiting"],
+] as const)("a node that stops runs and saves a call that a reentrant method %s", async (_, method) => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const order = actorOf(Order, method);
+		const node = cluster.runtimeOf(await order.node())!;
+		const call = order[method](1, 2_000).outcome();
+		await cluster.advance(100);
+		const stopped = node.shutdown({ grace: "20s" });
+		await cluster.advance(1_000);
+		const [items] = await Promise.all([actorOf(Order, method).read(), stopped, cluster.advance("10s")]);
+		expect(await call).toMatchObject({ status: "ok" });
+		expect(items).toEqual([1]);
+	});
+});
+
+it("a method can call back although its node stops and has refused another message of its thread", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const order = actorOf(Order, "ann");
+		const node = cluster.runtimeOf(await order.node())!;
+		const first = order.addLater(0, 1_000);
+		await cluster.advance(100);
+		const stopped = node.shutdown({ grace: "20s" });
+		await cluster.advance(400);
+		// With a tell in its mailbox, the actor handles all of it while it stops.
+		tell(order).node();
+		await Promise.all([first, order.addAfterTell(1, 2_000), stopped, cluster.advance("10s")]);
+		expect(await order.read()).toEqual([0, 1]);
+	});
+});
+
+it("a method can call back while its actor waits to be rebalanced", async () => {
+	await using cluster = await startCluster();
+	cluster.kill("node-2");
+	await cluster.advance("40s");
+	await cluster.program.run(async () => {
+		const orders = [..."abcd"].map((key) => actorOf(Order, key));
+		await Promise.all(orders.map((order) => order.node()));
+		const calls = Promise.all(orders.map((order) => order.addLater(1, 15_000).outcome()));
+		cluster.restart("node-2");
+		await cluster.advance("20s");
+		expect((await calls).map(({ status }) => status)).toEqual(["ok", "ok", "ok", "ok"]);
+		expect(await Promise.all(orders.map((order) => order.node()))).toContain("node-2");
+		expect(await Promise.all(orders.map((order) => order.read()))).toEqual([[1], [1], [1], [1]]);
+	});
+});
