@@ -28,7 +28,8 @@ export type ActorHead =
 	| MessageHead
 	/** Asks whether the actor exists and accepts messages. From a sender, it also says that all its messages have arrived. */
 	| readonly ["holds", actor: string, isFromHost?: true]
-	| readonly ["stop", actor: string, drain: boolean]
+	/** With `mayReturn`, the home makes callers wait instead of failing them. Releases before 0.4.0 do not send it. */
+	| readonly ["stop", actor: string, drain: boolean, mayReturn?: boolean]
 	/** Only the home on the same node sends this. */
 	| readonly ["stopAll", actors: readonly string[]]
 	/** The response is the number of queued tells that were dropped. Threads of 0.3.0 respond with undefined. */

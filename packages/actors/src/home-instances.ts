@@ -121,8 +121,9 @@ export class HomeInstances {
 
 	/** Ends the instance after the current message. With `drain` it first handles its mailbox. */
 	stop(actor: HomeActor, drain: boolean): void {
+		const head = ["stop", actor.request.id, drain, actor.phase !== "stopping"] as const;
 		// If this fails, the thread has ended, and its session reports that.
-		void ignoreFailure(actor.session!.ask(entryOf(actor).fn, ["stop", actor.request.id, drain]));
+		void ignoreFailure(actor.session!.ask(entryOf(actor).fn, head));
 	}
 
 	/** Like `stop` without `drain`, with one call for each thread of this node. */

@@ -30,7 +30,7 @@ import { fenceSender, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
-import { stopAll, ThreadSession, vacate } from "./thread-session.js";
+import { closedCells, stopAll, stopCell, ThreadSession, vacate } from "./thread-session.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
 
@@ -77,7 +77,7 @@ function handleRequest(
 		case "holds":
 			return holds(task, head);
 		case "stop":
-			return cellsOn(task).get(head[1])?.stop(head[2], task);
+			return stopCell(cellsOn(task).get(head[1]), task, head[2], head[3]);
 		case "stopAll":
 			return stopAll(head[1], task);
 		case "kill":
@@ -168,6 +168,7 @@ function handleMessage(of: ActorClass, task: RunningTask, head: MessageHead, giv
 		fenceSender(task, id);
 		throw refusalOf(id, cell === undefined ? findRecentCrash(id, task.clock) : undefined) ?? actorGoneWithoutStack(id);
 	}
+	if (cell.isStopping && closedCells.has(cell)) throw cell.gone(task);
 	const { method: found, isConcurrent, tellLimit } = findMethod(of, name);
 	const isWhole = Array.isArray(given);
 	let method = isWhole ? found : withLateArguments(found, task, given);

@@ -186,9 +186,24 @@ export class ThreadSession implements CellOwner {
 	}
 }
 
+/** The spawned actors that stop for good and have not ended yet. They refuse every call, which ends a method that calls back in a loop. */
+export const closedCells: WeakSet<ActorCell> = new WeakSet();
+
+export function stopCell(
+	cell: ActorCell | undefined,
+	task: RunningTask,
+	drain = false,
+	mayReturn = false,
+): Promise<void> | undefined {
+	if (cell === undefined) return undefined;
+	const stopped = cell.stop(drain, task);
+	if (!mayReturn && cell.outcome === undefined && identityOf(cell.id) === undefined) closedCells.add(cell);
+	return stopped;
+}
+
 export async function stopAll(ids: readonly string[], task: RunningTask): Promise<void> {
 	const cells = cellsOn(task);
-	await Promise.all(ids.map((id) => cells.get(id)?.stop(false, task)));
+	await Promise.all(ids.map((id) => stopCell(cells.get(id), task)));
 }
 
 /** Resolves when each of these actors has ended, or has to stay. */

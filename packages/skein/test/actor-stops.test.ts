@@ -68,3 +68,26 @@ it("a supervisor that is stopped with drain waits for the messages that are on t
 		expect(log).toEqual([1, 2, 3, "disposed"]);
 	});
 });
+
+class Poller {
+	async run(): Promise<void> {
+		for (;;) await currentActor<Poller>().ref.poll();
+	}
+	async poll(): Promise<void> {
+		await sleep(100);
+	}
+}
+actor(Poller, { id: "ends/Poller", module: import.meta.url, reentrant: ["poll"] });
+
+it("stopActor ends a spawned actor whose method calls a reentrant one in a loop", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const poller = spawnActor(Poller);
+		await poller.poll();
+		const loop = poller.run().outcome();
+		await cluster.advance(250);
+		const stopped = stopActor(poller).then(() => "stopped");
+		expect(await Promise.race([stopped, cluster.advance("1s")])).toBe("stopped");
+		expect(await loop).toMatchObject({ error: { code: "SKEIN_ACTOR_GONE" } });
+	});
+});
