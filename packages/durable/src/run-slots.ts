@@ -141,7 +141,7 @@ export class RunSlots {
 		const freed = this.#freed;
 		this.#timer = this.#clock.schedule(STALL_MS, () => {
 			this.#timer = undefined;
-			if (this.#freed === freed) {
+			if (this.#freed === freed && this.#queued.length > 0) {
 				this.#stalledAt = this.#clock.now();
 				this.#queued.sort((one, other) => one.slot.number - other.slot.number);
 				this.#queued.shift()!.resume();
