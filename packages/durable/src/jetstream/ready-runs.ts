@@ -38,9 +38,10 @@ export class ReadyRuns {
 		this.#lineOf(run).runs.set(run.id, run);
 	}
 
-	/** Returns a run that was taken but could not start yet. */
+	/** Returns a run that was taken but could not start yet, unless a later record of it has come meanwhile. */
 	putBack(run: ReadyRun): void {
-		this.#lineOf(run).again.set(run.id, run);
+		const { again, runs } = this.#lineOf(run);
+		if (((again.get(run.id) ?? runs.get(run.id))?.sequence ?? 0) <= run.sequence) again.set(run.id, run);
 	}
 
 	/** Removes and returns the next run with at least this priority. Undefined if none may start at `now`. */

@@ -63,3 +63,12 @@ it("a run that has a slot of its limit passes those that wait for one, whatever 
 	ready.hold("x", 100, ["running", "lost"]);
 	expect(takeAll(ready)).toEqual(["lost"]);
 });
+
+it("a run that is put back does not displace a later record of it", () => {
+	const ready = new ReadyRuns();
+	ready.add(run("a", 1, 0, "x"));
+	const refused = ready.take(0, 0)!;
+	ready.add(run("a", 2, 0, "x"));
+	ready.putBack(refused);
+	expect([ready.take(0, 0)?.sequence, ready.isEmpty]).toEqual([2, true]);
+});
