@@ -58,7 +58,9 @@ export class StreamRun implements ClaimedRun {
 		this.id = taken.id;
 		this.queueKind = claim === undefined ? "plain" : "ranked";
 		this.head = losses === 0 ? head : { ...head, ...lostToo };
-		this.isNew = this.head.attempts === undefined && (head.hasOwnKey === true || head.generation !== undefined);
+		// A lost attempt is not counted after `durable.keep`, but its journal stays.
+		const isUntried = taken.deliveries === 1 && head.attempts === undefined;
+		this.isNew = isUntried && (head.hasOwnKey === true || head.generation !== undefined);
 		this.#taken = taken;
 		this.#record = record;
 		this.#losses = losses;

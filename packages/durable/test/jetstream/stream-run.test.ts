@@ -79,3 +79,14 @@ it("an attempt that another has replaced does not take the run away from that on
 	expect((await (await startNode()).begin()).run.head.key).toBe("next");
 	expect((await store.find(id))?.status).toBe("running");
 });
+
+it("a run whose lost attempt is older than `durable.keep` does not count as having no journal", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const id = await add("lost long ago");
+	const node = await startNode();
+	const { run, token } = await node.begin();
+	await store.addEntries(id, token, [{ group: "step", name: "charge", bytes: NOTHING }], 0);
+	await queue.remove("begun", { sequence: token });
+	await run.release();
+	expect([run.isNew, (await node.begin()).run.isNew]).toEqual([true, false]);
+});
