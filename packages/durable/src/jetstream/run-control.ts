@@ -108,6 +108,7 @@ async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<
 		await queue.remove(record.stream, record);
 		await largeValues.remove(queue, record.head);
 	}
+	await runEnds.removeIfCancelled(queue, "waits", id);
 	for (const child of await ownChildren(queue, remains)) {
 		const found = await locateRun(queue, child);
 		if (found !== undefined && found.head.status !== "completed") await cancel(queue, found);

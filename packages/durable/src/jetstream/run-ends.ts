@@ -82,6 +82,23 @@ export const runEnds = {
 		await runEnds.removeCopy(queue, id);
 	},
 
+	/**
+	 * Removes a record that was written while the run was cancelled, which would outlast the end and revive the run. A cancel calls it
+	 * after it has stored the end, and a node after it has stored the record, so one of them sees both.
+	 * @returns whether the run is cancelled
+	 */
+	async removeIfCancelled(queue: RunQueue, stream: "waits" | "failed", id: string): Promise<boolean> {
+		const isCancelled = async (): Promise<boolean> => (await findIn(queue, "ends", id))?.head.status === "cancelled";
+		if (!(await isCancelled())) return false;
+		for (;;) {
+			const record = await findIn(queue, stream, id);
+			// The next run or schedule with this id is stored after the end was removed.
+			if (record === undefined || !(await isCancelled())) return true;
+			await queue.remove(stream, record);
+			await largeValues.remove(queue, record.head);
+		}
+	},
+
 	async removeCopy(queue: RunQueue, id: string): Promise<void> {
 		const copy = await runNotes.find(queue, "end", id);
 		if (copy === undefined) return;

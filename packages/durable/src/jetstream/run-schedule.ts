@@ -59,6 +59,7 @@ export const runSchedule = {
 	 * changes.
 	 */
 	async tick(queue: RunQueue, id: string, { sequence, since, bytes }: Stored): Promise<void> {
+		if (await runEnds.removeIfCancelled(queue, "waits", id)) return;
 		const { head: stored, body } = readRecord<ScheduleHead>(bytes);
 		const now = realDate();
 		const { owed, due = now, ...head } = stored;

@@ -132,14 +132,18 @@ export class StreamRun implements ClaimedRun {
 	async fail(head: RunHead, bytes: Uint8Array): Promise<void> {
 		const { use } = this.#options;
 		if (!(await this.#put("failed", head))) return;
-		await use((queue) => runEnds.add(queue, this.id, head, { status: "failed", bytes }));
+		if (!(await use((queue) => runEnds.add(queue, this.id, head, { status: "failed", bytes }))))
+			await use((queue) => runEnds.removeIfCancelled(queue, "failed", this.id));
 		await use((queue) => runEnds.announce(queue, this.id, head));
 		this.#done();
 	}
 
 	async sleep(head: RunHead, delay: number): Promise<void> {
 		const due = realDate() + delay;
-		if (await this.#put("waits", { ...head, due }, { due, rank: rankOf(head) })) this.#done();
+		if (!(await this.#put("waits", { ...head, due }, { due, rank: rankOf(head) }))) return;
+		this.#done();
+		// A run that is due finds its end when it is taken.
+		if (delay > 0) await this.#options.use((queue) => runEnds.removeIfCancelled(queue, "waits", this.id));
 	}
 
 	async park(head: RunHead, { until, signal, runs }: Parked): Promise<void> {
@@ -154,6 +158,7 @@ export class StreamRun implements ClaimedRun {
 		await use(async (queue) => {
 			const hasSignal = signal !== undefined && (await runSignals.list(queue, id, signal)).length > 0;
 			if (hasSignal || (await runEnds.times(queue, runs)).length > 0) await wakeRun(queue, id);
+			else await runEnds.removeIfCancelled(queue, "waits", id);
 		});
 	}
 
