@@ -57,7 +57,7 @@ export const runControl = {
 	/** @throws SKEIN_DURABLE_UNKNOWN unless the run has failed or sleeps */
 	async retry(queue: RunQueue, id: string): Promise<void> {
 		const failed = isRunId(id) ? await findIn(queue, "failed", id) : undefined;
-		if (failed !== undefined) return resume(queue, failed);
+		if (failed !== undefined && (await resume(queue, failed))) return;
 		const sleeping = isRunId(id) ? await findIn(queue, "waits", id) : undefined;
 		if (sleeping === undefined || sleeping.head.claim !== undefined)
 			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, {
@@ -146,17 +146,25 @@ async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
 const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<number | undefined> =>
 	queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
 
-/** Lets a failed run continue with all its retries. */
-async function resume(queue: RunQueue, failed: Located): Promise<void> {
+/** Lets a failed run continue with all its retries. Returns false if it has not failed yet, or has ended in another way since. */
+async function resume(queue: RunQueue, failed: Located): Promise<boolean> {
 	const { id, body } = failed;
-	await storedJournal.renewWaits(queue, id);
 	// The record of its last attempt may still be there, and would keep the new one out.
 	const last = await Promise.all([findIn(queue, "runs", id), findIn(queue, "waits", id)]);
-	if ((await queue.find("ends", id)) !== undefined)
-		for (const record of last) if (record !== undefined) await queue.remove(record.stream, record);
-	await runEnds.remove(queue, id);
+	const [open, end] = [last.filter((record) => record !== undefined), await findIn(queue, "ends", id)];
+	if (end === undefined ? open.length > 0 : end.head.status !== "failed") {
+		// A node stores the end after the record in `failed`. A later record is that of a retry that was interrupted.
+		if (end === undefined && open.some(({ since }) => since <= failed.since)) return false;
+		await queue.remove("failed", failed);
+		return end === undefined;
+	}
+	await storedJournal.renewWaits(queue, id);
+	for (const record of open) await queue.remove(record.stream, record);
+	if (end !== undefined) await queue.remove("ends", end);
+	await runEnds.removeCopy(queue, id);
 	const { failures, attempts, errors, lost, problem, needsNode, hasOwnKey, claim, woke, due, isParked, ...head } =
 		failed.head;
 	await runSchedule.once(queue, id, { head: { ...head, attempts: 0 }, body });
 	await queue.remove("failed", failed);
+	return true;
 }

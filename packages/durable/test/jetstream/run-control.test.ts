@@ -1,11 +1,12 @@
 // Tests what people do with a failed run: its journal decides what is tried again.
 import { expect, it, type TestContext, vi } from "vitest";
+import { removeRemains } from "../../src/jetstream/queue-sweep.js";
 import { runControl } from "../../src/jetstream/run-control.js";
 import { storedJournal } from "../../src/jetstream/stream-journal.js";
 import type { NewEntry } from "../../src/journal/stored-journal.js";
 import { type RunHead, runId } from "../../src/run-records.js";
 import { valueBytes, writeRecord } from "../../src/stored-record.js";
-import { NEVER, openNats } from "./open-nats.js";
+import { NEVER, NOTHING, openNats, pauseBefore } from "./open-nats.js";
 
 const RUN = runId("order", "my-app/sell");
 const nothing = valueBytes.ofResult(undefined);
@@ -58,6 +59,45 @@ it("a failed run is retried although the record of its last attempt is still in 
 	await queue.add("ends", RUN, writeRecord({ status: "failed" }, nothing));
 	await store.retry(RUN);
 	expect(await store.find(RUN)).toMatchObject({ status: "waiting", key: "order" });
+});
+
+it("a retry that is repeated after the run has completed leaves its result", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const id = await add("order");
+	const node = await startNode();
+	const { run } = await node.begin();
+	await run.fail(run.head, error);
+	const remove = queue.remove.bind(queue);
+	const outage = vi
+		.spyOn(queue, "remove")
+		.mockImplementation((stream, record) =>
+			stream === "failed" ? Promise.reject(new Error("closed")) : remove(stream, record),
+		);
+	await expect(store.retry(id)).rejects.toThrow("closed");
+	outage.mockRestore();
+	await (await node.begin()).run.complete(NOTHING, false);
+	await expect(store.retry(id)).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
+	expect([(await store.find(id))?.status, (await store.count()).failed]).toEqual(["completed", 0]);
+});
+
+it("a run that has completed after a node was lost while failing it is taken off the list of failed runs", async (context) => {
+	const { queue, store } = await openFailed(context);
+	await removeRemains(queue, NEVER);
+	expect((await store.count()).failed).toBe(1);
+	await queue.add("ends", RUN, writeRecord({ status: "completed" }, nothing));
+	await removeRemains(queue, NEVER);
+	expect((await store.count()).failed).toBe(0);
+});
+
+it("a retry that comes before the end of a failing run is stored is refused, and a later one works", async (context) => {
+	const { store, add, startNode } = await openNats(context);
+	const id = await add("order");
+	const { run } = await (await startNode()).begin();
+	let early: unknown;
+	pauseBefore("ends", () => store.retry(id).catch((refusal: unknown) => (early = refusal)));
+	await run.fail(run.head, error);
+	await store.retry(id);
+	expect([early, await store.find(id)]).toMatchObject([{ code: "SKEIN_DURABLE_UNKNOWN" }, { status: "waiting" }]);
 });
 
 it("whoever waits for many ends gets that of a new run without asking, also one that came before the wait (E2)", async (context) => {
