@@ -18,7 +18,7 @@ import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
 import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
-import { ConcurrentTasks, type Message, MessageQueue, startQueued } from "./cell-messages.js";
+import { ConcurrentTasks, hasRunningTells, type Message, MessageQueue, startQueued } from "./cell-messages.js";
 import { awaitNextActivation, dispose } from "./dispose-actor.js";
 import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
@@ -145,7 +145,7 @@ export class ActorCell {
 
 	/** True if streams of the actor are read, or reentrant methods run. */
 	get isRead(): boolean {
-		return this.#concurrent?.isEmpty === false;
+		return this.#concurrent?.isEmpty === false || hasRunningTells(this);
 	}
 
 	/** The number of messages that run or wait. */

@@ -1,5 +1,5 @@
 /** The messages of an actor: those in its mailbox, and those that run concurrently. */
-import { isThenable, LinkedQueue } from "@skein/kernel";
+import { isThenable, LinkedQueue, waitAtMost } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorMethod, Turn } from "./turn.js";
 
@@ -117,7 +117,7 @@ export class ConcurrentTasks {
 	 * @param isStream the result may then be a promise of the generator, which settles long before the stream ends
 	 */
 	add(task: RunningTask, result: unknown, isStream: boolean): unknown {
-		if (this.#tasks.size >= this.#limit) this.#limit = 16 + 2 * this.#running;
+		if (this.#tasks.size >= this.#limit) this.#prune();
 		this.#tasks.set(task, result);
 		this.#added += 1;
 		if (isStream || !isThenable(result)) return result;
@@ -127,7 +127,9 @@ export class ConcurrentTasks {
 	}
 
 	get isEmpty(): boolean {
-		return this.#running === 0;
+		// The task of a tell is over at once, and its method may loop until the actor has ended.
+		for (const task of this.#tasks.keys()) if (task.isOver) this.#tasks.delete(task);
+		return this.#tasks.size === 0;
 	}
 
 	/** Whether the message with this number is a method that still runs. */
@@ -157,8 +159,34 @@ export class ConcurrentTasks {
 		this.#onFail();
 	}
 
-	get #running(): number {
-		for (const task of this.#tasks.keys()) if (task.isOver) this.#tasks.delete(task);
-		return this.#tasks.size;
+	/** A tell whose method still runs stays, and removes itself. */
+	#prune(): void {
+		for (const [task, result] of this.#tasks)
+			if (task.isOver && !((task.heir as Turn<never>).isTell && isThenable(result))) this.#tasks.delete(task);
+		this.#limit = 16 + 2 * this.#tasks.size;
 	}
+}
+
+/**
+ * The reentrant methods that `tell` has started in actors with states, and that still run. Their tasks have ended at once, so
+ * nothing else shows that they may still change a state.
+ */
+const runningTells = new WeakMap<object, Set<PromiseLike<unknown>>>();
+
+export function addRunningTell(actor: object, result: PromiseLike<unknown>): void {
+	const results = runningTells.get(actor) ?? new Set();
+	runningTells.set(actor, results.add(result));
+	const remove = (): void => {
+		results.delete(result);
+		if (results.size === 0) runningTells.delete(actor);
+	};
+	result.then(remove, remove);
+}
+
+export const hasRunningTells = (actor: object): boolean => runningTells.has(actor);
+
+/** Returns how many still run after the grace period. The wait is limited, because such a method may loop until its actor has ended. */
+export async function waitForRunningTells(actor: object, { clock }: RunningTask, grace: number): Promise<number> {
+	await waitAtMost(clock, grace, Promise.allSettled(runningTells.get(actor) ?? []));
+	return runningTells.get(actor)?.size ?? 0;
 }

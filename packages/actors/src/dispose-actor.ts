@@ -9,7 +9,7 @@ import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import { describeActor } from "./cell-errors.js";
-import type { ConcurrentTasks } from "./cell-messages.js";
+import { type ConcurrentTasks, hasRunningTells, waitForRunningTells } from "./cell-messages.js";
 import { outboxes } from "./events/open-outboxes.js";
 import { runHook, waitWithin } from "./hook-limits.js";
 import { identityOf } from "./identity/identity.js";
@@ -72,6 +72,7 @@ async function cleanUp(
 			const methods = concurrent?.settled();
 			const limits = { what: "a reentrant method", timeout, stopGrace };
 			await (methods && Promise.race([methods, untilLimited(actor).then(() => waitWithin(task, limits, methods))]));
+			if (hasRunningTells(actor)) warnOfTells(actor, task, await waitForRunningTells(actor, task, stopGrace));
 		} finally {
 			if (beforeDispose !== undefined) await task.successor().enter(beforeDispose);
 		}
@@ -122,6 +123,16 @@ async function runDisposer(actor: StoppingActor, task: RunningTask): Promise<voi
 /** Resolves when the limits of the class start to count, which may be never. */
 async function untilLimited(actor: StoppingActor): Promise<void> {
 	if (!classLimits(actor.of).hasRunTimeout) await untilAborted(awaitedOf(actor).signal);
+}
+
+function warnOfTells(actor: StoppingActor, task: RunningTask, count: number): void {
+	if (count === 0 || actor.outcome !== undefined) return;
+	const what =
+		count === 1
+			? "a reentrant method that `tell` has started is"
+			: `${count} reentrant methods that \`tell\` has started are`;
+	const message = `${describeActor(actor)} ends while ${what} still running. Later changes of its state are lost. To wait longer, raise \`stopGrace\` of the class`;
+	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
 }
 
 function warnOfDisposer(actor: StoppingActor, task: RunningTask): void {

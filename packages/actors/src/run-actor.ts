@@ -12,13 +12,14 @@ import {
 } from "./actor-call.js";
 import { ActorCell, type ActorMethod, ActorTurn } from "./actor-cell.js";
 import { ByClock } from "./by-clock.js";
+import { addRunningTell } from "./cell-messages.js";
 import { cellsOn } from "./describe-cells.js";
 import { findMethod } from "./find-method.js";
 import { activateInstance } from "./identity/activate-instance.js";
 import { findRecentCrash, isOwnMessage, refusalOf } from "./identity/early-crashes.js";
 import { evictIdle, findIdle } from "./identity/evict-idle.js";
 import { identityOf } from "./identity/identity.js";
-import { moveOut } from "./identity/move-out.js";
+import { mayHaveStates, moveOut } from "./identity/move-out.js";
 import { releaseOf } from "./identity/outdated-nodes.js";
 import { withRevisionCheck } from "./identity/revision-check.js";
 import { holdMessages, pinThread, waitForTells } from "./identity/sent-tells.js";
@@ -198,6 +199,8 @@ function tell(of: ActorClass, task: RunningTask, head: MessageHead, given: Messa
 	try {
 		const result = handleMessage(of, task, head, given);
 		if (!isThenable(result)) return;
+		const { cell } = task.heir as ActorTurn;
+		if (findMethod(of, head[2]).isConcurrent && mayHaveStates(cell)) addRunningTell(cell, result);
 		result.then(undefined, (error: unknown) => {
 			// The actor may have ended while the message waited.
 			if (isGone(error, head[1])) reportDroppedTell(task);

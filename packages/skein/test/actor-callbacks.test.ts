@@ -1,6 +1,6 @@
-// Tests reentrant calls that come back to a keyed actor while it moves, in simulated time.
-import { expect, it } from "vitest";
-import { actor, actorOf, actorState, currentTask, tell } from "../src/index.js";
+// Tests the reentrant methods of a keyed actor that moves, and calls that come back to it, in simulated time.
+import { expect, it, vi } from "vitest";
+import { actor, actorOf, actorState, currentActor, currentTask, tell } from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 /** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
@@ -42,12 +42,29 @@ class Order {
 		await sleep(1_000);
 		this.add(item);
 	}
+	async poll(): Promise<void> {
+		const { signal } = currentActor();
+		while (!signal.aborted) await sleep(500);
+	}
 }
 actor(Order, {
 	id: "callbacks/Order",
 	module: import.meta.url,
-	reentrant: ["add", "addConcurrently", "addWithoutWaiting", "addSlowly"],
+	reentrant: ["add", "addConcurrently", "addWithoutWaiting", "addSlowly", "poll"],
 });
+
+class Slow {
+	readonly count = actorState(0);
+	read(): number {
+		return this.count.value;
+	}
+	async addAfter(delay: number): Promise<void> {
+		await sleep(delay);
+		this.count.value += 1;
+		await this.count.save();
+	}
+}
+actor(Slow, { id: "callbacks/Slow", module: import.meta.url, reentrant: ["addAfter"], idleTimeout: "5s" });
 
 async function startCluster(): Promise<TestCluster> {
 	const cluster = createTestCluster({ nodes: 2, seed: 1 });
@@ -70,6 +87,32 @@ it.each([
 		const [items] = await Promise.all([actorOf(Order, method).read(), stopped, cluster.advance("10s")]);
 		expect(await call).toMatchObject({ status: "ok" });
 		expect(items).toEqual([1]);
+	});
+});
+
+it("a node that stops saves what a reentrant tell changes, and warns of one that never ends", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const order = actorOf(Order, "ann");
+		const node = cluster.runtimeOf(await order.node())!;
+		tell(order).addSlowly(1);
+		tell(order).poll();
+		await cluster.advance(100);
+		await Promise.all([node.shutdown({ grace: "20s" }), cluster.advance("10s")]);
+		expect(await order.read()).toEqual([1]);
+	});
+	expect(warn.mock.calls.map(([text]) => text)).toEqual([
+		expect.stringContaining("ends while a reentrant method that `tell` has started is still running"),
+	]);
+});
+
+it("an actor is not idle while a reentrant tell may change its state", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		tell(actorOf(Slow, "ann")).addAfter(60_000);
+		await cluster.advance("90s");
+		expect(await actorOf(Slow, "ann").read()).toBe(1);
 	});
 });
 

@@ -91,3 +91,22 @@ it("stopActor ends a spawned actor whose method calls a reentrant one in a loop"
 		expect(await loop).toMatchObject({ error: { code: "SKEIN_ACTOR_GONE" } });
 	});
 });
+
+class Crawler extends Worker {
+	async fetch(delay: number): Promise<void> {
+		await sleep(delay);
+		log.push(delay);
+	}
+}
+actor(Crawler, { id: "ends/Crawler", module: import.meta.url, reentrant: ["fetch"] });
+
+it("stopActor waits for all of many reentrant tells", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(async () => {
+		const crawler = spawnActor(Crawler);
+		await crawler.add(0);
+		for (const delay of [1_000, ...new Array<number>(20).fill(100)]) tell(crawler).fetch(delay);
+		await stopActor(crawler, { drain: true });
+		expect(log.slice(-2)).toEqual([1_000, "disposed"]);
+	});
+});
