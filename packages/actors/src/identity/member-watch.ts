@@ -35,9 +35,12 @@ export class MemberWatch {
 		const { nodes, partition, onChange } = this.#options;
 		let members = new Set(nodes.members());
 		for await (const { kind } of runtime.events()) {
+			const { changes } = this;
 			if (kind !== "replaced" && kind !== "moved") members = this.#compare(members);
 			if (partition.isCutOff) this.#endAll();
-			if (kind !== "suspected" && kind !== "changed" && kind !== "replaced" && kind !== "moved") onChange();
+			if (kind === "suspected" || kind === "replaced" || kind === "moved") continue;
+			// A node that was cut off becomes a member again by a change of its labels.
+			if (kind !== "changed" || changes !== this.changes) onChange();
 		}
 	}
 
