@@ -5,10 +5,11 @@
  * R2  a node stores a lease, and renews it while the method runs. So no other node calls it, not even one that sees other members. If the
  *     node is gone, another one calls the method after `LEASE_MS`.
  * R3  a reminder that was replaced or cancelled is not in the store any more, and no method is called for it.
+ * R4  a page that cannot be read or written is retried, and does not hold up the other pages.
  */
 import { type Clock, errorMessage, realDate, type Timer, wait } from "@skein/kernel";
 import { postponed, RETRY_MS, warn } from "./reminder-delivery.js";
-import { earliestOf, type Page, type StoredReminder } from "./reminder-record.js";
+import { earliestOf, nameOfPage, type Page, type StoredReminder } from "./reminder-record.js";
 import type { StoredReminders } from "./stored-reminders.js";
 
 const LEASE_MS = 60_000;
@@ -18,6 +19,8 @@ export const POLL_MS = 20_000;
 const SOON_MS = 50;
 /** How many methods of one shard are called at the same time. */
 const MAX_CALLS = 100;
+/** The node warns when a page has failed in this many polls in a row. */
+const WARN_AFTER_POLLS = 3;
 
 export interface ShardOptions {
 	readonly stored: StoredReminders;
@@ -46,6 +49,7 @@ export class ReminderShard {
 	/** One poll runs at a time, and at most one waits. */
 	#polled: Promise<void> = Promise.resolve();
 	#isQueued = false;
+	#failedPolls = 0;
 	#timer: Timer | undefined;
 	#isClosed = false;
 
@@ -104,12 +108,21 @@ export class ReminderShard {
 		const due = entries.filter((entry) => entry[1] <= now).sort((one, other) => one[1] - other[1]);
 		const stamps = new Map<Bucket, number>(due.map(([bucket, , stamp]) => [bucket, stamp]));
 		let next = Math.min(now + POLL_MS, ...entries.flatMap(([, at]) => (at > now ? [at] : [])));
+		let failure: string | undefined;
 		for (const bucket of new Set([...(ownsFirst ? [undefined] : []), ...stamps.keys(), ...busy])) {
 			if (this.#isClosed) break;
 			if (this.#calls.size >= MAX_CALLS && !busy.has(bucket)) continue;
 			const isOwner = bucket === undefined ? ownsFirst : ownsSecond;
-			next = Math.min(next, this.#idleUntil.get(bucket) ?? (await this.#visit(bucket, isOwner, stamps.get(bucket))));
+			try {
+				next = Math.min(next, this.#idleUntil.get(bucket) ?? (await this.#visit(bucket, isOwner, stamps.get(bucket))));
+			} catch (error) {
+				failure ??= `${nameOfPage(this.#pageOf(bucket))} of the actor store: ${errorMessage(error)}`;
+				next = Math.min(next, realDate() + RETRY_MS);
+			}
 		}
+		this.#failedPolls = failure === undefined ? 0 : this.#failedPolls + 1;
+		if (this.#failedPolls === WARN_AFTER_POLLS)
+			warn(`cannot read or write the record ${failure}; its reminders do not fire until that succeeds`);
 		return next;
 	}
 
