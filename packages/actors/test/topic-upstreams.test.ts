@@ -45,6 +45,26 @@ it("a feed that is not read drops the oldest values, and sends the rest in bound
 	expect([await next(), await next()]).toEqual([[[256, 3]], [[256, 0]]]);
 });
 
+it.each(["feed", "subscription"])(
+	"a batch of a %s is larger than the limit only if it has a single value",
+	async (kind) => {
+		const expected = [[200_000], [900_000], [100_000, 100_000], [100_000]];
+		const node = new Subscribers();
+		const [feed, subscription] = [new Feed(node, new Positions(clock)), new Subscription("a")];
+		feed.follow("a", 1);
+		node.add("a", subscription);
+		subscription.markStarted();
+		const [items, batches] = [feed.read(new AbortController().signal), subscription.read(true)];
+		await Promise.all([items.next(), items.next(), batches.next()]);
+		for (const length of expected.flat()) node.deliver("a", value(1, length));
+		const next = async (): Promise<readonly Uint8Array[]> =>
+			kind === "feed"
+				? ((await items.next()).value as FeedValues[]).flatMap(([, all]) => all.map(([bytes]) => bytes!))
+				: (await batches.next()).value![0];
+		for (const lengths of expected) expect((await next()).map(({ length }) => length)).toEqual(lengths);
+	},
+);
+
 it("a program counts each numbered value that its feed has dropped once, also the last of a publisher", async () => {
 	const [node, receiver, subscription] = [new Subscribers(), new FeedReceiver(clock), new Subscription("a")];
 	const feed = new Feed(node, new Positions(clock));

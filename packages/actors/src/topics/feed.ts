@@ -7,7 +7,7 @@
  * F4  a topic begins with the node's positions, so a program that comes from another node can count what it has missed.
  */
 import type { Positions } from "./positions.js";
-import { MAX_BATCH_BYTES, MAX_BUFFERED_VALUES, type Subscriber, type Subscribers } from "./subscriptions.js";
+import { fitsBatch, MAX_BATCH_BYTES, MAX_BUFFERED_VALUES, type Subscriber, type Subscribers } from "./subscriptions.js";
 import type { Delivery, FeedItem, Position } from "./topic-calls.js";
 
 /** About what a position takes when it is encoded. */
@@ -135,9 +135,11 @@ export class Feed {
 				const followed = this.#topics.get(topic);
 				if (followed?.open === next) followed.open = undefined;
 				let count = 0;
-				for (; count < deliveries.length && bytes < MAX_BATCH_BYTES; count += 1) {
+				for (; count < deliveries.length; count += 1) {
 					const [value, position] = deliveries[count]!;
-					bytes += (value?.length ?? 0) + (position === undefined ? 0 : POSITION_BYTES);
+					const length = (value?.length ?? 0) + (position === undefined ? 0 : POSITION_BYTES);
+					if (!fitsBatch(bytes, length)) break;
+					bytes += length;
 				}
 				const lost = Array.from(skipped.values(), (position): Delivery => [undefined, position]);
 				batch.push([topic, lost.concat(deliveries.splice(0, count)), next.dropped]);

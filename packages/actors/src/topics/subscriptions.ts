@@ -2,13 +2,17 @@
 import type { Position, TopicBatch } from "./topic-calls.js";
 
 export const MAX_BUFFERED_VALUES = 10_000;
-/** A batch ends with the value that exceeds this size. */
+/** The size of a batch. A single value may exceed it. */
 export const MAX_BATCH_BYTES: number = 256 * 1_024;
+
+/** Whether a value may join a batch of that many bytes. A large one goes alone, because `limits.maxFrame` may allow no more. */
+export const fitsBatch = (bytes: number, length: number): boolean => bytes === 0 || bytes + length <= MAX_BATCH_BYTES;
 
 /** How many of the values go into one batch. */
 export function countBatch(values: readonly Uint8Array[]): number {
 	let count = 0;
-	for (let bytes = 0; count < values.length && bytes < MAX_BATCH_BYTES; count += 1) bytes += values[count]!.length;
+	for (let bytes = 0; count < values.length && fitsBatch(bytes, values[count]!.length); count += 1)
+		bytes += values[count]!.length;
 	return count;
 }
 
@@ -83,13 +87,17 @@ export class Subscription implements Subscriber {
 		this.#wake();
 	}
 
-	/** Yields the buffered values in batches. The first batch says that the subscription has started, and may be empty. */
-	async *read(): AsyncGenerator<TopicBatch, void, never> {
+	/**
+	 * Yields the buffered values in batches. The first batch says that the subscription has started, and may be empty.
+	 * @param isBounded whether a batch has to fit into the frame of a link
+	 */
+	async *read(isBounded = false): AsyncGenerator<TopicBatch, void, never> {
 		await this.started;
 		if (this.#end === undefined) yield [[], 0];
 		for (;;) {
 			if (this.backlog > 0) {
 				const { values, dropped } = this.take();
+				if (isBounded) this.#buffer.values = values.splice(countBatch(values));
 				this.sent += values.length + dropped;
 				yield [values, dropped];
 			} else if (this.#end !== undefined) break;

@@ -181,7 +181,8 @@ export class Topics {
 			if (id?.isRestart === true && subscription instanceof ActorSubscription)
 				await this.#restarts.resume(id, subscription);
 			else this.#receivers.add(subscription);
-			yield* subscription.read();
+			// Programs of 0.3.0 read over a link. An actor reads on its node, and counts as caught up between batches.
+			yield* subscription.read(id === undefined);
 		} finally {
 			subscription.end();
 			if (id !== undefined) this.handoversOf(id.actor).closed(id, subscription);
