@@ -59,6 +59,7 @@ class Slow {
 		return this.count.value;
 	}
 	async addAfter(delay: number): Promise<void> {
+		this.count.value += 1;
 		await sleep(delay);
 		this.count.value += 1;
 		await this.count.save();
@@ -111,8 +112,10 @@ it("an actor is not idle while a reentrant tell may change its state", async () 
 	await using cluster = await startCluster();
 	await cluster.program.run(async () => {
 		tell(actorOf(Slow, "ann")).addAfter(60_000);
-		await cluster.advance("90s");
-		expect(await actorOf(Slow, "ann").read()).toBe(1);
+		await cluster.advance("59s");
+		await actorOf(Slow, "ann").read();
+		await cluster.advance("2s");
+		expect(await actorOf(Slow, "ann").read()).toBe(2);
 	});
 });
 
