@@ -5,6 +5,7 @@ import {
 	continueAsNew,
 	currentRun,
 	currentStep,
+	type DurableRun,
 	durable,
 	durableRun,
 	NonRetryableError,
@@ -287,4 +288,13 @@ it('the assistant of the examples does not take the signal "no" for an approval'
 			await run.signal("answer 1.0", "no");
 			expect(await run.result()).toBe("They do not want that.");
 		},
+	));
+
+const endOf = (run: DurableRun): Promise<unknown> =>
+	Promise.race([run.result().catch((error) => error.code ?? error.message), pause(30_000, "hangs")]);
+
+it("a step with the name of the step around it is refused", () =>
+	check(
+		() => step("load", () => 1).then(() => step("charge", () => step("charge", () => 1))),
+		async () => expect(await endOf(await durable().spawnFn(workflow))).toBe("SKEIN_DURABLE_STEP"),
 	));

@@ -104,8 +104,10 @@ export class RunSteps {
 		if (this.#belongsToOther(name, outer)) throw doubleName(name);
 		const key = outer?.scope === undefined ? name : `${outer.scope} ${name}`;
 		const step: Step = { name, body, policy, outer, repeats: this.#repeats?.get(key) ?? 0, hasStarted: false };
+		// The body may begin at once, and ask for a step with this name.
+		this.#steps.set(name, {});
 		const result = journal.ask("step", name, () => this.#start(step), outer?.scope);
-		this.#steps.set(name, outer === undefined ? {} : { outer, outcome: this.#innerOutcome(step, result) });
+		if (outer !== undefined) this.#steps.set(name, { outer, outcome: this.#innerOutcome(step, result) });
 		return result.catch((error: unknown) => {
 			// The function may try a step again that has failed.
 			this.#steps.delete(name);
