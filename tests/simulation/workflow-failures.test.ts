@@ -298,3 +298,21 @@ it("a step with the name of the step around it is refused", () =>
 		() => step("load", () => 1).then(() => step("charge", () => step("charge", () => 1))),
 		async () => expect(await endOf(await durable().spawnFn(workflow))).toBe("SKEIN_DURABLE_STEP"),
 	));
+
+it.each(["write", "setState"] as const)("a cancel ends a step that awaits %s, so that each finally runs", (method) => {
+	const ended: string[] = [];
+	const answer = async (): Promise<void> => {
+		for (;;) await currentRun()[method]("token");
+	};
+	return check(
+		() => step("answer", () => answer().finally(() => ended.push("step"))).finally(() => ended.push("function")),
+		async () => {
+			ended.length = 0;
+			const run = await durable().spawnFn(workflow);
+			await (method === "write" ? run.stream!().next() : pause(200));
+			await run.cancel();
+			await pause(10_000);
+			expect(ended).toEqual(["step", "function"]);
+		},
+	);
+});

@@ -31,7 +31,7 @@ export interface CurrentRun {
 	readonly setState: (value: unknown) => Promise<void>;
 	/**
 	 * Appends a value to the stream that `DurableRun.stream()` reads. A replay does not repeat it. In a step it resolves when the value
-	 * is stored. Elsewhere it resolves at once, and the value is stored before the next step, child or signal.
+	 * is stored, or the task is aborted. Elsewhere it resolves at once, and the value is stored before the next step, child or signal.
 	 * @throws SKEIN_CODEC_UNSENDABLE
 	 */
 	readonly write: (value: unknown) => Promise<void>;

@@ -54,7 +54,7 @@ export class RunOutput {
 		this.#channel = channel;
 	}
 
-	/** Stays pending if the attempt is lost. */
+	/** If the attempt is lost, it stays pending until `release`. */
 	write(bytes: Uint8Array, attempt: StepAttempt | undefined): Promise<void> {
 		if (attempt !== undefined) return this.#add({ bytes, step: attempt.name, attempt });
 		const { journal, facts, token } = this.#execution;
@@ -84,6 +84,11 @@ export class RunOutput {
 	/** Moves the items of a finished inner step to the end of the output written so far. */
 	move(step: string): void {
 		if (this.#inner().has(step)) void this.#add({ bytes: NOTHING, moves: step });
+	}
+
+	/** Resolves the writes that will not be stored, so that their steps can end. */
+	release(): void {
+		for (const { done } of this.#queue) done();
 	}
 
 	get isWriting(): boolean {

@@ -51,6 +51,8 @@ export interface StepsOptions {
 	readonly discardOutput: (name: string) => Promise<void> | undefined;
 	/** Called when a step gets the result that an inner step had for an earlier attempt. */
 	readonly moveOutput: (name: string) => void;
+	/** Called when the task was aborted, after which nothing is stored. */
+	readonly releaseOutput: () => void;
 }
 
 export class RunSteps {
@@ -122,6 +124,7 @@ export class RunSteps {
 			attempt.abort(reason);
 			if (this.#execution.task.aborted) attempt.onEnd?.();
 		}
+		if (this.#execution.task.aborted) this.#options.releaseOutput();
 	}
 
 	/** Ends the attempts in flight without outcomes. Resolves when their items are marked, and is undefined without any attempts. */

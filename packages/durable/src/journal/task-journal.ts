@@ -69,6 +69,7 @@ export class TaskJournal {
 			flushOwnOutput: () => this.#flushOwnOutput(),
 			discardOutput: (name) => this.#signals?.noteUnseenOfSteps() ?? this.#output.stream.discard(name),
 			moveOutput: (name) => this.#output.stream.move(name),
+			releaseOutput: () => Object.values(this.#output).map((output) => output.release()),
 		});
 	}
 
