@@ -9,6 +9,7 @@ import {
 	durable,
 	durableRun,
 	NonRetryableError,
+	patched,
 	step,
 	waitFor,
 } from "skein/durable";
@@ -316,3 +317,31 @@ it.each(["write", "setState"] as const)("a cancel ends a step that awaits %s, so
 		},
 	);
 });
+
+const payment = distributed({ idempotent: true }, () => pause(8_000, "paid"));
+
+it.each<[string, (paying: DurableRun) => Promise<unknown>, unknown]>([
+	["result()", (paying) => paying.result(), "paid"],
+	["patched()", () => patched("refund"), true],
+])("%s throws the error of a cancel only once, also in a replay", (_, ask, outcome) =>
+	check(
+		async () => {
+			const paying = await durable({ key: "payment" }).spawnFn(payment);
+			await step("reserve", () => pause(4_000));
+			const second = await ask(paying).then(
+				() => "not cancelled",
+				() => ask(paying),
+			);
+			return waitFor("go").then(() => second);
+		},
+		async (cluster) => {
+			const run = await durable({ onCancel: "throw" }).spawnFn(workflow);
+			await pause(2_000);
+			await run.cancel();
+			await pause(10_000);
+			await cluster.deploy(() => undefined);
+			await run.signal("go");
+			expect(await endOf(run)).toBe(outcome);
+		},
+	),
+);

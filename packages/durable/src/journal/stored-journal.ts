@@ -38,7 +38,7 @@ export const isNote = ({ group }: Pick<NewEntry, "group">): boolean => (NOTES as
 
 export interface NewEntry {
 	readonly group: EntryGroup;
-	/** Unique in its group. Only a step that has failed can be followed by another one of its name. */
+	/** Unique in its group. Only a step that has failed, or an error with `isCancel`, can be followed by another one of its name. */
 	readonly name: string | number;
 	/** Whether `bytes` is an error. */
 	readonly failed?: boolean;

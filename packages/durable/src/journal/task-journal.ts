@@ -10,6 +10,7 @@ import { valueBytes } from "../stored-record.js";
 import { whenAvailable } from "./attempt-calls.js";
 import { type Call, ChildCalls, type Position } from "./child-calls.js";
 import { Execution } from "./execution.js";
+import { KnownOutcomes } from "./known-outcomes.js";
 import type { OwnWork } from "./own-work.js";
 import { RequestSequencer } from "./request-sequencer.js";
 import { RunOutput } from "./run-output.js";
@@ -33,8 +34,7 @@ export class TaskJournal {
 	readonly #steps: RunSteps;
 	readonly #output: Readonly<Record<Channel, RunOutput>>;
 	readonly #counts = new Map<string, number>();
-	/** What is asked for once, and gives the same result after that. */
-	readonly #known = new Map<string, Promise<unknown>>();
+	readonly #known: KnownOutcomes;
 	readonly #sequencer = new RequestSequencer();
 	#sends: RunSends | undefined;
 	/** How many children are not stored yet. */
@@ -59,6 +59,7 @@ export class TaskJournal {
 			stepSignal: () => this.#steps.takeSignal(),
 		});
 		this.run = this.execution.run;
+		this.#known = new KnownOutcomes(this.run);
 		this.#times = new StoredTimes(this.execution.journal);
 		this.warnings = new RunWarnings(this.execution);
 		this.#patches = new RunPatches(this.execution, this.warnings);
@@ -105,20 +106,20 @@ export class TaskJournal {
 
 	/** A string that nobody can guess, for the link by which others send the run a signal. */
 	linkSecret(signal: string): Promise<unknown> {
-		return this.#once(linkStep(signal), () => this.step(linkStep(signal), () => randomUUID()));
+		return this.#known.once(linkStep(signal), () => this.step(linkStep(signal), () => randomUUID()));
 	}
 
 	patched(id: string): Promise<unknown> {
 		const name = patchStep(id);
 		const outer = this.#steps.current?.name;
 		const decide = (step: string, applies: () => boolean): Promise<unknown> =>
-			this.#once(step, async () => applies() && this.step(step, () => true));
+			this.#known.once(step, async () => applies() && this.step(step, () => true));
 		if (outer === undefined)
 			return this.#sequencer.keepPosition(this.execution.journal.load(), () =>
 				decide(name, () => this.#patches.applies(name)),
 			);
 		const place = ` in ${JSON.stringify(outer)}`;
-		return this.#known.get(name) ?? decide(name + place, () => this.#patches.appliesIn(outer, place, name + place));
+		return this.#known.find(name) ?? decide(name + place, () => this.#patches.appliesIn(outer, place, name + place));
 	}
 
 	/**
@@ -134,7 +135,9 @@ export class TaskJournal {
 		const retries = this.#counts.get(`retry ${run}${place}`);
 		const call = position === undefined ? run : `${run} ${position}`;
 		const name = call + (retries === undefined ? "" : ` retried ${retries}`) + place;
-		return this.#once(`run ${name}`, () => journal.ask("run", name, () => waits.addRun(run, name, this.isInStep)));
+		return this.#known.once(`run ${name}`, () =>
+			journal.ask("run", name, () => waits.addRun(run, name, this.isInStep)),
+		);
 	}
 
 	/** Makes a durable call, which is the same one in each attempt. */
@@ -266,12 +269,6 @@ export class TaskJournal {
 		if (isNote(entry)) return;
 		this.#patches.hasNewOutcome ||= entry.group !== "send";
 		this.warnings.stored();
-	}
-
-	#once(name: string, ask: () => Promise<unknown>): Promise<unknown> {
-		const known = this.#known.get(name) ?? ask();
-		this.#known.set(name, known);
-		return known;
 	}
 
 	/** Each attempt of a step counts by itself, because a replay may not run it. */
