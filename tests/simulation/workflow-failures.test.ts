@@ -345,3 +345,25 @@ it.each<[string, (paying: DurableRun) => Promise<unknown>, unknown]>([
 		},
 	),
 );
+
+it("continueAsNew keeps a signal that is being stored for an unused wait", () => {
+	let [starts, proceed] = [0, (): void => undefined];
+	return check(
+		async () => {
+			const next = waitFor("go");
+			if (starts++ > 0) return next;
+			await new Promise<void>((resolve) => (proceed = resolve));
+			return continueAsNew();
+		},
+		async () => {
+			for (let delay = 0; delay < 8; delay += 1) {
+				starts = 0;
+				const run = await durable().spawnFn(workflow);
+				await pause(300);
+				await run.signal("go", delay);
+				await pause(delay).then(proceed);
+				expect(await endOf(run)).toBe(delay);
+			}
+		},
+	);
+});

@@ -52,11 +52,18 @@ export class SignalWaits {
 	#hasRestored = false;
 	#asked = 0;
 	#unread: readonly Taken[] = [];
+	/** The outcomes that were still being stored when the function ended. */
+	readonly #late: JournalEntry[] = [];
 
 	constructor(execution: Execution, times: StoredTimes, warnings: RunWarnings) {
 		this.#execution = execution;
 		this.#times = times;
 		this.#warnings = warnings;
+	}
+
+	/** Called with each outcome that this attempt has stored. */
+	stored(entry: JournalEntry): void {
+		if (this.#execution.journal.isOver) this.#late.push(entry);
 	}
 
 	/** Sends the run those signals again that its function has taken and never inspected. */
@@ -69,7 +76,7 @@ export class SignalWaits {
 			bytes,
 		}));
 		const unread = this.#unread.filter(isUnread).map((one) => ({ ...one, bytes: valueBytes.ofResult(one.value) }));
-		for (const { signal, name, bytes } of [...unseen, ...unread]) {
+		for (const { signal, name, bytes } of [...unseen, ...unread, ...this.#findUndelivered()]) {
 			await whenAvailable(execution.task, async () =>
 				execution.ask(() => spawnBlocking(durableCalls.signal, execution.run, signal, bytes, keyOf(name))),
 			);
@@ -155,6 +162,16 @@ export class SignalWaits {
 		unseen.set(signal, { wait: name, order, bytes: valueBytes.ofResult(value), onTaken });
 		if (wait.attempt !== undefined) this.#unseenInSteps.add(wait);
 		if (journal.isLive) waits.scheduleCheck();
+	}
+
+	/** The signals that the journal has taken for waits outside of steps, but that came too late for the function. */
+	#findUndelivered(): readonly (Pick<Wait, "signal" | "name"> & Pick<JournalEntry, "bytes">)[] {
+		const { entries = [], progress } = this.#execution.journal;
+		return [...entries, ...this.#late]
+			.filter(
+				({ group, failed, isInner, number }) => group === "signal" && !failed && !isInner && number > progress.number,
+			)
+			.map((entry) => ({ signal: awaitedSignal(entry), name: String(entry.name), bytes: entry.bytes }));
 	}
 
 	#findLastStored(): ReadonlyMap<string, JournalEntry> {

@@ -268,6 +268,7 @@ export class TaskJournal {
 	#stored(entry: JournalEntry): void {
 		if (isNote(entry)) return;
 		this.#patches.hasNewOutcome ||= entry.group !== "send";
+		this.#signals?.stored(entry);
 		this.warnings.stored();
 	}
 
