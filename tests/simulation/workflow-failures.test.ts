@@ -10,6 +10,7 @@ import {
 	durableRun,
 	NonRetryableError,
 	patched,
+	sleep,
 	step,
 	waitFor,
 } from "skein/durable";
@@ -367,3 +368,35 @@ it("continueAsNew keeps a signal that is being stored for an unused wait", () =>
 		},
 	);
 });
+
+const failAfter = (milliseconds: number) => () => pause(milliseconds).then(() => Promise.reject(new Error("503")));
+
+it.each<[string, () => Promise<unknown>]>([
+	["a signal", () => waitFor("approval")],
+	["a sleep", () => sleep("10s")],
+	["the retry of another step", () => step("token", failAfter(200), { retries: 3 })],
+])(
+	"a run fails although a step in flight awaits %s of its function, but ends a step that only races it",
+	(_, begin) => {
+		let hasPacked = false;
+		return check(
+			() => {
+				const awaited = begin();
+				const shipped = step("ship", async () => void (await awaited));
+				return Promise.all([
+					step("bill", async () => void (await shipped)),
+					step(
+						"pack",
+						async () =>
+							(hasPacked = (await Promise.race([awaited.then(() => false), awaited, pause(5_000, true)])) === true),
+					),
+					step("mail", failAfter(100)),
+				]);
+			},
+			async () => {
+				hasPacked = false;
+				expect([await endOf(await durable().spawnFn(workflow)), hasPacked]).toEqual(["503", true]);
+			},
+		);
+	},
+);

@@ -14,6 +14,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn, waitWatch } from "@skein/kernel";
 import { createAttached } from "./attached.js";
+import { noteUseInStep } from "./blocked-steps.js";
 import { FollowedPromise } from "./followed-promise.js";
 import type { JournalReplayer } from "./journal-replay.js";
 import { captureTrace, isOfLimiter, NO_TRACE } from "./promise-origin.js";
@@ -56,7 +57,7 @@ export class OwnWork {
 	#awaitsNewWait = false;
 	#left = FOLLOWED;
 	/** The open steps, with their names. */
-	readonly #steps = new Map<Followed, string>();
+	readonly steps: Map<Followed, string> = new Map();
 	/** The results of callbacks that a limiter has called for another run. */
 	#jobs: readonly Followed[] = [];
 	/** The open waits for signals. */
@@ -95,7 +96,7 @@ export class OwnWork {
 		if (!work.#isUnknown) work.#hook();
 		if (isWait) work.waits.add(made);
 		work.#left += FOLLOWED_FOR_EACH;
-		if (step !== undefined) work.#steps.set(made, step);
+		if (step !== undefined) work.steps.set(made, step);
 		if (isWait) work.#newWaits = (work.#newWaits ?? new Set<Followed>()).add(made);
 		return result;
 	}
@@ -160,7 +161,7 @@ export class OwnWork {
 
 	/** The name of an open step that the function is known not to have awaited. */
 	findIgnoredStep(): string | undefined {
-		if (!this.#isUnknown) for (const [{ isUsed }, name] of this.#steps) if (!isUsed) return name;
+		if (!this.#isUnknown) for (const [{ isUsed }, name] of this.steps) if (!isUsed) return name;
 		return undefined;
 	}
 
@@ -177,6 +178,11 @@ export class OwnWork {
 	/** False if the function has only kept the waits for later that it has asked for since `forgetWaits`. */
 	get awaitsNewWait(): boolean {
 		return this.#awaitsNewWait || this.#isUnknown;
+	}
+
+	/** Called when a step begins, so that it is seen which other steps and waits it awaits at once. */
+	watchStep(): void {
+		if (this.waits.size + this.steps.size > 1) this.#hook();
 	}
 
 	forgetWaits(): void {
@@ -206,7 +212,7 @@ export class OwnWork {
 			const work = ownCode.getStore();
 			const used = parent && known.get(parent);
 			if (work === undefined || work.#left < 0 || !work.#needsHooks) {
-				if (used !== undefined && work === undefined) used.isUsedInStep = true;
+				if (used !== undefined && work === undefined) noteUseInStep(used, OwnWork.#hooks.init);
 				used?.use(undefined);
 				return;
 			}
@@ -233,7 +239,7 @@ export class OwnWork {
 
 	/** Called when a promise of the journal has its outcome, and again when its unseen signal is seen or passed on. */
 	release(made: Followed): void {
-		this.#steps.delete(made);
+		this.steps.delete(made);
 		this.waits.delete(made);
 		if (made.onSeen === undefined) this.#watched?.delete(made);
 		if (!this.#needsHooks) this.#unhook();
@@ -247,7 +253,7 @@ export class OwnWork {
 	#needsTrace(parent: Followed | undefined): boolean {
 		if (this.#isUnknown || this.#result?.isOpen !== true) return true;
 		const isAlone = this.open.size === (this.#running === undefined ? 1 : 2);
-		return !(isAlone && this.replayer?.isNextStep(parent && this.#steps.get(parent)));
+		return !(isAlone && this.replayer?.isNextStep(parent && this.steps.get(parent)));
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
@@ -306,7 +312,7 @@ export class OwnWork {
 			for (const made of this.#linked) made.findTarget();
 			for (const made of this.#linked.splice(0)) made.unlink();
 		}
-		if (this.#isUnknown || (this.#watched?.size && this.#steps.size > 0)) return;
+		if (this.#isUnknown || (this.#watched?.size && this.steps.size > 0)) return;
 		if (this.#awaitsOnlyStep() || !this.isWorking) this.#unhook();
 	};
 
@@ -314,7 +320,7 @@ export class OwnWork {
 	#awaitsOnlyStep(): boolean {
 		const [result, last] = [this.#result, this.#linked.at(-1)];
 		if (this.open.size !== 2 || !result?.isOpen || !last?.isOpen) return false;
-		return this.#steps.has(last.parent as Followed) && result.origin.kind === "async";
+		return this.steps.has(last.parent as Followed) && result.origin.kind === "async";
 	}
 
 	#unhook(): void {

@@ -13,11 +13,15 @@ import { realDate, SkeinError } from "@skein/kernel";
 import { StepAttempt } from "../step-attempt.js";
 import { retryDelayAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
+import { abandonAwaiters } from "./blocked-steps.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
 import { StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
+
+/** In milliseconds. So often, a failed function checks whether its steps in flight can end. */
+const BLOCKED_CHECK_MS = 1_000;
 
 /** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
@@ -60,6 +64,8 @@ export class RunSteps {
 	readonly #options: StepsOptions;
 	readonly #steps = new Map<string, Named>();
 	readonly #attempts = new Set<StepAttempt>();
+	/** The names of the steps that wait for a retry, or were abandoned. */
+	#resting: Set<string> | undefined;
 	readonly #interruptions = new StepInterruptions();
 	#progress: Map<string | number, Progress> | undefined;
 	#repeats: Map<string, number> | undefined;
@@ -135,6 +141,19 @@ export class RunSteps {
 		return Promise.all(attempts.map(({ name }) => this.#options.discardOutput(name)));
 	}
 
+	/** Called when the function has failed. Abandons the steps that await what it will no longer get. */
+	abandonBlocked(): undefined {
+		const { own, task, journal } = this.#execution;
+		if (own === undefined || task.isOver || !journal.isWorking) return;
+		const resting = [...own.steps].flatMap(([promise, name]) => (this.#resting?.has(name) ? [promise] : []));
+		abandonAwaiters([...own.waits, ...resting]);
+		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked());
+	}
+
+	#noteResting(name: string): undefined {
+		this.#resting = (this.#resting ?? new Set<string>()).add(name);
+	}
+
 	#innerOutcome(step: Step, result: Promise<unknown>): Promise<Outcome> {
 		return result.then((value) => {
 			if (!step.hasStarted && !step.outer!.isOver) this.#options.moveOutput(step.name);
@@ -165,6 +184,7 @@ export class RunSteps {
 	}
 
 	#pause(step: Step, [failures, round, due]: Progress): void {
+		this.#noteResting(step.name);
 		const context = new AsyncResource("step");
 		// A retry of the outer step may have asked for it meanwhile.
 		const retry = (): void => this.#attempt({ ...step, outer: this.#steps.get(step.name)?.outer }, failures, round);
@@ -183,6 +203,7 @@ export class RunSteps {
 			else void execution.waits.throwCancel(named);
 			return;
 		}
+		this.#resting?.delete(name);
 		const working = execution.journal.work(named, () => this.#run(step, failures, round));
 		void working.then((next) => {
 			if (next !== undefined) this.#pause(step, next);
@@ -226,7 +247,7 @@ export class RunSteps {
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);
-			if (attempt.isAbandoned) return undefined;
+			if (attempt.isAbandoned) return this.#noteResting(name);
 			if (waits.isCancelling && outer === undefined) return void waits.holdCancelled({ group: "step", name });
 			const isCancelled = attempt.abortedFor?.code === "SKEIN_DURABLE_CANCELLED";
 			const mayRepeat = !isCancelled && outer?.isOver !== true;
@@ -257,6 +278,7 @@ export class RunSteps {
 	#call(attempt: StepAttempt, { name, body }: Step, retries: number): Promise<unknown> {
 		const { around } = stepWatch;
 		this.#attempts.add(attempt);
+		this.#execution.own?.watchStep();
 		return attempt.run(around === undefined ? body : () => around(name, body, retries), () =>
 			this.#attempts.delete(attempt),
 		);

@@ -241,7 +241,7 @@ export class TaskJournal {
 		if (journal.entries === undefined) return journal.load().then(() => this.#flush());
 		this.#children?.finish();
 		if (journal.writer.isClosed || stepWatch.replay !== undefined) return undefined;
-		const marking = journal.hasFailed ? undefined : this.#steps.abandon();
+		const marking = journal.hasFailed ? this.#steps.abandonBlocked() : this.#steps.abandon();
 		if ((marking ?? this.#sends) === undefined) return this.#flushOutput();
 		return Promise.all([...(this.#sends?.inFlight ?? []), marking, this.#flushOutput()]);
 	}
