@@ -12,7 +12,7 @@ const VERSION = 1;
 interface PluginRequest {
 	readonly Name?: string;
 	readonly Opts?: VolumeParameters | null;
-	/** One for each container that uses the volume. */
+	/** One for each container that uses the volume. `docker cp` mounts and unmounts it again with the same id. */
 	readonly ID?: string;
 }
 
@@ -35,8 +35,8 @@ export function createDockerPlugin(mounts: VolumeMounts, directory: string): Ser
 class DockerVolumes {
 	readonly #mounts: VolumeMounts;
 	readonly #directory: string;
-	/** The containers that use each volume. */
-	readonly #users = new Map<string, Set<string>>();
+	/** The containers that use each volume, once for each of their mounts. */
+	readonly #users = new Map<string, string[]>();
 
 	constructor(mounts: VolumeMounts, directory: string) {
 		this.#mounts = mounts;
@@ -60,8 +60,8 @@ class DockerVolumes {
 			case "/VolumeDriver.Mount":
 				return this.#mount(name, id);
 			case "/VolumeDriver.Unmount":
-				this.#usersOf(name).delete(id);
-				if (this.#usersOf(name).size === 0) await this.#mounts.close(this.#pathOf("mounts", name));
+				this.#release(name, id);
+				if (this.#usersOf(name).length === 0) await this.#mounts.close(this.#pathOf("mounts", name));
 				return {};
 			case "/VolumeDriver.Remove":
 				// Docker removes only unused volumes, even if it has not reported every unmount.
@@ -86,7 +86,7 @@ class DockerVolumes {
 	async #mount(name: string, id: string): Promise<object> {
 		const Mountpoint = this.#pathOf("mounts", name);
 		// Register first, so that another container's exit does not unmount it in the meantime.
-		this.#usersOf(name).add(id);
+		this.#usersOf(name).push(id);
 		try {
 			const options = await this.#load(name);
 			// All users in a container may read a volume, but other users of the host must not reach it.
@@ -94,7 +94,7 @@ class DockerVolumes {
 			await this.#mounts.open(Mountpoint, options);
 			return { Mountpoint };
 		} catch (error) {
-			this.#usersOf(name).delete(id);
+			this.#release(name, id);
 			throw error;
 		}
 	}
@@ -118,8 +118,13 @@ class DockerVolumes {
 		return { Name: name, Mountpoint: this.#mounts.has(directory) ? directory : "" };
 	}
 
-	#usersOf(name: string): Set<string> {
-		const users = this.#users.get(name) ?? new Set();
+	#release(name: string, id: string): void {
+		const users = this.#usersOf(name);
+		if (users.includes(id)) users.splice(users.indexOf(id), 1);
+	}
+
+	#usersOf(name: string): string[] {
+		const users = this.#users.get(name) ?? [];
 		this.#users.set(name, users);
 		return users;
 	}
