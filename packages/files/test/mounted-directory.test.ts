@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { nextTurn, wait } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { fileError, writeConflict } from "../src/file-error.js";
 import { numberAt, Op } from "../src/mount/fuse-protocol.js";
 import { MountedDirectory } from "../src/mount/mounted-directory.js";
 import type { MountedTree } from "../src/mount/mounted-tree.js";
@@ -180,6 +181,26 @@ it("a file whose changes were not stored replaces no other until it is written a
 	await ask(Op.release, await write("new"));
 	await ask(Op.rename, withText("new\0old", 1));
 	expect(rename).toHaveBeenCalledOnce();
+});
+
+it.each([
+	["ETIMEDOUT", 0],
+	["ESTALE", 1],
+] as const)("after %s and then a conflict, a file replaces %i others (S4)", async (errno, renames) => {
+	// After a timeout, the conflict may be with what that attempt has stored.
+	const close = () => Promise.reject(fileError(errno, "new"));
+	const begin = vi
+		.fn()
+		.mockResolvedValueOnce({ ...DRAFT, close })
+		.mockRejectedValue(writeConflict("new"));
+	const rename = vi.fn();
+	const { ask, write, saved } = mountWith(undefined, { begin, rename });
+	const handle = await write("new");
+	await ask(Op.flush, handle);
+	await ask(Op.write, withText("more", numberAt(handle, 0), 3, 4, 0, 0));
+	await ask(Op.release, handle);
+	await ask(Op.rename, withText("new\0old", 1));
+	expect([saved(), rename.mock.calls.length]).toEqual([["newmore"], renames]);
 });
 
 it("a directory is not moved into what its failed rename has left", async () => {

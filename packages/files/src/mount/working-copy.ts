@@ -1,7 +1,7 @@
 /** The local copy of a file in which programs make their changes. */
 import { crc32 } from "node:zlib";
 import type { FileState } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { errnoOf, fileError } from "../file-error.js";
 import { isOfDisk } from "../source/local-paths.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import type { MountedFile, MountedTree } from "./mounted-tree.js";
@@ -25,6 +25,8 @@ export class WorkingCopy {
 	isDirty = false;
 	/** Why storing has failed since the last change. */
 	failure: Error | undefined;
+	/** Whether a failed attempt may have stored an earlier state of this copy, which `base` does not describe. */
+	mayBeStored = false;
 	/** Counts the chunks that were handed to the source. */
 	progress = 0;
 	/** The modification time that a program has set since the last change. */
@@ -124,7 +126,12 @@ export class WorkingCopy {
 				checksum = crc32(chunk, checksum);
 				this.progress += 1;
 			}
-			this.base = { ...(await file.close()), ...(mode !== undefined && { mode }) };
+			const stored = await file.close().catch((error) => {
+				this.mayBeStored ||= /^(?:EIO|ETIMEDOUT)$/.test(errnoOf(error) ?? "EIO");
+				throw error;
+			});
+			this.base = { ...stored, ...(mode !== undefined && { mode }) };
+			this.mayBeStored = false;
 			this.#basedOn = { length: size, checksum };
 			this.isDirty = false;
 			this.recordOrigin();

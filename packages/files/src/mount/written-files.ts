@@ -224,8 +224,9 @@ export class WrittenFiles {
 			// `closeSync` may have saved it in the meantime.
 			if (!copy.isDirty) return;
 			this.#unstored += 1;
-			// After a conflict, the source has another writer's file.
-			if (copy.base !== undefined && errnoOf(copy.failure) !== "ESTALE") this.incomplete.add(inode.path);
+			// After a conflict, the source has another writer's file, unless an unconfirmed attempt has caused it.
+			if (copy.mayBeStored || (copy.base !== undefined && errnoOf(copy.failure) !== "ESTALE"))
+				this.incomplete.add(inode.path);
 			log(new Error(`${inode.path} was not stored, because ${reason}; ${outcome}`));
 			inodes.observe(inode, undefined);
 		}
