@@ -252,6 +252,15 @@ describe("writers", () => {
 		expect(read("a.jsonl")).toBe("1\n");
 	});
 
+	it("replace nothing if every row is bad, also when they resume", async () => {
+		writeFileSync(at("a.jsonl"), "bad\n");
+		await fromItems([1]).writeJsonl(at("out/"));
+		const run = () => readJsonl(at("a.jsonl"), { onBadRow: "skip" }).writeJsonl(at("out/"), { resume: true });
+		await expect(run()).rejects.toThrow("every row");
+		await expect(run()).rejects.toThrow("every row");
+		expect([readdirSync(at("out")), read("out/part-000000.jsonl")]).toEqual([["part-000000.jsonl"], "1\n"]);
+	});
+
 	it("leave an existing file as it is if the run fails", async () => {
 		await write("out/all.txt");
 		writeFileSync(at("broken"), "");

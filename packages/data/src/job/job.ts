@@ -214,9 +214,13 @@ export class Job {
 		if (this.#skipped > 0) await this.#reportSkipped();
 	}
 
+	get hasOnlyBadRows(): boolean {
+		return this.#skipped > 0 && !this.#hasRows;
+	}
+
 	/** A wrong option can make every row bad, and a writer would then replace its output with nothing. */
 	refuseOnlyBadRows(): void {
-		if (this.#skipped === 0 || this.#hasRows) return;
+		if (!this.hasOnlyBadRows) return;
 		const problem = `every row of the input is bad, so nothing was written; check the reader's options`;
 		throw new SkeinError("SKEIN_DATA_ROW", `${this.method}: ${problem}. ${this.#problems[0]!.message}`);
 	}

@@ -159,6 +159,8 @@ export class PartWriter {
 		const outputOf = (suffix: string) =>
 			({ kind: "file", sink, address: this.#hiddenAddress(partition + suffix) }) as const;
 		for (const { summary, suffix, columns } of await pipeline.process(piece, outputOf)) {
+			// A resumed run must read these rows again, or it would take the input for an empty one.
+			if (this.#job.hasOnlyBadRows) return;
 			const number = partition + suffix;
 			if (resume) await this.#begin();
 			if (summary.rows > 0) {
