@@ -17,7 +17,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { PassThrough, Readable } from "node:stream";
+import { gzipSync } from "node:zlib";
 import fc from "fast-check";
+import { place } from "skein";
 import { type DatasetKey, fromItems, readJsonl, readLines, readParquet } from "skein/data";
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from "vitest";
 import {
@@ -36,7 +38,7 @@ import {
 	waiting,
 	withoutReturn,
 } from "../fixtures/dataset-steps.js";
-import { logged } from "../fixtures/datasets.js";
+import { logged, passedOn } from "../fixtures/datasets.js";
 
 vi.setConfig({ testTimeout: 240_000 });
 
@@ -410,6 +412,19 @@ describe("writers", () => {
 		await write("out/", true);
 		expect(read("log")).toBe("last\n");
 		expect(await readLines(at("out/")).toArray()).toEqual(["first!", "last!"]);
+	});
+
+	it("resume with a deleted part of a partition that has several", async () => {
+		const items = [..."abc"].map((letter) => letter.repeat(150_000));
+		writeFileSync(at("a.txt.gz"), gzipSync(items.join("\n")));
+		const rows = passedOn(readLines(at("a.txt.gz"), { partitionSize: "128Ki" }), place());
+		await fromItems(["old"]).writeLines(at("replaced/"));
+		for (const to of ["replaced/", "new/"]) {
+			await rows.writeLines(at(to), { resume: true });
+			rmSync(at(`${to}part-000000-0-000001.txt`));
+			await rows.writeLines(at(to), { resume: true });
+			expect((await readLines(at(to)).toArray()).map((line) => line[0])).toEqual([..."abc"]);
+		}
 	});
 
 	it("start over with other code if the failed run has written nothing", async () => {

@@ -98,10 +98,10 @@ export class PartWriter {
 		for (const [, name] of moves) stale.delete(name);
 		await directory.removeDrafts();
 		this.#job.signal.throwIfAborted();
-		if (record.replaces) {
-			if (resume) await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts: [...this.#parts.keys()] }));
-			await directory.write(INCOMPLETE_MARKER);
-		}
+		const parts = [...this.#parts.keys()];
+		if (resume && (record.replaces || parts.some((number) => number.includes("-"))))
+			await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts }));
+		if (record.replaces) await directory.write(INCOMPLETE_MARKER);
 		directory.isCommitting = true;
 		try {
 			await directory.rename(moves.filter(([from, to]) => from !== to));
@@ -149,6 +149,7 @@ export class PartWriter {
 				this.#parts.set(number, name);
 			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
 		}
+		for (const number of renamed) if (!this.#parts.has(number)) this.#done.delete(number.split("-")[0]!);
 		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
 		await this.#forEachPart((number, address) => this.#columns.add(number, address));
 	}

@@ -27,7 +27,10 @@ export interface ResumeRecord {
 	readonly id: string;
 	/** False if the directory had no earlier parts, so that all are this job's. */
 	readonly replaces: boolean;
-	/** If it replaces parts: the numbers of its own, once all are written. Those that are not hidden have been renamed. */
+	/**
+	 * The numbers of its parts, once all are written, if it replaces parts or a partition has several. Those that are not
+	 * hidden have been renamed.
+	 */
 	readonly parts?: readonly string[];
 }
 
