@@ -74,7 +74,7 @@ export class PendingQueue {
 		return call.plan.amounts !== undefined && this.#waiting.goBefore(call.priority + 1);
 	}
 
-	/** The node on which a call that fits nowhere can preempt calls of lower priority. */
+	/** @internal The node on which a call that fits nowhere can preempt calls of lower priority. */
 	findNodeToPreempt({ plan }: OutgoingCall, { code }: Unplaced): string | undefined {
 		if (code !== "SKEIN_NODE_OVERLOADED" || plan.claim?.priority === undefined) return undefined;
 		return this.#options.scheduler.preempt(plan.request, this.#options.view(true))?.node;
