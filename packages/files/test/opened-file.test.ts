@@ -1,9 +1,9 @@
 // Tests what an open file requests from its source, what it keeps, and how long it waits. The test plays the source and
 // controls the clock.
 
-import type { IdleTimer, ReadOrder } from "@skein/kernel";
+import { type IdleTimer, KeepAlive, type ReadOrder } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { BlockCache } from "../src/cache/block-cache.js";
 import { fileError } from "../src/file-error.js";
 import { OpenedFile } from "../src/read/opened-file.js";
@@ -158,6 +158,24 @@ describe("an opened file", () => {
 			clock.advance(1_000);
 		}
 		expect(await reading).toHaveLength(3);
+	});
+
+	it.each([
+		["one block", (file: OpenedFile) => file.read(5 * BLOCK, 1)],
+		["two blocks", (file: OpenedFile) => file.read(5 * BLOCK, BLOCK + 1)],
+		["a stream", (file: OpenedFile) => file.stream({ once: true }).getReader().read()],
+	])("keeps the process alive while a read of %s waits for bandwidth, and not for the read-ahead", async (_, read) => {
+		const { file, clock } = open({ blocks: 20, perSecond: BLOCK });
+		await file.read(15 * BLOCK, 1);
+		using hold = vi.spyOn(KeepAlive.prototype, "hold");
+		using close = vi.spyOn(KeepAlive.prototype, "close");
+		const holders = () => hold.mock.calls.length - close.mock.calls.length;
+		const reading = read(file);
+		await turn();
+		expect(holders()).toBe(1);
+		clock.advance(2_000);
+		await reading;
+		expect(holders()).toBe(0);
 	});
 
 	it("gives bytes that the caller may change", async () => {

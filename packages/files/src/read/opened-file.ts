@@ -1,6 +1,6 @@
 /** An open file. Its bytes arrive in blocks, through the cache, and always belong to the version that was opened. */
 import { ReadableStream } from "node:stream/web";
-import { type Clock, callTracing, type FileSource, type FileState } from "@skein/kernel";
+import { type Clock, callTracing, type FileSource, type FileState, keepAliveUntil } from "@skein/kernel";
 import type { BlockCache } from "../cache/block-cache.js";
 import { fileError, nameBelow } from "../file-error.js";
 import { recordUse, withoutSecrets } from "../files-in-use.js";
@@ -178,7 +178,7 @@ export class OpenedFile implements AsyncDisposable {
 				pending.push(range);
 				next += length;
 			}
-			const chunk = (await pending.shift()!).subarray(offset % alignment).subarray(0, end - offset);
+			const chunk = (await this.#needed(pending.shift()!)).subarray(offset % alignment).subarray(0, end - offset);
 			recordUse(this.#name, "read", chunk.length);
 			offset += chunk.length;
 			yield chunk;
@@ -210,7 +210,7 @@ export class OpenedFile implements AsyncDisposable {
 		if (first === last) {
 			const pending = this.#block(first, ahead);
 			this.#fetchAhead(last, window, ahead);
-			const part = (await pending).subarray(offset - first * block, end - first * block);
+			const part = (await this.#needed(pending)).subarray(offset - first * block, end - first * block);
 			// A custom source may return a `Buffer`, whose own `slice` does not copy.
 			return isShared ? part : Uint8Array.prototype.slice.call(part);
 		}
@@ -219,7 +219,7 @@ export class OpenedFile implements AsyncDisposable {
 			const count = Math.min(MAX_PARALLEL_BLOCKS, last + 1 - next);
 			const blocks = Promise.all(Array.from({ length: count }, (_, i) => this.#block(next + i, ahead)));
 			if (next + count > last) this.#fetchAhead(last, window, ahead);
-			const arrived = await blocks;
+			const arrived = await this.#needed(blocks);
 			if (isShared && count === last + 1 - first && areAdjacent(arrived))
 				return new Uint8Array(arrived[0]!.buffer, arrived[0]!.byteOffset + (offset % block), end - offset);
 			bytes ??= new Uint8Array(end - offset);
@@ -230,6 +230,12 @@ export class OpenedFile implements AsyncDisposable {
 			}
 		}
 		return bytes!;
+	}
+
+	/** A fetch that waits for bandwidth has no request in flight that would keep the process alive for its reader. */
+	#needed<T>(fetching: Promise<T>): Promise<T> {
+		const { bandwidth, inBackground = false } = this.#options;
+		return bandwidth === undefined || inBackground ? fetching : keepAliveUntil(fetching);
 	}
 
 	/** While blocks arrive quickly, one request fetches several, and the read-ahead doubles. */
