@@ -94,7 +94,7 @@ export class RemoteRun implements ProcessRun {
 		this.#asked ??= signal;
 		this.#acceptRest();
 		if (this.#started === undefined && this.#call.status === "pending") this.#call.abort();
-		else void this.#steer(signal);
+		else void this.#steerOrWarn(signal, `send ${signal} to`);
 	}
 
 	async detach(): Promise<void> {
@@ -131,14 +131,15 @@ export class RemoteRun implements ProcessRun {
 
 	async #closeOutput(name: "stdout" | "stderr"): Promise<void> {
 		await this.#starting;
-		if (this.#started?.closesOutputs !== true) return;
-		await this.#steer(name).catch((error: unknown) => {
+		if (this.#started?.closesOutputs === true) await this.#steerOrWarn(name, `close the ${name} of`);
+	}
+
+	/** For requests that nobody awaits. */
+	async #steerOrWarn(control: ProgramControl, action: string): Promise<void> {
+		await this.#steer(control).catch((error: unknown) => {
 			// The program ends with its caller anyway.
 			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED") || isSkeinError(error, "SKEIN_TASK_CANCELLED")) return;
-			process.emitWarning(
-				`cannot close the ${name} of the program ${this.pid}: ${errorMessage(error)}`,
-				"SkeinWarning",
-			);
+			process.emitWarning(`cannot ${action} the program ${this.pid}: ${errorMessage(error)}`, "SkeinWarning");
 		});
 	}
 
