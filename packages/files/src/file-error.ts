@@ -1,5 +1,5 @@
 /** Errors about files. Each has the operating system's name for the error, in its message and in `details.errno`. */
-import { type ErrorCode, isSkeinError, mayBeOpen, SkeinError } from "@skein/kernel";
+import { type ErrorCode, isSkeinError, JoinError, mayBeOpen, SkeinError } from "@skein/kernel";
 
 const CODES = {
 	EACCES: "SKEIN_FILES_DENIED",
@@ -62,6 +62,10 @@ export function transientOf(error: unknown): Transient | undefined {
 	const { retryIn, isAway } = isSkeinError(error) && errnoOf(error) !== undefined ? error.details : {};
 	return typeof retryIn === "number" ? { retryIn, isAway: isAway === true } : undefined;
 }
+
+/** Whether a call to a node was aborted or passed its deadline, which says nothing about the file or the node. */
+export const isCancelled = (error: unknown): boolean =>
+	error instanceof JoinError ? error.isCancelled() : isSkeinError(error) && isCancelled(error.cause);
 
 /** Undefined for an error that is not about files. */
 export function errnoOf(error: unknown): FileErrno | undefined {

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { makeManifest } from "../src/manifest/make-manifest.js";
 import { FilesService } from "../src/offer-files.js";
 import { type OpenFileOptions, openFile } from "../src/open-file.js";
+import { LocalSource } from "../src/source/local-source.js";
 
 const BLOCK = 65_536;
 const bytes = Buffer.from(Uint8Array.from({ length: 40 * BLOCK + 3 }, (_, i) => (i * 7) % 251));
@@ -78,4 +79,18 @@ it("a file that no node has is not opened", async () => {
 	for (const name of names) rmSync(join(folder, name, "x"));
 	await expect(open()).rejects.toMatchObject({ code: "SKEIN_FILES_MISSING" });
 	await expect(open({}, [])).rejects.toMatchObject({ code: "SKEIN_FILES_INVALID" });
+});
+
+it("a cancelled read is not retried, and does not fail another reader of its block", async () => {
+	const openIn = (runtime: Runtime) => runtime.run(() => openFile("skein://a/data/x", { block: BLOCK }));
+	await using cancelled = await openIn(program);
+	await using other = await openIn(nodes.a);
+	vi.spyOn(LocalSource.prototype, "read").mockImplementationOnce(async () => {
+		await program.shutdown();
+		return new Uint8Array();
+	});
+	const first = cancelled.read(0, 10);
+	const second = other.read(0, 10);
+	await expect(first).rejects.toMatchObject({ message: expect.stringContaining("was cancelled") });
+	expect(Buffer.compare(await second, bytes.subarray(0, 10))).toBe(0);
 });

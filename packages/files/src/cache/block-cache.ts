@@ -2,9 +2,10 @@
  * Caches blocks of files in memory and, optionally, on disk.
  *
  * C1  it never holds more bytes than the limit. The least recently used blocks are evicted first.
- * C2  a block that several readers want is fetched only once.
+ * C2  a block that several readers want is fetched only once, unless that fetch is cancelled with its reader's task.
  * C3  blocks that arrived in one range share its buffer, so they are evicted together.
  */
+import { isCancelled } from "../file-error.js";
 import type { BlockDirectory } from "./disk-cache.js";
 
 /** With more writes to disk in flight, readers wait, because the blocks would otherwise fill the memory. */
@@ -78,7 +79,11 @@ export class BlockCache {
 			this.#blocks.set(key, block);
 			return Promise.resolve(block);
 		}
-		return this.#inFlight.get(key) ?? this.#startFetch(key, async () => compact(await fetch()), isHere);
+		const joined = this.#inFlight.get(key)?.catch((error: unknown) => {
+			if (!isCancelled(error)) throw error;
+			return this.get(key, fetch, { isHere });
+		});
+		return joined ?? this.#startFetch(key, async () => compact(await fetch()), isHere);
 	}
 
 	/**

@@ -10,8 +10,8 @@ import {
 	SkeinError,
 } from "@skein/kernel";
 import type { JoinHandle, Placer } from "@skein/runtime";
-import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
-import { errnoOf, fileError } from "../file-error.js";
+import { type AddressedSpawns, callAt, findCurrentTask } from "@skein/runtime/seam";
+import { errnoOf, fileError, isCancelled } from "../file-error.js";
 import {
 	beginOffered,
 	changeOffered,
@@ -140,6 +140,9 @@ export class NodeSource implements FileSource {
 				const details = { ...error.details, errno: "EACCES" };
 				throw new SkeinError(error.code, error.message, { details, cause: error });
 			}
+			// Each retry would be cancelled too.
+			if (isCancelled(error) && (findCurrentTask()?.aborted || isSkeinError(error.cause, "SKEIN_RUNTIME_CLOSED")))
+				throw fileError("EIO", `a request to node ${this.#node} was cancelled: ${error.message}`, error);
 			const what = `node ${this.#node} does not serve files: ${error.message}`;
 			// The node may be restarting. If it has never responded, its name may be wrong.
 			throw fileError("EIO", what, error, { retryIn: 0, isAway: true });
