@@ -116,8 +116,11 @@ export class Reaper {
 			stdio: ["pipe", "ignore", "ignore"],
 			env: { PATH: process.env.PATH },
 		});
-		shell.stdin.on("error", () => undefined);
-		shell.on("error", ({ message }) => {
+		// Without a free descriptor, there is no stream.
+		shell.stdin?.on("error", () => undefined);
+		shell.on("error", ({ message, code }: NodeJS.ErrnoException) => {
+			// After a shortage, the next program tries again.
+			if (/^E(?:AGAIN|[MN]FILE)$/.test(code ?? "")) this.#shell = undefined;
 			const why = `programs that this node starts may outlive it if it is killed: the watchdog shell could not be started (${message})`;
 			process.emitWarning(why, { type: "SkeinWarning" });
 		});

@@ -1,4 +1,5 @@
 // Tests the standard streams of programs, on a node in this process.
+import { ChildProcess, spawn } from "node:child_process";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { announceConsumer, findSystemCalls, reserveInput } from "@skein/kernel";
@@ -18,6 +19,10 @@ vi.mock(import("@skein/kernel"), async (load) => {
 });
 
 vi.mock(import("../src/find-program.js"), { spy: true });
+vi.mock(import("node:child_process"), async (load) => {
+	const original = await load();
+	return { ...original, spawn: vi.fn(original.spawn) as never };
+});
 
 /** Replaces the interval at which a node polls the children of a program that has exited. */
 function pollEvery(intervalMs: number): Disposable {
@@ -230,4 +235,20 @@ it("a blocked event loop does not cut off the output of a program that has ended
 	clock.advance(1_000);
 	await closed;
 	expect((await output.read().next()).value).toEqual([1, Buffer.from("rest")]);
+});
+
+it("a node that has no descriptor for its watchdog shell warns, and starts it with the next program", async () => {
+	await using runtime = await start();
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	// Node.js then creates no streams, and emits no `exit`.
+	vi.mocked(spawn)
+		.mockClear()
+		.mockImplementationOnce(() => {
+			const child = new ChildProcess();
+			process.nextTick(() => child.emit("error", Object.assign(new Error("spawn sh EMFILE"), { code: "EMFILE" })));
+			return child;
+		});
+	for (let i = 0; i < 2; i += 1) expect((await runtime.place().spawnProcess("sh", ["-c", ":"])).code).toBe(0);
+	expect(warn.mock.calls).toEqual([[expect.stringContaining("EMFILE"), expect.anything()]]);
+	expect(vi.mocked(spawn).mock.calls.filter(([, args]) => String(args).includes("skein-reaper"))).toHaveLength(2);
 });
