@@ -19,6 +19,8 @@ const END: Next = { done: true, value: undefined };
 interface Source {
 	readonly name: string;
 	next(): Promise<Next>;
+	/** Takes back the last chunk, because its readers have left while they waited for it. */
+	putBack(chunk: Buffer): void;
 	/** Called when nobody reads any more. */
 	leave(): void;
 }
@@ -111,7 +113,8 @@ export class OutputTee {
 				return false;
 			}
 			if (!this.#hasBegun) await consumersStarted(this.#clock);
-			this.#hasBegun = true;
+			if (this.#readers.size === 0) this.#source.putBack(value);
+			else this.#hasBegun = true;
 			for (const reader of this.#readers) {
 				reader.chunks.push(value);
 				reader.lagBytes += value.length;

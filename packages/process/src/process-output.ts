@@ -59,7 +59,12 @@ export class BufferedOutput implements ProcessOutput {
 		this.#onRead = onRead;
 		this.#name = name;
 		this.#clock = clock;
-		const source = { name: name ?? "an output of a program", next: () => this.#next(), leave: () => this.#leave() };
+		const source = {
+			name: name ?? "an output of a program",
+			next: () => this.#next(),
+			putBack: (chunk: Buffer) => this.#putBack(chunk),
+			leave: () => this.#leave(),
+		};
 		this.#tee = new OutputTee(source, clock);
 	}
 
@@ -133,6 +138,11 @@ export class BufferedOutput implements ProcessOutput {
 		this.#size -= piece.length;
 		if (this.#size <= this.#capacity) this.#goOn();
 		return Promise.resolve({ done: false, value: piece });
+	}
+
+	#putBack(chunk: Buffer): void {
+		this.#pieces.unshift(chunk);
+		this.#size += chunk.length;
 	}
 
 	#warnIfUnread(what: string): void {

@@ -252,3 +252,14 @@ it("a node that has no descriptor for its watchdog shell warns, and starts it wi
 	expect(warn.mock.calls).toEqual([[expect.stringContaining("EMFILE"), expect.anything()]]);
 	expect(vi.mocked(spawn).mock.calls.filter(([, args]) => String(args).includes("skein-reaper"))).toHaveLength(2);
 });
+
+it("a chunk that arrives after a waiting reader has left goes to the next reader", async () => {
+	const output = new BufferedOutput(() => undefined);
+	const first = output[Symbol.asyncIterator]();
+	const waiting = first.next();
+	await first.return!();
+	for (const chunk of "ab") await output.add(Buffer.from(chunk));
+	output.end();
+	expect((await waiting).done).toBe(true);
+	expect(await text(output)).toBe("ab");
+});
