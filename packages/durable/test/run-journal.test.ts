@@ -4,10 +4,11 @@ import { describe, expect, it } from "vitest";
 import { RunJournal } from "../src/journal/run-journal.js";
 import {
 	type EntryGroup,
+	failure,
 	type JournalEntry,
 	type NewEntry,
-	outcomeOf,
 	splitEntries,
+	success,
 } from "../src/journal/stored-journal.js";
 import { valueBytes } from "../src/stored-record.js";
 
@@ -99,7 +100,9 @@ async function attempt(body: Body, run: Run, die = Number.POSITIVE_INFINITY): Pr
 		step: (name, work) =>
 			journal.ask("step", name, () => {
 				const named = { group: "step", name } as const;
-				void journal.work(named, async () => journal.store({ ...named, ...(await outcomeOf(work)) }));
+				void journal.work(named, async () =>
+					journal.store({ ...named, ...(await (async () => work())().then(success, failure)) }),
+				);
 			}) as never,
 		wait: (group, name) => journal.ask(group, name, () => open.add(`${group} ${name}`)),
 	};

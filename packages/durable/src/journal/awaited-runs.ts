@@ -3,6 +3,7 @@ import { isSkeinError, realDate } from "@skein/kernel";
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import type { EndTime, RunEnd } from "../run-store.js";
+import { ASK_AGAIN_MS, isUnavailable, isUnusable } from "./attempt-calls.js";
 import { cancelledRun } from "./run-facts.js";
 import { failure, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
@@ -12,7 +13,7 @@ interface Awaited {
 	/** The name of its entry. */
 	readonly name: string;
 	readonly isInStep: boolean;
-	/** The request in flight. It would keep the process alive for a suspended run. */
+	/** The request in flight, or the delay before it is repeated. It would keep the process alive for a suspended run. */
 	read?: { abort(): void } | undefined;
 	outcome?: Outcome;
 	/** When it has ended, in milliseconds since 1970. Unless `isExact`, it is when that was noticed. */
@@ -117,9 +118,16 @@ export class AwaitedRuns {
 			else this.#ended.add(Object.assign(awaited, { outcome, at: awaited.at ?? realDate() }));
 			this.#changed();
 		};
+		const failed = (error: unknown): void => {
+			if (isUnusable(error)) execution.fail(error);
+			else if (isUnavailable(error)) {
+				const timer = execution.task.clock.schedule(ASK_AGAIN_MS, () => this.#read(awaited));
+				awaited.read = { abort: () => timer.cancel() };
+			} else finish(isOutcome(error) ? failure(error) : undefined);
+		};
 		read.then(
 			(end) => awaited.read === read && finish(outcomeOfEnd(run, end)),
-			(error: unknown) => awaited.read === read && finish(isOutcome(error) ? failure(error) : undefined),
+			(error: unknown) => awaited.read === read && failed(error),
 		);
 	}
 }

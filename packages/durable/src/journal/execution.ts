@@ -9,6 +9,7 @@ import { isSkeinError, type Timer } from "@skein/kernel";
 import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import { valueBytes } from "../stored-record.js";
+import { isUnusable } from "./attempt-calls.js";
 import { turn } from "./journal-writer.js";
 import { OpenWaits } from "./open-waits.js";
 import type { OwnWork } from "./own-work.js";
@@ -18,7 +19,7 @@ import { cancelledRun, DEFAULT_IDLE_MS, type Parked, type RunFacts, readFacts, s
 import { type JournalOptions, RunJournal } from "./run-journal.js";
 import { noteEviction } from "./stall-watch.js";
 import { stepWatch } from "./step-watch.js";
-import { idOf, type JournalEntry, leaveNothingOpen, type NewEntry, outcomeOf } from "./stored-journal.js";
+import { failure, idOf, type JournalEntry, leaveNothingOpen, type NewEntry, success } from "./stored-journal.js";
 
 export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "findStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
@@ -119,8 +120,11 @@ export class Execution implements Resident {
 	perform(named: Pick<NewEntry, "group" | "name" | "hash">, body: () => Promise<unknown>): Promise<void> {
 		return this.journal.work(named, async () => {
 			await this.#options.flushOutput();
-			const outcome = await outcomeOf(body);
-			if (outcome.failed !== true || !this.stopsIfInterrupted()) await this.journal.store({ ...named, ...outcome });
+			const outcome = await body().then(success, (error: unknown) => {
+				if (this.stopsIfInterrupted()) return undefined;
+				return isUnusable(error) ? void this.fail(error) : failure(error);
+			});
+			if (outcome !== undefined) await this.journal.store({ ...named, ...outcome });
 		});
 	}
 

@@ -220,5 +220,3 @@ export function success(value: unknown, step?: string): Outcome {
 		return failure(new SkeinError(error.code, message, error));
 	}
 }
-
-export const outcomeOf = (body: () => unknown): Promise<Outcome> => (async () => body())().then(success, failure);
