@@ -1,6 +1,6 @@
 // Tests that a program learns of a run that has failed or cannot continue, and of options that have no effect. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
-import { distributed } from "skein";
+import { currentTask, distributed } from "skein";
 import {
 	continueAsNew,
 	currentRun,
@@ -400,3 +400,26 @@ it.each<[string, () => Promise<unknown>]>([
 		);
 	},
 );
+
+it.each<[string, () => Promise<unknown>]>([
+	["a signal", () => waitFor("go")],
+	["a sleep", () => sleep("1h")],
+])("a node that has lost its lease ends a task whose step awaits %s", (_, inner) => {
+	let node = "";
+	return check(
+		() => {
+			node ||= currentTask().node;
+			return step("outer", inner);
+		},
+		async (cluster) => {
+			node = "";
+			await durable().spawnFn(workflow);
+			await pause(2_000);
+			cluster.pause(node);
+			await pause(30_000);
+			cluster.resume(node);
+			await pause(5_000);
+			expect(cluster.runtimeOf(node)!.metrics().running).toBe(0);
+		},
+	);
+});

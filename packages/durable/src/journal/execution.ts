@@ -274,8 +274,8 @@ export class Execution implements Resident {
 			task.abort();
 			return journal.cancel(cancelledRun(run, task.function));
 		}
-		// The next attempt should not overlap a step that is still stopping.
-		if (task.aborted) await journal.idle();
+		// The next attempt should not overlap a step that is still stopping. As after a failure, steps that wait are abandoned.
+		if (task.aborted) await journal.end(true);
 		noteEviction(task, this.own);
 		task.fail(suspension(run, "replaced"));
 	}
