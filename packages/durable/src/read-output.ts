@@ -61,14 +61,17 @@ export async function* itemsOf<V>(
 ): AsyncGenerator<StreamItem<V>, void> {
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	const id = await find();
-	for (let next = from, cursor = 0, generation = known; ; ) {
+	for (let next = from, cursor = 0, generation = known, hasCompleted = false; ; ) {
 		signal?.throwIfAborted();
 		const call = spawnBlocking(durableCalls.output, id, next, cursor, generation);
 		const abort = (): void => call.abort();
 		signal?.addEventListener("abort", abort);
 		const page = await awaitOtherRun(call).finally(() => signal?.removeEventListener("abort", abort));
 		if (page === undefined) {
-			if ((await spawnBlocking(durableCalls.status, id, generation)) === "completed") return;
+			if (hasCompleted) return;
+			hasCompleted = (await spawnBlocking(durableCalls.status, id, generation)) === "completed";
+			// The end that the read has found may have been a failure, and a retry may have written more.
+			if (hasCompleted) continue;
 			if (!throwsFailure) return yield* missingMarks(id, next);
 			const end = await awaitOtherRun(spawnBlocking(durableCalls.end, id, false));
 			// The run was retried meanwhile, and may have written more.

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { RunMemory, type RunStore } from "@skein/durable/service";
 import { type ErrorCode, realClock, SkeinError } from "@skein/kernel";
 import { afterEach, expect, it, vi } from "vitest";
-import { durable, step } from "../src/durable.js";
+import { currentRun, durable, step } from "../src/durable.js";
 import { distributed } from "../src/index.js";
 import { explore } from "../src/testing.js";
 
@@ -48,3 +48,23 @@ it.each<["add" | "signal" | "ended", ErrorCode, string]>([
 		expect([await run.result(), before]).toEqual(["shipped", status]);
 	}),
 );
+
+let tries = 0;
+const answer = distributed(options("answer"), async () => {
+	if (tries++ === 0) throw new Error("model down");
+	await currentRun().write("whole");
+});
+
+it("a stream has the last items of a failed run that is retried and completes before its status is read", () =>
+	simulate(async () => {
+		tries = 0;
+		const run = await durable().spawnFn(answer);
+		await expect(run.result()).rejects.toThrow("model down");
+		vi.spyOn(stores, "output").mockImplementationOnce(async function (this: RunStore, ...args) {
+			const page = await this.output(...args);
+			await this.retry(run.id);
+			await this.ended(run.id, undefined);
+			return page;
+		});
+		expect((await run.stream!().next()).value).toEqual({ offset: 0, value: "whole" });
+	}));
