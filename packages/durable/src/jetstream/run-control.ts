@@ -143,6 +143,16 @@ async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
 	return true;
 }
 
+/** Wakes a sleeping run if a cancel has come during its last attempt, and the function has not got it. */
+export async function wakeForMissedCancel(queue: RunQueue, id: string): Promise<void> {
+	const cancel = (await runSignals.list(queue, id, 0)).find(({ name }) => name === CANCEL_SIGNAL);
+	if (cancel === undefined) return;
+	const [sleeping, begun] = await Promise.all([findIn(queue, "waits", id), queue.find("begun", id)]);
+	if (sleeping === undefined || sleeping.head.claim !== undefined) return;
+	if (begun !== undefined && cancel.at < Date.parse(begun.since)) return;
+	if (!(await storedJournal.listBare(queue, id)).some(({ isCancel }) => isCancel)) await wakeNow(queue, sleeping);
+}
+
 const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<number | undefined> =>
 	queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
 

@@ -16,6 +16,7 @@ import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js"
 import { largeValues } from "./large-values.js";
 import { findEnd, findIn } from "./locate-run.js";
 import { type Attempt, countLosses, retainedRun } from "./retained-run.js";
+import { wakeForMissedCancel } from "./run-control.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { runSignals } from "./run-messages.js";
 import { runNotes } from "./run-notes.js";
@@ -143,7 +144,9 @@ export class StreamRun implements ClaimedRun {
 		if (!(await this.#put("waits", { ...head, due }, { due, rank: rankOf(head) }))) return;
 		this.#done();
 		// A run that is due finds its end when it is taken.
-		if (delay > 0) await this.#options.use((queue) => runEnds.removeIfCancelled(queue, "waits", this.id));
+		if (delay === 0) return;
+		await this.#options.use((queue) => runEnds.removeIfCancelled(queue, "waits", this.id));
+		if (head.onCancel !== undefined) await this.#options.use((queue) => wakeForMissedCancel(queue, this.id));
 	}
 
 	async park(head: RunHead, { until, signal, runs }: Parked): Promise<void> {

@@ -2,8 +2,8 @@
 
 import type { Parked } from "../journal/run-facts.js";
 import { awaitedRun, callsOf, type JournalEntry, type NewEntry, splitEntries } from "../journal/stored-journal.js";
-import type { RunHead } from "../run-records.js";
-import type { Channel, OutputItem } from "../run-store.js";
+import { CANCEL_SIGNAL, type RunHead } from "../run-records.js";
+import type { Channel, OutputItem, Signal } from "../run-store.js";
 import { resume } from "./control-writes.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
@@ -58,9 +58,11 @@ export const ATTEMPT_WRITES = {
 		if (isNew) row.token = 0;
 	},
 
-	sleep(rows: RunRows, attempt: Attempt, head: RunHead, delay: number): void {
+	async sleep(rows: RunRows, attempt: Attempt, head: RunHead, delay: number): Promise<void> {
 		const row = ending(rows, attempt);
-		if (row !== undefined) rows.sleep(row, head, rows.now + delay);
+		if (row === undefined) return;
+		const isWoken = head.onCancel !== undefined && (await hasMissedCancel(rows, row));
+		rows.sleep(row, head, rows.now + (isWoken ? 0 : delay));
 	},
 
 	/** @param delay until its next timer, by the clock of the node, which may differ from that of the store */
@@ -132,6 +134,14 @@ export const ATTEMPT_WRITES = {
 		return taken.length === 0 || rows.items.remove(row.seq, ITEM.signal, taken).then(() => true);
 	},
 };
+
+/** Whether a cancel has come during the attempt, and the function has not got it. */
+async function hasMissedCancel(rows: RunRows, { seq, since }: RunRow): Promise<boolean> {
+	const signals = await rows.items.list(seq, ITEM.signal);
+	const cancel = signals.find(({ head }) => (JSON.parse(head) as Signal).name === CANCEL_SIGNAL);
+	if (cancel === undefined || cancel.since < since) return false;
+	return !(await rows.items.journal(seq)).some(({ isCancel }) => isCancel);
+}
 
 /** A run that never ends must not retain all the runs that it has ever called. Its open children still end with it. */
 async function releaseCalled(rows: RunRows, { id, seq }: RunRow): Promise<void> {

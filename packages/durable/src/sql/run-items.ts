@@ -47,6 +47,11 @@ export class RunItems {
 		return readJournal(this.#tx, run, after);
 	}
 
+	async list(run: number, kind: number): Promise<Item[]> {
+		await this.flush();
+		return readItems(this.#tx, run, kind);
+	}
+
 	/** The first item whose number is at least `from`, without its bytes. */
 	async first(run: number, kind: number, from: number): Promise<Pick<Item, "number" | "head"> | undefined> {
 		await this.flush();

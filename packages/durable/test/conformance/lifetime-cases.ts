@@ -68,6 +68,22 @@ export function lifetimeCases(it: Declare): void {
 		expect([await world.status(id), await world.status(undo)]).toEqual(["cancelled", "cancelled"]);
 	});
 
+	it("a cancel that an attempt has missed ends the backoff after it, but no later one", async (world) => {
+		const node = await world.node();
+		const first = await world.start(node, undefined, UNDOES);
+		await world.store.cancel(first.id);
+		const cancelled = Date.now();
+		await until(() => Date.now() > cancelled + 1);
+		await first.sleep(HOUR);
+		await (await world.expectNext(node, first.id)).sleep(HOUR);
+		const undoing = await world.start(node, undefined, UNDOES);
+		await world.store.cancel(undoing.id);
+		await undoing.write({ group: "step", name: "pay", failed: true, isCancel: true });
+		await undoing.sleep(HOUR);
+		await world.expectIdle(node);
+		expect(await world.ids("sleeping")).toEqual([first.id, undoing.id].sort());
+	});
+
 	it("a run with onCancel that has not begun is cancelled at once", async (world) => {
 		const id = await world.add(undefined, { ...UNDOES, delay: HOUR });
 		expect([await world.store.cancel(id), await world.status(id)]).toEqual([true, "cancelled"]);
