@@ -1,6 +1,6 @@
 // Tests that a program learns of a run that has failed or cannot continue, and of options that have no effect. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
-import { currentTask, distributed } from "skein";
+import { currentTask, distributed, spawnFn } from "skein";
 import {
 	continueAsNew,
 	currentRun,
@@ -422,4 +422,20 @@ it.each<[string, () => Promise<unknown>]>([
 			expect(cluster.runtimeOf(node)!.metrics().running).toBe(0);
 		},
 	);
+});
+
+const flaky = distributed(() =>
+	step("call", failAfter(0), { retries: 3, backoff: { from: "1h", to: "1h" } }).finally(() => body()),
+);
+
+it("outside a workflow, an abort ends the backoff of a step", () => {
+	const ended = vi.fn();
+	return check(ended, async () => {
+		ended.mockClear();
+		const call = spawnFn(flaky);
+		await pause(1_000);
+		call.abort();
+		await Promise.all([call.outcome(), pause(1_000)]);
+		expect(ended).toHaveBeenCalledOnce();
+	});
 });

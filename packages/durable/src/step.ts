@@ -8,10 +8,11 @@ import {
 	realDate,
 	SkeinError,
 	unknownOptionCheck,
-	wait,
+	untilAborted,
+	waitAtMost,
 	warnOnce,
 } from "@skein/kernel";
-import { findCurrentTask } from "@skein/runtime/seam";
+import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { offerBinding } from "./bind-to-run.js";
 import { findJournal } from "./journal/find-journal.js";
 import { CLOCK_CHECK_MS } from "./journal/open-waits.js";
@@ -69,7 +70,7 @@ async function runPlainly(name: string, body: () => unknown, policy: StepPolicy)
 		} catch (error) {
 			const pause = retryDelayAfter(error, attempt + 1, policy);
 			if (pause === undefined) throw error;
-			await waitUntil(realDate() + pause);
+			await waitUntil(realDate() + pause, task);
 			if (task?.aborted === true) throw error;
 		}
 	}
@@ -98,11 +99,15 @@ async function sleepTo(time: Date | number): Promise<void> {
 	await (findJournal()?.sleepUntil(until) ?? waitUntil(until));
 }
 
-async function waitUntil(until: number): Promise<void> {
+/** @param task whose abort ends the wait */
+async function waitUntil(until: number, task?: RunningTask): Promise<void> {
 	const alive = new KeepAlive();
 	alive.hold();
-	for (let left = until - realDate(); left > 0; left = until - realDate())
-		await wait(realClock, Math.min(left, CLOCK_CHECK_MS));
+	for (let left = until - realDate(); left > 0 && task?.aborted !== true; left = until - realDate()) {
+		// The signal also fires in the grace period of a shutdown, in which the task may still finish.
+		const aborted = task?.isInterrupted === false ? untilAborted(task.ownSignal) : new Promise(() => undefined);
+		await waitAtMost(realClock, Math.min(left, CLOCK_CHECK_MS), aborted);
+	}
 	alive.close();
 }
 
