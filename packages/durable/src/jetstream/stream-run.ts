@@ -273,11 +273,15 @@ export class StreamRun implements ClaimedRun {
 		const isOver = await this.#options.use(async (queue) => {
 			const sleeps = this.queueKind === "plain" ? queue.find("waits", id) : undefined;
 			const [end, sleeping, isCurrent] = await Promise.all([findEnd(queue, id), sleeps, this.#isCurrent(queue)]);
-			if (end === undefined) return !isCurrent || (sleeping !== undefined && sleeping.sequence !== head.woke);
+			const { status, isCopy } = end === undefined ? ({} as Partial<StreamEnd>) : readRecord<StreamEnd>(end.bytes).head;
+			// No attempt at this record has failed, so the copy is from before a retry, and is about to be removed.
+			const isStale = isCopy === true && status === "failed" && this.#taken.deliveries === 1;
+			if (end === undefined || isStale)
+				return !isCurrent || (sleeping !== undefined && sleeping.sequence !== head.woke);
 			// The node that has stored the end may have been lost before it did this.
 			if (isCurrent) await runEnds.announce(queue, id, head);
 			// The list of failed runs still needs the arguments.
-			if (readRecord<StreamEnd>(end.bytes).head.status !== "failed") await largeValues.remove(queue, head);
+			if (status !== "failed") await largeValues.remove(queue, head);
 			return true;
 		});
 		if (isOver) this.#done();

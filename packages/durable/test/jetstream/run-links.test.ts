@@ -1,6 +1,8 @@
 // Tests what a run and the runs that it has called mean for each other. The server is a real one.
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { removeRemains } from "../../src/jetstream/queue-sweep.js";
+import { runEnds } from "../../src/jetstream/run-ends.js";
+import { noteId } from "../../src/jetstream/run-notes.js";
 import type { NewRun } from "../../src/run-store.js";
 import { valueBytes, writeRecord } from "../../src/stored-record.js";
 import { type Begun, HOUR, NEVER, NOTHING, type OpenNats, openNats, pauseBefore } from "./open-nats.js";
@@ -95,3 +97,23 @@ it("a key is free after durable.keep, and a caller of its earlier run still gets
 		"waiting",
 	]);
 });
+
+it.for([{}, { priority: 1 }])(
+	"a child with %j runs if it is retried while its failure is being retained",
+	async (head, context) => {
+		const { queue, store, add, startNode } = await openNats(context);
+		const node = await startNode();
+		const parent = await add("campaign");
+		await node.begin();
+		const child = await add("mail", { hasOwnKey: true, parent, ...head });
+		const { run } = await node.begin();
+		pauseBefore("notes", async () => {
+			await store.retry(child);
+			// The node takes the run before the copy of its old end is removed.
+			vi.spyOn(runEnds, "removeCopy").mockResolvedValueOnce();
+		});
+		await run.fail({ ...run.head, failures: 1, attempts: 1 }, NOTHING);
+		expect(await queue.find("notes", noteId("end", child))).toBeDefined();
+		expect((await node.begin()).run.id).toBe(child);
+	},
+);
