@@ -2,7 +2,7 @@
  * The calls that a program and its tasks make to their own node, which has the connection to the server. These are
  * ordinary calls, so one without a response keeps the process alive, and ends with its caller.
  */
-import { callTracing, SkeinError } from "@skein/kernel";
+import { callTracing, realDate, SkeinError } from "@skein/kernel";
 import { currentCaller, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { DurableService } from "./durable-service.js";
 import { findClaimer } from "./journal/remote-slot.js";
@@ -97,8 +97,8 @@ export const durableCalls = {
 		},
 	),
 	retry: distributed({ id: "skein/durable/retry", ...origin }, (id: string): Promise<void> => {
-		const caller = currentCaller();
-		return use((store) => retryFor(caller, store, id));
+		const [caller, at] = [currentCaller(), realDate()];
+		return use((store) => retryFor(caller, store, id, at));
 	}),
 	/** @param waiter the run in whose step the caller waits */
 	end: distributed(

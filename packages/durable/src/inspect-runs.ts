@@ -1,5 +1,6 @@
 /** Lets people inspect the runs in the store, cancel them and retry them, as `skein durable` does. */
 import { createHash, timingSafeEqual } from "node:crypto";
+import { realDate } from "@skein/kernel";
 import { currentCaller, currentService, distributed, type NodeService } from "@skein/runtime/seam";
 import { linkStep } from "./journal/stored-journal.js";
 import { retryFor } from "./run-access.js";
@@ -71,8 +72,8 @@ function viewOf(run: FoundRun): RunView {
 export const changeRun = distributed(
 	{ id: "skein/durable/change", ...service },
 	async (id: string, how: "retry" | "cancel"): Promise<void> => {
-		const caller = currentCaller();
-		await ask<unknown>((store) => (how === "retry" ? retryFor(caller, store, id) : store.cancel(checkedId(id))));
+		const [caller, at] = [currentCaller(), realDate()];
+		await ask<unknown>((store) => (how === "retry" ? retryFor(caller, store, id, at) : store.cancel(checkedId(id))));
 	},
 );
 

@@ -22,9 +22,9 @@ export function checkedRun(caller: Caller, run: NewRun): NewRun {
 }
 
 /** @throws SKEIN_ACCESS_DENIED, SKEIN_DURABLE_UNKNOWN */
-export async function retryFor(caller: Caller, store: RunStore, id: string): Promise<void> {
+export async function retryFor(caller: Caller, store: RunStore, id: string, at: number): Promise<void> {
 	caller.checkCall((await requireRun(store, id)).function);
-	await store.retry(id);
+	await store.retry(id, at);
 }
 
 /** Returns a filter for the runs whose functions the caller may call. */

@@ -39,9 +39,10 @@ export interface RunStore {
 	signal(id: string, signal: NewSignal): Promise<boolean>;
 	/**
 	 * Resumes a failed run with all its retries, wakes a sleeping one, or triggers a schedule once.
+	 * @param at when the request was first made, in milliseconds since 1970. A store can recognize a repeated one by it
 	 * @throws SKEIN_DURABLE_UNKNOWN for other runs, SKEIN_FUNCTION_OPTIONS if a schedule's `overlap` forbids another run
 	 */
-	retry(id: string): Promise<void>;
+	retry(id: string, at?: number): Promise<void>;
 	/** Removes the errors of a step, so that it runs again. Returns false if it has none. */
 	retryStep(id: string, step: string): Promise<boolean>;
 	/** While the queue is drained, no node claims a run. */

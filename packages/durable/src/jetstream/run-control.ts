@@ -55,7 +55,7 @@ export const runControl = {
 		}),
 
 	/** @throws SKEIN_DURABLE_UNKNOWN unless the run has failed or sleeps */
-	async retry(queue: RunQueue, id: string): Promise<void> {
+	async retry(queue: RunQueue, id: string, at = realDate()): Promise<void> {
 		const failed = isRunId(id) ? await findIn(queue, "failed", id) : undefined;
 		if (failed !== undefined && (await resume(queue, failed))) return;
 		const sleeping = isRunId(id) ? await findIn(queue, "waits", id) : undefined;
@@ -64,7 +64,8 @@ export const runControl = {
 				details: { run: id },
 			});
 		const { head, body } = sleeping;
-		if (head.cron !== undefined) return runSchedule.trigger(queue, id, { head: { ...head, cron: head.cron }, body });
+		if (head.cron !== undefined)
+			return runSchedule.trigger(queue, id, { head: { ...head, cron: head.cron }, body }, at);
 		await wakeNow(queue, sleeping);
 	},
 

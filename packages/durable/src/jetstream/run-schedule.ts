@@ -72,11 +72,12 @@ export const runSchedule = {
 		if (action === "wait" && (await runEnds.times(queue, [last!])).length > 0) await wakeRun(queue, id);
 	},
 
-	/** Creates a run now, and leaves the schedule's next time as it is. */
-	async trigger(queue: RunQueue, id: string, schedule: Schedule): Promise<void> {
+	/** Creates the run for the time `at`, unless it exists, and leaves the schedule's next time as it is. */
+	async trigger(queue: RunQueue, id: string, schedule: Schedule, at: number): Promise<void> {
+		if (schedule.head.last === runAt(id, schedule.head, at).id) return;
 		const last = await blockingRun(queue, schedule.head);
 		if (last !== undefined) throw stillOpen(last);
-		const made = await makeRun(queue, id, schedule, realDate());
+		const made = await makeRun(queue, id, schedule, at);
 		while (made.last !== undefined) {
 			const there = await findIn(queue, "waits", id);
 			if (there === undefined || (await put(queue, id, { ...there, head: { ...there.head, ...made } }, there.sequence)))
@@ -90,6 +91,12 @@ async function blockingRun(queue: RunQueue, { cron, last }: ScheduleHead): Promi
 	return cron.overlap !== undefined && last !== undefined && isOpen(await locateRun(queue, last)) ? last : undefined;
 }
 
+function runAt(schedule: string, head: RunHead, at: number): { readonly id: string; readonly key: string } {
+	const key = `${head.key} at ${new Date(at).toISOString()}`;
+	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must create the same run.
+	return { id: runId(key, schedule === runId(head.key) ? undefined : head.function), key };
+}
+
 /** Returns what the schedule must remember. */
 async function makeRun(
 	queue: RunQueue,
@@ -98,9 +105,7 @@ async function makeRun(
 	at: number,
 ): Promise<Pick<RunHead, "last">> {
 	const { cron, due, last, owed, ...run } = head;
-	const key = `${head.key} at ${new Date(at).toISOString()}`;
-	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must create the same run.
-	const made = runId(key, id === runId(head.key) ? undefined : head.function);
+	const { id: made, key } = runAt(id, head, at);
 	await runSchedule.once(queue, made, { head: { ...run, key }, body });
 	return cron.overlap === undefined ? {} : { last: made };
 }

@@ -90,8 +90,8 @@ export class StreamStore implements Contract.RunStore {
 		return runControl.signal(this.queue, id, signal);
 	}
 
-	retry(id: string): Promise<void> {
-		return runControl.retry(this.queue, id);
+	retry(id: string, at?: number): Promise<void> {
+		return runControl.retry(this.queue, id, at);
 	}
 
 	async retryStep(id: string, step: string): Promise<boolean> {

@@ -81,3 +81,19 @@ it.for([
 	expect(await store.add(call)).toBe(run.id);
 	expect(await store.add(call)).not.toBe(run.id);
 });
+
+it.for([
+	["runs", {}],
+	["waits", { overlap: "skip" }],
+] as const)(
+	"a retry that is repeated after its write to %s triggers a schedule once",
+	async ([stream, rule], context) => {
+		const { queue, store, add } = await openNats(context);
+		const id = await add("report", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run", ...rule } });
+		const at = Date.now() - 1;
+		await loseResponse(queue, stream, () => store.retry(id, at));
+		await vi.waitUntil(() => Date.now() > at + 20);
+		await store.retry(id, at);
+		expect(await queue.list("runs", 9)).toHaveLength(1);
+	},
+);
