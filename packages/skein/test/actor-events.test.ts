@@ -144,6 +144,18 @@ it.each([1, 2])("each event arrives once and in order through a rolling update (
 	expect(seen).toMatchObject({ values: range(1, 120), missed: 0 });
 });
 
+it("a listener that is behind misses nothing when a node joins", async () => {
+	await using cluster = await start(2);
+	await Promise.all([cluster.kill("node-2"), cluster.advance("40s")]);
+	const seen = await listen(cluster);
+	await cluster.room.say();
+	cluster.delay("program", "node-1", 2_000);
+	const room = cluster.runtimeOf("node-1")!.run(() => actorOf(Room, LOBBY.key));
+	for (let line = 0; line < 20; line += 1) await room.send(new Uint8Array(600_000));
+	await Promise.all([cluster.restart("node-2"), cluster.advance("60s")]);
+	expect([seen.values.length, seen.missed]).toEqual([21, 0]);
+});
+
 it("a listener resumes in another process after all nodes were replaced", async () => {
 	await using cluster = await start(3);
 	await cluster.room.say();

@@ -22,10 +22,10 @@ export class NodeEvents {
 		this.logs = new HostedLogs(runtime, {
 			onChange: (id, slice) => this.#send(slice ? { id, slice, isActive: this.#isActive(id) } : this.#snapshotOf(id)),
 			onEpoch: () => {
-				// Any snapshot has the epoch.
+				// Any snapshot has the epoch. It must not overtake queued events, which the log may no longer have.
 				for (const feed of this.#feeds.values()) {
 					const [id] = feed.followed;
-					if (id !== undefined) void this.#sendSnapshot(feed, id);
+					if (id !== undefined) void this.#awaitLog(id).then(() => feed.send(this.#snapshotOf(id)));
 				}
 			},
 			isActive: hosts,
@@ -64,7 +64,7 @@ export class NodeEvents {
 		for (const id of unfollow) feed.followed.delete(id);
 		for (const id of follow) {
 			feed.followed.add(id);
-			void this.#sendSnapshot(feed, id);
+			void this.#awaitLog(id).then(() => feed.sendSnapshot(id));
 		}
 		if (hasFlushed) feed.onFlushed?.();
 	}
@@ -80,9 +80,8 @@ export class NodeEvents {
 	}
 
 	/** Events that wait for their numbers are older than the listener, so they belong into the snapshot. */
-	async #sendSnapshot(feed: EventFeed, id: string): Promise<void> {
-		await Promise.all([this.logs.restore(), this.logs.findPending(id)]);
-		feed.sendSnapshot(id);
+	#awaitLog(id: string): Promise<unknown> {
+		return Promise.all([this.logs.restore(), this.logs.findPending(id)]);
 	}
 
 	#send(update: FeedUpdate): void {
