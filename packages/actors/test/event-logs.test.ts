@@ -84,3 +84,25 @@ it("a feed that is not read replaces its backlog with a snapshot", async () => {
 	}
 	expect(kinds).toEqual([true]);
 });
+
+it.each(["updates", "snapshots", "both"])(
+	"a batch of a feed with %s exceeds the limit only if it has one",
+	async (kind) => {
+		const expected = [[200_000], [900_000], [100_000, 100_000], [100_000]];
+		const updateOf = (id: string) => {
+			const entries = [new Uint8Array(expected.flat()[Number(id)]!)];
+			return { id, isActive: true, slice: { series: OLD, first: 1, entries } };
+		};
+		const feed = new EventFeed(updateOf);
+		for (const id of Object.keys(expected.flat()))
+			if (kind === "updates" || (kind === "both" && id === "0")) feed.send(updateOf(id));
+			else feed.sendSnapshot(id);
+		void feed.flush();
+		const lengths: unknown[] = [];
+		for await (const batch of feed.read(new AbortController().signal)) {
+			if (batch === "flush") break;
+			lengths.push(batch.map(({ slice }) => slice!.entries[0]!.length));
+		}
+		expect(lengths).toEqual([[], ...expected]);
+	},
+);

@@ -2,7 +2,7 @@
 import { listenToActor, openActor } from "@skein/actors/served";
 import { realmFunctions } from "@skein/registry";
 import { callAt } from "@skein/runtime/seam";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import {
 	actor,
 	actorOf,
@@ -32,6 +32,9 @@ class Room {
 	}
 	send(event: unknown): void {
 		currentActor().broadcast(event);
+	}
+	sendAll(events: unknown[]): void {
+		for (const event of events) this.send(event);
 	}
 	async failFirstOfTwo(): Promise<void> {
 		const failing = this.count.update(() => {
@@ -154,6 +157,31 @@ it("a listener that is behind misses nothing when a node joins", async () => {
 	for (let line = 0; line < 20; line += 1) await room.send(new Uint8Array(600_000));
 	await Promise.all([cluster.restart("node-2"), cluster.advance("60s")]);
 	expect([seen.values.length, seen.missed]).toEqual([21, 0]);
+});
+
+it("a large event leaves its actor alone, because a frame may have no space for more", async () => {
+	await using cluster = await start(1);
+	const counts: number[] = [];
+	const onBatch = ({ events }: { events: readonly unknown[] }) => void counts.push(events.length);
+	await Promise.all([listenToActor(cluster.program, { ...LOBBY, onBatch, onError() {} }).ready, cluster.advance(200)]);
+	const events = [200_000, 900_000, 100_000, 100_000].map((length) => new Uint8Array(length));
+	await Promise.all([cluster.room.sendAll(events), cluster.advance("1s")]);
+	expect(counts.filter((count) => count > 0)).toEqual([1, 1, 2]);
+});
+
+it("a large log leaves a stopping node alone", async () => {
+	await using cluster = await start(2);
+	const entry = realmFunctions.findById("skein/actors/adopt-event-logs") as { fn(logs: unknown[]): boolean };
+	const logs = [200_000, 900_000, 100_000, 100_000].map((length, key) => [
+		`${LOBBY.actor}\n${key}`,
+		{ series: "1-000000000000", first: 1, entries: [new Uint8Array(length)] },
+	]);
+	const node = cluster.runtimeOf("node-1")!;
+	await callAt({ node: "node-1" }, {}, node.place()).spawnFn(entry.fn, logs);
+	const adopt = vi.spyOn(entry, "fn");
+	onTestFinished(() => adopt.mockRestore());
+	await Promise.all([node.shutdown({ grace: "30s" }), cluster.advance("5s")]);
+	expect(adopt.mock.calls.map(([{ length }]) => length)).toEqual([1, 1, 2]);
 });
 
 it("a listener resumes in another process after all nodes were replaced", async () => {

@@ -11,7 +11,7 @@ import { describeActor } from "../cell-errors.js";
 import { identityOf } from "../identity/identity.js";
 import { fieldsOf } from "../state/saved-fields.js";
 import { encodeState } from "../state/state-record.js";
-import { MAX_BATCH_BYTES } from "../topics/subscriptions.js";
+import { fitsBatch } from "../topics/subscriptions.js";
 import { appendEvents } from "./event-calls.js";
 import { ENTRY_OVERHEAD, type LogEntry, MAX_EVENT_BYTES } from "./event-log.js";
 import { type EventOutbox, outboxes } from "./open-outboxes.js";
@@ -109,8 +109,10 @@ class Outbox implements EventOutbox {
 		const hasNext = (): boolean => this.#queue.size > 0 && (hasEnded || this.#queue.first!.state !== "held");
 		while (hasNext() && (hasEnded || this.#inFlight < MAX_BATCHES_IN_FLIGHT)) {
 			const entries: LogEntry[] = [];
-			for (const target = this.#bytes - MAX_BATCH_BYTES; hasNext() && this.#bytes > target; ) {
-				const { bytes, state } = this.#queue.shift()!;
+			for (const before = this.#bytes; hasNext(); ) {
+				const { bytes, state } = this.#queue.first!;
+				if (!fitsBatch(before - this.#bytes, ENTRY_OVERHEAD + bytes.length)) break;
+				this.#queue.shift();
 				this.#bytes -= ENTRY_OVERHEAD + bytes.length;
 				entries.push(state === "ready" ? bytes : undefined);
 			}

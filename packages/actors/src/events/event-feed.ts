@@ -1,6 +1,6 @@
 /** The queue of updates from a node to one listening process. A process that reads too slowly delays nobody, and later gets snapshots. */
 import { LinkedQueue } from "@skein/kernel";
-import { MAX_BATCH_BYTES } from "../topics/subscriptions.js";
+import { fitsBatch } from "../topics/subscriptions.js";
 import type { FeedBatch, FeedUpdate } from "./event-calls.js";
 import { ENTRY_OVERHEAD, sizeOf } from "./event-log.js";
 
@@ -54,8 +54,11 @@ export class EventFeed {
 		signal.addEventListener("abort", () => this.#wake(), { once: true });
 		yield [];
 		while (!signal.aborted) {
-			if (this.#stale.size + this.#queue.size > 0) yield this.#takeBatch();
-			else if (this.#needsFlush) {
+			if (this.#stale.size + this.#queue.size > 0) {
+				// They take turns, so that neither starves the other.
+				if (this.#queue.size > 0) yield this.#takeUpdates();
+				if (this.#stale.size > 0) yield this.#takeSnapshots();
+			} else if (this.#needsFlush) {
 				this.#needsFlush = false;
 				yield "flush";
 			} else
@@ -65,20 +68,28 @@ export class EventFeed {
 		}
 	}
 
-	/** Queued updates and snapshots each get a share, so that neither starves the other. */
-	#takeBatch(): FeedUpdate[] {
+	#takeUpdates(): FeedUpdate[] {
 		const batch: FeedUpdate[] = [];
-		const target = this.#bytes - MAX_BATCH_BYTES;
-		while (this.#queue.size > 0 && this.#bytes > target) {
+		for (let bytes = 0; this.#queue.size > 0; ) {
+			const size = sizeOfUpdate(this.#queue.first!);
+			if (!fitsBatch(bytes, size)) break;
 			batch.push(this.#queue.shift()!);
-			this.#bytes -= sizeOfUpdate(batch.at(-1)!);
+			bytes += size;
+			this.#bytes -= size;
 		}
+		return batch;
+	}
+
+	#takeSnapshots(): FeedUpdate[] {
+		const batch: FeedUpdate[] = [];
 		let bytes = 0;
 		for (const id of this.#stale) {
+			const snapshot = this.#snapshotOf(id);
+			const size = sizeOfUpdate(snapshot);
+			if (!fitsBatch(bytes, size)) break;
 			this.#stale.delete(id);
-			batch.push(this.#snapshotOf(id));
-			bytes += sizeOfUpdate(batch.at(-1)!);
-			if (bytes >= MAX_BATCH_BYTES) break;
+			batch.push(snapshot);
+			bytes += size;
 		}
 		return batch;
 	}

@@ -10,7 +10,7 @@ import { hash } from "node:crypto";
 import { realDate, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { NodeNames } from "../identity/node-names.js";
-import { MAX_BATCH_BYTES } from "../topics/subscriptions.js";
+import { fitsBatch } from "../topics/subscriptions.js";
 import { adoptEventLogs, EVENT_FEED, type NamedLog, type TakenLog, takeEventLog } from "./event-calls.js";
 import { ENTRY_OVERHEAD, EventLog, LogBudget, type LogEntry, type LogSlice, sizeOf } from "./event-log.js";
 import type { SavedNumbering } from "./saved-numbering.js";
@@ -168,11 +168,11 @@ export class HostedLogs {
 	async #transferTo(node: string): Promise<boolean> {
 		const logs: NamedLog[] = [];
 		let bytes = 0;
-		for (const id of this.#logs.keys()) {
-			const slice = this.#release(id);
-			logs.push([id, slice]);
-			bytes += ENTRY_OVERHEAD + id.length + sizeOf(slice.entries);
-			if (bytes >= MAX_BATCH_BYTES) break;
+		for (const [id, log] of this.#logs) {
+			const size = ENTRY_OVERHEAD + id.length + sizeOf(log.snapshot().entries);
+			if (!fitsBatch(bytes, size)) break;
+			logs.push([id, this.#release(id)]);
+			bytes += size;
 		}
 		const response = await this.#within(this.#nodes.at(node).spawnFn(adoptEventLogs, logs).outcome());
 		// Without a response the node may have the logs (L1).
