@@ -1,5 +1,6 @@
 // Tests `broadcast`, `eventsOf` and the listeners of a gateway through moves and crashes, in simulated time.
 import { listenToActor, openActor } from "@skein/actors/served";
+import { SkeinError } from "@skein/kernel";
 import { realmFunctions } from "@skein/registry";
 import { callAt } from "@skein/runtime/seam";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -182,6 +183,20 @@ it("a large log leaves a stopping node alone", async () => {
 	onTestFinished(() => adopt.mockRestore());
 	await Promise.all([node.shutdown({ grace: "30s" }), cluster.advance("5s")]);
 	expect(adopt.mock.calls.map(([{ length }]) => length)).toEqual([1, 1, 2]);
+});
+
+it("a process warns once if the events of a node do not fit into a frame", async () => {
+	await using cluster = await start(1);
+	const entry = realmFunctions.findById("skein/actors/open-event-feed") as { fn(): AsyncGenerator<unknown> };
+	const feed = vi.spyOn(entry, "fn").mockImplementation(async function* () {
+		yield [];
+		throw new SkeinError("SKEIN_LINK_FRAME", "raise limits.maxFrame");
+	});
+	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	onTestFinished(() => void [feed.mockRestore(), warn.mockRestore()]);
+	await listen(cluster);
+	await cluster.advance("2s");
+	expect(warn.mock.calls).toMatchObject([[expect.stringContaining("limits.maxFrame"), { code: "SKEIN_LINK_FRAME" }]]);
 });
 
 it("a listener resumes in another process after all nodes were replaced", async () => {

@@ -39,6 +39,8 @@ const DISCOVERY_POLL_MS = 50;
 const BACKGROUND = { background: true };
 /** The errors that a retry would only repeat. */
 const REFUSALS = /^SKEIN_(ACCESS_DENIED|CODEC_\w+)$/;
+/** The errors that may last until somebody raises a limit. */
+const LIMITS = /^SKEIN_(NODE_OVERLOADED|LINK_FRAME)$/;
 
 const byRuntime = new WeakMap<Runtime, FollowedActors>();
 
@@ -81,9 +83,9 @@ class FollowedActors implements MirrorContext {
 	/** By the instances of their nodes. Undefined while a feed waits to be opened again. */
 	readonly #feeds = new Map<string, FeedReader | undefined>();
 	readonly #epochs = new Map<string, string>();
+	readonly #warned = new Set<string>();
 	readonly #discovered: Promise<void>;
 	#lastFeed = 0;
-	#hasWarned = false;
 	/** Why the runtime is closed, or has failed to start. */
 	#closed: unknown;
 
@@ -184,8 +186,8 @@ class FollowedActors implements MirrorContext {
 		for (const id of this.#actors.keys()) feed.follow(id);
 		const error = await feed.closed;
 		this.#feeds.set(node, undefined);
-		if (isSkeinError(error, "SKEIN_NODE_OVERLOADED") && !this.#hasWarned) {
-			this.#hasWarned = true;
+		if (isSkeinError(error) && LIMITS.test(error.code) && !this.#warned.has(error.code)) {
+			this.#warned.add(error.code);
 			process.emitWarning(`events of actors are delayed: ${error.message}`, { type: "SkeinWarning", code: error.code });
 		}
 		for (const [id, { mirror }] of [...this.#actors]) {
