@@ -101,6 +101,11 @@ describe.each([
 		expect(await sender.hold(to, "kill")).toBe("SKEIN_ACTOR_GONE");
 	});
 
+	it("fail with a thrown value that cannot be converted to a string", async () => {
+		const { to, sender } = await pair();
+		expect(await sender.dictionary(to)).toBe("E_QUERY");
+	});
+
 	it("are in the metrics when the sender has returned", async () => {
 		const { to, sender } = await pair();
 		const counted = () => runtime.metrics().functions.find((one) => one.function.endsWith("#addLater"));

@@ -274,8 +274,8 @@ const ownFrames = ({ stack }: Error): string =>
 		.join("\n")
 		.slice(0, STACK);
 
-/** Describes the error of a direct call. */
-export const describeFailure = (error: Error): NonNullable<CountedCalls["failure"]> => ({
-	error: errorInLine(error),
-	stack: ownFrames(error),
-});
+/** Describes the error of a direct call, or the one in its reply. */
+export function describeFailure(response: Frame | Error): NonNullable<CountedCalls["failure"]> {
+	const error = errorIn("threw", response)!;
+	return { error: errorInLine(error), stack: ownFrames(error) };
+}

@@ -10,7 +10,7 @@ import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
 import type { CountedCalls, EndedAs } from "../call/ended-call.js";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
-import { decodeFailure, type PendingCalls } from "../call/pending-calls.js";
+import type { PendingCalls } from "../call/pending-calls.js";
 
 /** The payload of a frame of the kind `directCalls`. */
 export interface DirectReport {
@@ -106,7 +106,7 @@ export class DirectActivity {
 		if (kind === FrameKind.ok || kind === FrameKind.cancelled)
 			return void this.count(call, kind === FrameKind.ok ? "ok" : "cancelled", milliseconds);
 		const group = this.count(call, kind === FrameKind.lost ? "lost" : "threw", milliseconds);
-		group.failure ??= describeFailure(decodeFailure(reply));
+		group.failure ??= describeFailure(reply);
 	}
 
 	/** For a call that was lost or refused without a reply of its own. */
