@@ -146,6 +146,12 @@ describe.each([
 		await to.release();
 	});
 
+	it("settle after an abort while their result waits for an actor to start", async () => {
+		await start("50ms");
+		const { to, sender } = await pair();
+		expect(await sender.abortUnready(to)).toBe("SKEIN_TASK_CANCELLED");
+	});
+
 	it("settle after an abort that the method ignores, and cost the thread if they block it then", async () => {
 		await start("50ms");
 		const { to, sender } = await pair();

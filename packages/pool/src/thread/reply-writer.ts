@@ -46,6 +46,8 @@ export interface ReplyCodec extends FunctionCodec {
 export class ReplyWriter {
 	readonly #writer = new ByteWriter(4096);
 	readonly #sender: ReplySender;
+	/** The results that cannot be sent yet, by their calls. */
+	readonly #waiting = new Map<number, Promise<unknown>>();
 
 	constructor(sender: ReplySender) {
 		this.#sender = sender;
@@ -103,6 +105,11 @@ export class ReplyWriter {
 		this.#end(kind, call, microseconds);
 	}
 
+	/** Completes the call as cancelled if its task has ended, and its reply waits for the result. */
+	cancelWaiting(call: number): void {
+		if (this.#waiting.delete(call)) this.bare(FrameKind.cancelled, call, 0);
+	}
+
 	/** Takes the transferred buffers of the result from the task. Returns false if the call has failed instead. */
 	#takeOver(call: number, microseconds: number): boolean {
 		try {
@@ -118,9 +125,12 @@ export class ReplyWriter {
 	#later(call: number, value: Promise<unknown>, codec: ReplyCodec, microseconds: number): void {
 		this.bare(FrameKind.started, call, microseconds);
 		this.#sender.send(bareFrame(FrameKind.started, call, TaskEvent.rests));
+		this.#waiting.set(call, value);
+		// After a cancellation, another call may have the id.
+		const claim = (): boolean => this.#waiting.get(call) === value && this.#waiting.delete(call);
 		value.then(
-			(whole) => this.ok(call, whole, codec, microseconds),
-			(error: unknown) => this.threw(call, error, microseconds),
+			(whole) => claim() && this.ok(call, whole, codec, microseconds),
+			(error: unknown) => claim() && this.threw(call, error, microseconds),
 		);
 	}
 

@@ -208,7 +208,7 @@ export class Tasks {
 	 */
 	giveUp(call: number): void {
 		const running = this.#running.get(call);
-		if (running === undefined) return;
+		if (running === undefined) return void this.#replies.cancelWaiting(call);
 		running.abort();
 		this.#leave(running);
 		this.#flush();
