@@ -27,3 +27,16 @@ for (const args of [["start", "--nodes", "1"], ["stop"]])
 	const ran = await runCommand("unshare", [...container, process.execPath, "first.js", CLI], { cwd: project.folder });
 	expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("1 nodes stopped") });
 });
+
+it("skein cluster restarts its only node", async () => {
+	using project = userProject({});
+	const findPid = (): number => JSON.parse(project.lines(".skein/cluster.json").join("")).nodes[0].pid;
+	await project.skein("cluster", "start", "--nodes", "1");
+	try {
+		const first = findPid();
+		process.kill(first, "SIGKILL");
+		await expect.poll(findPid).not.toBe(first);
+	} finally {
+		await project.skein("cluster", "stop");
+	}
+});

@@ -6,7 +6,7 @@ import { closeSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { backoff, findMachine, platform, realClock, type Timer, toUrlPath } from "@skein/kernel";
+import { backoff, findMachine, keepAliveUntil, platform, realClock, type Timer, toUrlPath } from "@skein/kernel";
 import { hasLostWrite, openRunFile, runFileSetting } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultDirectory, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
@@ -300,7 +300,8 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 	}
 	write();
 	process.send?.("ready");
-	await stopped;
+	// While all nodes wait for their restart, nothing else keeps this process alive.
+	await keepAliveUntil(stopped);
 	next.cancel();
 	await cluster.stop();
 	removeClusterFiles();
