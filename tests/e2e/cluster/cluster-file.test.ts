@@ -40,3 +40,13 @@ it("skein cluster restarts its only node", async () => {
 		await project.skein("cluster", "stop");
 	}
 });
+
+it("skein cluster does not take a later process with the same id for its supervisor", async () => {
+	using project = userProject({});
+	await project.skein("cluster", "start", "--nodes", "1");
+	const state = JSON.parse(project.lines(".skein/cluster.json").join(""));
+	await project.skein("cluster", "stop");
+	// The file outlives a restart of the machine or the container.
+	using restarted = userProject({ ".skein/cluster.json": JSON.stringify({ ...state, keeper: process.pid }) });
+	expect((await restarted.skein("cluster", "status")).stderr).toContain("no cluster is running");
+});

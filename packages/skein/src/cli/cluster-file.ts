@@ -13,7 +13,7 @@ import {
 	writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { isAlive, realClock, retryWhileOpenSync } from "@skein/kernel";
+import { isAlive, readProcessStat, realClock, retryWhileOpenSync } from "@skein/kernel";
 import { UsageError } from "./parse-flags.js";
 
 const DIRECTORY = ".skein";
@@ -23,16 +23,20 @@ export interface ClusterFile {
 	readonly version: number;
 	/** The supervisor process, which restarts nodes that exit. */
 	readonly keeper: number;
+	/** When it started, which only Linux reports. After a restart of the machine or the container, another process may have its id. */
+	readonly keeperStart?: string;
 	readonly nodes: readonly { readonly name: string; readonly address: string; readonly pid: number | undefined }[];
 }
 
 const file = (): string => join(DIRECTORY, "cluster.json");
+const startOf = (pid: number): string | undefined => readProcessStat(pid)?.[19];
 export const clusterLog = (): string => join(DIRECTORY, "cluster.log");
 
 /** Readers always find either the whole old file or the whole new one. */
 export function writeClusterFile(state: Omit<ClusterFile, "version">): void {
 	mkdirSync(DIRECTORY, { recursive: true });
-	writeFileSync(`${file()}.new`, `${JSON.stringify({ version: VERSION, ...state }, undefined, "\t")}\n`);
+	const written = { version: VERSION, ...state, keeperStart: startOf(state.keeper) };
+	writeFileSync(`${file()}.new`, `${JSON.stringify(written, undefined, "\t")}\n`);
 	retryWhileOpenSync(() => renameSync(`${file()}.new`, file()));
 }
 
@@ -50,7 +54,8 @@ export function findCluster(): ClusterFile | undefined {
 			`${file()} has version ${state.version}, and this release reads ${VERSION}; stop the cluster with the release that started it`,
 		);
 	}
-	if (isAlive(state.keeper)) return state;
+	const start = state.keeperStart && startOf(state.keeper);
+	if (isAlive(state.keeper) && (start === undefined || start === state.keeperStart)) return state;
 	// The supervisor process was killed, and its nodes have ended with it.
 	removeClusterFiles();
 	return undefined;
