@@ -1,10 +1,12 @@
 // Tests what tasks and their callers learn when a node is told to end.
+import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type JoinHandle, type Runtime } from "skein";
 import { expect, it } from "vitest";
 import { fixture, startNode } from "../../support/start-node.js";
+import { beginAndWait } from "../fixtures/functions.js";
 import { collectSome, holdOn, ignoreAll } from "../fixtures/last-words.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-last-words-"));
@@ -52,4 +54,19 @@ it("a node that gets SIGTERM does so, too, and notifies the callers", async () =
 	const calls = await startTasks(program, "there");
 	expect(await node.stop()).toBe(0);
 	await check("there", calls);
+});
+
+it("a local node that is already stopping still asks for time when its command stops it", async () => {
+	await using node = await startNode("b", `unix://${join(folder, "b")}`, "--faults", folder, "--grace", "5m");
+	await using runtime = await createRuntime({ discovery: { static: [node.address] }, pool: { threads: 0 } });
+	const call = runtime.spawnFn(beginAndWait);
+	call.catch(() => undefined);
+	await call.progress.next();
+	const exited = once(node.child, "exit");
+	// A service manager signals all processes of a service, and then the command signals its nodes.
+	for (const sender of ["service manager", "command"]) {
+		node.child.kill("SIGTERM");
+		const [response] = await Promise.race([once(node.child, "message"), exited]);
+		expect(response, sender).toMatchObject({ grace: 300_000 });
+	}
 });

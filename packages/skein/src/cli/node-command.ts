@@ -101,7 +101,12 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const needsTime = process.connected && (hasActors || threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
 	const callGrace = needsTime && !hasActors && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
 	const isLocal = programArgs !== undefined || flags.faults !== undefined;
-	if (isLocal && process.connected) process.send?.({ needsTime, grace: callGrace }, () => undefined);
+	if (isLocal && process.connected) {
+		const askForTime = (): void => void process.send?.({ needsTime, grace: callGrace }, () => undefined);
+		askForTime();
+		// A service manager signals all processes at once, so the command's own SIGTERM may still come.
+		process.on("SIGTERM", askForTime);
+	}
 	const notified = manager.stopping();
 	const why = cause === "disconnect" ? "its parent process exited" : `it received ${cause}`;
 	writeNodeLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
