@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { platform, realClock } from "@skein/kernel";
 import { programTree, signalPrograms } from "@skein/pool";
-import { npmEnds } from "./stop-requested.js";
+import { npmEnds, REPEAT_MS } from "./stop-requested.js";
 import { stopChild } from "./stop-signal.js";
 
 export interface Program {
@@ -28,8 +28,6 @@ export interface StopSignals {
 
 /** How long a program has between SIGTERM and SIGKILL when it is restarted. */
 const RESTART_GRACE_MS = 3_000;
-/** Signals within this time count as one. */
-const REPEAT_MS = 1_000;
 
 /**
  * The program gets each signal once, either from the terminal or from here. The nodes are stopped after it has ended.
@@ -45,7 +43,6 @@ export function listenForStop(killsAtSecond: boolean): StopSignals {
 	});
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 		process.on(signal, async () => {
-			// npm passes on the Ctrl+C that this process has got from the terminal, too, so that one comes twice.
 			firstAt ??= realClock.now();
 			if (killsAtSecond && realClock.now() - firstAt > REPEAT_MS) stop.forward("SIGKILL");
 			stop.received ??= signal;

@@ -4,13 +4,23 @@ import { isAlive, platform, readProc, readProcessStat, realClock, wait } from "@
 
 /** How long the running calls of a local node have when the command that has started it stops it. */
 export const LOCAL_GRACE_MS = 3_000;
+/** Signals within this time count as one, because npm passes on those that this process has got itself, such as Ctrl-C. */
+export const REPEAT_MS = 1_000;
 
-/** Resolves when the process is asked to stop: by a signal, or by the end of the process that started it. */
-export const stopRequested = ({ ignoresConsole = false } = {}): Promise<string> =>
+/** Resolves when the process is asked to stop: by a signal, or by the end of the process that started it. A later signal kills it. */
+export const stopRequested = ({ ignoresConsole = false, clock = realClock } = {}): Promise<string> =>
 	new Promise((stop) => {
+		const listenFor = (signal: NodeJS.Signals): void => {
+			const listener = (): void => {
+				stop(signal);
+				clock.schedule(REPEAT_MS, () => process.off(signal, listener));
+			};
+			process.on(signal, listener);
+		};
 		if (ignoresConsole) process.on("SIGINT", () => undefined);
-		else process.once("SIGINT", () => stop("SIGINT"));
-		for (const event of ["SIGTERM", "disconnect"]) process.once(event, () => stop(event));
+		else listenFor("SIGINT");
+		listenFor("SIGTERM");
+		process.once("disconnect", () => stop("disconnect"));
 		void npmEnds().then(() => stop("SIGTERM"));
 	});
 
