@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { describe, expect, it, vi } from "vitest";
 import { runCommand } from "../../support/run-command.ts";
 import { CLI, fixture } from "../../support/start-node.ts";
+import { userProject } from "../../support/user-project.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -59,5 +60,17 @@ describe("Ctrl-C", () => {
 		const [code] = await once(child, "close");
 		expect(stdout).toBe("ready\nsignals: 1\n");
 		expect(code).toBe(0);
+	});
+
+	it("ends a run whose node never gets ready", async () => {
+		using project = userProject({
+			"app.ts": 'console.log("the program runs");',
+			"skein.config.js": 'console.log("waiting for a secret"); await new Promise(() => undefined);',
+		});
+		const ran = await runCommand(process.execPath, [CLI, "run", "app.ts", "--nodes", "2"], {
+			cwd: project.folder,
+			onOutput: (_, child) => alone(child),
+		});
+		expect(ran).toMatchObject({ code: 130, stdout: "waiting for a secret\n" });
 	});
 });

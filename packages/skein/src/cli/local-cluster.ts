@@ -6,14 +6,13 @@ import { closeSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { backoff, findMachine, keepAliveUntil, platform, realClock, type Timer, toUrlPath } from "@skein/kernel";
+import { findMachine, keepAliveUntil, platform, realClock, toUrlPath } from "@skein/kernel";
 import { hasLostWrite, openRunFile, runFileSetting } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultDirectory, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
-import { LOCAL_GRACE_MS } from "./stop-requested.js";
-import { receiveStop, stopChild } from "./stop-signal.js";
-import { printError } from "./terminal.js";
+import { receiveStop } from "./stop-signal.js";
+import { type SupervisedNode, superviseNode } from "./supervise-node.js";
 
 const CLI = fileURLToPath(new URL("../../bin/skein.js", import.meta.url));
 
@@ -42,6 +41,8 @@ export interface LocalClusterOptions {
 	readonly args?: readonly string[];
 	/** The flags of Node.js for the nodes. Default: those of this process. */
 	readonly nodeFlags?: readonly string[];
+	/** Ends the wait for nodes that are not ready. The cluster can then only be stopped. */
+	readonly signal?: AbortSignal;
 }
 
 /** @throws UsageError */
@@ -68,13 +69,14 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
 	};
 	try {
 		const start = async (index: number): Promise<void> => {
+			if (options.signal?.aborted) return;
 			const name = `node-${index}`;
 			const first = listenAddress(options.transport, directory, index);
 			const launch = (listen = first): ChildProcess => {
 				const seeds = addressesOf(nodes).filter((address) => address !== listen);
 				return startNode(options, { name, listen, seeds, prefix, surroundings, share: `${index}/${options.nodes}` });
 			};
-			nodes[index - 1] = await superviseNode(name, launch);
+			nodes[index - 1] = await superviseNode(name, launch, options.signal);
 		};
 		// The first node is the seed of the others. Then as many start at once as there are processor cores.
 		await start(1);
@@ -158,93 +160,6 @@ function startNode(options: LocalClusterOptions, node: LocalNode): ChildProcess 
 		// can decide the order in which they end. On Windows they would lose the console, so there they ignore Ctrl-C instead.
 		...(platform.isWindows ? { windowsHide: options.args === undefined } : { detached: true }),
 	});
-}
-
-/** A crashed node is restarted with exponential backoff. */
-const MIN_BACKOFF_MS = 100;
-const MAX_BACKOFF_MS = 10_000;
-/** The backoff is reset when a process has run for this long. */
-const STABLE_AFTER_MS = 60_000;
-
-/** A node process that is restarted when it crashes. The reason is printed, and the new process has the same address. */
-interface SupervisedNode {
-	/** The address where it listens, also after a restart. */
-	readonly address: string;
-	/** The id of the present process. Undefined if it could not be started. */
-	readonly pid: number | undefined;
-	stop(): Promise<void>;
-}
-
-/**
- * @param launch starts a process that listens at the address, or, the first time, at an address of its choice; when it
- * is ready it sends that address
- * @throws UsageError if it ends before it is ready the first time
- */
-async function superviseNode(name: string, launch: (address?: string) => ChildProcess): Promise<SupervisedNode> {
-	let child = launch();
-	let isStopping = false;
-	let next: Timer | undefined;
-	let crashes = 0;
-	const [address, ended] = await Promise.race([
-		once(child, "message").then(([message]) => [(message as { ready: string }).ready, ""] as const),
-		once(child, "exit").then(([code, signal]) => ["", causeOf(code, signal)] as const),
-	]);
-	if (ended !== "") throw new UsageError(`${name} did not start: it ${ended}`);
-
-	const watch = (): void => {
-		const since = realClock.now();
-		child.once("exit", (code: number | null, signal: NodeJS.Signals | null) => {
-			// With exit code 0, somebody has stopped the process on purpose.
-			if (isStopping || code === 0) return;
-			crashes = realClock.now() - since > STABLE_AFTER_MS ? 1 : crashes + 1;
-			const delay = backoff(crashes - 1, MIN_BACKOFF_MS, MAX_BACKOFF_MS);
-			printError(`skein: ${name} ${causeOf(code, signal)}; restarting it`);
-			next = realClock.schedule(delay, () => {
-				child = launch(address);
-				watch();
-			});
-		});
-	};
-	watch();
-	return {
-		address,
-		get pid() {
-			return child.pid;
-		},
-		stop: async () => {
-			isStopping = true;
-			next?.cancel();
-			await end(name, child);
-		},
-	};
-}
-
-const causeOf = (code: number | null, signal: NodeJS.Signals | null): string =>
-	signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
-
-/** For a node whose threads have values to dispose of, or profiles to write. It covers their own timeout, after which they warn. */
-const DISPOSAL_MS = 8_000;
-
-/** Asks the process to end, and kills it if it does not. */
-async function end(name: string, child: ChildProcess): Promise<void> {
-	if (child.exitCode !== null || child.signalCode !== null) return;
-	const exited = once(child, "exit");
-	stopChild(child);
-	let loss: string | undefined = "does not respond, so it cannot dispose of its threadLocal values";
-	const kill = (): void => {
-		if (loss !== undefined) printError(`skein: killing a node that ${loss}: ${name}`);
-		child.kill("SIGKILL");
-	};
-	let insist = realClock.schedule(LOCAL_GRACE_MS, kill);
-	child.on("message", ({ needsTime, grace = 0 }: { needsTime?: boolean; grace?: number }) => {
-		if (needsTime === false) loss = undefined;
-		if (needsTime !== true || child.exitCode !== null || child.signalCode !== null) return;
-		loss = "has not finished disposing of its threadLocal values or writing its files";
-		insist.cancel();
-		insist = realClock.schedule(grace + DISPOSAL_MS, kill);
-	});
-	await exited;
-	insist.cancel();
 }
 
 /** Every operating system allows this length, and Linux a few more. */

@@ -137,7 +137,8 @@ async function runWithNodes(run: Run, { stop, log, restart, processes }: RunCont
 	Object.assign(process.env, log?.environment);
 	const settings = hasDashboard ? await loadConfig({ file: config }) : undefined;
 	if (settings !== undefined) process.env.SKEIN_LOGS = settings.logs ?? "text";
-	const options = { entry, args, nodes, transport, config, nodeFlags: nodeFlags.nodes };
+	const signal = restart === undefined ? stop.requested : AbortSignal.any([stop.requested, restart]);
+	const options = { entry, args, nodes, transport, config, nodeFlags: nodeFlags.nodes, signal };
 	const cluster = nodes === 0 ? undefined : await startLocalCluster(options);
 	const surroundings = cluster?.surroundings;
 	let code: number;

@@ -22,6 +22,8 @@ export interface Program {
 export interface StopSignals {
 	/** The first signal that asked the command to stop. */
 	received: NodeJS.Signals | undefined;
+	/** Fires when `received` is set. */
+	readonly requested: AbortSignal;
 	forward: (signal: NodeJS.Signals) => void;
 	close(): Promise<void>;
 }
@@ -35,17 +37,27 @@ const RESTART_GRACE_MS = 3_000;
  */
 export function listenForStop(killsAtSecond: boolean): StopSignals {
 	const witness = new GroupWitness();
-	const stop: StopSignals = { received: undefined, forward: () => undefined, close: () => witness.close() };
+	const request = new AbortController();
+	const stop: StopSignals = {
+		received: undefined,
+		requested: request.signal,
+		forward: () => undefined,
+		close: () => witness.close(),
+	};
+	const receive = (signal: NodeJS.Signals): void => {
+		stop.received ??= signal;
+		request.abort();
+	};
 	let firstAt: number | undefined;
 	void npmEnds().then(() => {
-		stop.received ??= "SIGTERM";
+		receive("SIGTERM");
 		stop.forward("SIGTERM");
 	});
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 		process.on(signal, async () => {
 			firstAt ??= realClock.now();
 			if (killsAtSecond && realClock.now() - firstAt > REPEAT_MS) stop.forward("SIGKILL");
-			stop.received ??= signal;
+			receive(signal);
 			// On Windows these events come only from the console, which sends them to the program, too.
 			if (!platform.isWindows && !(await witness.saw(signal))) stop.forward(signal);
 		});
