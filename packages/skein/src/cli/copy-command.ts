@@ -19,6 +19,7 @@ import { createProgressLine } from "./copy-progress.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { parseFlags, UsageError } from "./parse-flags.js";
 import { statDescriptor } from "./standard-output.js";
+import { onStopSignal } from "./stop-requested.js";
 import { plainText, print, printError } from "./terminal.js";
 
 const COPY_FLAGS = {
@@ -50,7 +51,7 @@ export async function copyCommand(args: string[]): Promise<number> {
 		throw new UsageError(`standard input cannot be combined with other sources\n${COPY_USAGE}`);
 	// After the first signal, the parts of unfinished files are removed. A second Ctrl-C ends the command at once.
 	const stop = new AbortController();
-	process.once("SIGINT", () => stop.abort("SIGINT"));
+	onStopSignal("SIGINT", (signal) => stop.abort(signal));
 	// `timeout` and a closing terminal send these twice.
 	for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => stop.abort(signal));
 	const options = { timeout: (flags.timeout ?? "30s") as Duration, signal: stop.signal };

@@ -10,19 +10,21 @@ export const REPEAT_MS = 1_000;
 /** Resolves when the process is asked to stop: by a signal, or by the end of the process that started it. A later signal kills it. */
 export const stopRequested = ({ ignoresConsole = false, clock = realClock } = {}): Promise<string> =>
 	new Promise((stop) => {
-		const listenFor = (signal: NodeJS.Signals): void => {
-			const listener = (): void => {
-				stop(signal);
-				clock.schedule(REPEAT_MS, () => process.off(signal, listener));
-			};
-			process.on(signal, listener);
-		};
 		if (ignoresConsole) process.on("SIGINT", () => undefined);
-		else listenFor("SIGINT");
-		listenFor("SIGTERM");
+		else onStopSignal("SIGINT", stop, clock);
+		onStopSignal("SIGTERM", stop, clock);
 		process.once("disconnect", () => stop("disconnect"));
 		void npmEnds().then(() => stop("SIGTERM"));
 	});
+
+/** Handles the signal and its immediate copies. A later one kills the process. */
+export function onStopSignal(signal: NodeJS.Signals, stop: (signal: NodeJS.Signals) => void, clock = realClock): void {
+	const listener = (): void => {
+		stop(signal);
+		clock.schedule(REPEAT_MS, () => process.off(signal, listener));
+	};
+	process.on(signal, listener);
+}
 
 /** With a terminal, SIGHUP says that it was closed, and ends the command. */
 export const hasTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);

@@ -13,6 +13,7 @@ import { errorMessage, platform } from "@skein/kernel";
 import { knownFunctions, warnOfSkippedStatements } from "@skein/macros";
 import { findPackage } from "@skein/macros/deploy";
 import { UsageError } from "../parse-flags.js";
+import { onStopSignal } from "../stop-requested.js";
 import { print, printError } from "../terminal.js";
 import { installTool } from "../with-tool.js";
 import type { ArchiveIndex } from "./archive-index.js";
@@ -41,7 +42,7 @@ export async function writeExecutable(options: DeploymentOptions): Promise<numbe
 	for (const addon of addons) warnOfLibraries(addon, plan.files);
 	const cancel = new AbortController();
 	for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
-		process.once(name, () => cancel.abort(128 + constants.signals[name]));
+		onStopSignal(name, () => cancel.abort(128 + constants.signals[name]));
 	try {
 		await write(plan, out, cancel.signal);
 	} catch (cause) {
