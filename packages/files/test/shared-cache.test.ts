@@ -1,8 +1,9 @@
 // Tests a directory of blocks that several readers use: their shares, and its encryption.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { open as openHandle } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, it } from "vitest";
+import { afterAll, expect, it, vi } from "vitest";
 import { type BlockDirectory, DiskCache, nameOf } from "../src/cache/disk-cache.js";
 import { encrypted, openShare } from "../src/cache/shared-cache.js";
 import { warmCache } from "../src/cache/warm-cache.js";
@@ -65,4 +66,17 @@ it("an encrypted block of form 1 is read, but not with another key, and not when
 	expect(await encrypted(folder, Buffer.alloc(32)).find("a")).toBeUndefined();
 	for (const bytes of blocks.values()) bytes[14]! ^= 1;
 	expect(await encrypted(folder, SECRET).find("a")).toBeUndefined();
+});
+
+it.each([{}, { share: "1Mi" }])("warming fails if the disk is full, with the options %o", async (options) => {
+	await using handle = await openHandle(join(place, "large"), "w");
+	await handle.write(block);
+	await using server = await startWebServer(place, { ranges: true });
+	using _full = vi.spyOn(Object.getPrototypeOf(handle), "writev").mockResolvedValue({ bytesWritten: 0 });
+	using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const cache = mkdtempSync(join(place, "full-"));
+	await expect(warmCache(`${server.url}large`, { cache, ...options })).rejects.toMatchObject({
+		code: "SKEIN_FILES_LIMIT",
+		message: expect.stringContaining("the disk is full"),
+	});
 });

@@ -44,7 +44,7 @@ export class DiskCache implements BlockDirectory {
 	#bytes = 0;
 	/** Other programs write to the directory too, so it is rescanned from time to time. */
 	#writtenSinceScan = 0;
-	#isBroken = false;
+	#failure: string | undefined;
 
 	private constructor(directory: string, limit: number) {
 		this.#directory = directory;
@@ -67,6 +67,11 @@ export class DiskCache implements BlockDirectory {
 
 	get bytes(): number {
 		return this.#bytes;
+	}
+
+	/** Why the cache has stopped storing blocks. Undefined while it stores them. */
+	get failure(): string | undefined {
+		return this.#failure;
 	}
 
 	/** Another program may have put it there. */
@@ -92,7 +97,7 @@ export class DiskCache implements BlockDirectory {
 	}
 
 	async put(key: string, block: Uint8Array): Promise<void> {
-		if (this.#isBroken || block.length + HEADER_BYTES > this.limit) return;
+		if (this.#failure !== undefined || block.length + HEADER_BYTES > this.limit) return;
 		const name = nameOf(key);
 		const part = join(this.#directory, `${randomUUID()}.part`);
 		try {
@@ -105,12 +110,9 @@ export class DiskCache implements BlockDirectory {
 		} catch (error) {
 			// Another program may have evicted the file.
 			if ((error as NodeJS.ErrnoException).code === "ENOENT" || isOutOfDescriptors(error)) return;
-			this.#isBroken = true;
+			this.#failure = `the cache in ${this.#directory} has stopped storing blocks: ${(error as Error).message}`;
 			await rm(part, { force: true }).catch(() => undefined);
-			process.emitWarning(
-				`the cache in ${this.#directory} has stopped storing blocks: ${(error as Error).message}`,
-				"SkeinWarning",
-			);
+			process.emitWarning(this.#failure, "SkeinWarning");
 		}
 	}
 

@@ -24,12 +24,12 @@ export interface WarmProgress {
 /** How many files are fetched at the same time. */
 const CONCURRENCY = 4;
 
-/** @throws SKEIN_FILES_LIMIT if the files do not fit into the cache, and the errors of `openFile` */
+/** @throws SKEIN_FILES_LIMIT if the files do not fit into the cache or its disk fails, and the errors of `openFile` */
 export async function warmCache(
 	from: string | readonly string[],
 	{ onProgress, ...options }: WarmOptions,
 ): Promise<WarmProgress> {
-	const { disk, ...settings } = await readSettings(options, from);
+	const { disk, directory, ...settings } = await readSettings(options, from);
 	const { source, address, block = settings.block } = await openDirectory(from, options);
 	const limit = { clock: realClock, timeout: settings.timeout, address };
 	try {
@@ -50,12 +50,17 @@ export async function warmCache(
 			address,
 			clock: realClock,
 		};
+		const checkDisk = (): void => {
+			if (directory?.failure !== undefined)
+				throw fileError("ENOSPC", `${address} is not fully cached, because ${directory.failure}`);
+		};
 		let done = 0;
 		const queue = found.values();
 		const worker = async (): Promise<void> => {
 			for (const { path, state } of queue) {
 				const file = new OpenedFile({ ...fileOptions, path, state });
 				for await (const { length } of file.stream()) {
+					checkDisk();
 					done += length;
 					onProgress?.({ files: found.length, done, total });
 				}
@@ -63,6 +68,7 @@ export async function warmCache(
 		};
 		await Promise.all(Array.from({ length: CONCURRENCY }, worker));
 		await settings.cache.written();
+		checkDisk();
 		return { files: found.length, done, total };
 	} finally {
 		await source.close();

@@ -33,6 +33,8 @@ export interface ReadSettings {
 	readonly cache: BlockCache;
 	/** The disk cache behind `cache`, if there is one. */
 	readonly disk?: BlockDirectory;
+	/** The directory of `disk`, without its quota and its encryption. */
+	readonly directory?: DiskCache;
 	/** Bytes. */
 	readonly block: number;
 	/** Milliseconds. */
@@ -66,7 +68,8 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 	if (cache !== undefined) {
 		const opened = await cacheIn(cache, parseBytes(limit ?? "10Gi", "limit"));
 		const disk = await viewOf(opened.disk, options, [from].flat().join(" "));
-		return { ...settings, disk, cache: disk === opened.disk ? opened.cache : opened.cache.before(disk) };
+		const blocks = disk === opened.disk ? opened.cache : opened.cache.before(disk);
+		return { ...settings, disk, directory: opened.disk, cache: blocks };
 	}
 	const needsDirectory = (["share", "cacheKey"] as const).find((name) => options[name] !== undefined);
 	if (needsDirectory !== undefined)
