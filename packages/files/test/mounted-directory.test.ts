@@ -7,9 +7,12 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { fileError, writeConflict } from "../src/file-error.js";
 import { numberAt, Op } from "../src/mount/fuse-protocol.js";
+import { MountMonitor } from "../src/mount/mount-monitor.js";
 import { MountedDirectory } from "../src/mount/mounted-directory.js";
-import type { MountedTree } from "../src/mount/mounted-tree.js";
+import { type MountedTree, openTree } from "../src/mount/mounted-tree.js";
 import { Recovery } from "../src/mount/recovery.js";
+import { StoreDraft } from "../src/store/store-draft.js";
+import { startMemoryBucket } from "./memory-bucket.js";
 
 const FILE = { kind: "file", size: 0, modified: 0, version: "1" } as const;
 
@@ -136,6 +139,26 @@ it("a mount that is closing saves a file whose upload makes no progress", async 
 	await new Promise<void>(nextTurn);
 	expect(saved()).toEqual(["stuck"]);
 	expect(await closing).toBe(1);
+});
+
+it("a mount that is closing waits for a slow upload while it sends bytes", async () => {
+	await startMemoryBucket();
+	const monitor = new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() });
+	const tree = await openTree("s3://b", { write: true }, monitor);
+	onTestFinished(tree.close);
+	const { ask, write, saved, mounted, clock } = mountWith(undefined, tree.writing);
+	using store = vi.spyOn(StoreDraft.prototype, "store").mockImplementation(async (_, { heard }) => {
+		for (let second = 0; second < 20; second += 1) await wait(clock, 1_000).then(heard);
+		return FILE;
+	});
+	void ask(Op.flush, await write("slow"));
+	await vi.waitUntil(() => store.mock.calls.length > 0, { timeout: 60_000, interval: 1 });
+	const closing = mounted.close();
+	for (let second = 0; second < 20; second += 1) {
+		clock.advance(1_000);
+		await new Promise<void>(nextTurn);
+	}
+	expect([await closing, saved()]).toEqual([0, []]);
 });
 
 it("programs that close one file while its source is down share one attempt, and a later one tries again", async () => {

@@ -42,11 +42,14 @@ export interface MountedTree {
 }
 
 export interface TreeWriting {
-	/** @param replaces the version that the file must still have; undefined if it must be new */
+	/**
+	 * @param replaces the version that the file must still have; undefined if it must be new
+	 * @param file.onProgress is called whenever the source takes bytes or responds
+	 */
 	begin(
 		path: string,
 		replaces: string | undefined,
-		file: { mode: number | undefined; size: number; base: DraftPart["base"] },
+		file: { mode: number | undefined; size: number; base: DraftPart["base"]; onProgress: () => void },
 	): Promise<WrittenFile>;
 	makeFolder(path: string, mode: number | undefined): Promise<void>;
 	/** Undefined if the source does not store permissions. */
@@ -152,12 +155,19 @@ function treeWritingOf(
 ): TreeWriting {
 	const retrying = <T>(work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> => withRetries(limit, work);
 	return {
-		async begin(path, replaces, { mode, size, base }) {
+		async begin(path, replaces, { mode, size, base, onProgress }) {
 			const begun = await retrying((idleTimer) => writing.begin(path, replaces ?? null, idleTimer, mode, { size }));
+			const watched = ({ signal, heard }: IdleTimer): IdleTimer => ({
+				signal,
+				heard() {
+					onProgress();
+					heard();
+				},
+			});
 			const draft: FileDraft = {
 				partLength: (index) => begun.partLength(index),
-				write: (part, idleTimer) => begun.write(part, idleTimer),
-				store: (last, idleTimer) => begun.store(base === undefined ? last : { ...last, base }, idleTimer),
+				write: (part, idleTimer) => begun.write(part, watched(idleTimer)),
+				store: (last, idleTimer) => begun.store(base === undefined ? last : { ...last, base }, watched(idleTimer)),
 				discard: (idleTimer) => begun.discard(idleTimer),
 			};
 			const onEnd = async (stored?: FileState): Promise<void> => {

@@ -27,7 +27,7 @@ export class WorkingCopy {
 	failure: Error | undefined;
 	/** Whether a failed attempt may have stored an earlier state of this copy, which `base` does not describe. */
 	mayBeStored = false;
-	/** Counts the chunks that were handed to the source. */
+	/** Grows while an upload advances. Several parts may still be in flight after the last chunk was handed over. */
 	progress = 0;
 	/** The modification time that a program has set since the last change. */
 	modified: number | undefined;
@@ -118,13 +118,17 @@ export class WorkingCopy {
 		const { size, mode } = this.state;
 		const chunks = this.#file!.chunks();
 		const base = isOfDisk(this.base?.version) ? this.#basedOn : undefined;
-		const file = await this.#tree.writing!.begin(this.#inode.path, this.base?.version, { mode: this.mode, size, base });
+		const onProgress = (): void => {
+			this.progress += 1;
+		};
+		const options = { mode: this.mode, size, base, onProgress };
+		const file = await this.#tree.writing!.begin(this.#inode.path, this.base?.version, options);
 		try {
 			let checksum = 0;
 			for (const chunk of chunks) {
 				await file.write(chunk);
 				checksum = crc32(chunk, checksum);
-				this.progress += 1;
+				onProgress();
 			}
 			const stored = await file.close().catch((error) => {
 				this.mayBeStored ||= /^(?:EIO|ETIMEDOUT)$/.test(errnoOf(error) ?? "EIO");
