@@ -133,3 +133,17 @@ it("a manifest does not follow a cycle of links", async () => {
 	const { files } = JSON.parse(await makeManifest(`file:${folder}/cycle`));
 	expect([files.length, warn.mock.calls.length]).toEqual([1, 1]);
 });
+
+it("does not follow a cycle to a directory that changes during the listing", async () => {
+	const top = join(folder, "busy");
+	fs.mkdirSync(join(top, "in"), { recursive: true });
+	fs.writeFileSync(join(top, "a"), "");
+	fs.symlinkSync("..", join(top, "in/up"));
+	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const addresses: string[] = [];
+	for await (const { address } of listFiles(`file:${top}`)) {
+		addresses.push(address);
+		fs.utimesSync(top, 1, 1);
+	}
+	expect(addresses).toEqual([`file:${top}/a`]);
+});

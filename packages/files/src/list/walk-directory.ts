@@ -3,6 +3,7 @@ import type { FileSource, FileState, FolderEntry } from "@skein/kernel";
 import { addressBelow, parseFileAddress } from "../file-address.js";
 import { fileError } from "../file-error.js";
 import { openSource, sourceOptions } from "../open-source.js";
+import { isSameFile } from "../source/local-paths.js";
 import { StoreSource } from "../store/store-source.js";
 import { type Access, request } from "../with-source.js";
 
@@ -68,7 +69,11 @@ export async function* walkDirectory(
 
 /** On a disk, this means that a link forms a cycle. @param parents the versions of the directories above */
 export const isAmong = ({ kind, version }: FileState, parents: readonly string[]): boolean =>
-	kind === "folder" && version !== "" && parents.includes(version);
+	kind === "folder" && version !== "" && parents.some((parent) => isSameDirectory(parent, version));
+
+/** Its times change with its entries, so they count only on a file system whose inode numbers are all 0. */
+const isSameDirectory = (one: string, other: string): boolean =>
+	one === other || (isSameFile(one, other) && one.split("-")[1] !== "0");
 
 /** @param prefix empty, or ends with a slash */
 async function sortedEntries(
