@@ -19,6 +19,8 @@ const ENCODED = { ...PLAIN, "content-encoding": "gzip" };
 const openBucket = () =>
 	openTree("s3://b", { write: true }, new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() }));
 
+type Mounted = ReturnType<typeof asMount>;
+
 /** Makes the calls that a mount makes. */
 function asMount() {
 	const source = new StoreSource({ bucket: "b", key: "" }, { maxBytes: 0 });
@@ -231,4 +233,16 @@ it("mkdir, rmdir and rename succeed although the response to a change is lost", 
 	await source.writing!.remove("d", "folder", noTimeout);
 	await rename("a/x", "y");
 	expect([bucket.keys(), lost.size]).toEqual([["a/", "y"], 0]);
+});
+
+it.each([
+	["removal of a file", ({ source }: Mounted) => source.writing!.remove("a/b/x", "file", noTimeout), []],
+	["rename of a file", ({ rename }: Mounted) => rename("a/b/x", "y"), ["y"]],
+	["rename of a directory", ({ rename }: Mounted) => rename("a/b", "c"), ["c/x"]],
+])("the %s succeeds with a warning if its parent's marker is denied", async (_, change, keys) => {
+	const bucket = await startMemoryBucket({ "a/b/x": "x" });
+	bucket.refuse = ({ method, url }) => (method === "PUT" && url!.endsWith("/") ? 403 : undefined);
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await change(asMount());
+	expect([bucket.keys(), warn.mock.calls]).toEqual([keys, [[expect.stringContaining("s3://b/a"), "SkeinWarning"]]]);
 });

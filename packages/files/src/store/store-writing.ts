@@ -2,7 +2,14 @@
  * Changes a bucket as if it were a directory. An edited object keeps its headers, however the editor saves it: in
  * place, by renaming a temporary file over it, or by renaming it to a backup first.
  */
-import { type FileDraft, type FileSource, type FileWriting, type IdleTimer, realClock } from "@skein/kernel";
+import {
+	errorMessage,
+	type FileDraft,
+	type FileSource,
+	type FileWriting,
+	type IdleTimer,
+	realClock,
+} from "@skein/kernel";
 import { fileError, writeConflict } from "../file-error.js";
 import type { StoreAddress } from "./file-in-store.js";
 import { listBucket } from "./list-bucket.js";
@@ -154,13 +161,21 @@ async function checkEmpty(address: StoreAddress, idleTimer: IdleTimer): Promise<
 	return exists;
 }
 
-/** In a mount, a directory without a marker key would disappear with its last entry. */
+/**
+ * In a mount, a directory without a marker key would disappear with its last entry. A failure only causes a warning,
+ * because the change has already taken effect.
+ */
 async function keepParent({ bucket, key }: StoreAddress, idleTimer: IdleTimer): Promise<void> {
 	const parent = { bucket, key: key.replace(/\/?[^/]*$/, "") };
 	if (parent.key === "") return;
 	await retryStep(parent, idleTimer, async () => {
 		if (!(await hasKeysBelow(parent, idleTimer))) await send(directoryKey(parent), EMPTY_FILE, idleTimer);
-	});
+	}).catch((error) =>
+		process.emitWarning(
+			`the directory ${nameOf(parent)} disappears if it is empty, because its marker was not written: ${errorMessage(error)}`,
+			"SkeinWarning",
+		),
+	);
 }
 
 const hasKeysBelow = ({ bucket, key }: StoreAddress, idleTimer: IdleTimer): Promise<boolean> =>
