@@ -21,3 +21,7 @@ export function currentTask(): CurrentTask {
 }
 
 export const findCurrentTask = (): RunningTask | undefined => currentTaskStore.getStore();
+
+/** For cleanup, whose calls must be made even if the current task was aborted. */
+export const despiteAbort = <T>(work: () => T): T =>
+	findCurrentTask()?.aborted === true ? currentTaskStore.run(undefined as never, work) : work();

@@ -14,6 +14,7 @@ export type { CallAddress, ValueOfKind } from "@skein/kernel";
 export {
 	type CurrentTask,
 	currentTask,
+	despiteAbort,
 	findCurrentTask,
 	type Heir,
 	type OutputMemory,

@@ -1,5 +1,5 @@
 // Tests files that a node offers. Programs, tasks and the command read them.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
@@ -8,10 +8,11 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { installedSkein } from "../../support/install-outside.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, type NodeProcess, startNode } from "../../support/start-node.js";
-import { countLines } from "../fixtures/read-files.js";
+import { countLines, writeEndlessly } from "../fixtures/read-files.js";
 
 const MEBIBYTE = 2 ** 20;
 const folder = mkdtempSync(join(tmpdir(), "skein-files-"));
+const written = join(folder, "set", "written");
 const text = Array.from({ length: 50_000 }, (_, i) => `${i};größe\r\n`).join("");
 const large = Uint8Array.from({ length: 5 * MEBIBYTE + 7 }, (_, i) => (i * 7) % 251);
 let far: NodeProcess;
@@ -25,8 +26,9 @@ beforeAll(async () => {
 	mkdirSync(join(folder, "set", "inner"), { recursive: true });
 	writeFileSync(join(folder, "set", "a"), large.subarray(0, MEBIBYTE));
 	writeFileSync(join(folder, "set", "inner", "b"), large.subarray(0, 2 * MEBIBYTE));
+	mkdirSync(written);
 	const config = join(folder, "skein.config.json");
-	writeFileSync(config, JSON.stringify({ files: { data: "." } }));
+	writeFileSync(config, JSON.stringify({ files: { data: ".", written: { folder: written, write: true } } }));
 	far = await startNode("far", "tcp://127.0.0.1:0", "--config", config);
 	near = await startNode("near", "tcp://127.0.0.1:0", "--entry", fixture("read-files.ts"), "--seed", far.address);
 	program = await createRuntime({ pool: { threads: 0 }, discovery: { static: [far.address, near.address] } });
@@ -59,6 +61,16 @@ describe("a file of a node", () => {
 	it("is read by a task on another node", async () => {
 		const counted = program.place().onNode("near").spawnFn(countLines, "skein://far/data/log.csv");
 		expect(await counted).toEqual({ lines: 50_000, node: "near" });
+	});
+
+	it("leaves no draft if the task that writes it is aborted", async () => {
+		const writing = program.place().onNode("near").spawnFn(writeEndlessly, "skein://far/written/x");
+		for await (const _ of writing.progress) {
+			expect(readdirSync(written)).toHaveLength(1);
+			writing.abort();
+		}
+		await expect(writing).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+		await expect.poll(() => readdirSync(written)).toEqual([]);
 	});
 
 	it("is not written where the configuration has only a path, or where the node knows no such calls", async () => {

@@ -10,7 +10,7 @@ import {
 	SkeinError,
 } from "@skein/kernel";
 import type { JoinHandle, Placer } from "@skein/runtime";
-import { type AddressedSpawns, callAt, findCurrentTask } from "@skein/runtime/seam";
+import { type AddressedSpawns, callAt, despiteAbort, findCurrentTask } from "@skein/runtime/seam";
 import { errnoOf, fileError, isCancelled } from "../file-error.js";
 import {
 	beginOffered,
@@ -94,7 +94,7 @@ export class NodeSource implements FileSource {
 				partLength: () => PART_BYTES,
 				write: (part, idleTimer) => this.#result(calls.spawnFn(writeOffered, at, ticket, part), idleTimer),
 				store: (last, idleTimer) => this.#result(calls.spawnFn(storeOffered, at, ticket, last), idleTimer),
-				discard: (idleTimer) => this.#result(calls.spawnFn(discardOffered, at, ticket), idleTimer),
+				discard: (idleTimer) => despiteAbort(() => this.#result(calls.spawnFn(discardOffered, at, ticket), idleTimer)),
 			};
 		},
 	};
