@@ -1,6 +1,6 @@
 // Tests manifests: what is stored, who signed it, and that nothing else is read than what they list.
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { savedAgain } from "@skein/testkit";
@@ -113,6 +113,21 @@ describe("a file that is opened with its manifest", () => {
 		expect(Buffer.from(await file.read(10, 5)).toString()).toBe("01234");
 		await expect(file.read(65_536, 5)).rejects.toMatchObject({ code: "SKEIN_FILES_CHANGED" });
 	});
+
+	it.each(["file", "http"])(
+		"is still read after its %s mirror was deployed again with the same bytes",
+		async (scheme) => {
+			const manifest = write("list", await makeManifest(data, { block: "64Ki" }));
+			await using server = await startWebServer(folder, { ranges: true });
+			const local = write("deployed", bytes);
+			await using file = await openFile(scheme === "file" ? local : `${server.url}deployed`, {
+				manifest,
+				limit: "1Mi",
+			});
+			utimesSync(join(folder, "deployed"), 1, 1);
+			expect(Buffer.compare(await file.read(0, bytes.length), bytes)).toBe(0);
+		},
+	);
 
 	it("is not opened when it has another size", async () => {
 		const manifest = write("list", await makeManifest(data));

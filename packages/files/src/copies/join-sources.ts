@@ -7,7 +7,7 @@ import {
 	type ReadOrder,
 	realClock,
 } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { errnoOf, fileError } from "../file-error.js";
 import { hashBlocks, type Manifest, nameOfBlocks, sha256 } from "../manifest/manifest.js";
 import { type NamedSource, stateOfFile } from "../open-source.js";
 import { manifestOfPart, SplitSource } from "../parts/split-source.js";
@@ -124,7 +124,13 @@ class VerifiedSource implements FileSource {
 	/** Reads one block. @throws ESTALE if its hash differs from the manifest */
 	async read(path: string, { offset, length }: ReadOrder, idleTimer: IdleTimer): Promise<Uint8Array> {
 		if (this.#version === undefined) await this.stat(path, idleTimer);
-		const bytes = await this.#source.read(path, { version: this.#version ?? "", offset, length }, idleTimer);
+		const read = () => this.#source.read(path, { version: this.#version ?? "", offset, length }, idleTimer);
+		const bytes = await read().catch(async (error) => {
+			if (errnoOf(error) !== "ESTALE") throw error;
+			// A new version may have the same bytes, which the hash shows.
+			await this.stat(path, idleTimer);
+			return read();
+		});
 		if ((await sha256(bytes)) === this.#manifest.hashes[offset / this.#manifest.block]) return bytes;
 		throw fileError("ESTALE", `the content of ${this.#address} does not match its manifest`);
 	}
