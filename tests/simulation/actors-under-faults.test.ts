@@ -106,3 +106,26 @@ it.each([1, 2])(
 	},
 	120_000,
 );
+
+@actor()
+class Greeter {
+	async greet(): Promise<void> {}
+}
+
+it("no actor starts before a partition is decided, although its lookup began before the partition was noticed", async () => {
+	await using cluster = createTestCluster({ nodes: NODES.length, seed: 1 });
+	const { clock } = cluster.program;
+	await cluster.program.run(async () => {
+		await cluster.advance(DECISION);
+		cluster.partition(["node-4"]);
+		const cutAt = clock.now();
+		// The other nodes now ask node-4 for its actors, and wait until they have lost it.
+		void cluster.runtimeOf("node-5")!.shutdown();
+		await cluster.advance(GRACE);
+		const waits = Array.from({ length: 20 }, async (_, key) => {
+			await actorOf(Greeter, `${key}`).greet();
+			return clock.now() - cutAt;
+		});
+		expect(Math.min(...(await Promise.all(waits)))).toBeGreaterThan(DECISION - 2 * GRACE);
+	});
+});

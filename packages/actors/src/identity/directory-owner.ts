@@ -179,7 +179,8 @@ export class DirectoryOwner {
 			// No code of the actor has run on a node that was lost meanwhile.
 			if (status === "lost" && attempt < MAX_ATTEMPTS) continue;
 			await located;
-			if (isOutdated()) throw superseded();
+			// The lookup may have waited for a node until that was lost, and the actor may still live there.
+			if (isOutdated() || this.#partition.isUnsure) throw superseded();
 			const host = this.#nodes.instanceOf(located.node!);
 			try {
 				return await this.#activateAt(host, id, module);
