@@ -8,6 +8,8 @@
  *     that it had lost.
  * P3  A new node does not know which nodes were lost before it came. If the nodes that it meets are cut off, it is cut
  *     off, too.
+ * P4  A node that is lost during the second waiting period was already gone when it was counted. So there is a new
+ *     decision, in which the nodes that were lost before count again.
  */
 import {
 	type Clock,
@@ -70,7 +72,11 @@ interface Known {
 	readonly lostAt?: number;
 	/** It is true if the node does not respond, and may still contradict that it is lost. */
 	readonly isSilent?: boolean;
+	/** It is true if this side has decided to continue without the node, and is in its second waiting period. */
+	readonly isOutvoted?: boolean;
 }
+
+const isMissing = (known: Known | undefined): boolean => known?.lostAt !== undefined && known.isOutvoted !== true;
 
 /** A node as the membership sees it. */
 type SeenNode = NodeView & { readonly saidName?: string };
@@ -81,7 +87,7 @@ export class SplitWatch {
 	readonly #begin: number;
 	/** The other nodes, by instance. */
 	readonly #known = new Map<string, Known>();
-	/** How many of them do not respond. It is counted, because scanning all nodes for each update would take too long. */
+	/** How many of them are missing. It is counted, because scanning all nodes for each update would take too long. */
 	#lost = 0;
 	/** The time at which the other side has ended everything that must be unique. */
 	#safeAt = 0;
@@ -131,11 +137,11 @@ export class SplitWatch {
 	#note(instance: string, known: Known): void {
 		this.#forget(instance);
 		this.#known.set(instance, known);
-		if (known.lostAt !== undefined) this.#lost += 1;
+		if (isMissing(known)) this.#lost += 1;
 	}
 
 	#forget(instance: string): void {
-		if (this.#known.get(instance)?.lostAt !== undefined) this.#lost -= 1;
+		if (isMissing(this.#known.get(instance))) this.#lost -= 1;
 		this.#known.delete(instance);
 	}
 
@@ -144,7 +150,7 @@ export class SplitWatch {
 	 * partition.
 	 */
 	#replace(name: string): void {
-		if (this.#lost === 0) return;
+		if (this.#lost === 0 && this.standing === "whole") return;
 		for (const [instance, { node, lostAt }] of this.#known) {
 			if (lostAt !== undefined && nameOf(node) === name) this.#forget(instance);
 		}
@@ -173,6 +179,8 @@ export class SplitWatch {
 		const left = this.#safeAt - clock.now();
 		if (!this.#isComplete()) this.#wait(this.#isSmaller() ? pause * (1 + HEAD_START) : pause);
 		else if (left > 0) this.#wait(left);
+		// The second waiting period is over, so the decision is final.
+		else if (this.standing === "unsure" && this.#hasDecided) this.#forgetLost();
 		this.#become(this.#timer === undefined ? "whole" : "unsure");
 	}
 
@@ -217,8 +225,9 @@ export class SplitWatch {
 			this.#become("cut-off", DECIDED);
 			return;
 		}
-		this.#forgetLost();
 		const { clock, pause, takeLease } = this.#options;
+		// A lease does not depend on a count.
+		this.#forgetLost({ isFinal: takeLease !== undefined });
 		this.#safeAt = clock.now() + pause * (takeLease === undefined ? 1 : 1 + 2 * HEAD_START);
 	}
 
@@ -234,10 +243,12 @@ export class SplitWatch {
 		return this.#known.size + (isClusterNode(self) ? 1 : 0) < (rules.fewest ?? 0);
 	}
 
-	#forgetLost(): void {
+	#forgetLost({ isFinal = true } = {}): void {
 		this.#hasDecided = true;
-		for (const [instance, { lostAt, isSilent }] of this.#known) {
-			if (lostAt !== undefined && isSilent !== true) this.#forget(instance);
+		for (const [instance, known] of [...this.#known]) {
+			if (known.lostAt === undefined || known.isSilent === true) continue;
+			if (isFinal) this.#forget(instance);
+			else this.#note(instance, { ...known, isOutvoted: true });
 		}
 	}
 
@@ -251,7 +262,8 @@ export class SplitWatch {
 	#isComplete(): boolean {
 		const { strategy, quorum = 1 } = this.#options.rules;
 		if (this.#lost > 0 && !this.#isSmall()) return false;
-		return strategy !== "static-quorum" || this.#members().filter((one) => this.#counts(one)).length >= quorum;
+		if (strategy !== "static-quorum") return true;
+		return this.#members().filter((one) => !one.isLost && this.#counts(one)).length >= quorum;
 	}
 
 	#ends(leaseHeld?: boolean, rules: SplitRules = this.#options.rules): boolean {

@@ -97,8 +97,9 @@ class Nodes {
 		}
 	}
 
-	heal(): void {
-		this.#parts = [];
+	/** Reconnects all nodes, except for these parts. */
+	heal(...parts: string[]): void {
+		this.#parts = parts;
 		this.#meet();
 	}
 
@@ -178,6 +179,30 @@ describe("during a network partition", () => {
 		expect(nodes.standings).toBe("a- b- c+ d+ e+");
 		nodes.pass(3_000);
 		expect(nodes.standings).toBe("a+ b+ c+ d+ e+");
+	});
+
+	it("a node does not continue alone if the one that made its side the majority was already gone (P4)", () => {
+		const nodes = new Nodes({ ...majority, fewest: 3 }, "abc");
+		nodes.cut("a");
+		nodes.pass(1.5 * PAUSE);
+		nodes.cut("c");
+		nodes.heal("c");
+		nodes.pass(6 * PAUSE, () => expect(nodes.standings).not.toContain("c+"));
+		expect(nodes.standings).toBe("a+ b+ c-");
+		nodes.heal();
+		nodes.pass(3 * PAUSE);
+		expect(nodes.standings).toBe("a+ b+ c+");
+	});
+
+	it("a node that joins or restarts after the decision does not delay the side that continues", () => {
+		const nodes = new Nodes(majority, "abcde");
+		nodes.kill("a");
+		nodes.kill("b");
+		nodes.pass(1.5 * PAUSE);
+		nodes.start("a");
+		nodes.start("x");
+		nodes.pass(0.5 * PAUSE);
+		expect(nodes.standings).toBe("c+ d+ e+ a+ x+");
 	});
 
 	it("a short cut changes nothing", () => {
