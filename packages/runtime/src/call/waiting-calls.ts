@@ -10,8 +10,15 @@
  * W5  calls that wait for a node to join have a line of their own. So each call in a line learns that no present node
  *     can run it, or that one can now.
  */
-import type { Clock, NodeView, PlacementRequest } from "@skein/kernel";
-import { type CallQueue, createCallQueue, PriorityQueue, type QueuedCall, type TenantOptions } from "@skein/scheduler";
+import { type Clock, type NodeView, type PlacementRequest, type ResourceAmounts, warnOnce } from "@skein/kernel";
+import {
+	type CallQueue,
+	createCallQueue,
+	PriorityQueue,
+	type QueuedCall,
+	quotasOf,
+	type TenantOptions,
+} from "@skein/scheduler";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { overloaded } from "./placement-errors.js";
 
@@ -166,6 +173,7 @@ interface Turn extends QueuedCall {
 /** Decides whose call goes next when tenants share the cluster: by their weights, and within their quotas. */
 export class TenantTurns {
 	readonly #queue: CallQueue<Turn>;
+	readonly #quotas: Readonly<Record<string, ResourceAmounts>>;
 	readonly #fits: (call: OutgoingCall) => boolean;
 	readonly #waiting = new Map<OutgoingCall, Turn>();
 	/** The calls whose turn has come, until they have ended or wait again. */
@@ -174,6 +182,7 @@ export class TenantTurns {
 	/** @throws SKEIN_SCHEDULER_INVALID */
 	constructor(tenants: Readonly<Record<string, TenantOptions>>, fits: (call: OutgoingCall) => boolean) {
 		this.#queue = createCallQueue<Turn>({ tenants });
+		this.#quotas = quotasOf(tenants);
 		this.#fits = fits;
 	}
 
@@ -187,6 +196,7 @@ export class TenantTurns {
 		const turn = { call, request: call.plan.request };
 		this.#waiting.set(call, turn);
 		this.#queue.add(turn);
+		if (call.plan.amounts !== undefined) this.#warnIfAboveQuota(call, call.plan.amounts);
 	}
 
 	remove(call: OutgoingCall): void {
@@ -218,5 +228,16 @@ export class TenantTurns {
 	reasonFor(call: OutgoingCall): string | undefined {
 		const turn = this.#waiting.get(call);
 		return turn && this.#queue.reasonFor(turn);
+	}
+
+	/** The turn of such a call never comes. */
+	#warnIfAboveQuota({ plan, entry }: OutgoingCall, amounts: ResourceAmounts): void {
+		const { tenant = "" } = plan.request;
+		for (const [name, limit] of Object.entries(this.#quotas[tenant] ?? {})) {
+			if ((amounts[name] ?? 0) <= limit) continue;
+			const why = `needs more ${name} than the whole quota of tenant ${JSON.stringify(tenant)}`;
+			const message = `${entry.id} ${why}, so the call waits until it times out or is aborted. Request less, or raise the quota in \`tenants\``;
+			warnOnce(message, "SKEIN_UNSCHEDULABLE");
+		}
 	}
 }

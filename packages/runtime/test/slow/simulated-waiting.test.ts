@@ -151,6 +151,24 @@ it("with tenants, a call that no node can run waits for one, with one warning th
 	cluster.close();
 });
 
+it("a call that needs more than the whole quota of its tenant waits, with one warning that says why", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const settings = { tenants: { small: { quota: { slots: 1 } } } };
+	const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 4 }, undefined, settings);
+	await cluster.join();
+	const spawn = (slots: number) => cluster.spawn(ID, slots, { resources: { slots }, tenant: "small" });
+	const warnings = () => warn.mock.calls.map(([text]) => String(text)).filter((text) => text.startsWith(ID));
+	spawn(1);
+	spawn(1);
+	await pass(cluster, 200);
+	expect(warnings()).toEqual([]);
+	const calls = [spawn(2), spawn(2)];
+	await pass(cluster, 200);
+	expect(codesOf(calls)).toEqual(["pending", "pending"]);
+	expect(warnings()).toEqual([expect.stringContaining('more slots than the whole quota of tenant "small"')]);
+	cluster.close();
+});
+
 describe.each([
 	["without tenants", {}],
 	["with tenants", { tenants: { big: { weight: 3 } } }],
