@@ -39,6 +39,8 @@ export class FrameSender {
 	/** The number of messages posted. */
 	messages = 0;
 	closed = false;
+	/** Called when a call that was queued has got its position in the ring. */
+	onPlaced: ((call: number, position: number) => void) | undefined;
 	readonly #ring: RingWriter;
 	readonly #port: Pick<MessagePort, "postMessage">;
 	#kept: Frame[] = [];
@@ -84,8 +86,7 @@ export class FrameSender {
 		}
 		if (fits || this.fits(frame)) return this.#place(frame);
 		this.#kept.push(keepFrame(frame));
-		this.retry();
-		return -1;
+		return this.retry();
 	}
 
 	/** A caller that knows when its turn ends can call this, and later `endTurn`. Otherwise a microtask ends the turn. */
@@ -110,18 +111,23 @@ export class FrameSender {
 		if (!this.closed) this.#postMessage(null);
 	}
 
-	/** Called when the receiver may have freed capacity. */
-	retry(): void {
+	/** Called when the receiver may have freed capacity. Returns the position of the newest frame, or -1 if that is still queued. */
+	retry(): number {
 		let sent = 0;
+		let position = -1;
 		for (const frame of this.#kept) {
 			const length = inlineLength(frame);
 			if (!this.#ring.fits(length) && this.#ring.awaitCapacity(length)) break;
-			this.#place(frame);
+			// Posting a large frame moves its bytes away.
+			const call = isCall(frame) ? frameCall(frame.view, frame.start) : undefined;
+			position = this.#place(frame);
+			if (call !== undefined) this.onPlaced?.(call, position);
 			sent += 1;
 		}
-		if (sent === 0) return;
+		if (sent === 0) return -1;
 		this.#kept = this.#kept.slice(sent);
 		this.flush();
+		return this.blocked ? -1 : position;
 	}
 
 	/** Removes a call that waits for capacity, and returns its frame. */

@@ -1,5 +1,6 @@
-import { FrameKind, isSkeinError } from "@skein/kernel";
+import { bareFrame, FrameKind, HEADER_BYTES, isSkeinError } from "@skein/kernel";
 import { afterEach, describe, expect, it } from "vitest";
+import type { WorkerChannel } from "../dist/host/worker-channel.js";
 import { startPool, type TestPool } from "./fixtures/start-pool.js";
 
 let open: TestPool | undefined;
@@ -114,6 +115,21 @@ describe("abort", () => {
 		pool.abort(sent);
 		expect(await sent.reply).toMatchObject({ kind: FrameKind.cancelled, answers: 1 });
 		expect(await call("add", 1, 1).reply).toMatchObject({ value: 2 });
+	});
+
+	it("ends the thread of a loop whose frame had to wait for capacity in the ring", async () => {
+		const { pool, call } = start(1);
+		const first = call("add", 1, 2);
+		const channel = first.channel as WorkerChannel;
+		pool.takeBack(first);
+		// The thread is still starting. The next call fits into the ring, but not after the definition of its function.
+		while (channel.ring.fits(3 * HEADER_BYTES)) channel.send(bareFrame(FrameKind.abort, first.id));
+		const loop = call("busy", Number.POSITIVE_INFINITY);
+		expect(loop).toMatchObject({ phase: "sent", position: -1 });
+		await expect.poll(() => channel.hasStarted(loop), { timeout: 30_000 }).toBe(true);
+		pool.abort(loop, 0);
+		expect((await loop.reply).kind).toBe(FrameKind.lost);
+		expect(await call("add", 3, 4).reply).toMatchObject({ value: 7 });
 	});
 
 	it("is a no-op after the call has completed", async () => {

@@ -111,6 +111,10 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.#owner = owner;
 		this.ring = new RingWriter(openRing(this.ends.toThread));
 		this.#sender = new FrameSender(this.ring, port, SHOW_AT);
+		this.#sender.onPlaced = (id, position) => {
+			const call = owner.find(id);
+			if (call !== undefined) call.position = position;
+		};
 		const findMovable = (id: number): PoolCall | undefined => {
 			const call = owner.find(id);
 			return call?.channel === this && call.key === undefined ? call : undefined;
