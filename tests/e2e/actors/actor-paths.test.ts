@@ -1,9 +1,9 @@
 // Tests that messages between actors keep their promises on each path: through the node, inside a thread, and through a ring.
-import { actorOf, createRuntime, killActor, type Runtime, tell } from "skein";
+import { actorOf, createRuntime, killActor, type Runtime, stopActor, tell } from "skein";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { openRing, spawnIn } from "../../support/actor-threads.js";
 import { userProject } from "../../support/user-project.js";
-import { Flaky, Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
+import { Announcer, Flaky, Fuse, Journal, Receiver, Sender } from "../fixtures/neighbours.js";
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 
@@ -180,6 +180,18 @@ it("tells in a ring arrive while their sender blocks, and reach the next instanc
 	Atomics.notify(seen, seen.length - 1);
 	await expect.poll(() => seen.includes(1_999), { timeout: 60_000 }).toBe(true);
 	expect([...seen.subarray(1, seen[0]! + 1)]).toEqual(upTo(2_000));
+});
+
+it("a message inside a thread does not overtake one in a ring from that thread to itself", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	const stopping = runtime.place().withTimeout("1h").spawnActor(Receiver);
+	const held = stopping.hold();
+	await held.progress.next();
+	const stopped = stopActor(stopping);
+	const announcer = runtime.place().spawnActor(Announcer, stopping);
+	await expect.poll(async () => (await announcer.list()).length, { timeout: 30_000 }).toBe(2);
+	await Promise.allSettled([killActor(stopping), held, stopped]);
+	expect(await announcer.list()).toEqual([0, 1]);
 });
 
 it.each([true, false])("tells to a busy actor outlive the thread of their sender, with direct: %s", async (direct) => {

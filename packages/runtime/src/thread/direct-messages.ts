@@ -3,6 +3,8 @@
  *
  * M1  a message takes a direct path only if no earlier one of this thread to that actor is still in flight through the node. The inbox of
  *     the receiver keeps the order in the other direction.
+ * M2  while an actor of this thread does not accept messages, they may take a ring from this thread to itself. As long as that link
+ *     lasts, no message goes straight into the inbox, where it would overtake them.
  */
 import { textsOf } from "@skein/codec";
 import { type Frame, keepFrame } from "@skein/kernel";
@@ -53,6 +55,8 @@ export class DirectMessages {
 	readonly #relayed = new RelayedMessages();
 	/** By the keys of their calls. */
 	readonly #peers = new Map<number | undefined, Peer>();
+	/** The newest link for each key, also after its ring was closed. */
+	readonly #links = new Map<number | undefined, RingLink>();
 
 	constructor(host: MessageHost) {
 		this.#host = host;
@@ -68,8 +72,9 @@ export class DirectMessages {
 		const receiver = call.to!.receiver!;
 		const mayBypass = isAllowed && mayBeDirect(call) && !host.tasks.avoids(call.sequence);
 		const isHere = mayBypass && receiver.isIn(host, call.to!.key);
+		const isNext = isHere && !this.#relayed.has(receiver) && !this.#hasLink(call);
 		// The reference may be older than the class in this thread.
-		if (isHere && !this.#relayed.has(receiver) && realmFunctions.list[call.entry.index] === call.entry) {
+		if (isNext && realmFunctions.list[call.entry.index] === call.entry) {
 			const head = textsOf(args[0]);
 			// The function of an actor gets a copy of the array, so the same one can be sent again.
 			const plain = head === args[0] ? args : args.with(0, head);
@@ -80,6 +85,12 @@ export class DirectMessages {
 		}
 		const peer = mayBypass && !isHere && this.#fitsRing(call, args[0], parent) ? this.#connect(call) : undefined;
 		return this.#sendAway(record, args, parent, peer);
+	}
+
+	/** See M2. */
+	#hasLink({ to }: OutgoingCall): boolean {
+		const link = this.#links.get(to!.key);
+		return link !== undefined && link.state !== "done";
 	}
 
 	/** Tries the ring to that thread. Otherwise it counts the message as in flight through the node (M1). */
@@ -132,6 +143,7 @@ export class DirectMessages {
 		link.open(rings.channel);
 		peer.link?.ring.close();
 		peer.link = link;
+		this.#links.set(call.to!.key, link);
 		peer.bypassed = 0;
 		return peer;
 	}
