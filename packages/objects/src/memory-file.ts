@@ -147,6 +147,8 @@ export class OpenMemoryFile {
 
 	/** Nobody may read the bytes before this. @throws the system error if there is no memory for them */
 	write(bytes: Uint8Array, at: number): void {
+		// Another file may have the descriptor by now.
+		if (this.#isClosed) throw new Error("the file is closed");
 		const { file } = this.place;
 		for (let done = 0; done < bytes.length; )
 			done += writeSync(file, bytes, done, bytes.length - done, START + at + done);

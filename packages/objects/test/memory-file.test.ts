@@ -75,3 +75,13 @@ it("a shared value is copied out of its file if V8 gives no memory to map it ove
 	expect([memory instanceof SharedArrayBuffer, start, new Uint8Array(memory).at(-1)]).toEqual([true, 0, 8]);
 	expect(() => file.map()).toThrow("the file is closed");
 });
+
+it("a part that arrives after its object was released is not written into the file that has its descriptor now", () => {
+	const released = OpenMemoryFile.createNew(SIZE)!;
+	const bytes = new ArrivingBytes(released, { occupy: () => undefined, free: () => undefined }, 0);
+	bytes.release();
+	const next = OpenMemoryFile.createNew(SIZE)!;
+	expect(() => bytes.add(Uint8Array.of(9))).toThrow("the file is closed");
+	expect(new Uint8Array(next.map())[0]).toBe(0);
+	next.close();
+});
