@@ -56,6 +56,17 @@ it.each([undefined, SECRET])(
 	},
 );
 
+it("drops an empty message, and stays open", async () => {
+	const numbers = await open(0);
+	const friend = await open(numbers.port);
+	send(friend, 1);
+	friend.to.commit(friend.to.claim(), 0);
+	send(friend, 2);
+	await expect.poll(() => take(numbers)).toBe(1);
+	await expect.poll(() => (numbers.to.isClosed ? "closed" : take(numbers))).toBe(2);
+	expect(numbers.from.dropped).toBe(1);
+});
+
 it("ignores what is repeated, and counts what is missing", async () => {
 	const numbers = await open(0);
 	const friend = await open(numbers.port);

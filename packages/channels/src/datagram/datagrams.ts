@@ -122,7 +122,8 @@ export class Datagrams {
 			const message = Buffer.from(this.to.memory.shared, start, this.to.length(slot));
 			const datagram = this.#write(message);
 			this.to.release(slot);
-			await this.#send(datagram);
+			// An empty message would close the channel. Its sequence number is skipped, so receivers count it as dropped.
+			if (message.length > 0) await this.#send(datagram);
 		}
 		for (const delayMs of CLOSE_DELAYS_MS) {
 			if (this.#isOver) break;
