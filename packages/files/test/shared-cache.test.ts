@@ -80,3 +80,11 @@ it.each([{}, { share: "1Mi" }])("warming fails if the disk is full, with the opt
 		message: expect.stringContaining("the disk is full"),
 	});
 });
+
+it("warming names the cause if a web server does not support range requests", async () => {
+	writeFileSync(join(place, "whole"), block);
+	await using server = await startWebServer(place, { ranges: false });
+	await expect(warmCache(`${server.url}whole`, { cache: join(place, "no-ranges") })).rejects.toThrow(
+		/does not support range requests.*skein cp/,
+	);
+});

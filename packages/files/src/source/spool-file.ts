@@ -28,6 +28,7 @@ export interface SpooledFile {
 
 export interface SpoolOptions {
 	readonly url: string;
+	/** 0 if the caller has no use for a download. */
 	readonly maxBytes: number;
 	readonly idleTimer: IdleTimer;
 }
@@ -72,10 +73,11 @@ async function fill(
 			idleTimer.signal.throwIfAborted();
 			idleTimer.heard();
 			if (spool.size + chunk.length > maxBytes) {
-				throw fileError(
-					"EFBIG",
-					`${url} does not support range requests and has more than ${maxBytes} bytes; raise the limit to read it`,
-				);
+				const remedy =
+					maxBytes === 0
+						? ", so it cannot be cached, mounted or listed; download it with skein cp"
+						: ` and has more than ${maxBytes} bytes; raise the limit to read it`;
+				throw fileError("EFBIG", `${url} does not support range requests${remedy}`);
 			}
 			await spool.append(chunk).catch((error) => {
 				throw asWriteError(error, `the download of ${url} into ${tmpdir()}`);
