@@ -40,6 +40,15 @@ it("a listener that comes from a faster gateway gets no event twice", () => {
 	expect(seen).toEqual([5]);
 });
 
+it("a listener that is ahead in a later series does not get that series again after a late event of the earlier one", () => {
+	const { send, listen } = createMirror();
+	send(OLD, 1, 7);
+	const seen = listen(`${NEW}.4`);
+	send(OLD, 8, 8);
+	send(NEW, 1, 5);
+	expect(seen.slice(seen.lastIndexOf(-1))).toEqual([-1, 5]);
+});
+
 it("the log of an earlier series that turns up late is a gap, and is not replayed", () => {
 	const { send, listen } = createMirror();
 	const seen = listen();

@@ -124,8 +124,10 @@ export class LogMirror {
 		if (this.listeners.size === 0) return;
 		const batches = batchesAfter(slice, seen, missed);
 		for (const listener of this.listeners) {
-			const own = listener.ahead?.series === slice.series ? listener.ahead.number : 0;
-			if (own <= lastOf(slice)) listener.ahead = undefined;
+			const { ahead } = listener;
+			const own = ahead?.series === slice.series ? ahead.number : 0;
+			// A late slice of an earlier series does not reach the listener's position.
+			if (ahead !== undefined && ahead.series <= slice.series && own <= lastOf(slice)) listener.ahead = undefined;
 			this.#deliver(listener, own > seen ? batchesAfter(slice, own, missed) : batches);
 		}
 	}
