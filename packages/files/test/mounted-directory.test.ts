@@ -19,7 +19,7 @@ const FILE = { kind: "file", size: 0, modified: 0, version: "1" } as const;
 const DRAFT = { write: async () => undefined, close: async () => FILE, discard: async () => undefined };
 
 /** `ask` sends a request, by default for the root, and resolves with the body of the reply. */
-function mountWith(list?: MountedTree["list"], writing: object = {}) {
+function mountWith(list?: MountedTree["list"], writing: object = {}, stat?: MountedTree["stat"]) {
 	const folder = mkdtempSync(join(tmpdir(), "skein-mounted-"));
 	const clock = createVirtualClock();
 	const lines: string[] = [];
@@ -30,7 +30,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}) {
 	const mounted = new MountedDirectory({
 		tree: {
 			list,
-			stat: async () => FILE,
+			stat: stat ?? (async () => FILE),
 			writing: { begin: async () => DRAFT, hasLink: async () => false, ...writing },
 		} as unknown as MountedTree,
 		owner: { user: 0, group: 0, mayWrite: true },
@@ -188,6 +188,19 @@ it("a file that is written while its directory is renamed is stored under the ne
 	clock.advance(1_000);
 	await closed;
 	expect(stored).toEqual(["new/file"]);
+});
+
+it("a renamed directory does not become stale because of a late response about the one that had its name", async () => {
+	const directory = (inode: number) => ({ ...FILE, kind: "folder", version: `1-${inode}-0-0-0` }) as const;
+	const stat = vi.fn<MountedTree["stat"]>(async () => directory(2));
+	const { ask, clock } = mountWith(undefined, { rename: async () => undefined }, stat);
+	const inode = numberAt(await ask(Op.lookup, withText("new")), 0);
+	stat.mockImplementationOnce(() => wait(clock, 1_000).then(() => directory(1)));
+	const late = ask(Op.lookup, withText("current"));
+	await ask(Op.rename, withText("new\0current", 1));
+	clock.advance(1_000);
+	await late;
+	expect(await ask(Op.getattr, numbers(0), inode)).not.toHaveLength(0);
 });
 
 it("a file whose changes were not stored replaces no other until it is written again (S4)", async () => {

@@ -147,6 +147,8 @@ export class Inodes {
 		for (const moved of all.filter((one) => isWithin(one.path, path))) {
 			this.#byPath.delete(moved.path);
 			moved.path = to + moved.path.slice(path.length);
+			// A request in flight for the new path may report another directory, whose identity this one must not take.
+			if (moved.seen?.kind === "folder") moved.sequence = this.nextSequence();
 			this.remove(moved.path);
 			this.#byPath.set(moved.path, moved);
 		}
