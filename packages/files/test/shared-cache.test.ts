@@ -7,6 +7,7 @@ import { afterAll, expect, it, vi } from "vitest";
 import { type BlockDirectory, DiskCache, nameOf } from "../src/cache/disk-cache.js";
 import { encrypted, openShare } from "../src/cache/shared-cache.js";
 import { warmCache } from "../src/cache/warm-cache.js";
+import { diskSlots } from "../src/descriptor-slots.js";
 import { openFile } from "../src/open-file.js";
 import { startWebServer } from "./web-server.js";
 
@@ -87,4 +88,17 @@ it("warming names the cause if a web server does not support range requests", as
 	await expect(warmCache(`${server.url}whole`, { cache: join(place, "no-ranges") })).rejects.toThrow(
 		/does not support range requests.*skein cp/,
 	);
+});
+
+it.each([
+	["no file descriptor is free for a block", "EMFILE", "1Mi"],
+	["the cache is cleared meanwhile", "ENOENT", "1Mi"],
+	["the files fit only without the headers of their blocks", undefined, block.length],
+])("warming fails if %s", async (_, code, limit) => {
+	writeFileSync(join(place, "skipped"), block);
+	await using server = await startWebServer(place, { ranges: true });
+	using slots = vi.spyOn(diskSlots, "use");
+	if (code !== undefined) slots.mockRejectedValueOnce(Object.assign(new Error(code), { code }));
+	const cache = mkdtempSync(join(place, "skipped-"));
+	await expect(warmCache(`${server.url}skipped`, { cache, limit })).rejects.toThrow("is not fully cached");
 });

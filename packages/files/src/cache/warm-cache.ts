@@ -1,11 +1,12 @@
 /** Prefetches a file or a whole directory into a cache, so that later reads do not wait. */
 import { realClock } from "@skein/kernel";
-import { fileError } from "../file-error.js";
+import { fileError, nameBelow } from "../file-error.js";
 import { filesBelow } from "../list-directory.js";
 import { type DirectoryOptions, openDirectory } from "../open-file.js";
 import { OpenedFile } from "../read/opened-file.js";
 import { readSettings } from "../read/read-settings.js";
 import { withRetries } from "../with-retries.js";
+import { BlockCache } from "./block-cache.js";
 
 export interface WarmOptions extends DirectoryOptions {
 	readonly cache: string;
@@ -24,7 +25,7 @@ export interface WarmProgress {
 /** How many files are fetched at the same time. */
 const CONCURRENCY = 4;
 
-/** @throws SKEIN_FILES_LIMIT if the files do not fit into the cache or its disk fails, and the errors of `openFile` */
+/** @throws SKEIN_FILES_LIMIT if the files do not fit into the cache or it lacks a block afterwards, and the errors of `openFile` */
 export async function warmCache(
 	from: string | readonly string[],
 	{ onProgress, ...options }: WarmOptions,
@@ -69,6 +70,14 @@ export async function warmCache(
 		await Promise.all(Array.from({ length: CONCURRENCY }, worker));
 		await settings.cache.written();
 		checkDisk();
+		// A write can be skipped, and a block evicted, without a failure. This view of the cache has no memory in front.
+		const onDisk = { ...fileOptions, cache: new BlockCache(0, disk) };
+		const missing = found.find((file) => !new OpenedFile({ ...onDisk, ...file }).has(0, file.state.size));
+		if (missing !== undefined && !source.isHere)
+			throw fileError(
+				"ENOSPC",
+				`${nameBelow(address, missing.path)} is not fully cached, because blocks were skipped or evicted; try again, with a higher limit for the cache or for open files`,
+			);
 		return { files: found.length, done, total };
 	} finally {
 		await source.close();
