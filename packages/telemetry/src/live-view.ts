@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { type NodeView, realClock, type Timer } from "@skein/kernel";
 import type { ObservedRuntime } from "@skein/runtime";
 import { LoopDelay } from "./loop-delay.js";
+import { residentBytes } from "./resident-bytes.js";
 
 const UPDATE_INTERVAL_MS = 1_000;
 /** The maximum number of tasks, and of functions, in one event. */
@@ -76,7 +77,7 @@ export class LiveView {
 			queued,
 			ran,
 			delay: this.#delay.take()["1"],
-			memory: process.memoryUsage.rss(),
+			memory: residentBytes(),
 			outcomes: { ok: sum("ok"), threw: sum("threw"), cancelled: sum("cancelled"), lost: sum("lost") },
 			functions: functions.slice(0, MAX_ROWS),
 			...this.#runtime.tasks(MAX_ROWS),

@@ -2,6 +2,7 @@
 import { realDate } from "@skein/kernel";
 import type { Durations, FunctionFigures, KnownState, ObservedRuntime } from "@skein/runtime";
 import type { LoopDelay } from "./loop-delay.js";
+import { residentBytes } from "./resident-bytes.js";
 import { SERVICE_HELP } from "./service-help.js";
 import { version } from "./version.js";
 
@@ -38,7 +39,7 @@ export function writeMetrics(runtime: ObservedRuntime): string {
 			"Memory that calls have reserved on this node, in bytes.",
 			reserved("memory"),
 		],
-		["skein_resident_memory_bytes", "gauge", "Resident memory of this process, in bytes.", process.memoryUsage.rss()],
+		["skein_resident_memory_bytes", "gauge", "Resident memory of this process, in bytes.", residentBytes()],
 		["skein_links", "gauge", "Open links to other nodes and programs.", metrics.links],
 		["skein_link_sent_bytes_total", "counter", "Bytes sent on links to other processes.", metrics.traffic.sent],
 		[

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { createRuntime, provideControl, type Runtime } from "@skein/runtime";
 import { distributed, subscribeToNodeLog } from "@skein/runtime/seam";
 import { type FunctionHandler, serveControl } from "@skein/telemetry";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 
 interface Answer {
 	readonly status: number | undefined;
@@ -110,6 +110,13 @@ describe("the control address of a node", () => {
 		const { body } = await ask("/events", { cookie });
 		const { replaced } = JSON.parse(body.slice("data: ".length)) as { replaced: object[] };
 		expect(replaced).toEqual([{ time: expect.any(String), node: "b", reason: "Cart restarts" }]);
+	});
+
+	it.each(["/metrics", "/events"])("serves %s while the process has no free file descriptor", async (path) => {
+		using _rss = vi.spyOn(process.memoryUsage, "rss").mockImplementation(() => {
+			throw new Error("EMFILE: too many open files, uv_resident_set_memory");
+		});
+		expect((await ask(path, { cookie })).body).toContain("memory");
 	});
 
 	it("sends names as data, never as a part of the page", async () => {
