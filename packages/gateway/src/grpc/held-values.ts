@@ -130,8 +130,13 @@ export class HeldValues {
 }
 
 /** The progress stream ends with the task. Awaiting the handle would fetch the result. */
-async function endOf({ progress }: JoinHandle<unknown>): Promise<void> {
-	for await (const _ of progress);
+async function endOf(handle: JoinHandle<unknown>): Promise<void> {
+	try {
+		for await (const _ of handle.progress);
+	} catch {
+		// A report that cannot be decoded here ends the stream early.
+		await handle.outcome();
+	}
 }
 
 /** Returns the shared value if it has the type, or a copy if it needs a conversion, such as from an array to a set. */
