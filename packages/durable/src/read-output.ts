@@ -51,6 +51,7 @@ export async function stateOf<S>(find: Find): Promise<S | undefined> {
 /**
  * @param signal ends the wait for further items
  * @param known the generation of the run. Default: that of the run which has the id at the first read
+ * @returns undefined if the run has completed, and otherwise the status with which its items have ended
  * @throws SKEIN_DURABLE_UNKNOWN, also if the run has expired and a later one has taken its id
  */
 export async function* itemsOf<V>(
@@ -58,7 +59,7 @@ export async function* itemsOf<V>(
 	{ from = 0, throwsFailure = false }: ReadOptions = {},
 	signal?: AbortSignal,
 	known?: number,
-): AsyncGenerator<StreamItem<V>, void> {
+): AsyncGenerator<StreamItem<V>, string | undefined> {
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
 	const id = await find();
 	for (let next = from, cursor = 0, generation = known, hasCompleted = false; ; ) {
@@ -68,11 +69,15 @@ export async function* itemsOf<V>(
 		signal?.addEventListener("abort", abort);
 		const page = await awaitOtherRun(call).finally(() => signal?.removeEventListener("abort", abort));
 		if (page === undefined) {
-			if (hasCompleted) return;
-			hasCompleted = (await spawnBlocking(durableCalls.status, id, generation)) === "completed";
+			if (hasCompleted) return undefined;
+			const status = await spawnBlocking(durableCalls.status, id, generation);
+			hasCompleted = status === "completed";
 			// The end that the read has found may have been a failure, and a retry may have written more.
 			if (hasCompleted) continue;
-			if (!throwsFailure) return yield* missingMarks(id, next);
+			if (!throwsFailure) {
+				yield* missingMarks(id, next);
+				return status;
+			}
 			const end = await awaitOtherRun(spawnBlocking(durableCalls.end, id, false));
 			// The run was retried meanwhile, and may have written more.
 			if (end.status === "completed") continue;

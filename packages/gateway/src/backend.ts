@@ -62,7 +62,7 @@ export interface RunItem {
 export interface StoredRuns {
 	/**
 	 * The run's function, its key, and the id by which it is read. The generation distinguishes the runs that have had
-	 * this id, and is 0 if the run has none. With it, `status` and `stream` fail once a later run has taken the id.
+	 * this id, and is 0 if the run has none. With it, `stream` fails once a later run has taken the id.
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
 	functionOf(
@@ -72,8 +72,7 @@ export interface StoredRuns {
 	hasLink(run: string, signal: string, secret: string): Promise<boolean>;
 	/** @throws SKEIN_DURABLE_UNKNOWN, also if the run has ended */
 	signal(run: string, signal: string, value: unknown): Promise<void>;
-	status(run: string, generation: number): Promise<string>;
 	state(run: string): Promise<unknown>;
-	/** Ends with the run, and fails when the signal fires. */
-	stream(run: string, from: number, signal: AbortSignal, generation: number): AsyncIterable<RunItem>;
+	/** Ends with the run, and returns its status then, which a retry may already have changed. Fails when the signal fires. */
+	stream(run: string, from: number, signal: AbortSignal, generation: number): AsyncGenerator<RunItem, string>;
 }

@@ -63,9 +63,9 @@ export interface Grant extends Account {
 export interface RunGrant extends Account {
 	/** Distinguishes the runs that have had the same id. 0 if the run has none. */
 	readonly generation: number;
-	status(): Promise<string>;
 	state(): Promise<unknown>;
-	stream(from: number, signal: AbortSignal): AsyncIterable<RunItem>;
+	/** Returns the status with which the items have ended. */
+	stream(from: number, signal: AbortSignal): AsyncGenerator<RunItem, string>;
 }
 
 interface Caller {
@@ -173,7 +173,6 @@ export class Sessions {
 		return {
 			...this.#accountOf(identity, name),
 			generation,
-			status: () => runs.status(found.id, generation),
 			state: () => runs.state(found.id),
 			stream: (from, signal) => runs.stream(found.id, from, signal, generation),
 		};

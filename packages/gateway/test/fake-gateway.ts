@@ -53,10 +53,10 @@ function fakeBackend() {
 				key: "17",
 				generation: stored.generation,
 			}),
-			status: async (_: string, generation: number) => (generation === stored.generation ? "completed" : "other"),
 			async *stream(_: string, offset: number, signal: AbortSignal, generation: number) {
 				yield { offset, value: generation };
 				if (stored.isOpen) await once(signal, "abort");
+				return generation === stored.generation ? "completed" : "other";
 			},
 			// A run of a transaction has another id in the store than in its handle.
 			state: async (id: string) => id === "stored" && "packed",

@@ -34,10 +34,13 @@ async function serve(settings: Partial<ConnectionOptions["settings"]> = {}) {
 		if (token === "expired") throw new SkeinError("SKEIN_GATEWAY_ACCESS", "refused");
 		return { listen, method: (name: string) => (name === "count" ? count : fakeFunction([], name, run)) };
 	});
-	async function* stream(offset: number) {
-		yield { offset, value: 1n };
-	}
-	const stored = async (id: string) => ({ stream, status: async () => id, state: async () => new Date(1) });
+	const stored = async (status: string) => ({
+		async *stream(offset: number) {
+			yield { offset, value: 1n };
+			return status;
+		},
+		state: async () => new Date(1),
+	});
 	const open = ({ token }: Credentials) => ({ actor: () => authorize(token), run: stored }) as unknown as Session;
 	const clock = createVirtualClock();
 	const limits = new CallLimits({ maxCalls: 100, callsPerSecond: 0 });

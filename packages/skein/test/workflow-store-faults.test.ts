@@ -2,9 +2,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { RunMemory, type RunStore } from "@skein/durable/service";
 import { type ErrorCode, realClock, SkeinError } from "@skein/kernel";
+import { Runtime } from "@skein/runtime";
 import { afterEach, expect, it, vi } from "vitest";
 import { currentRun, durable, step } from "../src/durable.js";
 import { distributed } from "../src/index.js";
+import { storedRuns } from "../src/internal/dashboard-jobs.js";
 import { explore } from "../src/testing.js";
 
 const sample = await new RunMemory({ now: () => 0, lease: 1, keep: 1 }).open(realClock);
@@ -67,4 +69,21 @@ it("a stream has the last items of a failed run that is retried and completes be
 			return page;
 		});
 		expect((await run.stream!().next()).value).toEqual({ offset: 0, value: "whole" });
+	}));
+
+it("a gateway's stream does not end as completed if it lacks the items of a retry", () =>
+	simulate(async () => {
+		tries = 0;
+		const run = await durable().spawnFn(answer);
+		await expect(run.result()).rejects.toThrow("model down");
+		// A reader that has items looks for missing marks after it has read the status.
+		vi.spyOn(stores, "lastOutput").mockImplementationOnce(async function (this: RunStore, ...args) {
+			await this.retry(run.id);
+			await this.ended(run.id, undefined);
+			return this.lastOutput(...args);
+		});
+		const runs = storedRuns(Runtime.current());
+		const { id, generation } = await runs.functionOf(run.id);
+		const end = await runs.stream(id, 1, new AbortController().signal, generation).next();
+		expect([end, await run.status()]).toEqual([{ done: true, value: "failed" }, "completed"]);
 	}));

@@ -54,7 +54,10 @@ async function sendItems(
 	// Some proxies hold the headers back until the body starts.
 	response.write(":\n\n");
 	try {
-		for await (const item of run.stream(from, ended)) {
+		const items = run.stream(from, ended);
+		let next = await items.next();
+		for (; next.done !== true; next = await items.next()) {
+			const item = next.value;
 			const event =
 				item.discardFrom === undefined
 					? `data: ${writeJson(item.value, false)}`
@@ -64,7 +67,7 @@ async function sendItems(
 				run.generation === 0 ? "" : `id: ${item.offset}@${run.generation}\nevent: position\ndata: null\n\n`;
 			await writeEvent(response, `id: ${item.offset}\n${event}\n\n${position}`, ended);
 		}
-		endWith(response, `event: end\ndata: ${JSON.stringify({ status: await run.status() })}\n\n`);
+		endWith(response, `event: end\ndata: ${JSON.stringify({ status: next.value })}\n\n`);
 	} catch (error) {
 		// At shutdown the stream just stops, and its client resumes at another gateway.
 		response.end(ended.aborted ? "" : errorEvent(error));

@@ -5,7 +5,10 @@ import type { RunGrant } from "../sessions.js";
 
 /** Yields the items as `toWire` returns them. @throws SKEIN_GATEWAY_RUN, SKEIN_CODEC_UNSENDABLE */
 export async function* readRun(run: RunGrant, from: number, signal: AbortSignal): AsyncGenerator<unknown, void> {
-	for await (const item of run.stream(from, signal)) {
+	const items = run.stream(from, signal);
+	let next = await items.next();
+	for (; next.done !== true; next = await items.next()) {
+		const item = next.value;
 		try {
 			yield toWire(item);
 		} catch (cause) {
@@ -13,7 +16,7 @@ export async function* readRun(run: RunGrant, from: number, signal: AbortSignal)
 			throw new SkeinError("SKEIN_CODEC_UNSENDABLE", message, { cause });
 		}
 	}
-	const status = await run.status();
+	const status = next.value;
 	if (status !== "completed")
 		throw new SkeinError("SKEIN_GATEWAY_RUN", `the stream is incomplete, because the run has the status "${status}"`);
 }

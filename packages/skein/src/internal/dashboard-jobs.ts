@@ -43,8 +43,6 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).functionOf, run),
 	hasLink: async (run, signal, secret) =>
 		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).hasLink, run, signal, secret),
-	status: async (run, generation) =>
-		callHere(runtime.place()).spawnFn((await import("@skein/durable/service")).durableCalls.status, run, generation),
 	async state(run) {
 		const { stateOf } = await import("@skein/durable/service");
 		return runtime.run(() => stateOf(() => run));
@@ -52,7 +50,8 @@ export const storedRuns = (runtime: Runtime): StoredRuns => ({
 	async *stream(run, from, signal, generation) {
 		const items = (await import("@skein/durable/service")).itemsOf(() => run, { from }, signal, generation);
 		// A generator continues in the async context of its reader.
-		yield* { [Symbol.asyncIterator]: () => ({ next: () => runtime.run(() => items.next()) }) };
+		const status = yield* { [Symbol.asyncIterator]: () => ({ next: () => runtime.run(() => items.next()) }) };
+		return status ?? "completed";
 	},
 	async signal(run, signal, value) {
 		const { durableRun } = await import("@skein/durable");
