@@ -242,7 +242,13 @@ export class Member implements NodeView {
 			this.#applyState(message.state);
 		} else if (message.kind === "functions") {
 			// A function that was registered during the handshake is reported twice. It keeps its first index.
-			this.#offer(message.functions.filter(({ id }) => !this.#offers.has(id)));
+			const { functions, first } = message;
+			if (first === undefined) this.#offer(functions.filter(({ id }) => !this.#offers.has(id)));
+			else {
+				// Earlier messages may have been lost with another link.
+				this.#offered = Math.max(this.#offered, first);
+				this.#offer(functions.slice(this.#offered - first));
+			}
 		} else if (message.kind === "beat") this.beatPort = message.port;
 		else if (message.kind === "goodbye") this.#hasSentGoodbye = true;
 		else if (message.kind === "description") {

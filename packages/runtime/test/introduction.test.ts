@@ -1,4 +1,6 @@
+import { Member } from "@skein/cluster";
 import type { ControlMessage, NodeDescription, NodeState } from "@skein/kernel";
+import type { RegisteredFunction } from "@skein/registry";
 import { createVirtualClock } from "@skein/testkit";
 import { defaultLinkLimits } from "@skein/transport";
 import { describe, expect, it } from "vitest";
@@ -10,8 +12,9 @@ function open() {
 	let state: NodeState = { free: {}, running: 0, draining: false };
 	let description: NodeDescription = { name: "a", labels: {}, taints: [], capacity: {}, threads: 1 };
 	const told: ControlMessage[] = [];
+	const list: RegisteredFunction[] = [];
 	const introduction = new Introduction({
-		functions: { list: [] },
+		functions: { list },
 		broadcast: (message) => told.push(message),
 		clock,
 		limits: defaultLinkLimits,
@@ -29,6 +32,11 @@ function open() {
 		clock,
 		told,
 		introduction,
+		list,
+		register: (id: string, over?: Partial<RegisteredFunction>) => {
+			list.push(registeredAs(id, { ...over, index: list.length }));
+			introduction.registered(list.at(-1)!);
+		},
 		run: (running: number) => {
 			state = { ...state, running };
 			introduction.stated();
@@ -75,5 +83,46 @@ describe("what changed while a link shook hands", () => {
 			{ kind: "state", state: { running: 3 } },
 			{ kind: "description", node: { labels: { zone: "b" } } },
 		]);
+	});
+});
+
+describe("a peer has the index of a function that was registered late (W42)", () => {
+	const meet = (introduction: Introduction): Member => {
+		const hello = introduction.hello();
+		const peer = new Member({ ...hello, name: "a" }, () => true);
+		peer.meet(hello);
+		return peer;
+	};
+	const indexesAfter = (peer: Member, messages: readonly ControlMessage[], ids: readonly string[]) => {
+		for (const message of messages) if (message.kind === "functions") peer.receive(message);
+		return ids.map((id) => peer.offer(id)?.index);
+	};
+
+	it("if a second default export has changed its id before the handshake", () => {
+		const { introduction, list, register, told } = open();
+		register("default", { fullId: "a/default" });
+		Object.assign(list[0]!, { id: "a/default" });
+		register("b/default");
+		const peer = meet(introduction);
+		const missed = introduction.sinceHello();
+		register("f");
+		expect(indexesAfter(peer, [...missed, told.at(-1)!], ["a/default", "b/default", "f"])).toEqual([0, 1, 2]);
+	});
+
+	it("if its id is an alias of an earlier one", () => {
+		const { introduction, register, told } = open();
+		const peer = meet(introduction);
+		register("f", { options: { aliases: ["g"] } });
+		register("g");
+		register("h");
+		expect(indexesAfter(peer, told, ["f", "g", "h"])).toEqual([0, 1, 2]);
+	});
+
+	it("if an earlier message was lost with one of two links", () => {
+		const { introduction, register, told } = open();
+		const peer = meet(introduction);
+		register("f");
+		register("g");
+		expect(indexesAfter(peer, told.slice(1), ["g"])).toEqual([1]);
 	});
 });

@@ -79,8 +79,8 @@ export interface NodeChange {
 
 /** What a node reports about itself. The receiver keeps it in its entry for that node. */
 export type NodeUpdate =
-	/** Functions registered since the handshake. Their indexes continue the earlier ones. */
-	| { readonly kind: "functions"; readonly functions: readonly OfferedFunction[] }
+	/** Functions registered since the handshake. Their indexes begin at `first`, or else continue the earlier ones. */
+	| { readonly kind: "functions"; readonly functions: readonly OfferedFunction[]; readonly first?: number }
 	| { readonly kind: "state"; readonly state: NodeState }
 	/** The sender's heartbeat port. A separate thread responds there whether the sender is alive, when its links are silent. */
 	| { readonly kind: "beat"; readonly port: number }

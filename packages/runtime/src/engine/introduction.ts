@@ -35,6 +35,7 @@ export interface IntroductionOptions {
 
 interface Registered {
 	readonly offered: OfferedFunction;
+	readonly index: number;
 	readonly at: number;
 }
 
@@ -77,8 +78,8 @@ export class Introduction {
 		const offered = offer(added, this.#options.services);
 		const [oldest] = this.#registered;
 		if (oldest !== undefined && !this.#isRecent(oldest.at)) this.#registered = this.#missed();
-		this.#registered.push({ offered, at: this.#options.clock.now() });
-		this.#options.broadcast({ kind: "functions", functions: [offered] });
+		this.#registered.push({ offered, index: added.index, at: this.#options.clock.now() });
+		this.#options.broadcast({ kind: "functions", functions: [offered], first: added.index });
 	}
 
 	/** Called when the calls that run here have changed. */
@@ -104,7 +105,8 @@ export class Introduction {
 		const missed = this.#missed();
 		const messages: ControlMessage[] = [];
 		if (this.#isRecent(this.#statedAt)) messages.push({ kind: "state", state: node.state() });
-		if (missed.length > 0) messages.push({ kind: "functions", functions: missed.map(({ offered }) => offered) });
+		if (missed.length > 0)
+			messages.push({ kind: "functions", functions: missed.map(({ offered }) => offered), first: missed[0]!.index });
 		if (this.#isRecent(this.#describedAt)) messages.push({ kind: "description", node: node.description });
 		return messages;
 	}

@@ -36,6 +36,7 @@ const messages: readonly ControlMessage[] = [
 			{ id: "app/ü.g", contract: "", serves: [], aliases: [] },
 		],
 	},
+	{ kind: "functions", functions: [{ id: "app/h", contract: "", serves: [], aliases: [] }], first: 2 },
 	{ kind: "state", state: { free: { cpu: 0.5, memory: 2 ** 41 }, running: 12, draining: true } },
 	{ kind: "goodbye", reason: "rolling update" },
 ];

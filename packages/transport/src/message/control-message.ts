@@ -61,7 +61,7 @@ const cut = (text: string): string => text.slice(0, 1_000);
 const MAX_PORT = 65_535;
 
 const CONTROL_RULES: FieldRules = {
-	1: { max: 1, fields: { 1: functionsRule } },
+	1: { max: 1, fields: { 1: functionsRule, 2: scalar } },
 	2: stateRule,
 	3: { max: 1, fields: { 1: { max: 1 } } },
 	4: { max: 1, fields: { 1: { max: 1 }, 2: { max: 1 }, 3: { max: 1 } } },
@@ -83,7 +83,7 @@ export function encodeControl(message: ControlMessage | CloseMessage): Uint8Arra
 function toWire(message: ControlMessage | CloseMessage): wire.Control["message"] {
 	switch (message.kind) {
 		case "functions":
-			return { $case: "functions", value: { functions: fromFunctions(message.functions) } };
+			return { $case: "functions", value: { functions: fromFunctions(message.functions), first: message.first } };
 		case "state":
 			return { $case: "state", value: fromState(message.state) };
 		case "beat":
@@ -126,8 +126,10 @@ export function decodeControl(payload: Uint8Array): ControlMessage | CloseMessag
 
 function fromWire(message: wire.Control["message"]): ControlMessage | CloseMessage | undefined {
 	switch (message?.$case) {
-		case "functions":
-			return { kind: "functions", functions: toFunctions(message.value.functions) };
+		case "functions": {
+			const { functions, first } = message.value;
+			return { kind: "functions", functions: toFunctions(functions), ...(first !== undefined && { first }) };
+		}
 		case "state":
 			return { kind: "state", state: toState(message.value) };
 		case "beat":

@@ -206,6 +206,8 @@ export interface Release {
 /** Functions that were registered after the handshake. Their indexes continue the list in the hello. */
 export interface Functions {
   functions: OfferedFunction[];
+  /** The index of the first of them. Nodes before 0.4.0 leave it out. */
+  first?: number | undefined;
 }
 
 /** The sender accepts no new calls, and closes the link when the running calls have ended. */
@@ -1455,13 +1457,16 @@ export const Release: MessageFns<Release> = {
 };
 
 function createBaseFunctions(): Functions {
-  return { functions: [] };
+  return { functions: [], first: undefined };
 }
 
 export const Functions: MessageFns<Functions> = {
   encode(message: Functions, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.functions) {
       OfferedFunction.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.first !== undefined) {
+      writer.uint32(16).uint32(message.first);
     }
     return writer;
   },
@@ -1485,6 +1490,14 @@ export const Functions: MessageFns<Functions> = {
             }
 
             message.functions.push(OfferedFunction.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.first = reader.uint32();
             continue;
           }
         }
