@@ -1,5 +1,6 @@
 // Tests how a program receives topics from a node. The node's functions are called directly.
-import { SkeinError } from "@skein/kernel";
+import { ByteWriter, encodeValue } from "@skein/codec";
+import { LARGE_FRAME, SkeinError } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { Feed } from "../src/topics/feed.js";
@@ -42,13 +43,13 @@ it("a feed that is not read drops the oldest values, and sends the rest in bound
 	for (let sent = 0; sent < 10_003; sent += 1) node.deliver("a", kilobyte);
 	const next = async () =>
 		((await batches.next()).value as [string, unknown[], number][]).map(([, { length }, dropped]) => [length, dropped]);
-	expect([await next(), await next()]).toEqual([[[256, 3]], [[256, 0]]]);
+	expect([await next(), await next()]).toEqual([[[30, 3]], [[30, 0]]]);
 });
 
 it.each(["feed", "subscription"])(
 	"a batch of a %s is larger than the limit only if it has a single value",
 	async (kind) => {
-		const expected = [[200_000], [900_000], [100_000, 100_000], [100_000]];
+		const expected = [[25_000], [900_000], [12_000, 12_000], [12_000]];
 		const node = new Subscribers();
 		const [feed, subscription] = [new Feed(node, new Positions(clock)), new Subscription("a")];
 		feed.follow("a", 1);
@@ -62,6 +63,31 @@ it.each(["feed", "subscription"])(
 				? ((await items.next()).value as FeedValues[]).flatMap(([, all]) => all.map(([bytes]) => bytes!))
 				: (await batches.next()).value![0];
 		for (const lengths of expected) expect((await next()).map(({ length }) => length)).toEqual(lengths);
+	},
+);
+
+it.each([
+	["feed", 1, 1],
+	["feed", 1, 1_000],
+	["feed", 2_000, 1],
+	["subscription", 1, 3],
+	["subscription", 1, 1_000],
+])(
+	"a batch of a %s with %i topics and values of %i bytes fits into the smallest frame",
+	async (kind, topics, length) => {
+		const node = new Subscribers();
+		const [feed, subscription] = [new Feed(node, new Positions(clock)), new Subscription("a")];
+		const names = Array.from({ length: topics }, (_, at) => `${at}`.padStart(200, "a"));
+		for (const [id, name] of names.entries()) feed.follow(name, id);
+		node.add(names[0]!, subscription);
+		subscription.markStarted();
+		const batches = kind === "feed" ? feed.read(new AbortController().signal) : subscription.read(true);
+		await batches.next();
+		for (let at = 0; at < 10_000; at += 1) node.deliver(names[at % topics]!, value(1, length));
+		const writer = new ByteWriter(1_024);
+		encodeValue(writer, (await batches.next()).value, "a batch");
+		// A stream puts up to half a large frame of earlier values into the same frame.
+		expect(writer.position).toBeLessThan(65_536 - LARGE_FRAME);
 	},
 );
 

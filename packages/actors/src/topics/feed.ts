@@ -7,11 +7,15 @@
  * F4  a topic begins with the node's positions, so a program that comes from another node can count what it has missed.
  */
 import type { Positions } from "./positions.js";
-import { fitsBatch, MAX_BATCH_BYTES, MAX_BUFFERED_VALUES, type Subscriber, type Subscribers } from "./subscriptions.js";
+import {
+	fitsBatch,
+	MAX_BUFFERED_VALUES,
+	MAX_TOPIC_BATCH_BYTES,
+	type Subscriber,
+	type Subscribers,
+	VALUE_OVERHEAD,
+} from "./subscriptions.js";
 import type { Delivery, FeedItem, Position } from "./topic-calls.js";
-
-/** About what a position takes when it is encoded. */
-const POSITION_BYTES = 64;
 
 /** Queued values of one topic. Beyond the limit it drops the oldest. */
 class Segment {
@@ -127,7 +131,7 @@ export class Feed {
 		const batch: FeedItem[] = [];
 		let bytes = 0;
 		for (const next of this.#queue) {
-			if (bytes >= MAX_BATCH_BYTES) break;
+			if (bytes >= MAX_TOPIC_BATCH_BYTES) break;
 			if (!(next instanceof Segment)) batch.push(next);
 			else {
 				const { topic, deliveries, skipped } = next;
@@ -136,9 +140,8 @@ export class Feed {
 				if (followed?.open === next) followed.open = undefined;
 				let count = 0;
 				for (; count < deliveries.length; count += 1) {
-					const [value, position] = deliveries[count]!;
-					const length = (value?.length ?? 0) + (position === undefined ? 0 : POSITION_BYTES);
-					if (!fitsBatch(bytes, length)) break;
+					const length = (deliveries[count]![0]?.length ?? 0) + VALUE_OVERHEAD;
+					if (!fitsBatch(bytes, length, MAX_TOPIC_BATCH_BYTES)) break;
 					bytes += length;
 				}
 				const lost = Array.from(skipped.values(), (position): Delivery => [undefined, position]);
@@ -147,6 +150,7 @@ export class Feed {
 				next.dropped = 0;
 				if (deliveries.length > 0) break;
 			}
+			bytes += VALUE_OVERHEAD + (next instanceof Segment ? next.topic.length : 0);
 			this.#queue.delete(next);
 		}
 		return batch;
