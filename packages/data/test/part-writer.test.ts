@@ -1,12 +1,15 @@
-// Lets another job act between two steps of a commit.
-import { mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+// Lets another job, a user or a failure act between two steps of a writer.
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { Readable } from "node:stream";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { writeRows } from "../src/formats/write-rows.js";
 import type { Job } from "../src/job/job.js";
 import { OutputDirectory } from "../src/job/output-directory.js";
 import { PartWriter } from "../src/job/part-writer.js";
-import type { Pipeline } from "../src/job/pipeline.js";
+import { numbered, type Pipeline } from "../src/job/pipeline.js";
+import type { Output } from "../src/task/task.js";
 
 const MARKER = ".skein-incomplete";
 const { signal } = new AbortController();
@@ -84,4 +87,57 @@ it("names a part that it has renamed after a takeover, and does not mark the out
 	const renaming = directory.rename([[".skein-new-000002.other", "part-000002.txt"]]);
 	await expect(renaming).rejects.toThrow(/another job.*part-000002\.txt/);
 	expect(readdirSync(path)).not.toContain(MARKER);
+});
+
+/** A pipeline whose one partition has these results. */
+const giving = (results: readonly unknown[][]) =>
+	({
+		setTotal() {},
+		process: (_: unknown, outputOf: (suffix: string) => Output & { kind: "file" }) =>
+			Promise.all(
+				results.map(async (rows, n) => {
+					const suffix = n === results.length - 1 ? "" : `-0-${numbered(n)}`;
+					const { sink, address } = outputOf(suffix);
+					const columns = rows.length > 0 ? await writeRows(sink, address, Readable.from([rows])) : undefined;
+					return { suffix, columns, summary: { rows: rows.length } };
+				}),
+			),
+	}) as unknown as Pipeline;
+
+describe("a resumed partition with several parts", () => {
+	/** Each letter is a part, and a dot is a result without rows. The job stops before its commit. */
+	async function run(letters: string, replaces = false): Promise<PartWriter> {
+		const directory = await OutputDirectory.open(job, `file:${at("out")}/`, sink);
+		const resumed = (await directory.list()).size > 0 ? await directory.takeOver() : undefined;
+		const record = { version: 1, code: "", inputs: "", id: "first", replaces };
+		const writer = new PartWriter(job, directory, { sink, resume: true, record, resumed });
+		await writer.write(giving([...letters].map((one) => (one === "." ? [] : [one]))), Array(1).fill({}));
+		return writer;
+	}
+	async function finish(letters: string, replaces = false): Promise<string> {
+		await (await run(letters, replaces)).commit();
+		const parts = readdirSync(at("out")).filter((name) => name.startsWith("part-"));
+		return parts.map((name) => readFileSync(at(`out/${name}`), "utf8").trim()).join("");
+	}
+
+	it("is skipped if all are there", async () => {
+		await run("a.b.");
+		expect(await finish("x")).toBe("ab");
+	});
+
+	it.each([
+		["part-000000-0-000000.txt", false],
+		[".skein-new-000000-0-000000.first", true],
+	])("is written again if %s was deleted before the job finished", async (name, replaces) => {
+		await run("ab", replaces);
+		rmSync(at(`out/${name}`));
+		expect(await finish("ab", replaces)).toBe("ab");
+	});
+
+	it.each(["xy", "x"])("does not keep a part of an interrupted run that had more than %s", async (letters) => {
+		await run("abc");
+		rmSync(at("out/part-000000.txt"));
+		await run(letters);
+		expect(await finish(letters)).toBe(letters);
+	});
 });

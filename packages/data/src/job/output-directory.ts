@@ -24,7 +24,7 @@ export const HIDDEN_PREFIX = ".skein-new-";
 const CLAIM_PREFIX = ".skein-writer-";
 /** Eight digits are more likely a date in the name of a user's file. */
 const PART = /^part-\d{6,7}(?:-\d+-\d{6,})*\.(?:txt|jsonl|csv|parquet)$/;
-const BOOKKEEPING = /^\.skein-(?:dataset|empty|new)[^/]+$/;
+const BOOKKEEPING = /^\.skein-(?:dataset|empty|split|new)[^/]+$/;
 const CONCURRENCY = 16;
 /** Once the job has stopped, a request to a store that takes this long ends the clean-up. */
 const CLEANUP_TIMEOUT_MS = 5_000;

@@ -24,7 +24,7 @@ import { HIDDEN_PREFIX, type OutputDirectory } from "./output-directory.js";
 import { PartColumns } from "./part-columns.js";
 import type { Piece } from "./pieces.js";
 import { numbered, type Pipeline } from "./pipeline.js";
-import { RECORD_NAME, type ResumeRecord } from "./resume-record.js";
+import { RECORD_NAME, type ResumeRecord, readWhole } from "./resume-record.js";
 
 interface PartOptions {
 	readonly sink: Sink;
@@ -36,6 +36,8 @@ interface PartOptions {
 
 /** Marks a finished partition that had no rows. */
 const EMPTY_PREFIX = ".skein-empty-";
+/** Lists the parts of a partition that come before the one with its plain number. */
+const SPLIT_PREFIX = ".skein-split-";
 
 export class PartWriter {
 	readonly #job: Job;
@@ -99,8 +101,7 @@ export class PartWriter {
 		await directory.removeDrafts();
 		this.#job.signal.throwIfAborted();
 		const parts = [...this.#parts.keys()];
-		if (resume && (record.replaces || parts.some((number) => number.includes("-"))))
-			await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts }));
+		if (resume && record.replaces) await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts }));
 		if (record.replaces) await directory.write(INCOMPLETE_MARKER);
 		directory.isCommitting = true;
 		try {
@@ -132,7 +133,9 @@ export class PartWriter {
 		const directory = this.#directory;
 		this.#begun ??= directory.takeOver().then(async (existing) => {
 			if (existing.has(RECORD_NAME)) await directory.remove([RECORD_NAME]);
-			await directory.remove([...existing].filter((name) => name.startsWith(EMPTY_PREFIX)));
+			await directory.remove(
+				[...existing].filter((name) => name.startsWith(EMPTY_PREFIX) || name.startsWith(SPLIT_PREFIX)),
+			);
 			if (this.#options.resume) await directory.write(RECORD_NAME, JSON.stringify(this.#options.record));
 		});
 		return this.#begun;
@@ -141,6 +144,7 @@ export class PartWriter {
 	/** If a partition has several parts, the one with its plain number is written last. */
 	async #resume(existing: ReadonlySet<string>): Promise<void> {
 		const renamed = new Set(this.#options.record.parts);
+		const split = new Set<string>();
 		this.#begun = Promise.resolve();
 		for (const name of existing) {
 			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
@@ -148,8 +152,13 @@ export class PartWriter {
 			if (name === this.#stagedName(number) || (isRenamed && name === this.#finalName(number)))
 				this.#parts.set(number, name);
 			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
+			if (name === SPLIT_PREFIX + number)
+				for (const one of JSON.parse(await readWhole(this.#directory.address + name))) split.add(one);
 		}
-		for (const number of renamed) if (!this.#parts.has(number)) this.#done.delete(number.split("-")[0]!);
+		const missing = [...renamed, ...split].filter((number) => !this.#parts.has(number));
+		// An interrupted run may have divided a partition into more parts than the run that finished it.
+		const surplus = [...this.#parts.keys()].filter((number) => number.includes("-") && !split.has(number));
+		for (const number of [...missing, ...surplus]) this.#done.delete(number.split("-")[0]!);
 		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
 		await this.#forEachPart((number, address) => this.#columns.add(number, address));
 	}
@@ -159,12 +168,18 @@ export class PartWriter {
 		if (this.#done.has(partition)) return;
 		const outputOf = (suffix: string) =>
 			({ kind: "file", sink, address: this.#hiddenAddress(partition + suffix) }) as const;
+		const split: string[] = [];
 		for (const { summary, suffix, columns } of await pipeline.process(piece, outputOf)) {
 			// A resumed run must read these rows again, or it would take the input for an empty one.
 			if (this.#job.hasOnlyBadRows) return;
 			const number = partition + suffix;
 			if (resume) await this.#begin();
+			if (resume && suffix === "" && (split.length > 0 || resumed?.has(SPLIT_PREFIX + partition))) {
+				await this.#directory.requireClaim();
+				await this.#directory.write(SPLIT_PREFIX + partition, JSON.stringify(split));
+			}
 			if (summary.rows > 0) {
+				split.push(number);
 				await this.#columns.add(number, this.#hiddenAddress(number), resumed === undefined ? columns : undefined);
 				await this.#add(number);
 			} else if (resume && suffix === "") {

@@ -27,10 +27,7 @@ export interface ResumeRecord {
 	readonly id: string;
 	/** False if the directory had no earlier parts, so that all are this job's. */
 	readonly replaces: boolean;
-	/**
-	 * The numbers of its parts, once all are written, if it replaces parts or a partition has several. Those that are not
-	 * hidden have been renamed.
-	 */
+	/** The numbers of its parts, once all are written, if it replaces parts. Those that are not hidden have been renamed. */
 	readonly parts?: readonly string[];
 }
 
@@ -94,8 +91,7 @@ export const cannotResume = (directory: string, why: string, cause?: unknown): S
 
 /** @throws SKEIN_DATA_CHANGED unless the directory's record is for this code and these arguments */
 export async function readRecord(directory: string, code: string): Promise<ResumeRecord> {
-	await using file = await openFile(directory + RECORD_NAME);
-	const text = new TextDecoder().decode(await file.read(0, file.size));
+	const text = await readWhole(directory + RECORD_NAME);
 	let stored: ResumeRecord;
 	try {
 		stored = Object(JSON.parse(text));
@@ -112,4 +108,9 @@ export async function readRecord(directory: string, code: string): Promise<Resum
 	if (stored.args !== undefined && stored.args !== hashArguments())
 		throw cannotResume(directory, "the program's command-line arguments have changed");
 	return stored;
+}
+
+export async function readWhole(address: string): Promise<string> {
+	await using file = await openFile(address);
+	return new TextDecoder().decode(await file.read(0, file.size));
 }
