@@ -4,12 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { createSource } from "../src/formats/options.js";
+import { partitionsOf } from "../src/formats/partitions.js";
+import { readPartition } from "../src/formats/read-partition.js";
 import { writeRows } from "../src/formats/write-rows.js";
 import type { Job } from "../src/job/job.js";
+import { collect } from "../src/job/map-in-order.js";
 import { OutputDirectory } from "../src/job/output-directory.js";
 import { PartWriter } from "../src/job/part-writer.js";
 import { numbered, type Pipeline } from "../src/job/pipeline.js";
-import type { Output } from "../src/task/task.js";
+import type { Output, Task } from "../src/task/task.js";
 
 const MARKER = ".skein-incomplete";
 const { signal } = new AbortController();
@@ -140,4 +144,28 @@ describe("a resumed partition with several parts", () => {
 		await run(letters);
 		expect(await finish(letters)).toBe(letters);
 	});
+});
+
+it.each([false, true])("widens a Parquet part with a task that is retried (replaces: %s)", async (replaces) => {
+	const sink = { format: "parquet", options: {} } as const;
+	const widened: unknown[] = [];
+	async function run({ input, output }: Task): Promise<void> {
+		if (input.kind !== "files" || output.kind !== "file") throw new Error("unexpected task");
+		const read = () => readPartition(input.source, input.partition, { signal, onBadRow() {} });
+		// The result of the first attempt is lost.
+		for (const _ of [1, 2]) await writeRows(output.sink, output.address, read());
+	}
+	const directory = await OutputDirectory.open(job, `file:${at("out")}/`, sink);
+	const record = { version: 1, code: "", inputs: "", id: directory.id, replaces };
+	const writer = new PartWriter({ ...job, run } as unknown as Job, directory, { sink, resume: false, record });
+	await writer.write(giving([[{ a: 1 }, { a: 2 }], [{ a: 3, b: "x" }]]), Array(1).fill({}));
+	await writer.commit();
+	const source = createSource("parquet", at("out/"));
+	for await (const partition of partitionsOf(source, { partitionBytes: Infinity, signal }))
+		widened.push(...(await collect(readPartition(source, partition, { signal, onBadRow() {} }))).flat());
+	expect(widened).toEqual([
+		{ a: 1, b: null },
+		{ a: 2, b: null },
+		{ a: 3, b: "x" },
+	]);
 });

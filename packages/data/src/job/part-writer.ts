@@ -75,7 +75,9 @@ export class PartWriter {
 		const start = (piece: Piece) => job.own(this.#writePartition(pipeline, piece, numbered(count++)));
 		await collect(mapInOrder(listed ?? pipeline.pieces, start, job.summaryLimits));
 		await this.#forEachPart(async (number, address) => {
-			if (await this.#columns.widen(number, address, this.#hiddenAddress(number))) await this.#add(number);
+			// The task may be retried, so it must not replace its input.
+			const wide = this.#hiddenName(`${number}.wide`);
+			if (await this.#columns.widen(number, address, this.#directory.address + wide)) await this.#add(number, wide);
 		});
 		if (this.#parts.size > 0) return;
 		job.refuseOnlyBadRows();
@@ -189,8 +191,7 @@ export class PartWriter {
 		}
 	}
 
-	async #add(number: string): Promise<void> {
-		const hidden = this.#hiddenName(number);
+	async #add(number: string, hidden = this.#hiddenName(number)): Promise<void> {
 		const name = this.#stagedName(number);
 		await this.#directory.requireClaim();
 		await this.#directory.requireVisible(hidden);
