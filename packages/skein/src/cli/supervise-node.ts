@@ -32,6 +32,7 @@ export async function superviseNode(
 	name: string,
 	launch: (address?: string) => ChildProcess,
 	abort: AbortSignal | undefined,
+	clock = realClock,
 ): Promise<SupervisedNode> {
 	let child = launch();
 	let isStopping = false;
@@ -44,18 +45,27 @@ export async function superviseNode(
 	]);
 	if (ended !== "") throw new UsageError(`${name} did not start: it ${ended}`);
 
+	const restart = (cause: string, uptime = 0): void => {
+		if (isStopping) return;
+		crashes = uptime > STABLE_AFTER_MS ? 1 : crashes + 1;
+		printError(`skein: ${name} ${cause}; restarting it`);
+		next = clock.schedule(backoff(crashes - 1, MIN_BACKOFF_MS, MAX_BACKOFF_MS), () => {
+			const fail = (error: unknown): void => restart(`did not start (${(error as Error).message})`);
+			try {
+				child = launch(address);
+			} catch (error) {
+				return fail(error);
+			}
+			// Node.js throws some errors, such as ENOMEM, and emits others, such as EAGAIN, in place of "exit".
+			if (child.pid === undefined) child.once("error", fail);
+			else watch();
+		});
+	};
 	const watch = (): void => {
-		const since = realClock.now();
+		const since = clock.now();
 		child.once("exit", (code: number | null, signal: NodeJS.Signals | null) => {
 			// With exit code 0, somebody has stopped the process on purpose.
-			if (isStopping || code === 0) return;
-			crashes = realClock.now() - since > STABLE_AFTER_MS ? 1 : crashes + 1;
-			const delay = backoff(crashes - 1, MIN_BACKOFF_MS, MAX_BACKOFF_MS);
-			printError(`skein: ${name} ${causeOf(code, signal)}; restarting it`);
-			next = realClock.schedule(delay, () => {
-				child = launch(address);
-				watch();
-			});
+			if (code !== 0) restart(causeOf(code, signal), clock.now() - since);
 		});
 	};
 	watch();
