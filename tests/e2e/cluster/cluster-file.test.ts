@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
@@ -39,6 +41,22 @@ it("skein cluster restarts its only node", async () => {
 	} finally {
 		await project.skein("cluster", "stop");
 	}
+});
+
+it("the supervisor of skein cluster goes on stopping its nodes if it is asked a second time", async () => {
+	using project = userProject({
+		"jobs.js": `import { readFileSync } from "node:fs";
+import { distributed, threadLocal } from "skein";
+const stopAgain = () => process.kill(JSON.parse(readFileSync(".skein/cluster.json", "utf8")).keeper, "SIGTERM");
+const rows = threadLocal(() => 0, stopAgain);
+export const collect = distributed(() => rows.get());`,
+	});
+	await project.skein("cluster", "start", "--nodes", "1", "--entry", "jobs.js");
+	const [{ address, pid }] = JSON.parse(project.lines(".skein/cluster.json").join("")).nodes;
+	await project.skein("call", "my-app/collect", "--seed", address);
+	expect(await project.skein("cluster", "stop")).toMatchObject({ stdout: "1 nodes stopped\n", stderr: "" });
+	expect(existsSync(join(project.folder, ".skein/cluster.json"))).toBe(false);
+	expect(() => process.kill(pid, 0)).toThrow("ESRCH");
 });
 
 it("skein cluster does not take a later process with the same id for its supervisor", async () => {

@@ -201,6 +201,8 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 		config: undefined,
 		faults: faultDirectory(),
 	});
+	// A second `skein cluster stop` must not kill this process while it waits for the nodes. That wait has a timeout.
+	process.on("SIGTERM", () => undefined);
 	let written = "";
 	const write = (): void => {
 		const state = cluster.nodes.map(({ address, pid }, index) => ({ name: `node-${index + 1}`, address, pid }));
