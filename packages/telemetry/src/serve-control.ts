@@ -44,7 +44,7 @@ export async function serveControl(
 	const view = new LiveView(runtime);
 	let handler: Promise<FunctionHandler> | undefined;
 	const functions = (): Promise<FunctionHandler> => {
-		handler ??= openFunctions();
+		handler ??= openFunctions().catch(unavailableFunctions);
 		return handler;
 	};
 	const server = await createControlServer(place, certificate, async (request, response) => {
@@ -100,7 +100,7 @@ export async function serveControl(
 		try {
 			return [200, await (await functions()).describe(), JSON_TEXT];
 		} catch (error) {
-			return [503, JSON.stringify({ detail: (error as Error).message }), JSON_TEXT];
+			return unavailable(error as Error);
 		}
 	}
 
@@ -126,6 +126,7 @@ async function toResponse(result: Promise<unknown>): Promise<ControlResponse> {
 }
 
 const json = (value: unknown): ControlResponse => [200, JSON.stringify(value), JSON_TEXT];
+const unavailable = ({ message }: Error): ControlResponse => [503, JSON.stringify({ detail: message }), JSON_TEXT];
 
 function filterIn(params: URLSearchParams): TaskFilter {
 	const filters = ["function", "node", "status"].flatMap((name) =>
@@ -146,6 +147,12 @@ export interface FunctionHandler {
 	/** Reads the arguments, calls the function, and always responds to the request, even after an error. */
 	call(path: string, request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
+
+/** Stands in for a handler that could not be loaded. */
+const unavailableFunctions = (error: Error): FunctionHandler => ({
+	describe: () => Promise.reject(error),
+	call: async (_path, _request, response) => send(response, unavailable(error)),
+});
 
 const noFunctions: FunctionHandler = {
 	describe: () => Promise.reject(new Error("This program cannot read the types of its functions.")),

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { createRuntime, provideControl, type Runtime } from "@skein/runtime";
 import { distributed, subscribeToNodeLog } from "@skein/runtime/seam";
 import { type FunctionHandler, serveControl } from "@skein/telemetry";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 
 interface Answer {
 	readonly status: number | undefined;
@@ -169,6 +169,16 @@ describe("the control address of a node", () => {
 		expect(called).toEqual(["/call/test/called", "label=a"]);
 		const who = `dashboard of ${NAME}: 127.0.0.1 requested`;
 		expect(logged).toEqual([`${who} /call/test/called`, `${who} /node?label=a`]);
+	});
+
+	it("responds to a call with 503 if the code that calls functions cannot be loaded", async () => {
+		const openFunctions = () => Promise.reject(new Error("too many open files"));
+		const server = await serveControl(runtime, "127.0.0.1:0", { openFunctions });
+		onTestFinished(() => server.close());
+		const { origin, port, searchParams } = new URL(server.dashboard);
+		const headers = { cookie: `skein-${port}=${searchParams.get("token")}` };
+		const response = await fetch(`${origin}/call/test/called`, { method: "POST", headers });
+		expect([response.status, await response.json()]).toEqual([503, { detail: "too many open files" }]);
 	});
 
 	it.each([
