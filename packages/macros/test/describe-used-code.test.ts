@@ -24,6 +24,8 @@ function notices(head: string, others: Record<string, string> = {}): boolean {
 it.each<[string, Record<string, string>?]>([
 	['import c from "./c.json" with { type: "json" }; const f = () => c;', { "c.json": "@" }],
 	['const f = () => import("./a.js");', { "a.ts": 'export * from "./b.js";', "b.ts": "export const b = @;" }],
+	["const f = () => import(`./a.js`);", { "a.ts": "export const a = @;" }],
+	['import f from "./d.cjs";', { "d.cts": 'import b = require("./b.cjs"); export = b;', "b.cjs": "exports.b = @;" }],
 	['import f from "./a.cjs";', { "a.cjs": 'module.exports = require("./b.cjs");', "b.cjs": "exports.b = @;" }],
 	['const f = () => createRequire(import.meta.url)("./c.json");', { "c.json": "@" }],
 	['const load = createRequire(import.meta.url); const f = () => load("./c.json");', { "c.json": "@" }],

@@ -1,11 +1,13 @@
 /** Describes the code on which the results of a function may depend. In doubt, code counts. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { realDate } from "@skein/kernel";
+import type { Expression } from "oxc-parser";
 import { isAsLoaded } from "../loaded-sources.js";
 import { isRuntimeBuild, isUserFile, nearestPackage } from "../project/nearest-package.js";
 import { chooseUnits, neededUnits } from "../slice/choose-units.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { importSource, type SliceUnit } from "../slice/slice-unit.js";
+import { evaluateLiteral } from "../source/literals.js";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText } from "../source/syntax-node.js";
 import { createImportResolver } from "./resolve-import.js";
 import { CodeReader, pathOf, type ReadModule } from "./used-code.js";
@@ -99,13 +101,14 @@ function usedNodes({ scanned, units }: ReadModule, id: string): SyntaxNode[] {
 /** For static and dynamic imports, re-exports and `require`, which has these names. */
 function specifierOf(node: SyntaxNode, requires: readonly unknown[]): unknown {
 	if (field(node, "importKind") === "type" || field(node, "exportKind") === "type") return undefined;
+	if (node.type === "TSExternalModuleReference") return evaluateLiteral(field(node, "expression") as Expression);
 	const callee = calleeOf(node);
 	const maker = callee && calleeOf(callee);
 	const isRequire = maker
 		? field(maker, "name") === "createRequire"
 		: callee && requires.includes(field(callee, "name"));
 	const source = isRequire ? (field(node, "arguments") as unknown[])[0] : field(node, "source");
-	return isNode(source) ? field(source, "value") : undefined;
+	return isNode(source) ? evaluateLiteral(source as Expression) : undefined;
 }
 
 const calleeOf = (node: SyntaxNode): SyntaxNode | undefined =>
