@@ -118,6 +118,30 @@ it("rollup with the cache of an earlier build checks a member that a type has go
 	expect(runProgram(folder, "dist/app.js")).toMatchObject({ stdout: `${AFTER}\n`, stderr: "" });
 });
 
+it.for([false, true])(
+	"rollup with a cache keeps the entry's statements out of threads (types: %s)",
+	async (isTyped) => {
+		const compilerOptions = { module: "nodenext", types: [], allowJs: true, noEmit: true };
+		const folder = createProject({
+			"tsconfig.json": JSON.stringify({ compilerOptions, include: ["src"] }),
+			"src/tax.js": `import { distributed } from "skein";
+import { RATE } from "./app.js";
+export const tax = distributed(() => RATE);`,
+			"src/app.js": `import { spawnFn } from "skein";
+import { tax } from "./tax.js";
+export const RATE = 7;
+console.log("started");
+spawnFn(tax).then(console.log);`,
+		});
+		const input = join(folder, "src/app.js");
+		const types = isTyped ? { types: join(folder, "tsconfig.json") } : {};
+		const options = () => ({ input, logLevel: "silent" as const, plugins: [rollupSkein(types)] });
+		const { cache } = await rollup(options());
+		await (await rollup({ ...options(), cache: cache! })).write({ dir: join(folder, "dist") });
+		expect(runProgram(folder, "dist/app.js")).toMatchObject({ stdout: "started\n7\n", stderr: "" });
+	},
+);
+
 it("vite's development server checks a member that a type has got", async () => {
 	const { folder, types, edit } = project("served");
 	const server = await createServer({

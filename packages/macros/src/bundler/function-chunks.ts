@@ -139,7 +139,13 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			}
 			return macro(code, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
 		},
-		rollup: hooks,
+		rollup: {
+			...hooks,
+			// Entries are recognised in `transform`, and a cache may come from a build with another instance of this plugin.
+			shouldTransformCachedModule({ id }) {
+				return (this.getModuleInfo(id)?.isEntry === true && !entries.has(id)) || null;
+			},
+		},
 		rolldown: hooks as never,
 		vite: {
 			...(hooks as object),

@@ -84,7 +84,13 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 			else for (const file of sourcesOf(id)) this.addWatchFile(file);
 			return (parts.transform as Transform).call(this, code, id);
 		},
-		rollup: { ...parts.rollup, shouldTransformCachedModule: ({ id }) => sourcesOf(id).length > 0 || null },
+		rollup: {
+			...parts.rollup,
+			shouldTransformCachedModule(module) {
+				const own = parts.rollup!.shouldTransformCachedModule as (module: object) => boolean | null;
+				return sourcesOf(module.id).length > 0 || own.call(this, module);
+			},
+		},
 		vite: {
 			...parts.vite,
 			watchChange(file) {
