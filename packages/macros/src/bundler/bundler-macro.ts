@@ -1,7 +1,7 @@
 /** What the plugins of all bundlers share: their options, the macro as they call it, and the imports of an entry. */
 
 import { importsOf } from "../reach/known-functions.js";
-import { createImportResolver, type ImportResolver } from "../reach/resolve-import.js";
+import { createImportResolver } from "../reach/resolve-import.js";
 import type { TransformInput, TransformResult } from "../transform-source.js";
 
 /** What the plugin of a bundler says about a file: where threads find its functions, and which part of it they need. */
@@ -33,11 +33,10 @@ export function tracerMark(path: string, isModule: boolean): string {
 	return `\n;globalThis.__skeinTraced = function () { return ${file}; };\n`;
 }
 
-let resolver: ImportResolver | undefined;
-
 /** Finds the program's own files that an entry imports without using a name from them. */
 export function effectImports(entry: string, code: string): string[] {
-	resolver ??= createImportResolver();
+	// A resolver caches which files exist, so it must not outlive a build.
+	const resolve = createImportResolver();
 	const own = importsOf(entry, code).filter(({ specifier, isForEffect }) => isForEffect && specifier.startsWith("."));
-	return own.flatMap(({ specifier }) => resolver?.(specifier, entry) ?? []);
+	return own.flatMap(({ specifier }) => resolve(specifier, entry) ?? []);
 }
