@@ -33,8 +33,8 @@ afterAll(() => {
 	for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 });
 
-export function createProject(files: Readonly<Record<string, string>>): string {
-	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-bundle-")));
+export function createProject(files: Readonly<Record<string, string>>, prefix = "skein-bundle-"): string {
+	const folder = realpathSync(mkdtempSync(join(tmpdir(), prefix)));
 	folders.push(folder);
 	for (const [name, text] of Object.entries({ ...FILES, ...files })) {
 		mkdirSync(dirname(join(folder, name)), { recursive: true });

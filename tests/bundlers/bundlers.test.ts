@@ -82,14 +82,14 @@ describe.each(Object.entries(builds))("a program built with %s", (_, build) => {
 	});
 
 	it("is CommonJS when the tool is configured so, or is not configured to write modules", async () => {
-		const folder = project({
-			"src/app.ts": `import { distributed, spawnFn } from "skein";
+		const app = `import { distributed, spawnFn } from "skein";
 import { fail } from "./images.ts";
 const twice = distributed((n: number): number => n * 2);
 console.log("the program runs");
 spawnFn(twice, 21).then(async (n) => console.log(n, await spawnFn(fail, "no luck").catch((error: Error) => error.name)));
-`,
-		});
+`;
+		// In the id of a module, `#` may also begin a fragment.
+		const folder = createProject({ ...FILES, "src/app.ts": app }, "skein-bundle-C#-");
 		await build({ folder, commonjs: true });
 		const { stdout, stderr } = runProgram(folder, "dist/app.cjs");
 		expect(stderr).toBe("");

@@ -33,6 +33,9 @@ export function tracerMark(path: string, isModule: boolean): string {
 	return `\n;globalThis.__skeinTraced = function () { return ${file}; };\n`;
 }
 
+/** Removes the query and the fragment from the id of a module. The name of a directory may contain `#`. */
+export const fileOf = (id: string): string => id.replace(/\?.*$|#[^/\\]*$/, "");
+
 /** Finds the program's own files that an entry imports without using a name from them. */
 export function effectImports(entry: string, code: string): string[] {
 	// A resolver caches which files exist, so it must not outlive a build.

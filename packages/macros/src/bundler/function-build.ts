@@ -8,7 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports, tracerMark } from "./bundler-macro.js";
+import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
 type BuildOptions = Build["initialOptions"];
@@ -38,7 +38,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		resolveId: (id) => (outside.test(id) ? { id, external: true } : undefined),
 		transform(this: UnpluginBuildContext, code, id) {
 			const { build } = this.getNativeBuildContext!() as unknown as { build: Build };
-			const file = id.replace(/[?#].*$/, "");
+			const file = fileOf(id);
 			const entries = secondBuilds.get(build);
 			const made = macro(code, file, {
 				slice: entries?.files.has(file),

@@ -17,7 +17,7 @@ import { importsOf } from "../reach/known-functions.js";
 import { type ServerModules, serveModules, threadEnvironment, type ViteServer } from "../served/serve-modules.js";
 import { type BundledModule, findStartUpCode } from "./bundle-start-up.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports } from "./bundler-macro.js";
+import { effectImports, fileOf } from "./bundler-macro.js";
 import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
 
 /** The part of `this` in a bundler's hook that is used here. */
@@ -128,7 +128,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		},
 		transform(this: unknown, code, id) {
 			if (COPY.test(id)) return undefined;
-			const file = id.replace(/[?#].*$/, "");
+			const file = fileOf(id);
 			if (!isBuild) return macro(code, file, { moduleUrl: servedUrl, isAlone: true });
 			if (id !== file) return macro(code, file, { isAlone });
 			const bundler = this as Bundler;

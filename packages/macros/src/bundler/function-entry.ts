@@ -14,7 +14,7 @@ import { isUserFile } from "../project/nearest-package.js";
 import { knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports, tracerMark } from "./bundler-macro.js";
+import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
@@ -50,7 +50,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 	};
 	return {
 		transform(this: UnpluginBuildContext, code, id) {
-			const file = id.replace(/[?#].*$/, "");
+			const file = fileOf(id);
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;
 			const isApart = loaderContext?._module?.layer === NAME;
 			return macro(code, file, {

@@ -22,7 +22,7 @@ import { withCompiler } from "../project/with-compiler.js";
 import { ArgumentCheck } from "../reach/argument-check.js";
 import { argumentsMark, UNPARSED } from "../slice-query.js";
 import { transformSource } from "../transform-source.js";
-import type { BundlerMacro, BundlerOptions } from "./bundler-macro.js";
+import { type BundlerMacro, type BundlerOptions, fileOf } from "./bundler-macro.js";
 import { CodecModules } from "./codec-modules.js";
 import { functionBuild } from "./function-build.js";
 import { functionChunks } from "./function-chunks.js";
@@ -125,8 +125,6 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		transformInclude: (id) => isUserFile(fileOf(id)),
 	};
 };
-
-const fileOf = (id: string): string => id.replace(/[?#].*$/, "");
 
 type Transform = Extract<UnpluginOptions["transform"], (...given: never[]) => unknown>;
 
