@@ -33,7 +33,14 @@ export async function findIn(queue: RunQueue, stream: RunStream, id: string): Pr
 /** The end of a run, or the copy that is retained for its callers. */
 export async function findEnd(queue: RunQueue, id: string): Promise<Stored | undefined> {
 	const [end, copy] = await Promise.all([queue.find("ends", id), queue.find("notes", noteId("end", id))]);
-	return end ?? copy;
+	return end ?? (copy === undefined || (await isBeforeRetry(queue, id, copy)) ? undefined : copy);
+}
+
+/** A node may store the copy of a failure after the run was retried. It then removes the copy, unless it is interrupted. */
+async function isBeforeRetry(queue: RunQueue, id: string, copy: Stored): Promise<boolean> {
+	if (readRecord<StreamEnd>(copy.bytes).head.status !== "failed") return false;
+	const [failed, ...open] = await Promise.all((["failed", "waits", "runs"] as const).map((one) => queue.find(one, id)));
+	return failed === undefined && open.some((record) => record !== undefined);
 }
 
 /**

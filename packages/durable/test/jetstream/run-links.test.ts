@@ -117,3 +117,40 @@ it.for([{}, { priority: 1 }])(
 		expect((await node.begin()).run.id).toBe(child);
 	},
 );
+
+it.for([{}, { priority: 1 }])(
+	"a retried child with %j has not ended, although a late copy of its failure is stored",
+	async (head, context) => {
+		const { store, add, startNode } = await openNats(context);
+		const node = await startNode();
+		const parent = await add("campaign");
+		await node.begin();
+		const child = await add("mail", { hasOwnKey: true, parent, ...head });
+		const { run } = await node.begin();
+		pauseBefore("notes", async () => {
+			await store.retry(child);
+			// The node is lost before it has removed the copy.
+			vi.spyOn(runEnds, "removeCopy").mockResolvedValueOnce();
+		});
+		await run.fail({ ...run.head, failures: 1, attempts: 1 }, NOTHING);
+		expect(await store.endTimes([child])).toEqual([]);
+		const end = store.ended(child, NEVER);
+		await (await node.begin()).run.complete(NOTHING, false);
+		expect((await end).status).toBe("completed");
+	},
+);
+
+it("the failure of a child stays for its parent after durable.keep, also if the child is dismissed", async (context) => {
+	const nats = await openNats(context);
+	const node = await nats.startNode();
+	const parent = await nats.add("campaign");
+	await node.begin();
+	const child = await nats.add("mail", { hasOwnKey: true, parent });
+	const { run } = await node.begin();
+	await run.fail(run.head, Buffer.from("bounced"));
+	await expire(nats, child);
+	const error = async (): Promise<string> => Buffer.from((await nats.store.ended(child, NEVER)).bytes).toString();
+	expect(await error()).toBe("bounced");
+	await nats.store.cancel(child);
+	expect(await error()).toBe("bounced");
+});
