@@ -1,12 +1,12 @@
 /** What programs and people do with a run: cancel it, signal it and retry it. */
 import { randomUUID } from "node:crypto";
 import { isSkeinError, realDate, SkeinError } from "@skein/kernel";
+import { withRequestId } from "../request-ids.js";
 import { CANCEL_SIGNAL, isRunId, type RunHead, rankOf, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
-import { withRequestId } from "./request-ids.js";
 import { type BegunHead, retainedRun } from "./retained-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { runLinks } from "./run-links.js";

@@ -1,6 +1,7 @@
 /** The store of the runs on a JetStream server, used over one connection. Nodes of 0.3.0 work on the same streams. */
 import { realRandom } from "@skein/kernel";
 import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
+import { withCallId } from "../request-ids.js";
 import { isRunId, unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
@@ -8,7 +9,6 @@ import { addRun } from "./add-run.js";
 import { EndedRuns } from "./ended-runs.js";
 import { locateRun, requireEnd } from "./locate-run.js";
 import { queueDrain } from "./queue-drain.js";
-import { withRequestId } from "./request-ids.js";
 import { retainedRun } from "./retained-run.js";
 import { runControl } from "./run-control.js";
 import { runEnds } from "./run-ends.js";
@@ -72,10 +72,7 @@ export class StreamStore implements Contract.RunStore {
 			else if ((await locateRun(this.queue, id)) !== undefined) return id;
 			StreamStore.#added.add(head);
 		}
-		if (head.call !== undefined || (run.reuse === undefined && run.isDebounced !== true))
-			return addRun(this.queue, run);
-		// The key alone does not keep a repeated request from storing a second run.
-		return withRequestId(run, ({ id: call }) => addRun(this.queue, { ...run, head: { ...head, call } }));
+		return withCallId(run, (call) => addRun(this.queue, call));
 	}
 
 	cancel(id: string, isForced = false): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** The store contract on SQLite and PostgreSQL. */
 import type { Clock } from "@skein/kernel";
 import type { JournalEntry, NewEntry } from "../journal/stored-journal.js";
+import { withCallId } from "../request-ids.js";
 import { unknownRun } from "../run-records.js";
 import type * as Contract from "../run-store.js";
 import type { RunTransfer } from "../whole-run.js";
@@ -62,7 +63,8 @@ export class SqlStore implements Contract.RunStore {
 		const { id, head, args } = run;
 		// After an outage the same run may come again, and may have ended meanwhile.
 		if (head.hasOwnKey === true && head.parent === undefined && !this.#hasFailed.has(head)) this.#ends.expect(id);
-		return this.#session.write("add", [{ ...run, args: exact(args) }], args.length).catch((error: unknown) => {
+		const added = withCallId(run, (call) => this.#session.write("add", [{ ...call, args: exact(args) }], args.length));
+		return added.catch((error: unknown) => {
 			this.#hasFailed.add(head);
 			this.#ends.onChange([id]);
 			throw error;

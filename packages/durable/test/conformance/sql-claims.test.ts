@@ -4,7 +4,7 @@ import { expect, it, vi } from "vitest";
 import type { RunConsumer } from "../../src/run-store.js";
 import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
 import { simulate } from "./simulate.js";
-import { DAY } from "./store-under-test.js";
+import { DAY, newRun } from "./store-under-test.js";
 
 it("a node whose lease has ended in a stall of the store gets a second to renew it", () =>
 	simulate(
@@ -104,3 +104,31 @@ it("a cancel reaches the children that the journal of their parent does not have
 		await world.store.cancel(parent.id);
 		expect(await Promise.all(children.map((id) => world.status(id)))).toEqual(["cancelled", "sleeping"]);
 	}));
+
+/** Lets the request fail after its exchange has committed. */
+async function loseReply(request: () => Promise<unknown>): Promise<void> {
+	const error = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the thread has stopped", {
+		details: { isInDoubt: true },
+	});
+	const exchange = vi.spyOn(SqliteHost.prototype, "exchange");
+	exchange.mockImplementationOnce(async function (this: SqliteHost, sent) {
+		exchange.mockRestore();
+		await this.exchange(sent);
+		throw error;
+	});
+	await expect(request()).rejects.toBe(error);
+}
+
+it.each([{ reuse: "after-end" }, { isDebounced: true, delay: 1 }] as const)(
+	"a call with %j that is repeated after its commit gets its own run, although that has ended",
+	(options) =>
+		simulate(async (world, pass) => {
+			const call = newRun("sync", options);
+			await loseReply(() => world.store.add(call));
+			await pass(1);
+			const attempt = await (await world.node()).next();
+			await attempt.complete();
+			expect(await world.store.add(call)).toBe(attempt.id);
+			expect(await world.store.add(call)).not.toBe(attempt.id);
+		}),
+);

@@ -1,5 +1,6 @@
 /** Gives a request an id that stays the same when it is repeated after an outage, so that the store can tell (rule S4). */
 import { randomUUID } from "node:crypto";
+import type { NewRun } from "./run-store.js";
 
 export interface RequestId {
 	readonly id: string;
@@ -19,4 +20,11 @@ export async function withRequestId<T>(request: object, send: (id: RequestId) =>
 		failed.set(request, id);
 		throw error;
 	}
+}
+
+/** With `reuse` or `debounce`, the key alone does not keep a repeated request from storing a second run. */
+export function withCallId(run: NewRun, add: (run: NewRun) => Promise<string>): Promise<string> {
+	const { head } = run;
+	if (head.call !== undefined || (run.reuse === undefined && run.isDebounced !== true)) return add(run);
+	return withRequestId(run, ({ id: call }) => add({ ...run, head: { ...head, call } }));
 }
