@@ -1,6 +1,6 @@
 /** Decides for all stores what a schedule does when it is due, and which time it keeps when it is stored again. */
 import { nextTick } from "@skein/kernel/next-tick";
-import type { CronRule } from "./run-records.js";
+import { type CronRule, type RunHead, runId } from "./run-records.js";
 
 /** In milliseconds. A time that is further in the past counts as missed. A schedule that owes a run is woken this often. */
 export const LATE = 60_000;
@@ -37,3 +37,10 @@ export const hasSameTimes = (one: CronRule | undefined, other: CronRule): boolea
 
 export const nextTime = ({ expression, timeZone }: CronRule, after: number): number =>
 	nextTick(expression, timeZone, after);
+
+/** The run that a schedule creates for a time. */
+export function runAt(schedule: string, head: RunHead, at: number): { readonly id: string; readonly key: string } {
+	const key = `${head.key} at ${new Date(at).toISOString()}`;
+	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must create the same run.
+	return { id: runId(key, schedule === runId(head.key) ? undefined : head.function), key };
+}

@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { realDate } from "@skein/kernel";
-import { type CronRule, keyOfOpenRun, type RunHead, rankOf, runId, stillOpen } from "../run-records.js";
-import { hasSameTimes, nextTime, planTick } from "../schedule-times.js";
+import { type CronRule, keyOfOpenRun, type RunHead, rankOf, stillOpen } from "../run-records.js";
+import { hasSameTimes, nextTime, planTick, runAt } from "../schedule-times.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
 import { findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
@@ -89,12 +89,6 @@ export const runSchedule = {
 /** The id of the previous run, if it is open and the schedule allows no overlap. */
 async function blockingRun(queue: RunQueue, { cron, last }: ScheduleHead): Promise<string | undefined> {
 	return cron.overlap !== undefined && last !== undefined && isOpen(await locateRun(queue, last)) ? last : undefined;
-}
-
-function runAt(schedule: string, head: RunHead, at: number): { readonly id: string; readonly key: string } {
-	const key = `${head.key} at ${new Date(at).toISOString()}`;
-	// Nodes older than 0.3.0 may wake a schedule that it has stored, and must create the same run.
-	return { id: runId(key, schedule === runId(head.key) ? undefined : head.function), key };
 }
 
 /** Returns what the schedule must remember. */

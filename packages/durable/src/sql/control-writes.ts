@@ -40,14 +40,14 @@ export const CONTROL_WRITES = {
 		return true;
 	},
 
-	async retry(rows: RunRows, { id }: Target): Promise<void> {
+	async retry(rows: RunRows, { id }: Target, at = rows.now): Promise<void> {
 		const row = rows.get(id);
 		if (row?.state === STATE.failed) return resume(rows, row);
 		if (row?.state !== STATE.sleeping)
 			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`);
 		const head = headOf(row);
 		if (head.cron === undefined) rows.enqueue(row, head);
-		else await trigger(rows, row);
+		else await trigger(rows, row, at);
 	},
 
 	async retryStep(rows: RunRows, { id }: Target, step: string): Promise<boolean> {

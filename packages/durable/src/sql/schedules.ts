@@ -3,8 +3,8 @@
  * created once.
  */
 import { errorMessage } from "@skein/kernel";
-import { type CronRule, type RunHead, runId, stillOpen } from "../run-records.js";
-import { hasSameTimes, LATE, nextTime, planTick, type Tick } from "../schedule-times.js";
+import { type CronRule, type RunHead, stillOpen } from "../run-records.js";
+import { hasSameTimes, LATE, nextTime, planTick, runAt, type Tick } from "../schedule-times.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 
 type ScheduleHead = RunHead & { readonly cron: CronRule };
@@ -37,11 +37,13 @@ export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 	rows.sleep(row, { ...head, ...made, ...debt }, due);
 }
 
-/** Creates a run now, and leaves the schedule's next time as it is. */
-export async function trigger(rows: RunRows, row: RunRow): Promise<void> {
-	const before = await blockingRun(rows, headOf(row));
+/** Creates the run for the time `at`, unless it exists, and leaves the schedule's next time as it is. */
+export async function trigger(rows: RunRows, row: RunRow, at: number): Promise<void> {
+	const head = headOf(row);
+	if (head.last === runAt(row.id, head, at).id) return;
+	const before = await blockingRun(rows, head);
 	if (before !== undefined) throw stillOpen(before.id);
-	rows.sleep(row, { ...headOf(row), ...(await makeRun(rows, row, rows.now)) }, row.due);
+	rows.sleep(row, { ...head, ...(await makeRun(rows, row, at)) }, row.due);
 }
 
 /** The previous run, if it is open and the schedule allows no overlap. */
@@ -53,9 +55,7 @@ async function blockingRun(rows: RunRows, { cron, last }: RunHead): Promise<RunR
 /** Returns what the schedule must remember. */
 async function makeRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<RunHead, "last">> {
 	const { cron, last, owed, problem, ...head } = headOf(row);
-	const key = `${head.key} at ${new Date(at).toISOString()}`;
-	// A schedule of 0.2.0 continues with the ids of that release.
-	const id = runId(key, row.id === runId(head.key) ? undefined : head.function);
+	const { id, key } = runAt(row.id, head, at);
 	if ((await rows.find(id)) === undefined) {
 		const [stored] = await rows.tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);
 		rows.enqueue(rows.create(id, stored!.args), { ...head, key });

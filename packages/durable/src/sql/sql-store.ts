@@ -83,8 +83,8 @@ export class SqlStore implements Contract.RunStore {
 		return this.#session.write("signal", [{ id }, { ...signal, bytes: exact(signal.bytes) }], signal.bytes.length);
 	}
 
-	retry(id: string): Promise<void> {
-		return this.#session.write("retry", [{ id }]);
+	retry(id: string, at?: number): Promise<void> {
+		return this.#session.write("retry", [{ id }, at]);
 	}
 
 	retryStep(id: string, step: string): Promise<boolean> {

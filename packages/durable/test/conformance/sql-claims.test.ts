@@ -3,7 +3,7 @@ import { SkeinError } from "@skein/kernel";
 import { expect, it, vi } from "vitest";
 import type { RunConsumer } from "../../src/run-store.js";
 import { SqliteHost } from "../../src/sqlite/sqlite-host.js";
-import { simulate } from "./simulate.js";
+import { START, simulate } from "./simulate.js";
 import { DAY, newRun } from "./store-under-test.js";
 
 it("a node whose lease has ended in a stall of the store gets a second to renew it", () =>
@@ -130,5 +130,18 @@ it.each([{ reuse: "after-end" }, { isDebounced: true, delay: 1 }] as const)(
 			await attempt.complete();
 			expect(await world.store.add(call)).toBe(attempt.id);
 			expect(await world.store.add(call)).not.toBe(attempt.id);
+		}),
+);
+
+it.each([{}, { overlap: "skip" }] as const)(
+	"a retry that is repeated after its commit triggers a schedule with %j once",
+	(rule) =>
+		simulate(async (world, pass) => {
+			const cron = { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run", ...rule } as const;
+			const id = await world.add("report", { head: { cron } });
+			await loseReply(() => world.store.retry(id, START));
+			await pass(100);
+			await world.store.retry(id, START);
+			expect(await world.ids("waiting")).toHaveLength(1);
 		}),
 );
