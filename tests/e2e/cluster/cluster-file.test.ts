@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { runCommand } from "../../support/run-command.js";
@@ -30,13 +30,17 @@ for (const args of [["start", "--nodes", "1"], ["stop"]])
 	expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("1 nodes stopped") });
 });
 
-it("skein cluster restarts its only node", async () => {
+it("skein cluster restarts its only node, also while it cannot write its file", async () => {
 	using project = userProject({});
 	const findPid = (): number => JSON.parse(project.lines(".skein/cluster.json").join("")).nodes[0].pid;
 	await project.skein("cluster", "start", "--nodes", "1");
 	try {
 		const first = findPid();
+		const draft = join(project.folder, ".skein/cluster.json.new");
+		mkdirSync(draft);
 		process.kill(first, "SIGKILL");
+		await expect.poll(() => project.lines(".skein/cluster.log").join()).toContain("EISDIR");
+		rmdirSync(draft);
 		await expect.poll(findPid).not.toBe(first);
 	} finally {
 		await project.skein("cluster", "stop");

@@ -6,7 +6,7 @@ import { closeSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { findMachine, keepAliveUntil, platform, realClock, toUrlPath } from "@skein/kernel";
+import { errorMessage, findMachine, keepAliveUntil, platform, realClock, toUrlPath, warnOnce } from "@skein/kernel";
 import { hasLostWrite, openRunFile, runFileSetting } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
 import { faultDirectory, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
@@ -207,12 +207,17 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 	const write = (): void => {
 		const state = cluster.nodes.map(({ address, pid }, index) => ({ name: `node-${index + 1}`, address, pid }));
 		if (JSON.stringify(state) === written) return;
-		written = JSON.stringify(state);
 		writeClusterFile({ keeper: process.pid, nodes: state });
+		written = JSON.stringify(state);
 	};
 	let next = realClock.schedule(0, poll);
 	function poll(): void {
-		write();
+		try {
+			write();
+		} catch (error) {
+			// A full disk may be what has ended a node. It must not end the others.
+			warnOnce(`skein cluster cannot record the new process of a node, and keeps trying: ${errorMessage(error)}`);
+		}
 		next = realClock.schedule(POLL_MS, poll);
 	}
 	write();
