@@ -341,3 +341,22 @@ export const g = distributed((input: Input, s?: Server): Other => null!);`,
 		expect(code).not.toContain("./model.ts");
 	});
 });
+
+it("the slice of CommonJS has what an export with a unary operator needs", () => {
+	const { code } = transformSource({
+		code: `const { distributed } = require("skein");
+exports.f = exports.quiet = exports.verbose = void 0;
+const LIMIT = Math.max(1, 2);
+exports.verbose = process.argv.includes("-v");
+exports.quiet = !exports.verbose;
+exports.floor = -LIMIT;
+exports.f = distributed(() => [exports.quiet, exports.floor]);`,
+		file: "/p/app.cjs",
+		packageName: "p",
+		slice: true,
+	})!;
+	const skein = { distributed: (fn: unknown) => fn, registerFunction: (fn: unknown) => fn };
+	const exported: { f?: () => unknown } = {};
+	new Function("exports", "require", "process", "__filename", code)(exported, () => skein, { argv: ["-v"] });
+	expect(exported.f?.()).toEqual([false, -2]);
+});

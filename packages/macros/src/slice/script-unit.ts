@@ -64,7 +64,7 @@ function exportUnit(assignment: Expression): ScriptUnit | undefined {
 	const names = assignedExports(assignment);
 	if (names.size === 0) return undefined;
 	const value = finalValue(assignment);
-	return value.type === "UnaryExpression"
+	return value.type === "UnaryExpression" && value.operator === "void"
 		? { kind: "always", names: new Set(), value }
 		: { kind: "declaration", names, value };
 }
