@@ -404,3 +404,14 @@ function objectOf(members: Readonly<Record<string, TypeModel>>): TypeModel {
 		index: undefined,
 	};
 }
+
+// The compiler writes the characters of such a type as escape sequences.
+it.each([
+	[`\`\${number}\\u20AC\``, "5€"],
+	[`\`C:\\\\\${string}\``, "C:\\a"],
+	[`\`\${string}\\t\\\`\``, "a\t`"],
+])("the template %s accepts the characters that its escape sequences stand for", (template, value) => {
+	const codec = codecOf(parseTypeText(`[${template}]`) as TupleModel);
+	expect(codec.decoded([value])).toEqual([value]);
+	expect(() => codec.decoded(["5"])).toThrow("argument 1: expected");
+});

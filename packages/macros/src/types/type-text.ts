@@ -257,8 +257,9 @@ function hole(type: string): string {
 	return `(?:${options.join("|")})`;
 }
 
+/** The escape sequences of a template, such as `\u20AC`, mean the same in a regular expression. */
 const escaped = (text: string): string =>
 	text
-		.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&")
+		.replace(/\\.|[\\^$.*+?()[\]{}|/]/g, (found) => (found.length > 1 ? found : `\\${found}`))
 		.replace(/\n/g, "\\n")
 		.replace(/\r/g, "\\r");
