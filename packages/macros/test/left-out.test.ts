@@ -76,6 +76,7 @@ describe("a statement that threads leave out", () => {
 		"(async () => { await 1; «proj4.defs('a');» })();",
 		"main().catch(show); async function main() { «dayjs.extend(utc);» await spawnFn(f); }",
 		"const main = () => { «limit = 4;» main(); }; main();",
+		"export async function main() { «limit = 4;» await spawnFn(f); } await main();",
 	])("is found wherever the program runs it: %s", (marked) => {
 		const [, expected] = /«(.*)»/.exec(marked)!;
 		const found = changed(marked.replace(/[«»]/g, ""));
@@ -100,6 +101,7 @@ describe("a statement that threads leave out", () => {
 		"function main(cache) { cache.set('a', 1); } main(new Map());",
 		"Unused.prototype.code = 'E_UNUSED'; show(Object.keys(Failure.prototype));",
 		"function unused() { cache.set('a', 1); }",
+		"function memo(key) { cache.set(key, 1); } export const g = distributed(memo); memo('a');",
 		"show(rows); rows.map((row) => row + 1);",
 		"class Shop { add() { cache.set('a', 1); } } new Shop();",
 	])("is not reported if it does the program's own work: %s", (statement) => {

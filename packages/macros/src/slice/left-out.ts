@@ -18,7 +18,7 @@ import {
 	unwrapExpression,
 } from "../source/syntax-node.js";
 import { calledMember, prototypeOwner } from "./calls.js";
-import { chooseUnits, type SliceChoice } from "./choose-units.js";
+import { chooseUnits, neededUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
 import { assignedGlobals, usedGlobals } from "./globals.js";
 import { type GuardedUnits, guardArguments } from "./guard-arguments.js";
@@ -32,7 +32,10 @@ function findChanges({ program, code }: ParsedModule, choice: SliceChoice): Chan
 	if (!units.some(choice.isRoot) && choice.needs.size === 0) return [];
 	const kept = chooseUnits(units, choice);
 	const others = units.filter((unit) => !kept.has(unit));
-	const findChange = createChangeFinder(usedNames(units, kept, choice), others);
+	// A slice may retain an exported function that only the program calls.
+	const needed = neededUnits(units, choice);
+	const unneeded = units.filter((unit) => !needed.has(unit));
+	const findChange = createChangeFinder(usedNames(units, kept, choice), unneeded);
 	const parsers = findCommandLine(units)?.parsers;
 	const statements = others.flatMap(({ kind, node, needs }) => {
 		const change = kind === "statement" ? findChange(node) : undefined;
