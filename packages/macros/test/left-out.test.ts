@@ -112,3 +112,11 @@ describe("a statement that threads leave out", () => {
 it("a global variable that no function uses gets no warning", () => {
 	expect(changed("globalThis.unread = 1; globalThis.cache = 1;")).toEqual([]);
 });
+
+it.each([
+	["class Prices { static limit = 1; @distributed() static cap() { return this.limit; } }", "Prices.limit = 5;"],
+	["/** @actor */ class Prices { static limit = 1; cap() { return Prices.limit; } }", "Prices.limit++;"],
+	["function Prices() { return Prices.limit; } export const cap = distributed(Prices);", "Prices.limit = 5;"],
+])("an assignment to a member of what threads declare is reported: %s", (declaration, statement) => {
+	expect(changed(`${declaration} ${statement} Prices.cap();`)).toEqual([`Prices: ${statement}`]);
+});

@@ -172,7 +172,7 @@ export interface UsedNames {
 	readonly fixed: ReadonlySet<string>;
 	/** What the functions themselves mention, also if it has no state. */
 	readonly mentioned: ReadonlySet<string>;
-	/** The declarations that threads run. Functions and error classes are among them, whose prototypes are their only state. */
+	/** The declarations that threads run. Functions and classes are among them, whose members and prototypes are their state. */
 	readonly declared: ReadonlySet<string>;
 	/** The global variables that the functions use. */
 	readonly globals: ReadonlySet<string>;
@@ -208,6 +208,7 @@ function changedName(node: SyntaxNode, used: UsedNames): string | undefined {
 	if (global !== undefined) return global;
 	const owner = prototypeOwner(node);
 	if (owner !== undefined && used.declared.has(owner) && used.mentioned.has(owner)) return owner;
+	if (owner !== undefined && !used.state.has(owner)) return undefined;
 	if (node.type === "AssignmentExpression") return changedTarget(field(node, "left") as SyntaxNode, used);
 	if (node.type === "UpdateExpression" || (node.type === "UnaryExpression" && field(node, "operator") === "delete")) {
 		return changedTarget(field(node, "argument") as SyntaxNode, used);
@@ -227,9 +228,10 @@ function changedByCall(whole: Expression, used: UsedNames): string | undefined {
 	);
 }
 
-function changedTarget(target: SyntaxNode, { state }: UsedNames): string | undefined {
+function changedTarget(target: SyntaxNode, { state, declared }: UsedNames): string | undefined {
 	const root = target.type === "MemberExpression" ? calledMember(target as Expression)?.root : undefined;
-	return [...(root === undefined ? patternNames(target) : [root])].find((name) => state.has(name));
+	if (root === undefined) return [...patternNames(target)].find((name) => state.has(name));
+	return state.has(root) || declared.has(root) ? root : undefined;
 }
 
 /** Examples: `cache.set("a", 1)`, `await settings.load()`, `Object.assign(settings, …)`, `addFormats(ajv)` */
