@@ -120,3 +120,21 @@ it.each([
 ])("an assignment to a member of what threads declare is reported: %s", (declaration, statement) => {
 	expect(changed(`${declaration} ${statement} Prices.cap();`)).toEqual([`Prices: ${statement}`]);
 });
+
+it("a statement that threads skip in another module, because it spawns, is reported if a function uses its effect", () => {
+	const code = `import { distributed, spawnFn } from "skein";
+const handlers = new Map();
+const results = [];
+let rate = 1;
+const split = (rows) => rows.map((row) => spawnFn(run, row));
+export const run = distributed((kind) => handlers.get(kind)?.([rate]));
+handlers.set("one", ([row]) => row);
+handlers.set("many", split);
+rate = await spawnFn(run, "one");
+results.push(await spawnFn(run, "many"));`;
+	const { leftOut } = transformSource({ code, file: "/jobs.js", packageName: "my-app" })!;
+	expect(leftOut.map(({ span }) => code.slice(span.start, span.end))).toEqual([
+		'handlers.set("many", split);',
+		'rate = await spawnFn(run, "one");',
+	]);
+});

@@ -16,7 +16,7 @@ import { type CallTest, calledBy, calls, isOnceOnly } from "./calls.js";
 import { chooseUnits, neededUnits, type SliceChoice } from "./choose-units.js";
 import { findCommandLine } from "./command-line.js";
 import { guardArguments, IN_THREAD } from "./guard-arguments.js";
-import { argumentWarnings, type Change } from "./left-out.js";
+import { argumentWarnings, type Change, workWarnings } from "./left-out.js";
 import { rootTest } from "./slice-module.js";
 import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
@@ -63,7 +63,12 @@ export function guardProgram(
 			const name = used.find((one) => commandLine!.parsers.has(one) && mentioned.has(one));
 			return name === undefined ? [] : [{ name, span: { start, end }, runsCommands: true }];
 		});
-	return [...unparsed, ...(runCheck(module.file, () => argumentWarnings(found, guarded, usedUnits)) ?? [])];
+	const skipped = [...work].filter((unit) => unit.kind === "statement" && !parses.includes(unit));
+	const findChanges = (): Change[] => [
+		...argumentWarnings(found, guarded, usedUnits),
+		...workWarnings(skipped, guarded, usedUnits),
+	];
+	return [...unparsed, ...(runCheck(module.file, findChanges) ?? [])];
 }
 
 /** The statements and variables of a module that threads skip as a whole. */

@@ -62,6 +62,18 @@ export function argumentWarnings(
 	});
 }
 
+/** The same for the statements of another module than the entry that threads skip as the program's work. */
+export function workWarnings(
+	skipped: readonly SliceUnit[],
+	{ units, isRoot }: GuardedUnits,
+	needed: ReadonlySet<SliceUnit>,
+): Change[] {
+	if (skipped.length === 0) return [];
+	const unneeded = units.filter((unit) => !needed.has(unit));
+	const findChange = createChangeFinder(usedNames(units, needed, { isRoot }), unneeded);
+	return skipped.flatMap(({ node }) => findChange(node) ?? []);
+}
+
 function usedNames(
 	units: readonly SliceUnit[],
 	kept: ReadonlySet<SliceUnit>,
