@@ -350,13 +350,14 @@ const LIMIT = Math.max(1, 2);
 exports.verbose = process.argv.includes("-v");
 exports.quiet = !exports.verbose;
 exports.floor = -LIMIT;
+exports.hasFlags = !!process.argv.slice(0).length;
 exports.f = distributed(() => [exports.quiet, exports.floor]);`,
 		file: "/p/app.cjs",
 		packageName: "p",
 		slice: true,
 	})!;
 	const skein = { distributed: (fn: unknown) => fn, registerFunction: (fn: unknown) => fn };
-	const exported: { f?: () => unknown } = {};
+	const exported: { f?: () => unknown; hasFlags?: boolean } = {};
 	new Function("exports", "require", "process", "__filename", code)(exported, () => skein, { argv: ["-v"] });
-	expect(exported.f?.()).toEqual([false, -2]);
+	expect([exported.f?.(), exported.hasFlags]).toEqual([[false, -2], true]);
 });

@@ -5,7 +5,7 @@
  */
 import type { CallExpression, Expression, ExpressionStatement } from "oxc-parser";
 import { finalValue } from "../find/top-level.js";
-import type { Reference } from "../scope/free-references.js";
+import { forEachFreeReference, type Reference } from "../scope/free-references.js";
 import type { SyntaxNode } from "../source/syntax-node.js";
 import { unwrapExpression } from "../source/syntax-node.js";
 import { calledMember } from "./calls.js";
@@ -59,14 +59,23 @@ export function referredNames({ name, ancestors }: Pick<Reference, "name" | "anc
 	return [referred];
 }
 
-/** `exports.f = …` declares an export. `exports.f = exports.g = void 0` only announces the names. */
+/**
+ * `exports.f = …` declares an export. `exports.f = exports.g = void 0` only announces the names. It is always retained,
+ * as are other unary expressions that need nothing of the module, such as `!!process.env.DEBUG`.
+ */
 function exportUnit(assignment: Expression): ScriptUnit | undefined {
 	const names = assignedExports(assignment);
 	if (names.size === 0) return undefined;
 	const value = finalValue(assignment);
-	return value.type === "UnaryExpression" && value.operator === "void"
+	return value.type === "UnaryExpression" && usesOnlyGlobals(value)
 		? { kind: "always", names: new Set(), value }
 		: { kind: "declaration", names, value };
+}
+
+function usesOnlyGlobals(value: SyntaxNode): boolean {
+	const names: string[] = [];
+	forEachFreeReference(value, ({ name }) => names.push(name));
+	return names.every((name) => name in globalThis);
 }
 
 function assignedExports(expression: Expression, names: Set<string> = new Set()): Set<string> {
