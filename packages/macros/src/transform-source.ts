@@ -186,6 +186,8 @@ function prepare(scanned: ScannedSource, input: ScannedInput, isImported = false
 			isForEffect: input.isForEffect === true,
 			isImported,
 		});
+		// The main thread has warned of these.
+		if (input.isInThread === true) skipped = skipped.filter(({ isWork }) => isWork !== true);
 	} else {
 		sliceModule(module, text, {
 			offsets,

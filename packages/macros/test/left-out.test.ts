@@ -137,4 +137,5 @@ results.push(await spawnFn(run, "many"));`;
 		'handlers.set("many", split);',
 		'rate = await spawnFn(run, "one");',
 	]);
+	expect(transformSource({ code, file: "/jobs.js", packageName: "my-app", isInThread: true })!.leftOut).toEqual([]);
 });

@@ -17,15 +17,15 @@ export function findLeftOut({ file, scanned }: Pick<ProjectFile, "file" | "scann
 	return leftOut(module, choice).map((one) => leftOutWarning(file, one));
 }
 
-export const leftOutWarning = (file: string, { name, span, runsCommands }: Change): Diagnostic => ({
+export const leftOutWarning = (file: string, { name, span, runsCommands, isWork }: Change): Diagnostic => ({
 	code: "SKEIN_MACRO_LEFT_OUT",
 	severity: "warning",
 	file,
 	span,
-	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; ${runsCommands === true ? PASS_OPTIONS : moveOrInitialize(name)}`,
+	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; ${runsCommands === true ? PASS_OPTIONS : moveOrInitialize(name, isWork)}`,
 });
 
 const PASS_OPTIONS = "pass the options to the function as an argument: spawnFn(fn, options)";
 
-const moveOrInitialize = (name: string): string =>
-	`move both to a separate module, or initialize "${name}" where it is declared`;
+const moveOrInitialize = (name: string, isWork = false): string =>
+	`${isWork ? "" : "move both to a separate module, or "}initialize "${name}" where it is declared`;

@@ -71,7 +71,7 @@ export function workWarnings(
 	if (skipped.length === 0) return [];
 	const unneeded = units.filter((unit) => !needed.has(unit));
 	const findChange = createChangeFinder(usedNames(units, needed, { isRoot }), unneeded);
-	return skipped.flatMap(({ node }) => findChange(node) ?? []);
+	return skipped.flatMap(({ node }) => findChange(node) ?? []).map((change) => ({ ...change, isWork: true }));
 }
 
 function usedNames(
@@ -105,6 +105,8 @@ export interface Change {
 	readonly name: string;
 	/** True for a statement of a command line with handlers. No thread runs it, in whichever module it is. */
 	readonly runsCommands?: boolean;
+	/** True for a statement that counts as the program's work, as one that spawns does. It would in another module, too. */
+	readonly isWork?: boolean;
 }
 
 /**
