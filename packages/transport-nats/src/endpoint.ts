@@ -118,6 +118,8 @@ export class Endpoint {
 		return this.enter(
 			(release) =>
 				new Promise((resolve, reject) => {
+					// The signal may have fired while the connection to the server was opening.
+					signal.throwIfAborted();
 					const token = createToken();
 					const stream = this.#createStream(token, release);
 					const fail = (error: Error) => {
@@ -127,10 +129,8 @@ export class Endpoint {
 					};
 					const listener = this.#subject("door", name);
 					this.#openings.set(token, { stream, listener, resolve, reject: fail });
-					signal.addEventListener(
-						"abort",
-						() => this.#openings.has(token) && fail(new Error("the connection attempt timed out")),
-					);
+					const onAbort = () => this.#openings.has(token) && fail(new Error("the connection attempt timed out"));
+					signal.addEventListener("abort", onAbort);
 					const open = createOpening(MessageType.open, this.#session.connectionId);
 					this.#session.publish(listener, open, this.#subject("link", this.#id, token));
 				}),

@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
+import { connect } from "@nats-io/transport-node";
 import { type NatsServer, startNatsServer } from "@skein/testkit";
-import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
 
 const PREAMBLE = `
 	import { createNatsTransport } from "@skein/transport-nats";
@@ -47,5 +48,19 @@ it("a process that waits for a link to close lives until it has", () => {
 
 it("a process that waits for a node that is not there lives until it knows", () => {
 	const script = `await transport.dial(uri + "/nobody", setup("near")).catch((error) => console.log(error.code))`;
+	expect(run(script)).toEqual({ status: 0, stdout: "SKEIN_TRANSPORT_UNREACHABLE\n", stderr: "" });
+});
+
+it("a process ends if a dial timed out while the server was being connected, and the node never responds", async () => {
+	const frozen = await connect({ servers: server.uri });
+	onTestFinished(() => frozen.close());
+	frozen.subscribe("skein.door.frozen", { callback: () => undefined });
+	await frozen.flush();
+	const script = `
+		const { createVirtualClock } = await import("@skein/testkit");
+		const clock = createVirtualClock();
+		const dialled = createNatsTransport({ clock }).dial(uri + "/frozen", setup("late"));
+		clock.advance(limits.handshakeTimeout);
+		await dialled.catch((error) => console.log(error.code));`;
 	expect(run(script)).toEqual({ status: 0, stdout: "SKEIN_TRANSPORT_UNREACHABLE\n", stderr: "" });
 });
