@@ -251,7 +251,7 @@ class GossipMembership implements Membership {
 			if (!this.#left && error === undefined && isKnown && !this.#links.areMany) void this.#unlinked.probe(peer);
 		}
 		this.#view = undefined;
-		this.#options.onLinkClosed(link, peer, isLast);
+		this.#options.onLinkClosed(link, peer, isLast, error);
 		this.#options.onChange();
 	}
 

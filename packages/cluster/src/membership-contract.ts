@@ -36,8 +36,8 @@ export interface MembershipOptions
 	readonly useOf?: (link: Link) => number | undefined;
 	/** This is called for each new link, dialled or accepted. The receiver must take its frames. */
 	readonly onLink: (link: Link, peer: Member) => void;
-	/** This is called when a link has ended. `lastLink` is true if the peer has no other one. */
-	readonly onLinkClosed: (link: Link, peer: Member, lastLink: boolean) => void;
+	/** This is called when a link has ended. `lastLink` is true if the peer has no other one. With an error, it broke. */
+	readonly onLinkClosed: (link: Link, peer: Member, lastLink: boolean, error: Error | undefined) => void;
 	/** This is called after changes. `node` is the node that changed. Without it, nodes may have come or gone. */
 	readonly onChange: (node?: NodeView) => void;
 	/** @param member absent if the event is about an address at which no node was met */

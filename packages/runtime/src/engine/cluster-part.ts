@@ -4,6 +4,7 @@
  */
 import { type ClusterEvent, createMembership, isSilence, type Member, type Membership } from "@skein/cluster";
 import {
+	BoundedMap,
 	type ControlMessage,
 	errorMessage,
 	type Link,
@@ -24,6 +25,9 @@ import { hasEnded, mayDial } from "./may-dial.js";
 import { NodeLinks, type NodeLinksOptions } from "./node-links.js";
 import type { NodePart } from "./node-part.js";
 import { watchSplit } from "./watch-split.js";
+
+/** The maximum number of peers whose broken links are remembered. */
+const MAX_BROKEN = 1_000;
 
 export interface ClusterPart {
 	readonly membership: Membership;
@@ -99,6 +103,8 @@ export function createClusterPart(
 	const split = watchSplit(config, { self, clock, onEvent, change: options.change });
 	/** How the latest link to each node ends. */
 	const lastLinks = new WeakMap<Member, Link["closed"]>();
+	/** The instances whose last link broke. A peer that has not noticed this yet ignores the hello of the next link. */
+	const broken = new BoundedMap<string, true>(MAX_BROKEN);
 	/** A process that has ended is not on the other side of a network partition. */
 	const noteEnd = async (lost: Member): Promise<void> => {
 		if (split === undefined) return;
@@ -132,9 +138,15 @@ export function createClusterPart(
 			lastLinks.set(peer, link.closed);
 			links.open(link, peer);
 			heartbeats.onLink(link);
-			for (const message of introduction.sinceHello()) link.control(message);
+			const missed = broken.delete(peer.instance) ? introduction.everything() : introduction.sinceHello();
+			for (const message of missed) link.control(message);
 		},
-		onLinkClosed: (link, peer) => links.close(link, peer),
+		onLinkClosed(link, peer, isLast, error) {
+			links.close(link, peer);
+			if (error === undefined) return;
+			if (isLast) broken.set(peer.instance, true);
+			else for (const message of introduction.everything()) peer.connection.tell(message);
+		},
 		onChange: caller.onNodeChange,
 		onEvent(event, member) {
 			if (member !== undefined) split?.onEvent(event.kind, member);

@@ -41,12 +41,15 @@ interface Registered {
 
 export class Introduction {
 	readonly #options: IntroductionOptions;
+	/** The number of functions that every hello contains. */
+	readonly #knownAtStart: number;
 	#registered: Registered[] = [];
 	#statedAt = Number.NEGATIVE_INFINITY;
 	#describedAt = Number.NEGATIVE_INFINITY;
 
 	constructor(options: IntroductionOptions) {
 		this.#options = options;
+		this.#knownAtStart = options.functions.list.length;
 	}
 
 	/** Returns the present state. */
@@ -109,6 +112,16 @@ export class Introduction {
 			messages.push({ kind: "functions", functions: missed.map(({ offered }) => offered), first: missed[0]!.index });
 		if (this.#isRecent(this.#describedAt)) messages.push({ kind: "description", node: node.description });
 		return messages;
+	}
+
+	/** The messages that make up for all that may have been lost with a link. */
+	everything(): readonly ControlMessage[] {
+		const { node, functions, services } = this.#options;
+		// One message with all functions could exceed the peer's `maxFrame`.
+		const late = functions.list
+			.slice(this.#knownAtStart)
+			.map((one): ControlMessage => ({ kind: "functions", functions: [offer(one, services)], first: one.index }));
+		return [{ kind: "state", state: node.state() }, ...late, { kind: "description", node: node.description }];
 	}
 
 	#missed(): Registered[] {
