@@ -374,6 +374,8 @@ const failAfter = (milliseconds: number) => () => pause(milliseconds).then(() =>
 it.each<[string, () => Promise<unknown>]>([
 	["a signal", () => waitFor("approval")],
 	["a sleep", () => sleep("10s")],
+	["the `then` of a signal", () => waitFor("approval").then(Boolean)],
+	["a chain after a sleep", () => sleep("10s").then(String).catch(String)],
 	["the retry of another step", () => step("token", failAfter(200), { retries: 3 })],
 ])(
 	"a run fails although a step in flight awaits %s of its function, but ends a step that only races it",

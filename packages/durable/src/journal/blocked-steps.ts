@@ -14,15 +14,18 @@ const awaiters = new WeakMap<FollowedPromise, Set<StepAttempt>>();
 /** Called in `hook` when code that is not the function's own uses one of its promises. A race or a listener blocks no step. */
 export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) => void): void {
 	used.isUsedInStep = true;
-	const attempt = used.isOfJournal && used.isOpen ? StepAttempt.find() : undefined;
+	const attempt = used.isOpen ? StepAttempt.find() : undefined;
 	if (attempt === undefined) return;
 	const { kind } = readOrigin(captureTrace(hook, FRAMES), true);
 	if (kind === "async" || kind === "all")
 		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt));
 }
 
-/** Abandons the attempts that are known to await one of these. */
+/** Abandons the attempts that are known to await one of these, or the result of its `then`. */
 export function abandonAwaiters(promises: readonly FollowedPromise[]): void {
-	for (const promise of promises)
+	const blocked = new Set(promises);
+	for (const promise of blocked) {
 		for (const attempt of awaiters.get(promise) ?? []) if (!attempt.isOver) attempt.abandon();
+		for (const user of promise.users ?? []) blocked.add(user);
+	}
 }
