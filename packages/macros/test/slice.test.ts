@@ -137,6 +137,18 @@ for (const name of ["extend", "settle", "register", "setUp"]) dayjs[name] = () =
 		expect(stdout).not.toContain("ran");
 	});
 
+	it("keeps `module.exports = { … }` if a function reads an export that only this assigns", () => {
+		const sliced = (read: string): string => {
+			const code = `const { distributed } = require("skein");
+const f = distributed(() => ${read});
+module.exports = { rate: readRate() };
+module.exports.limit = 5;`;
+			return transformSource({ code, file: "/app.cjs", packageName: "my-app", slice: true })!.code;
+		};
+		expect(sliced("module.exports.rate")).toContain("readRate()");
+		expect(sliced("module.exports.limit")).not.toContain("readRate()");
+	});
+
 	it("keeps the decorators of a class, also as compilers write them", async () => {
 		const { exports } = await slice(
 			`${HEAD}const __decorate = (decorators, target) => decorators.reduce((made, one) => one(made) ?? made, target);

@@ -25,7 +25,7 @@ export interface SliceChoice {
 /** Only the roots and what they need (K1). */
 export function neededUnits(units: readonly SliceUnit[], { isRoot, needs }: SliceChoice): Set<SliceUnit> {
 	const declaring = byName(units);
-	const needed = [...needs].flatMap((name) => declaring.get(name) ?? []);
+	const needed = [...needs].flatMap((name) => declarationsOf(name, declaring));
 	return reach([...units.filter(isRoot), ...needed], declaring);
 }
 
@@ -94,13 +94,17 @@ function byName(units: readonly SliceUnit[]): Map<string, SliceUnit[]> {
 	return declaring;
 }
 
+/** An export of CommonJS without an assignment of its own comes from `module.exports = { … }`. */
+const declarationsOf = (name: string, declaring: Declaring): readonly SliceUnit[] =>
+	declaring.get(name) ?? (name.startsWith("exports.") ? declaring.get("exports") : undefined) ?? [];
+
 function reach(from: readonly SliceUnit[], declaring: Declaring): Set<SliceUnit> {
 	const reached = new Set(from);
 	for (const unit of reached) {
 		// The unit's own names are included, because overloads, and the parts of a namespace or an enum, must be retained
 		// or dropped together.
 		for (const name of [...unit.needs, ...unit.names]) {
-			for (const needed of declaring.get(name) ?? []) reached.add(needed);
+			for (const needed of declarationsOf(name, declaring)) reached.add(needed);
 		}
 	}
 	return reached;
