@@ -56,6 +56,10 @@ describe("a statement that threads leave out", () => {
 		["undici.setGlobalDispatcher(proxy);", "fetch"],
 		['cache.set("a", 1);', "cache"],
 		["limit++;", "limit"],
+		['cache?.set("a", 1);', "cache"],
+		['limit > 2 && cache.set("a", 1);', "cache"],
+		['limit > 2 ? show(1) : cache.set("a", 1);', "cache"],
+		['show(1), cache.set("a", 1);', "cache"],
 		["globalThis.dryRun = true;", "dryRun"],
 		["global.region ??= 'eu';", "region"],
 		["Object.assign(globalThis, { unread: 1, region: 'eu' });", "region"],
@@ -75,6 +79,12 @@ describe("a statement that threads leave out", () => {
 		"rows.forEach((row) => «cache.set(row, 1)»);",
 		"(async () => { await 1; «proj4.defs('a');» })();",
 		"main().catch(show); async function main() { «dayjs.extend(utc);» await spawnFn(f); }",
+		"loadRate().then((rate) => { «limit = rate;» });",
+		"loadRate().then((rate) => «cache.set('a', rate)»);",
+		"fs.createReadStream('a').on('data', (row) => «rows.push(row)»);",
+		"await new Promise((done) => fs.readFile('a', (error, text) => { «limit = text.length;» done(); }));",
+		"const ready = prepare(); async function prepare() { «limit = await loadRate();» }",
+		"«for (limit of rows) show(limit);»",
 		"const main = () => { «limit = 4;» main(); }; main();",
 		"export async function main() { «limit = 4;» await spawnFn(f); } await main();",
 	])("is found wherever the program runs it: %s", (marked) => {
@@ -90,6 +100,8 @@ describe("a statement that threads leave out", () => {
 		"await axios.post('http://localhost', settings);",
 		"console.log(cache, settings, limit);",
 		"await loadRate();",
+		"cache.delete('a') && show(1); limit > 2 && logger.info('high');",
+		"loadRate().then(() => settings.$disconnect()); const size = cache.size;",
 		"logger.info('started', settings);",
 		"fs.mkdirSync('out'); appendFileSync('log', 'a'); fs.appendFileSync('log', 'a');",
 		"fse.outputFileSync('a', 'b'); await fse.ensureDir('out');",
@@ -107,6 +119,19 @@ describe("a statement that threads leave out", () => {
 	])("is not reported if it does the program's own work: %s", (statement) => {
 		expect(changed(statement)).toEqual([]);
 	});
+});
+
+it.each([
+	["a.ts", "let rate = 1;", "rate", "(rate as number) = 3;"],
+	["a.ts", "const rate = { now: 1 };", "rate", "(rate.now as number) = 3;"],
+	["a.js", "var rate = 1;", "rate", "if (Date.now()) { var rate = 2; }"],
+	["a.js", "exports.rate = 1;", "exports.rate", "exports.rate++;"],
+	["a.js", "exports.rate = 1;", "exports.rate", "(() => { exports.rate = 2; })();"],
+	["a.js", "exports.rate = new Map();", "exports.rate", "module.exports.rate.set(1, 2);"],
+])("each form of a change is reported: %s %s %s %s", (file, declaration, name, statement) => {
+	const code = `const { distributed } = require("skein"); ${declaration} const f = distributed(() => ${name}); ${statement}`;
+	const { leftOut } = transformSource({ code, file: `/${file}`, packageName: "my-app", isEntry: true })!;
+	expect(leftOut.map((one) => one.name)).toEqual([name]);
 });
 
 it("a global variable that no function uses gets no warning", () => {

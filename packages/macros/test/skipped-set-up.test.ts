@@ -66,6 +66,7 @@ exports.sum = (0, skein_1.distributed)(() => new big_1.default(1));`;
 describe("set-up that the functions of another module", () => {
 	it.each([
 		'Settings.defaultZone = "Asia/Tokyo"',
+		"process.env.UTC && dayjs?.extend(utc)",
 		"dayjs.extend(utc)",
 		'dns.setDefaultResultOrder("ipv4first")',
 		"http.globalAgent.maxSockets = 3",

@@ -24,7 +24,8 @@ export function findAssignments(name: string, { scope }: Binding, around: readon
 	return found;
 }
 
-function assignedNames(node: SyntaxNode): Set<string> | undefined {
+/** The variables that a node assigns. Undefined if it is no assignment. */
+export function assignedNames(node: SyntaxNode): Set<string> | undefined {
 	switch (node.type) {
 		case "UpdateExpression":
 			return patternNames(unwrapped(field(node, "argument")));

@@ -45,6 +45,38 @@ export function calledBy(statement: SyntaxNode): CalledMember | undefined {
 	return call.type === "CallExpression" ? calledMember(call.callee) : undefined;
 }
 
+export interface EffectCall {
+	readonly call: CallExpression;
+	/** True behind `void`, too, with which a program says that it does not wait for a promise. */
+	readonly isAwaited: boolean;
+}
+
+/** The calls of a statement whose results nobody uses: `a()`, `await a?.()`, `b && a()`, `b ? a() : c()`. */
+export const effectCalls = (statement: SyntaxNode): EffectCall[] =>
+	statement.type === "ExpressionStatement" ? unusedCalls(field(statement, "expression") as Expression, false) : [];
+
+function unusedCalls(whole: Expression, isAwaited: boolean): EffectCall[] {
+	const inner = unwrapExpression(whole);
+	const within = (parts: readonly Expression[]): EffectCall[] => parts.flatMap((one) => unusedCalls(one, isAwaited));
+	switch (inner.type) {
+		case "CallExpression":
+			return [{ call: inner, isAwaited }];
+		case "AwaitExpression":
+		case "UnaryExpression":
+			return unusedCalls(inner.argument, true);
+		case "ChainExpression":
+			return within([inner.expression]);
+		case "LogicalExpression":
+			return within([inner.right]);
+		case "ConditionalExpression":
+			return within([inner.consequent, inner.alternate]);
+		case "SequenceExpression":
+			return within(inner.expressions);
+		default:
+			return [];
+	}
+}
+
 /** Also works for chained calls, and for `(0, lib_1.configure)()`, which compilers write. */
 export function calledMember(callee: Expression): CalledMember | undefined {
 	const inner = unwrapExpression(callee);

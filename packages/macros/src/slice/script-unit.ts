@@ -96,6 +96,10 @@ function memberName(expression: Expression | undefined): string | undefined {
 		: `${object}.${expression.property.name}`.replace(/^module\.exports/, "exports");
 }
 
+/** `exports.f` for a chain of members that begins with it. */
+export const leadingExport = (chain: Expression): string | undefined =>
+	/^exports\.[^.]+/.exec(memberName(unwrapExpression(chain)) ?? "")?.[0];
+
 const DECORATE = /^_+(?:ts_)?decorate(?:Class)?$/;
 
 /** Compilers write `Cart = __decorate([…], Cart)`, and `__decorate([…], Cart.prototype, "add", null)` for a method. */

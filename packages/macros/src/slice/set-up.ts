@@ -1,7 +1,8 @@
 /** Lists the assignments and calls with which statements may set something up. It does not know what their names stand for. */
-import type { CallExpression, Expression } from "oxc-parser";
+import type { Expression } from "oxc-parser";
 import type { Span } from "../source/position.js";
 import { field, isFunction, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
+import { effectCalls } from "./calls.js";
 import { assignedGlobals } from "./globals.js";
 import { createChangeFinder } from "./left-out.js";
 import { keyOf } from "./process-reads.js";
@@ -26,8 +27,8 @@ export function findSetUps(nodes: readonly SyntaxNode[], units: readonly SliceUn
 	const search = createChangeFinder(all, units, (node, visible) => {
 		const { start, end } = node;
 		for (const name of assignedGlobals(node)) found.push({ kind: "global", path: [name], start, end });
-		const { kind, path = [] } = readSetUp(node) ?? {};
-		if (kind !== undefined && visible.state.has(path[0] ?? "")) found.push({ kind, path, start, end });
+		for (const { kind, path } of readSetUps(node))
+			if (visible.state.has(path[0] ?? "")) found.push({ kind, path, start, end });
 		return undefined;
 	});
 	for (const node of nodes) search(isFunction(node) ? callOf(node) : node);
@@ -37,15 +38,13 @@ export function findSetUps(nodes: readonly SyntaxNode[], units: readonly SliceUn
 const callOf = (callee: SyntaxNode): SyntaxNode =>
 	({ type: "CallExpression", callee, arguments: [], start: callee.start, end: callee.end }) as SyntaxNode;
 
-function readSetUp(node: SyntaxNode): Pick<SetUp, "kind" | "path"> | undefined {
-	if (node.type === "AssignmentExpression") return { kind: "assign", path: pathOf(field(node, "left")) };
-	if (node.type !== "ExpressionStatement") return undefined;
-	const expression = unwrapExpression(field(node, "expression") as Expression);
-	const call = expression.type === "AwaitExpression" ? unwrapExpression(expression.argument) : expression;
-	if (call.type !== "CallExpression") return undefined;
-	const path = pathOf(call.callee);
-	if (path.join() !== "Object,assign") return { kind: "call", path };
-	return { kind: "assign", path: [...pathOf((call as CallExpression).arguments[0]), ""] };
+function readSetUps(node: SyntaxNode): Pick<SetUp, "kind" | "path">[] {
+	if (node.type === "AssignmentExpression") return [{ kind: "assign", path: pathOf(field(node, "left")) }];
+	return effectCalls(node).map(({ call }) => {
+		const path = pathOf(call.callee);
+		if (path.join() !== "Object,assign") return { kind: "call", path };
+		return { kind: "assign", path: [...pathOf(call.arguments[0]), ""] };
+	});
 }
 
 /** Empty unless the expression is a chain of members that begins with a name. */
