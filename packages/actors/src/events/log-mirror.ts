@@ -126,7 +126,8 @@ export class LogMirror {
 		for (const listener of this.listeners) {
 			const { ahead } = listener;
 			const own = ahead?.series === slice.series ? ahead.number : 0;
-			// A late slice of an earlier series does not reach the listener's position.
+			// A late slice of an earlier series does not reach the listener's position. It is delivered, though perhaps again,
+			// because that series may be the one that continues, as after a partition.
 			if (ahead !== undefined && ahead.series <= slice.series && own <= lastOf(slice)) listener.ahead = undefined;
 			this.#deliver(listener, own > seen ? batchesAfter(slice, own, missed) : batches);
 		}
