@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { Sink } from "../src/formats/format.js";
 import { createSource } from "../src/formats/options.js";
 import { partitionsOf } from "../src/formats/partitions.js";
 import { readPartition } from "../src/formats/read-partition.js";
@@ -13,6 +14,7 @@ import { collect } from "../src/job/map-in-order.js";
 import { OutputDirectory } from "../src/job/output-directory.js";
 import { PartWriter } from "../src/job/part-writer.js";
 import { numbered, type Pipeline } from "../src/job/pipeline.js";
+import { RECORD_NAME } from "../src/job/resume-record.js";
 import type { Output, Task } from "../src/task/task.js";
 
 const MARKER = ".skein-incomplete";
@@ -33,7 +35,10 @@ beforeEach(() => {
 	path = mkdtempSync(join(tmpdir(), "skein-parts-"));
 	for (const name of [".skein-writer-other", ".skein-new-000002.other", "part-000001.txt"]) writeFileSync(at(name), "");
 });
-afterEach(() => rmSync(path, { recursive: true }));
+afterEach(() => {
+	vi.restoreAllMocks();
+	rmSync(path, { recursive: true });
+});
 
 /** Writes one part, and calls `interfere` just before the job removes the named file. */
 async function commit(name: string, interfere: (directory: OutputDirectory) => unknown): Promise<void> {
@@ -107,6 +112,32 @@ const giving = (results: readonly unknown[][]) =>
 				}),
 			),
 	}) as unknown as Pipeline;
+
+/** Continues the job whose record is in the directory, or begins one that replaces its parts. */
+async function openResumable(sink: Sink, by = job): Promise<PartWriter> {
+	const directory = await OutputDirectory.open(job, `file:${path}/`, sink);
+	const resumed = (await directory.list()).has(RECORD_NAME) ? await directory.takeOver() : undefined;
+	const record = resumed
+		? JSON.parse(readFileSync(at(RECORD_NAME), "utf8"))
+		: { version: 1, code: "", inputs: "", id: directory.id, replaces: true };
+	return new PartWriter(by, directory, { sink, resume: true, record, resumed });
+}
+
+it("does not take an earlier part for one that was deleted after interrupted renames", async () => {
+	writeFileSync(at("part-000000.txt"), "earlier\n");
+	const first = await openResumable(sink);
+	await first.write(giving([["new"]]), Array(1).fill({}));
+	vi.spyOn(OutputDirectory.prototype, "rename").mockRejectedValueOnce(new Error("killed"));
+	await expect(first.commit()).rejects.toThrow("killed");
+	for (const name of readdirSync(path)) if (name.startsWith(".skein-new-")) rmSync(at(name));
+	vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	for (const row of ["new", "not computed"]) {
+		const next = await openResumable(sink);
+		await next.write(giving([[row]]), Array(1).fill({}));
+		await next.commit();
+		expect(readFileSync(at("part-000000.txt"), "utf8")).toBe("new\n");
+	}
+});
 
 describe("a resumed partition with several parts", () => {
 	/** Each letter is a part, and a dot is a result without rows. The job stops before its commit. */

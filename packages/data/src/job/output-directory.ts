@@ -134,6 +134,12 @@ export class OutputDirectory {
 		return new Set(names.filter((name) => this.owns(this.address + name) && !isTaken(name)));
 	}
 
+	/** The size and the modification time of each file, by its name. */
+	async stamps(): Promise<Map<string, string>> {
+		const files = await this.#find("");
+		return new Map(files.map((file) => [file.address.slice(this.address.length), `${file.size} ${file.modified}`]));
+	}
+
 	write(name: string, text = ""): Promise<void> {
 		return this.#request((options) => writeFile(this.address + name, text, options));
 	}

@@ -101,13 +101,17 @@ export class PartWriter {
 		const stale = directory.hadWriter ? await directory.list() : found;
 		for (const [, name] of moves) stale.delete(name);
 		await directory.removeDrafts();
+		const renames = moves.filter(([from, to]) => from !== to);
+		const stamps = resume && record.replaces ? await directory.stamps() : undefined;
 		this.#job.signal.throwIfAborted();
-		const parts = [...this.#parts.keys()];
-		if (resume && record.replaces) await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts }));
+		if (stamps !== undefined) {
+			const replaced = Object.fromEntries(renames.map(([, name]) => [name, stamps.get(name)]));
+			await directory.write(RECORD_NAME, JSON.stringify({ ...record, parts: [...this.#parts.keys()], replaced }));
+		}
 		if (record.replaces) await directory.write(INCOMPLETE_MARKER);
 		directory.isCommitting = true;
 		try {
-			await directory.rename(moves.filter(([from, to]) => from !== to));
+			await directory.rename(renames);
 			await directory.removeParts([...stale].filter((name) => name.startsWith("part-")));
 			await directory.markComplete(moves.map(([, name]) => name));
 		} catch (cause) {
@@ -145,10 +149,13 @@ export class PartWriter {
 
 	/** If a partition has several parts, the one with its plain number is written last. */
 	async #resume(existing: ReadonlySet<string>): Promise<void> {
-		const renamed = new Set(this.#options.record.parts);
+		const { parts, replaced } = this.#options.record;
+		const renamed = new Set(parts);
+		const stamps = replaced && (await this.#directory.stamps());
 		const split = new Set<string>();
 		this.#begun = Promise.resolve();
 		for (const name of existing) {
+			if (replaced?.[name] !== undefined && replaced[name] === stamps?.get(name)) continue;
 			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
 			const isRenamed = renamed.has(number) && !existing.has(this.#stagedName(number));
 			if (name === this.#stagedName(number) || (isRenamed && name === this.#finalName(number)))

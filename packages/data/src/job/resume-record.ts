@@ -29,6 +29,8 @@ export interface ResumeRecord {
 	readonly replaces: boolean;
 	/** The numbers of its parts, once all are written, if it replaces parts. Those that are not hidden have been renamed. */
 	readonly parts?: readonly string[];
+	/** The stamps of the files that those renames replace, by name. A file that still has its stamp is not this job's. */
+	readonly replaced?: Readonly<Record<string, string>>;
 }
 
 export async function hashCode(plan: Plan, sink: Sink): Promise<string> {
