@@ -169,6 +169,24 @@ describe("a resumed partition with several parts", () => {
 		expect(await finish("ab", replaces)).toBe("ab");
 	});
 
+	it.each([
+		["part-000000-0-000000.txt", false],
+		[".skein-new-000000-0-000000.first", true],
+	])("does not mix two runs if the one that restores %s is interrupted", async (name, replaces) => {
+		await run("ab", replaces);
+		rmSync(at(`out/${name}`));
+		vi.spyOn(OutputDirectory.prototype, "requireVisible").mockResolvedValueOnce().mockRejectedValueOnce("killed");
+		await expect(run("xy", replaces)).rejects.toBe("killed");
+		expect(await finish("xy", replaces)).toBe("xy");
+	});
+
+	it("does not keep the last part of an earlier run if a later one has no rows for it", async () => {
+		await run("ab");
+		rmSync(at("out/part-000000-0-000000.txt"));
+		await run("x.");
+		expect(await finish("x.")).toBe("x");
+	});
+
 	it.each(["xy", "x"])("does not keep a part of an interrupted run that had more than %s", async (letters) => {
 		await run("abc");
 		rmSync(at("out/part-000000.txt"));

@@ -36,7 +36,7 @@ interface PartOptions {
 
 /** Marks a finished partition that had no rows. */
 const EMPTY_PREFIX = ".skein-empty-";
-/** Lists the parts of a partition that come before the one with its plain number. */
+/** Lists the parts of a partition that has, or had, several. Until all are in place, it lists one that never exists. */
 const SPLIT_PREFIX = ".skein-split-";
 
 export class PartWriter {
@@ -147,7 +147,6 @@ export class PartWriter {
 		return this.#begun;
 	}
 
-	/** If a partition has several parts, the one with its plain number is written last. */
 	async #resume(existing: ReadonlySet<string>): Promise<void> {
 		const { parts, replaced } = this.#options.record;
 		const renamed = new Set(parts);
@@ -166,7 +165,8 @@ export class PartWriter {
 		}
 		const missing = [...renamed, ...split].filter((number) => !this.#parts.has(number));
 		// An interrupted run may have divided a partition into more parts than the run that finished it.
-		const surplus = [...this.#parts.keys()].filter((number) => number.includes("-") && !split.has(number));
+		const needsListing = (number: string): boolean => number.includes("-") || existing.has(SPLIT_PREFIX + number);
+		const surplus = [...this.#parts.keys()].filter((number) => needsListing(number) && !split.has(number));
 		for (const number of [...missing, ...surplus]) this.#done.delete(number.split("-")[0]!);
 		for (const number of this.#parts.keys()) if (!this.#done.has(number.split("-")[0]!)) this.#parts.delete(number);
 		await this.#forEachPart((number, address) => this.#columns.add(number, address));
@@ -177,25 +177,28 @@ export class PartWriter {
 		if (this.#done.has(partition)) return;
 		const outputOf = (suffix: string) =>
 			({ kind: "file", sink, address: this.#hiddenAddress(partition + suffix) }) as const;
-		const split: string[] = [];
-		for (const { summary, suffix, columns } of await pipeline.process(piece, outputOf)) {
-			// A resumed run must read these rows again, or it would take the input for an empty one.
-			if (this.#job.hasOnlyBadRows) return;
+		const results = await pipeline.process(piece, outputOf);
+		// A resumed run must read these rows again, or it would take the input for an empty one.
+		if (this.#job.hasOnlyBadRows) return;
+		if (resume) await this.#begin();
+		const isListed = resume && (results.length > 1 || resumed?.has(SPLIT_PREFIX + partition));
+		// The parts of an earlier run may divide the rows differently, so they must not complete those of this one.
+		if (isListed) await this.#mark(SPLIT_PREFIX + partition, JSON.stringify([`${partition}-unfinished`]));
+		const written: string[] = [];
+		for (const { summary, suffix, columns } of results) {
 			const number = partition + suffix;
-			if (resume) await this.#begin();
-			if (resume && suffix === "" && (split.length > 0 || resumed?.has(SPLIT_PREFIX + partition))) {
-				await this.#directory.requireClaim();
-				await this.#directory.write(SPLIT_PREFIX + partition, JSON.stringify(split));
-			}
 			if (summary.rows > 0) {
-				split.push(number);
+				written.push(number);
 				await this.#columns.add(number, this.#hiddenAddress(number), resumed === undefined ? columns : undefined);
 				await this.#add(number);
-			} else if (resume && suffix === "") {
-				await this.#directory.requireClaim();
-				await this.#directory.write(EMPTY_PREFIX + partition);
-			}
+			} else if (resume && suffix === "") await this.#mark(EMPTY_PREFIX + partition);
 		}
+		if (isListed) await this.#mark(SPLIT_PREFIX + partition, JSON.stringify(written));
+	}
+
+	async #mark(name: string, text?: string): Promise<void> {
+		await this.#directory.requireClaim();
+		await this.#directory.write(name, text);
 	}
 
 	async #add(number: string, hidden = this.#hiddenName(number)): Promise<void> {
