@@ -195,26 +195,50 @@ describe("a resumed partition with several parts", () => {
 	});
 });
 
-it.each([false, true])("widens a Parquet part with a task that is retried (replaces: %s)", async (replaces) => {
+describe("a Parquet part that lacks a column", () => {
 	const sink = { format: "parquet", options: {} } as const;
-	const widened: unknown[] = [];
+	const results = [[{ a: 1 }, { a: 2 }], [{ a: 3, b: "x" }]];
+	const widened = [
+		{ a: 1, b: null },
+		{ a: 2, b: null },
+		{ a: 3, b: "x" },
+	];
 	async function run({ input, output }: Task): Promise<void> {
 		if (input.kind !== "files" || output.kind !== "file") throw new Error("unexpected task");
 		const read = () => readPartition(input.source, input.partition, { signal, onBadRow() {} });
 		// The result of the first attempt is lost.
 		for (const _ of [1, 2]) await writeRows(output.sink, output.address, read());
 	}
-	const directory = await OutputDirectory.open(job, `file:${at("out")}/`, sink);
-	const record = { version: 1, code: "", inputs: "", id: directory.id, replaces };
-	const writer = new PartWriter({ ...job, run } as unknown as Job, directory, { sink, resume: false, record });
-	await writer.write(giving([[{ a: 1 }, { a: 2 }], [{ a: 3, b: "x" }]]), Array(1).fill({}));
-	await writer.commit();
-	const source = createSource("parquet", at("out/"));
-	for await (const partition of partitionsOf(source, { partitionBytes: Infinity, signal }))
-		widened.push(...(await collect(readPartition(source, partition, { signal, onBadRow() {} }))).flat());
-	expect(widened).toEqual([
-		{ a: 1, b: null },
-		{ a: 2, b: null },
-		{ a: 3, b: "x" },
-	]);
+	const widening = { ...job, run } as unknown as Job;
+	async function rowsOf(address: string): Promise<unknown[]> {
+		const source = createSource("parquet", address);
+		const rows: unknown[] = [];
+		for await (const partition of partitionsOf(source, { partitionBytes: Infinity, signal }))
+			rows.push(...(await collect(readPartition(source, partition, { signal, onBadRow() {} }))).flat());
+		return rows;
+	}
+
+	it.each([false, true])("is widened by a retried task, and stays so (W1, replaces: %s)", async (replaces) => {
+		const directory = await OutputDirectory.open(job, `file:${at("out")}/`, sink);
+		const record = { version: 1, code: "", inputs: "", id: directory.id, replaces };
+		const writer = new PartWriter(widening, directory, { sink, resume: false, record });
+		await writer.write(giving(results), Array(1).fill({}));
+		// A node that was given up finishes its attempt.
+		await giving(results).process({} as never, (suffix) => ({
+			kind: "file",
+			sink,
+			address: `${directory.address}.skein-new-000000${suffix}.${directory.id}`,
+		}));
+		await writer.commit();
+		expect(await rowsOf(at("out/"))).toEqual(widened);
+	});
+
+	it("is not computed again by a job that resumes after it was widened", async () => {
+		vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		await (await openResumable(sink, widening)).write(giving(results), Array(1).fill({}));
+		const next = await openResumable(sink, widening);
+		await next.write(giving([[{ a: 0 }]]), Array(1).fill({}));
+		await next.commit();
+		expect(await rowsOf(at("*.parquet"))).toEqual(widened);
+	});
 });

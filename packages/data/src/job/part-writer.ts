@@ -38,6 +38,8 @@ interface PartOptions {
 const EMPTY_PREFIX = ".skein-empty-";
 /** Lists the parts of a partition that has, or had, several. Until all are in place, it lists one that never exists. */
 const SPLIT_PREFIX = ".skein-split-";
+/** A widened part has its own hidden name: its task may be retried, and a late attempt may write the narrow one again. */
+const WIDE = ".wide";
 
 export class PartWriter {
 	readonly #job: Job;
@@ -75,9 +77,9 @@ export class PartWriter {
 		const start = (piece: Piece) => job.own(this.#writePartition(pipeline, piece, numbered(count++)));
 		await collect(mapInOrder(listed ?? pipeline.pieces, start, job.summaryLimits));
 		await this.#forEachPart(async (number, address) => {
-			// The task may be retried, so it must not replace its input.
-			const wide = this.#hiddenName(`${number}.wide`);
-			if (await this.#columns.widen(number, address, this.#directory.address + wide)) await this.#add(number, wide);
+			if (!(await this.#columns.widen(number, address, this.#hiddenAddress(number + WIDE)))) return;
+			await this.#add(number, WIDE);
+			if (record.replaces) await this.#directory.remove([this.#stagedName(number)]);
 		});
 		if (this.#parts.size > 0) return;
 		job.refuseOnlyBadRows();
@@ -156,9 +158,8 @@ export class PartWriter {
 		for (const name of existing) {
 			if (replaced?.[name] !== undefined && replaced[name] === stamps?.get(name)) continue;
 			const number = /\d[\d-]*/.exec(name)?.[0] ?? "";
-			const isRenamed = renamed.has(number) && !existing.has(this.#stagedName(number));
-			if (name === this.#stagedName(number) || (isRenamed && name === this.#finalName(number)))
-				this.#parts.set(number, name);
+			const staged = [this.#stagedName(number), this.#stagedName(number, WIDE)].find((one) => existing.has(one));
+			if (name === (staged ?? (renamed.has(number) && this.#finalName(number)))) this.#parts.set(number, name);
 			if (name === EMPTY_PREFIX + number || (this.#parts.has(number) && !number.includes("-"))) this.#done.add(number);
 			if (name === SPLIT_PREFIX + number)
 				for (const one of JSON.parse(await readWhole(this.#directory.address + name))) split.add(one);
@@ -201,8 +202,9 @@ export class PartWriter {
 		await this.#directory.write(name, text);
 	}
 
-	async #add(number: string, hidden = this.#hiddenName(number)): Promise<void> {
-		const name = this.#stagedName(number);
+	async #add(number: string, variant = ""): Promise<void> {
+		const hidden = this.#hiddenName(number + variant);
+		const name = this.#stagedName(number, variant);
 		await this.#directory.requireClaim();
 		await this.#directory.requireVisible(hidden);
 		this.#parts.set(number, name);
@@ -222,9 +224,9 @@ export class PartWriter {
 	}
 
 	/** The name of a finished part until the commit. It is the same in all runs of the job. */
-	#stagedName(number: string): string {
+	#stagedName(number: string, variant = ""): string {
 		const { replaces, id } = this.#options.record;
-		return replaces ? `${HIDDEN_PREFIX}${number}.${id}` : this.#finalName(number);
+		return replaces ? `${HIDDEN_PREFIX}${number}${variant}.${id}` : this.#finalName(number);
 	}
 
 	#hiddenAddress(number: string): string {
