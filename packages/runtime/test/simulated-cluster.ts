@@ -72,6 +72,8 @@ type Run = (number: number, ...args: unknown[]) => unknown;
 
 export interface Settings {
 	readonly joinTimeout?: number;
+	/** The labels of every node. */
+	readonly labels?: typeof DEFAULTS.node.labels;
 	readonly tenants?: typeof DEFAULTS.tenants;
 }
 
@@ -230,13 +232,13 @@ export class SimulatedCluster {
 		name: string,
 		{ capacity, listens, seeds = [] }: { capacity: ResourceAmounts; listens: boolean; seeds?: readonly string[] },
 	): SimulatedNode {
-		const { joinTimeout = 1e9, tenants = DEFAULTS.tenants } = this.#settings;
+		const { joinTimeout = 1e9, tenants = DEFAULTS.tenants, labels = DEFAULTS.node.labels } = this.#settings;
 		const config = {
 			...DEFAULTS,
 			tenants,
 			listen: listens ? addressOf(name) : undefined,
 			discovery: { static: seeds, joinTimeout },
-			node: { ...DEFAULTS.node, name, capacity, maxCalls: 1_000 },
+			node: { ...DEFAULTS.node, name, labels, capacity, maxCalls: 1_000 },
 			pool: { threads: listens ? 1 : 0 },
 			window: listens ? DEFAULTS.window : WINDOW,
 		};

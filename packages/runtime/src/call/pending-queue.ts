@@ -33,6 +33,8 @@ export class PendingQueue {
 	/** The calls whose waiting time is measured. */
 	readonly #timed = new Set<OutgoingCall>();
 	readonly #warned = new WeakSet<CallPlan>();
+	/** True if the anti-affinity of a running call, which may be on any node, has made a call wait since the last change. */
+	#isRepelled = false;
 
 	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: PendingQueueOwner) {
 		const { scheduler, clock, maxPending, tenants = {} } = options;
@@ -87,6 +89,9 @@ export class PendingQueue {
 			this.#giveUp(call, placement);
 			return;
 		}
+		const { scheduler, view } = this.#options;
+		const { request, looks } = call.plan;
+		this.#isRepelled ||= !looks && view(false).nodes.some((node) => scheduler.mayFit(request, node));
 		call.ownExtras().waiting = () => placement.explain();
 		this.#keep(call, frame, awaitsNode);
 	}
@@ -112,7 +117,8 @@ export class PendingQueue {
 	/** @param changed the node if the change concerns one node only; otherwise any node may have joined, left or changed */
 	wake(changed?: NodeView): void {
 		// The scheduler says that nothing fits a draining node, but the calls of its own tasks may.
-		this.#waiting.wake(this.#options.node.draining ? undefined : changed);
+		this.#waiting.wake(this.#options.node.draining || this.#isRepelled ? undefined : changed);
+		this.#isRepelled = false;
 	}
 
 	/** Says where the call runs, or why it waits, or where it would go now and why. */

@@ -58,6 +58,22 @@ it("a node that has capacity again has one call placed, not all that wait", asyn
 	cluster.close();
 });
 
+it("a call that anti-affinity keeps out of a zone is placed when the other call ends on another node", async () => {
+	const cluster = new SimulatedCluster(["a", "b"], (number) => number, {}, undefined, { labels: { zone: "one" } });
+	await cluster.join();
+	const { pool } = cluster.nodes[0]!;
+	cluster.spawn(ID, 0, { node: "a", callAntiAffinity: { required: [{ topologyKey: "zone" }] } });
+	await pass(cluster, 200);
+	pool.start();
+	const call = cluster.spawn(ID, 1, { node: "b" });
+	await pass(cluster, 200);
+	expect(call.phase).toBe("pending");
+	pool.end(0);
+	await pass(cluster, 1_000);
+	expect(call.phase).toBe("running");
+	cluster.close();
+});
+
 it("a call whose node has gone since it was chosen goes to another one", async () => {
 	const cluster = new SimulatedCluster(["a", "b"], (number) => number);
 	await cluster.join();
