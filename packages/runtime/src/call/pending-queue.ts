@@ -3,7 +3,8 @@
  *
  * The dispatcher places them.
  */
-import { type Explanation, type Frame, type NodeView, warnOnce } from "@skein/kernel";
+import { type Explanation, type Frame, type NodeView, type PlacementRequest, warnOnce } from "@skein/kernel";
+import { type ChangingNode, copyNode } from "../engine/calls-view.js";
 import type { CallPlan } from "./call-plan.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
@@ -48,7 +49,7 @@ export class PendingQueue {
 			clock,
 			place: (call) => owner.place(call),
 			onAwaitsNode: (call, remove) => this.#limitJoinWait(call, remove),
-			mayFit: (request, node) => scheduler.mayFit(request, node),
+			mayFit: (request, node) => scheduler.mayFit(request, node) || this.#mayPreempt(request, node as ChangingNode),
 			turns: this.#turns,
 		});
 	}
@@ -134,6 +135,13 @@ export class PendingQueue {
 		this.#waiting.remove(call);
 		if (this.#timed.size > 0) this.#timed.delete(call);
 		if (this.#turns?.done(call) === true) this.#waiting.wake();
+	}
+
+	/** Whether the node alone could take the call if it stopped calls of lower priority. */
+	#mayPreempt(request: PlacementRequest, node: ChangingNode): boolean {
+		if (!request.priority) return false;
+		const nodes = [copyNode(node, node.functions, node.groups())];
+		return this.#options.scheduler.preempt(request, { nodes }) !== undefined;
 	}
 
 	#mayNodeJoin(): boolean {

@@ -28,7 +28,7 @@ export interface WaitingOptions {
 	readonly place: (call: OutgoingCall) => void;
 	/** Called for a call that begins to wait for a node to join. `remove` returns false if it no longer waits for that. */
 	readonly onAwaitsNode: (call: OutgoingCall, remove: () => boolean) => void;
-	/** Whether the node alone could take such a call now. */
+	/** Whether the node alone could take such a call now, if necessary by preemption. */
 	readonly mayFit: (request: PlacementRequest, node: NodeView) => boolean;
 	/** Decides whose turn it is if tenants share the cluster. By default, priority and age decide. */
 	readonly turns?: TenantTurns | undefined;

@@ -74,6 +74,23 @@ it("a call that anti-affinity keeps out of a zone is placed when the other call 
 	cluster.close();
 });
 
+it("a waiting call preempts another one as soon as that frees enough", async () => {
+	const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 2 });
+	await cluster.join();
+	const { pool } = cluster.nodes[0]!;
+	cluster.spawn(ID, 0, { resources: { slots: 1 } });
+	cluster.spawn(ID, 1, { resources: { slots: 1 }, idempotent: true, preemptible: true });
+	await pass(cluster, 200);
+	pool.start();
+	const call = cluster.spawn(ID, 2, { resources: { slots: 2 }, priority: 5 });
+	await pass(cluster, 200);
+	expect(call.phase).toBe("pending");
+	pool.end(0);
+	await pass(cluster, 1_000);
+	expect(call.phase).toBe("running");
+	cluster.close();
+});
+
 it("a call whose node has gone since it was chosen goes to another one", async () => {
 	const cluster = new SimulatedCluster(["a", "b"], (number) => number);
 	await cluster.join();
