@@ -118,3 +118,22 @@ describe("members that want to be near each other", () => {
 		expect(placement!.explain().remedy).toBe("run a call of h first: 2 nodes would fit");
 	});
 });
+
+it.each([
+	["PACK", 17, cores(4, 4, 4, 4)],
+	["SPREAD", 17, cores(4, 4, 4, 4)],
+	["STRICT_SPREAD", 9, cores(4, 4, 4, 4, 4, 4, 4, 4)],
+] as const)(
+	"a gang that lacks capacity for one member is refused after a short search under %s",
+	(strategy, size, nodes) => {
+		let checks = 0;
+		const counting = createScheduler({
+			filters: [{ name: "counts", prepare: () => ({ accepts: () => ++checks > 0, refuse: () => [] }) }],
+		});
+		const members = Array.from({ length: size }, () => Object.freeze(cpu(1)));
+		const busy = node("busy", { capacity: { cpu: 4 }, free: { cpu: 0 } });
+		const placements = counting.placeGroup(members, view(...nodes, busy), strategy);
+		expect(placements).toMatchObject(members.map(() => ({ code: "SKEIN_NODE_OVERLOADED" })));
+		expect(checks).toBeLessThan(3_000);
+	},
+);

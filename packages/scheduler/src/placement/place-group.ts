@@ -174,6 +174,12 @@ class GroupSearch {
 	/** The number of members on each node, by the node's position in the view. */
 	readonly #members = new Map<number, number>();
 	readonly #placements: Placement[];
+	/** For each position in the order, the first member of its series of equal requests. */
+	readonly #series: number[] = [];
+	/** How many members of a series are on a node, by one number for both. */
+	readonly #arrangement = new Map<number, number>();
+	/** The arrangements that could not be completed, with the number of tries that it took to find that out. */
+	readonly #failed = new Map<string, number>();
 	#tries = 0;
 	/** The member with the highest position in the order for which there was no capacity. */
 	furthest = 0;
@@ -193,6 +199,8 @@ class GroupSearch {
 		this.#state = new LiveState(view.nodes);
 		this.#placements = new Array(plans.length);
 		this.stuckOn = this.#state.view;
+		const texts = order.map((member) => JSON.stringify(plans[member]!.prepared.request));
+		for (const [at, text] of texts.entries()) this.#series.push(text === texts[at - 1] ? this.#series[at - 1]! : at);
 	}
 
 	get gaveUp(): boolean {
@@ -221,11 +229,29 @@ class GroupSearch {
 			this.#placements[member] = new Placed(plan, view, node, score);
 			this.#members.set(position, members + 1);
 			this.#state.put(position, reserve(node, plan));
-			if (this.#place(at + 1)) return true;
+			this.#arrange(at, position, 1);
+			const before = this.#tries;
+			// Equal members reach the same arrangement in many orders. It is searched once, but counts each time.
+			const known = this.#failed.size === 0 ? undefined : this.#failed.get(this.#describeArrangement());
+			if (known !== undefined) this.#tries += known;
+			else if (this.#place(at + 1)) return true;
+			else if (!this.gaveUp) this.#failed.set(this.#describeArrangement(), this.#tries - before);
+			this.#arrange(at, position, -1);
 			this.#state.put(position, node);
 			this.#members.set(position, members);
 		}
 		return false;
+	}
+
+	#arrange(at: number, position: number, change: 1 | -1): void {
+		const key = this.#series[at]! * this.#state.nodes.length + position;
+		const count = (this.#arrangement.get(key) ?? 0) + change;
+		if (count === 0) this.#arrangement.delete(key);
+		else this.#arrangement.set(key, count);
+	}
+
+	#describeArrangement(): string {
+		return [...this.#arrangement].sort(([a], [b]) => a - b).join();
 	}
 
 	/** The nodes that suit the plan, the best one first. */
