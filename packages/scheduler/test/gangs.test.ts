@@ -137,3 +137,11 @@ it.each([
 		expect(checks).toBeLessThan(3_000);
 	},
 );
+
+it("a node keeps its services while members are placed on it", () => {
+	const members = [1, 1].map((amount) => ({ ...cpu(amount), service: "cache" }));
+	const place = (free: number) =>
+		scheduler.placeGroup(members, view(node("a", { services: ["cache"], free: { cpu: free } })));
+	expect(nodesOf(place(2))).toEqual(["a", "a"]);
+	expect(place(1)).toMatchObject(members.map(() => ({ code: "SKEIN_NODE_OVERLOADED" })));
+});

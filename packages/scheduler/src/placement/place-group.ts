@@ -65,7 +65,7 @@ function mightFit(
 	return search.run() !== undefined || search.gaveUp;
 }
 
-function idle({ name, labels, taints, capacity, gpus, threads, functions }: NodeView): NodeView {
+function idle({ name, labels, taints, capacity, gpus, threads, functions, services }: NodeView): NodeView {
 	const described = gpus === undefined ? {} : { gpus, gpuFree: gpus.map(() => 1) };
 	const offered = functions === undefined ? {} : { functions };
 	return {
@@ -79,6 +79,7 @@ function idle({ name, labels, taints, capacity, gpus, threads, functions }: Node
 		draining: false,
 		...described,
 		...offered,
+		...(services === undefined ? {} : { services }),
 	};
 }
 

@@ -68,7 +68,7 @@ interface NodeLoad {
  * may be a class instance, whose getters a spread would lose.
  */
 export function withCalls(node: NodeView, { free, running, calls, gpuFree }: NodeLoad): NodeView {
-	const { name, labels, taints, capacity, gpus, threads, draining, busy, functions } = node;
+	const { name, labels, taints, capacity, gpus, threads, draining, busy, functions, services } = node;
 	return {
 		name,
 		labels,
@@ -83,5 +83,6 @@ export function withCalls(node: NodeView, { free, running, calls, gpuFree }: Nod
 		...(gpus === undefined ? {} : { gpus }),
 		...(gpuFree === undefined ? {} : { gpuFree }),
 		...(functions === undefined ? {} : { functions }),
+		...(services === undefined ? {} : { services }),
 	};
 }
