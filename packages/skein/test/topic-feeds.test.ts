@@ -1,5 +1,6 @@
 // Tests that the subscriptions of a program move to another node, and that missed values are counted, in simulated time.
-import { expect, it } from "vitest";
+import { realmFunctions } from "@skein/registry";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { type Subscription, topic } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
@@ -60,6 +61,22 @@ it("values that are missed in a partition are counted for their topic when it he
 	expect(subscriptions.map(({ dropped }) => dropped)).toEqual([2, 1, 0]);
 	await Promise.all([publish("old", 4), cluster.advance("1s")]);
 	expect([received, subscriptions[0]!.dropped]).toEqual([[[1, 4], [], []], 2]);
+});
+
+it("the positions of many topics reach a node in parts that fit into the smallest frame", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.advance("5s");
+	const names = Array.from({ length: 400 }, (_, at) => `${at}`.padEnd(200, "x"));
+	const published = cluster.program.run(() => Promise.all(names.map((name) => topic(name).publish(1))));
+	await Promise.all([published, cluster.advance("1s")]);
+	const entry = realmFunctions.findById("skein/actors/announce-positions") as { fn(all: [string][]): void };
+	const announce = vi.spyOn(entry, "fn");
+	onTestFinished(() => announce.mockRestore());
+	cluster.restart("node-1");
+	await cluster.advance("10s");
+	const parts = announce.mock.calls.map(([part]) => part);
+	expect(parts.flat().map(([name]) => name)).toEqual(names);
+	expect(Math.max(...parts.map((part) => JSON.stringify(part).length))).toBeLessThan(64 * 1_024);
 });
 
 it("a node that joins counts no earlier values as dropped", async () => {

@@ -3,6 +3,7 @@ import { BoundedMap, type NodeView } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import type { NodeNames } from "../identity/node-names.js";
+import { fitsBatch, MAX_TOPIC_BATCH_BYTES, VALUE_OVERHEAD } from "./subscriptions.js";
 import { announcePositions, deliverValue, FEED, type Position } from "./topic-calls.js";
 
 /** A topic that is evicted starts a new series with its next value. */
@@ -56,11 +57,27 @@ export class Publisher {
 		const others = this.#runtime.nodes().filter(({ instance = "" }) => instance !== self && members.has(instance));
 		for (const node of others) {
 			if (this.#informed.has(node.instance) || this.#series.size === 0 || !takesPositions(node)) continue;
-			const all = Array.from(this.#series, ([topic, series]) => [topic, this.#positionOf(series)] as const);
-			void this.#call(node, (at) => at.spawnFn(announcePositions, all).outcome());
+			for (const batch of this.#batchPositions())
+				void this.#call(node, (at) => at.spawnFn(announcePositions, batch).outcome());
 		}
 		this.#informed = new Set(others.map(({ instance }) => instance));
 		return others;
+	}
+
+	/** Yields the positions of all topics, in batches that fit into any frame. */
+	*#batchPositions(): Generator<(readonly [string, Position])[]> {
+		let batch: (readonly [string, Position])[] = [];
+		let bytes = 0;
+		for (const [topic, series] of this.#series) {
+			const length = Buffer.byteLength(topic) + VALUE_OVERHEAD;
+			if (!fitsBatch(bytes, length, MAX_TOPIC_BATCH_BYTES)) {
+				yield batch;
+				[batch, bytes] = [[], 0];
+			}
+			batch.push([topic, this.#positionOf(series)]);
+			bytes += length;
+		}
+		yield batch;
 	}
 
 	async #call(node: NodeView, call: (at: AddressedSpawns) => Promise<{ readonly status: string }>): Promise<void> {
