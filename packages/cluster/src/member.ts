@@ -145,7 +145,10 @@ export class Member implements NodeView {
 		this.#describe(node);
 		this.loseTouch();
 		if (functions !== undefined) this.#replaceOffers(functions);
-		else this.functions = undefined;
+		else {
+			this.functions = undefined;
+			this.offersVersion += 1;
+		}
 	}
 
 	/** Records that its last link has ended while the node is alive. */

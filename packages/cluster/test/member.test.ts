@@ -20,6 +20,14 @@ describe("the functions of a peer", () => {
 		expect([...a.functions!]).toEqual(["f", "g", "h", "i", "j"]);
 	});
 
+	it("count as changed when others report a list that is not known here", () => {
+		const a = peer({ functions: offer("f") });
+		const { offersVersion } = a;
+		a.imagine(linkTo("a").peer.node, undefined);
+		expect(a.functions).toBeUndefined();
+		expect(a.offersVersion).not.toBe(offersVersion);
+	});
+
 	it("that it names twice have the later index, and those after them keep theirs", () => {
 		const a = peer({ functions: offer("f", "g", "f", "h") });
 		expect(["f", "g", "h"].map((id) => a.offer(id)?.index)).toEqual([2, 1, 3]);

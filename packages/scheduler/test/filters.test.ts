@@ -8,6 +8,11 @@ const reasonsOf = (request: PlacementRequest, over: Partial<NodeView>): readonly
 	return placement.ok ? [] : (placement.reasons.n ?? []);
 };
 
+it("a node is assumed to have a service while neither its functions nor its services are known", () => {
+	expect(reasonsOf({ service: "cache" }, {})).toEqual([]);
+	expect(reasonsOf({ service: "cache" }, { services: [] })).toMatchObject([{ rule: "service" }]);
+});
+
 describe("a node is refused", () => {
 	it.each<[string, PlacementRequest, Partial<NodeView>, Rejection[]]>([
 		[

@@ -144,4 +144,6 @@ it("a node keeps its services while members are placed on it", () => {
 		scheduler.placeGroup(members, view(node("a", { services: ["cache"], free: { cpu: free } })));
 	expect(nodesOf(place(2))).toEqual(["a", "a"]);
 	expect(place(1)).toMatchObject(members.map(() => ({ code: "SKEIN_NODE_OVERLOADED" })));
+	const without = scheduler.placeGroup(members, view(node("a", { services: [] })));
+	expect(without).toMatchObject(members.map(() => ({ code: "SKEIN_UNSCHEDULABLE" })));
 });

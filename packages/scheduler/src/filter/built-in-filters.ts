@@ -53,7 +53,7 @@ const notExcluded: NodeFilter = {
 
 /**
  * Accepts only nodes that have the service which handles the call. It is needed only for nodes that take any function,
- * because the other nodes list their functions.
+ * because the other nodes list their functions. A node whose services are not known may have any.
  */
 const serviceOffered: NodeFilter = {
 	name: "service",
@@ -61,7 +61,7 @@ const serviceOffered: NodeFilter = {
 		const { service } = request;
 		if (service === undefined) return undefined;
 		return {
-			accepts: (node) => node.functions !== undefined || node.services?.includes(service) === true,
+			accepts: (node) => node.functions !== undefined || (node.services?.includes(service) ?? true),
 			steady: true,
 			hopeless: () => true,
 			refuse: () => [
