@@ -52,6 +52,31 @@ it("a long ring fits the second of two options that look alike", () => {
 	expect(() => codec.decoded([ring(3_000, "x")])).toThrow("expected");
 });
 
+it.each([1, 2, 5])("a ring of %i is not encoded again for each lap", (length) => {
+	let reads = 0;
+	const first = Object.defineProperty(ring(length), "at", { get: () => ++reads });
+	const { generated } = codecOf(takes(linkOf("number")));
+	expect(generated!.encodeArguments(new ByteWriter(), [first])).toBe(false);
+	expect(reads).toBeLessThanOrEqual(3);
+});
+
+it("a value that two recursive types describe at once is not taken for a cycle", () => {
+	const list: TypeModel = {
+		kind: "recursive",
+		of: {
+			kind: "object",
+			members: [
+				member("items", { kind: "array", item: { kind: "self", up: 1 } }),
+				member("next", { kind: "union", of: [{ kind: "self", up: 0 }, { kind: "null" }] }),
+			],
+			index: undefined,
+		},
+	};
+	const codec = codecOf(takes({ kind: "recursive", of: { kind: "union", of: [{ kind: "number" }, list] } }));
+	const value = { items: [1, 1, { items: [1], next: null }], next: null };
+	expect(codec.encodeArguments(new ByteWriter(), [value])).toBe(true);
+});
+
 it("a cycle through a part of unknown type leads back to the same object", () => {
 	const root = { name: "a", data: {} };
 	root.data = { root };

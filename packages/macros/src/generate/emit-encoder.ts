@@ -4,6 +4,9 @@
  * In the generated code, `w` is the writer, and `p`, `bytes`, `view`, `room` are copies of its fields. `text` collects
  * short strings. At every point the buffer has space for ROOM bytes of fixed size. The code returns false for a value that
  * does not match the type exactly.
+ *
+ * Each lap through a cycle would write its contents again. So `mark` is the enclosing value of a recursive type at the last
+ * depth that is a power of two, and a member that equals it ends the attempt (Brent's algorithm).
  */
 import type { ObjectModel, TupleModel, TypeModel } from "../types/type-model.js";
 import { CodeWriter, type Recursive, resolve, type Scope, type Scoped, target } from "./code-writer.js";
@@ -35,7 +38,7 @@ export class EncoderEmitter {
 		else this.#encode(body, top, "v");
 		const isShared = this.#usesFunctions;
 		code.line(`function ${name}(w, v) {`, `const ROOM = ${fixedSize(top) + 16};`);
-		if (isShared) code.line('const before = text, deep = depth; text = ""; depth = 0; try {');
+		if (isShared) code.line('const before = text, deep = depth, mark = w; text = ""; depth = 0; try {');
 		else code.line('let text = "";');
 		code.line(numberMessage(body.text()));
 		code.line("const s = w.position; let p = s, bytes = w.bytes, view = w.view, room = bytes.length;", RESERVE);
@@ -53,7 +56,9 @@ export class EncoderEmitter {
 		}
 		const recursive = target(scoped);
 		if (recursive !== undefined) {
-			code.line(OUT, `if (!${this.#functionOf(recursive)}(w, ${v}, s, m)) return false;`, IN, RESERVE);
+			// "v" is not a member, but the value of this function, which another recursive type describes, too.
+			if (v !== "v") code.line(`if (${v} === mark) return false;`);
+			code.line(OUT, `if (!${this.#functionOf(recursive)}(w, ${v}, s, m, mark)) return false;`, IN, RESERVE);
 			return;
 		}
 		const { type, scope } = scoped;
@@ -230,10 +235,11 @@ export class EncoderEmitter {
 		this.#functions.set(of, name);
 		const inner: Scoped = { type: of.of, scope: [of, ...scope] };
 		code.line(
-			`function ${name}(w, v, s, m) {`,
+			`function ${name}(w, v, s, m, mark) {`,
 			`const ROOM = ${fixedSize(inner) + 16};`,
 			"let p = w.position, bytes = w.bytes, view = w.view, room = bytes.length;",
 			"if (++depth > 256) return false;",
+			"if ((depth & (depth - 1)) === 0) mark = v;",
 			RESERVE,
 		);
 		this.#encode(code, inner, "v");
