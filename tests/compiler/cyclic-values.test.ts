@@ -1,5 +1,5 @@
 // Tests generated codecs and checks with cycles, and with keys that every object inherits.
-import { ByteWriter } from "@skein/codec";
+import { ByteWriter, decodeValue, encodeValue, registerValueKind } from "@skein/codec";
 import { createFunctionCodec } from "@skein/codec/typed";
 import { generateCodec, parseTypeText, type TupleModel, type TypeModel } from "@skein/macros/project";
 import { expect, it } from "vitest";
@@ -75,6 +75,29 @@ it("a value that two recursive types describe at once is not taken for a cycle",
 	const codec = codecOf(takes({ kind: "recursive", of: { kind: "union", of: [{ kind: "number" }, list] } }));
 	const value = { items: [1, 1, { items: [1], next: null }], next: null };
 	expect(codec.encodeArguments(new ByteWriter(), [value])).toBe(true);
+});
+
+it("a cycle in the contents of a shared value is checked, although the message has none", () => {
+	class Stored {
+		readonly writer = new ByteWriter();
+	}
+	registerValueKind<Stored>({
+		tag: "test.stored",
+		is: (value) => value instanceof Stored,
+		write: ({ writer }, out) => out.add(writer.bytes.subarray(0, writer.position)),
+		read(input) {
+			const bytes = input.next() as Uint8Array;
+			return decodeValue(bytes, 0, bytes.length);
+		},
+	});
+	const sent = (contents: Link): Link => {
+		const stored = new Stored();
+		encodeValue(stored.writer, contents, "contents");
+		return codecOf(takes(linkOf("number"))).decoded([stored])[0] as Link;
+	};
+	const first = sent(ring(2));
+	expect(first.next!.next).toBe(first);
+	expect(() => sent(ring(100, "x"))).toThrow(/next\.at: expected number, got string "x"/);
 });
 
 it("a cycle through a part of unknown type leads back to the same object", () => {

@@ -6,17 +6,51 @@
  * assumption proves wrong, the check runs again with what is known by then.
  */
 import { SkeinError } from "@skein/kernel";
-import { isGraph } from "../graph.js";
+import { graphCount, isGraph } from "../graph.js";
 import { codecKit, type RecursiveCheck } from "./codec-kit.js";
 import type { Violation } from "./violation.js";
 
 const MAX_DEPTH = 1000;
+/** A check that gets deeper than this is probably following a cycle. */
+const SHALLOW_DEPTH = 32;
+const TOO_DEEP = Symbol("a value that may have a cycle");
 
-/** Wraps a generated check. For a value without cycles it adds one comparison. */
+/** Wraps a generated check. In a thread that has seen no cycle it adds one comparison. */
 export const withCycles =
 	<T, V>(id: string, check: (value: T) => V | undefined) =>
-	(value: T): V | undefined =>
-		isGraph(value) ? checkGraph(id, () => check(value)) : check(value);
+	(value: T): V | undefined => {
+		if (graphCount === 0) return check(value);
+		const found = isGraph(value) ? TOO_DEEP : checkShallow(check, value);
+		return found === TOO_DEEP ? checkGraph(id, () => check(value)) : found;
+	};
+
+let shallowDepth = 0;
+
+/**
+ * A value that is not the root of a graph may still contain one that was decoded separately: the contents of a shared
+ * value, or the variables that a map has captured.
+ */
+function checkShallow<T, V>(check: (value: T) => V | undefined, value: T): V | undefined | typeof TOO_DEEP {
+	const outer = codecKit.visit;
+	const outerDepth = shallowDepth;
+	codecKit.visit = visitShallow;
+	try {
+		return check(value);
+	} catch (error) {
+		if (error === TOO_DEEP) return TOO_DEEP;
+		throw error;
+	} finally {
+		codecKit.visit = outer;
+		shallowDepth = outerDepth;
+	}
+}
+
+function visitShallow(check: RecursiveCheck, value: unknown): Violation | undefined {
+	if (++shallowDepth > SHALLOW_DEPTH) throw TOO_DEEP;
+	const found = check(value, true);
+	shallowDepth -= 1;
+	return found;
+}
 
 function checkGraph<V>(id: string, checkRoot: () => V | undefined): V | undefined {
 	const outer = codecKit.visit;
