@@ -55,23 +55,30 @@ export function objectsIn(value: unknown, { skipsErrors = false } = {}): Readonl
 	return found;
 }
 
-/** Replaces the members of one container in place. */
+/**
+ * Replaces the members of one container in place. It writes nothing if none changes: the contents of a shared value may be
+ * frozen, or another task may be iterating over them.
+ */
 export function replaceMembers(container: object, change: (member: unknown) => unknown): void {
 	const shape = shapeOf(container);
 	if (shape === "map") {
 		const map = container as Map<unknown, unknown>;
-		const entries = [...map];
+		const [keys, values] = [[...map.keys()], [...map.values()]];
+		const [newKeys, newValues] = [keys.map((key) => change(key)), values.map((member) => change(member))];
+		if (isSameList(keys, newKeys) && isSameList(values, newValues)) return;
 		map.clear();
-		for (const [key, member] of entries) map.set(change(key), change(member));
+		for (const [at, key] of newKeys.entries()) map.set(key, newValues[at]);
 	} else if (shape === "set") {
 		const set = container as Set<unknown>;
 		const members = [...set];
+		const newMembers = members.map((member) => change(member));
+		if (isSameList(members, newMembers)) return;
 		set.clear();
-		for (const member of members) set.add(change(member));
+		for (const member of newMembers) set.add(member);
 	} else if (shape === "array") {
 		(container as unknown[]).forEach((member, index, array) => {
 			const value = change(member);
-			if (value !== member) array[index] = value;
+			if (!Object.is(value, member)) array[index] = value;
 		});
 		if (Object.hasOwn(container, "groups")) replaceField(container, "groups", change);
 	} else if (shape !== undefined) {
@@ -79,6 +86,9 @@ export function replaceMembers(container: object, change: (member: unknown) => u
 		for (const key of keys) replaceField(container, key, change);
 	}
 }
+
+const isSameList = (a: readonly unknown[], b: readonly unknown[]): boolean =>
+	a.every((member, at) => Object.is(member, b[at]));
 
 /** An assignment could call a setter of the prototype, such as that of `__proto__`. */
 function replaceField(object: object, key: string, change: (member: unknown) => unknown): void {

@@ -1,0 +1,44 @@
+import { ByteWriter, completeValue, decodeValue, encodeValue, registerValueKind, takeLate } from "@skein/codec";
+import { expect, it } from "vitest";
+
+/** Arrives as what `read` returns, as a shared value arrives as the contents that the thread has cached. */
+class Handle {
+	static readonly all: Handle[] = [];
+	readonly read: () => unknown;
+
+	constructor(read: () => unknown) {
+		this.read = read;
+	}
+}
+
+registerValueKind<Handle>({
+	tag: "test.handle",
+	is: (value) => value instanceof Handle,
+	write: (handle, out) => out.add(Handle.all.push(handle) - 1),
+	read: (input) => Handle.all[input.next() as number]!.read(),
+});
+
+const slow = new Handle(() => Promise.resolve("slow"));
+
+async function sent(value: unknown): Promise<unknown> {
+	const writer = new ByteWriter();
+	encodeValue(writer, value, "value");
+	const decoded = decodeValue(writer.bytes, 0, writer.position);
+	const late = takeLate();
+	return late === undefined ? decoded : completeValue(decoded, late);
+}
+
+it.each([new Map([1, 2, 3].map((key) => [key, Number.NaN])), new Set([1, 2, 3])])(
+	"a loop over the cached %o is not restarted by a message that waits for another value",
+	async (cached) => {
+		const keys = cached.keys();
+		keys.next();
+		await sent([new Handle(() => cached), slow]);
+		expect([...keys]).toEqual([2, 3]);
+	},
+);
+
+it("a frozen array with NaN arrives in a message that waits for another value", async () => {
+	const frozen = Object.freeze([1, Number.NaN]);
+	expect(await sent([new Handle(() => frozen), slow])).toEqual([frozen, "slow"]);
+});
