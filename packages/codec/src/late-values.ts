@@ -61,6 +61,16 @@ export function takeLate(): Late | undefined {
 	return left;
 }
 
+/** Runs code that may decode another message, and take its late values, in the middle of a decoding. */
+export function withoutLate<T>(run: () => T): T {
+	const outer = takeLate();
+	try {
+		return run();
+	} finally {
+		if (outer !== undefined) late = outer;
+	}
+}
+
 /** Resolves with the message when all of its values are ready. Rejects with the error of reading or checking it. */
 export async function completeValue<T>(value: T, { values, check }: Late): Promise<T> {
 	await Promise.all(values.map(({ promise }) => promise));

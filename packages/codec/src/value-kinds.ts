@@ -10,7 +10,7 @@ import type { Decoding } from "./decoding.js";
 import type { Encoding } from "./encoding.js";
 import { GRAPH_KIND, readGraph, readGraphMessage, writeGraph } from "./graph.js";
 import { CUSTOM_FORM, readInstance } from "./instances.js";
-import { completeValue, LateValue, late } from "./late-values.js";
+import { completeValue, LateValue, late, withoutLate } from "./late-values.js";
 import { Refusal } from "./refusal.js";
 import { GRAPH, VALUE_KIND } from "./tags.js";
 import { readText, writeText } from "./text.js";
@@ -252,5 +252,5 @@ function loadKind(decoding: Decoding, tag: string): Promise<unknown> {
 
 function read(kind: ValueKind, parts: readonly unknown[]): unknown {
 	let at = 0;
-	return kind.read({ next: () => parts[at++] });
+	return withoutLate(() => kind.read({ next: () => parts[at++] }));
 }

@@ -1,4 +1,5 @@
-import { ByteWriter, completeValue, decodeValue, encodeValue, registerValueKind, takeLate } from "@skein/codec";
+import { ByteWriter, classTable, completeValue, decodeValue, encodeValue, registerValueKind, takeLate } from "@skein/codec";
+import { CLASS_KIND } from "@skein/kernel";
 import { expect, it } from "vitest";
 
 /** Arrives as what `read` returns, as a shared value arrives as the contents that the thread has cached. */
@@ -41,4 +42,24 @@ it.each([new Map([1, 2, 3].map((key) => [key, Number.NaN])), new Set([1, 2, 3])]
 it("a frozen array with NaN arrives in a message that waits for another value", async () => {
 	const frozen = Object.freeze([1, Number.NaN]);
 	expect(await sent([new Handle(() => frozen), slow])).toEqual([frozen, "slow"]);
+});
+
+it("a kind that decodes its contents does not take the values that the message waits for", async () => {
+	class Box {
+		readonly contents: unknown;
+
+		constructor(contents: unknown) {
+			this.contents = contents;
+		}
+	}
+	const custom = { write: ({ contents }: Box) => contents, read: (contents: unknown) => new Box(contents) };
+	const entry = { tag: `${CLASS_KIND}test/Box`, of: Box, custom };
+	classTable.byTag.set(entry.tag, entry);
+	classTable.byPrototype.set(Box.prototype, entry);
+	const decoding = new Handle(() => {
+		const contents = decodeValue(Uint8Array.of(7), 0, 1);
+		const late = takeLate();
+		return late === undefined ? contents : completeValue(contents, late);
+	});
+	expect(await sent([slow, new Box(decoding)])).toEqual(["slow", new Box(7)]);
 });
