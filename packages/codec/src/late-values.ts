@@ -124,6 +124,8 @@ export class ValueNotReady extends Error {
 		this.name = "ValueNotReady";
 		this.what = what;
 		this.ready = ready;
+		// Some encoders drop this error, such as a generated one, or that of a thrown value. Those that wait see the rejection.
+		Promise.resolve(ready).catch(() => undefined);
 	}
 
 	/** The error of this class that caused a failed encoding, if there is one. */

@@ -1,4 +1,14 @@
-import { ByteWriter, classTable, completeValue, decodeValue, encodeValue, registerValueKind, takeLate } from "@skein/codec";
+import { setImmediate } from "node:timers/promises";
+import {
+	ByteWriter,
+	classTable,
+	completeValue,
+	decodeValue,
+	encodeError,
+	encodeValue,
+	registerValueKind,
+	takeLate,
+} from "@skein/codec";
 import { CLASS_KIND } from "@skein/kernel";
 import { expect, it } from "vitest";
 
@@ -62,4 +72,18 @@ it("a kind that decodes its contents does not take the values that the message w
 		return late === undefined ? contents : completeValue(contents, late);
 	});
 	expect(await sent([slow, new Box(decoding)])).toEqual(["slow", new Box(7)]);
+});
+
+it("a Blob that cannot be read causes no unhandled rejection if nobody waits for it", async () => {
+	const blob = Object.assign(new Blob(["a"]), { arrayBuffer: () => Promise.reject(new Error("the file has changed")) });
+	const unhandled: unknown[] = [];
+	const note = (reason: unknown): number => unhandled.push(reason);
+	process.on("unhandledRejection", note);
+	try {
+		encodeError(new ByteWriter(), Object.assign(new Error("upload failed"), { blob }));
+		await setImmediate();
+	} finally {
+		process.off("unhandledRejection", note);
+	}
+	expect(unhandled).toEqual([]);
 });
