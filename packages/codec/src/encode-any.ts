@@ -7,6 +7,8 @@ import { classTable, type SendableClass, warnOfSymbolFields } from "./class-tabl
 import type { Encoding } from "./encoding.js";
 import { writeError } from "./error-parts.js";
 import { CUSTOM_FORM, OWN_CONSTRUCTOR_FORM } from "./instances.js";
+import { ValueNotReady } from "./late-values.js";
+import { objectsIn } from "./members.js";
 import { writeCount, writeNumber } from "./numbers.js";
 import { Refusal } from "./refusal.js";
 import { SentTexts, writeTexts } from "./sent-texts.js";
@@ -115,7 +117,13 @@ export const isBuiltInPrototype = (prototype: object): boolean =>
 /** See instances.ts for the parts. */
 function encodeSendable(encoding: Encoding, value: object, known: SendableClass): void {
 	if (known.custom !== undefined) {
-		writeParts(encoding, value, { tag: known.tag, parts: [known.custom.write(value), CUSTOM_FORM] });
+		const data = known.custom.write(value);
+		try {
+			writeParts(encoding, value, { tag: known.tag, parts: [data, CUSTOM_FORM] });
+		} catch (error) {
+			if (ValueNotReady.in(error) !== undefined) refuseNewBlobs(known, data, known.custom.write(value));
+			throw error;
+		}
 		return;
 	}
 	warnOfSymbolFields(known, value);
@@ -136,6 +144,14 @@ function encodeSendable(encoding: Encoding, value: object, known: SendableClass)
 	}
 	if (hasOwnConstructor) writeTag(encoding, OWN_CONSTRUCTOR_FORM);
 	encoding.depth -= 2;
+}
+
+/** A message is written again once the bytes of a Blob are read. If `write` then returns another Blob, that never ends. */
+function refuseNewBlobs({ of }: SendableClass, data: unknown, again: unknown): void {
+	const lasting = objectsIn(again);
+	if (![...objectsIn(data)].some((one) => one instanceof Blob && !lasting.has(one))) return;
+	const reason = `the write function of class ${of.name} creates a new Blob each time; return its bytes, or a Blob that the instance holds`;
+	throw new Refusal("SKEIN_CODEC_UNSENDABLE", reason);
 }
 
 function encodeArray(encoding: Encoding, array: readonly unknown[]): void {

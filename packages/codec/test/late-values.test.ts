@@ -8,6 +8,7 @@ import {
 	encodeValue,
 	registerValueKind,
 	takeLate,
+	ValueNotReady,
 } from "@skein/codec";
 import { CLASS_KIND } from "@skein/kernel";
 import { expect, it } from "vitest";
@@ -86,4 +87,23 @@ it("a Blob that cannot be read causes no unhandled rejection if nobody waits for
 		process.off("unhandledRejection", note);
 	}
 	expect(unhandled).toEqual([]);
+});
+
+it("an instance waits for a Blob that it holds, but not for one that each call of write creates", () => {
+	class Upload {
+		readonly blob = new Blob(["a"]);
+	}
+	const failureWith = (write: (upload: Upload) => unknown): unknown => {
+		const custom = { write, read: (data: unknown) => data };
+		classTable.byPrototype.set(Upload.prototype, { tag: `${CLASS_KIND}test/Upload`, of: Upload, custom });
+		try {
+			return encodeValue(new ByteWriter(), new Upload(), "value");
+		} catch (error) {
+			return error;
+		}
+	};
+	expect(ValueNotReady.in(failureWith(({ blob }) => ({ blob })))).toBeDefined();
+	const failure = failureWith(({ blob }) => ({ blob: blob.slice() }));
+	expect(ValueNotReady.in(failure)).toBeUndefined();
+	expect(String(failure)).toContain("the write function of class Upload creates a new Blob");
 });
