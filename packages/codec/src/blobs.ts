@@ -3,15 +3,24 @@
  * when they are here.
  *
  * B1  the bytes are retained until the message with all of its files was written, and no longer.
+ * B2  all files in the containers of a message are read before it is written again, so the time grows with their number.
  */
 import { SkeinError } from "@skein/kernel";
 import { ValueNotReady } from "./late-values.js";
 import { defaultCodecLimits } from "./limits.js";
+import { objectsIn } from "./members.js";
 import { type PartReader, type PartWriter, registerValueKind } from "./value-kinds.js";
 
 const bytesOf = new WeakMap<Blob, Uint8Array>();
 /** What was written in this turn. */
 let written: Blob[] = [];
+
+const messageOf = new WeakMap<ValueNotReady, unknown>();
+
+/** Called when the encoding of a message has failed. If a file was the cause, the other files are read with it (B2). */
+export function readFilesOf(message: unknown, cause: unknown): void {
+	if (cause instanceof ValueNotReady) messageOf.set(cause, message);
+}
 
 function forget(): void {
 	for (const blob of written) bytesOf.delete(blob);
@@ -37,8 +46,24 @@ function notReady(blob: Blob): ValueNotReady | SkeinError {
 		const message = `a ${name} of ${blob.size} bytes exceeds the limit of ${defaultCodecLimits.maxBytes}; pass its stream() as a separate argument`;
 		return new SkeinError("SKEIN_CODEC_LIMIT", message);
 	}
-	const read = blob.arrayBuffer().then((bytes) => bytesOf.set(blob, new Uint8Array(bytes)));
-	return new ValueNotReady(`a ${name}`, read, "send its bytes, await file.arrayBuffer()");
+	// The encoder names the message before this turn ends.
+	const read = Promise.resolve().then(() => readAll([blob, messageOf.get(error)]));
+	const error: ValueNotReady = new ValueNotReady(`a ${name}`, read, "send its bytes, await file.arrayBuffer()");
+	return error;
+}
+
+/** Stops at the size limit of a message, which the next attempt then reports. */
+async function readAll(values: readonly unknown[]): Promise<void> {
+	const read = new Map<Blob, Uint8Array>();
+	let size = 0;
+	for (const one of objectsIn(values, { skipsErrors: true })) {
+		if (!(one instanceof Blob) || one.size > defaultCodecLimits.maxBytes) continue;
+		read.set(one, bytesOf.get(one) ?? new Uint8Array(await one.arrayBuffer()));
+		size += one.size;
+		if (size > defaultCodecLimits.maxBytes) break;
+	}
+	// Only now, because another message with the same files forgets them once it is written.
+	for (const [blob, bytes] of read) bytesOf.set(blob, bytes);
 }
 
 const partsOf = (input: PartReader): [bytes: Uint8Array<ArrayBuffer>, type: string] => [

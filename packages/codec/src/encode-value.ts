@@ -1,6 +1,7 @@
 /** Encodes arguments and results. If a value in them is refused, the error names that value. */
 
 import { unmark } from "./attached.js";
+import { readFilesOf } from "./blobs.js";
 import type { ByteWriter } from "./byte-writer.js";
 import { encodeAny } from "./encode-any.js";
 import { Encoding } from "./encoding.js";
@@ -32,6 +33,7 @@ export function encodeValue(
 	} catch (error) {
 		const refusal = retryAsGraph(encoding, Refusal.from(error), { root: value, isArguments: false });
 		if (refusal === undefined) return;
+		readFilesOf(value, refusal.cause);
 		const failure = refusal.toError(where);
 		if (ValueNotReady.in(failure) === undefined) unmark(value);
 		throw failure;
@@ -58,6 +60,7 @@ export function encodeArguments(
 		const first = Refusal.within(error, { kind: "index", index: Math.min(index, args.length - 1) });
 		const refusal = retryAsGraph(encoding, first, { root: args, isArguments: true });
 		if (refusal === undefined) return;
+		readFilesOf(args, refusal.cause);
 		const step = refusal.steps.pop();
 		throw refusal.toError(step?.kind === "index" ? `argument ${step.index + 1}` : "arguments");
 	}

@@ -4,6 +4,7 @@ import {
 	classTable,
 	completeValue,
 	decodeValue,
+	encodeArguments,
 	encodeError,
 	encodeValue,
 	registerValueKind,
@@ -87,6 +88,21 @@ it("a Blob that cannot be read causes no unhandled rejection if nobody waits for
 		process.off("unhandledRejection", note);
 	}
 	expect(unhandled).toEqual([]);
+});
+
+it.each([
+	["a result", (writer: ByteWriter, files: unknown) => encodeValue(writer, files, "result")],
+	["arguments", (writer: ByteWriter, files: unknown) => encodeArguments(writer, [1, files])],
+])("all Blobs of %s are read before it is encoded again", async (_, encode) => {
+	const files = ["a", "b", "c"].map((name) => ({ file: new File([name], name) }));
+	let failure: unknown;
+	try {
+		encode(new ByteWriter(), files);
+	} catch (error) {
+		failure = error;
+	}
+	await ValueNotReady.in(failure)!.ready;
+	expect(() => encode(new ByteWriter(), files)).not.toThrow();
 });
 
 it("an instance waits for a Blob that it holds, but not for one that each call of write creates", () => {
