@@ -1,6 +1,6 @@
 // Tests generated codecs and checks with cycles, and with keys that every object inherits.
 import { ByteWriter, decodeValue, encodeValue, registerValueKind } from "@skein/codec";
-import { createFunctionCodec } from "@skein/codec/typed";
+import { createFunctionCodec, createResultCheck } from "@skein/codec/typed";
 import { generateCodec, parseTypeText, type TupleModel, type TypeModel } from "@skein/macros/project";
 import { expect, it } from "vitest";
 import { codecOf } from "./codec-of.ts";
@@ -30,6 +30,14 @@ function ring(length: number, last: unknown = length - 1): Link {
 	for (const [at, link] of links.entries()) link.next = links[(at + 1) % length]!;
 	return links[0]!;
 }
+
+// This is the first test, because a thread that has encoded a cycle checks in another way.
+it("a result with a cycle is checked before it is encoded", () => {
+	const { generated } = codecOf(takes({ kind: "number" }), linkOf("number"));
+	const check = createResultCheck("test/f", generated!);
+	expect(check(ring(3))).toBeUndefined();
+	expect(check(ring(20_000, "x"))?.message).toContain("expected number");
+});
 
 it.each([1, 3, 20_000])("a ring of %i fits its recursive type", (length) => {
 	const [first] = codecOf(takes(linkOf("number"))).decoded([ring(length)]) as [Link];

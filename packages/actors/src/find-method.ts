@@ -1,6 +1,6 @@
 /** Finds the method that a message names. Others may call public methods, but no getters, no other fields, and nothing that every object has. */
 
-import { contractViolation, type FunctionCodec } from "@skein/codec/typed";
+import { createResultCheck, type FunctionCodec } from "@skein/codec/typed";
 import { isThenable, SkeinError } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
 import type { ActorOptions } from "./actor.js";
@@ -68,9 +68,10 @@ function lookUp(of: ActorClass, name: string): FoundMethod {
  * Returns the method with an error in place of each value that does not have its type.
  */
 function withTypeChecks(method: ActorMethod, id: string, codec: FunctionCodec): ActorMethod {
+	const findError = createResultCheck(id, codec.generated!);
 	const check = (result: unknown): unknown => {
-		const found = codec.generated!.checkResult(result);
-		if (found !== undefined) throw contractViolation(id, "result", found);
+		const error = findError(result);
+		if (error !== undefined) throw error;
 		return result;
 	};
 	return function (this: unknown, ...args: unknown[]) {

@@ -15,14 +15,23 @@ const MAX_DEPTH = 1000;
 const SHALLOW_DEPTH = 32;
 const TOO_DEEP = Symbol("a value that may have a cycle");
 
-/** Wraps a generated check. In a thread that has seen no cycle it adds one comparison. */
+/** Wraps a generated check. In a thread that has seen no cycle it adds two comparisons. */
 export const withCycles =
 	<T, V>(id: string, check: (value: T) => V | undefined) =>
 	(value: T): V | undefined => {
-		if (graphCount === 0) return check(value);
-		const found = isGraph(value) ? TOO_DEEP : checkShallow(check, value);
+		const found = graphCount === 0 ? checkPlain(check, value) : isGraph(value) ? TOO_DEEP : checkShallow(check, value);
 		return found === TOO_DEEP ? checkGraph(id, () => check(value)) : found;
 	};
+
+/** The stack overflows if the value has a cycle that no encoder has seen yet. */
+function checkPlain<T, V>(check: (value: T) => V | undefined, value: T): V | undefined | typeof TOO_DEEP {
+	try {
+		return check(value);
+	} catch (error) {
+		if (error instanceof RangeError) return TOO_DEEP;
+		throw error;
+	}
+}
 
 let shallowDepth = 0;
 
