@@ -81,6 +81,17 @@ describe("acknowledge", () => {
 		expect(await reading).toEqual([2, 3, 4]);
 	});
 
+	it("`close()` resolves when the last reader dies with messages that it has not released", async () => {
+		const prices = await host({ acknowledge: true });
+		const dying = await readRaw(prices, 3);
+		await send(prices, 1);
+		await expect.poll(() => dying.ids).toEqual([1]);
+		const closed = prices.close().then(() => "closed");
+		await setImmediate();
+		dying.socket.destroy();
+		expect(await closed).toBe("closed");
+	});
+
 	it("without it, they are lost", async () => {
 		const prices = await host();
 		const dying = await readRaw(prices, 3);

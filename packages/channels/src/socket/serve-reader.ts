@@ -123,7 +123,9 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 			reader,
 			lent.filter((slot) => slot !== NO_SLOT),
 		);
+		// The transfer ends when it wakes up. It waits either for credit or for a message.
 		more();
+		ring.items.wake();
 	}
 }
 
