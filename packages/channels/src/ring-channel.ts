@@ -176,11 +176,10 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		const { side } = reader;
 		try {
 			for (let slot = side.onLoop(); ; slot = side.onLoop()) {
-				using frame = reader.frame(slot >= 0 ? slot : await side.later());
-				if (frame === undefined) return;
-				const value = this.of.copy(frame.data);
-				frame.release();
-				yield value;
+				if (slot < 0) slot = await side.later();
+				const value = reader.copy(slot);
+				if (slot < 0) return;
+				yield value as V;
 			}
 		} finally {
 			this.#leave(reader);
@@ -267,7 +266,11 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 	}
 
 	#fill(slot: Slot<T>, values: Values<V>): void {
-		using held = slot;
-		held.commit(this.of.fill(held.data, values));
+		try {
+			slot.commit(this.of.fill(slot.data, values));
+		} catch (error) {
+			slot[Symbol.dispose]();
+			throw error;
+		}
 	}
 }

@@ -81,8 +81,12 @@ export class RingReader<T, V> {
 	}
 
 	copy(slot: number): V | undefined {
-		using frame = this.frame(slot);
-		return frame === undefined ? undefined : this.#options.of.copy(frame.data);
+		const frame = this.frame(slot);
+		try {
+			return frame === undefined ? undefined : this.#options.of.copy(frame.data);
+		} finally {
+			frame?.release();
+		}
 	}
 
 	#taken(slot: number): HeldSlot<T> {
@@ -116,6 +120,8 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 	/** The length of the message that `#data` shows. */
 	#length = -1;
 	#held: "claimed" | "taken" | undefined;
+	/** How often the slot was claimed or taken through this object. */
+	#uses = 0;
 
 	constructor(ring: Ring, of: Layout<T>, slot: number) {
 		this.#ring = ring;
@@ -140,11 +146,13 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 
 	claimed(): this {
 		this.#held = "claimed";
+		this.#uses += 1;
 		return this.#show(this.#of.bytes);
 	}
 
 	taken(): this {
 		this.#held = "taken";
+		this.#uses += 1;
 		return this.#show(this.#ring.length(this.#slot));
 	}
 
@@ -168,13 +176,20 @@ export class HeldSlot<T> implements Slot<T>, Frame<T> {
 		this.#ring.release(this.#slot, wakes);
 	}
 
-	/** Releases a message. A slot that was claimed and not committed is released without one. */
-	[Symbol.dispose](): void {
-		if (this.#held === "taken") this.release();
-		else if (this.#held === "claimed") {
-			this.#held = undefined;
-			this.#ring.abandon(this.#slot);
-		}
+	/**
+	 * Releases a message. A slot that was claimed and not committed is released without one. `using` gets this function at
+	 * the start of its scope, and another caller may hold the slot at the end of it.
+	 */
+	get [Symbol.dispose](): () => void {
+		const use = this.#uses;
+		return () => {
+			if (use !== this.#uses) return;
+			if (this.#held === "taken") this.release();
+			else if (this.#held === "claimed") {
+				this.#held = undefined;
+				this.#ring.abandon(this.#slot);
+			}
+		};
 	}
 
 	/** The same data in its own memory. */

@@ -1,5 +1,5 @@
 // Tests channels within one thread: messages, their order, the end, and what is refused.
-import { bytes, channel, type MessageType, matrix, struct, tensor, vector } from "@skein/channels";
+import { bytes, channel, type MessageType, matrix, type Slot, struct, tensor, vector } from "@skein/channels";
 import { expect, it } from "vitest";
 import { openRing } from "../src/ring/create-ring.js";
 import { threadDoorbell } from "../src/ring/gate.js";
@@ -166,6 +166,33 @@ it("a slot that is left without a commit holds up nobody", async () => {
 	}
 	await numbers.send([2]);
 	expect(await received).toEqual(new Int32Array([2]));
+});
+
+it("`using` leaves a slot alone that another writer has claimed since the commit", async () => {
+	const numbers = open(vector("i32", 1), 1);
+	let second: Slot<Int32Array>;
+	{
+		using first = await numbers.claim();
+		first.commit();
+		await numbers.receive();
+		second = await numbers.claim();
+	}
+	second.data[0] = 2;
+	second.commit();
+	expect(numbers.tryReceive()).toEqual(Int32Array.of(2));
+});
+
+it("a loop over copies does not release a message that another loop holds", async () => {
+	const numbers = open(vector("i32", 1), 1);
+	const copies = numbers.values();
+	await numbers.send([1]);
+	await copies.next();
+	await numbers.send([2]);
+	const { value: frame } = await numbers[Symbol.asyncIterator]().next();
+	await copies.return(undefined);
+	using next = numbers.tryClaim();
+	next?.data.fill(3);
+	expect(frame?.data[0]).toBe(2);
 });
 
 it("says what is wrong with what it is given", async () => {
