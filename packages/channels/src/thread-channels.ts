@@ -8,7 +8,7 @@ import type { WhenFull } from "./channel.js";
 import type { MessageDescription } from "./message/message-type.js";
 import { openRing } from "./ring/create-ring.js";
 import type { Ring } from "./ring/ring.js";
-import { findPeer, leaveRing, openMemory, type RingShape } from "./ring/ring-memory.js";
+import { evictThread, openMemory, type RingShape } from "./ring/ring-memory.js";
 import type { RingChannel } from "./ring-channel.js";
 
 const NAME = "skein.channels";
@@ -117,17 +117,10 @@ process.on("worker", (worker: Worker) => {
 		for (const known of rings) {
 			const ring = known.deref();
 			if (ring === undefined) rings.delete(known);
-			else evict(ring, threadId);
+			else evictThread(ring, threadId);
 		}
 	});
 });
-
-function evict(ring: Ring, thread: number): void {
-	const peer = findPeer(ring.memory, thread);
-	if (peer === 0) return;
-	ring.evict(peer);
-	leaveRing(ring.memory, peer);
-}
 
 /**
  * Releases what threads held in a ring when they ended, as long as the ring is in use here. Node notifies the main thread of each new thread.

@@ -1,19 +1,23 @@
 // Tests channels over sockets and in shared memory whose readers are slow, end early, or begin before the writer.
 import { spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { threadId } from "node:worker_threads";
 import { type ChannelOptions, channel, vector } from "@skein/channels";
 import { realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
-import { afterEach, expect, it, vi } from "vitest";
+import { afterEach, expect, it, type TestContext, vi } from "vitest";
 import { turnLoop } from "../src/event-loop.js";
 import { Sharers } from "../src/mapped/sharers.js";
 import { openRing } from "../src/ring/create-ring.js";
 import { enterRing } from "../src/ring/ring-memory.js";
 import { type ByteSource, sendHandshake } from "../src/socket/handshake.js";
 import { Hub } from "../src/socket/hub.js";
-import { openSocket } from "../src/socket/open-socket.js";
+import { openSocket, shareRing } from "../src/socket/open-socket.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
 import { socketTarget } from "../src/socket/socket-target.js";
 import type { SocketChannel } from "../src/socket-channel.js";
@@ -117,6 +121,45 @@ it("what a program held that ended before it had a connection becomes free", asy
 	expect(numbers.tryClaim()).toBeUndefined();
 	await numbers.send([2]);
 	expect(await numbers.receive()).toEqual(new Float64Array([2]));
+});
+
+/** Shares the ring of a host that does nothing but accept the connection. */
+async function shareWithHost(context: TestContext) {
+	const sharers =
+		Sharers.create({ slots: 4, messageBytes: 8 }, false) ??
+		context.skip("missing koffi: programs cannot share memory without it");
+	const path = join(tmpdir(), `skein-${randomUUID()}.sock`);
+	const server = createServer((socket) => sendHandshake(socket.resume(), { slots: 4 }));
+	opened.push(server, { close: () => sharers.release() });
+	await once(server.listen(path), "listening");
+	const file = { ...sharers.file };
+	const numbers = shareRing({ address: `ipc://${path}`, of, slots: 4, whenFull: "wait" }, file)!;
+	const [socket] = (await once(server, "connection")) as [Socket];
+	return { sharers, numbers, file, socket };
+}
+
+it.for(["thread", "program"])(
+	"a reader gets the rest and then an error if the hosting %s ends between a claim and its commit",
+	async (ended, context) => {
+		const { sharers, numbers, file, socket } = await shareWithHost(context);
+		const { memory } = sharers.ring;
+		sharers.ring.claim();
+		if (ended === "program") {
+			openRing(memory, enterRing(memory, threadId + 1)).claim();
+			file.process = spawnSync("true").pid;
+		}
+		await numbers.send([1]);
+		socket.end();
+		expect(await numbers.receive()).toEqual(Float64Array.of(1));
+		await expect(numbers.receive()).rejects.toMatchObject({ code: "SKEIN_CHANNEL_LOST" });
+	},
+);
+
+it("a reader ends if the host exits while its `close()` waits for a writer", async (context) => {
+	const { sharers, numbers, socket } = await shareWithHost(context);
+	await sharers.close();
+	socket.end();
+	expect(await numbers.receive()).toBeUndefined();
 });
 
 it("a writer for other machines is warned that a reader has bound the port for this machine only", async () => {

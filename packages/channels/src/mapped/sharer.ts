@@ -3,10 +3,10 @@ import { threadId } from "node:worker_threads";
 import { isAlive, SkeinError } from "@skein/kernel";
 import { openRing } from "../ring/create-ring.js";
 import type { Ring } from "../ring/ring.js";
-import { END, enterRing, openMemory, WORD } from "../ring/ring-memory.js";
+import { END, enterRing, evictThread, openMemory, threadsIn, WORD } from "../ring/ring-memory.js";
 import { type Connection, handshake, type PeerOptions } from "../socket/connect.js";
 import { type MappedFile, type OtherMapping, openMapping } from "./map-file.js";
-import { NUMBER_FOR_OTHERS, ProcessDoorbell } from "./sharers.js";
+import { HOST_PEER, isGone, NUMBER_FOR_OTHERS, ProcessDoorbell } from "./sharers.js";
 
 export interface SharerOptions extends PeerOptions {
 	readonly slots: number;
@@ -70,14 +70,17 @@ export class Sharer {
 		connection?.socket.destroy();
 		this.#bell.isNotified = false;
 		this.#bell.wakeLoop();
-		if (connection !== undefined) this.#lose();
+		if (connection === undefined) return;
+		// The hosting thread has ended. A slot that it has claimed would block all later ones, and the end of the stream.
+		this.ring.close();
+		this.ring.evict(HOST_PEER);
 	}
 
+	/** Without a host, each end frees the slots of threads that have ended. */
 	#check(): void {
-		if (!isAlive(this.#options.file.process)) this.#lose();
-	}
-
-	#lose(): void {
-		if (!this.#hasHostClosed) this.ring.close();
+		if (isAlive(this.#options.file.process)) return;
+		const { ring } = this;
+		if (!ring.isClosed) ring.close();
+		for (const number of threadsIn(ring.memory)) if (isGone(number, true)) evictThread(ring, number);
 	}
 }

@@ -9,8 +9,7 @@ import {
 	bytesOfRing,
 	END,
 	enterRing,
-	findPeer,
-	leaveRing,
+	evictThread,
 	type NewRing,
 	openMemory,
 	prepareRing,
@@ -34,9 +33,12 @@ const [PROCESSES, THREADS] = [2 ** 21, 2 ** 9];
 /** This thread's id in rings of other processes. It is unique on this machine. */
 export const NUMBER_FOR_OTHERS: number = OTHERS + (process.pid % PROCESSES) * THREADS + (threadId % THREADS);
 
+/** The peer id of the hosting thread, which enters the ring first. */
+export const HOST_PEER = 1;
+
 /** Whether the process of this thread id has exited. */
-function isGone(number: number): boolean {
-	if (number < OTHERS) return false;
+export function isGone(number: number, isHostGone = false): boolean {
+	if (number < OTHERS) return isHostGone;
 	const known = Math.floor((number - OTHERS) / THREADS);
 	return [known, known + PROCESSES].every((id) => id === 0 || !isAlive(id));
 }
@@ -99,7 +101,7 @@ export class Sharers {
 		} finally {
 			this.#sockets.delete(socket);
 			if (number >= OTHERS) this.#others -= 1;
-			this.#evict(number);
+			evictThread(this.ring, number);
 			socket.destroy();
 		}
 	}
@@ -107,16 +109,8 @@ export class Sharers {
 	/** A process may end after it has taken a message, and before it has a connection. */
 	#sweep(): void {
 		if (this.#isReleased) return;
-		for (const number of threadsIn(this.ring.memory)) if (isGone(number)) this.#evict(number);
+		for (const number of threadsIn(this.ring.memory)) if (isGone(number)) evictThread(this.ring, number);
 		realClock.schedule(SWEEP_INTERVAL_MS, () => this.#sweep());
-	}
-
-	#evict(number: number): void {
-		const { memory } = this.ring;
-		const peer = findPeer(memory, number);
-		if (peer === 0) return;
-		this.ring.evict(peer);
-		leaveRing(memory, peer);
 	}
 
 	/** Resolves when the other processes have read everything, or are gone. */

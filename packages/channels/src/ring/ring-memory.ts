@@ -165,6 +165,14 @@ export const threadsIn = ({ words }: RingMemory): readonly number[] =>
 /** Must be called after everything that the thread held was released. */
 export const leaveRing = ({ words }: RingMemory, peer: number): void => void Atomics.store(words, WORD.peers + peer, 0);
 
+/** Releases what an ended thread held, and then its peer id. */
+export function evictThread(ring: { readonly memory: RingMemory; evict(peer: number): void }, thread: number): void {
+	const peer = findPeer(ring.memory, thread);
+	if (peer === 0) return;
+	ring.evict(peer);
+	leaveRing(ring.memory, peer);
+}
+
 export function openMemory(shared: ArrayBufferLike, shape: RingShape, bell: Doorbell = threadDoorbell): RingMemory {
 	const { slots, messageBytes } = shape;
 	const words = new Int32Array(shared);
