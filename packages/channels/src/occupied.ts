@@ -5,8 +5,10 @@
 import { SkeinError } from "@skein/kernel";
 import { findCurrentTask } from "@skein/runtime/seam";
 import { openRing } from "./ring/create-ring.js";
+import type { Gate } from "./ring/gate.js";
 import type { Ring } from "./ring/ring.js";
 import { enterRing, leaveRing, MAX_READERS } from "./ring/ring-memory.js";
+import { RingSide } from "./ring/ring-side.js";
 
 export function occupied(address: string, does: "writes to" | "reads from"): SkeinError {
 	const one = does === "writes to" ? "producer" : "consumer";
@@ -33,6 +35,29 @@ export function leaveWithTask(ring: Ring): void {
 			streams?.close();
 		},
 	};
+}
+
+/**
+ * A side of a ring at which functions wait. A wait can outlive its task, as after a timeout. It then enters the ring again, and
+ * calls `leave` when it is over.
+ */
+export class TaskSide extends RingSide {
+	readonly #leave: (() => void) | undefined;
+
+	/** `leave` is undefined if the side admits any number of threads. */
+	constructor(gate: Gate, attempt: () => number, leave: (() => void) | undefined) {
+		super(gate, attempt);
+		this.#leave = leave;
+	}
+
+	override later(): Promise<number> {
+		const slot = super.later();
+		const task = this.#leave && findCurrentTask();
+		if (task === undefined || task.isOver) return slot;
+		return slot.finally(() => {
+			if (task.isOver) this.#leave?.();
+		});
+	}
 }
 
 /** Sent to a connection that writes while another one is the exclusive producer. */

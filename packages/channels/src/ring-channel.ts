@@ -5,11 +5,11 @@ import { AwaitedOnly, isTurnDue, turnLoop } from "./event-loop.js";
 import type { MappedFile } from "./mapped/map-file.js";
 import { checkCount } from "./message/elements.js";
 import type { MessageType, Values } from "./message/message-type.js";
-import { leaveWithTask, occupied } from "./occupied.js";
+import { leaveWithTask, occupied, TaskSide } from "./occupied.js";
 import { Overflow } from "./overflow.js";
 import { NONE, OCCUPIED, OVER, type Ring } from "./ring/ring.js";
 import type { RingMemory } from "./ring/ring-memory.js";
-import { RingSide } from "./ring/ring-side.js";
+import type { RingSide } from "./ring/ring-side.js";
 import { HeldSlot, RingReader } from "./ring-reader.js";
 
 export interface RingChannelOptions<T, V> {
@@ -61,7 +61,8 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		this.isForAll = from.memory.readers > 0;
 		to.onOccupied = () => leaveWithTask(to);
 		this.#overflow = new Overflow({ address, of, ring: to, whenFull });
-		this.#producing = new RingSide(to.room, () => (this.#isClosing ? OVER : to.claim()));
+		const leave = to.memory.hasOneProducer ? () => to.vacate() : undefined;
+		this.#producing = new TaskSide(to.room, () => (this.#isClosing ? OVER : to.claim()), leave);
 	}
 
 	/** The memory that threads of this process share. */

@@ -3,10 +3,10 @@ import { SkeinError } from "@skein/kernel";
 import type { Frame, Slot, WhenFull } from "./channel.js";
 import { checkCount } from "./message/elements.js";
 import { type MessageType, readTrace, TRACE_BYTES, withinTrace, writeTrace } from "./message/message-type.js";
-import { crowded, leaveWithTask, occupied } from "./occupied.js";
+import { crowded, leaveWithTask, occupied, TaskSide } from "./occupied.js";
 import { NONE, OCCUPIED, type Ring } from "./ring/ring.js";
 import { messageStart } from "./ring/ring-memory.js";
-import { RingSide } from "./ring/ring-side.js";
+import type { RingSide } from "./ring/ring-side.js";
 
 interface RingReaderOptions<T, V> {
 	readonly address: string;
@@ -28,7 +28,8 @@ export class RingReader<T, V> {
 		const { ring } = options;
 		this.#options = options;
 		this.ring = ring;
-		this.side = new RingSide(ring.items, () => ring.take());
+		const leave = ring.memory.hasOneConsumer ? () => ring.vacate() : ring.pause?.bind(ring);
+		this.side = new TaskSide(ring.items, () => ring.take(), leave);
 		ring.onOccupied = () => leaveWithTask(ring);
 	}
 

@@ -3,6 +3,7 @@ import { channel, vector } from "skein/channels";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { installedSkein } from "../../support/install-outside.js";
 import {
+	abandonReceive,
 	countBlocked,
 	countInto,
 	holdSlot,
@@ -104,6 +105,23 @@ it("a channel for one writer refuses the second one until the first has ended, o
 	for (let n = 0; n <= 20; n++) expect(numbers.tryReceive()).toEqual(new Float64Array([n]));
 	await expect(runtime.spawnBlocking(sumBlocked, numbers)).rejects.toMatchObject(occupied);
 });
+
+it.each(["all", "one"] as const)(
+	"a function that ends while it waits is no longer a reader (%s)",
+	async (consumers) => {
+		const of = vector("f64", 1);
+		const numbers = channel(`memory://abandoned-${consumers}`, { of, slots: 2, consumers, whenFull: "fail" });
+		const late = channel(`memory://late-${consumers}`, { of });
+		await runtime.spawnFn(abandonReceive, numbers, late);
+		await numbers.send([0]);
+		await late.receive();
+		numbers.tryReceive();
+		for (let n = 1; n < 5; n++) {
+			await numbers.send([n]);
+			expect(numbers.tryReceive()).toEqual(Float64Array.of(n));
+		}
+	},
+);
 
 it("a loop that always has messages does its other work, too", async () => {
 	const numbers = channel("memory://busy", { of: vector("f64", 1) });
