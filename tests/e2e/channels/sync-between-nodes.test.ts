@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime, stopActor } from "skein";
 import "skein/process";
-import { Mutex, mpsc, Semaphore, taskScope } from "skein/sync";
+import { Mutex, mpsc, Semaphore, taskScope, yieldNow } from "skein/sync";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { cleanedUp, cleanUpLater, enter, holdSome, isFree, Lodger } from "../fixtures/cluster-locks.js";
@@ -78,6 +78,19 @@ it("a waiter that gives up before the node that counts has responded waits no lo
 		giveUp.abort(new Error("no longer"));
 		await expect(waits).rejects.toThrow("no longer");
 		held.release();
+	});
+});
+
+it("the end of a scope cancels a wait for a named lock that was given no signal", async () => {
+	await runtime.run(async () => {
+		const lock = new Mutex(undefined, { name: "in a scope" });
+		using _held = await lock.lock();
+		const { waits } = await taskScope(async (scope) => {
+			const waits = scope.spawn(() => lock.lock());
+			await yieldNow();
+			return { waits };
+		});
+		await expect(waits).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 	});
 });
 

@@ -3,7 +3,7 @@
  * if the first one needs many permits.
  */
 import { exploreWatch, SkeinError, warnOnce } from "@skein/kernel";
-import { type Waiting, WaitQueue } from "../wait-queue.js";
+import { type Waiting, WaitQueue, within } from "../wait-queue.js";
 
 /** The options of a `Semaphore` or `Mutex`. */
 export interface LockOptions {
@@ -189,7 +189,8 @@ export class Semaphore {
 				"SKEIN_SYNC_INVALID",
 				`${count} permits were requested, but the semaphore has only ${total}`,
 			);
-		return new SemaphorePermit(this, count, await acquireInCluster({ name, total, count, signal: waiting?.signal }));
+		const signal = within(waiting)?.signal;
+		return new SemaphorePermit(this, count, await acquireInCluster({ name, total, count, signal }));
 	}
 
 	#checkLocal(word: string): void {
