@@ -34,6 +34,7 @@ interface Waiter<T, N> {
 	readonly need: N;
 	readonly resolve: (value: T) => void;
 	readonly reject: (error: unknown) => void;
+	readonly onServe: (() => void) | undefined;
 	/** Removes the waiting caller, and stops listening to its signal. */
 	leave(): void;
 }
@@ -51,8 +52,11 @@ export class WaitQueue<T = void, N = void> {
 		return this.#waiters.first?.need;
 	}
 
-	/** `onAbort` runs after the caller was removed, because those behind it may now be served. */
-	wait(need: N, waiting?: Waiting, onAbort?: () => void): Promise<T> {
+	/**
+	 * `onAbort` runs after the caller was removed, because those behind it may now be served. `onServe` runs within the call
+	 * that serves it.
+	 */
+	wait(need: N, waiting?: Waiting, onAbort?: () => void, onServe?: () => void): Promise<T> {
 		const signal = within(waiting)?.signal;
 		if (signal?.aborted === true) return Promise.reject(signal.reason);
 		return new Promise((resolve, reject) => {
@@ -66,6 +70,7 @@ export class WaitQueue<T = void, N = void> {
 				need,
 				resolve,
 				reject,
+				onServe,
 				leave: () => {
 					this.#waiters.remove(place);
 					signal?.removeEventListener("abort", abort);
@@ -102,6 +107,7 @@ export class WaitQueue<T = void, N = void> {
 
 function serve<T, N>(waiter: Waiter<T, N> | undefined, value: T): boolean {
 	waiter?.leave();
+	waiter?.onServe?.();
 	waiter?.resolve(value);
 	return waiter !== undefined;
 }

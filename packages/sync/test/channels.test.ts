@@ -32,6 +32,14 @@ describe("mpsc", () => {
 		expect(rest).toEqual([1, 2, 3, 4]);
 	});
 
+	it("lets no value pass one whose sender has waited for a slot", async () => {
+		const [sender, receiver] = mpsc<number>(2);
+		for (const value of [1, 2, 3]) void sender.send(value);
+		expect(await receiver.receiveMany(9)).toEqual([1, 2]);
+		await sender.send(4);
+		expect([await receiver.receive(), await receiver.receive()]).toEqual([3, 4]);
+	});
+
 	it("refuses a capacity of 0", () => {
 		expect(() => mpsc(0)).toThrow("0 is not a valid capacity");
 	});

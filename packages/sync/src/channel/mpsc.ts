@@ -64,12 +64,11 @@ export class Sender<T> implements Disposable {
 			queue.push(value);
 			return Promise.resolve();
 		}
-		return this.reserve(waiting).then(
-			(permit) => permit.send(value),
-			(error: unknown) => {
-				throw error instanceof SkeinError && error.code === "SKEIN_SYNC_CLOSED" ? closedError(value) : error;
-			},
-		);
+		// The slot is filled at once, so that no later value passes this one (C1).
+		const fill = (): void => new SendPermit(queue).send(value);
+		return queue.senders.wait(undefined, waiting, undefined, fill).catch((error: unknown) => {
+			throw error instanceof SkeinError && error.code === "SKEIN_SYNC_CLOSED" ? closedError(value) : error;
+		});
 	}
 
 	/**
@@ -226,7 +225,8 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 			if (this.#isOver()) return values;
 			await this.#queue.receivers.wait(undefined, waiting);
 		}
-		while (values.length < limit && this.#queue.values.size > 0) values.push(this.#take());
+		const count = Math.min(limit, this.#queue.values.size);
+		while (values.length < count) values.push(this.#take());
 		return values;
 	}
 
