@@ -40,6 +40,14 @@ describe("mpsc", () => {
 		expect([await receiver.receive(), await receiver.receive()]).toEqual([3, 4]);
 	});
 
+	it("ends all who wait for a value when one of them has taken the last", async () => {
+		const [sender, receiver] = mpsc<number>(2);
+		const received = Promise.all([receiver.receive(), receiver.receive(), receiver.receiveMany(2)]);
+		sender.trySend(1);
+		sender.close();
+		expect(await Promise.race([received, yieldNow()])).toEqual([1, undefined, []]);
+	});
+
 	it("refuses a capacity of 0", () => {
 		expect(() => mpsc(0)).toThrow("0 is not a valid capacity");
 	});

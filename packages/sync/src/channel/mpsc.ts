@@ -287,6 +287,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 	#take(): T {
 		const value = this.#queue.values.shift();
 		this.#queue.offerRoom();
+		this.#queue.check();
 		return value;
 	}
 }

@@ -34,7 +34,7 @@ export class Queue<T> {
 		return values.size === 0 && reserved === 0 && feeders === 0 && (this.isClosed || this.openSenders === 0);
 	}
 
-	/** This must be called when a sender may have been the last one. */
+	/** This must be called when a sender or a value may have been the last one. */
 	check(): void {
 		if (this.isOver) this.receivers.serveAll();
 	}
