@@ -75,7 +75,7 @@ export class ServedProcess {
 
 	/** Must run inside a task. */
 	async run(id: string, args: readonly unknown[]): Promise<unknown> {
-		const { signal, gpus, deadline, attempt, trace = new Uint8Array() } = findCurrentTask()!;
+		const { signal, streams, gpus, deadline, attempt, trace = new Uint8Array() } = findCurrentTask()!;
 		this.#lastCall = (this.#lastCall % 0xffff_ffff) + 1;
 		const number = this.#lastCall;
 		const send = (message: Partial<ServeFunctionsResponse>): void =>
@@ -88,7 +88,7 @@ export class ServedProcess {
 		this.#calls.set(number, call);
 		send({ ...start, timeout, trace: Buffer.from(trace).toString() });
 		signal.addEventListener("abort", () => send({ isAborted: true }));
-		return call.result();
+		return call.result(streams !== undefined);
 	}
 }
 
@@ -149,9 +149,14 @@ class ServedCall {
 		this.#onMessage?.();
 	}
 
-	/** Resolves with the result, or with an async iterable for a stream. Rejects with the function's error. */
-	async result(): Promise<unknown> {
+	/**
+	 * Resolves with the result, or with an async iterable for a stream. Rejects with the function's error.
+	 * @param takesStream false if the caller has asked for a single value
+	 */
+	async result(takesStream: boolean): Promise<unknown> {
 		const first = await this.#next();
+		// Nobody will read this stream, so it would block a thread of the process forever.
+		if (first.isItem && !takesStream) this.#send({ isAborted: true });
 		return first.isItem ? this.#stream() : read(first);
 	}
 

@@ -1,0 +1,48 @@
+// Tests the nodes that represent processes in other languages. The test plays those processes.
+import { realmFunctions } from "@skein/registry";
+import { Runtime } from "@skein/runtime";
+import { resolveConfig } from "@skein/runtime/config";
+import { expect, it, onTestFinished } from "vitest";
+import { ServeFunctionsRequest, type ServeFunctionsResponse } from "../src/generated/skein/gateway/v1/gateway.js";
+import type { GrpcCalls } from "../src/grpc/grpc-calls.js";
+import { ONE_CALL, PYTHON_TAINT } from "../src/python/python-function.js";
+import { serveFunctions } from "../src/python/serve-functions.js";
+
+/** The function exists once a process has connected. */
+const work = <F = () => unknown>(): F => realmFunctions.findById("served/work")!.fn as F;
+const EMPTY = ServeFunctionsRequest.decode(new Uint8Array());
+
+type Respond = (message: ServeFunctionsResponse) => Partial<ServeFunctionsRequest> | undefined;
+
+async function startGateway() {
+	const config = { ...resolveConfig({ pool: { threads: 0 } }, "the test"), listen: "memory://" };
+	const runtime = new Runtime(config);
+	await runtime.ready;
+	let open: Parameters<GrpcCalls["duplex"]>[1];
+	const calls = { duplex: (_: unknown, given: typeof open) => (open = given) } as unknown as GrpcCalls;
+	const serving = serveFunctions(calls, "", { config, runtime, settings: { maxBody: 1 }, findMemory: () => undefined });
+	onTestFinished(() => serving.close(0).then(() => runtime.shutdown()));
+	/** Resolves when the gateway has accepted the process. */
+	function connect(respond: Respond): Promise<void> {
+		const send = (message: unknown): void => {
+			const { call } = message as ServeFunctionsResponse;
+			const response = respond(message as ServeFunctionsResponse);
+			if (response !== undefined) void handler.receive({ ...EMPTY, ...response, call });
+		};
+		const handler = open({ send, end() {} }, { mayServe: () => true } as never, "");
+		const process = JSON.stringify({ functions: ["served/work"], calls: 1, node: {} });
+		return handler.receive({ ...EMPTY, process });
+	}
+	return { placer: runtime.place().withTolerations([PYTHON_TAINT]).withResources(ONE_CALL), serving, connect };
+}
+
+it("a stream that was called for a single value is aborted in its process", async () => {
+	const { placer, connect } = await startGateway();
+	let wasAborted = false;
+	await connect(({ function: id, isAborted }) => {
+		wasAborted ||= isAborted;
+		return id === "" ? undefined : { isItem: true };
+	});
+	await expect(placer.spawnFn(work())).rejects.toMatchObject({ code: "SKEIN_CODEC_UNSENDABLE" });
+	expect(wasAborted).toBe(true);
+});
