@@ -46,3 +46,19 @@ it("a stream that was called for a single value is aborted in its process", asyn
 	await expect(placer.spawnFn(work())).rejects.toMatchObject({ code: "SKEIN_CODEC_UNSENDABLE" });
 	expect(wasAborted).toBe(true);
 });
+
+it.each([
+	["CancelledError", false, "SKEIN_TASK_LOST"],
+	["CancelledError", true, "SKEIN_TASK_LOST"],
+	["ValueError", false, "ValueError"],
+])("a call that raises %s at the signal of a shutdown (stream: %s) fails with %s", async (name, isStream, expected) => {
+	const { placer, serving, connect } = await startGateway();
+	await connect(({ function: id, isAborted }) => {
+		if (isAborted) return { error: JSON.stringify({ name, message: "" }) };
+		if (id === "") return undefined;
+		queueMicrotask(() => void serving.close(20));
+		return isStream ? { isItem: true } : undefined;
+	});
+	const call = isStream ? placer.spawnStream(work<() => AsyncIterable<unknown>>()).next() : placer.spawnFn(work());
+	await expect(call).rejects.toMatchObject({ [expected === name ? "name" : "code"]: expected });
+});

@@ -82,7 +82,7 @@ export class ServedProcess {
 			this.#send({ ...EMPTY_MESSAGE, call: number, ...message });
 		const { value, memories, used } = writeExact(args, this.findMemory);
 		for (const memory of used.keys()) this.#announced.add(memory);
-		const call = new ServedCall(send, used);
+		const call = new ServedCall(send, used, signal);
 		const start = { function: id, arguments: value, memories, gpus: [...gpus], attempt };
 		const timeout = deadline === undefined ? 0 : Math.max(1, Math.ceil(deadline));
 		this.#calls.set(number, call);
@@ -128,12 +128,18 @@ const STREAM_WINDOW = 64;
 class ServedCall {
 	readonly #send: (message: Partial<ServeFunctionsResponse>) => void;
 	readonly #memories: ReadonlyMap<string, ValueMemory>;
+	readonly #signal: AbortSignal;
 	readonly #inbox: CallMessage[] = [];
 	#onMessage: (() => void) | undefined;
 
-	constructor(send: (message: Partial<ServeFunctionsResponse>) => void, memories: ReadonlyMap<string, ValueMemory>) {
+	constructor(
+		send: (message: Partial<ServeFunctionsResponse>) => void,
+		memories: ReadonlyMap<string, ValueMemory>,
+		signal: AbortSignal,
+	) {
 		this.#send = send;
 		this.#memories = memories;
+		this.#signal = signal;
 	}
 
 	/** @throws SKEIN_GATEWAY_BODY */
@@ -157,7 +163,7 @@ class ServedCall {
 		const first = await this.#next();
 		// Nobody will read this stream, so it would block a thread of the process forever.
 		if (first.isItem && !takesStream) this.#send({ isAborted: true });
-		return first.isItem ? this.#stream() : read(first);
+		return first.isItem ? this.#stream() : read(first, this.#signal);
 	}
 
 	async *#stream(): AsyncGenerator<unknown, unknown> {
@@ -165,11 +171,11 @@ class ServedCall {
 		let taken = 0;
 		try {
 			for (; message.isItem; message = await this.#next()) {
-				yield read(message);
+				yield read(message, this.#signal);
 				taken += 1;
 				if (taken % (STREAM_WINDOW / 2) === 0) this.#send({ wanted: STREAM_WINDOW / 2 });
 			}
-			return read(message);
+			return read(message, this.#signal);
 		} finally {
 			if (message.isItem) this.#send({ isAborted: true });
 		}
@@ -185,10 +191,12 @@ class ServedCall {
 	}
 }
 
-/** @throws the error that the function has raised */
-function read({ value, error }: CallMessage): unknown {
-	if (error !== "") throw errorOf(JSON.parse(error));
-	return value === undefined ? null : readExact(value);
+/** @throws the error that the function has raised, or the reason of the signal if that has stopped the function */
+function read({ value, error }: CallMessage, signal: AbortSignal): unknown {
+	if (error === "") return value === undefined ? null : readExact(value);
+	const raised = errorOf(JSON.parse(error));
+	// A call that a shutdown has stopped is lost and may be retried. The runtime recognizes it by the reason.
+	throw signal.aborted && raised.name === "CancelledError" ? signal.reason : raised;
 }
 
 /** Error classes that have the same name in both languages. */
