@@ -5,6 +5,7 @@ import { resolveConfig } from "@skein/runtime/config";
 import { expect, it, onTestFinished } from "vitest";
 import { ServeFunctionsRequest, type ServeFunctionsResponse } from "../src/generated/skein/gateway/v1/gateway.js";
 import type { GrpcCalls } from "../src/grpc/grpc-calls.js";
+import { problemOf } from "../src/http/problems.js";
 import { ONE_CALL, PYTHON_TAINT } from "../src/python/python-function.js";
 import { serveFunctions } from "../src/python/serve-functions.js";
 
@@ -61,4 +62,11 @@ it.each([
 	});
 	const call = isStream ? placer.spawnStream(work<() => AsyncIterable<unknown>>()).next() : placer.spawnFn(work());
 	await expect(call).rejects.toMatchObject({ [expected === name ? "name" : "code"]: expected });
+});
+
+it("a process that connects while the gateway closes is refused, and may try again", async () => {
+	const { serving, connect } = await startGateway();
+	const closing = serving.close(0);
+	await expect(connect(() => undefined).catch(problemOf)).resolves.toMatchObject({ status: 503 });
+	await closing;
 });

@@ -38,18 +38,21 @@ interface ProcessInfo {
 export interface Serving {
 	/** Called when this process has released the memory of a shared value. */
 	forget(id: string): void;
-	/** Shuts down the nodes of all connected processes. Running calls get `grace` to finish. */
+	/** Shuts down the nodes of all connected processes, and refuses new ones. Running calls get `grace` to finish. */
 	close(grace: Duration): Promise<void>;
 }
 
 export function serveFunctions(calls: GrpcCalls, path: string, options: ServingOptions): Serving {
 	const nodes = new Map<Promise<Runtime>, { process: ServedProcess; end(): void }>();
+	let isClosing = false;
 	const open = ({ send, end }: ResponseStream<Response>, client: Client): DuplexHandler<ServeFunctionsRequest> => {
 		const process = new ServedProcess(send);
 		let node: Promise<Runtime> | undefined;
 		return {
 			async receive(message) {
 				if (node !== undefined) return process.receive(message);
+				// A process reconnects as soon as its node has shut down, while others may still have running calls.
+				if (isClosing) throw new SkeinError("SKEIN_RUNTIME_CLOSED", "the gateway is shutting down");
 				node = startNode(message.process, process, client, options);
 				nodes.set(node, { process, end });
 				process.welcome((await node).nodes()[0]!.name, maxResponseBytes(options.settings));
@@ -67,6 +70,7 @@ export function serveFunctions(calls: GrpcCalls, path: string, options: ServingO
 			for (const { process } of nodes.values()) process.forget(id);
 		},
 		async close(grace) {
+			isClosing = true;
 			const closing = [...nodes].map(async ([node, { end }]) => {
 				await (await node).shutdown({ grace });
 				end();
