@@ -28,3 +28,16 @@ it("a kept call whose progress report cannot be decoded holds its arguments unti
 	await new Promise<void>(nextTurn);
 	expect(free).toHaveBeenCalledOnce();
 });
+
+it.each([
+	["{ [key: string]: unknown }", { day: new Date(0), ratio: Number.NaN, id: 1n, counts: new Map([["a", 1]]) }],
+	["Array<string | Date>", [new Date(0), "later"]],
+	["Array<string | bigint>", [1n]],
+])("a value that has the type %s reaches the function unchanged (V2)", async (type, value) => {
+	const held = new HeldValues({ run: (work) => work() }, 10);
+	const caller = { client: { name: "" }, cancelled: new AbortController().signal } as Caller;
+	const shared = { value: async () => value };
+	const ids = [await held.hold(caller, async () => shared as never)];
+	const [argument] = await held.read(fakeFunction(["x"], `[${type}]`), { list: [null], length: 6, ids }, caller);
+	expect(argument).toBe(shared);
+});

@@ -148,11 +148,16 @@ async function argumentOf(
 	const value = await shared.value();
 	const buffers: Buffer[] = [];
 	const json = writeJson(value, false, buffers);
-	const state = new ReadState(json.length, buffers);
-	state.path.push(at);
-	const read = compileReader(type)(parseJson(json), state);
-	if (read === MISMATCH) throw state.error(fn.id, fn.names);
-	if (!isDeepStrictEqual(read, value)) return read;
+	const reader = compileReader(type);
+	// Reading its JSON would turn a date into a string wherever the type allows both, as `unknown` does.
+	const unconverted = reader(value, new ReadState(json.length, [], { mayConvert: false, isDecoded: true }));
+	if (!isDeepStrictEqual(unconverted, value)) {
+		const state = new ReadState(json.length, buffers);
+		state.path.push(at);
+		const read = reader(parseJson(json), state);
+		if (read === MISMATCH) throw state.error(fn.id, fn.names);
+		if (!isDeepStrictEqual(read, value)) return read;
+	}
 	types.add(typeText(type));
 	return shared;
 }
