@@ -7,6 +7,7 @@ import { parseJson } from "../src/json/parse-json.js";
 import { readArguments } from "../src/json/read-arguments.js";
 import { MISMATCH, ReadState } from "../src/json/read-state.js";
 import { writeJson } from "../src/json/write-json.js";
+import { writeExact } from "../src/python/exact-json.js";
 
 /** What a function with one parameter of this type gets for the JSON text, or the reason why it gets nothing. */
 function read(type: string, json: string): unknown {
@@ -160,6 +161,17 @@ it("a result that JSON has no form for can be sent back as an argument", () => {
 	expect(read(type, text)).toEqual(value);
 	expect(writeJson(undefined, true)).toBe("null");
 });
+
+it.each([new Map([["a", 1]]), new Set([1]), DAY, new URL("https://a.example/"), 7n, Float32Array.of(0.5), null])(
+	"an instance whose class writes a value is written like that value (%#)",
+	(data) => {
+		// The stand-in for a class that the gateway has not loaded has such a method.
+		const instance = { toJSON: () => data };
+		expect(writeJson({ a: instance }, false)).toBe(writeJson({ a: data }, false));
+		expect(writeJson(instance, false, [])).toBe(writeJson(data, false, []));
+		expect(writeExact(instance)).toEqual(writeExact(data));
+	},
+);
 
 describe("an argument on a command line that does not fit as JSON", () => {
 	const typed = (type: string, text: string): unknown[] =>

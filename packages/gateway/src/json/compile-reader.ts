@@ -10,9 +10,9 @@
 import { nearestName } from "@skein/kernel";
 import { displayText, type ObjectModel, type TupleModel, type TypeModel, templatePattern } from "@skein/macros/types";
 import { expectedBigint, LongInteger, readBigint, withNumber } from "./parse-json.js";
-import { isBuiltIn, isConverted, numbersOf, readBuiltIn } from "./read-built-in.js";
+import { isConverted, numbersOf, readBuiltIn } from "./read-built-in.js";
 import { MISMATCH, type Mismatch, type ReadState } from "./read-state.js";
-import { findBuffer } from "./write-json.js";
+import { findBuffer, isBuiltIn } from "./write-json.js";
 
 export type Reader = (json: unknown, state: ReadState) => unknown;
 

@@ -2,13 +2,7 @@
 import type { BuiltInName } from "@skein/macros/types";
 import { readBigint, withNumber } from "./parse-json.js";
 import type { ReadState } from "./read-state.js";
-import { findBuffer } from "./write-json.js";
-
-/** Whether the value is a date, a map or the like already, and not its form in JSON. */
-export const isBuiltIn = (value: unknown): boolean =>
-	typeof value === "object" &&
-	value !== null &&
-	(Symbol.toStringTag in value || value instanceof Date || value instanceof Error);
+import { findBuffer, isBuiltIn } from "./write-json.js";
 
 /** Whether reading has made a value of another type. */
 export const isConverted = (json: unknown, value: unknown): boolean =>

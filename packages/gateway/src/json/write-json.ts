@@ -53,15 +53,15 @@ function stringify(value: unknown, isPlain: boolean, buffers: Buffer[] | undefin
 	if (buffers === undefined) return JSON.stringify(value, inJson) ?? "null";
 	return (
 		JSON.stringify(value, function (this: Readonly<Record<string, unknown>>, key, written) {
-			const original = this[key];
-			return isBufferView(original) ? takeBuffer(original, buffers) : inJson.call(this, key, written);
+			const member = valueToWrite(this[key], written);
+			return isBufferView(member) ? takeBuffer(member, buffers) : inJson.call(this, key, written);
 		}) ?? "null"
 	);
 }
 
 /** The replacer for `JSON.stringify`, which has already called `toJSON`. `this` still has the original value. */
 export function inJson(this: Readonly<Record<string, unknown>>, key: string, written: unknown): unknown {
-	const value = this[key];
+	const value = valueToWrite(this[key], written);
 	if (typeof value === "bigint" || value instanceof RegExp) return String(value);
 	if (typeof value !== "object" || value === null) return written;
 	if (value instanceof Uint8Array) return base64(value);
@@ -70,8 +70,21 @@ export function inJson(this: Readonly<Record<string, unknown>>, key: string, wri
 	if (ArrayBuffer.isView(value)) return Array.from(value as unknown as ArrayLike<unknown>);
 	if (value instanceof Map || value instanceof Set) return [...value];
 	if (value instanceof Error) return { name: value.name, message: value.message };
-	return written;
+	return written instanceof Date || written instanceof URL ? written.toJSON() : written;
 }
+
+/**
+ * For a replacer. Built-in values have forms of their own. Any other object stands for what its `toJSON` has returned,
+ * which may be a built-in value, as with a class that has `write`.
+ */
+export const valueToWrite = (original: unknown, written: unknown): unknown =>
+	typeof original === "object" && original !== written && !isBuiltIn(original) ? written : original;
+
+/** Whether the value is a date, a map or the like already, and not its form in JSON. */
+export const isBuiltIn = (value: unknown): boolean =>
+	typeof value === "object" &&
+	value !== null &&
+	(Symbol.toStringTag in value || value instanceof Date || value instanceof Error);
 
 const base64 = ({ buffer, byteOffset, byteLength }: Uint8Array): string =>
 	Buffer.from(buffer, byteOffset, byteLength).toString("base64");

@@ -5,7 +5,7 @@
  */
 import { SkeinError } from "@skein/kernel";
 import type { Value } from "../generated/skein/gateway/v1/gateway.js";
-import { type BufferView, findBuffer, isBufferView, takeBuffer, typeNameOf } from "../json/write-json.js";
+import { type BufferView, findBuffer, isBufferView, takeBuffer, typeNameOf, valueToWrite } from "../json/write-json.js";
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -42,8 +42,8 @@ export function writeExact(value: unknown, find?: FindMemory): ExactValue {
 		return { "@memory": index, at, length: view.byteLength, type: typeNameOf(view) };
 	};
 	const json = JSON.stringify([value], function (this: Members, key, written) {
-		const original = this[key];
-		return (isBufferView(original) ? refer(original) : undefined) ?? encodeValue(original, written, buffers);
+		const member = valueToWrite(this[key], written);
+		return (isBufferView(member) ? refer(member) : undefined) ?? encodeValue(member, written, buffers);
 	});
 	const memories = [...used.values()].map(({ id, isKept, bytes, file }) => ({
 		id,
@@ -74,7 +74,7 @@ function encodeValue(value: unknown, written: unknown, buffers: Buffer[]): unkno
 		const isShared = value.buffer instanceof SharedArrayBuffer;
 		return { ...takeBuffer(value, buffers), ...(isShared && { isShared }) };
 	}
-	if (value instanceof RegExp) return String(value);
+	if (value instanceof RegExp || value instanceof URL) return String(value);
 	if (value instanceof Error) return { name: value.name, message: value.message };
 	// Escape a user's object whose keys look like markers.
 	if (!Array.isArray(written) && Object.keys(written as object).some(isMarker))
