@@ -72,6 +72,8 @@ it.each([
 	["boolean", "false", 1, true],
 	["string", {}, 7, "7"],
 	["Array<string>", "ab", ["ab"], ["ab"]],
+	["Array<string>", [null], ["null"], ["null"]],
+	["Array<number>", [1, undefined], [1, 0], [1, 0]],
 ])("a result of the type %s cannot be %j, but can be %j", (type, wrong, convertible, converted) => {
 	expect(() => received(type, { x: wrong })).toThrow("field x");
 	expect(received(type, { x: convertible })).toEqual(converted);

@@ -8,7 +8,7 @@ export function checkResult({ name, type, isList, view }: MessageField, value: u
 	if (view !== undefined && ArrayBuffer.isView(value)) return;
 	const mismatch = (found: unknown, expected: string): TypeError =>
 		new TypeError(
-			`the result's field ${name} has a value of type ${typeof found} that cannot be sent as ${expected}; correct the function's return type`,
+			`the result's field ${name} has a value of type ${found === null ? "null" : typeof found} that cannot be sent as ${expected}; correct the function's return type`,
 		);
 	if (isList && (typeof value !== "object" || !(Symbol.iterator in value!))) throw mismatch(value, "a list");
 	for (const item of isList ? (value as Iterable<unknown>) : [value])
@@ -16,7 +16,9 @@ export function checkResult({ name, type, isList, view }: MessageField, value: u
 }
 
 function fits(type: MessageField["type"], value: unknown): boolean {
-	if (type === VALUE || value === null || value === undefined) return true;
+	if (type === VALUE) return true;
+	// Only an item of a list gets here without a value. It would be written as 0 or "null".
+	if (value === null || value === undefined) return false;
 	if (typeof type !== "string" || type === "bytes") return typeof value === "object";
 	if (type === "string") return typeof value !== "object" || !String(value).includes("[object ");
 	if (type === "bool")
