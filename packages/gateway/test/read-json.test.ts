@@ -1,5 +1,5 @@
 import { type ManifestFunction, parseTypeText } from "@skein/macros/types";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Value } from "../src/generated/google/protobuf/struct.js";
 import { readValue } from "../src/grpc/read-value.js";
 import { compileReader } from "../src/json/compile-reader.js";
@@ -50,6 +50,9 @@ describe("an argument as people send it", () => {
 		["bigint", "1234567890123456768", 1234567890123456768n],
 		["bigint", "1234567890123456800", 1234567890123456800n],
 		["bigint", `${BIG}.0`, BigInt(BIG)],
+		["bigint", "1.2345678901234567891E+19", 12345678901234567891n],
+		["number | bigint", "1.2345678901234567e+30", 1.2345678901234567e30],
+		["unknown", "[1.2345678901234567891e19, 1.2345678901234567e2]", [12345678901234567000, 123.45678901234567]],
 		["bigint", "-1.5e30", -15n * 10n ** 29n],
 		["bigint", "1000000000000000019884624838656", BigInt(1e30)],
 		["number", "1152921504606846976", 2 ** 60],
@@ -172,6 +175,15 @@ it.each([new Map([["a", 1]]), new Set([1]), DAY, new URL("https://a.example/"), 
 		expect(writeExact(instance)).toEqual(writeExact(data));
 	},
 );
+
+it.each([
+	["Blob", () => writeJson({ a: new Blob(["a"]) }, false)],
+	["File", () => writeExact([new File(["a"], "a.txt")])],
+])("a %s, whose bytes JSON does not get, causes a warning", (name, write) => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	write();
+	expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(`a ${name} is written`), expect.anything());
+});
 
 describe("an argument on a command line that does not fit as JSON", () => {
 	const typed = (type: string, text: string): unknown[] =>

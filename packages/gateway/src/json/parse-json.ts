@@ -28,12 +28,17 @@ export function readBigint(json: unknown, { isDecoded }: { readonly isDecoded: b
 	if (typeof json === "number") {
 		if (!(isDecoded ? Number.isSafeInteger(json) : Number.isInteger(json))) return undefined;
 		// Use the digits as written: the double 1e30 is not exactly a one with thirty zeros.
-		const [, first, others = "", power] = /^(-?\d)\.?(\d*)e\+(\d+)$/.exec(json.toExponential())!;
-		return BigInt(first + others.padEnd(Number(power), "0"));
+		return BigInt(expandInteger(json.toExponential())!);
 	}
 	const text = json instanceof LongInteger ? json.digits : json;
 	if (typeof text !== "string" || !/^-?\d+$/.test(text)) return undefined;
 	return text.replace("-", "").length <= MAX_DIGITS ? BigInt(text) : undefined;
+}
+
+/** "1500" for "1.5e+3". Undefined if digits remain after the point. */
+function expandInteger(text: string): string | undefined {
+	const [, first, others = "", power] = /^(-?\d)\.?(\d*)e\+?(\d{1,3})$/i.exec(text) ?? [];
+	return others.length <= Number(power) ? first + others.padEnd(Number(power), "0") : undefined;
 }
 
 /** Says what `readBigint` takes in place of a value that it has refused. */
@@ -140,6 +145,8 @@ class ExactReader {
 		const [text] = word.exec(this.#text)!;
 		this.#at = word.lastIndex;
 		const value = JSON.parse(text) as number;
+		const expanded = /^-?\d\.\d{16,}e/i.test(text) && Number.isFinite(value) ? expandInteger(text) : undefined;
+		if (expanded !== undefined) return this.#readLong(new LongInteger(expanded, value));
 		const [, digits, fraction] = /^(-?\d{16,})(\.0+)?$/.exec(text) ?? [];
 		if (digits === undefined || String(value) === digits) return value;
 		// With a decimal point, it is a floating-point number and may be rounded.

@@ -3,7 +3,7 @@
  * and typed arrays may be sent out of band, in both directions.
  */
 import { hasCycle } from "@skein/codec";
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, warnOnce } from "@skein/kernel";
 import type { TypeModel } from "@skein/macros/types";
 
 /** Whether `JSON.stringify` alone writes all values of the type correctly. */
@@ -70,7 +70,15 @@ export function inJson(this: Readonly<Record<string, unknown>>, key: string, wri
 	if (ArrayBuffer.isView(value)) return Array.from(value as unknown as ArrayLike<unknown>);
 	if (value instanceof Map || value instanceof Set) return [...value];
 	if (value instanceof Error) return { name: value.name, message: value.message };
+	warnOfBlob(value);
 	return written instanceof Date || written instanceof URL ? written.toJSON() : written;
+}
+
+/** Its bytes cannot be read at once. */
+export function warnOfBlob(value: object): void {
+	if (!(value instanceof Blob)) return;
+	const message = `a ${value.constructor.name} is written to JSON as {}, without its bytes; use a Uint8Array instead`;
+	warnOnce(message, "SKEIN_CODEC_UNSENDABLE");
 }
 
 /**

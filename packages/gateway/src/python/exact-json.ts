@@ -5,7 +5,15 @@
  */
 import { SkeinError } from "@skein/kernel";
 import type { Value } from "../generated/skein/gateway/v1/gateway.js";
-import { type BufferView, findBuffer, isBufferView, takeBuffer, typeNameOf, valueToWrite } from "../json/write-json.js";
+import {
+	type BufferView,
+	findBuffer,
+	isBufferView,
+	takeBuffer,
+	typeNameOf,
+	valueToWrite,
+	warnOfBlob,
+} from "../json/write-json.js";
 
 type Members = Readonly<Record<string, unknown>>;
 
@@ -76,6 +84,7 @@ function encodeValue(value: unknown, written: unknown, buffers: Buffer[]): unkno
 	}
 	if (value instanceof RegExp || value instanceof URL) return String(value);
 	if (value instanceof Error) return { name: value.name, message: value.message };
+	warnOfBlob(value);
 	// Escape a user's object whose keys look like markers.
 	if (!Array.isArray(written) && Object.keys(written as object).some(isMarker))
 		return { "@object": Object.entries(written as object) };
