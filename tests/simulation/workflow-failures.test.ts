@@ -377,6 +377,10 @@ it.each<[string, () => Promise<unknown>]>([
 	["the `then` of a signal", () => waitFor("approval").then(Boolean)],
 	["a chain after a sleep", () => sleep("10s").then(String).catch(String)],
 	["the retry of another step", () => step("token", failAfter(200), { retries: 3 })],
+	["an async helper", async () => void (await waitFor("approval"))],
+	["a helper that returns a sleep", async () => sleep("10s")],
+	["a `Promise.all`", () => Promise.all([sleep("10s"), waitFor("approval")])],
+	["a step after the failure", () => step("login", () => pause(500)).then(() => step("token", () => 1))],
 ])(
 	"a run fails although a step in flight awaits %s of its function, but ends a step that only races it",
 	(_, begin) => {
@@ -402,6 +406,18 @@ it.each<[string, () => Promise<unknown>]>([
 		);
 	},
 );
+
+it("a failed function does not abort a step that awaits a race of one of its waits", () => {
+	let hasPacked = false;
+	const ready = async (): Promise<unknown> => await Promise.race([waitFor("approval"), pause(5_000)]);
+	return check(
+		() => {
+			const awaited = ready();
+			return Promise.all([step("pack", async () => (hasPacked = !(await awaited))), step("mail", failAfter(100))]);
+		},
+		async () => expect([await endOf(await durable().spawnFn(workflow)), hasPacked]).toEqual(["503", true]),
+	);
+});
 
 it.each<[string, () => Promise<unknown>]>([
 	["a signal", () => waitFor("go")],

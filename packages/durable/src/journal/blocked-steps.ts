@@ -5,6 +5,13 @@
 import { StepAttempt } from "../step-attempt.js";
 import type { FollowedPromise } from "./followed-promise.js";
 import { captureTrace, readOrigin } from "./promise-origin.js";
+import { idOf } from "./stored-journal.js";
+
+/** See `OwnWork`. */
+interface BlockedWork {
+	readonly waits: ReadonlySet<FollowedPromise>;
+	readonly steps: ReadonlyMap<FollowedPromise, string>;
+}
 
 /** The call of all hooks, the `then` of the language, that of a wait, and the combinator. */
 const FRAMES = 4;
@@ -21,11 +28,19 @@ export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) =>
 		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt));
 }
 
-/** Abandons the attempts that are known to await one of these, or the result of its `then`. */
-export function abandonAwaiters(promises: readonly FollowedPromise[]): void {
-	const blocked = new Set(promises);
-	for (const promise of blocked) {
-		for (const attempt of awaiters.get(promise) ?? []) if (!attempt.isOver) attempt.abandon();
-		for (const user of promise.users ?? []) blocked.add(user);
-	}
+/**
+ * The attempts in flight that are known to await a wait of the function, a step of it that is not in flight, or what follows from those.
+ * @param stopped see `RunJournal.notInFlight`
+ */
+export function findBlocked(own: BlockedWork | undefined, stopped: readonly string[]): readonly StepAttempt[] {
+	if (own === undefined) return [];
+	const ids = new Set(stopped);
+	const blocked = new Set(own.waits);
+	for (const [promise, name] of own.steps) if (ids.has(idOf({ group: "step", name }))) blocked.add(promise);
+	// Another input may still decide a race.
+	for (const promise of blocked)
+		for (const user of promise.users ?? []) if (user.origin.kind !== "race") blocked.add(user.findTarget());
+	return [...blocked].flatMap((promise) =>
+		promise.isOpen ? [...(awaiters.get(promise) ?? [])].filter(({ isOver }) => !isOver) : [],
+	);
 }

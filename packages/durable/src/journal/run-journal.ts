@@ -15,38 +15,15 @@
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
 import { readOutcome } from "./changed-code.js";
+import type { AskingStep, JournalOptions } from "./journal-options.js";
 import { advance, JournalReplayer, NO_PROGRESS, type Progress } from "./journal-replay.js";
-import { JournalWriter, type WriterOptions } from "./journal-writer.js";
-import type { OwnWork } from "./own-work.js";
-import { RunWait, type WaitOptions, type WaitState } from "./run-wait.js";
+import { JournalWriter } from "./journal-writer.js";
+import { RunWait, type WaitState } from "./run-wait.js";
 import { SeenErrors } from "./seen-errors.js";
-import type { JournalReplay } from "./step-watch.js";
 import { type EntryGroup, idOf, isNote, type JournalEntry, type Named, type NewEntry } from "./stored-journal.js";
 
-export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> {
-	readonly open: () => Promise<readonly JournalEntry[]>;
-	/** Ends the call although the function continues. */
-	readonly park: () => void;
-	/** Whether an outcome is about to be stored. A run that parked then would be woken at once, and might never get it. */
-	readonly isOutcomeInFlight?: () => Promise<boolean>;
-	/** Called if a later attempt has begun. */
-	readonly lose: () => void;
-	readonly fail: (error: unknown) => void;
-	/** Called when a suspended function asks for something. */
-	readonly wake?: () => void;
-	/** Called with each entry that this attempt has stored. */
-	readonly stored?: (entry: JournalEntry) => void;
-	readonly describe?: (id: string) => string;
-	/** Undefined if the function is not followed. Then it counts as working after each outcome. */
-	readonly own?: OwnWork | undefined;
-	/** The attempt of the step to which the calling code belongs. */
-	readonly findStep?: () => Wait["step"];
-	/** Set if the run is only shown again. */
-	readonly replay?: JournalReplay | undefined;
-}
-
 type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & {
-	readonly step: { usesJournal: true | undefined; abandon(): void } | undefined;
+	readonly step: AskingStep | undefined;
 };
 
 const WAITS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["sleep", "signal", "run"]);
@@ -112,6 +89,11 @@ export class RunJournal {
 
 	get hasOpenRequests(): boolean {
 		return this.#waits.size > 0;
+	}
+
+	/** The ids of the open requests that no step or call in flight will end. */
+	get notInFlight(): readonly string[] {
+		return [...this.#waits.keys()].filter((id) => !this.#working.has(id));
 	}
 
 	get isWorking(): boolean {

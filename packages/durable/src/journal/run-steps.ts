@@ -13,7 +13,7 @@ import { realDate, SkeinError } from "@skein/kernel";
 import { StepAttempt } from "../step-attempt.js";
 import { retryDelayAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
-import { abandonAwaiters } from "./blocked-steps.js";
+import { findBlocked } from "./blocked-steps.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
 import { StepInterruptions } from "./step-interruptions.js";
@@ -64,8 +64,6 @@ export class RunSteps {
 	readonly #options: StepsOptions;
 	readonly #steps = new Map<string, Named>();
 	readonly #attempts = new Set<StepAttempt>();
-	/** The names of the steps that wait for a retry, or were abandoned. */
-	#resting: Set<string> | undefined;
 	readonly #interruptions = new StepInterruptions();
 	#progress: Map<string | number, Progress> | undefined;
 	#repeats: Map<string, number> | undefined;
@@ -145,13 +143,8 @@ export class RunSteps {
 	abandonBlocked(): undefined {
 		const { own, task, journal } = this.#execution;
 		if (own === undefined || task.isOver || !journal.isWorking) return;
-		const resting = [...own.steps].flatMap(([promise, name]) => (this.#resting?.has(name) ? [promise] : []));
-		abandonAwaiters([...own.waits, ...resting]);
+		for (const attempt of findBlocked(own, journal.notInFlight)) attempt.abandon();
 		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked());
-	}
-
-	#noteResting(name: string): undefined {
-		this.#resting = (this.#resting ?? new Set<string>()).add(name);
 	}
 
 	#innerOutcome(step: Step, result: Promise<unknown>): Promise<Outcome> {
@@ -184,7 +177,6 @@ export class RunSteps {
 	}
 
 	#pause(step: Step, [failures, round, due]: Progress): void {
-		this.#noteResting(step.name);
 		const context = new AsyncResource("step");
 		// A retry of the outer step may have asked for it meanwhile.
 		const retry = (): void => this.#attempt({ ...step, outer: this.#steps.get(step.name)?.outer }, failures, round);
@@ -203,7 +195,6 @@ export class RunSteps {
 			else void execution.waits.throwCancel(named);
 			return;
 		}
-		this.#resting?.delete(name);
 		const working = execution.journal.work(named, () => this.#run(step, failures, round));
 		void working.then((next) => {
 			if (next !== undefined) this.#pause(step, next);
@@ -247,7 +238,7 @@ export class RunSteps {
 			// The steps around it must not see the error either, and would wait for ever.
 			if (execution.stopsIfInterrupted()) return outer?.end(error);
 			await this.#options.discardOutput(name);
-			if (attempt.isAbandoned) return this.#noteResting(name);
+			if (attempt.isAbandoned) return undefined;
 			if (waits.isCancelling && outer === undefined) return void waits.holdCancelled({ group: "step", name });
 			const isCancelled = attempt.abortedFor?.code === "SKEIN_DURABLE_CANCELLED";
 			const mayRepeat = !isCancelled && outer?.isOver !== true;
