@@ -419,6 +419,24 @@ it("a failed function does not abort a step that awaits a race of one of its wai
 	);
 });
 
+it("a failed function warns of a step that stays in flight, but only if it has a wait that the step may await", () => {
+	let hasWait = false;
+	return check(
+		() => {
+			const awaited = hasWait ? new Promise((resolve) => void sleep("10s").then(resolve)) : pause(60_000);
+			return Promise.all([step("ship", () => awaited, { timeout: "2m" }), step("mail", failAfter(100))]);
+		},
+		async () => {
+			for (hasWait of [false, true]) {
+				const run = await durable().spawnFn(workflow);
+				await expect(run.result()).rejects.toThrow("503");
+				const warning = expect.stringMatching(`${run.id}.* has failed.*the step "ship".*sleep 0`);
+				expect(warnings).toEqual(hasWait ? [warning] : []);
+			}
+		},
+	);
+});
+
 it.each<[string, () => Promise<unknown>]>([
 	["a signal", () => waitFor("go")],
 	["a sleep", () => sleep("1h")],

@@ -16,12 +16,15 @@ import { valueBytes } from "../stored-record.js";
 import { findBlocked } from "./blocked-steps.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
+import { warnOfBlockedSteps } from "./run-warnings.js";
 import { StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
 /** In milliseconds. So often, a failed function checks whether its steps in flight can end. */
 const BLOCKED_CHECK_MS = 1_000;
+/** After so many checks, the steps that are still in flight get a warning. */
+const WARN_AFTER_CHECKS = 30;
 
 /** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
@@ -140,11 +143,12 @@ export class RunSteps {
 	}
 
 	/** Called when the function has failed. Abandons the steps that await what it will no longer get. */
-	abandonBlocked(): undefined {
+	abandonBlocked(checks = 0): undefined {
 		const { own, task, journal } = this.#execution;
-		if (own === undefined || task.isOver || !journal.isWorking) return;
+		if (task.isOver || !journal.isWorking) return;
 		for (const attempt of findBlocked(own, journal.notInFlight)) attempt.abandon();
-		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked());
+		if (checks >= WARN_AFTER_CHECKS && !task.aborted) warnOfBlockedSteps(task, this.#attempts, journal.notInFlight);
+		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked(checks + 1));
 	}
 
 	#innerOutcome(step: Step, result: Promise<unknown>): Promise<Outcome> {

@@ -7,6 +7,8 @@ import { isNote } from "./stored-journal.js";
 
 /** How many outcomes a journal may have without a warning. */
 const LONG_JOURNAL = 20_000;
+/** How many steps or waits a warning names. */
+const MAX_LISTED = 5;
 
 /** By the task that has begun the function. */
 const unrecordedCalls = new WeakMap<RunningTask, string>();
@@ -144,6 +146,24 @@ export function warnOfOverdueTask(task: RunningTask, minutes: number, evicted: R
 		`${what} for ${minutes} minutes. If it waits for a lock or a limiter, a sleeping run of ${[...evicted].join(" or ")} that was evicted from this thread may still hold that, and will never free it; in that case restart the node, and take the lock inside a step of that workflow`,
 	);
 }
+
+/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param stopped the ids of the requests that have stopped */
+export function warnOfBlockedSteps(
+	task: RunningTask,
+	steps: ReadonlySet<{ readonly name: string }>,
+	stopped: readonly string[],
+): void {
+	if (steps.size === 0 || stopped.length === 0) return;
+	const names = [...steps].map(({ name }) => `the step ${JSON.stringify(name)}`);
+	warnOfFunction(
+		"blocked",
+		task,
+		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSome(names)}. These waits of the function have stopped: ${listSome(stopped)}. A step that awaits one of them ends only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
+	);
+}
+
+const listSome = (items: readonly string[]): string =>
+	items.slice(0, MAX_LISTED).join(", ") + (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : "");
 
 /** Each move is reported, because it also replaces a thread. */
 export const warnOfMove = (task: RunningTask, seconds: number): void =>
