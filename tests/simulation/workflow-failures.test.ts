@@ -437,15 +437,21 @@ it("a failed function warns of a step that stays in flight, but only if it has a
 	);
 });
 
+function awaitInSteps(awaited: Promise<unknown>): Promise<unknown> {
+	const shipped = step("ship", async () => void (await awaited));
+	return step("bill", async () => void (await shipped));
+}
+
 it.each<[string, () => Promise<unknown>]>([
-	["a signal", () => waitFor("go")],
-	["a sleep", () => sleep("1h")],
-])("a node that has lost its lease ends a task whose step awaits %s", (_, inner) => {
+	["a signal", () => step("outer", () => waitFor("go"))],
+	["a sleep", () => step("outer", () => sleep("1h"))],
+	["a wait of its function", () => awaitInSteps(waitFor("go"))],
+])("a node that has lost its lease ends a task whose step awaits %s", (_, begin) => {
 	let node = "";
 	return check(
 		() => {
 			node ||= currentTask().node;
-			return step("outer", inner);
+			return begin();
 		},
 		async (cluster) => {
 			node = "";

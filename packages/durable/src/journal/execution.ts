@@ -29,9 +29,12 @@ export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | 
 	readonly flushOutput: () => Promise<unknown> | undefined;
 	/** Called when the function is evicted although it has a pending promise of its own. */
 	readonly cutOff: () => void;
-	/** Fires the signals of the steps in flight. */
-	readonly abortSteps: (reason: unknown) => void;
-	readonly stepSignal: () => AbortSignal | undefined;
+	/** See `RunSteps`. */
+	readonly steps: () => {
+		abort(reason: unknown): void;
+		abandonBlocked(): void;
+		takeSignal(): AbortSignal | undefined;
+	};
 }
 
 export class Execution implements Resident {
@@ -186,16 +189,16 @@ export class Execution implements Resident {
 		task.stepSignal = () => {
 			// The function may have kept the task of an earlier call.
 			this.task.isSignalTaken = true;
-			return this.#options.stepSignal();
+			return this.#options.steps().takeSignal();
 		};
 		task.hidesInterruption = () => {
 			if (this.#options.findStep() === undefined) return this.stopsIfInterrupted();
 			// The step sees the signal through the error of its call, so its result does not count.
-			this.#options.stepSignal();
+			this.#options.steps().takeSignal();
 			return false;
 		};
 		task.interrupted = () => {
-			this.#options.abortSteps(task.ownSignal.reason);
+			this.#options.steps().abort(task.ownSignal.reason);
 			if (task.aborted) this.lose();
 		};
 		task.ended = () => {
@@ -276,7 +279,10 @@ export class Execution implements Resident {
 			return journal.cancel(cancelledRun(run, task.function));
 		}
 		// The next attempt should not overlap a step that is still stopping. As after a failure, steps that wait are abandoned.
-		if (task.aborted) await journal.end(true);
+		if (task.aborted) {
+			this.#options.steps().abandonBlocked();
+			await journal.end(true);
+		}
 		noteEviction(task, this.own);
 		task.fail(suspension(run, "replaced"));
 	}

@@ -142,7 +142,7 @@ export class RunSteps {
 		return Promise.all(attempts.map(({ name }) => this.#options.discardOutput(name)));
 	}
 
-	/** Called when the function has failed. Abandons the steps that await what it will no longer get. */
+	/** Called when the function has failed, or its attempt is lost. Abandons the steps that await what it will no longer get. */
 	abandonBlocked(checks = 0): undefined {
 		const { own, task, journal } = this.#execution;
 		if (task.isOver || !journal.isWorking) return;

@@ -55,8 +55,7 @@ export class TaskJournal {
 			stored: (entry) => this.#stored(entry),
 			ending: (hasFailed, error) => this.#ending(hasFailed, error),
 			cutOff: () => this.warnings.cutOff(),
-			abortSteps: (reason) => this.#steps.abort(reason),
-			stepSignal: () => this.#steps.takeSignal(),
+			steps: () => this.#steps,
 		});
 		this.run = this.execution.run;
 		this.#known = new KnownOutcomes(this.run);
