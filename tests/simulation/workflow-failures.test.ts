@@ -437,6 +437,28 @@ it("a failed function warns of a step that stays in flight, but only if it has a
 	);
 });
 
+const untilAborted = (): Promise<void> => pause(3_600_000, undefined, { signal: currentStep().signal });
+
+it.each<[string, () => Promise<unknown>]>([
+	["another step", () => step("token", untilAborted)],
+	["the retry of another step", () => step("token", failAfter(200), { retries: 3, backoff: { from: "1h" } })],
+	["an async helper", async () => void (await waitFor("approval"))],
+	["the `then` of a sleep", () => sleep("1h").then(String)],
+])("a cancel reaches a function whose step awaits %s", (_, begin) =>
+	check(
+		() => {
+			const awaited = begin();
+			return step("ship", async () => void (await awaited));
+		},
+		async () => {
+			const run = await durable({ onCancel: "throw" }).spawnFn(workflow);
+			await pause(5_000);
+			await run.cancel();
+			expect(await endOf(run)).toBe("SKEIN_DURABLE_CANCELLED");
+		},
+	),
+);
+
 function awaitInSteps(awaited: Promise<unknown>): Promise<unknown> {
 	const shipped = step("ship", async () => void (await awaited));
 	return step("bill", async () => void (await shipped));
