@@ -486,6 +486,21 @@ it("a listener concurrent with work outside of steps does not use up the error o
 		{ onCancel: "throw" },
 	));
 
+it("a wait that a finished step has raced does not use up the error of a cancel", () =>
+	check(
+		async () => {
+			const stop = waitFor("stop");
+			await step("pick", () => Promise.race([stop, pause(100)]));
+			await step("pack", () => pause(6_000));
+			await step("charge", () => log.push("charge"));
+		},
+		async (run) => {
+			await pause(2_000).then(() => run.cancel());
+			await gives("SKEIN_DURABLE_CANCELLED")(run);
+		},
+		{ onCancel: "throw" },
+	));
+
 const charge = distributed(() => pause(2_000, "charge", { signal: currentTask().signal }).then((one) => log.push(one)));
 
 it("the timeout of a step aborts its calls", () =>

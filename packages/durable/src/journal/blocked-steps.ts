@@ -17,16 +17,23 @@ interface BlockedWork {
 const FRAMES = 4;
 
 const awaiters = new WeakMap<FollowedPromise, Set<StepAttempt>>();
+/** These also include races and listeners. Undefined stands for code that belongs to no known step. */
+const users = new WeakMap<FollowedPromise, Set<StepAttempt | undefined>>();
 
 /** Called in `hook` when code that is not the function's own uses one of its promises. A race or a listener blocks no step. */
 export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) => void): void {
-	used.isUsedInStep = true;
-	const attempt = used.isOpen ? StepAttempt.find() : undefined;
+	if (!used.isOpen) return;
+	const attempt = StepAttempt.find();
+	users.set(used, (users.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
 	if (attempt === undefined) return;
 	const { kind } = readOrigin(captureTrace(hook, FRAMES), true);
 	if (kind === "async" || kind === "all")
 		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt));
 }
+
+/** Whether a step that has used it in any way may still be in flight. */
+export const isUsedInStep = (promise: FollowedPromise): boolean =>
+	[...(users.get(promise) ?? [])].some((attempt) => attempt?.isOver !== true);
 
 /**
  * The attempts in flight that are known to await a wait of the function, a step of it that is not in flight, or what follows from those.

@@ -14,7 +14,6 @@ export class FollowedPromise<Owner = unknown> {
 	/** The promises whose parent it is, until it is settled. */
 	users: FollowedPromise[] | undefined;
 	isUsed = false;
-	isUsedInStep = false;
 	/** Whether its outcome is needed, whatever becomes of `users`. */
 	isNeeded = false;
 	/** Whether it is needed because a race that was decided at once has asked for it. */

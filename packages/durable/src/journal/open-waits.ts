@@ -11,7 +11,7 @@ import { durableCalls } from "../durable-calls.js";
 import { CANCEL_SIGNAL } from "../run-records.js";
 import type { Signal } from "../run-store.js";
 import { AwaitedRuns } from "./awaited-runs.js";
-import { findBlocked } from "./blocked-steps.js";
+import { findBlocked, isUsedInStep } from "./blocked-steps.js";
 import { turn } from "./journal-writer.js";
 import { ReceivedSignals } from "./received-signals.js";
 import { cancelledRun, type Parked } from "./run-facts.js";
@@ -175,8 +175,7 @@ export class OpenWaits {
 		const { journal, task, own } = this.#execution;
 		const waits = [...(own?.waits ?? [])];
 		// A step that awaits a wait of the function, or a step whose error is held, would never end.
-		const blocksStep =
-			waits.some(({ isUsedInStep }) => isUsedInStep) || findBlocked(own, journal.notInFlight).length > 0;
+		const blocksStep = waits.some(isUsedInStep) || findBlocked(own, journal.notInFlight).length > 0;
 		if (journal.isWorking && !blocksStep) {
 			const { last } = journal.writer;
 			if (journal.isStepWaiting) await this.throwCancel(undefined, true);
