@@ -6,11 +6,9 @@
  */
 import {
 	type CallGroup,
-	type ControlMessage,
 	type GpuDevice,
 	type Hello,
 	type Labels,
-	type Link,
 	MAX_FUNCTIONS,
 	type NodeDescription,
 	type NodeState,
@@ -21,6 +19,7 @@ import {
 	SkeinError,
 	type Taint,
 } from "@skein/kernel";
+import { Connection } from "./connection.js";
 import { GroupLedger } from "./group-ledger.js";
 
 /** What a call holds on a node until it completes, and what other nodes learn about it. */
@@ -84,7 +83,7 @@ export class Member implements NodeView {
 	silent = false;
 	/** The port at which its heartbeat thread responds. It is undefined if it is not known. */
 	beatPort: number | undefined;
-	readonly connection = new Connection();
+	readonly connection: Connection = new Connection();
 	/** The functions that calls from here can use. The result is undefined if its functions are not known. */
 	functions: Set<string> | undefined;
 	readonly #fits: Fits;
@@ -307,42 +306,5 @@ export class Member implements NodeView {
 			}
 			this.#offered += 1;
 		}
-	}
-}
-
-/**
- * A connection has the links to one other node, if there are any. There may be two if both nodes have dialled. Calls then use the first
- * one, and the other one is a reserve.
- */
-class Connection {
-	readonly #links: Link[] = [];
-	#goodbye: ControlMessage | undefined;
-
-	/** The link that calls use. */
-	get link(): Link | undefined {
-		return this.#links[0];
-	}
-
-	add(link: Link): void {
-		this.#links.push(link);
-		if (this.#goodbye !== undefined) link.control(this.#goodbye);
-	}
-
-	remove(link: Link): void {
-		const at = this.#links.indexOf(link);
-		if (at >= 0) this.#links.splice(at, 1);
-	}
-
-	/** It does nothing if there is no link. */
-	tell(message: ControlMessage): void {
-		if (message.kind === "goodbye") {
-			// The peer's calls may use any link, and it must know why that one closes.
-			this.#goodbye = message;
-			for (const link of this.#links) link.control(message);
-		} else this.link?.control(message);
-	}
-
-	close(): Promise<unknown> {
-		return Promise.all(this.#links.map((link) => link.close()));
 	}
 }
