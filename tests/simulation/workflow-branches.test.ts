@@ -501,6 +501,33 @@ it("a wait that a finished step has raced does not use up the error of a cancel"
 		{ onCancel: "throw" },
 	));
 
+it.each<[string, (stop: Promise<unknown>) => Promise<unknown>]>([
+	["has raced", (stop) => Promise.race([stop, pause(100)]).then(() => pause(6_000))],
+	[
+		"catches the error of",
+		async (stop) => {
+			try {
+				return await stop;
+			} catch {
+				return "no reason";
+			}
+		},
+	],
+])("a step in flight that %s a wait of its function does not use up the error of a cancel", (_, body) =>
+	check(
+		async () => {
+			const stop = waitFor("stop");
+			await step("pack", () => body(stop));
+			await step("charge", () => log.push("charge"));
+		},
+		async (run) => {
+			await pause(2_000).then(() => run.cancel());
+			await gives("SKEIN_DURABLE_CANCELLED")(run);
+		},
+		{ onCancel: "throw" },
+	),
+);
+
 const charge = distributed(() => pause(2_000, "charge", { signal: currentTask().signal }).then((one) => log.push(one)));
 
 it("the timeout of a step aborts its calls", () =>

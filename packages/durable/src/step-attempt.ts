@@ -52,7 +52,7 @@ export class StepAttempt implements CurrentStep {
 	failure: { readonly error: unknown } | undefined;
 	isAbandoned = false;
 	abortedFor: SkeinError | undefined;
-	/** Set if a call of its body was in flight when it was aborted. */
+	/** Set if a call of its body was in flight when it was aborted, or a wait that its body has used got the error of a cancel. */
 	declare hasAbortedCall: true | undefined;
 	/** Set if its body has asked for a step, a wait, a child or a send. */
 	declare usesJournal: true | undefined;

@@ -31,9 +31,9 @@ export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) =>
 		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt));
 }
 
-/** Whether a step that has used it in any way may still be in flight. */
-export const isUsedInStep = (promise: FollowedPromise): boolean =>
-	[...(users.get(promise) ?? [])].some((attempt) => attempt?.isOver !== true);
+/** The attempts that have used it in any way, and may still be in flight. */
+export const findUsers = (promise: FollowedPromise): (StepAttempt | undefined)[] =>
+	[...(users.get(promise) ?? [])].filter((attempt) => attempt?.isOver !== true);
 
 /**
  * The attempts in flight that are known to await a wait of the function, a step of it that is not in flight, or what follows from those.

@@ -11,7 +11,7 @@ import { durableCalls } from "../durable-calls.js";
 import { CANCEL_SIGNAL } from "../run-records.js";
 import type { Signal } from "../run-store.js";
 import { AwaitedRuns } from "./awaited-runs.js";
-import { findBlocked, isUsedInStep } from "./blocked-steps.js";
+import { findBlocked, findUsers } from "./blocked-steps.js";
 import { turn } from "./journal-writer.js";
 import { ReceivedSignals } from "./received-signals.js";
 import { cancelledRun, type Parked } from "./run-facts.js";
@@ -175,16 +175,20 @@ export class OpenWaits {
 		const { journal, task, own } = this.#execution;
 		const waits = [...(own?.waits ?? [])];
 		// A step that awaits a wait of the function, or a step whose error is held, would never end.
-		const blocksStep = waits.some(isUsedInStep) || findBlocked(own, journal.notInFlight).length > 0;
-		if (journal.isWorking && !blocksStep) {
+		const blocked = [...waits.flatMap(findUsers), ...findBlocked(own, journal.notInFlight)];
+		if (journal.isWorking && blocked.length === 0) {
 			const { last } = journal.writer;
 			if (journal.isStepWaiting) await this.throwCancel(undefined, true);
 			return journal.writer.last > last;
 		}
 		// The cancel has ended the run's children, too. The function may await them, a step or a wait through a promise of its own.
 		const isAwaited = waits.some((wait) => wait.users?.some((user) => user.isWrapped) && !wait.findLostBranch());
-		const isHeld = blocksStep || isAwaited || this.#held.length > 0 || this.#runs.earliest() < Infinity;
-		if (journal.state === "waits" || (isHeld && this.#grace === "over")) return this.throwCancel().then(() => true);
+		const isHeld = blocked.length > 0 || isAwaited || this.#held.length > 0 || this.#runs.earliest() < Infinity;
+		if (journal.state === "waits" || (isHeld && this.#grace === "over")) {
+			// Such a step may be all that the function awaits, so it must pass the error on.
+			for (const attempt of blocked) if (attempt !== undefined) attempt.hasAbortedCall = true;
+			return this.throwCancel().then(() => true);
+		}
 		if (isHeld)
 			this.#grace ??= task.clock.schedule(CANCEL_GRACE_MS, () => {
 				this.#grace = "over";
