@@ -5,6 +5,7 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
+import { MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { inboxStatements, NOW, takeInbox } from "./inbox.js";
@@ -16,8 +17,6 @@ import { inSchema, prepareSchema, type StoreIdentity, schemaOf } from "./schema.
 import { beginning, Session } from "./session.js";
 import { parameterOf } from "./wire-values.js";
 
-/** For so many milliseconds, the link tries to find out whether a transaction has committed. */
-const MAX_DOUBT_MS = 60_000;
 /** After so many conflicts in a row, the exchange fails as in an outage. */
 const MAX_CONFLICTS = 20;
 

@@ -91,8 +91,8 @@ export interface SqlLink {
 	/** Set if commits are so cheap that more requests than this in one save little. */
 	readonly batchSize?: number | undefined;
 	/**
-	 * Runs `runExchange` in a transaction. If it rejects, nothing was stored, unless the error has `details.isInDoubt`: then the link has
-	 * tried in vain to find out.
+	 * Runs `runExchange` in a transaction. If it rejects, nothing was stored, unless the error has `details.isInDoubt`. Before it
+	 * rejects so, the link tries to find out whether one of `CONTROL_WRITES` has committed, because those must not be repeated.
 	 */
 	exchange(exchange: Exchange): Promise<Outcome>;
 	/** Runs `runReads`. Two calls may be in flight, and neither should wait for an exchange. */
@@ -103,6 +103,12 @@ export interface SqlLink {
 	readonly addStatement?: (run: NewRun) => AddStatement;
 	close(): Promise<void>;
 }
+
+/**
+ * For so many milliseconds, a link tries to find out whether a transaction has committed. Programs and commands wait no longer
+ * for a store, so they do not send a request again after that.
+ */
+export const MAX_DOUBT_MS = 60_000;
 
 export interface StoreTimes {
 	/** Milliseconds. */

@@ -104,6 +104,11 @@ export const READS = {
 		return (await db.all("SELECT value FROM skein.settings WHERE name = 'drained' AND value = '1'")).length > 0;
 	},
 
+	/** Whether this is the latest exchange of its owner that has stored something. */
+	async hasCommitted(db: Reader, owner: string, exchange: number): Promise<boolean> {
+		return (await db.all("SELECT id FROM skein.owners WHERE id = ? AND exchange = ?", owner, exchange)).length > 0;
+	},
+
 	async history(db: Reader, id: string): Promise<RunHistory | undefined> {
 		if (!isRunId(id)) return undefined;
 		const sql = "SELECT seq, state, head, args FROM skein.runs WHERE id = ?";

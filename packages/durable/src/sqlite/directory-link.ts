@@ -1,8 +1,18 @@
 /** The way to the store in a directory of this machine, through the thread that has its file. */
 import type { Worker } from "node:worker_threads";
-import { SkeinError, startSqliteThread, warnOfLostLog } from "@skein/kernel";
+import {
+	realClock,
+	realRandom,
+	reconnectBackoff,
+	SkeinError,
+	startSqliteThread,
+	wait,
+	warnOfLostLog,
+} from "@skein/kernel";
 import { InFlight } from "../in-flight.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink } from "../sql/exchange.js";
+import { MAX_DOUBT_MS } from "../sql/exchange.js";
+import { isInDoubt } from "../sql/sql-session.js";
 import type { ThreadData, ThreadMessage, ThreadRequest } from "./store-thread.js";
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
@@ -24,6 +34,8 @@ class DirectoryLink implements SqlLink {
 	/** Set while the thread has the file open. */
 	#worker: Worker | undefined;
 	#opening: Promise<Worker> | undefined;
+	/** The outcome of the exchange in flight, if the thread has sent it before its commit. */
+	#uncommitted: Outcome | undefined;
 	#count = 0;
 	#listener = (_hints: ChangeHints): void => undefined;
 
@@ -32,8 +44,16 @@ class DirectoryLink implements SqlLink {
 		this.batchSize = options.sync === "full" ? undefined : 64;
 	}
 
-	exchange(exchange: Exchange): Promise<Outcome> {
-		return this.#ask({ number: ++this.#count, exchange });
+	async exchange(exchange: Exchange): Promise<Outcome> {
+		try {
+			return await this.#ask<Outcome>({ number: ++this.#count, exchange });
+		} catch (error) {
+			const outcome = this.#uncommitted;
+			if (outcome !== undefined && isInDoubt(error) && (await this.#hasCommitted(exchange))) return outcome;
+			throw error;
+		} finally {
+			this.#uncommitted = undefined;
+		}
 	}
 
 	read(reads: readonly Request[]): Promise<readonly Reply[]> {
@@ -57,6 +77,20 @@ class DirectoryLink implements SqlLink {
 		return this.#opening;
 	}
 
+	/** Asks the next thread about an exchange during which a thread has ended. Also false if the file cannot be read in time. */
+	async #hasCommitted({ owner, number }: Exchange): Promise<boolean> {
+		const deadline = realClock.now() + MAX_DOUBT_MS;
+		for (let failures = 0; realClock.now() <= deadline; failures += 1) {
+			try {
+				const [reply] = await this.read([{ number: 0, operation: "hasCommitted", values: [owner, number] }]);
+				return reply!.value === true;
+			} catch {
+				await wait(realClock, reconnectBackoff(failures, 1_000, realRandom));
+			}
+		}
+		return false;
+	}
+
 	#ask<T>(request: ThreadRequest): Promise<T> {
 		const worker = this.#worker;
 		if (worker === undefined) return this.open().then(() => this.#ask(request));
@@ -75,6 +109,7 @@ class DirectoryLink implements SqlLink {
 		});
 		worker.on("message", (message: ThreadMessage) => {
 			if ("hints" in message) for (const hints of message.hints) this.#listener(JSON.parse(hints) as ChangeHints);
+			else if ("uncommitted" in message) this.#uncommitted = message.uncommitted;
 			else this.#settle(message);
 		});
 		worker.once("exit", (code) => {

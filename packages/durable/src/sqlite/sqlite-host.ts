@@ -24,7 +24,7 @@ export interface SqliteHostOptions extends StoreTimes {
 	/** Milliseconds since 1970. */
 	readonly now: () => number;
 	/** Called at the end of each exchange, inside its transaction. */
-	readonly beforeCommit?: (outcome: Outcome) => void;
+	readonly beforeCommit?: (outcome: Outcome, exchange: Exchange) => void;
 }
 
 interface Prepared {
@@ -47,7 +47,7 @@ export class SqliteHost {
 	exchange(exchange: Exchange): Promise<Outcome> {
 		return this.#inTransaction("write", async (now) => {
 			const outcome = await runExchange(this.#transaction(now), exchange, this.#options);
-			this.#options.beforeCommit?.(outcome);
+			this.#options.beforeCommit?.(outcome, exchange);
 			return outcome;
 		});
 	}

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { fullDiskHint, guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
+import { CONTROL_WRITES } from "../sql/control-writes.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, StoreTimes } from "../sql/exchange.js";
 import { type DatabaseOptions, FILE, flushAhead, openDatabase, openDoorbell } from "./open-directory.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
@@ -15,7 +16,7 @@ export type ThreadRequest = { readonly number: number } & (
 );
 
 /** The reply with the number 0 says whether the file could be opened. Hints are in JSON, as they are stored. */
-export type ThreadMessage = Reply | { readonly hints: readonly string[] };
+export type ThreadMessage = Reply | { readonly hints: readonly string[] } | { readonly uncommitted: Outcome };
 
 /** In milliseconds. A ring of the doorbell can be missed. */
 const POLL_INTERVAL_MS = 1_000;
@@ -45,13 +46,15 @@ function serve(): void {
 	const database = openDatabase(options);
 	let checkLog = guardLog(join(options.directory, FILE));
 	const origin = randomUUID();
-	const host = new SqliteHost({ ...options, database, now: realDate, beforeCommit: storeHints });
+	const host = new SqliteHost({ ...options, database, now: realDate, beforeCommit });
 	const lastHintNumber = (): number =>
 		host.all<HintRow>("SELECT coalesce(max(number), 0) AS number FROM news")[0]!.number;
 	let lastRead = lastHintNumber();
 	let stored = 0;
 
-	function storeHints(outcome: Outcome): void {
+	function beforeCommit(outcome: Outcome, { requests }: Exchange): void {
+		// These writes must not be repeated, so their outcome must outlive this thread. Other exchanges save the message.
+		if (requests.some(({ operation }) => operation in CONTROL_WRITES)) post({ uncommitted: outcome });
 		if (!hasHints(outcome)) return;
 		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, JSON.stringify(outcome.hints));
 		if (stored++ % 64 === 0) host.all("DELETE FROM news WHERE number < ?", lastHintNumber() - RETAINED_HINTS);
