@@ -18,7 +18,7 @@ import { reportIgnored } from "./ignored-arguments.js";
 import { type MoveFlags, moveCommand } from "./move-runs.js";
 import { configFlags, listOf, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
 import { printTable } from "./printing.js";
-import { askStore, rowOf, shownRun, storedValue, writeJournalLine } from "./stored-runs.js";
+import { rowOf, shownRun, storedValue, useStore, writeJournalLine } from "./stored-runs.js";
 import { print, printError, printJson, printJsonWithNotes, printValue } from "./terminal.js";
 
 const FLAGS = {
@@ -215,20 +215,15 @@ export async function durableCommand(args: string[]): Promise<number> {
 		filters,
 		step,
 	};
-	// The query is repeated after a lost connection, and the limit holds for all tries together.
-	let left = limit ?? Number.POSITIVE_INFINITY;
-	const later = await askStore(durable, async (store) => {
+	const later = await useStore(durable, async (store) => {
 		if (!isForMany) {
 			const id = name === undefined ? "" : await idOf(store, name);
 			if (isFiltered) await requireMatch(store, id, filters);
 			return run({ store, id, ...request });
 		}
 		const { runs, hasMore } = await chosenRuns(store, request);
-		const chosen = runs.slice(0, left);
-		for (const { id } of chosen) {
-			left -= 1;
-			await run({ store, id, ...request });
-		}
+		const chosen = runs.slice(0, limit);
+		for (const { id } of chosen) await run({ store, id, ...request });
 		if (hasMore || chosen.length < runs.length) printError("skein: more runs match, which --limit has left unchanged");
 		else if (runs.length === 0) print("no matching runs");
 		return undefined;

@@ -17,15 +17,11 @@ const CONNECT_TIMEOUT_MS = 5_000;
 /** For how long the result of a run that has ended may be read. */
 const READ_TIMEOUT_MS = 60_000;
 
-/** Runs a query on the store of durable calls, and keeps the process alive until the store is closed. */
-export async function askStore<T>(
-	durable: Parameters<typeof openStore>[0],
-	query: (store: RunStore) => Promise<T>,
-): Promise<T> {
-	const alive = new KeepAlive();
-	alive.hold();
-	const connection = openStore(durable);
-	try {
+type Settings = Parameters<typeof openStore>[0];
+
+/** Runs a query on the store of durable calls. After an outage, the whole query is repeated. */
+export function askStore<T>(durable: Settings, query: (store: RunStore) => Promise<T>): Promise<T> {
+	return withConnection(durable, async (connection) => {
 		const response = await connection.use(async (store) => {
 			try {
 				return { value: await query(store) };
@@ -37,6 +33,30 @@ export async function askStore<T>(
 		}, CONNECT_TIMEOUT_MS);
 		if ("refusal" in response) throw response.refusal;
 		return response.value;
+	});
+}
+
+/** The same for a command that changes runs, and so must run once. It may only call methods, and each call is repeated by itself. */
+export function useStore<T>(durable: Settings, command: (store: RunStore) => Promise<T>): Promise<T> {
+	return withConnection(durable, (connection) => {
+		const get =
+			(_: RunStore, method: string) =>
+			(...values: readonly unknown[]) =>
+				connection.use((store) => Reflect.get(store, method).apply(store, values), CONNECT_TIMEOUT_MS);
+		return command(new Proxy({} as RunStore, { get }));
+	});
+}
+
+/** Keeps the process alive until the store is closed. */
+async function withConnection<T>(
+	durable: Settings,
+	work: (connection: ReturnType<typeof openStore>) => Promise<T>,
+): Promise<T> {
+	const alive = new KeepAlive();
+	alive.hold();
+	const connection = openStore(durable);
+	try {
+		return await work(connection);
 	} finally {
 		await connection.close();
 		alive.close();
