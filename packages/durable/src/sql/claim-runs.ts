@@ -2,7 +2,7 @@
 import { ClaimList } from "./claim-list.js";
 import type { Demand, Outcome } from "./exchange.js";
 import { claimRanked, openQueues } from "./ranked-queues.js";
-import { headOf, type RunRows } from "./run-rows.js";
+import { headOf, type RunRow, type RunRows } from "./run-rows.js";
 import { tick } from "./schedules.js";
 import { STATE } from "./tables.js";
 
@@ -29,6 +29,8 @@ interface Outlook {
 	readonly lease: number | null;
 	readonly needs: string | null;
 	readonly drained: string | null;
+	/** The number of the node's last exchange that the store has. */
+	readonly exchange: number | null;
 }
 
 const OUTLOOK = `SELECT
@@ -37,7 +39,8 @@ const OUTLOOK = `SELECT
 	(SELECT min(due) FROM skein.queues) AS queue,
 	(SELECT min(until) FROM skein.owners WHERE until > 0 AND id <> ?) AS lease,
 	(SELECT max(needs) FROM skein.queues) AS needs,
-	(SELECT value FROM skein.settings WHERE name = 'drained') AS drained`;
+	(SELECT value FROM skein.settings WHERE name = 'drained') AS drained,
+	(SELECT exchange FROM skein.owners WHERE id = ?) AS exchange`;
 
 export async function claimRuns(
 	rows: RunRows,
@@ -45,12 +48,14 @@ export async function claimRuns(
 	demand: Demand,
 ): Promise<Pick<Outcome, "claims" | "next" | "needed" | "hasLapsedLease">> {
 	const { tx, now } = rows;
-	const readOutlook = async (): Promise<Outlook> => (await tx.all<Outlook>(OUTLOOK, owner))[0]!;
+	const readOutlook = async (): Promise<Outlook> => (await tx.all<Outlook>(OUTLOOK, owner, owner))[0]!;
 	const isDue = (time: number | null): boolean => time !== null && time <= now;
 	let outlook = await readOutlook();
 	const woken = isDue(outlook.wake) ? await wakeDue(rows) : 0;
 	const freed = isDue(outlook.lease) && demand.recovers ? await freeLost(rows, owner) : 0;
-	if ((await openQueues(rows)) || woken + freed > 0) outlook = await readOutlook();
+	const hasLostCommits = outlook.exchange !== null && outlook.exchange < (demand.lastWrite ?? 0);
+	if (hasLostCommits) await freeOwn(rows, owner);
+	if ((await openQueues(rows)) || woken + freed > 0 || hasLostCommits) outlook = await readOutlook();
 
 	const claims = new ClaimList(rows, owner);
 	const total = outlook.drained === "1" ? 0 : demand.total;
@@ -112,23 +117,35 @@ async function wakeDue(rows: RunRows): Promise<number> {
 	return due.length;
 }
 
-/** The runs keep their places in the queue, so they are claimed first. */
 async function freeLost(rows: RunRows, owner: string): Promise<number> {
 	const expired = "until > 0 AND until <= ? AND id <> ?";
 	const lost = await rows.select(
 		`state = ${STATE.running} AND owner IN (SELECT id FROM skein.owners WHERE ${expired}) LIMIT ${BATCH} FOR UPDATE SKIP LOCKED`,
 		...[rows.now, owner],
 	);
-	for (const row of lost) {
-		const head = headOf(row);
-		const attempts = (head.attempts ?? head.failures ?? 0) + 1;
-		rows.enqueue(row, { ...head, attempts, lost: (head.lost ?? 0) + 1 }, row.due);
-	}
-	await rows.flush();
+	await requeue(rows, lost);
 	await rows.write(
 		`UPDATE skein.owners SET until = 0 WHERE id IN (SELECT id FROM skein.owners WHERE ${expired}
 		AND id NOT IN (SELECT owner FROM skein.runs WHERE state = ${STATE.running}) FOR UPDATE SKIP LOCKED)`,
 		...[rows.now, owner],
 	);
 	return lost.length;
+}
+
+/** After a failover, the store may have runs as running that the node has released. Its lease would hold them for ever. */
+async function freeOwn(rows: RunRows, owner: string): Promise<void> {
+	const own = await rows.select(`state = ${STATE.running} AND owner = ? FOR UPDATE`, owner);
+	// The node then aborts the attempts that it still has.
+	for (const { id } of own) rows.changed.add(id);
+	await requeue(rows, own);
+}
+
+/** The runs keep their places in the queue, so they are claimed first. */
+async function requeue(rows: RunRows, lost: readonly RunRow[]): Promise<void> {
+	for (const row of lost) {
+		const head = headOf(row);
+		const attempts = (head.attempts ?? head.failures ?? 0) + 1;
+		rows.enqueue(row, { ...head, attempts, lost: (head.lost ?? 0) + 1 }, row.due);
+	}
+	await rows.flush();
 }

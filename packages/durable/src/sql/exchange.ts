@@ -32,6 +32,8 @@ export interface Demand {
 	readonly hasBacklog?: boolean;
 	/** False soon after an outage, when other nodes have had no chance to renew their leases. */
 	readonly recovers: boolean;
+	/** The number of its last exchange that has stored something. A store with a lower one has lost commits. */
+	readonly lastWrite?: number;
 }
 
 /** One transaction. */

@@ -42,6 +42,8 @@ export class SqlClaims implements Claims, Claimer {
 	#plannedAt = 0;
 	/** When this node may free the runs of another whose lease has ended. Infinite if there is none. */
 	#recoveryDue = Number.POSITIVE_INFINITY;
+	/** See `Demand`. */
+	#lastWrite = 0;
 	#isStopped = false;
 	#onIdle = (): void => undefined;
 
@@ -93,11 +95,13 @@ export class SqlClaims implements Claims, Claimer {
 			hasRuns: this.#runs.size > 0,
 			hasBacklog: this.backlog > 0,
 			recovers: now >= this.#recoveryDue && now - this.#failedAt > lease,
+			lastWrite: this.#lastWrite,
 		};
 		return { demand, prunes: !this.#isStopped && now >= this.#pruneDue };
 	}
 
-	accept({ claims, needed, next, hasExpired, hasLapsedLease }: Outcome, { demand, prunes }: Exchange): void {
+	accept(outcome: Outcome, { number, demand, prunes }: Exchange): void {
+		const { claims, needed, next, hasExpired, hasLapsedLease } = outcome;
 		const { node, clock, lease, keep = PRUNE_PERIOD } = this.#options;
 		const hints = this.#endFlight();
 		const ranked = claims.filter(({ isRanked }) => isRanked).length;
@@ -106,6 +110,7 @@ export class SqlClaims implements Claims, Claimer {
 		this.#mayHaveWork.plain = hasNewWork || isFull || claims.length - ranked >= demand!.plain;
 		this.#mayHaveWork.ranked = hasNewWork || isFull || ranked >= demand!.ranked;
 		this.#needed = needed;
+		if (outcome.hasWritten) this.#lastWrite = number;
 		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_PERIOD, keep / 2));
 		const runs = claims.map((claim) => new SqlRun(claim, this.#options, this.#runs));
 		for (const run of runs) node.take(run);

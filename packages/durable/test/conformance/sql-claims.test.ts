@@ -50,6 +50,31 @@ it("a run is claimed again if the store has refused both its result and its rele
 		60_000,
 	));
 
+it.each(["idle", "busy"])("a run is claimed again if a failover has lost its end, and its node is %s", (load) =>
+	simulate(
+		async (world, pass) => {
+			const node = await world.node();
+			const attempt = await world.start(node);
+			const others = load === "busy" ? [await world.start(node)] : [];
+			const exchange = vi.spyOn(SqliteHost.prototype, "exchange");
+			exchange.mockImplementationOnce(async function (this: SqliteHost, sent) {
+				exchange.mockRestore();
+				const tables = ["runs", "owners"];
+				for (const table of tables) this.all(`CREATE TABLE replica_${table} AS SELECT * FROM ${table}`);
+				const outcome = await this.exchange(sent);
+				for (const table of tables) this.all(`REPLACE INTO ${table} SELECT * FROM replica_${table}`);
+				return outcome;
+			});
+			await attempt.complete();
+			await node.store.setDrained(false);
+			for (let times = 0; times < 6; times += 1) await pass(20_000, node);
+			expect(node.claimed).toMatchObject([attempt, ...others].map(({ id }) => ({ id, head: { lost: 1 } })));
+		},
+		DAY,
+		60_000,
+	),
+);
+
 it("signals are stored once if their node begins to claim runs while they are in flight", () =>
 	simulate(async (world) => {
 		const { store } = world;
