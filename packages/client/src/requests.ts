@@ -176,7 +176,14 @@ export class Requests {
 		for (const entry of this.#unsent) {
 			if (!max || link.inFlight.size >= MAX_IN_FLIGHT) return;
 			if (entry.target && busy.includes(entry.target)) continue;
-			const text = JSON.stringify(entry.message(link.lastId + 1));
+			let text: string;
+			try {
+				text = JSON.stringify(entry.message(link.lastId + 1));
+			} catch (error) {
+				// A key or an offset may be a bigint. The request would block all later ones.
+				this.#remove(entry, { code: "SKEIN_GATEWAY_BODY", detail: `invalid id, key or option: ${error}` }, error);
+				continue;
+			}
 			// The gateway would close the connection, with all other calls. A character has at most 3 bytes.
 			if (text.length * 3 > max && new TextEncoder().encode(text).length > max) {
 				this.#remove(entry, {

@@ -243,6 +243,20 @@ it("stays closed after an abort during the backoff", async () => {
 	expect([sockets.length, vi.getTimerCount()]).toEqual([1, 0]);
 });
 
+it("fails only the request whose key or offset is a bigint", async () => {
+	const { client, call } = open();
+	const key = 7n as never;
+	const early = client.actor("Room", key).say();
+	early.catch(() => undefined);
+	void call("a");
+	const socket = await accept();
+	expect(callsOn(socket)).toEqual(["a"]);
+	for (const wrong of [early, client.events("Room", key).ready, client.run("r").stream({ from: key }).next()])
+		await expect(wrong).rejects.toMatchObject({ code: "SKEIN_GATEWAY_BODY", mayHaveRun: false });
+	void call("b");
+	expect([callsOn(socket), socket.readyState]).toEqual([["a", "b"], 1]);
+});
+
 it("calls nothing when an actor is awaited or printed", async () => {
 	const room = await open().client.actor("Room", "a");
 	expect([JSON.stringify(room), `${room}`, sockets]).toEqual(["{}", "[object Object]", []]);
