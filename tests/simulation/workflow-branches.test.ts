@@ -254,11 +254,14 @@ it.each([0, 2])("a reader does not continue in a later run of its key that has %
 			await run.result();
 			const items = run.stream!();
 			log.push(await items.next());
+			const resume = () => run.stream!({ from: 1, generation: items.generation }).next();
+			expect(await resume()).toMatchObject({ done: true });
 			await cluster.downtime("8d");
 			const later = await durable({ key: "report" }).spawnFn(workflow);
 			await later.result();
 			expect([later.id, (await itemsOf(later)).length]).toEqual([run.id, count]);
 			await expect(items.next()).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
+			await expect(resume()).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
 		},
 		{ key: "report" },
 	),

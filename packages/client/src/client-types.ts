@@ -79,10 +79,21 @@ export interface RunClient {
 	 * The items of `currentRun().write()` until the run has ended. After a reconnection, the stream continues where it was.
 	 * @throws SKEIN_GATEWAY_RUN after the last item, if the run has failed or was cancelled
 	 */
-	stream<V = unknown>(options?: {
-		/** The first offset. Default 0. */
-		readonly from?: number;
-	}): AsyncIterableIterator<RunItem<V>>;
+	stream<V = unknown>(options?: RunStreamOptions): RunStream<V>;
+}
+
+/** The options of `RunClient.stream`. */
+export interface RunStreamOptions {
+	/** The first offset. Default 0. */
+	readonly from?: number;
+	/** That of an earlier stream. If a later run has taken the id, the stream fails with SKEIN_DURABLE_UNKNOWN. Default: any run. */
+	readonly generation?: number | undefined;
+}
+
+/** The items of a run. */
+export interface RunStream<V = unknown> extends AsyncIterableIterator<RunItem<V>> {
+	/** Distinguishes the runs that have had this id. It is set before the first item. Store it with the offset. */
+	readonly generation?: number | undefined;
 }
 
 /** An item of a run's stream: a value, or a mark that takes earlier values back. */

@@ -1,6 +1,6 @@
 /** Makes a client, and turns its calls, streams and subscriptions into requests. */
 import { errorOf } from "./client-error.js";
-import type { Client, ConnectOptions, EventOptions, RunItem } from "./client-types.js";
+import type { Client, ConnectOptions, EventOptions, RunItem, RunStreamOptions } from "./client-types.js";
 import { createInbox } from "./inbox.js";
 import { type ClientRequest, STREAM_WINDOW } from "./protocol.js";
 import { type RequestHandle, Requests } from "./requests.js";
@@ -42,7 +42,7 @@ export function connect(url: string | URL = "/", options: ConnectOptions = {}): 
 		events: (actor, key, given = {}) => listen(requests, [actor, key], given) as never,
 		run: (run) => ({
 			state: () => invoke(requests, [], (id) => ["run-state", id, run]),
-			stream: ({ from = 0 } = {}) => readRun(requests, run, from) as never,
+			stream: (given = {}) => readRun(requests, run, given) as never,
 		}),
 		call,
 		stream: call,
@@ -107,20 +107,20 @@ function invoke(
 const CREDIT = STREAM_WINDOW / 2;
 const NO_STREAM = errorOf({ detail: "the call returned no stream; use await", name: "TypeError", mayHaveRun: true });
 
-function readRun(requests: Requests, run: string, from: number): AsyncIterableIterator<unknown> {
+function readRun(requests: Requests, run: string, { from = 0, generation }: RunStreamOptions) {
 	let next = from;
-	let generation: number | null = null;
 	let read = 0;
 	const inbox = createInbox(
 		() => handle.cancel(),
 		() => ++read % CREDIT || handle.credit(CREDIT),
 	);
+	const items = Object.assign(inbox.iterator, { generation });
 	const handle = requests.add({
 		resumes: true,
-		message: (id) => ["run-stream", id, run, next, generation],
+		message: (id) => ["run-stream", id, run, next, items.generation ?? null],
 		fail: inbox.end,
 		receive([kind, , json]) {
-			if (kind === "stream") generation = json ?? null;
+			if (kind === "stream") items.generation = json;
 			if (kind === "result") inbox.end();
 			if (kind !== "item") return;
 			const item = fromWire(json) as RunItem;
@@ -128,7 +128,7 @@ function readRun(requests: Requests, run: string, from: number): AsyncIterableIt
 			inbox.push(item);
 		},
 	});
-	return inbox.iterator;
+	return items;
 }
 
 function listen(requests: Requests, target: [actor: string, key: string], { buffer = 10_000, onGap }: EventOptions) {

@@ -7,5 +7,7 @@ export type {
 	EventStream,
 	RunClient,
 	RunItem,
+	RunStream,
+	RunStreamOptions,
 } from "./client-types.js";
 export { connect } from "./connect.js";

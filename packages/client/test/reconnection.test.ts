@@ -224,6 +224,16 @@ it.each([{ retryable: true }, { status: 504 }])(
 	},
 );
 
+it("gives the generation of a run, with which a new stream continues only in that run", async () => {
+	const run = open().client.run("r");
+	const items = run.stream();
+	const socket = await accept();
+	socket.reply(["stream", 1, 7], ["item", 1, { offset: 0 }]);
+	await items.next();
+	run.stream({ from: 1, generation: items.generation });
+	expect(socket.sent.at(-1)).toEqual(["run-stream", 2, "r", 1, 7]);
+});
+
 it("drops and counts the oldest unread events, after the reader has had its turn", async () => {
 	const events = open().client.events("Room", "a", { buffer: 2 });
 	(await accept()).reply(["select", 1], ["events", "p", 0, [0, 1, 2, 3]]);

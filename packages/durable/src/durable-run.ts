@@ -66,13 +66,21 @@ export interface DurableRun<T = unknown> {
 	/** See `KeyedRun.state`. It is optional for the same reason. */
 	state?<S = unknown>(): Promise<S | undefined>;
 	/** See `KeyedRun.stream`. It is optional for the same reason. */
-	stream?<V = unknown>(options?: StreamOptions): AsyncIterableIterator<StreamItem<V>>;
+	stream?<V = unknown>(options?: StreamOptions): RunStream<V>;
 }
 
 /** The options of `KeyedRun.stream`. */
 export interface StreamOptions {
 	/** The offset of the first item. After a disconnect, pass that of the last item plus one. Default: 0. */
 	readonly from?: number;
+	/** That of an earlier stream. If it has read another run of the key, this one fails with SKEIN_DURABLE_UNKNOWN. Default: any run. */
+	readonly generation?: number | undefined;
+}
+
+/** The items of a run. */
+export interface RunStream<V = unknown> extends AsyncIterableIterator<StreamItem<V>> {
+	/** Distinguishes the runs of a key. It is set before the first item. Store it with the offset. */
+	readonly generation?: number | undefined;
 }
 
 /** A handle to a run whose function and key are known, from `durableRun(fn, key)` or `durable.list`. */
@@ -100,7 +108,7 @@ export interface KeyedRun<T = unknown> extends DurableRun<T> {
 	 * A reader that pauses until the run has expired fails, even if a later run of the key has taken the id.
 	 * @throws SKEIN_DURABLE_CANCELLED, SKEIN_DURABLE_UNKNOWN, SKEIN_FUNCTION_OPTIONS
 	 */
-	stream<V = unknown>(options?: StreamOptions): AsyncIterableIterator<StreamItem<V>>;
+	stream<V = unknown>(options?: StreamOptions): RunStream<V>;
 }
 
 /** The options of `DurableRun.signal`. */
@@ -159,7 +167,7 @@ interface Target {
 }
 
 const warnOfSignalOptions = unknownOptionCheck<SignalOptions>({ key: true });
-const warnOfStreamOptions = unknownOptionCheck<StreamOptions>({ from: true });
+const warnOfStreamOptions = unknownOptionCheck<StreamOptions>({ from: true, generation: true });
 
 export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key" | "function"> {
 	const target = isReceipt(id) ? { find: async () => spawnBlocking(durableCalls.findByReceipt, id) } : given;
@@ -171,10 +179,7 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 		journal: async () => journalLines(await spawnBlocking(durableCalls.journal, await find())),
 		status: () => unrecorded("status()", async () => spawnBlocking(durableCalls.status, await find())),
 		state: () => unrecorded("state()", () => stateOf(find)),
-		stream: (options) => {
-			warnOfStreamOptions(options, "stream()");
-			return itemsOf(find, { from: options?.from, throwsFailure: true });
-		},
+		stream: (options) => streamOf(find, options),
 		signal: (name, value, options = {}) =>
 			OwnWork.apart(async () => {
 				if (typeof options !== "object" || options === null)
@@ -194,6 +199,14 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 		retry: () =>
 			OwnWork.apart(() => change(`retry ${id}`, async () => spawnBlocking(durableCalls.retry, await find()))),
 	};
+}
+
+function streamOf<V>(find: () => string | Promise<string>, options: StreamOptions | undefined): RunStream<V> {
+	warnOfStreamOptions(options, "stream()");
+	const onGeneration = (generation: number): void => void Object.assign(items, { generation });
+	const known = options?.generation ?? undefined;
+	const items = itemsOf<V>(find, { from: options?.from, throwsFailure: true, onGeneration }, undefined, known);
+	return Object.assign(items, { generation: known });
 }
 
 /** The journal does not record a read, so a replay may get another value. */

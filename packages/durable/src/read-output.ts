@@ -37,6 +37,8 @@ interface ReadOptions {
 	readonly from?: number | undefined;
 	/** Whether the error of a failed or cancelled run follows the last item. The gateway reports the end by itself. */
 	readonly throwsFailure?: boolean;
+	/** Gets the generation of the run before its items. */
+	onGeneration?(generation: number): void;
 }
 
 /** The error of a run that has failed or was cancelled. */
@@ -56,11 +58,12 @@ export async function stateOf<S>(find: Find): Promise<S | undefined> {
  */
 export async function* itemsOf<V>(
 	find: Find,
-	{ from = 0, throwsFailure = false }: ReadOptions = {},
+	{ from = 0, throwsFailure = false, onGeneration }: ReadOptions = {},
 	signal?: AbortSignal,
 	known?: number,
 ): AsyncGenerator<StreamItem<V>, string | undefined> {
 	if (!Number.isSafeInteger(from) || from < 0) throw refusal("from", "a whole number of 0 or more", from, "stream()");
+	if (known !== undefined && !Number.isFinite(known)) throw refusal("generation", "a number", known, "stream()");
 	const id = await find();
 	for (let next = from, cursor = 0, generation = known, hasCompleted = false; ; ) {
 		signal?.throwIfAborted();
@@ -86,6 +89,7 @@ export async function* itemsOf<V>(
 		}
 		cursor = page.cursor;
 		generation ??= page.generation;
+		onGeneration?.(generation);
 		for (const { offset, step, discardFrom, bytes } of page.items) {
 			next = offset + 1;
 			if (discardFrom !== undefined) yield { offset, step: step!, discardFrom };

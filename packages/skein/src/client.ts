@@ -9,4 +9,6 @@ export {
 	type EventStream,
 	type RunClient,
 	type RunItem,
+	type RunStream,
+	type RunStreamOptions,
 } from "@skein/client";

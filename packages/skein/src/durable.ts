@@ -20,6 +20,7 @@ export {
 	RetryAfterError,
 	type RunFilter,
 	type RunStatus,
+	type RunStream,
 	type SignalOptions,
 	type StepOptions,
 	type StreamItem,
