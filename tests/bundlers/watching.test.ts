@@ -1,4 +1,4 @@
-/** Tests bundlers that build again after an edit of a file from which a function only has its types. */
+/** Tests bundlers that build again after an edit. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rspack } from "@rspack/core";
@@ -42,7 +42,7 @@ export const ask = async () => (await send({ tea: 1 })) + " " + (await send({ te
 	};
 }
 
-type Project = ReturnType<typeof project>;
+type Project = Pick<ReturnType<typeof project>, "folder" | "input" | "dir"> & { readonly types?: string };
 /** Calls `built` after each build, and returns what ends the watching. */
 type Watch = (project: Project, built: () => void) => Promise<() => unknown>;
 
@@ -57,30 +57,33 @@ const packed = ({ folder, input, dir }: Project) => ({
 });
 
 const watchers: Readonly<Record<string, Watch>> = {
-	async esbuild({ input, dir, types }, built) {
+	async esbuild(given, built) {
+		const { input, dir } = given;
 		const last = { name: "last", setup: (made: { onEnd(run: () => void): void }) => made.onEnd(built) };
-		const plugins = [esbuildSkein({ types }), last];
+		const plugins = [esbuildSkein(given), last];
 		const made = await context({ entryPoints: [input], outdir: dir, bundle: true, format: "esm", plugins });
 		await made.watch();
 		return () => made.dispose();
 	},
-	async rollup({ input, dir, types }, built) {
-		const watcher = watch({ input, output: { dir }, plugins: [rollupSkein({ types })] });
+	async rollup(given, built) {
+		const { input, dir } = given;
+		const watcher = watch({ input, output: { dir }, plugins: [rollupSkein(given)] });
 		watcher.on("event", ({ code }) => void (code === "END" && built()));
 		return () => watcher.close();
 	},
-	async vite({ folder, input, types }, built) {
-		const plugins = [viteSkein({ types }), { name: "last", writeBundle: built }];
+	async vite(given, built) {
+		const { folder, input } = given;
+		const plugins = [viteSkein(given), { name: "last", writeBundle: built }];
 		const options = { root: folder, logLevel: "error", configFile: false, plugins } as const;
 		const watcher = await build({ ...options, build: { ssr: input, watch: {} } });
 		return () => (watcher as { close(): unknown }).close();
 	},
 	async webpack(given, built) {
-		const watching = webpack({ ...packed(given), plugins: [webpackSkein({ types: given.types })] }).watch({}, built);
+		const watching = webpack({ ...packed(given), plugins: [webpackSkein(given)] }).watch({}, built);
 		return () => new Promise((resolve) => watching!.close(resolve));
 	},
 	async rspack(given, built) {
-		const watching = rspack({ ...packed(given), plugins: [rspackSkein({ types: given.types })] }).watch({}, built);
+		const watching = rspack({ ...packed(given), plugins: [rspackSkein(given)] }).watch({}, built);
 		return () => new Promise<void>((resolve) => watching.close(() => resolve()));
 	},
 };
@@ -160,4 +163,45 @@ it("vite's development server checks a member that a type has got", async () => 
 	} finally {
 		await server.close();
 	}
+});
+
+const jobOf = (result: string, imports = ""): string => `import { distributed } from "skein";${imports}
+export const job = distributed(() => ${result});`;
+const appOf = (imports = ""): string => `import { spawnFn } from "skein";${imports}
+import { job } from "./job.js";
+spawnFn(job).then(console.log);`;
+
+function untypedProject(files: Readonly<Record<string, string>> = {}) {
+	const folder = createProject({ "src/job.js": jobOf("1"), "src/app.js": appOf(), ...files });
+	return {
+		folder,
+		input: join(folder, "src/app.js"),
+		dir: join(folder, "dist"),
+		write: (name: string, text: string) => writeFileSync(join(folder, name), text),
+	};
+}
+
+type UntypedProject = ReturnType<typeof untypedProject>;
+
+const compilers = {
+	webpack: (made: UntypedProject) => webpack({ ...packed(made), plugins: [webpackSkein()] }),
+	rspack: (made: UntypedProject) =>
+		rspack({ ...packed(made), plugins: [rspackSkein()] }) as unknown as webpack.Compiler,
+};
+
+it.for(["webpack", "rspack"] as const)("%s reports an error of the macro, and goes on watching", async (tool) => {
+	const made = untypedProject({ "src/job.js": jobOf("(((") });
+	const ended = vi.fn();
+	const watching = compilers[tool](made).watch({}, (error, stats) => ended(error, stats?.toString("errors-only")));
+	try {
+		await vi.waitFor(() => expect(ended).toHaveBeenCalled(), 60_000);
+		expect(ended).toHaveBeenLastCalledWith(null, expect.stringContaining("job.js:2:"));
+		await editUntil(
+			() => made.write("src/job.js", jobOf("2")),
+			() => expect(ended).toHaveBeenLastCalledWith(null, ""),
+		);
+	} finally {
+		await new Promise((resolve) => watching!.close(resolve));
+	}
+	expect(runProgram(made.folder, "dist/app.js")).toMatchObject({ stdout: "2\n", stderr: "" });
 });

@@ -18,6 +18,7 @@ import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
+	readonly watchMode?: boolean;
 	readonly options: {
 		entry: Entries | (() => Entries | Promise<Entries>);
 		context?: string;
@@ -86,6 +87,7 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 	leadToFunctions(compiler, filename);
 	options.experiments = { ...options.experiments, layers: true };
 	const entries = options.entry;
+	const reporting = errorReporter(compiler);
 	options.entry = async () => {
 		const own = typeof entries === "function" ? await entries() : entries;
 		const files = filesOf(own, options.context ?? "");
@@ -93,11 +95,28 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 			program.entries.add(file);
 			for (const one of effectImports(file, decodeText(readFileSync(file)))) program.effects.add(one);
 		}
-		const modules = modulesOf(files);
+		const modules = reporting(() => modulesOf(files)) ?? [];
 		return modules.length === 0 ? own : { ...own, [NAME]: { import: modules, filename, layer: NAME } };
 	};
 	// This is not `new URL(…)`, because the bundlers would copy such a file.
 	return `${isModule ? "import.meta.url" : "__filename"}.replace(/[^\\/\\\\]*$/, ${JSON.stringify(filename)})`;
+}
+
+/** If an entry throws, a watcher stops watching for good. So in watch mode, the error becomes one of the compilation. */
+function errorReporter(compiler: Compiler): <Result>(run: () => Result) => Result | undefined {
+	let current: Compilation;
+	compiler.hooks.thisCompilation.tap("skein", (compilation) => {
+		current = compilation;
+	});
+	return (run) => {
+		try {
+			return run();
+		} catch (error) {
+			if (compiler.watchMode !== true) throw error;
+			current.errors.push(error);
+			return undefined;
+		}
+	};
 }
 
 /** The code needs the real location of the output, and not that of the source or an invented one. */
@@ -155,6 +174,7 @@ interface Hook<Given> {
 }
 
 interface Compilation {
+	readonly errors: unknown[];
 	readonly hooks: { readonly processAssets: Hook<Readonly<Record<string, Source>>> };
 	updateAsset(name: string, source: Source): void;
 }
