@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rspack } from "@rspack/core";
 import { context } from "esbuild";
-import { rollup, watch } from "rollup";
+import { type RollupCache, rollup, watch } from "rollup";
 import { skein as esbuildSkein } from "skein/esbuild";
 import { skein as rollupSkein } from "skein/rollup";
 import { skein as rspackSkein } from "skein/rspack";
@@ -204,4 +204,29 @@ it.for(["webpack", "rspack"] as const)("%s reports an error of the macro, and go
 		await new Promise((resolve) => watching!.close(resolve));
 	}
 	expect(runProgram(made.folder, "dist/app.js")).toMatchObject({ stdout: "2\n", stderr: "" });
+});
+
+/** Builds with one plugin and the cache of the last successful build, as the watch mode does. */
+function rollupAgain({ input, dir }: UntypedProject): () => Promise<void> {
+	const plugins = [rollupSkein()];
+	let cache: RollupCache | undefined;
+	return async () => {
+		const bundle = await rollup({ input, plugins, cache: cache ?? true });
+		cache = bundle.cache;
+		await bundle.write({ dir });
+	};
+}
+
+it("rollup keeps an edit out of threads that was undone after a failed build", async () => {
+	const files = { "src/job.js": jobOf("rate", 'import { rate } from "./rate.js";') };
+	const made = untypedProject({ ...files, "src/rate.js": "export const rate = 1;" });
+	const build = rollupAgain(made);
+	await build();
+	made.write("src/rate.js", "export const rate = 2;");
+	made.write("src/app.js", appOf('import { missing } from "./rate.js"; missing();'));
+	await expect(build()).rejects.toThrow("missing");
+	made.write("src/rate.js", "export const rate = 1;");
+	made.write("src/app.js", appOf());
+	await build();
+	expect(runProgram(made.folder, "dist/app.js")).toMatchObject({ stdout: "1\n", stderr: "" });
 });

@@ -25,7 +25,7 @@ interface Bundler {
 	emitFile(chunk: { readonly type: "chunk"; readonly id: string; readonly name: string }): string;
 	getFileName(reference: string): string;
 	getModuleIds(): Iterable<string>;
-	getModuleInfo(id: string): BundledModule | null;
+	getModuleInfo(id: string): (BundledModule & { readonly meta: { skeinSource?: string } }) | null;
 	load(module: { readonly id: string }): Promise<{ moduleSideEffects: unknown }>;
 	resolve(
 		source: string,
@@ -52,8 +52,6 @@ const NITRO_PLUGINS = ["node-externals", "import-meta"];
  * @param printed the source locations of the set-up that this build has warned of
  */
 export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Set<string>): Partial<UnpluginOptions> {
-	/** The sources of the program's own modules, as the bundler has them. */
-	const texts = new Map<string, string>();
 	const entries = new Set<string>();
 	const effects = new Set<string>();
 	/** Nitro keeps packages external by itself, and copies only those into its output that its own plugin has seen. */
@@ -79,7 +77,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		async moduleParsed(this: unknown, { id }: { readonly id: string }): Promise<void> {
 			if (!isNitro || !COPY.test(id)) return;
 			const file = originalOf(id);
-			await keepEffects(this as Bundler, file, texts.get(file) ?? decodeText(readFileSync(file)));
+			await keepEffects(this as Bundler, file, sourceOf(this as Bundler, file));
 		},
 		buildEnd(this: unknown, error?: Error): void {
 			if (isBuild && !error) checkStartUp(this as Bundler, isBundledAgain, printed);
@@ -113,8 +111,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			const bundler = this as Bundler;
 			const file = originalOf(id);
 			await bundler.load({ id: file });
-			// A bundler does not pass on modules that it cached from an earlier build, so these are read from the disk.
-			const code = texts.get(file) ?? decodeText(readFileSync(file));
+			const code = sourceOf(bundler, file);
 			const made = macro(code, file, {
 				isAlone,
 				entries,
@@ -132,8 +129,9 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			if (!isBuild) return macro(code, file, { moduleUrl: servedUrl, isAlone: true });
 			if (id !== file) return macro(code, file, { isAlone });
 			const bundler = this as Bundler;
-			texts.set(file, code);
-			if (bundler.getModuleInfo(id)?.isEntry === true) {
+			const module = bundler.getModuleInfo(id);
+			if (module !== null) module.meta.skeinSource = code;
+			if (module?.isEntry === true) {
 				entries.add(file);
 				for (const one of effectImports(file, code)) effects.add(one);
 			}
@@ -161,6 +159,13 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		},
 	};
 }
+
+/**
+ * The source of a loaded module, as `transform` got it. It is stored with the module, because the bundler may take that from the
+ * cache of a build before the last one.
+ */
+const sourceOf = (bundler: Bundler, file: string): string =>
+	bundler.getModuleInfo(file)?.meta.skeinSource ?? decodeText(readFileSync(file));
 
 function checkStartUp(bundler: Bundler, isSvelteKit: boolean, printed: Set<string>): void {
 	const ids = [...bundler.getModuleIds()];
