@@ -230,3 +230,36 @@ it("rollup keeps an edit out of threads that was undone after a failed build", a
 	await build();
 	expect(runProgram(made.folder, "dist/app.js")).toMatchObject({ stdout: "1\n", stderr: "" });
 });
+
+/** Watches until `check` passes. */
+async function watchUntil(tool: string, made: UntypedProject, edit: () => void, check: () => unknown): Promise<void> {
+	const built = vi.fn();
+	const close = await watchers[tool]!(made, built);
+	try {
+		await vi.waitFor(() => expect(built).toHaveBeenCalled(), 60_000);
+		await editUntil(edit, check);
+	} finally {
+		await close();
+	}
+}
+
+it.for([
+	["rollup", false],
+	["webpack", false],
+	["webpack", true],
+	["rspack", false],
+] as const)("%s, while it watches, follows an entry's import for effect (added: %s)", async ([tool, isAdded]) => {
+	const effect = 'import "./timer.js";';
+	const made = untypedProject({
+		"src/timer.js": "setInterval(() => {}, 1000).unref();",
+		"src/job.js": jobOf("1", effect),
+		"src/app.js": appOf(isAdded ? "" : effect),
+	});
+	const edit = () => made.write("src/app.js", `${appOf(isAdded ? effect : "")}\nconsole.log("edited");`);
+	const read = (name: string): string => readFileSync(join(made.dir, name), "utf8");
+	await watchUntil(tool, made, edit, () => {
+		expect(read("app.js")).toContain("edited");
+		const forThreads = read(/[\w-]+-functions[\w-]*\.m?js/.exec(read("app.js"))![0]);
+		expect(/if \(!.*setInterval/.test(forThreads)).toBe(isAdded);
+	});
+});

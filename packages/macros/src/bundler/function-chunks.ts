@@ -53,7 +53,8 @@ const NITRO_PLUGINS = ["node-externals", "import-meta"];
  */
 export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Set<string>): Partial<UnpluginOptions> {
 	const entries = new Set<string>();
-	const effects = new Set<string>();
+	/** For each entry, the files that it imports without using a name from them. */
+	const effects = new Map<string, readonly string[]>();
 	/** Nitro keeps packages external by itself, and copies only those into its output that its own plugin has seen. */
 	let isNitro = false;
 	let isBundledAgain = false;
@@ -116,7 +117,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				isAlone,
 				entries,
 				slice: entries.has(file),
-				isForEffect: effects.has(file),
+				isForEffect: [...effects.values()].some((files) => files.includes(file)),
 				moduleUrl: () => urlOf(file, bundler),
 			});
 			return (
@@ -133,15 +134,15 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			if (module !== null) module.meta.skeinSource = code;
 			if (module?.isEntry === true) {
 				entries.add(file);
-				for (const one of effectImports(file, code)) effects.add(one);
+				effects.set(file, effectImports(file, code));
 			}
 			return macro(code, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
 		},
 		rollup: {
 			...hooks,
-			// Entries are recognised in `transform`, and a cache may come from a build with another instance of this plugin.
+			// Entries are recognised in `transform`, and a cache may come from any earlier build, also with another instance of this plugin.
 			shouldTransformCachedModule({ id }) {
-				return (this.getModuleInfo(id)?.isEntry === true && !entries.has(id)) || null;
+				return this.getModuleInfo(id)?.isEntry === true || null;
 			},
 		},
 		rolldown: hooks as never,

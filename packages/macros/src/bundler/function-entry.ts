@@ -54,6 +54,8 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const file = fileOf(id);
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;
 			const isApart = loaderContext?._module?.layer === NAME;
+			// The imports of the entries decide what a copy runs.
+			if (isApart) for (const entry of program.entries) this.addWatchFile(entry);
 			return macro(code, file, {
 				slice: isApart && program.entries.has(file),
 				isForEffect: isApart && program.effects.has(file),
@@ -91,6 +93,8 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 	options.entry = async () => {
 		const own = typeof entries === "function" ? await entries() : entries;
 		const files = filesOf(own, options.context ?? "");
+		program.entries.clear();
+		program.effects.clear();
 		for (const file of files) {
 			program.entries.add(file);
 			for (const one of effectImports(file, decodeText(readFileSync(file)))) program.effects.add(one);
