@@ -263,3 +263,12 @@ it.for([
 		expect(/if \(!.*setInterval/.test(forThreads)).toBe(isAdded);
 	});
 });
+
+it.for(Object.keys(watchers))("%s, while it watches, takes ids from the new name of the package", async (tool) => {
+	const made = untypedProject();
+	const edit = () => made.write("package.json", JSON.stringify({ name: "renamed", type: "module" }));
+	await watchUntil(tool, made, edit, () => {
+		expect(readFileSync(join(made.dir, "app.js"), "utf8")).toContain("renamed/job");
+		expect(runProgram(made.folder, "dist/app.js")).toMatchObject({ stdout: "1\n", stderr: "" });
+	});
+});

@@ -1,5 +1,9 @@
 /** What the plugins of all bundlers share: their options, the macro as they call it, and the imports of an entry. */
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { UnpluginBuildContext } from "unplugin";
+import { nearestPackage } from "../project/nearest-package.js";
 import { importsOf } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { TransformInput, TransformResult } from "../transform-source.js";
@@ -35,6 +39,12 @@ export function tracerMark(path: string, isModule: boolean): string {
 
 /** Removes the query and the fragment from the id of a module. The name of a directory may contain `#`. */
 export const fileOf = (id: string): string => id.replace(/\?.*$|#[^/\\]*$/, "");
+
+/** Ids begin with the name of the package, so a module that the macro has changed is outdated when its `package.json` changes. */
+export function watchPackage(bundler: Pick<UnpluginBuildContext, "addWatchFile">, file: string): void {
+	const manifest = join(nearestPackage(file).folder, "package.json");
+	if (existsSync(manifest)) bundler.addWatchFile(manifest);
+}
 
 /** Finds the program's own files that an entry imports without using a name from them. */
 export function effectImports(entry: string, code: string): string[] {

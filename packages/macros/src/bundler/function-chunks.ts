@@ -14,14 +14,16 @@ import { warnOfSkippedStartUp } from "../diagnose/find-skipped-set-up.js";
 import { CODEC_DIRECTORY } from "../emit/shared-codecs.js";
 import { isUserFile } from "../project/nearest-package.js";
 import { importsOf } from "../reach/known-functions.js";
+import { DEFAULT_REGISTER_IMPORT } from "../scan-source.js";
 import { type ServerModules, serveModules, threadEnvironment, type ViteServer } from "../served/serve-modules.js";
 import { type BundledModule, findStartUpCode } from "./bundle-start-up.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports, fileOf } from "./bundler-macro.js";
+import { effectImports, fileOf, watchPackage } from "./bundler-macro.js";
 import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
 
 /** The part of `this` in a bundler's hook that is used here. */
 interface Bundler {
+	addWatchFile(file: string): void;
 	emitFile(chunk: { readonly type: "chunk"; readonly id: string; readonly name: string }): string;
 	getFileName(reference: string): string;
 	getModuleIds(): Iterable<string>;
@@ -136,13 +138,16 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				entries.add(file);
 				effects.set(file, effectImports(file, code));
 			}
-			return macro(code, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
+			const made = macro(code, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
+			if (made !== undefined) watchPackage(bundler, file);
+			return made;
 		},
 		rollup: {
 			...hooks,
 			// Entries are recognised in `transform`, and a cache may come from any earlier build, also with another instance of this plugin.
-			shouldTransformCachedModule({ id }) {
-				return this.getModuleInfo(id)?.isEntry === true || null;
+			// A module must also register the same ids as its copy, which is never cached.
+			shouldTransformCachedModule({ id, code }) {
+				return this.getModuleInfo(id)?.isEntry === true || code.includes(DEFAULT_REGISTER_IMPORT) || null;
 			},
 		},
 		rolldown: hooks as never,

@@ -14,7 +14,7 @@ import { isUserFile } from "../project/nearest-package.js";
 import { knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
+import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
@@ -56,12 +56,14 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const isApart = loaderContext?._module?.layer === NAME;
 			// The imports of the entries decide what a copy runs.
 			if (isApart) for (const entry of program.entries) this.addWatchFile(entry);
-			return macro(code, file, {
+			const made = macro(code, file, {
 				slice: isApart && program.entries.has(file),
 				isForEffect: isApart && program.effects.has(file),
 				entries: isApart ? program.entries : undefined,
 				moduleUrl: () => moduleUrl,
 			});
+			if (made !== undefined) watchPackage(this, file);
+			return made;
 		},
 		webpack: apply,
 		rspack: apply,

@@ -117,6 +117,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		enforce: "pre",
 		async buildStart() {
 			index = createIdIndex();
+			packages.clear();
 			check = undefined;
 			printed.clear();
 			reading = undefined;
