@@ -30,8 +30,9 @@ export const answer = async (): Promise<string> => await spawnFn(where);
 `,
 };
 
-it("a program that vite's development server runs, also after an edit", async () => {
-	const folder = createProject(FILES);
+it.for([true, false])("a program that vite's development server runs, also after an edit (hmr: %s)", async (hmr) => {
+	// Both programs run in this process, so their functions need different ids.
+	const folder = createProject({ ...FILES, "package.json": JSON.stringify({ name: `hmr-${hmr}`, type: "module" }) });
 	const server = await createServer({
 		root: folder,
 		configFile: false,
@@ -39,7 +40,7 @@ it("a program that vite's development server runs, also after an edit", async ()
 		appType: "custom",
 		plugins: [skein()],
 		resolve: { alias: { "~": join(folder, "src") } },
-		server: { middlewareMode: true, ws: false },
+		server: { middlewareMode: true, ws: false, hmr },
 		optimizeDeps: { noDiscovery: true },
 	});
 	const answer = async (): Promise<string> => (await server.ssrLoadModule("/src/app.ts")).answer();

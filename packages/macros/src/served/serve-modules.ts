@@ -9,18 +9,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { fromUrlPath, onProcessEvent, socketEndpoint, splitLines } from "@skein/kernel";
+import { fromUrlPath, onProcessEvent, socketEndpoint, splitLines, withSlashes } from "@skein/kernel";
 import { nearestPackage, type PackageCache } from "../project/nearest-package.js";
 
 /** The part of vite's server that is used here. Versions before 6 have no environments. */
 export interface ViteServer {
-	readonly config: { readonly root: string };
+	readonly config: { readonly root: string; readonly server?: { readonly hmr?: unknown } };
+	readonly watcher: { on(event: "all", listener: (event: string, file: string) => void): unknown };
 	readonly environments?: Readonly<Record<string, Environment | undefined>>;
 }
 
 interface Environment {
+	readonly moduleGraph: { getModulesByFile(file: string): object | undefined; onFileChange(file: string): void };
 	readonly hot: {
 		readonly api?: { readonly outsideEmitter?: Events };
+		send(payload: object): void;
 		handleInvoke?(payload: object): Promise<object>;
 	};
 }
@@ -65,10 +68,15 @@ export function threadEnvironment({ ssr = {}, environments }: ServerModules): ob
  * version of vite cannot serve threads.
  * @param outside the files that Node loads itself. Some configurations have vite load all packages
  */
-export function serveModules({ config, environments }: ViteServer, outside: RegExp = RUNTIME): string | undefined {
+export function serveModules(
+	{ config, environments, watcher }: ViteServer,
+	outside: RegExp = RUNTIME,
+): string | undefined {
 	const hot = environments?.[THREADS]?.hot;
 	const runner = findRunner([join(config.root, "package.json"), import.meta.url]);
 	if (hot?.handleInvoke === undefined || runner === undefined) return undefined;
+	if (config.server?.hmr === false)
+		watcher.on("all", (_, file) => reloadFor(withSlashes(file), environments![THREADS]!));
 	servers += 1;
 	directory ??= makeDirectory();
 	const path = socketEndpoint(join(directory, `${servers}.sock`));
@@ -99,6 +107,14 @@ export function serveModules({ config, environments }: ViteServer, outside: RegE
 	const loader = new URL("./vite-thread.js", import.meta.url);
 	loader.search = new URLSearchParams({ path, runner }).toString();
 	return `?skein-by=${encodeURIComponent(loader.href)}`;
+}
+
+/** Without hot module replacement, the server gives the program an edited module, but does not notify threads. */
+function reloadFor(file: string, { moduleGraph, hot }: Environment): void {
+	if (moduleGraph.getModulesByFile(file) === undefined) return;
+	// The server invalidates the module only after its plugins have run, and a thread may request it earlier.
+	moduleGraph.onFileChange(file);
+	hot.send({ type: "full-reload" });
 }
 
 /** A server names files by their paths, also relative to its root. */
