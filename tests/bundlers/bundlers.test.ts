@@ -65,9 +65,10 @@ async function expectTracedFunctions(base: string, program: string): Promise<voi
 	expect([...fileList].join()).toContain("-functions");
 }
 
-describe.each(Object.entries(builds))("a program built with %s", (_, build) => {
+describe.each(Object.entries(builds))("a program built with %s", (tool, build) => {
 	it("runs its functions in threads, its own statements once, and shows the user's lines", async () => {
-		const folder = project();
+		// In a source map, `#` may also begin a fragment.
+		const folder = createProject(FILES, tool === "esbuild" ? "skein-bundle-C#-" : undefined);
 		await build({ folder });
 		const { stdout, stderr } = runProgram(folder);
 		expect(stderr).toBe("");

@@ -4,7 +4,7 @@
  * wherever the entries are imported.
  */
 import { readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import type { BundlerMacro } from "./bundler-macro.js";
@@ -50,6 +50,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					return functionsUrl(build.initialOptions);
 				},
 			});
+			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
+			if (made !== undefined) made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
 			if (made === undefined || !withFunctions.has(file)) return made;
 			const name = fileName(build.initialOptions);
 			return { ...made, code: made.code + tracerMark(name, name.endsWith(".mjs")) };
