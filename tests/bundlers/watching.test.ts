@@ -1,4 +1,5 @@
 /** Tests bundlers that build again after an edit. */
+import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rspack } from "@rspack/core";
@@ -270,5 +271,22 @@ it.for(Object.keys(watchers))("%s, while it watches, takes ids from the new name
 	await watchUntil(tool, made, edit, () => {
 		expect(readFileSync(join(made.dir, "app.js"), "utf8")).toContain("renamed/job");
 		expect(runProgram(made.folder, "dist/app.js")).toMatchObject({ stdout: "1\n", stderr: "" });
+	});
+});
+
+it.for(["webpack", "rspack"])("%s, while it watches, finds a new action on the program's arguments", async (tool) => {
+	const made = untypedProject({
+		"src/flags.js": "export const words = process.argv.slice(2);",
+		"src/migrate.js": 'import { words } from "./flags.js";',
+		"src/job.js": jobOf("1", 'import "./migrate.js";'),
+	});
+	const migrate = `import { writeSync } from "node:fs";
+import { words } from "./flags.js";
+if (words[0] === "migrate") writeSync(1, "migrated\\n");`;
+	const edit = () => made.write("src/migrate.js", migrate);
+	await watchUntil(tool, made, edit, () => {
+		expect(readFileSync(join(made.dir, "app.js"), "utf8")).toContain("migrated");
+		const options = { cwd: made.folder, encoding: "utf8" } as const;
+		expect(spawnSync(process.execPath, ["dist/app.js", "migrate"], options).stdout).toBe("migrated\n1\n");
 	});
 });

@@ -37,7 +37,10 @@ type Entries = Readonly<
 
 /** What a loader can read about the module that it loads. */
 interface LoaderView {
-	readonly loaderContext?: { readonly _module?: { readonly layer?: string | null } };
+	readonly loaderContext?: {
+		readonly _module?: { readonly layer?: string | null };
+		cacheable(isCacheable: boolean): void;
+	};
 }
 
 const NAME = "skein-functions";
@@ -62,7 +65,10 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				entries: isApart ? program.entries : undefined,
 				moduleUrl: () => moduleUrl,
 			});
-			if (made !== undefined) watchPackage(this, file);
+			if (made === undefined) return undefined;
+			watchPackage(this, file);
+			// Whether threads get the program's arguments depends on all the modules that this one imports.
+			if (isApart) loaderContext!.cacheable(false);
 			return made;
 		},
 		webpack: apply,
