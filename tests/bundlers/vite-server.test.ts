@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { skein } from "skein/vite";
 import { createServer } from "vite";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../support/run-command.js";
 import { createProject } from "./bundled-program.ts";
 
@@ -30,9 +30,9 @@ export const answer = async (): Promise<string> => await spawnFn(where);
 `,
 };
 
-it.for([true, false])("a program that vite's development server runs, also after an edit (hmr: %s)", async (hmr) => {
-	// Both programs run in this process, so their functions need different ids.
-	const folder = createProject({ ...FILES, "package.json": JSON.stringify({ name: `hmr-${hmr}`, type: "module" }) });
+/** The programs run in this process, so each needs a package name of its own for its ids. */
+async function serve(name: string, hmr = true) {
+	const folder = createProject({ ...FILES, "package.json": JSON.stringify({ name, type: "module" }) });
 	const server = await createServer({
 		root: folder,
 		configFile: false,
@@ -43,15 +43,18 @@ it.for([true, false])("a program that vite's development server runs, also after
 		server: { middlewareMode: true, ws: false, hmr },
 		optimizeDeps: { noDiscovery: true },
 	});
+	onTestFinished(() => server.close());
+	const file = join(folder, "src/shout.ts");
 	const answer = async (): Promise<string> => (await server.ssrLoadModule("/src/app.ts")).answer();
-	try {
-		expect(await answer()).toBe("HELLO development in a thread");
-		const file = join(folder, "src/shout.ts");
-		writeFileSync(file, readFileSync(file, "utf8").replace("toUpperCase()", 'concat("!")'));
-		await vi.waitFor(async () => expect(await answer()).toBe("hello! development in a thread"), 20_000);
-	} finally {
-		await server.close();
-	}
+	expect(await answer()).toBe("HELLO development in a thread");
+	const edit = (from: string, to: string) => writeFileSync(file, readFileSync(file, "utf8").replace(from, to));
+	return { server, answer, edit };
+}
+
+it.for([true, false])("a program that vite's development server runs, also after an edit (hmr: %s)", async (hmr) => {
+	const { answer, edit } = await serve(`hmr-${hmr}`, hmr);
+	edit("toUpperCase()", 'concat("!")');
+	await vi.waitFor(async () => expect(await answer()).toBe("hello! development in a thread"), 20_000);
 });
 
 it("functions of sources and of the test itself, in threads of Vitest", async () => {

@@ -25,7 +25,8 @@ export class FunctionLoader {
 	readonly #opening: ChannelOpening;
 	#prepared: Promise<void> | undefined;
 	#extended: Promise<void> | undefined;
-	#server: ModuleServer | undefined;
+	/** By their URLs. Undefined until the first one is used. */
+	#servers: Map<string, ModuleServer> | undefined;
 	/**
 	 * Why modules could not be imported. Node remembers a failed module and every module that was being loaded with it,
 	 * so only another thread can import it again.
@@ -44,7 +45,7 @@ export class FunctionLoader {
 	/** The function, or the error that says why it cannot be used. Undefined if `load` must be awaited first. */
 	get(index: number): Loaded | undefined {
 		const loaded = this.#loaded[index];
-		if (loaded === undefined || (this.#opening.isOwnThread !== true && this.#server === undefined)) return loaded;
+		if (loaded === undefined || (this.#opening.isOwnThread !== true && this.#servers === undefined)) return loaded;
 		// A test may import a module again with other mocks. A test file fails in a thread, but only after it has declared its functions.
 		const source = this.#sources[index]!;
 		const found = this.#isEdited(source) ? undefined : findFunctionById(source.id);
@@ -110,12 +111,15 @@ export class FunctionLoader {
 	async #import(module: string): Promise<void> {
 		const by = SERVED.exec(module)?.[1];
 		if (by === undefined) return import(module);
-		this.#server ??= (await import(decodeURIComponent(by))) as ModuleServer;
-		await this.#server.load(module);
+		const server = (await import(decodeURIComponent(by))) as ModuleServer;
+		this.#servers ??= new Map();
+		this.#servers.set(by, server);
+		await server.load(module);
 	}
 
 	#isEdited({ module }: FunctionSource): boolean {
-		return this.#server !== undefined && SERVED.test(module) && !this.#server.isLoaded(module);
+		const by = this.#servers && SERVED.exec(module)?.[1];
+		return by !== undefined && this.#servers!.get(by)?.isLoaded(module) !== true;
 	}
 
 	async #extend(): Promise<void> {
