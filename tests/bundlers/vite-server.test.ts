@@ -57,6 +57,15 @@ it.for([true, false])("a program that vite's development server runs, also after
 	await vi.waitFor(async () => expect(await answer()).toBe("hello! development in a thread"), 20_000);
 });
 
+it("threads load modules from the new server after vite has restarted", async () => {
+	const { server, answer, edit } = await serve("restarted");
+	edit("toUpperCase()", 'concat("!")');
+	await vi.waitFor(async () => expect(await answer()).toBe("hello! development in a thread"), 20_000);
+	await server.restart();
+	edit("!", "?");
+	await vi.waitFor(async () => expect(await answer()).toBe("hello? development in a thread"), 20_000);
+});
+
 it("functions of sources and of the test itself, in threads of Vitest", async () => {
 	const folder = createProject({
 		...FILES,

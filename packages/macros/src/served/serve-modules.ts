@@ -30,7 +30,6 @@ interface Environment {
 
 interface Events {
 	on(event: "send", listener: (payload: object) => void): unknown;
-	off(event: "send", listener: (payload: object) => void): unknown;
 }
 
 /**
@@ -40,7 +39,16 @@ interface Events {
 export const THREADS = "skein";
 
 let directory: string | undefined;
-let servers = 0;
+const endpoints: Endpoint[] = [];
+
+/** The socket at which threads reach a server. */
+interface Endpoint {
+	readonly server: ViteServer;
+	readonly path: string;
+	environment: Environment;
+	/** Each sends a message to a connected thread. */
+	readonly threads: Set<(message: object) => void>;
+}
 
 /** What vite's module runner asks. */
 interface Invocation {
@@ -68,34 +76,45 @@ export function threadEnvironment({ ssr = {}, environments }: ServerModules): ob
  * version of vite cannot serve threads.
  * @param outside the files that Node loads itself. Some configurations have vite load all packages
  */
-export function serveModules(
-	{ config, environments, watcher }: ViteServer,
-	outside: RegExp = RUNTIME,
-): string | undefined {
-	const hot = environments?.[THREADS]?.hot;
-	const runner = findRunner([join(config.root, "package.json"), import.meta.url]);
-	if (hot?.handleInvoke === undefined || runner === undefined) return undefined;
-	if (config.server?.hmr === false)
-		watcher.on("all", (_, file) => reloadFor(withSlashes(file), environments![THREADS]!));
-	servers += 1;
+export function serveModules(server: ViteServer, outside: RegExp = RUNTIME): string | undefined {
+	const environment = server.environments?.[THREADS];
+	const runner = findRunner([join(server.config.root, "package.json"), import.meta.url]);
+	if (environment?.hot.handleInvoke === undefined || runner === undefined) return undefined;
+	// Threads keep the URL of a function. So after a restart, which vite does in the same object, the socket must stay the same.
+	const isRestarted = (one: Endpoint): boolean =>
+		one.environment !== environment && one.server.environments![THREADS] === environment;
+	const endpoint = endpoints.find(isRestarted) ?? openEndpoint(server, outside);
+	const tell = (payload: object): void => {
+		for (const send of endpoint.threads) send({ payload });
+	};
+	endpoint.environment = environment;
+	environment.hot.api?.outsideEmitter?.on("send", tell);
+	if (server.config.server?.hmr === false)
+		server.watcher.on("all", (_, file) => reloadFor(withSlashes(file), environment));
+	tell({ type: "full-reload" });
+	const loader = new URL("./vite-thread.js", import.meta.url);
+	loader.search = new URLSearchParams({ path: endpoint.path, runner }).toString();
+	return `?skein-by=${encodeURIComponent(loader.href)}`;
+}
+
+function openEndpoint(server: ViteServer, outside: RegExp): Endpoint {
 	directory ??= makeDirectory();
-	const path = socketEndpoint(join(directory, `${servers}.sock`));
+	const path = socketEndpoint(join(directory, `${endpoints.length + 1}.sock`));
+	const endpoint: Endpoint = { server, path, environment: server.environments![THREADS]!, threads: new Set() };
 	const packages: PackageCache = new Map();
 	const respond = (payload: Invocation): object | Promise<object> => {
 		const { name, data } = payload.data;
-		const file = name === "fetchModule" ? fileOf(String(data[0]), config.root) : "";
-		if (!outside.test(file)) return hot.handleInvoke!(payload);
+		const file = name === "fetchModule" ? fileOf(String(data[0]), server.config.root) : "";
+		if (!outside.test(file)) return endpoint.environment.hot.handleInvoke!(payload);
 		const isModule =
 			/\.mjs$/.test(file) || (!file.endsWith(".cjs") && nearestPackage(file, packages).type === "module");
 		return { result: { externalize: pathToFileURL(file).href, type: isModule ? "module" : "commonjs" } };
 	};
-	const events = hot.api?.outsideEmitter;
 	const serve = (socket: Socket): void => {
 		const send = (message: object): void => void (socket.writable && socket.write(`${JSON.stringify(message)}\n`));
-		const tell = (payload: object): void => send({ payload });
-		events?.on("send", tell);
+		endpoint.threads.add(send);
 		socket.unref();
-		socket.on("close", () => events?.off("send", tell));
+		socket.on("close", () => endpoint.threads.delete(send));
 		// A thread that is terminated resets its socket, and needs no more responses.
 		const lines = Readable.from(splitLines(socket)).on("error", () => undefined);
 		lines.on("data", async (line: string) => {
@@ -104,9 +123,8 @@ export function serveModules(
 		});
 	};
 	createServer(serve).listen(path).unref();
-	const loader = new URL("./vite-thread.js", import.meta.url);
-	loader.search = new URLSearchParams({ path, runner }).toString();
-	return `?skein-by=${encodeURIComponent(loader.href)}`;
+	endpoints.push(endpoint);
+	return endpoint;
 }
 
 /** Without hot module replacement, the server gives the program an edited module, but does not notify threads. */
