@@ -66,6 +66,15 @@ it("threads load modules from the new server after vite has restarted", async ()
 	await vi.waitFor(async () => expect(await answer()).toBe("hello? development in a thread"), 20_000);
 });
 
+it("a thread that cannot load an edited module does not run the old one", async () => {
+	const { answer, edit } = await serve("broken");
+	edit("export", 'process.chdir("."); export');
+	await vi.waitFor(() => expect(answer()).rejects.toMatchObject({ code: "SKEIN_FUNCTION_LOAD" }), 20_000);
+	await expect(answer()).rejects.toMatchObject({ code: "SKEIN_FUNCTION_LOAD" });
+	edit('process.chdir(".");', "");
+	await vi.waitFor(async () => expect(await answer()).toBe("HELLO development in a thread"), 20_000);
+});
+
 it("functions of sources and of the test itself, in threads of Vitest", async () => {
 	const folder = createProject({
 		...FILES,

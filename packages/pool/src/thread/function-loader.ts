@@ -32,6 +32,8 @@ export class FunctionLoader {
 	 * so only another thread can import it again.
 	 */
 	readonly #failed = new Map<string, SkeinError>();
+	/** The functions whose modules were edited, and then failed to load. */
+	readonly #outdated = new WeakSet<RegisteredFunction>();
 
 	constructor(opening: ChannelOpening) {
 		this.#opening = opening;
@@ -48,7 +50,7 @@ export class FunctionLoader {
 		if (loaded === undefined || (this.#opening.isOwnThread !== true && this.#servers === undefined)) return loaded;
 		// A test may import a module again with other mocks. A test file fails in a thread, but only after it has declared its functions.
 		const source = this.#sources[index]!;
-		const found = this.#isEdited(source) ? undefined : findFunctionById(source.id);
+		const found = this.#findCurrent(source);
 		if (found !== undefined || !(loaded instanceof SkeinError)) return found;
 		// This call gets the error, and the next one tries again, because the module may have been corrected by then.
 		this.#loaded[index] = undefined;
@@ -68,7 +70,8 @@ export class FunctionLoader {
 		const failure = this.#failed.get(source.module);
 		if (failure !== undefined) return failure;
 		const before = findFunctionById(source.id);
-		const isLoaded = before !== undefined && !before.isElsewhere && !this.#isEdited(source);
+		const isEdited = this.#isEdited(source);
+		const isLoaded = before !== undefined && !before.isElsewhere && this.#findCurrent(source) === before;
 		const { classModules = [] } = source;
 		if (isLoaded && classModules.length === 0) return before;
 		let { module } = source;
@@ -94,8 +97,11 @@ export class FunctionLoader {
 			const text = `${source.id}: importing ${module} failed: ${errorMessage(cause)}`;
 			const error = new SkeinError("SKEIN_FUNCTION_LOAD", text, { cause });
 			if (!SERVED.test(source.module)) this.#failed.set(source.module, error);
+			if (isEdited && before !== undefined) this.#outdated.add(before);
 			return error;
 		}
+		// If the module no longer declares the function, `get` must still have a result.
+		if (before !== undefined) this.#outdated.delete(before);
 		return findFunctionById(source.id) ?? unknown(source.id, source.module);
 	}
 
@@ -115,6 +121,11 @@ export class FunctionLoader {
 		this.#servers ??= new Map();
 		this.#servers.set(by, server);
 		await server.load(module);
+	}
+
+	#findCurrent(source: FunctionSource): RegisteredFunction | undefined {
+		const found = this.#isEdited(source) ? undefined : findFunctionById(source.id);
+		return found !== undefined && this.#outdated.has(found) ? undefined : found;
 	}
 
 	#isEdited({ module }: FunctionSource): boolean {
