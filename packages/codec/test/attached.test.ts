@@ -10,6 +10,7 @@ import {
 	encodeValue,
 	transfer,
 } from "@skein/codec";
+import { createFunctionCodec, type GeneratedCodec } from "@skein/codec/typed";
 import type { Attachment } from "@skein/kernel";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -220,5 +221,13 @@ describe("a message that names attachments", () => {
 it("a refused value loses its marks of transfer", () => {
 	const bytes = new Uint8Array(8);
 	expect(() => encode({ onDone() {}, bytes: transfer(bytes) })).toThrow("a function");
+	expect(encode(bytes).attachments).toBeUndefined();
+});
+
+it("a result that violates its contract loses its marks of transfer", () => {
+	const generated = { version: 1, encodeResult: () => false, checkResult: () => ({ path: "", expected: "a string" }) };
+	const codec = createFunctionCodec("app/f", () => generated as unknown as GeneratedCodec);
+	const bytes = new Uint8Array(8);
+	expect(() => codec.encodeResult(new ByteWriter(), transfer(bytes))).toThrow("a string");
 	expect(encode(bytes).attachments).toBeUndefined();
 });

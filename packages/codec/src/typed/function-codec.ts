@@ -10,6 +10,7 @@
  * F3  As in the generic codec, any bytes give a value or a SkeinError.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
+import { unmark } from "../attached.js";
 import type { ByteWriter } from "../byte-writer.js";
 import { decodeArguments, decodeValue } from "../decode-value.js";
 import { encodeArguments, encodeValue } from "../encode-value.js";
@@ -198,6 +199,7 @@ function fits<T>(writer: ByteWriter, start: number, check: (value: T) => void, v
 		check(value);
 	} catch (error) {
 		writer.position = start;
+		unmark(value);
 		throw error;
 	}
 	return false;
