@@ -106,3 +106,7 @@ it("runs less far ahead of its reader if the results are large", () => {
 	pacer.receivedBytes(2 ** 22);
 	expect(pacer.ahead("ofWaitingReader", 10 ** 6)).toBe(16);
 });
+
+it("takes no more items for a chunk than a call can have, because the rest is copied for each further call", () => {
+	expect(pacerOf({ chunk: 1_000_000 }).chunkSize()).toBe(12 * 1024 + 1);
+});

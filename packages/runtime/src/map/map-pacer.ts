@@ -1,5 +1,6 @@
 /** Decides from measurements how large the chunks of a map are, how many are in flight, and how far it runs ahead of its reader. */
 import type { MapOptions } from "./map-types.js";
+import { MAX_PACKED_BYTES } from "./pulled-items.js";
 
 /** How long a chunk should take. A call then costs about 2 % of its work. */
 const TARGET_MS = 1;
@@ -62,7 +63,8 @@ export class MapPacer {
 	constructor({ concurrency, chunk }: MapOptions) {
 		this.#concurrency = concurrency;
 		this.#fixedSize = chunk;
-		this.#size = chunk ?? 1;
+		// No call can have more items, and those that are handed back are copied for each further call.
+		this.#size = Math.min(chunk ?? 1, 1 + MAX_PACKED_BYTES);
 		this.budget = chunk === undefined ? BUDGET_MS : BUDGET_OF_FIXED_CHUNK_MS;
 	}
 
