@@ -116,8 +116,11 @@ export function copyWith(value: unknown, change: (leaf: unknown) => unknown): un
 
 function shallowCopy(value: object): object | undefined {
 	switch (shapeOf(value)) {
-		case "array":
-			return (value as unknown[]).slice();
+		case "array": {
+			const { index, groups } = value as RegExpExecArray;
+			const copy = (value as unknown[]).slice();
+			return Object.hasOwn(value, "groups") ? Object.assign(copy, { index, groups }) : copy;
+		}
 		case "map":
 			return new Map(value as Map<unknown, unknown>);
 		case "set":

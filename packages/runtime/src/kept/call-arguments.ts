@@ -11,10 +11,13 @@
 import {
 	ByteWriter,
 	completeValue,
+	copyWith,
 	decodeArguments,
 	detachMarked,
 	encodeArguments,
 	encodeValue,
+	hasMarked,
+	hasReference,
 	kindsWritten,
 	readKindsAs,
 	takeLate,
@@ -171,21 +174,44 @@ const cannotChange = (value: unknown): boolean =>
  */
 export function copyArguments(args: readonly unknown[]): readonly unknown[] {
 	if (args.every(cannotChange)) return args;
+	return tryCopy(args) ?? (copyExceptReferences(args) as unknown[]);
+}
+
+/**
+ * Shared values, actors, channels and files stay what they are, because encoding them has effects or has to wait.
+ * @throws SKEIN_CODEC_UNSENDABLE, SKEIN_CODEC_LIMIT
+ */
+export function copyExceptReferences(value: unknown): unknown {
+	const data = new Set<unknown>();
+	const containers = copyWith(value, (leaf) => {
+		if (typeof leaf === "object" && leaf !== null && !hasReference(leaf)) data.add(leaf);
+		return leaf;
+	});
+	// They are copied together, because several may be views of one transferred buffer.
+	const copied = data.size === 0 ? undefined : tryCopy([...data]);
+	if (copied === undefined) return containers;
+	const copies = new Map([...data].map((leaf, at) => [leaf, copied[at]]));
+	return copyWith(containers, (leaf) => copies.get(leaf) ?? leaf);
+}
+
+/** Undefined if a part cannot be written or read at once, such as a `File`. */
+function tryCopy(args: readonly unknown[]): readonly unknown[] | undefined {
 	const writer = new ByteWriter(1024);
 	writer.attachments = [];
 	try {
 		return withReferences(() => {
 			encodeArguments(writer, args);
 			const buffers = writer.takeAttachments() ?? [];
+			// A reference may take time to read, and by then the transferred buffers would be detached.
+			if (hasMarked(buffers) && hasReference(args)) return undefined;
 			detachMarked(buffers);
 			const copies = decodeArguments(writer.bytes, 0, writer.position, undefined, buffers);
 			// Nobody else has these buffers, so they need not be copied again.
 			for (const buffer of buffers) transfer(buffer);
-			return takeLate() === undefined ? copies : args;
+			return takeLate() === undefined ? copies : undefined;
 		});
 	} catch (error) {
-		// Others among them cannot be copied before they are ready either, such as a `File`.
-		if (ValueNotReady.in(error) !== undefined) return args;
+		if (ValueNotReady.in(error) !== undefined) return undefined;
 		throw error;
 	}
 }

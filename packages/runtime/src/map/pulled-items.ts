@@ -6,10 +6,10 @@
  *     the chunk is split or sent again.
  * P2  the first item is an argument of the call, so it is copied. An item that is not plain data has a chunk of its own.
  */
-import { copyWith, hasReference, unpackValues, ValuePacker } from "@skein/codec";
+import { hasReference, unpackValues, ValuePacker } from "@skein/codec";
 import { copyBytes, NO_BYTES } from "@skein/kernel";
 import { isAsyncIterable } from "@skein/pool/thread";
-import { copyArguments } from "../kept/call-arguments.js";
+import { copyArguments, copyExceptReferences } from "../kept/call-arguments.js";
 
 /** The maximum number of bytes of the further items of a chunk. A larger frame could not move between threads. */
 export const MAX_PACKED_BYTES: number = 12 * 1024;
@@ -116,18 +116,4 @@ function copyItem(item: unknown, isPlain: boolean): unknown {
 		// Sending the item reports the cause, and the next one is not pulled before that.
 		return item;
 	}
-}
-
-/** Shared values, actors and channels stay what they are, because encoding them has effects. */
-function copyExceptReferences(item: unknown): unknown {
-	const data = new Set<unknown>();
-	const containers = copyWith(item, (leaf) => {
-		if (typeof leaf === "object" && leaf !== null && !hasReference(leaf)) data.add(leaf);
-		return leaf;
-	});
-	if (data.size === 0) return containers;
-	// They are copied together, because several may be views of one transferred buffer.
-	const copied = copyArguments([...data]);
-	const copies = new Map([...data].map((leaf, at) => [leaf, copied[at]]));
-	return copyWith(containers, (leaf) => copies.get(leaf) ?? leaf);
 }
