@@ -7,6 +7,7 @@ import { LateArguments } from "./call/late-arguments.js";
 import { inTime, LateCall } from "./call/late-call.js";
 import type { SpawnedCall } from "./call/spawned-call.js";
 import type { Caller } from "./caller.js";
+import { waitInside } from "./kept/fetch-inside.js";
 import type { AddressedSpawns, AnyAddress } from "./place/placer.js";
 import { StreamedCall } from "./stream/streamed-call.js";
 
@@ -83,7 +84,9 @@ export class CallStarter {
 						scores: {},
 						rejections: {},
 					});
-					return waitsFor.ready.then(undefined, fail);
+					// Otherwise the arguments would be encoded again for each kept result among them.
+					const others = (): unknown => (call.state === "done" ? undefined : waitInside(args));
+					return waitsFor.ready.then(others).then(undefined, fail);
 				} else {
 					const prepared = waitsFor.ready(args, this.#waiting(call) as never);
 					prepared.then((ready) => this.beginWhenReady(call, ready, address), fail);

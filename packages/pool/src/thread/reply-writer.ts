@@ -68,13 +68,11 @@ export class ReplyWriter {
 		} catch (error) {
 			const ready = ValueNotReady.in(error)?.ready;
 			if (ready === undefined || typeof ready === "function") this.threw(call, error, microseconds);
-			else
-				this.#later(
-					call,
-					ready.then(() => value),
-					codec,
-					microseconds,
-				);
+			else {
+				// All shared values are awaited together, or the result would be encoded again for each of them.
+				const whole = ready.then(() => (codec.needsAddresses ? undefined : fetchOrHold(value, codec)) ?? value);
+				this.#later(call, whole, codec, microseconds);
+			}
 			return;
 		}
 		const fetched = kindsWritten === before ? undefined : fetchOrHold(value, codec);
