@@ -23,13 +23,28 @@ import { storeAroundOutput } from "./output-file.js";
 import { encodeToPack, type Packing } from "./pack-value.js";
 import { SharedObject } from "./shared-object.js";
 
-/** Resolves with true if the caller has taken over the result, and with false if it gets the value itself. */
-export async function keepResult(task: RunningTask, value: unknown): Promise<boolean> {
-	// The result outlives the task's own shared values. Their calls may still need this thread.
-	const fetched = fetchInside(value);
-	if (fetched !== undefined) task.holds(false);
-	const packing = encode(fetched === undefined ? value : await fetched);
-	if (packing === undefined || packing.byteLength <= SMALL) return false;
+/**
+ * Resolves with true if the caller has taken over the result, and with false if it gets the value itself. For a small
+ * result it returns false at once.
+ */
+export function keepResult(task: RunningTask, value: unknown): Promise<boolean> | false {
+	try {
+		// The result outlives the task's own shared values. Their calls may still need this thread.
+		const fetched = fetchInside(value);
+		if (fetched === undefined) return offerIfLarge(task, value);
+		task.holds(false);
+		return fetched.then((whole) => offerIfLarge(task, whole));
+	} catch (error) {
+		return Promise.reject(error);
+	}
+}
+
+function offerIfLarge(task: RunningTask, value: unknown): Promise<boolean> | false {
+	const packing = encode(value);
+	return packing !== undefined && packing.byteLength > SMALL && offerResult(task, packing);
+}
+
+async function offerResult(task: RunningTask, packing: Packing): Promise<boolean> {
 	task.holds(true);
 	const { offer, offered } = await openOffer(task, storeResult(task, packing));
 	const declined = new Promise<false>((resolve) => {

@@ -2,8 +2,8 @@
  * The thread's end of a channel. It reads frames, starts calls in order, and decides when the node is woken.
  *
  * T1  calls start in the order in which they arrived. A call whose module is still being imported delays those after
- *     it, and so does one with a value whose module is imported. If the first function then blocks the thread, the node
- *     can still give the others to another thread.
+ *     it, and so does one with a value whose module is imported, or with the thread's first kept result. If the first
+ *     function then blocks the thread, the node can still give the others to another thread.
  * T2  a finished reply is visible at once. The node is woken before a call starts that would take too long for that
  *     reply (`ReplyHold`).
  * T3  a call that was withdrawn before it started never starts.
@@ -241,7 +241,7 @@ class Server implements ChannelServer {
 				if (posted) this.#postedCalls.delete(at);
 				if (mine) this.#tasks.start(fn, target, frame);
 				if (enteredStores.size > 0) resetEnteredStores();
-				if (kindLoading !== undefined) this.#waitFor(kindLoading);
+				if (kindLoading ?? this.#tasks.kept.loading) this.#waitFor(kindLoading ?? this.#tasks.kept.loading!);
 				if (mine && fn instanceof SkeinError && fn.code === "SKEIN_FUNCTION_LOAD") {
 					this.#failed = target;
 					this.#loading = true;

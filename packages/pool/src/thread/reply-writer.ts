@@ -157,9 +157,10 @@ function fetchOrHold(result: unknown, { needsAddresses, generated }: ReplyCodec)
 
 /**
  * Stores the result of a task, and offers it to the caller. Resolves with true when the caller has taken it over, and
- * with false if the caller gets the value itself. If the result is large, it calls `task.holds(true)` before it returns.
+ * with false if the caller gets the value itself. For a small result it returns false at once. If the result is large, it
+ * calls `task.holds(true)` before it returns.
  */
-export type ResultKeeper = (task: RunningTask, value: unknown) => Promise<boolean>;
+export type ResultKeeper = (task: RunningTask, value: unknown) => Promise<boolean> | false;
 
 let load: (() => Promise<ResultKeeper>) | undefined;
 let keeper: ResultKeeper | undefined;
@@ -182,6 +183,8 @@ export class KeptResults {
 	readonly #calls = new Set<number>();
 	/** Reads the frames that have arrived for tasks in the meantime. */
 	poll: () => void = () => undefined;
+	/** Set while a result waits for the keeper to be imported. No call may start meanwhile, because it could change that result. */
+	loading: Promise<void> | undefined;
 
 	/** Called when the caller has asked for it. */
 	add(call: number): void {
@@ -201,11 +204,14 @@ export class KeptResults {
 		if (this.#calls.size > 0) this.#calls.clear();
 	}
 
-	/** Whether the result is to stay here. Numbers and other small values never are. */
-	take(call: number, result: unknown): boolean {
+	/**
+	 * Resolves with the reply to the call, if the result may stay here. Numbers and other small values never do. Undefined if the
+	 * result is the reply, which must then be encoded before the next call can change it.
+	 */
+	keep(task: RunningTask, result: unknown): Promise<unknown> | undefined {
 		const mayBeLarge = (typeof result === "object" && result !== null) || typeof result === "string";
 		if (mayBeLarge) this.poll();
-		return this.#calls.size > 0 && this.#calls.delete(call) && mayBeLarge;
+		return this.#calls.size > 0 && this.#calls.delete(task.call) && mayBeLarge ? this.#store(task, result) : undefined;
 	}
 
 	/** Called for a task that has to read its arguments first. If its result is kept, it holds them until its function has started. */
@@ -223,16 +229,28 @@ export class KeptResults {
 		reading.then(begun, begun);
 	}
 
-	/** Resolves with the reply to the call. */
-	async keep(task: RunningTask, result: unknown): Promise<unknown> {
-		if (load === undefined) return result;
-		if (keeper === undefined) {
-			// Its size is not known yet.
-			task.holds(true);
-			keeper = await load();
+	#store(task: RunningTask, result: unknown): Promise<unknown> | undefined {
+		if (load === undefined) return undefined;
+		const reply = (isTaken: boolean): unknown => {
+			if (!isTaken) task.holds(false);
+			return isTaken ? TAKEN : result;
+		};
+		const store = (): Promise<boolean> | false => task.enter(() => keeper!(task, result));
+		if (keeper !== undefined) {
+			const stored = store();
+			if (stored !== false) return stored.then(reply);
+			task.holds(false);
+			return undefined;
 		}
-		if (await task.enter(() => keeper!(task, result))) return TAKEN;
-		task.holds(false);
-		return result;
+		// Its size is not known yet.
+		task.holds(true);
+		const loaded = load().then((given) => {
+			keeper = given;
+		});
+		const done = (): void => {
+			this.loading = undefined;
+		};
+		this.loading = loaded.then(done, done);
+		return loaded.then(store).then(reply);
 	}
 }

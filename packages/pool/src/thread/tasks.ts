@@ -161,16 +161,15 @@ export class Tasks {
 		codec: ReplyCodec,
 		microseconds: number,
 	): boolean {
-		const { call } = task;
-		if (result instanceof Promise) {
-			this.#await(task, task.fence ? endOf(task, fn, result) : result, codec, microseconds);
-		} else if ((typeof result === "object" || typeof result === "string") && this.kept.take(call, result)) {
-			this.#await(task, this.kept.keep(task, result), codec, microseconds);
-		} else {
+		let reply: PromiseLike<unknown> | undefined;
+		if (result instanceof Promise) reply = task.fence ? endOf(task, fn, result) : result;
+		else if (typeof result === "object" || typeof result === "string") reply = this.kept.keep(task, result);
+		if (reply === undefined) {
 			task.end();
-			this.#replies.ok(call, result, codec, microseconds);
+			this.#replies.ok(task.call, result, codec, microseconds);
 			return true;
 		}
+		this.#await(task, reply, codec, microseconds);
 		if (this.#host.isDirect !== true && this.#isLimited(fn)) reportWaits(task, this.#sender);
 		return false;
 	}
@@ -258,9 +257,9 @@ export class Tasks {
 		result.then(
 			(value) => {
 				const mayBePartial = task.hasInterruptedCall || (task.isSignalTaken && discardsPartialResult(task));
-				if (!mayBePartial && !task.isOver && !task.aborted && this.kept.take(task.call, value)) {
-					this.#settle(task, this.kept.keep(task, value), codec, microseconds);
-				} else if (!this.#finish(task, microseconds)) return;
+				const reply = mayBePartial || task.isOver || task.aborted ? undefined : this.kept.keep(task, value);
+				if (reply !== undefined) this.#settle(task, reply, codec, microseconds);
+				else if (!this.#finish(task, microseconds)) return;
 				else if (value === TAKEN) this.#replies.taken(task.call, microseconds);
 				else if (mayBePartial) this.#replies.bare(FrameKind.cancelled, task.call, microseconds);
 				else this.#replies.ok(task.call, value, codec, microseconds);

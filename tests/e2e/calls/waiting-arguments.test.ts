@@ -1,0 +1,39 @@
+// Calls that wait for an argument, and functions that return the same object each time.
+import { once } from "node:events";
+import { Readable } from "node:stream";
+import { actor, createRuntime, currentTask, distributed, type Runtime, spawnActor } from "skein";
+import { afterAll, beforeAll, expect, it } from "vitest";
+
+const reused = { n: 0 };
+export const fill = distributed((n: number, _?: unknown) => Object.assign(reused, { n }));
+export const zeros = distributed((length: number) => new Uint8Array(length));
+export const never = distributed(() => once(currentTask().signal, "abort"));
+export const sum = distributed(async (first: number, others: AsyncIterable<number>) => {
+	let total = first;
+	for await (const n of others) total += n;
+	return total;
+});
+export const echo = distributed((value: unknown) => value);
+
+export class Echo {
+	echo(value: unknown): unknown {
+		return value;
+	}
+}
+actor(Echo);
+
+const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
+
+let runtime: Runtime;
+beforeAll(async () => {
+	runtime = await createRuntime({ pool: { threads: 1 } });
+});
+afterAll(() => runtime.shutdown());
+
+it("a kept result is copied before the next call can change it, also the first one of a thread", async () => {
+	await using fresh = await createRuntime({ pool: { threads: 1 } });
+	for (const _ of ["the thread loads the object store", "it has loaded it"]) {
+		const rows = await Promise.all(range(50).map((n) => fresh.spawnFn(fill, n).keep().value()));
+		expect(rows.map(({ n }) => n)).toEqual(range(50));
+	}
+});
