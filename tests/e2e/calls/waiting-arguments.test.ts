@@ -37,3 +37,12 @@ it("a kept result is copied before the next call can change it, also the first o
 		expect(rows.map(({ n }) => n)).toEqual(range(50));
 	}
 });
+
+it("a result is copied before the next call can change it, if both have waited for one kept result", async () => {
+	await runtime.spawnMap(fill, range(200), { chunk: 1 });
+	for (const _ of range(3)) {
+		await using table = runtime.spawnFn(zeros, 200_000).keep();
+		const rows = await Promise.all(range(50).map((n) => runtime.spawnFn(fill, n, table)));
+		expect(rows.map(({ n }) => n)).toEqual(range(50));
+	}
+});

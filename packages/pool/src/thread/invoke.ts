@@ -2,6 +2,7 @@
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { boundReading, completeValue, takeLate } from "@skein/codec";
 import {
+	afterMicrotasks,
 	type Clock,
 	callTracing,
 	copyBytes,
@@ -12,6 +13,7 @@ import {
 	findStreams,
 	frameCall,
 	frameTyped,
+	nextTurn,
 	readChunk,
 	SectionTag,
 	type StreamWindow,
@@ -38,8 +40,22 @@ export function invoke(task: RunningTask, entry: Pick<RegisteredFunction, "fn" |
 	const whole = completeValue(args, late);
 	const enterLate = findLateEntry(fn);
 	if (enterLate !== undefined) return enterLate(args[0], whole);
-	task.reading = whole;
-	return whole.then((all) => (task.aborted ? undefined : task.enter(() => fn.apply(owner, all))));
+	const ready = whole.then(alone);
+	task.reading = ready;
+	return ready.then((all) => (task.aborted ? undefined : task.enter(() => fn.apply(owner, all))));
+}
+
+/** True from the moment when a task has read its arguments until the microtasks have run. */
+let isResuming = false;
+
+/** Tasks that have waited for the same value resume one by one, so that each result is encoded before the next task can change it. */
+function alone(args: unknown[]): unknown[] | Promise<unknown[]> {
+	if (isResuming) return new Promise((resolve) => nextTurn(() => resolve(args)));
+	isResuming = true;
+	afterMicrotasks(() => {
+		isResuming = false;
+	});
+	return args;
 }
 
 /**
