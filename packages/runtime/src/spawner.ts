@@ -138,14 +138,12 @@ export class Spawner {
 			if (to === undefined) this.#caller.start(call, args);
 			else this.#starter.begin(call, args, to, now);
 		} catch (error) {
-			if (ValueNotReady.in(error) !== undefined) {
-				this.#starter.beginWhenReady(call, copyArguments(args), to);
-				return handle;
-			}
 			// Streams are searched only here, so that calls without streams do not pay for it.
 			const sent = findArgumentStreams(args);
-			if (sent === undefined) throw fromCaller(refused(error, args), this.#spawn);
-			return this.#start<T>({ entry, plan, isStream: false, sent }, to).handle;
+			if (sent !== undefined) return this.#start<T>({ entry, plan, isStream: false, sent }, to).handle;
+			if (ValueNotReady.in(error) === undefined) throw fromCaller(refused(error, args), this.#spawn);
+			this.#starter.beginWhenReady(call, copyArguments(args), to);
+			return handle;
 		}
 		exploreWatch.spawned?.(call);
 		return handle;

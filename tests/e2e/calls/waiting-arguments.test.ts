@@ -46,3 +46,11 @@ it("a result is copied before the next call can change it, if both have waited f
 		expect(rows.map(({ n }) => n)).toEqual(range(50));
 	}
 });
+
+it("a stream can follow an argument that is not ready", async () => {
+	const one = runtime.spawnFn(echo, 1).keep() as unknown as number;
+	const blob = new Blob(["a"]);
+	const call = runtime.spawnFn(sum, one, Readable.from([2, 3]));
+	const map = runtime.spawnMap((others: AsyncIterable<number>) => sum(blob.size, others), [Readable.from([4])]);
+	expect([await call, await map]).toEqual([6, [5]]);
+});

@@ -144,14 +144,15 @@ export class ChunkSender {
 			caller.start(call, args);
 			this.#pacer.sentBytes((this.#argumentBytes + items.length) / count);
 		} catch (error) {
-			if (ValueNotReady.in(error) !== undefined) caller.begin!(call as never, copyArguments(args));
-			else if (findArgumentStreams(item) !== undefined) {
+			if (findArgumentStreams(item) !== undefined) {
 				const streamed = this.#host.spawn(this.#overridesFor(retries), [...this.#allVariables(), first]);
 				return { handle: streamed, call: undefined, losses: undefined };
-			} else {
+			}
+			if (ValueNotReady.in(error) === undefined) {
 				unmark(item);
 				throw joinStacks(error, site, this.#entry.id);
 			}
+			caller.begin!(call as never, copyArguments(args));
 		}
 		exploreWatch.spawned?.(call);
 		return { handle, call, losses };
