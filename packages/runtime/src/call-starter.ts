@@ -86,7 +86,9 @@ export class CallStarter {
 					});
 					// Otherwise the arguments would be encoded again for each kept result among them.
 					const others = (): unknown => (call.state === "done" ? undefined : waitInside(args));
-					return waitsFor.ready.then(others).then(undefined, fail);
+					const ready = waitsFor.ready.then(others).then(undefined, fail);
+					// Later calls for its address wait for this one only as long as it has no outcome.
+					return address === undefined || call.promise === undefined ? ready : Promise.race([ready, call.ended()]);
 				} else {
 					const prepared = waitsFor.ready(args, this.#waiting(call) as never);
 					prepared.then((ready) => this.beginWhenReady(call, ready, address), fail);

@@ -54,3 +54,14 @@ it("a stream can follow an argument that is not ready", async () => {
 	const map = runtime.spawnMap((others: AsyncIterable<number>) => sum(blob.size, others), [Readable.from([4])]);
 	expect([await call, await map]).toEqual([6, [5]]);
 });
+
+it("a message that is aborted while it waits for a kept result does not hold up later ones", async () => {
+	await runtime.run(async () => {
+		await using pending = runtime.spawnFn(never).keep();
+		const receiver = spawnActor(Echo);
+		await receiver.echo(0);
+		const [aborted, later] = [receiver.echo(pending), receiver.echo(1)];
+		aborted.abort();
+		expect(await later).toBe(1);
+	});
+});
