@@ -2,6 +2,7 @@
 import { mkdtemp, open, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Bucket } from "@nats-io/kv/internal";
 import { retryWhileOpen, syncDirectory } from "@skein/kernel";
 import { startNatsServer, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -102,4 +103,27 @@ it("F4: a revision does not come again after a delete, also in another process",
 	const names: string[] = [];
 	for await (const name of command.names!()) names.push(name);
 	expect(names).toEqual(["a"]);
+});
+
+it("the names in NATS are not cut short by a connection that is lost while they are listed", async (context) => {
+	if (nats.missing !== undefined) context.skip(nats.missing);
+	const store = await openStore({ store: nats.uri, login: {}, namespace: "listed" });
+	onTestFinished(() => store.close());
+	await Promise.all(["a", "b", "c"].map((name) => store.save(name, text("one"), 0)));
+	const decodeKey = vi.spyOn(Bucket.prototype, "decodeKey");
+	onTestFinished(() => decodeKey.mockRestore());
+	// Only the first name arrives.
+	decodeKey.mockImplementationOnce(function (this: Bucket, key) {
+		const { protocol } = Reflect.get(this.js, "nc");
+		protocol.processMsg = () => undefined;
+		protocol.transport.disconnect();
+		return key;
+	});
+	const list = async (): Promise<string[]> => {
+		const names: string[] = [];
+		for await (const name of store.names!()) names.push(name);
+		return names.sort();
+	};
+	await expect(list()).rejects.toThrow("closed connection");
+	expect(await list()).toEqual(["a", "b", "c"]);
 });

@@ -52,6 +52,8 @@ class NatsStore implements StateStore {
 		yield* await this.#request(async (states) => {
 			const names: string[] = [];
 			for await (const name of await states.keys()) names.push(name);
+			// The client ends the list without an error if the connection is lost. This request then fails.
+			await states.status();
 			return names;
 		});
 	}
