@@ -9,7 +9,7 @@
  * S4  a stored value is migrated once, before its field sees it, so a rollback restores the current shape. If it has a later version than
  *     the field, the activation fails and writes nothing.
  */
-import { SkeinError, type StoredState } from "@skein/kernel";
+import type { StoredState } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
 import type { ActorCell } from "../actor-cell.js";
 import { doubt } from "../identity/doubts.js";
@@ -19,8 +19,9 @@ import { type CompactBytes, compact, expand } from "./compact-bytes.js";
 import { knownNames, nameIn, warnOfRename, withTrialCell } from "./field-names.js";
 import { LoadedRecord, MisreadState } from "./loaded-record.js";
 import { queueUnlessNested, runChange } from "./nested-writes.js";
+import { afterUpdates, PendingUpdates } from "./pending-updates.js";
 import { loadState } from "./state-calls.js";
-import { unnamedError } from "./state-errors.js";
+import { conflictError, unnamedError } from "./state-errors.js";
 import { nameOf, writeRecord } from "./state-record.js";
 import type { ActorStateOptions, VersionedValue } from "./state-version.js";
 import { type Refusal, refusalError } from "./store-refusals.js";
@@ -79,8 +80,8 @@ export class SavedFields {
 	#isConstructed = false;
 	/** The values that are in the store now, migrated. During construction it has only those of the fields that were read. */
 	#stored: (CompactBytes | undefined)[] = [];
-	/** The number of updates whose callbacks have not finished. */
-	#pendingUpdates = 0;
+	/** Undefined if the callbacks of all updates have finished. */
+	#updates: PendingUpdates | undefined;
 	/** Set when a change was undone. */
 	#undone: { readonly why: unknown } | undefined;
 
@@ -211,8 +212,10 @@ export class SavedFields {
 
 	/** Saves the values after `change`, or undoes it. */
 	update(change: () => Promise<void>): Promise<void> {
+		this.#updates ??= new PendingUpdates();
+		this.#updates.add();
 		const onDone = (): void => {
-			this.#pendingUpdates -= 1;
+			if (this.#updates!.finish()) this.#updates = undefined;
 		};
 		const write = async (): Promise<void> => {
 			let values: Values;
@@ -233,7 +236,6 @@ export class SavedFields {
 				throw error;
 			}
 		};
-		this.#pendingUpdates += 1;
 		return this.#inTurn(write, onDone);
 	}
 
@@ -243,16 +245,19 @@ export class SavedFields {
 
 	/** Saves the values as they are now, or as the pending updates leave them. */
 	#saveLater(encode: () => Values, select = (all: Values) => all, onFailure?: (error: unknown) => void): Promise<void> {
-		const [values, undone] = [this.#pendingUpdates === 0 ? encode() : undefined, this.#undone];
-		return this.#inTurn(async () => {
+		const undone = this.#undone;
+		const values = afterUpdates(this.#updates, () => (this.#undone === undone ? encode() : []));
+		const write = async (): Promise<void> => {
 			try {
+				const taken = await values.take();
 				if (this.#undone !== undone) throw this.#undone!.why;
-				await this.#write(select(values ?? encode()));
+				await this.#write(select(taken));
 			} catch (error) {
 				onFailure?.(error);
 				throw error;
 			}
-		});
+		};
+		return this.#inTurn(write, values.cancel);
 	}
 
 	#inTurn(write: () => Promise<void>, onRejected?: () => void): Promise<void> {
@@ -275,7 +280,6 @@ export class SavedFields {
 		const cell = this.#cell;
 		// The next instance has the saved state by now, and would lose it.
 		if (cell.isReplaced) throw cell.gone();
-		const { entry, key } = this.#identity;
 		const task = findCurrentTask()!;
 		if (cell.outcome !== undefined && !task.aborted) {
 			// A new revision would only make the next activation fail.
@@ -286,10 +290,7 @@ export class SavedFields {
 		const revision = await writeState(nameOf(this.#identity), record, this.#revision);
 		if (revision === undefined) {
 			void cell.stop(false, task);
-			throw new SkeinError(
-				"SKEIN_ACTOR_STATE_CONFLICT",
-				`${entry} "${key}": another activation has saved the state in the meantime, or the store has lost a save; this activation stops, and the next call loads the saved state. Programs that share an actor store must be nodes of one cluster`,
-			);
+			throw conflictError(this.#identity);
 		}
 		this.#revision = revision;
 		if (record === undefined) this.#others = NO_OTHERS;

@@ -1,0 +1,73 @@
+// Tests what a save or a clear leaves in the store, in simulated time and with a store whose saves take a second.
+import type { StoredState } from "@skein/kernel";
+import { stateStores } from "@skein/runtime/seam";
+import { expect, it, vi } from "vitest";
+import { type ActorRef, actor, actorLog, actorOf, actorState, stopActor } from "../src/index.js";
+import { createTestCluster } from "../src/testing.js";
+
+/** For code on the nodes, whose time is simulated. */
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+const states = new Map<string, StoredState>();
+
+class Order {
+	readonly note = actorState<unknown>("");
+	readonly total = actorLog((sum: number, amount: number) => sum + amount, 0);
+	read(): [unknown, number] {
+		return [this.note.value, this.total.value];
+	}
+	pay(amount: number): Promise<void> {
+		return this.total.add(amount);
+	}
+	/** Saves while the event is being written, and the clear still waits for it. */
+	async payClearAndSave(): Promise<void> {
+		const save = (): Promise<void> => {
+			this.note.value = "saved";
+			return this.note.save();
+		};
+		await Promise.all([this.pay(1), this.total.clear(), sleep(500).then(save)]);
+	}
+	async clearBesideUnsendable(): Promise<void> {
+		this.note.value = Symbol();
+		await this.total.clear().finally(() => (this.note.value = ""));
+	}
+}
+
+actor(Order, { id: "saves/Order", module: import.meta.url });
+
+async function run(program: (order: ActorRef<Order>) => PromiseLike<void>): Promise<void> {
+	states.clear();
+	using _ = vi.spyOn(stateStores, "find").mockReturnValue({
+		scheme: "memory",
+		open: () => ({
+			load: async (name) => states.get(name),
+			async save(name, bytes, revision) {
+				await sleep(1_000);
+				states.set(name, { bytes, revision: revision + 1 });
+				return revision + 1;
+			},
+			delete: async (name) => states.delete(name),
+			close: async () => undefined,
+		}),
+	});
+	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
+	await cluster.advance("5s");
+	await cluster.program.run(() => program(actorOf(Order, "ann")));
+}
+
+it("a save does not bring back what an earlier clear removes", () =>
+	run(async (order) => {
+		await order.pay(7);
+		await order.payClearAndSave();
+		await stopActor(order);
+		expect(await order.read()).toEqual(["saved", 0]);
+	}));
+
+it("a log keeps its events if its clear fails because another state cannot be encoded", () =>
+	run(async (order) => {
+		await order.pay(7);
+		await expect(order.clearBesideUnsendable()).rejects.toMatchObject({ code: "SKEIN_CODEC_UNSENDABLE" });
+		await order.pay(1);
+		await stopActor(order);
+		expect(await order.read()).toEqual(["", 8]);
+	}));
