@@ -4,6 +4,7 @@
  *
  * B1  the bytes are retained until the message with all of its files was written, and no longer.
  * B2  all files in the containers of a message are read before it is written again, so the time grows with their number.
+ * B3  within `keepFileBytes`, B1 does not hold: a file that is written or read there has its bytes for as long as it exists.
  */
 import { SkeinError } from "@skein/kernel";
 import { ValueNotReady } from "./late-values.js";
@@ -14,6 +15,40 @@ import { type PartReader, type PartWriter, registerValueKind } from "./value-kin
 const bytesOf = new WeakMap<Blob, Uint8Array>();
 /** What was written in this turn. */
 let written: Blob[] = [];
+
+const keptBytes = new WeakMap<Blob, Uint8Array>();
+let isKeeping = false;
+const fileReads = new WeakMap<object, Promise<void>>();
+
+/** Runs an encoding or decoding, whose files can then always be written at once (B3). */
+export function keepFileBytes<T>(run: () => T): T {
+	const outer = isKeeping;
+	isKeeping = true;
+	try {
+		return run();
+	} finally {
+		isKeeping = outer;
+	}
+}
+
+/** Returns the result of `encode`, or a promise of it if files have to be read first. Their bytes are kept (B3). */
+export function encodeWithFiles<T>(encode: () => T): T | Promise<T> {
+	try {
+		return keepFileBytes(encode);
+	} catch (error) {
+		const read = fileReads.get(Object(error).cause);
+		if (read === undefined) throw error;
+		const encoded = read.then(() => encodeWithFiles(encode));
+		// The caller may await it later.
+		encoded.catch(() => undefined);
+		return encoded;
+	}
+}
+
+function keep<T extends Blob>(blob: T, bytes: Uint8Array): T {
+	if (isKeeping) keptBytes.set(blob, bytes);
+	return blob;
+}
 
 const messageOf = new WeakMap<ValueNotReady, unknown>();
 
@@ -29,12 +64,13 @@ function forget(): void {
 
 /** @throws ValueNotReady until the bytes were read */
 function writeBytes(blob: Blob, out: PartWriter): void {
-	const bytes = bytesOf.get(blob);
+	const bytes = keptBytes.get(blob) ?? bytesOf.get(blob);
 	if (bytes === undefined) {
 		// The message will be written again, so what precedes this file in it is needed again.
 		written = [];
 		throw notReady(blob);
 	}
+	keep(blob, bytes);
 	if (written.push(blob) === 1) queueMicrotask(forget);
 	out.add(bytes);
 	out.add(blob.type);
@@ -49,6 +85,7 @@ function notReady(blob: Blob): ValueNotReady | SkeinError {
 	// The encoder names the message before this turn ends.
 	const read = Promise.resolve().then(() => readAll([blob, messageOf.get(error)]));
 	const error: ValueNotReady = new ValueNotReady(`a ${name}`, read, "send its bytes, await file.arrayBuffer()");
+	fileReads.set(error, read);
 	return error;
 }
 
@@ -58,7 +95,7 @@ async function readAll(values: readonly unknown[]): Promise<void> {
 	let size = 0;
 	for (const one of objectsIn(values, { skipsErrors: true })) {
 		if (!(one instanceof Blob) || one.size > defaultCodecLimits.maxBytes) continue;
-		read.set(one, bytesOf.get(one) ?? new Uint8Array(await one.arrayBuffer()));
+		read.set(one, keptBytes.get(one) ?? bytesOf.get(one) ?? new Uint8Array(await one.arrayBuffer()));
 		size += one.size;
 		if (size > defaultCodecLimits.maxBytes) break;
 	}
@@ -82,7 +119,7 @@ registerValueKind<File>({
 	},
 	read(input) {
 		const [bytes, type] = partsOf(input);
-		return new File([bytes], String(input.next()), { type, lastModified: Number(input.next()) });
+		return keep(new File([bytes], String(input.next()), { type, lastModified: Number(input.next()) }), bytes);
 	},
 });
 
@@ -92,6 +129,6 @@ registerValueKind<Blob>({
 	write: writeBytes,
 	read(input) {
 		const [bytes, type] = partsOf(input);
-		return new Blob([bytes], { type });
+		return keep(new Blob([bytes], { type }), bytes);
 	},
 });

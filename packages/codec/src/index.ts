@@ -1,6 +1,7 @@
 import "./blobs.js";
 
 export { ATTACH_FROM, detachMarked, hasMarked, sendByCopy, transfer, unmark } from "./attached.js";
+export { encodeWithFiles, keepFileBytes } from "./blobs.js";
 export { ByteWriter } from "./byte-writer.js";
 export { type AnyClass, allowStandIns, classTable, findHiddenState } from "./class-table.js";
 export { decodeArguments, decodeValue } from "./decode-value.js";

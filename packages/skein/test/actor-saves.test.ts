@@ -35,6 +35,23 @@ class Order {
 
 actor(Order, { id: "saves/Order", module: import.meta.url });
 
+class Album {
+	readonly cover = actorState<Blob | undefined>(undefined);
+	readonly pages = actorLog((pages: Blob[], page: Blob) => [...pages, page], []);
+	async put(how: string, text: string): Promise<void> {
+		const blob = new Blob([text]);
+		if (how === "update") return this.cover.update(() => blob);
+		if (how === "add") return this.pages.add(blob);
+		this.cover.value = blob;
+		return this.cover.save();
+	}
+	async read(): Promise<unknown[]> {
+		return [await this.cover.value?.text(), this.pages.value.length, await this.pages.value[0]?.text()];
+	}
+}
+
+actor(Album, { id: "saves/Album", module: import.meta.url });
+
 async function run(program: (order: ActorRef<Order>) => PromiseLike<void>): Promise<void> {
 	states.clear();
 	using _ = vi.spyOn(stateStores, "find").mockReturnValue({
@@ -71,3 +88,16 @@ it("a log keeps its events if its clear fails because another state cannot be en
 		await stopActor(order);
 		expect(await order.read()).toEqual(["", 8]);
 	}));
+
+it.each(["update", "save"])("%s stores a Blob, and the next activation can save again", (how) =>
+	run(async () => {
+		const album = actorOf(Album, "ann");
+		await album.put(how, "cover");
+		await stopActor(album);
+		// The second event makes a snapshot of the first.
+		await album.put("add", "x".repeat(70_000));
+		await album.put("add", "page");
+		await stopActor(album);
+		expect(await album.read()).toEqual(["cover", 2, "x".repeat(70_000)]);
+	}),
+);

@@ -5,6 +5,7 @@
  * This is version 1 of both formats.
  */
 import { randomUUID } from "node:crypto";
+import { encodeWithFiles } from "@skein/codec";
 import { SkeinError, warnOnce } from "@skein/kernel";
 import { callHere } from "@skein/runtime/seam";
 import { outliveReader } from "../outlive-abort.js";
@@ -105,8 +106,9 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 		if (ignored !== undefined)
 			warnOnce("add() of an actorLog stores only its first argument; call it once for each event", "SKEIN_ACTOR_STATE");
 		const fields = this.#requireFields();
-		const bytes = encodeState(event);
+		const encoded = encodeWithFiles(() => encodeState(event));
 		await fields.update(async () => {
+			const bytes = await encoded;
 			this.begin();
 			await this.#snapshotIfFull();
 			this.#apply(bytes);
@@ -166,7 +168,8 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 		if (events.length < MAX_EVENTS && size < MAX_BYTES) return;
 		const name = `events${randomUUID().replaceAll("-", "")}`;
 		await callHere().spawnFn(saveState, name, encodeState([VERSION, events]), 0);
-		this.#record = { value: encodeState(this.#value), events: [], earlier: [...earlier, name] };
+		const value = await encodeWithFiles(() => encodeState(this.#value));
+		this.#record = { value, events: [], earlier: [...earlier, name] };
 	}
 }
 

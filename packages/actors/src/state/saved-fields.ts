@@ -9,6 +9,7 @@
  * S4  a stored value is migrated once, before its field sees it, so a rollback restores the current shape. If it has a later version than
  *     the field, the activation fails and writes nothing.
  */
+import { encodeWithFiles } from "@skein/codec";
 import type { StoredState } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
 import type { ActorCell } from "../actor-cell.js";
@@ -22,7 +23,7 @@ import { queueUnlessNested, runChange } from "./nested-writes.js";
 import { afterUpdates, PendingUpdates } from "./pending-updates.js";
 import { loadState } from "./state-calls.js";
 import { conflictError, unnamedError } from "./state-errors.js";
-import { nameOf, writeRecord } from "./state-record.js";
+import { nameOf, recordOf } from "./state-record.js";
 import type { ActorStateOptions, VersionedValue } from "./state-version.js";
 import { type Refusal, refusalError } from "./store-refusals.js";
 import { isSame, warnOfLateSave, writeState } from "./write-state.js";
@@ -42,8 +43,9 @@ export interface SavedField {
 
 /** The encoded values in the order of the fields. Undefined: nothing is saved. */
 type Values = readonly (Uint8Array | undefined)[];
+/** A promise if a value has a `Blob` whose bytes have yet to be read. */
+type Encoded = Values | Promise<Values>;
 
-const NO_NAMED: ReadonlyMap<string, Uint8Array> = new Map();
 const NO_OTHERS = [] as const;
 const NO_WRITE = Promise.resolve();
 const all = new WeakMap<ActorCell, SavedFields>();
@@ -172,7 +174,8 @@ export class SavedFields {
 	/** Saves the values if one of them is not in the store. */
 	async saveChanges(): Promise<void> {
 		await this.#cell.writes?.catch(() => undefined);
-		if (this.#fields.some((field, at) => field.isChanged(this.find(at)))) await this.save();
+		const isChanged = (): boolean => this.#fields.some((field, at) => field.isChanged(this.find(at)));
+		if (await encodeWithFiles(isChanged)) await this.save();
 	}
 
 	/** Whether the store has the revision that this activation has last seen, or the error if the store does not respond. */
@@ -201,7 +204,7 @@ export class SavedFields {
 	 */
 	async clear(at: number, reset: () => void): Promise<void> {
 		const isPersisted = (one: number): boolean => one !== at && this.find(one) !== undefined;
-		const encode = (): Values => {
+		const encode = (): Encoded => {
 			reset();
 			return this.#encode();
 		};
@@ -221,7 +224,7 @@ export class SavedFields {
 			let values: Values;
 			try {
 				await runChange(this, change);
-				values = this.#encode();
+				values = await this.#encode();
 			} catch (error) {
 				this.#undo(error);
 				throw error;
@@ -239,12 +242,12 @@ export class SavedFields {
 		return this.#inTurn(write, onDone);
 	}
 
-	#encode(): Values {
-		return this.#fields.map((field) => field.encode());
+	#encode(): Encoded {
+		return encodeWithFiles(() => this.#fields.map((field) => field.encode()));
 	}
 
 	/** Saves the values as they are now, or as the pending updates leave them. */
-	#saveLater(encode: () => Values, select = (all: Values) => all, onFailure?: (error: unknown) => void): Promise<void> {
+	#saveLater(encode: () => Encoded, select = (all: Values) => all, onFailure?: (why: unknown) => void): Promise<void> {
 		const undone = this.#undone;
 		const values = afterUpdates(this.#updates, () => (this.#undone === undone ? encode() : []));
 		const write = async (): Promise<void> => {
@@ -303,11 +306,7 @@ export class SavedFields {
 				? []
 				: [[this.#names[at]!, { bytes, version: this.#fields[at]!.shape?.version ?? 1 }] as const],
 		);
-		const parts = [...own, ...this.#others];
-		const versions = parts.map(([, { version }]) => version);
-		if (values.length === 1 && this.#others.length === 0)
-			return writeRecord(this.#identity, { only: values[0], field: this.#names[0], named: NO_NAMED, versions });
-		return writeRecord(this.#identity, { named: new Map(parts.map(([name, { bytes }]) => [name, bytes])), versions });
+		return recordOf(this.#identity, [...own, ...this.#others], values.length + this.#others.length === 1);
 	}
 
 	#undo(why: unknown, fields = this.#fields): void {

@@ -6,7 +6,7 @@
  * the version of each value's shape. It is written only if one of those is above 1, and releases that ignore shapes then refuse the record.
  */
 import { hash } from "node:crypto";
-import { ByteWriter, decodeValue, encodeValue } from "@skein/codec";
+import { ByteWriter, decodeValue, encodeValue, keepFileBytes } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 import type { Identity } from "../identity/identity.js";
 
@@ -30,6 +30,7 @@ interface Head {
 }
 
 const LINE_END = 10;
+const NO_NAMED: ReadonlyMap<string, Uint8Array> = new Map();
 
 /** The name is a hash of the UTF-16 code units, so that strings which differ in anything have different names. */
 export const nameOf = ({ entry, key }: Identity): string =>
@@ -42,7 +43,8 @@ export function encodeState(value: unknown, what = "the state"): Uint8Array {
 	return writer.bytes.slice(0, writer.position);
 }
 
-export const decodeState = (bytes: Uint8Array): unknown => decodeValue(bytes, 0, bytes.length);
+/** The value can be encoded again at once, even if it has a `Blob`. */
+export const decodeState = (bytes: Uint8Array): unknown => keepFileBytes(() => decodeValue(bytes, 0, bytes.length));
 
 export function writeRecord({ entry, key }: Identity, { only, field, named, versions }: SavedParts): Uint8Array {
 	const whose = { actor: entry, key };
@@ -52,6 +54,18 @@ export function writeRecord({ entry, key }: Identity, { only, field, named, vers
 			: { version: 1, ...whose, field };
 	const head = versions?.some((version) => version > 1) ? { ...plain, version: 3, versions } : plain;
 	return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...(only === undefined ? named.values() : [only])]);
+}
+
+/** @param isOnly whether the one part belongs to the only field of its class */
+export function recordOf(
+	identity: Identity,
+	parts: readonly (readonly [name: string, value: { readonly bytes: Uint8Array; readonly version: number }])[],
+	isOnly: boolean,
+): Uint8Array {
+	const versions = parts.map(([, { version }]) => version);
+	if (isOnly)
+		return writeRecord(identity, { only: parts[0]![1].bytes, field: parts[0]![0], named: NO_NAMED, versions });
+	return writeRecord(identity, { named: new Map(parts.map(([name, { bytes }]) => [name, bytes])), versions });
 }
 
 /** @throws SKEIN_ACTOR_STATE_FORMAT */
