@@ -2,7 +2,7 @@
 import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { expect, it, vi } from "vitest";
-import { type ActorRef, actor, actorLog, actorOf, actorState, stopActor } from "../src/index.js";
+import { type ActorRef, type ActorState, actor, actorLog, actorOf, actorState, stopActor } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 /** For code on the nodes, whose time is simulated. */
@@ -51,6 +51,24 @@ class Album {
 }
 
 actor(Album, { id: "saves/Album", module: import.meta.url });
+
+class Account {
+	readonly limit: ActorState<number> | undefined;
+	readonly balance: ActorState<number>;
+	readonly bonus = actorState(0);
+	readonly opening: number;
+	constructor(key: string) {
+		if (key === "business") this.limit = actorState(500);
+		this.balance = actorState(0);
+		this.opening = this.balance.value;
+	}
+	async pay(amount: number): Promise<number> {
+		await this.balance.update((balance) => balance + amount);
+		return this.balance.value;
+	}
+}
+
+actor(Account, { id: "saves/Account", module: import.meta.url });
 
 async function run(program: (order: ActorRef<Order>) => PromiseLike<void>): Promise<void> {
 	states.clear();
@@ -101,3 +119,13 @@ it.each(["update", "save"])("%s stores a Blob, and the next activation can save 
 		expect(await album.read()).toEqual(["cover", 2, "x".repeat(70_000)]);
 	}),
 );
+
+it("a constructor reads the right state, although another key of its class has other states", () =>
+	run(async () => {
+		const accounts = [actorOf(Account, "private"), actorOf(Account, "business")];
+		for (const balance of [7, 14, 21])
+			for (const account of accounts) {
+				expect(await account.pay(7)).toBe(balance);
+				await stopActor(account);
+			}
+	}));

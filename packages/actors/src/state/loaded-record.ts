@@ -23,6 +23,8 @@ export class LoadedRecord {
 	readonly #runTrial: () => void;
 	/** True if the first field was taken for the only one, because it was read before the others existed. */
 	#isGuessed = false;
+	/** For each field that the constructor has read, the names that were assumed. */
+	readonly #assumed = new Map<number, readonly string[] | undefined>();
 
 	/** @param runTrial creates an unused instance, which reveals the names of the fields */
 	constructor(cell: ActorCell, bytes: Uint8Array, runTrial: () => void) {
@@ -51,12 +53,21 @@ export class LoadedRecord {
 		if (this.needsNames || (isNamed && count > 1)) {
 			const names = this.#learnNames();
 			if (names === undefined) throw unnamedError(this.#cell);
+			this.#assumed.set(at, names);
 			return this.load(shape, at, names);
 		}
 		// Most likely this is the only state, and then the constructor must not run an extra time.
 		const names = knownNames.get(this.#cell.of);
 		this.#isGuessed ||= isNamed && names === undefined;
+		this.#assumed.set(at, names);
 		return this.load(shape, at, names);
+	}
+
+	/** Whether the constructor has read another value than these names give it. The states of a class may depend on the key. */
+	contradicts(names: readonly string[]): boolean {
+		const sourceOf = (at: number, given: readonly string[] | undefined): unknown =>
+			this.needsNames ? given?.[at] : at === this.ownerOfOnly(given);
+		return [...this.#assumed].some(([at, assumed]) => sourceOf(at, assumed) !== sourceOf(at, names));
 	}
 
 	/** Whether a constructor that has thrown was given the value of another field. */

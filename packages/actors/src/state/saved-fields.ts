@@ -145,7 +145,7 @@ export class SavedFields {
 		else if (found.length > 1 || loaded?.needsNames) throw unnamedError(cell);
 		const names = found as readonly string[];
 		this.#names = names;
-		if (this.#stored[0] !== undefined && loaded!.ownerOfOnly(names) > 0) throw new MisreadState(cell);
+		if (loaded?.contradicts(names)) throw new MisreadState(cell);
 		loaded?.checkOwner(names);
 		this.#stored = this.#fields.map(({ shape }, at) => this.#stored[at] ?? loaded?.load(shape, at, names));
 		for (const field of this.#fields) field.begin();
