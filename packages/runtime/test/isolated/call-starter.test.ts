@@ -1,11 +1,11 @@
 import { ByteWriter, encodeArguments } from "@skein/codec";
 import { expect, it, vi } from "vitest";
-import { compilePlan } from "../src/call/call-plan.js";
-import { SpawnedCall } from "../src/call/spawned-call.js";
-import { CallStarter } from "../src/call-starter.js";
-import type { Caller } from "../src/caller.js";
-import { type KeptValue, SharedValue } from "../src/kept/shared-value.js";
-import { registeredAs } from "./registered-as.js";
+import { compilePlan } from "../../src/call/call-plan.js";
+import { SpawnedCall } from "../../src/call/spawned-call.js";
+import { CallStarter } from "../../src/call-starter.js";
+import type { Caller } from "../../src/caller.js";
+import { type KeptValue, SharedValue } from "../../src/kept/shared-value.js";
+import { registeredAs } from "../registered-as.js";
 
 it("a call that waits for many kept results is not encoded again for each of them", async () => {
 	const resolvers: ((kept: KeptValue) => void)[] = [];

@@ -1,6 +1,6 @@
 import { registerValueKind, transfer } from "@skein/codec";
 import { expect, it } from "vitest";
-import { copyArguments } from "../src/kept/call-arguments.js";
+import { copyArguments } from "../../src/kept/call-arguments.js";
 
 /** Like a channel on another node, it takes time to read. */
 class Connection {}
