@@ -86,7 +86,7 @@ it("each unknown option gets one warning", () =>
 					/^signal\(\): .*"id"/,
 					/^step\(\): backoff: .*"form"/,
 					/^step\(\): .*"retrys".*"retries"/,
-					/^stream\(\): .*"offset".* from$/,
+					/^stream\(\): .*"offset".* from, generation$/,
 					/^waitFor\(\): .*a string/,
 				].map((pattern) => expect.stringMatching(pattern)),
 			);
