@@ -1,7 +1,7 @@
 /** Makes a client, and turns its calls, streams and subscriptions into requests. */
 import { errorOf } from "./client-error.js";
 import type { Client, ConnectOptions, EventOptions, RunItem, RunStreamOptions } from "./client-types.js";
-import { createInbox } from "./inbox.js";
+import { createInbox, type Inbox } from "./inbox.js";
 import { type ClientRequest, STREAM_WINDOW } from "./protocol.js";
 import { type RequestHandle, Requests } from "./requests.js";
 import { fromWire, toWire } from "./values.js";
@@ -42,7 +42,7 @@ export function connect(url: string | URL = "/", options: ConnectOptions = {}): 
 		events: (actor, key, given = {}) => listen(requests, [actor, key], given) as never,
 		run: (run) => ({
 			state: () => invoke(requests, [], (id) => ["run-state", id, run]),
-			stream: (given = {}) => readRun(requests, run, given) as never,
+			stream: (given) => readRun(requests, run, given) as never,
 		}),
 		call,
 		stream: call,
@@ -59,11 +59,7 @@ function invoke(
 ): never {
 	let handle: RequestHandle | undefined;
 	let isStream = false;
-	let read = 0;
-	const inbox = createInbox(
-		() => handle?.cancel(),
-		() => ++read % CREDIT || handle!.credit(CREDIT),
-	);
+	const inbox = createStreamInbox(() => handle);
 	const result = new Promise((resolve, reject) => {
 		const fail = (error: Error): void => {
 			reject(error);
@@ -105,26 +101,31 @@ function invoke(
 }
 
 const CREDIT = STREAM_WINDOW / 2;
+
+/** Lets the gateway send more as the reader takes values. */
+function createStreamInbox(handle: () => RequestHandle | undefined): Inbox {
+	let read = 0;
+	return createInbox(
+		() => handle()?.cancel(),
+		() => ++read % CREDIT || handle()!.credit(CREDIT),
+	);
+}
+
 const NO_STREAM = errorOf({ detail: "the call returned no stream; use await", name: "TypeError", mayHaveRun: true });
 
-function readRun(requests: Requests, run: string, { from = 0, generation }: RunStreamOptions) {
-	let next = from;
-	let read = 0;
-	const inbox = createInbox(
-		() => handle.cancel(),
-		() => ++read % CREDIT || handle.credit(CREDIT),
-	);
+function readRun(requests: Requests, run: string, { from = 0, generation }: RunStreamOptions = {}) {
+	const inbox = createStreamInbox(() => handle);
 	const items = Object.assign(inbox.iterator, { generation });
-	const handle = requests.add({
+	const handle: RequestHandle = requests.add({
 		resumes: true,
-		message: (id) => ["run-stream", id, run, next, items.generation ?? null],
+		message: (id) => ["run-stream", id, run, from, items.generation ?? null],
 		fail: inbox.end,
 		receive([kind, , json]) {
 			if (kind === "stream") items.generation = json;
 			if (kind === "result") inbox.end();
 			if (kind !== "item") return;
 			const item = fromWire(json) as RunItem;
-			next = item.offset + 1;
+			from = item.offset + 1;
 			inbox.push(item);
 		},
 	});
@@ -148,9 +149,9 @@ function listen(requests: Requests, target: [actor: string, key: string], { buff
 		events.dropped += count;
 		if (count) queueMicrotask(() => onGap?.(count));
 	};
-	let trimming: unknown;
+	let timer: unknown;
 	const trim = (): void => {
-		trimming = undefined;
+		timer = undefined;
 		miss(inbox.trim(buffer));
 	};
 	const handle = requests.add({
@@ -165,7 +166,7 @@ function listen(requests: Requests, target: [actor: string, key: string], { buff
 			const values = message[3].map(fromWire);
 			miss(message[2]);
 			// The reader gets its turn first, so a fast one loses nothing of a large burst.
-			for (const value of values) if (inbox.push(value) > buffer && !trimming) trimming = setTimeout(trim);
+			for (const value of values) if (inbox.push(value) > buffer && !timer) timer = setTimeout(trim);
 			position = message[1];
 			settle();
 		},

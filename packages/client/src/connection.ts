@@ -36,7 +36,7 @@ export function openConnection(
 	/** Zero during the first handshake. */
 	let timeoutMs = 0;
 	let awaitsToken = false;
-	const watchdog = setInterval(() => {
+	const timer = setInterval(() => {
 		silentMs += TICK_MS;
 		sincePongMs += TICK_MS;
 		if (silentMs > ((!awaitsToken && timeoutMs) || HANDSHAKE_TIMEOUT_MS)) close(new Error("timed out"));
@@ -44,7 +44,7 @@ export function openConnection(
 	const close = (cause?: unknown): void => {
 		if (isClosed) return;
 		isClosed = true;
-		clearInterval(watchdog);
+		clearInterval(timer);
 		// The socket's own event may take minutes if the network is gone.
 		socket?.close();
 		onClose(cause);

@@ -20,7 +20,7 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 	let first = 0;
 	const readers: ((result: IteratorResult<unknown> | Promise<never>) => void)[] = [];
 	let ending: [error?: Error | undefined, value?: unknown] | undefined;
-	const deliver = (): void => {
+	const flush = (): void => {
 		while (readers.length && values.size) {
 			readers.shift()!({ done: false, value: values.get(first) });
 			values.delete(first++);
@@ -37,12 +37,12 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 		next: () =>
 			new Promise((resolve) => {
 				readers.push(resolve);
-				deliver();
+				flush();
 			}),
 		async return(value) {
 			values.clear();
 			ending = [];
-			deliver();
+			flush();
 			onReturn();
 			return { done: true, value };
 		},
@@ -51,7 +51,7 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 		iterator,
 		push(value) {
 			values.set(first + values.size, value);
-			deliver();
+			flush();
 			return values.size;
 		},
 		trim(max) {
@@ -61,7 +61,7 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 		},
 		end(error, value) {
 			ending ??= [error, value];
-			deliver();
+			flush();
 		},
 	};
 }

@@ -100,16 +100,16 @@ export class Requests {
 			this.#remove(entry, { ...disconnected("the client is closed", entry.id > 0, false), name }, reason);
 		for (const link of [this.#link, ...this.#closing]) link?.close();
 		clearTimeout(this.#timer);
-		this.#setStatus("closed");
+		this.#setStatus();
 	}
 
-	#setStatus(status: "connecting" | "open" | "closed"): void {
+	#setStatus(status: "connecting" | "open" | "closed" = this.#all.size ? "connecting" : "closed"): void {
 		if (status !== this.#status) queueMicrotask(() => this.#options.onStatus?.(status));
 		this.#status = status;
 	}
 
 	#connect(): void {
-		this.#setStatus(this.#all.size ? "connecting" : "closed");
+		this.#setStatus();
 		if (!this.#all.size) return;
 		const connection = openConnection(this.#url, this.#options, {
 			onMessage: (message) => this.#receive(link, message),
@@ -130,7 +130,7 @@ export class Requests {
 
 	#reconnect(): void {
 		this.#maxMessage = 0;
-		this.#setStatus(this.#all.size ? "connecting" : "closed");
+		this.#setStatus();
 		// This starts their connect timeouts.
 		for (const entry of this.#unsent) this.#enqueue(entry);
 		if (this.#all.size) this.#timer = setTimeout(() => this.#connect(), backoff(this.#failures++));
@@ -172,16 +172,16 @@ export class Requests {
 	#flush(): void {
 		const max = this.#maxMessage;
 		const link = this.#link!;
-		const busy = [...this.#closing].flatMap(({ inFlight }) => [...inFlight].map(({ target }) => target));
+		const busy = [...this.#closing].flatMap((link) => [...link.inFlight]);
 		for (const entry of this.#unsent) {
 			if (!max || link.inFlight.size >= MAX_IN_FLIGHT) return;
-			if (entry.target && busy.includes(entry.target)) continue;
+			if (entry.target && busy.some(({ target }) => target === entry.target)) continue;
 			let text: string;
 			try {
 				text = JSON.stringify(entry.message(link.lastId + 1));
 			} catch (error) {
 				// A key or an offset may be a bigint. The request would block all later ones.
-				this.#remove(entry, { code: "SKEIN_GATEWAY_BODY", detail: `invalid id, key or option: ${error}` }, error);
+				this.#remove(entry, { code: "SKEIN_GATEWAY_BODY", detail: `${error}` });
 				continue;
 			}
 			// The gateway would close the connection, with all other calls. A character has at most 3 bytes.
@@ -245,7 +245,7 @@ export class Requests {
 	#respond(entry: Entry | undefined, message: GatewayMessage): void {
 		if (!entry) return;
 		if (message[0] === "error") {
-			this.#retryOrFail(entry, message[2]);
+			this.#onError(entry, message[2]);
 			return;
 		}
 		entry.link!.inFlight.delete(entry);
@@ -256,7 +256,7 @@ export class Requests {
 		if (message[0] === "result") this.#remove(entry);
 	}
 
-	#retryOrFail(entry: Entry, problem: Problem): void {
+	#onError(entry: Entry, problem: Problem): void {
 		const isRefusal = (problem.status === 401 || problem.status === 403) && !problem.mayHaveRun;
 		if (isRefusal && !entry.wasRefused && typeof this.#options.token === "function") {
 			entry.wasRefused = true;

@@ -23,9 +23,9 @@ export function toWire(root: unknown): unknown {
 	};
 	const child = (value: unknown, step: string | number): unknown => {
 		path.push(step);
-		const written = write(value);
+		const wire = write(value);
 		path.pop();
-		return written;
+		return wire;
 	};
 	const write = (value: unknown): unknown => {
 		const $ = typeof value;
@@ -38,9 +38,9 @@ export function toWire(root: unknown): unknown {
 		if ($ !== "object") refuse(`a ${$}`);
 		if (parents.includes(value)) refuse("a cycle");
 		parents.push(value);
-		const written = writeObject(value as object, child) ?? refuse(`an instance of ${value!.constructor?.name}`);
+		const wire = writeObject(value as object, child) ?? refuse(`an instance of ${value!.constructor?.name}`);
 		parents.pop();
-		return written;
+		return wire;
 	};
 	return write(root);
 }
