@@ -18,7 +18,17 @@ let written: Blob[] = [];
 
 const keptBytes = new WeakMap<Blob, Uint8Array>();
 let isKeeping = false;
-const fileReads = new WeakMap<object, Promise<void>>();
+
+class FileNotRead extends ValueNotReady {
+	declare readonly ready: Promise<void>;
+	/** The message that has the file. The encoder sets it before this turn ends. */
+	root: unknown;
+
+	constructor(blob: Blob) {
+		const read = Promise.resolve().then(() => readAll([blob, this.root]));
+		super(`a ${blob.constructor.name}`, read, "send its bytes, await file.arrayBuffer()");
+	}
+}
 
 /** Runs an encoding or decoding, whose files can then always be written at once (B3). */
 export function keepFileBytes<T>(run: () => T): T {
@@ -36,9 +46,9 @@ export function encodeWithFiles<T>(encode: () => T): T | Promise<T> {
 	try {
 		return keepFileBytes(encode);
 	} catch (error) {
-		const read = fileReads.get(Object(error).cause);
-		if (read === undefined) throw error;
-		const encoded = read.then(() => encodeWithFiles(encode));
+		const { cause } = Object(error) as Error;
+		if (!(cause instanceof FileNotRead)) throw error;
+		const encoded = cause.ready.then(() => encodeWithFiles(encode));
 		// The caller may await it later.
 		encoded.catch(() => undefined);
 		return encoded;
@@ -50,11 +60,18 @@ function keep<T extends Blob>(blob: T, bytes: Uint8Array): T {
 	return blob;
 }
 
-const messageOf = new WeakMap<ValueNotReady, unknown>();
-
 /** Called when the encoding of a message has failed. If a file was the cause, the other files are read with it (B2). */
 export function readFilesOf(message: unknown, cause: unknown): void {
-	if (cause instanceof ValueNotReady) messageOf.set(cause, message);
+	if (cause instanceof FileNotRead) cause.root = message;
+}
+
+const filesIn = (value: unknown): Blob[] =>
+	[...objectsIn(value, { skipsErrors: true })].filter((one) => one instanceof Blob);
+
+/** Whether a second look at a value finds other files. Such a value is never ready, however often its files are read. */
+export function hasNewFiles(value: unknown, again: unknown = value): boolean {
+	const lasting = new Set(filesIn(again));
+	return filesIn(value).some((file) => !lasting.has(file));
 }
 
 function forget(): void {
@@ -77,24 +94,19 @@ function writeBytes(blob: Blob, out: PartWriter): void {
 }
 
 function notReady(blob: Blob): ValueNotReady | SkeinError {
-	const name = blob.constructor.name;
-	if (blob.size > defaultCodecLimits.maxBytes) {
-		const message = `a ${name} of ${blob.size} bytes exceeds the limit of ${defaultCodecLimits.maxBytes}; pass its stream() as a separate argument`;
-		return new SkeinError("SKEIN_CODEC_LIMIT", message);
-	}
-	// The encoder names the message before this turn ends.
-	const read = Promise.resolve().then(() => readAll([blob, messageOf.get(error)]));
-	const error: ValueNotReady = new ValueNotReady(`a ${name}`, read, "send its bytes, await file.arrayBuffer()");
-	fileReads.set(error, read);
-	return error;
+	if (blob.size <= defaultCodecLimits.maxBytes) return new FileNotRead(blob);
+	const message = `a ${blob.constructor.name} of ${blob.size} bytes exceeds the limit of ${defaultCodecLimits.maxBytes}; pass its stream() as a separate argument`;
+	return new SkeinError("SKEIN_CODEC_LIMIT", message);
 }
 
 /** Stops at the size limit of a message, which the next attempt then reports. */
 async function readAll(values: readonly unknown[]): Promise<void> {
+	if (hasNewFiles(values))
+		throw new SkeinError("SKEIN_CODEC_UNSENDABLE", "a getter creates a new Blob each time; store the Blob in a field");
 	const read = new Map<Blob, Uint8Array>();
 	let size = 0;
-	for (const one of objectsIn(values, { skipsErrors: true })) {
-		if (!(one instanceof Blob) || one.size > defaultCodecLimits.maxBytes) continue;
+	for (const one of filesIn(values)) {
+		if (one.size > defaultCodecLimits.maxBytes) continue;
 		read.set(one, keptBytes.get(one) ?? bytesOf.get(one) ?? new Uint8Array(await one.arrayBuffer()));
 		size += one.size;
 		if (size > defaultCodecLimits.maxBytes) break;

@@ -2,13 +2,13 @@
 
 import { types } from "node:util";
 import { writeSharedMemory } from "./attached.js";
+import { hasNewFiles } from "./blobs.js";
 import { isMatch, writeBigInt, writeDate, writeMap, writeMatch, writeRegExp, writeSet, writeUrl } from "./built-ins.js";
 import { classTable, type SendableClass, warnOfSymbolFields } from "./class-table.js";
 import type { Encoding } from "./encoding.js";
 import { writeError } from "./error-parts.js";
 import { CUSTOM_FORM, OWN_CONSTRUCTOR_FORM } from "./instances.js";
 import { ValueNotReady } from "./late-values.js";
-import { objectsIn } from "./members.js";
 import { writeCount, writeNumber } from "./numbers.js";
 import { Refusal } from "./refusal.js";
 import { SentTexts, writeTexts } from "./sent-texts.js";
@@ -148,8 +148,7 @@ function encodeSendable(encoding: Encoding, value: object, known: SendableClass)
 
 /** A message is written again once the bytes of a Blob are read. If `write` then returns another Blob, that never ends. */
 function refuseNewBlobs({ of }: SendableClass, data: unknown, again: unknown): void {
-	const lasting = objectsIn(again);
-	if (![...objectsIn(data)].some((one) => one instanceof Blob && !lasting.has(one))) return;
+	if (!hasNewFiles(data, again)) return;
 	const reason = `the write function of class ${of.name} creates a new Blob each time; return its bytes, or a Blob that the instance holds`;
 	throw new Refusal("SKEIN_CODEC_UNSENDABLE", reason);
 }

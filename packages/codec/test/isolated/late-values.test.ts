@@ -7,6 +7,7 @@ import {
 	encodeArguments,
 	encodeError,
 	encodeValue,
+	encodeWithFiles,
 	registerValueKind,
 	takeLate,
 	ValueNotReady,
@@ -103,6 +104,17 @@ it.each([
 	}
 	await ValueNotReady.in(failure)!.ready;
 	expect(() => encode(new ByteWriter(), files)).not.toThrow();
+});
+
+it("a getter that creates a new Blob each time is refused, and not read again and again", async () => {
+	const value = {
+		get file() {
+			return new Blob(["a"]);
+		},
+	};
+	let tries = 0;
+	const encoded = encodeWithFiles(() => ++tries < 5 && encodeValue(new ByteWriter(), value, "value"));
+	await expect(encoded).rejects.toThrow("a getter creates a new Blob each time");
 });
 
 it("an instance waits for a Blob that it holds, but not for one that each call of write creates", () => {
