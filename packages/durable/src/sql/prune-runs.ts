@@ -3,6 +3,8 @@ import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows
 import { ITEM, STATE } from "./tables.js";
 
 const BATCH = 500;
+/** The entries of journals and streams in a batch. A single run may have more. */
+const BATCH_ITEMS = 10_000;
 /** Milliseconds. */
 const DAY = 24 * 3_600_000;
 const FAILED_RETENTION_MS = 30 * DAY;
@@ -18,11 +20,12 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	}
 	const held = await heldRuns(rows, expired);
 	for (const row of held) rows.save(Object.assign(row, { due: now }));
-	const removed = expired.flatMap((row) => (held.has(row) ? [] : [row.seq]));
+	const unheld = expired.flatMap((row) => (held.has(row) ? [] : [row.seq]));
 	await rows.flush();
+	const removed = await rows.items.firstRuns(unheld, BATCH_ITEMS);
 	await rows.items.clear(removed);
 	if (removed.length > 0) await rows.write("DELETE FROM skein.runs WHERE seq IN (?)", removed);
-	if (expired.length === BATCH) return true;
+	if (expired.length === BATCH || removed.length < unheld.length) return true;
 	const unlocked = "FOR UPDATE SKIP LOCKED";
 	await rows.write(
 		`DELETE FROM skein.limits WHERE limit_key IN (SELECT limit_key FROM skein.limits WHERE expires < ? ${unlocked})`,

@@ -71,6 +71,17 @@ export class RunItems {
 		return links;
 	}
 
+	/** The oldest of these runs that have at most `limit` items together, and at least one run. */
+	async firstRuns(runs: readonly number[], limit: number): Promise<readonly number[]> {
+		if (runs.length <= 1) return runs;
+		await this.flush();
+		const sql = "SELECT run FROM skein.items WHERE run IN (?) ORDER BY run LIMIT 1 OFFSET ?";
+		const [beyond] = await this.#tx.all<{ run: number }>(sql, runs, limit);
+		if (beyond === undefined) return runs;
+		const before = runs.filter((run) => run < beyond.run);
+		return before.length > 0 ? before : [beyond.run];
+	}
+
 	async remove(run: number, kind: number, items: readonly Pick<Item, "number">[]): Promise<void> {
 		if (items.length === 0) return;
 		const numbers = items.map(({ number }) => number);

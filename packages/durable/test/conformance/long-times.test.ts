@@ -1,6 +1,7 @@
 // What takes days or years: retention, pruning and the times of schedules.
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { CronRule } from "../../src/run-records.js";
+import { RunItems } from "../../src/sql/run-items.js";
 import { type Attempt, bytesOf, type FakeNode, textOf, until } from "./fake-node.js";
 import { START, simulate } from "./simulate.js";
 import { DAY, FUNCTION, forever, HOUR, MINUTE } from "./store-under-test.js";
@@ -77,6 +78,21 @@ it("pruning continues until nothing is left, and a later run inherits nothing", 
 		const again = await world.start(node, "k");
 		expect(again.token).toBeGreaterThan(last.token);
 		expect(again.head.generation).toBeGreaterThan(last.head.generation!);
+	}));
+
+it("runs with long streams are pruned few at a time, so that no statement reaches its timeout", () =>
+	simulate(async (world, pass) => {
+		const node = await world.node();
+		for (const length of [11_000, 6_000, 6_000, 1]) {
+			const attempt = await world.start(node);
+			const items = Array.from({ length }, (_, offset) => ({ offset, bytes: bytesOf("") }));
+			await node.store.addOutput(attempt.id, attempt.token, "stream", items);
+			await attempt.complete();
+		}
+		using clear = vi.spyOn(RunItems.prototype, "clear");
+		await pass(8 * DAY, node);
+		expect(await world.ids("completed")).toEqual([]);
+		expect(clear.mock.calls.flatMap(([runs]) => runs.length || [])).toEqual([1, 1, 2]);
 	}));
 
 it("a run that a parent has got by its key is retained for that parent, whoever has stored it", () =>

@@ -205,6 +205,16 @@ it("exchanges and lookups by key read no more rows than they need, whatever the 
 	expect((await sql(counts))[0]!.read).toBeLessThan(1_000);
 });
 
+it("one exchange prunes only a few runs that have long streams", async () => {
+	const link = await openLink(address);
+	await sql(`INSERT INTO ${schema}.runs (id, state, due, since, queue, priority, owner, token, signals, waiters, head)
+		SELECT n, 4, 1, 0, '', 0, '', 0, 0, '', '{}' FROM generate_series(1, 5) AS n`);
+	await sql(`INSERT INTO ${schema}.items (run, kind, number, since, head)
+		SELECT seq, 7, n, 0, '' FROM ${schema}.runs, generate_series(1, 4000) AS n`);
+	expect(await link.exchange({ ...adding([]), prunes: true })).toMatchObject({ hasExpired: true });
+	expect(await sql(`SELECT count(*)::int FROM ${schema}.items`)).toEqual([{ count: 12_000 }]);
+});
+
 it("a request sees every committed run of a long inbox, and runs keep their order", async () => {
 	const link = await openLink(address);
 	const runs = Array.from({ length: 1_100 }, (_, at) => runOf(`${at}`));
