@@ -200,6 +200,30 @@ it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replac
 	await store.close();
 });
 
+it.for(["Redis", "PostgreSQL"])("%s: a store closes although a request gets no response", async (kind, context) => {
+	const server = kind === "Redis" ? redis : postgres;
+	if (server.missing) context.skip(server.missing);
+	const [proxy, clock] = [await proxyOf(server.uri), createVirtualClock()];
+	const store = await (kind === "Redis" ? openRedisStore(proxy.uri, clock) : openDatabaseStore(proxy.uri));
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+	onTestFinished(() => void vi.useRealTimers());
+	const dropped = proxy.silence();
+	const failure = store.load("silent").catch((error) => error);
+	await dropped;
+	const closed = store.close();
+	clock.advance(RESPONSE_TIMEOUT);
+	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
+	expect(String(await failure)).toMatch(/no response within 20 s|read timeout/);
+	await closed;
+});
+
+it("Redis: a save in flight gets its response before the store closes", async (context) => {
+	if (redis.missing) context.skip(redis.missing);
+	const store = await openRedisStore(redis.uri);
+	const [revision] = await Promise.all([store.save("last", Buffer.from("one"), 0), store.close()]);
+	expect(revision).toBeGreaterThan(0);
+});
+
 /** The milliseconds until the next keep-alive probe of each open connection to the server. Infinity if it has no such timer. */
 async function keepAliveTimers(uri: string): Promise<number[]> {
 	const [ESTABLISHED, KEEP_ALIVE, TICK_MS] = ["01", "02", 10];

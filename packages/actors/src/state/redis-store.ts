@@ -124,7 +124,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 	};
 	let opened = connect();
 	await opened;
-	const send = async (args: readonly (string | Uint8Array)[], isRetry = false): Promise<unknown> => {
+	const attempt = async (args: readonly (string | Uint8Array)[], isRetry = false): Promise<unknown> => {
 		const before = opened;
 		const isReady = await before.then(
 			(client) => client.isReady,
@@ -143,8 +143,14 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 				// The other commands in flight still get their responses, or their errors.
 				client.close().catch(() => undefined);
 			}
-			return send(args, true);
+			return attempt(args, true);
 		}
+	};
+	const inFlight = new Set<Promise<unknown>>();
+	const send = (args: readonly (string | Uint8Array)[]): Promise<unknown> => {
+		const response = attempt(args).finally(() => inFlight.delete(response));
+		inFlight.add(response);
+		return response;
 	};
 	// An ACL may forbid `INFO`, which the store does not need. Any other fault shows in the next command.
 	warnOfEviction(address, String(await send(["INFO", "memory"]).catch(() => "")));
@@ -169,8 +175,10 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 			} while (cursor !== "0");
 		},
 		async close() {
+			// The client's own `close` never resolves if a response does not come. These requests have a timeout.
+			await Promise.allSettled(inFlight);
 			const client = await opened.catch(() => undefined);
-			if (client?.isReady) await client.close();
+			if (client?.isOpen) client.destroy();
 		},
 	};
 }
