@@ -40,6 +40,7 @@ function remindersOf(identity: StoreIdentity) {
 			const shard = new ReminderShard(pageOf(actor).shard, {
 				stored,
 				clock: createVirtualClock(),
+				failing: new Set(),
 				self: () => "node",
 				owns: () => true,
 				mayFire: () => true,

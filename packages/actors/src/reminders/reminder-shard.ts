@@ -5,11 +5,11 @@
  * R2  a node stores a lease, and renews it while the method runs. So no other node calls it, not even one that sees other members. If the
  *     node is gone, another one calls the method after `LEASE_MS`.
  * R3  a reminder that was replaced or cancelled is not in the store any more, and no method is called for it.
- * R4  a page that cannot be read or written is retried, and does not hold up the other pages.
+ * R4  a page or index that cannot be read or written is retried, and does not hold up the other pages.
  */
 import { type Clock, errorMessage, realDate, type Timer, wait } from "@skein/kernel";
 import { postponed, RETRY_MS, warn } from "./reminder-delivery.js";
-import { earliestOf, nameOfPage, type Page, type StoredReminder } from "./reminder-record.js";
+import { earliestOf, nameOfIndex, nameOfPage, type Page, type StoredReminder } from "./reminder-record.js";
 import type { StoredReminders } from "./stored-reminders.js";
 
 const LEASE_MS = 60_000;
@@ -19,12 +19,14 @@ export const POLL_MS = 20_000;
 const SOON_MS = 50;
 /** How many methods of one shard are called at the same time. */
 const MAX_CALLS = 100;
-/** The node warns when a page has failed in this many polls in a row. */
+/** The node warns when a record has failed in this many polls in a row. */
 const WARN_AFTER_POLLS = 3;
 
 export interface ShardOptions {
 	readonly stored: StoredReminders;
 	readonly clock: Clock;
+	/** The shards of this node whose polls keep failing. Only the first one warns, because an outage of the store affects all. */
+	readonly failing: Set<number>;
 	/** The instance of this node. */
 	self(): string;
 	/** Whether it is this node's job to fire the reminders that the shard has in that version. */
@@ -100,15 +102,24 @@ export class ReminderShard {
 		this.#changed.clear();
 		const [ownsFirst, ownsSecond] = [owns(shard, 1), owns(shard, 2)];
 		const busy = new Set(Array.from(this.#calls.values(), ({ bucket }) => bucket));
-		if (this.#isClosed || !(ownsFirst || ownsSecond || busy.size > 0)) return undefined;
+		if (this.#isClosed || !(ownsFirst || ownsSecond || busy.size > 0)) {
+			this.#report(undefined);
+			return undefined;
+		}
 		const now = realDate();
 		for (const [bucket, until] of this.#idleUntil)
 			if (until <= now || until > now + POLL_MS) this.#idleUntil.delete(bucket);
-		const entries = ownsSecond ? await stored.index(shard) : [];
+		let failure: string | undefined;
+		const noteFailure = (record: string, error: unknown): [] => {
+			failure ??= `${record} of the actor store: ${errorMessage(error)}`;
+			return [];
+		};
+		const entries = ownsSecond
+			? await stored.index(shard).catch((error) => noteFailure(nameOfIndex(shard), error))
+			: [];
 		const due = entries.filter((entry) => entry[1] <= now).sort((one, other) => one[1] - other[1]);
 		const stamps = new Map<Bucket, number>(due.map(([bucket, , stamp]) => [bucket, stamp]));
 		let next = Math.min(now + POLL_MS, ...entries.flatMap(([, at]) => (at > now ? [at] : [])));
-		let failure: string | undefined;
 		for (const bucket of new Set([...(ownsFirst ? [undefined] : []), ...stamps.keys(), ...busy])) {
 			if (this.#isClosed) break;
 			if (this.#calls.size >= MAX_CALLS && !busy.has(bucket)) continue;
@@ -116,14 +127,22 @@ export class ReminderShard {
 			try {
 				next = Math.min(next, this.#idleUntil.get(bucket) ?? (await this.#visit(bucket, isOwner, stamps.get(bucket))));
 			} catch (error) {
-				failure ??= `${nameOfPage(this.#pageOf(bucket))} of the actor store: ${errorMessage(error)}`;
-				next = Math.min(next, realDate() + RETRY_MS);
+				noteFailure(nameOfPage(this.#pageOf(bucket)), error);
 			}
 		}
+		this.#report(failure);
+		return failure === undefined ? next : Math.min(next, realDate() + RETRY_MS);
+	}
+
+	#report(failure: string | undefined): void {
+		const { failing } = this.#options;
 		this.#failedPolls = failure === undefined ? 0 : this.#failedPolls + 1;
-		if (this.#failedPolls === WARN_AFTER_POLLS)
-			warn(`cannot read or write the record ${failure}; its reminders do not fire until that succeeds`);
-		return next;
+		if (this.#failedPolls < WARN_AFTER_POLLS) failing.delete(this.#shard);
+		else {
+			if (failing.size === 0)
+				warn(`cannot read or write the record ${failure}; its reminders do not fire until that succeeds`);
+			failing.add(this.#shard);
+		}
 	}
 
 	/** Fires what is due in one page, and renews its leases. Resolves with the time at which it must be read again. */

@@ -50,6 +50,7 @@ export class ReminderWaker implements Waker {
 		const options: ShardOptions = {
 			stored,
 			clock: this.#clock,
+			failing: new Set(),
 			self: () => this.#nodes[1].self,
 			owns: (shard, version) => this.#owners(version)(shard) === this.#nodes[1].self,
 			// A program without nodes does not wake actors of other programs that have the same store.
