@@ -43,6 +43,7 @@ it.each([
 	["jsonl", [1, undefined], "JSON can represent"],
 	["csv", [{ a: 1 }, { b: 2 }], 'no "b"'],
 	["jsonl", [{ a: Promise.resolve() }], "Promise] would lose its contents"],
+	["jsonl", [{ a: new Set([1]).values() }], "Set Iterator] would lose its contents"],
 	["jsonl", [[new Date(Number.NaN)]], "a date is invalid"],
 	[
 		"jsonl",

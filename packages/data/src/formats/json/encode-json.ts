@@ -26,8 +26,13 @@ function isPlain(value: unknown, depth: number): boolean {
 	if (depth === 0) return false;
 	if (Array.isArray(value)) return value.every((item) => isPlain(item, depth - 1));
 	if (value.constructor !== Object) return isDate(value) && !Number.isNaN(value.getTime());
-	for (const name in value) if (!isPlain((value as Record<string, unknown>)[name], depth - 1)) return false;
-	return true;
+	let hasProperties = false;
+	for (const name in value) {
+		if (!isPlain((value as Record<string, unknown>)[name], depth - 1)) return false;
+		hasProperties = true;
+	}
+	// On Node.js 20, the constructor of an iterator is `Object` too.
+	return hasProperties || !(Symbol.toStringTag in value);
 }
 
 /** @param value the result of `toJSON`, if the original has that method */
