@@ -103,6 +103,11 @@ it.each(["jsonl", "csv", "parquet"] as const)("writes the contents of collection
 	expect(rows).toEqual([{ a: format === "csv" ? JSON.stringify(json) : json }]);
 });
 
+it("keeps a key `__proto__` in a JSON column of Parquet", async () => {
+	const json = '[{"a":{"__proto__":{"x":1},"b":2}},{"a":"text"},{"a":null}]';
+	expect(JSON.stringify((await read("parquet", await write("parquet", JSON.parse(json)))).rows)).toBe(json);
+});
+
 it("gives each Parquet row its own objects, although equal values are stored once", async () => {
 	const path = await write("parquet", Array(50).fill({ d: new Date(5), y: Uint8Array.of(1), j: [1] }));
 	const { rows } = await read("parquet", path);

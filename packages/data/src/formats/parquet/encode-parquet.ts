@@ -35,7 +35,8 @@ export async function* encodeParquet(
 	for await (const rows of rowGroups(batches, options.columns && columns)) {
 		if (options.columns === undefined) inferColumns(rows, columns);
 		if (columns.size === 0) throw unwritable("writeParquet needs at least one column", rows[0]);
-		writer.schema = schemaOf(columns);
+		// The library's JSON encoder rounds bigints and drops a key `__proto__`. It gets text, and the footer says JSON.
+		writer.schema = schemaOf(new Map(Array.from(columns, ([name, type]) => [name, type === "json" ? "string" : type])));
 		const columnData = Array.from(columns, ([name, type]) => sourceOf(name, valuesOf(rows, name, type)));
 		await writer.write({ columnData, rowGroupSize: rows.length });
 		yield output.getBytes();
@@ -126,8 +127,10 @@ function valuesOf(rows: readonly Row[], name: string, type: StoredType): unknown
 		const value = type === "bigint" && Number.isSafeInteger(given) ? BigInt(given as number) : given;
 		const found = typeOf(value);
 		if (found === undefined) return null;
-		// The library would round bigints, and write a typed array as an object.
-		if (type === "json") return JSON.parse(toJson(value, row) ?? "null");
+		if (type === "json") {
+			const json = toJson(value, row) ?? "null";
+			return json === "null" ? null : json;
+		}
 		if (found !== type)
 			throw unwritable(
 				`writeParquet: the column "${name}" has the type ${type}, not ${found}; convert the value, or set \`columns\``,
