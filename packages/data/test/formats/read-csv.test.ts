@@ -93,6 +93,11 @@ describe("CSV as people save it", () => {
 		expect(await rowsOf(content, options)).toEqual(rows);
 	});
 
+	it.each([5, 150])("does not take a header that begins with # for a comment above %i rows", async (length) => {
+		const rows = Array.from({ length }, (_, id) => ({ "#id": String(id), tags: "a|b|c" }));
+		expect(await rowsOf(`#id,tags\n${rows.map((row) => Object.values(row).join()).join("\n")}`)).toEqual(rows);
+	});
+
 	it("finds the separator of a file without a header, or asks for it", async () => {
 		const long = "x\n".repeat(20_000);
 		expect(await rowsOf(`1;"${long}"\n`, { header: false })).toEqual([{ column1: "1", column2: long }]);

@@ -197,7 +197,8 @@ function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
 		const fields = scanner.fields.slice(0, scanner.count);
 		const width = fields.findLastIndex((field) => field.trim() !== "") + 1;
 		rows.push({ fields, width, end: scanner.position, followsBlank, isMalformed: scanner.isMalformed });
-		if (!isComment(rows.at(-1)!)) count++;
+		// Such a row may be a comment for one separator and the header for another. Both must be ranked by the same lines.
+		if (!fields[0]!.startsWith("#")) count++;
 	}
 	// Without a header, rows of empty fields may be all that shows the number of columns.
 	if (rows.length === 0 && !scanner.isOpen)
