@@ -1,4 +1,5 @@
 /** The errors and log lines that describe what happened to an actor in its thread. */
+import { ByteWriter, decodeError, defaultCodecLimits, encodeError } from "@skein/codec";
 import { errorMessage, SkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
@@ -27,6 +28,25 @@ export function logCrash(actor: Ended, task: RunningTask): void {
 	const { error } = actor.outcome;
 	const what = actor.isStopping ? "did not stop cleanly" : "crashed";
 	task.enter(() => console.error("skein: the actor %s %s:", describeActor(actor), what, error));
+}
+
+/** Leaves room for the values that contain the error. */
+const ERROR_LIMITS = { ...defaultCodecLimits, maxDepth: defaultCodecLimits.maxDepth / 2 };
+
+/**
+ * Returns the end with its error as the caller of a task would get it: what cannot be sent is replaced by a note. An end travels as a
+ * value, and one that the codec refuses would end the session with all its actors.
+ */
+export function sendableEnd(end: ActorEnd): ActorEnd {
+	if (end.error === undefined) return end;
+	const writer = new ByteWriter(512);
+	encodeError(writer, end.error, ERROR_LIMITS);
+	try {
+		return { ...end, error: decodeError(writer.bytes, 0, writer.position) };
+	} catch {
+		// The `read` of a class has thrown, for example.
+		return { ...end, error: new Error(errorMessage(end.error)) };
+	}
 }
 
 /** @param method undefined for a timer callback */

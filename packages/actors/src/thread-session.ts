@@ -13,7 +13,7 @@ import {
 	type Vacated,
 } from "./actor-call.js";
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
-import { logCrash } from "./cell-errors.js";
+import { logCrash, sendableEnd } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
 import { doubt } from "./identity/doubts.js";
 import { recordEnd } from "./identity/early-crashes.js";
@@ -78,7 +78,7 @@ export class ThreadSession implements CellOwner {
 		const isPlain = end.reason === "stopped" && end.error === undefined && !leaves && next === undefined;
 		if (isPlain && tells === undefined && node === this.home) return id;
 		const more = { ...(leaves && { leaves }), ...(next !== undefined && { replaced: next.why }) };
-		return { actor: id, end, ...more, ...(tells && { tells }) };
+		return { actor: id, end: sendableEnd(end), ...more, ...(tells && { tells }) };
 	}
 
 	/** Yields the exits of the actors until `task` is aborted. The first list is empty and signals that the session has started. */

@@ -41,6 +41,17 @@ class Guest {
 	}
 }
 
+/** Fails like an HTTP client, whose errors hold the whole request. */
+@actor
+class Fetcher {
+	start(): void {}
+	[Symbol.dispose](): void {
+		const request = { url: "/rooms", retry: () => undefined, response: {} };
+		request.response = { request };
+		throw Object.assign(new Error("the request has failed"), { request });
+	}
+}
+
 let cluster: TestCluster;
 beforeEach(() => {
 	cluster = createTestCluster({ nodes: 2, seed: 9 });
@@ -104,4 +115,20 @@ it("a child that stops itself comes back if it is permanent, and stays away if i
 	expect(await a.work()).toBe("done");
 	await stopActor(team);
 	expect(log.filter((line) => line.endsWith("comes"))).toEqual(["a comes", "b comes", "a comes"]);
+});
+
+it("an error with a field that cannot be sent reaches its watcher, and does not end the other actors of its thread", async () => {
+	const print = vi.spyOn(console, "error").mockImplementation(() => undefined);
+	const here = cluster.program.place().onNode("node-1");
+	const guests = Array.from({ length: 8 }, () => run(() => here.spawnActor(Guest)));
+	const fetcher = run(() => here.spawnActor(Fetcher));
+	await Promise.all([fetcher.start(), ...guests.map((guest) => guest.beside(0))]);
+	const end = watchActor(fetcher).next();
+	await stopActor(fetcher);
+	print.mockRestore();
+	expect((await end).value).toMatchObject({
+		reason: "crashed",
+		error: { message: "the request has failed", request: { url: "/rooms" } },
+	});
+	for (const guest of guests) expect(await guest.beside(0)).toBe("done");
 });
