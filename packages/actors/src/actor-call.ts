@@ -19,7 +19,8 @@ export type ActorHead =
 			session: string,
 			generation: number,
 			mayRestart?: boolean,
-			predecessors?: readonly Predecessor[],
+			predecessors?: readonly Predecessor[] | undefined,
+			epoch?: number | undefined,
 	  ]
 	/** Creates the first instances of several actors. Only the home on the same node sends this and the next. */
 	| readonly ["makeAll", session: string, actors: readonly NewActor[]]
@@ -180,6 +181,8 @@ export interface ActorExit {
 	readonly replaced?: string;
 	/** Set if a spawned actor that may restart has tells in flight. Releases before 0.4.0 neither set nor read it. */
 	readonly tells?: TellsLeft;
+	/** The one with which the instance was created. See `HomeActor`. */
+	readonly epoch?: number;
 }
 
 /** A thread reports a plain stop to a home on its own node as the id of the actor, which is much cheaper to send. */

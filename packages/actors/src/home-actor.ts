@@ -53,6 +53,11 @@ export class HomeActor {
 	readonly isAwaited: boolean;
 	/** The number of instances that the actor has had. */
 	generation = 0;
+	/**
+	 * Tells the exit of its instance from that of a killed activation with the same id, which its thread may report much later. Set only for
+	 * a keyed actor, whose thread is on the home's node, and only once the home has killed one.
+	 */
+	epoch: number | undefined = undefined;
 	/** Set if the instance ended before its thread had reported that it was created. */
 	earlyExit: { readonly end: ActorEnd; readonly replaced: string | undefined } | undefined = undefined;
 	/** True if the thread of the last instance holds the mailbox for the next one. */
@@ -97,6 +102,13 @@ export class HomeActor {
 	/** True if another instance follows one that leaves a draining node. */
 	get outlivesDrain(): boolean {
 		return this.isReplaceable && !this.hasStrictSupervisor && this.budget?.allowsRestarts !== false;
+	}
+
+	/** Called before a thread is asked to create the next instance. */
+	beginInstance(epoch: number | undefined): void {
+		this.earlyExit = undefined;
+		this.generation += 1;
+		if (!this.isAwaited) this.epoch = epoch;
 	}
 
 	enter(phase: Phase): void {

@@ -51,6 +51,8 @@ export class HomeInstances {
 	/** The classes for which the scheduler has chosen this node without options. Batches need not ask again while it has no choice. */
 	readonly #ranHere = new WeakSet<RegisteredFunction>();
 	#sessionCount = 0;
+	/** How many keyed actors were killed. Undefined if none was. */
+	#epoch: number | undefined;
 	/** The entry of `#sessions` that was used last. */
 	#last: Session | undefined;
 
@@ -86,19 +88,19 @@ export class HomeInstances {
 		const local = node === home ? hints : undefined;
 		const session = node === undefined ? actor.session! : this.#sessionAt(node, entry, local?.threads);
 		actor.session = session;
-		actor.earlyExit = undefined;
-		actor.generation += 1;
+		actor.beginInstance(this.#epoch);
 		session.actors.add(actor);
 		let isOpen = false;
 		try {
 			await session.opened;
 			isOpen = true;
-			const { request, generation, isReplaceable, args } = actor;
+			const { request, generation, isReplaceable, args, epoch } = actor;
 			if (local?.isBatched === true) await session.batchesOf(entry.fn).make([request.id, isReplaceable, ...args]);
 			else {
 				const head = ["make", request.id, session.id, generation, isReplaceable] as const;
 				const predecessors = this.#predecessors.of(actor);
-				await session.ask(entry.fn, predecessors === undefined ? head : [...head, predecessors], ...args);
+				const isShort = predecessors === undefined && epoch === undefined;
+				await session.ask(entry.fn, isShort ? head : [...head, predecessors, epoch], ...args);
 			}
 		} catch (error) {
 			// The thread has refused those messages.
@@ -139,6 +141,7 @@ export class HomeInstances {
 	abandon(actor: HomeActor, move?: PlannedMove): void {
 		const { session } = actor;
 		if (session === undefined) return;
+		if (!actor.isAwaited) this.#epoch = (this.#epoch ?? 0) + 1;
 		const killed = session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock);
 		move?.countKill(actor.request.entry, killed);
 		void killed.then(() => {
@@ -253,9 +256,9 @@ export class HomeInstances {
 		if (earlyExit !== undefined) this.#ended(actor, earlyExit.end, earlyExit.replaced);
 	}
 
-	#onExit({ node, key }: Session, { actor: id, end, leaves, replaced, tells }: ActorExit): void {
+	#onExit({ node, key }: Session, { actor: id, end, leaves, replaced, tells, epoch }: ActorExit): void {
 		const actor = this.#options.find(id);
-		if (actor === undefined) return;
+		if (actor === undefined || actor.epoch !== epoch) return;
 		if (tells !== undefined) this.#predecessors.add(actor, { node, key, ...tells });
 		const isLost = leaves === true && actor.phase === "running" && actor.mayRestart;
 		this.#ended(actor, isLost ? DRAINED : end, replaced);

@@ -231,7 +231,7 @@ function make(
 	args: unknown[],
 	isRetry = false,
 ): Promise<void> | undefined {
-	const { 1: id, 2: name, 3: generation, 4: mayRestart = false, 5: predecessors } = head;
+	const { 1: id, 2: name, 3: generation, 4: mayRestart = false, 5: predecessors, 6: epoch } = head;
 	const session = sessionsOf(task).get(name);
 	if (session === undefined) throw actorGone(id);
 	const isIdentity = identityOf(id) !== undefined;
@@ -241,6 +241,7 @@ function make(
 	const cell = awaited?.isStarting === true ? awaited : new ActorCell(options);
 	new ActorTurn(cell, task);
 	cell.generation = generation;
+	if (epoch !== undefined) session.epochs.set(cell, epoch);
 	if (predecessors !== undefined) holdMessages(cell, predecessors);
 	try {
 		const hooks = construct(cell, () => (isIdentity ? activateInstance(of, cell, args as never) : new of(...args)));

@@ -29,6 +29,8 @@ export class ThreadSession implements CellOwner {
 	readonly key: number;
 	readonly queuedTells: Int32Array | undefined;
 	readonly starts = new BatchedStarts();
+	/** Each goes back to the home with the exit. See `HomeActor`. */
+	readonly epochs: WeakMap<ActorCell, number> = new WeakMap();
 	/** All actors of this node that live in the thread, by their ids. */
 	readonly #all: Map<string, ActorCell>;
 	readonly #cells = new Set<ActorCell>();
@@ -73,12 +75,20 @@ export class ThreadSession implements CellOwner {
 		if (this.#exits.length === 1) this.#wake();
 	}
 
-	#exitOf({ id, node }: ActorCell, end: ActorEnd, next: NextCell | undefined, leaves: boolean): SentExit {
+	#exitOf(cell: ActorCell, end: ActorEnd, next: NextCell | undefined, leaves: boolean): SentExit {
+		const { id, node } = cell;
+		const epoch = this.epochs.get(cell);
 		const tells = identityOf(id) === undefined ? findTellsLeft(id, this.#task.clock) : undefined;
 		const isPlain = end.reason === "stopped" && end.error === undefined && !leaves && next === undefined;
-		if (isPlain && tells === undefined && node === this.home) return id;
+		if (isPlain && tells === undefined && epoch === undefined && node === this.home) return id;
 		const more = { ...(leaves && { leaves }), ...(next !== undefined && { replaced: next.why }) };
-		return { actor: id, end: sendableEnd(end), ...more, ...(tells && { tells }) };
+		return {
+			actor: id,
+			end: sendableEnd(end),
+			...more,
+			...(tells && { tells }),
+			...(epoch !== undefined && { epoch }),
+		};
 	}
 
 	/** Yields the exits of the actors until `task` is aborted. The first list is empty and signals that the session has started. */

@@ -1,13 +1,13 @@
 // Tests the tells of actors whose thread is replaced, blocked or dead. That needs real threads.
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { actorOf, createRuntime, stopActor } from "skein";
+import { actorOf, createRuntime, killActor, stopActor, tell, watchActor } from "skein";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 import { add } from "../fixtures/functions.js";
-import { Ledger, Till } from "../fixtures/tills.js";
+import { Ledger, Till, Turnstile } from "../fixtures/tills.js";
 
 it("the next activation does not overtake the tells in flight of a recycled thread", async () => {
 	await using node = await createRuntime({
@@ -30,6 +30,28 @@ it("the next activation does not overtake the tells in flight of a recycled thre
 		await program.changeNode("shop", { setLabels: { printer: "yes" } });
 		await expect.poll(() => ledger.read(), { timeout: 60_000 }).toHaveLength(2);
 		expect(await ledger.read()).toEqual(["first", "second"]);
+	});
+});
+
+it("the late end of an activation that was killed in a blocked thread does not end the next one", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 2 }, actors: { store: "memory:" } });
+	await runtime.run(async () => {
+		// Actors take the threads in turn.
+		const [near, far] = [runtime.place().spawnActor(Turnstile), runtime.place().spawnActor(Turnstile)];
+		await Promise.all([near.pass(), far.pass()]);
+		const [gate, words] = [actorOf(Turnstile, "north"), new Int32Array(new SharedArrayBuffer(8))];
+		await gate.pass();
+		const end = watchActor(gate).next();
+		tell(gate).jam(words);
+		await expect.poll(() => Atomics.load(words, 0), { timeout: 60_000 }).toBe(1);
+		killActor(gate);
+		await end;
+		expect(await far.passAt("north")).toBe(1);
+		Atomics.store(words, 1, 1);
+		Atomics.notify(words, 1);
+		// A thread reports its exits in order.
+		await stopActor(near);
+		expect([await gate.pass(), await far.passAt("north")]).toEqual([2, 3]);
 	});
 });
 
