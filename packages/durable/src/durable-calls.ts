@@ -97,8 +97,8 @@ export const durableCalls = {
 		},
 	),
 	retry: distributed({ id: "skein/durable/retry", ...origin }, (id: string): Promise<void> => {
-		const [caller, at] = [currentCaller(), realDate()];
-		return use((store) => retryFor(caller, store, id, at));
+		const [caller, at, request] = [currentCaller(), realDate(), {}];
+		return use((store) => retryFor(caller, store, id, at, request));
 	}),
 	/** @param waiter the run in whose step the caller waits */
 	end: distributed(
@@ -204,10 +204,10 @@ export const durableCalls = {
 		(id: string, generation?: number): Promise<RunStatus> =>
 			use(async (store) => (await requireRun(store, id, generation)).status),
 	),
-	cancel: distributed(
-		{ id: "skein/durable/cancel", ...origin },
-		(id: string): Promise<boolean> => use((store) => store.cancel(checkedId(id))),
-	),
+	cancel: distributed({ id: "skein/durable/cancel", ...origin }, (id: string): Promise<boolean> => {
+		const request = {};
+		return use((store) => store.cancel(checkedId(id), false, request));
+	}),
 };
 
 function forwardRest(id: string, rests: boolean, to: true | string): Promise<string | undefined> {

@@ -72,8 +72,10 @@ function viewOf(run: FoundRun): RunView {
 export const changeRun = distributed(
 	{ id: "skein/durable/change", ...service },
 	async (id: string, how: "retry" | "cancel"): Promise<void> => {
-		const [caller, at] = [currentCaller(), realDate()];
-		await ask<unknown>((store) => (how === "retry" ? retryFor(caller, store, id, at) : store.cancel(checkedId(id))));
+		const [caller, at, request] = [currentCaller(), realDate(), {}];
+		await ask<unknown>((store) =>
+			how === "retry" ? retryFor(caller, store, id, at, request) : store.cancel(checkedId(id)),
+		);
 	},
 );
 

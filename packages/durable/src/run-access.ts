@@ -22,9 +22,15 @@ export function checkedRun(caller: Caller, run: NewRun): NewRun {
 }
 
 /** @throws SKEIN_ACCESS_DENIED, SKEIN_DURABLE_UNKNOWN */
-export async function retryFor(caller: Caller, store: RunStore, id: string, at: number): Promise<void> {
+export async function retryFor(
+	caller: Caller,
+	store: RunStore,
+	id: string,
+	at: number,
+	request: object,
+): Promise<void> {
 	caller.checkCall((await requireRun(store, id)).function);
-	await store.retry(id, at);
+	await store.retry(id, at, request);
 }
 
 /** Returns a filter for the runs whose functions the caller may call. */

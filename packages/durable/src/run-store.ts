@@ -27,9 +27,10 @@ export interface RunStore {
 	/**
 	 * Returns false if the run had ended. A failed run is then dismissed. The run's own children are cancelled with it.
 	 * A run with `onCancel` that has begun is woken with `CANCEL_SIGNAL` instead, unless `isForced`.
+	 * @param request an object that only the tries of this request have in common
 	 * @throws SKEIN_DURABLE_UNKNOWN
 	 */
-	cancel(id: string, isForced?: boolean): Promise<boolean>;
+	cancel(id: string, isForced?: boolean, request?: object): Promise<boolean>;
 	/** Wakes a parked run, and sets `worksAside`. Returns false if the run is running, and so cannot be woken yet. */
 	wake(id: string): Promise<boolean>;
 	/**
@@ -40,9 +41,10 @@ export interface RunStore {
 	/**
 	 * Resumes a failed run with all its retries, wakes a sleeping one, or triggers a schedule once.
 	 * @param at when the request was first made, in milliseconds since 1970. A store can recognize a repeated one by it
+	 * @param request see `cancel`
 	 * @throws SKEIN_DURABLE_UNKNOWN for other runs, SKEIN_FUNCTION_OPTIONS if a schedule's `overlap` forbids another run
 	 */
-	retry(id: string, at?: number): Promise<void>;
+	retry(id: string, at?: number, request?: object): Promise<void>;
 	/** Removes the errors of a step, so that it runs again. Returns false if it has none. */
 	retryStep(id: string, step: string): Promise<boolean>;
 	/** While the queue is drained, no node claims a run. */

@@ -17,10 +17,16 @@ import { runSchedule } from "./run-schedule.js";
 import { storedJournal } from "./stream-journal.js";
 import { NOTHING } from "./streams.js";
 
+/** The record that a request has begun to change. After an outage the request comes again, and may have had its effect (rule S4). */
+const changing = new WeakMap<object, Located>();
+
 export const runControl = {
 	/** @throws SKEIN_DURABLE_UNKNOWN */
-	async cancel(queue: RunQueue, id: string, isForced = false): Promise<boolean> {
-		return cancel(queue, await requireRun(queue, id), isForced);
+	async cancel(queue: RunQueue, id: string, isForced = false, request: object = {}): Promise<boolean> {
+		const run = await requireRun(queue, id);
+		const hasCancelled = changing.has(request) && run.head.status === "cancelled";
+		if (isOpen(run)) changing.set(request, run);
+		return (await cancel(queue, run, isForced)) || hasCancelled;
 	},
 
 	async wake(queue: RunQueue, id: string): Promise<boolean> {
@@ -55,9 +61,11 @@ export const runControl = {
 		}),
 
 	/** @throws SKEIN_DURABLE_UNKNOWN unless the run has failed or sleeps */
-	async retry(queue: RunQueue, id: string, at = realDate()): Promise<void> {
+	async retry(queue: RunQueue, id: string, at = realDate(), request: object = {}): Promise<void> {
+		const earlier = changing.get(request);
+		if (earlier !== undefined) return finishRetry(queue, earlier);
 		const failed = isRunId(id) ? await findIn(queue, "failed", id) : undefined;
-		if (failed !== undefined && (await resume(queue, failed))) return;
+		if (failed !== undefined && (await resume(queue, failed, request))) return;
 		const sleeping = isRunId(id) ? await findIn(queue, "waits", id) : undefined;
 		if (sleeping === undefined || sleeping.head.claim !== undefined)
 			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, {
@@ -66,6 +74,7 @@ export const runControl = {
 		const { head, body } = sleeping;
 		if (head.cron !== undefined)
 			return runSchedule.trigger(queue, id, { head: { ...head, cron: head.cron }, body }, at);
+		changing.set(request, sleeping);
 		await wakeNow(queue, sleeping);
 	},
 
@@ -157,8 +166,14 @@ export async function wakeForMissedCancel(queue: RunQueue, id: string): Promise<
 const wakeNow = (queue: RunQueue, { id, head, body, sequence }: Located): Promise<number | undefined> =>
 	queue.put("waits", id, writeRecord({ ...head, due: realDate() }, body), { sequence, rank: rankOf(head) });
 
+/** Does the rest of an interrupted retry. If the record is gone or replaced, the run has continued, and is left alone. */
+async function finishRetry(queue: RunQueue, record: Located): Promise<void> {
+	if (record.stream === "waits") await wakeNow(queue, record);
+	else if ((await queue.find("failed", record.id))?.sequence === record.sequence) await resume(queue, record);
+}
+
 /** Lets a failed run continue with all its retries. Returns false if it has not failed yet, or has ended in another way since. */
-async function resume(queue: RunQueue, failed: Located): Promise<boolean> {
+async function resume(queue: RunQueue, failed: Located, request: object = {}): Promise<boolean> {
 	const { id, body } = failed;
 	// The record of its last attempt may still be there, and would keep the new one out.
 	const last = await Promise.all([findIn(queue, "runs", id), findIn(queue, "waits", id)]);
@@ -175,6 +190,7 @@ async function resume(queue: RunQueue, failed: Located): Promise<boolean> {
 	await runEnds.removeCopy(queue, id);
 	const { failures, attempts, errors, lost, problem, needsNode, hasOwnKey, claim, woke, due, isParked, ...head } =
 		failed.head;
+	changing.set(request, failed);
 	await runSchedule.once(queue, id, { head: { ...head, attempts: 0 }, body });
 	await queue.remove("failed", failed);
 	return true;

@@ -75,8 +75,8 @@ export class StreamStore implements Contract.RunStore {
 		return withCallId(run, (call) => addRun(this.queue, call));
 	}
 
-	cancel(id: string, isForced = false): Promise<boolean> {
-		return runControl.cancel(this.queue, id, isForced);
+	cancel(id: string, isForced = false, request?: object): Promise<boolean> {
+		return runControl.cancel(this.queue, id, isForced, request);
 	}
 
 	wake(id: string): Promise<boolean> {
@@ -87,8 +87,8 @@ export class StreamStore implements Contract.RunStore {
 		return runControl.signal(this.queue, id, signal);
 	}
 
-	retry(id: string, at?: number): Promise<void> {
-		return runControl.retry(this.queue, id, at);
+	retry(id: string, at?: number, request?: object): Promise<void> {
+		return runControl.retry(this.queue, id, at, request);
 	}
 
 	async retryStep(id: string, step: string): Promise<boolean> {

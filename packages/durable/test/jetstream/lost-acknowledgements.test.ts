@@ -7,7 +7,7 @@ import type { RunQueue } from "../../src/jetstream/run-queue.js";
 import type { StreamName } from "../../src/jetstream/streams.js";
 import { runId } from "../../src/run-records.js";
 import type { NewRun } from "../../src/run-store.js";
-import { NEVER, NOTHING, openNats } from "./open-nats.js";
+import { HOUR, NEVER, NOTHING, openNats } from "./open-nats.js";
 
 /** Lets the request fail after the server has stored its first write to the stream. */
 async function loseResponse(queue: RunQueue, stream: StreamName, request: () => Promise<unknown>): Promise<void> {
@@ -97,3 +97,51 @@ it.for([
 		expect(await queue.list("runs", 9)).toHaveLength(1);
 	},
 );
+
+it("a repeated cancel says that it has cancelled the run, and the next one does not", async (context) => {
+	const { queue, store, add } = await openNats(context);
+	const [id, request] = [await add("order"), {}];
+	await loseResponse(queue, "ends", () => store.cancel(id, false, request));
+	expect([await store.cancel(id, false, request), await store.cancel(id, false, {})]).toEqual([true, false]);
+});
+
+it("a repeated retry resumes a failed run once, whatever has become of it", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const [id, node] = [await add("order"), await startNode()];
+	const first = (await node.begin()).run;
+	await first.fail(first.head, NOTHING).then(() => first.release());
+	const [request, next] = [{}, {}];
+	await loseResponse(queue, "runs", () => store.retry(id, 0, request));
+	const second = (await node.begin()).run;
+	await second.fail(second.head, NOTHING).then(() => second.release());
+	await store.retry(id, 0, request);
+	expect((await store.find(id))!.status).toBe("failed");
+
+	await loseResponse(queue, "runs", () => store.retry(id, 0, next));
+	await (await node.begin()).run.complete(NOTHING, false);
+	await store.retry(id, 0, next);
+	expect(await queue.list("failed", 9)).toEqual([]);
+	await expect(store.retry(id, 0, {})).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
+});
+
+it("a repeated retry resumes the run if the first try has not stored it", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const [id, request] = [await add("order"), {}];
+	const { run } = await (await startNode()).begin();
+	await run.fail(run.head, NOTHING).then(() => run.release());
+	vi.spyOn(queue, "put").mockRejectedValueOnce(new Error("the connection was closed"));
+	await expect(store.retry(id, 0, request)).rejects.toThrow("closed");
+	await store.retry(id, 0, request);
+	expect(await queue.list("runs", 9)).toHaveLength(1);
+});
+
+it("a repeated retry of a sleeping run does not end its next sleep", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const [id, request] = [await add("order", {}, { delay: HOUR }), {}];
+	await loseResponse(queue, "waits", () => store.retry(id, 0, request));
+	const { run } = await (await startNode()).begin();
+	await run.sleep(run.head, HOUR);
+	const { due } = (await store.find(id))!;
+	await store.retry(id, 0, request);
+	expect(await store.find(id)).toMatchObject({ status: "sleeping", due });
+});

@@ -124,11 +124,11 @@ const VERBS: Readonly<Record<string, (request: VerbRequest) => Promise<Later | u
 	},
 	async retry({ store, id, step }) {
 		if (step !== undefined) await retryStep(store, id, step);
-		await store.retry(id);
+		await store.retry(id, undefined, {});
 		print(`${id}: retry scheduled`);
 	},
 	async cancel({ store, id, force }) {
-		if (!(await store.cancel(id, force))) print(`${id}: already finished`);
+		if (!(await store.cancel(id, force, {}))) print(`${id}: already finished`);
 		else if ((await requireRun(store, id)).status === "cancelled") print(`${id}: cancelled`);
 		else print(`${id}: asked to cancel; it undoes its work first, unless you add --force`);
 	},
