@@ -10,15 +10,18 @@ const ID = "a".repeat(64);
 const OUTAGE = new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "the server restarts");
 
 /** A store with one sleeping run. `methods` are those of all connections, and `run` returns what a command prints. */
-async function prepare(): Promise<{ methods: RunStore; run: (...args: string[]) => Promise<unknown[]> }> {
+async function prepare(
+	more = {},
+): Promise<{ opened: RunStore; methods: RunStore; run: (...args: string[]) => Promise<unknown[]> }> {
 	const store = `memory:${randomUUID()}`;
 	const times = { idle: HOUR, lease: HOUR, keep: HOUR };
 	const connection = openStore({ server: undefined, store, isChosen: true, login: {}, sync: "normal", ...times });
 	onTestFinished(() => connection.close());
 	const opened = await connection.use(async (one) => one);
-	const head = { function: "shop/sell", key: "17", retries: 0 };
+	const head = { function: "shop/sell", key: "17", retries: 0, ...more };
 	await opened.add({ id: ID, head, args: new Uint8Array(), delay: HOUR, aliases: [] });
 	return {
+		opened,
 		methods: Object.getPrototypeOf(opened) as RunStore,
 		async run(...args) {
 			using log = vi.spyOn(console, "log").mockReturnValue();
@@ -44,4 +47,17 @@ it("retry --step resumes the run after an outage that follows the removal of the
 	using _step = vi.spyOn(methods, "retryStep").mockResolvedValueOnce(true);
 	using _retry = vi.spyOn(methods, "retry").mockRejectedValueOnce(OUTAGE);
 	expect(await run("retry", ID, "--step", "charge")).toEqual([`${ID}: retry scheduled`]);
+});
+
+it("retry triggers a schedule once after an outage that follows the commit", async () => {
+	const { opened, methods, run } = await prepare({ cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" } });
+	const { retry } = methods;
+	using _ = vi.spyOn(methods, "retry").mockImplementationOnce(async function (this: RunStore, ...values) {
+		await retry.apply(this, values);
+		const triggered = Date.now();
+		await vi.waitUntil(() => Date.now() > triggered, { interval: 1 });
+		throw OUTAGE;
+	});
+	await run("retry", ID);
+	expect(await opened.count()).toMatchObject({ waiting: 1, sleeping: 1 });
 });

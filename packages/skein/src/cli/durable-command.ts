@@ -9,7 +9,7 @@ import {
 	schemaSql,
 	valueBytes,
 } from "@skein/durable/service";
-import { nearestName } from "@skein/kernel";
+import { nearestName, realDate } from "@skein/kernel";
 import { loadConfig, type ResolvedConfig } from "@skein/runtime/config";
 import { signalValue, undeliveredSignal } from "../internal/dashboard-jobs.js";
 import { chosenRuns, type Filters, idOf, requireMatch } from "./chosen-runs.js";
@@ -124,7 +124,7 @@ const VERBS: Readonly<Record<string, (request: VerbRequest) => Promise<Later | u
 	},
 	async retry({ store, id, step }) {
 		if (step !== undefined) await retryStep(store, id, step);
-		await store.retry(id, undefined, {});
+		await store.retry(id, realDate(), {});
 		print(`${id}: retry scheduled`);
 	},
 	async cancel({ store, id, force }) {
