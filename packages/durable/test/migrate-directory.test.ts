@@ -85,3 +85,12 @@ it("a record that cannot be read is named, and the database stays as it was", ()
 	old.exec(`DELETE FROM records WHERE sequence = ${number}`);
 	expect(Object.values(column(open(), "state")).sort()).toEqual([STATE.waiting, STATE.completed]);
 });
+
+it("a parent is due if a process was killed between storing the end of its child and waking it", () => {
+	const { put, open } = oldDirectory();
+	put("waits", "parent", { ...HEAD, due: FUTURE, isParked: true });
+	put("steps", "parent", { group: "call", name: 0 }, { run: "child", isOwn: true });
+	put("runs", "child", { ...HEAD, parent: "parent" });
+	put("ends", "child", { ...HEAD, status: "completed" });
+	expect(column(open(), `due < ${FUTURE}`).parent).toBe(1);
+});

@@ -5,7 +5,7 @@
 import { type Database, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import { decidingStream, joinRecords, type RunRecords } from "../join-records.js";
 import type { MadeCall, RunHead } from "../run-records.js";
-import { limitKeyOf } from "../sql/run-rows.js";
+import { limitKeyOf, waitersOf } from "../sql/run-rows.js";
 import { ITEM, STATE } from "../sql/tables.js";
 import { readRecord, valueBytes } from "../stored-record.js";
 import { ITEM_COLUMNS } from "../whole-run.js";
@@ -40,6 +40,7 @@ export function migrateDirectory(database: Database, now: number): void {
 	database.prepare("UPDATE settings SET value = ? WHERE name = 'token'").run(String(last?.seq ?? 0));
 	convertRuns(database, now);
 	linkChildren(database);
+	wakeParents(database, now);
 	openQueues(database, now);
 	convertLimits(database);
 	database.exec("INSERT INTO functions (id) SELECT DISTINCT json_extract(head, '$.function') FROM runs");
@@ -114,6 +115,17 @@ function linkChildren(database: Database): void {
 		AND json_extract(items.head, '$.group') = 'call' AND json_extract(items.head, '$.failed') IS NOT 1 ORDER BY items.rowid`;
 	for (const { id, bytes } of pages<OldRow>(database, calls))
 		addWaiter.run(id, (valueBytes.toValue(new Uint8Array(bytes)) as MadeCall).run, id);
+}
+
+/** A process that was killed after it had stored an end has left the run's record behind, and may not have woken the parent. */
+function wakeParents(database: Database, now: number): void {
+	const wake = database.prepare(
+		`UPDATE runs SET due = min(due, ?) WHERE id = ? AND state = ${STATE.sleeping} AND json_extract(head, '$.isParked')`,
+	);
+	const left = `SELECT sequence, records.id, bytes, waiters FROM records CROSS JOIN runs ON runs.id = records.id
+		WHERE sequence > ? AND +stream IN ('runs', 'waits') AND state > ${STATE.sleeping} ORDER BY sequence`;
+	for (const row of pages<OldRow & { readonly waiters: string }>(database, left))
+		for (const id of [recordIn<RunHead>(row).head.parent ?? [], waitersOf(row)].flat()) wake.run(now, id);
 }
 
 function openQueues(database: Database, now: number): void {
