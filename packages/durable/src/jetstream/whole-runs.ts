@@ -10,6 +10,7 @@ import { largeValues } from "./large-values.js";
 import { type Leases, LeaseWatch } from "./lease-watch.js";
 import { findEnd, findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
 import { countLosses } from "./retained-run.js";
+import { runEnds, wakeRun } from "./run-ends.js";
 import { CALLERS, runLinks } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
 import { noteId, runNotes } from "./run-notes.js";
@@ -110,6 +111,12 @@ async function readRun(queue: RunQueue, id: string, stream: string, leases: Leas
 		runLinks.list(queue, id),
 		runLinks.list(queue, CALLERS + id),
 	]);
+	if (ends !== undefined) {
+		// The node that has stored the end may have been lost before it woke these. The target would not repair that, and the next pass copies them.
+		const parent = (runs ?? waits)?.head.parent;
+		if (waiters !== undefined) await runEnds.wakeWaiters(queue, id);
+		if (parent !== undefined) await wakeRun(queue, parent, ({ awaits }) => awaits === undefined);
+	}
 	const hasFailed = stream === "failed" || ends?.head.status === "failed";
 	const canGoOn = ends === undefined || hasFailed;
 	const journal = canGoOn

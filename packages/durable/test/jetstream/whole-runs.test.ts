@@ -2,6 +2,7 @@
 import { realClock, realDate } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { runEnds } from "../../src/jetstream/run-ends.js";
 import { type MoveReport, moveRuns } from "../../src/move-runs.js";
 import type { RunStore } from "../../src/run-store.js";
 import { ITEM } from "../../src/sql/tables.js";
@@ -77,3 +78,21 @@ it("the own children and the callers of a run are copied, although no journal ha
 	await target.cancel(parent);
 	expect((await target.find(child))?.status).toBe("cancelled");
 });
+
+it.for(["0.3.0", "0.4.0"])(
+	"a parent that %s has parked is woken if a lost node has only stored the end of its child",
+	async (release, context) => {
+		const { store, queue, add } = await openNats(context);
+		const parent = await add("parent", { isParked: true }, { delay: HOUR });
+		const child = await add("child", { hasOwnKey: true, ...(release === "0.3.0" ? { parent } : {}) });
+		if (release === "0.4.0") await runEnds.addWaiter(queue, child, parent);
+		await runEnds.add(
+			queue,
+			child,
+			{ function: "f", key: "child", retries: 0 },
+			{ status: "completed", bytes: NOTHING },
+		);
+		const { target, report } = await move(store);
+		expect([(await target.find(parent))?.status, report.isSettled]).toEqual(["waiting", true]);
+	},
+);
