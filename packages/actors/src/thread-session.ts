@@ -103,7 +103,7 @@ export class ThreadSession implements CellOwner {
 		const isSaving = (): boolean => !task.aborted && this.#evacuation !== undefined && this.#cells.size > 0;
 		try {
 			yield [];
-			while (!signal.aborted || isSaving()) {
+			while (!signal.aborted || isSaving() || (!task.aborted && this.#exits.length > 0)) {
 				if (this.#exits.length === 0) {
 					await new Promise<void>((resolve) => {
 						this.#wake = resolve;
