@@ -1,4 +1,5 @@
 // Connects the two ends of a stream directly: the inbox gets what the sender sends, and the other way round.
+import { runInThisContext } from "node:vm";
 import type { StreamValues } from "@skein/codec/typed";
 import {
 	copyBytes,
@@ -125,6 +126,16 @@ describe("a stream", () => {
 		connect(source, { items: 1_000, bytes: 250_000 });
 		await turns();
 		expect(source.made).toBe(2);
+	});
+
+	it("continues after shared memory of WebAssembly, which has no length", async () => {
+		const memory = runInThisContext("new WebAssembly.Memory({ initial: 1, maximum: 1, shared: true })");
+		const source = counting(10, () => memory);
+		const { inbox } = connect(source, { items: 100, bytes: 20 });
+		const results: unknown[] = [];
+		for (let i = 0; i < 10; i += 1) void inbox.next().then(({ value }) => results.push(value));
+		await turns();
+		expect(results).toHaveLength(10);
 	});
 
 	it("has many values of a turn in a frame", async () => {

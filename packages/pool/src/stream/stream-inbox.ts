@@ -264,5 +264,6 @@ function resultOf(value: unknown): IteratorResult<unknown, unknown> | Promise<It
 	return value.promise.then((whole) => ({ done: false, value: whole }));
 }
 
-const sizeOf = (attachments: readonly AttachedBytes[] | undefined): number =>
-	attachments?.reduce((sum, { byteLength }) => sum + byteLength, 0) ?? 0;
+/** The bytes that attachments count against the window, at both ends. Shared memory of WebAssembly has no length itself. */
+export const sizeOf = (attachments: readonly AttachedBytes[] | undefined): number =>
+	attachments?.reduce((sum, { byteLength = 0 }) => sum + byteLength, 0) ?? 0;

@@ -23,6 +23,7 @@ import {
 	TYPED_VALUE,
 	writeHeader,
 } from "@skein/kernel";
+import { sizeOf } from "./stream-inbox.js";
 
 /** How many milliseconds a value may wait for others (G3). */
 const HOLD = 0.25;
@@ -206,7 +207,7 @@ export class StreamSender {
 		this.#items -= 1;
 		this.#bytes -= length;
 		if (writer.attachments!.length === 0) return undefined;
-		for (const { byteLength } of writer.attachments!) this.#bytes -= byteLength;
+		this.#bytes -= sizeOf(writer.attachments);
 		this.#flush();
 		return undefined;
 	}
