@@ -1,5 +1,7 @@
 // Tests calls that wait for a node, and what an update of a node costs while many do. The dispatcher, the membership and the
 // nodes' inboxes are the real ones.
+import { FrameKind, SkeinError } from "@skein/kernel";
+import { failureFrame } from "@skein/pool";
 import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";
 import { describe, expect, it, vi } from "vitest";
@@ -276,5 +278,28 @@ it("an abort of a call that has left the dispatcher leaves alone the call that h
 		await pass(cluster, 200);
 	}
 	expect(codesOf([left, running, waiting])).toEqual(["cancelled", "ok", "ok"]);
+	cluster.close();
+});
+
+it.each([
+	["a long string", "x".repeat(100_000)],
+	["a large buffer", new Uint8Array(100_000)],
+])("a call with %s that has waited is not sent again after a thread has taken its memory", async (_, argument) => {
+	const cluster = new SimulatedCluster(["a"], (number) => number, { slots: 1 });
+	await cluster.join();
+	const node = cluster.nodes[0]!;
+	cluster.spawn(ID, 0, SLOT, node);
+	const waiting = cluster.spawn(ID, argument as never, SLOT, node);
+	const refusal = new SkeinError("SKEIN_FUNCTION_LOAD", "the module throws");
+	const submit = vi.spyOn(node.pool, "submit").mockImplementation((_call, { bytes, attachments }) => {
+		structuredClone(undefined, { transfer: (attachments ?? [bytes.buffer]) as ArrayBuffer[] });
+	});
+	node.pool.start();
+	node.pool.end(0);
+	await pass(cluster, 200);
+	submit.mock.calls[0]![0].onReply(failureFrame(FrameKind.refused, refusal));
+	await turn();
+	expect(submit).toHaveBeenCalledOnce();
+	expect(waiting.value).toMatchObject({ code: refusal.code });
 	cluster.close();
 });
