@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createRuntime, isSkeinError, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
-import { ENDLESS, hang, isValid, waitOnce, workedIn } from "../fixtures/runaway.js";
+import { ENDLESS, hang, isValid, killOwnCall, waitOnce, workedIn } from "../fixtures/runaway.js";
 
 /** In all, on one node or on two. */
 const THREADS = 8;
@@ -105,5 +105,13 @@ describe.each(["threads", "two nodes"] as const)("calls on %s that do not end", 
 		// A thread that remains has more than 20 MB.
 		expect(memory.at(-1)).toBeLessThan(Math.max(...early) + 5 * bad.length + 50);
 		await untilAllWork();
+	});
+});
+
+it("an idempotent task that always has its own thread terminated is lost in the end", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	await expect(runtime.spawnFn(killOwnCall, 20)).rejects.toMatchObject({
+		code: "SKEIN_TASK_LOST",
+		cause: { code: "SKEIN_TASK_EVICTED" },
 	});
 });

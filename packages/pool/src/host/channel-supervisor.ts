@@ -116,7 +116,8 @@ export class ChannelSupervisor {
 	 */
 	terminate(channel: WorkerChannel, call: PoolCall | undefined, why: string): void {
 		const whose = call === undefined ? "its tasks" : this.#pool.owner.function(call.target).id;
-		channel.verdict = new SkeinError("SKEIN_TASK_EVICTED", `the worker thread was terminated because ${whose} ${why}`);
+		const message = `the worker thread was terminated because ${whose} ${why}`;
+		channel.verdict = new SkeinError("SKEIN_TASK_EVICTED", message, { details: { isThreadTerminated: true } });
 		this.replace(channel);
 		const { clock, openHere } = this.#options;
 		if (channel.endPrograms()) clock.schedule(REAP_DELAY_MS, () => channel.kill());

@@ -18,6 +18,8 @@ export class CallExtras<Call> {
 	refusals = 0;
 	/** How many attempts a node has ended by its own decision. They do not count as retries. */
 	evictions = 0;
+	/** How many of its tasks were in a thread that was terminated. @internal */
+	terminations = 0;
 	/** True if the call continues when the task or program that made it has ended. */
 	detached = false;
 	/** True if the result is to stay on the node that runs the call. */

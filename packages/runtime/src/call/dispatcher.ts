@@ -29,6 +29,7 @@ import { keepResult } from "../kept/keep-result.js";
 import { LinkStreams } from "../stream/link-streams.js";
 import { CallMover, isWithdrawalResponse } from "./call-mover.js";
 import { CallPlacing } from "./call-placing.js";
+import { countEviction } from "./count-eviction.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import { GangCalls } from "./gang-calls.js";
 import { InDoubtCalls } from "./in-doubt-calls.js";
@@ -259,13 +260,12 @@ export class Dispatcher implements ReplySink {
 	#lost(call: OutgoingCall, error: Error, mayHaveRun: boolean): void {
 		const from = call.node!;
 		this.links.leave(call);
-		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED");
+		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED") && countEviction(call, error);
 		const isInterrupted = evicted && error.details.hasStopped === true && repeatsForRun(call, this.frameOf(call));
 		// An attempt at a durable run must not start twice with one fencing token. Its queue makes the next attempt.
 		const mayRepeat = (call.plan.idempotent || isInterrupted) && call.plan.overrides?.fence === undefined;
 		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;
 		const frame = again && call.to === undefined ? this.#retained.get(call.call) : undefined;
-		if (evicted) call.ownExtras().evictions += 1;
 		if (frame !== undefined && !call.abortAsked && this.#closed === undefined) {
 			call.nextAttempt();
 			this.retried += 1;
