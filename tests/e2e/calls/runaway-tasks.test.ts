@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, isSkeinError, type Runtime } from "skein";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { ENDLESS, hang, isValid, killOwnCall, waitOnce, workedIn } from "../fixtures/runaway.js";
 
@@ -108,10 +108,9 @@ describe.each(["threads", "two nodes"] as const)("calls on %s that do not end", 
 	});
 });
 
-it("an idempotent task that always has its own thread terminated is lost in the end", async () => {
+it("an idempotent task that always has its own thread terminated causes a warning", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
-	await expect(runtime.spawnFn(killOwnCall, 20)).rejects.toMatchObject({
-		code: "SKEIN_TASK_LOST",
-		cause: { code: "SKEIN_TASK_EVICTED" },
-	});
+	expect(await runtime.spawnFn(killOwnCall, 11)).toBe("retried too often");
+	expect(warn).toHaveBeenCalledWith(expect.stringContaining("killOwnCall was retried 10 times"), expect.anything());
 });

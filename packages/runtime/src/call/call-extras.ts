@@ -20,6 +20,8 @@ export class CallExtras<Call> {
 	evictions = 0;
 	/** How many of its tasks were in a thread that was terminated. @internal */
 	terminations = 0;
+	/** True if an earlier attempt may have begun. @internal */
+	mayHaveRun = false;
 	/** True if the call continues when the task or program that made it has ended. */
 	detached = false;
 	/** True if the result is to stay on the node that runs the call. */

@@ -78,7 +78,7 @@ export class CallLog {
 		this.shown?.keep(call, frame);
 		call.made ??= this.now ?? this.moment;
 		call.sent = end - start;
-		if (attachments !== undefined) for (const { byteLength } of attachments) call.sent += byteLength;
+		if (attachments !== undefined) for (const { byteLength = 0 } of attachments) call.sent += byteLength;
 	}
 
 	/** Must be called before the call is settled, because the memory of the frame is reused after that. */

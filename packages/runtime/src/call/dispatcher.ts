@@ -29,7 +29,6 @@ import { keepResult } from "../kept/keep-result.js";
 import { LinkStreams } from "../stream/link-streams.js";
 import { CallMover, isWithdrawalResponse } from "./call-mover.js";
 import { CallPlacing } from "./call-placing.js";
-import { countEviction } from "./count-eviction.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import { GangCalls } from "./gang-calls.js";
 import { InDoubtCalls } from "./in-doubt-calls.js";
@@ -38,6 +37,7 @@ import { LocalCalls } from "./local-calls.js";
 import type { CallFailure, OutgoingCall } from "./outgoing-call.js";
 import { decodeFailure, mayHaveRun, PendingCalls } from "./pending-calls.js";
 import { mayGoElsewhere } from "./placement-errors.js";
+import { prepareRetry } from "./prepare-retry.js";
 import { Rebalancer } from "./rebalancer.js";
 import { repeatsForRun } from "./repeats-for-run.js";
 import { RetainedFrames } from "./retained-frames.js";
@@ -260,20 +260,20 @@ export class Dispatcher implements ReplySink {
 	#lost(call: OutgoingCall, error: Error, mayHaveRun: boolean): void {
 		const from = call.node!;
 		this.links.leave(call);
-		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED") && countEviction(call, error);
+		const evicted = isSkeinError(error, "SKEIN_TASK_EVICTED");
 		const isInterrupted = evicted && error.details.hasStopped === true && repeatsForRun(call, this.frameOf(call));
 		// An attempt at a durable run must not start twice with one fencing token. Its queue makes the next attempt.
 		const mayRepeat = (call.plan.idempotent || isInterrupted) && call.plan.overrides?.fence === undefined;
 		const again = evicted ? mayRepeat || !mayHaveRun : call.attempt - call.extras.evictions < call.plan.retries;
 		const frame = again && call.to === undefined ? this.#retained.get(call.call) : undefined;
 		if (frame !== undefined && !call.abortAsked && this.#closed === undefined) {
-			call.nextAttempt();
+			prepareRetry(call, error, mayHaveRun);
 			this.retried += 1;
-			call.retreat();
 			this.#placing.place(call, frame, [from]);
 			return;
 		}
-		this.#fail(call, call.abortAsked ? { kind: "cancelled", deadline: false } : { kind: "lost", mayHaveRun, error });
+		if (call.abortAsked) this.#fail(call, { kind: "cancelled", deadline: false });
+		else this.#fail(call, { kind: "lost", mayHaveRun: mayHaveRun || call.extras.mayHaveRun, error });
 	}
 
 	/** Settles the call at once, whether or not the task stops. The handle is settled first, so that no reply can overtake the timeout. */

@@ -1,6 +1,6 @@
 // Tests calls that wait for a node, and what an update of a node costs while many do. The dispatcher, the membership and the
 // nodes' inboxes are the real ones.
-import { FrameKind, SkeinError } from "@skein/kernel";
+import { FrameKind, LostCause, SkeinError } from "@skein/kernel";
 import { failureFrame } from "@skein/pool";
 import { registerFunction } from "@skein/registry";
 import { createScheduler } from "@skein/scheduler";
@@ -301,5 +301,20 @@ it.each([
 	await turn();
 	expect(submit).toHaveBeenCalledOnce();
 	expect(waiting.value).toMatchObject({ code: refusal.code });
+	cluster.close();
+});
+
+it("a lost call may have run if an earlier attempt has begun, although the last one has not", async () => {
+	const cluster = new SimulatedCluster(["a"], (number) => number);
+	await cluster.join();
+	const node = cluster.nodes[0]!;
+	const submit = vi.spyOn(node.pool, "submit").mockReturnValue();
+	const call = cluster.spawn(ID, 0, { idempotent: true, retries: 1 }, node);
+	for (const cause of [LostCause.mayHaveRun, LostCause.neverBegan]) {
+		const error = new SkeinError("SKEIN_TASK_LOST", "the thread has exited");
+		submit.mock.lastCall![0].onReply(failureFrame(FrameKind.lost, error, 0, cause));
+		await pass(cluster, 200);
+	}
+	expect([submit.mock.calls.length, await call.handle.outcome()]).toEqual([2, { status: "lost", mayHaveRun: true }]);
 	cluster.close();
 });
