@@ -522,3 +522,17 @@ it("finishes accepted calls at a shutdown, and starts no others", async () => {
 	expect([await read(), await read(), (await closed)[0][0]]).toEqual(['["closing",1]', '["result",1,"done"]', 1001]);
 	expect([run.mock.calls.length, clock.pending]).toEqual([1, 0]);
 });
+
+it("waits at a shutdown for a client that reads a large result slowly", async () => {
+	const { url, endpoint, run, sockets, clock } = await serve();
+	const { socket, read } = await dial(url);
+	run.mockReturnValue("a".repeat(2 ** 24));
+	socket.pause();
+	socket.send('["method",1,"Room","a","[]",[]]');
+	await expect.poll(() => sockets[0]!.writableNeedDrain).toBe(true);
+	const closed = Promise.all([once(socket, "close"), endpoint.drain()]);
+	clock.advance(10_000);
+	socket.resume();
+	expect((await closed)[0][0]).toBe(1001);
+	expect((await read()).length).toBeGreaterThan(2 ** 24);
+});

@@ -81,7 +81,11 @@ export class SocketConnection {
 		if (this.#state === "closed" || this.#state === "draining") return;
 		this.#state = "draining";
 		this.#writer.send("closing", this.#accepted);
-		this.#requests.slots.afterCalls(() => this.#close(GOING_AWAY));
+		this.#requests.slots.afterCalls(async () => {
+			// A large result may need more than the close timeout. Heartbeats and the grace period bound this wait.
+			await this.#writer.drained();
+			this.#close(GOING_AWAY);
+		});
 	}
 
 	terminate(): void {
