@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { ServeFunctionsRequest, type ServeFunctionsResponse } from "../src/generated/skein/gateway/v1/gateway.js";
 import type { GrpcCalls } from "../src/grpc/grpc-calls.js";
 import { problemOf } from "../src/http/problems.js";
-import { ONE_CALL, PYTHON_TAINT } from "../src/python/python-function.js";
+import { ONE_CALL, PYTHON_TAINT, pythonFunction } from "../src/python/python-function.js";
 import { serveFunctions } from "../src/python/serve-functions.js";
 
 /** The function exists once a process has connected. */
@@ -24,14 +24,14 @@ async function startGateway() {
 	const serving = serveFunctions(calls, "", { config, runtime, settings: { maxBody: 1 }, findMemory: () => undefined });
 	onTestFinished(() => serving.close(0).then(() => runtime.shutdown()));
 	/** Resolves when the gateway has accepted the process. */
-	function connect(respond: Respond): Promise<void> {
+	function connect(respond: Respond, id = "served/work"): Promise<void> {
 		const send = (message: unknown): void => {
 			const { call } = message as ServeFunctionsResponse;
 			const response = respond(message as ServeFunctionsResponse);
 			if (response !== undefined) void handler.receive({ ...EMPTY, ...response, call });
 		};
 		const handler = open({ send, end() {} }, { mayServe: () => true } as never, "");
-		const process = JSON.stringify({ functions: ["served/work"], calls: 1, node: {} });
+		const process = JSON.stringify({ functions: [id], calls: 1, node: {} });
 		return handler.receive({ ...EMPTY, process });
 	}
 	return { placer: runtime.place().withTolerations([PYTHON_TAINT]).withResources(ONE_CALL), serving, connect };
@@ -69,4 +69,17 @@ it("a process that connects while the gateway closes is refused, and may try aga
 	const closing = serving.close(0);
 	await expect(connect(() => undefined).catch(problemOf)).resolves.toMatchObject({ status: 503 });
 	await closing;
+});
+
+it("runs a function that the gateway's main thread has declared, as its configuration may do", async () => {
+	const declared = pythonFunction<() => unknown>("served/declared", { timeout: "50s" });
+	const { placer, connect } = await startGateway();
+	const timeouts: number[] = [];
+	await connect(({ function: id, timeout }) => {
+		if (id === "") return undefined;
+		timeouts.push(timeout);
+		return {};
+	}, "served/declared");
+	expect(await placer.spawnFn(declared)).toBeNull();
+	expect(timeouts[0]).toBeGreaterThan(0);
 });

@@ -92,6 +92,9 @@ export class ServedProcess {
 	}
 }
 
+/** The functions that forward calls to a process. A stub of `pythonFunction` has the same service, but only throws. */
+const forwarders = new WeakSet<object>();
+
 class ServedFunction implements NodeService {
 	readonly name: string;
 	readonly functions: readonly string[];
@@ -105,10 +108,13 @@ class ServedFunction implements NodeService {
 		this.functions = [id];
 		this.process = process;
 		const known = realmFunctions.findById(id);
-		if (known?.isElsewhere === false && known.service === this.name) return;
+		if (known !== undefined && forwarders.has(known.fn)) return;
 		const run = (...args: unknown[]): Promise<unknown> => currentService<ServedFunction>().process.run(id, args);
+		forwarders.add(run);
+		// Only a function of the same module can replace a stub that this thread has loaded.
+		const module = (known?.isElsewhere === false && known.service === this.name && known.module) || import.meta.url;
 		// Tasks of the gateway's own threads may call it, with the options that `pythonFunction` has there.
-		distributed({ ...known?.options, id, module: import.meta.url, service: this.name }, run);
+		distributed({ ...known?.options, id, module, service: this.name }, run);
 		if (known === undefined) learnOptionsOf(run);
 	}
 
