@@ -16,10 +16,11 @@ import { Sharers } from "../src/mapped/sharers.js";
 import { openRing } from "../src/ring/create-ring.js";
 import { enterRing } from "../src/ring/ring-memory.js";
 import { type ByteSource, sendHandshake } from "../src/socket/handshake.js";
+import { host } from "../src/socket/host.js";
 import { Hub } from "../src/socket/hub.js";
 import { openSocket, shareRing } from "../src/socket/open-socket.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
-import { socketTarget } from "../src/socket/socket-target.js";
+import { type OpenSocket, socketTarget } from "../src/socket/socket-target.js";
 import type { SocketChannel } from "../src/socket-channel.js";
 
 const of = vector("f64", 1);
@@ -121,6 +122,18 @@ it("what a program held that ended before it had a connection becomes free", asy
 	expect(numbers.tryClaim()).toBeUndefined();
 	await numbers.send([2]);
 	expect(await numbers.receive()).toEqual(new Float64Array([2]));
+});
+
+it("an end that loses the race for an address releases the memory that it has prepared", async (context) => {
+	const [create, release] = [vi.spyOn(Sharers, "create"), vi.spyOn(Sharers.prototype, "release")];
+	const settings = { address: `ipc://race-${process.pid}`, of, slots: 2, whenFull: "wait" } as const;
+	const options = { ...settings, target: socketTarget(settings), mayHost: true };
+	const [winner, loser] = await Promise.all([host(options), host(options)]);
+	opened.push((winner as OpenSocket<unknown, unknown>).channel);
+	expect(loser).toBeUndefined();
+	const unused = create.mock.results[1]!.value;
+	if (unused === undefined) return context.skip("missing koffi: programs cannot share memory without it");
+	expect(release.mock.contexts).toContain(unused);
 });
 
 /** Shares the ring of a host that does nothing but accept the connection. */

@@ -63,6 +63,7 @@ export async function host<T, V>(options: SocketOptions<T, V>): Promise<OpenSock
 	try {
 		await new Promise<void>((resolve, reject) => server.listen(target, resolve).once("error", reject));
 	} catch (error) {
+		sharers?.release();
 		const { code } = error as NodeJS.ErrnoException;
 		if (code === "EADDRINUSE") return undefined;
 		if (code === "EADDRNOTAVAIL" && "host" in target && target.isFar === true) return "elsewhere";
