@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { threadId } from "node:worker_threads";
 import { type ChannelOptions, channel, vector } from "@skein/channels";
@@ -19,6 +20,7 @@ import { type ByteSource, sendHandshake } from "../src/socket/handshake.js";
 import { host } from "../src/socket/host.js";
 import { Hub } from "../src/socket/hub.js";
 import { openSocket, shareRing } from "../src/socket/open-socket.js";
+import { dialSocket } from "../src/socket/open-sockets.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
 import { type OpenSocket, socketTarget } from "../src/socket/socket-target.js";
 import type { SocketChannel } from "../src/socket-channel.js";
@@ -134,6 +136,23 @@ it("an end that loses the race for an address releases the memory that it has pr
 	const unused = create.mock.results[1]!.value;
 	if (unused === undefined) return context.skip("missing koffi: programs cannot share memory without it");
 	expect(release.mock.contexts).toContain(unused);
+});
+
+it.each(["timers", "connection"])("a thread that was busy while it dialled dials again (%s first)", async (first) => {
+	let connections = 0;
+	// A host drops a connection that has sent no handshake in time.
+	const server = createServer((socket) => socket.end(++connections === 1 ? "" : "served"));
+	opened.push(server);
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	const target = { host: "127.0.0.1", port: (server.address() as AddressInfo).port, isFar: false };
+	const clock = createVirtualClock();
+	vi.spyOn(realClock, "schedule").mockImplementation((ms, callback) => clock.schedule(ms, callback));
+	const now = vi.spyOn(realClock, "now").mockReturnValue(0);
+	const dialling = dialSocket({ address: "tcp://busy", target });
+	await new Promise((resolve) => process.nextTick(resolve));
+	now.mockReturnValue(6_000);
+	if (first === "timers") clock.advance(6_000);
+	expect(await text(await dialling)).toBe("served");
 });
 
 /** Shares the ring of a host that does nothing but accept the connection. */

@@ -16,6 +16,8 @@ export interface Dialled {
 const TLS_TIMEOUT_MS = 5_000;
 /** How long the operating system of another machine has to respond. Its program may take longer. */
 const CONNECT_TIMEOUT_MS = 5_000;
+/** A thread was busy if a timer of the first duration has not run after the second. */
+const [BUSY_PROBE_MS, BUSY_MS] = [1_000, 4_000];
 
 const UNREACHABLE = ["ETIMEDOUT", "EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "ENETDOWN"];
 
@@ -35,8 +37,30 @@ function trustIn(secret: string): ReturnType<typeof openTrust> {
 	return last.trust;
 }
 
-/** Rejects with the system error, or with SKEIN_CHANNEL_LOST if the other end has another secret. */
-export async function dialSocket({ address, target, secret, timeoutMs }: Dialled): Promise<Socket> {
+/**
+ * Rejects with the system error, or with SKEIN_CHANNEL_LOST if the other end has another secret.
+ * It dials again if this thread was busy meanwhile, because the timeouts of both ends may then have passed.
+ */
+export async function dialSocket(dialled: Dialled): Promise<Socket> {
+	const start = realClock.now();
+	let isResponsive = false;
+	const wasBusy = (): boolean => !isResponsive && realClock.now() - start >= BUSY_MS;
+	const probe = realClock.schedule(BUSY_PROBE_MS, () => {
+		isResponsive = !wasBusy();
+	});
+	try {
+		const socket = await dialOnce(dialled);
+		if (!wasBusy()) return socket;
+		socket.destroy();
+	} catch (error) {
+		if (!wasBusy()) throw error;
+	} finally {
+		probe.cancel();
+	}
+	return dialOnce(dialled);
+}
+
+async function dialOnce({ address, target, secret, timeoutMs }: Dialled): Promise<Socket> {
 	if ("isWeb" in target) return (await import("./web-socket.js")).dialWebSocket(address);
 	if (secret === undefined) return opened(connect(target), "connect", timeoutMs);
 	const trust = await trustIn(secret);
