@@ -21,6 +21,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import picomatch from "picomatch";
 import { npmCommand } from "./npm-command.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -67,7 +68,21 @@ function inputs() {
 		`packages/${name}/bin`,
 		`packages/${name}/page`,
 	]);
-	return ["package.json", "tools", ...packages, ...files.filter((/** @type {string} */ name) => name !== "dist")];
+	const listed = files.filter((/** @type {string} */ name) => name !== "dist").flatMap(pathsMatching);
+	// npm packs the first three although `files` does not list them.
+	return ["package.json", "README.md", "LICENSE", "tools", ...packages, ...listed];
+}
+
+/** Reads only the directories that a pattern leads to. @param {string} pattern without `**` */
+function pathsMatching(pattern) {
+	let paths = [""];
+	for (const part of pattern.split("/")) {
+		const matches = picomatch(part);
+		paths = paths
+			.filter((path) => statSync(join(root, path), { throwIfNoEntry: false })?.isDirectory())
+			.flatMap((path) => readdirSync(join(root, path)).flatMap((name) => (matches(name) ? [join(path, name)] : [])));
+	}
+	return paths;
 }
 
 /** @param {string[]} paths */

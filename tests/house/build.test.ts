@@ -4,8 +4,9 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utime
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { repository } from "./planted-tree.js";
+import { plantTree, repository } from "./planted-tree.js";
 
+const PICOMATCH = "node_modules/picomatch";
 const PROJECTS = ["packages/one", "benchmarks"];
 const OPTIONS = { rootDir: "src", outDir: "dist", tsBuildInfoFile: "dist/.tsbuildinfo", types: [], lib: ["es5"] };
 
@@ -28,7 +29,7 @@ it("the build removes the output of deleted sources, keeps other files, and comp
 	write("tsconfig.json", { files: [], references: PROJECTS.map((path) => ({ path })) });
 	write("node_modules/skein/package.json", {});
 	utimesSync(join(root, "node_modules/skein"), new Date("2100"), new Date("2100"));
-	symlinkSync(join(repository, "node_modules/typescript7"), join(root, "node_modules/typescript7"));
+	for (const name of ["node_modules/typescript7", PICOMATCH]) symlinkSync(join(repository, name), join(root, name));
 	const gone = PROJECTS.flatMap((project) => [`${project}/src/deep/gone.ts`, `${project}/src/gone.cts`]);
 	for (const project of PROJECTS) {
 		write(`${project}/tsconfig.json`, { extends: join(repository, "tsconfig.base.json"), compilerOptions: OPTIONS });
@@ -44,4 +45,24 @@ it("the build removes the output of deleted sources, keeps other files, and comp
 
 	for (const path of gone) write(path, "");
 	expect(build()).toEqual(whole);
+});
+
+it.each([
+	["clients/python/skein/client.py", true],
+	["README.md", true],
+	["clients/rust/target/made.py", false],
+])("after a change of %s, the build bundles the package: %s", (changed, isBundled) => {
+	const root = plantTree({
+		"package.json": JSON.stringify({ files: ["clients/*/skein/*.{py,typed}"] }),
+		"node_modules/typescript7/bin/tsc": "",
+		"tools/bundle-package.mjs": "process.exit(3);",
+		[changed]: "",
+	});
+	for (const name of ["tools/build.mjs", "tools/npm-command.mjs"]) cpSync(join(repository, name), join(root, name));
+	symlinkSync(join(repository, PICOMATCH), join(root, PICOMATCH));
+	rmSync(join(root, "node_modules/skein"));
+	mkdirSync(join(root, "node_modules/skein"));
+	utimesSync(join(root, "node_modules/skein"), new Date("2100"), new Date("2100"));
+	utimesSync(join(root, changed), new Date("2101"), new Date("2101"));
+	expect(spawnSync(process.execPath, [join(root, "tools/build.mjs")]).status).toBe(isBundled ? 3 : 0);
 });
