@@ -17,11 +17,14 @@ function hashes(): Map<string, string> {
 	return new Map(tasks.flatMap(({ taskId, hash, command }) => (command.startsWith("node ") ? [[taskId, hash]] : [])));
 }
 
+let current: Map<string, string> | undefined;
+
 /** Changes a file, and returns the workspaces whose tests would run again. */
 function affectedBy(file: string): string[] {
-	const before = hashes();
+	const before = current ?? hashes();
 	appendFileSync(join(copy, file), "\n");
-	return [...hashes()].flatMap(([task, hash]) => (before.get(task) === hash ? [] : [task.replace("#test", "")])).sort();
+	current = hashes();
+	return [...current].flatMap(([task, hash]) => (before.get(task) === hash ? [] : [task.replace("#test", "")])).sort();
 }
 
 beforeAll(() => {
@@ -33,6 +36,9 @@ beforeAll(() => {
 		"packages/mesh/src/index.ts",
 		"packages/codec/src/index.ts",
 		"packages/codec/test/thrown.test.ts",
+		"packages/codec/README.md",
+		"clients/rust/Cargo.toml",
+		"tests/support/run-command.ts",
 	];
 	for (const file of files) cpSync(join(repository, file), join(copy, file));
 	run(copy, "git", "init", "--quiet");
@@ -51,4 +57,12 @@ it("a change of a package affects those that depend on it, and not those below i
 
 it("a change of a test affects only its package", () => {
 	expect(affectedBy("packages/codec/test/thrown.test.ts")).toEqual(["@skein/codec"]);
+});
+
+it("a change of a file that vitest loads before each test file affects all packages", () => {
+	expect(affectedBy("tests/support/run-command.ts")).toContain("@skein/kernel");
+});
+
+it.each(["packages/codec/README.md", "clients/rust/Cargo.toml"])("a change of %s affects the house tests", (file) => {
+	expect(affectedBy(file)).toContain("skein-e2e");
 });
