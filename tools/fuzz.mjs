@@ -30,6 +30,13 @@ const groups = [
 	{ files: "tests/e2e/calls/hostile-streams", rounds: values.sockets },
 ];
 
+const strangers = "tools/strangers/measure.mjs";
+const names = [...groups.map(({ files }) => files), strangers];
+if (!names.some((name) => name.includes(values.only))) {
+	console.error(`--only "${values.only}" matches none of ${names.join(", ")}`);
+	process.exit(2);
+}
+
 console.log(`seed ${values.seed}`);
 for (const { files, rounds } of groups.filter((group) => group.files.includes(values.only))) {
 	const env = { ...process.env, SKEIN_TEST_FUZZ_ROUNDS: rounds, SKEIN_TEST_FUZZ_SEED: values.seed };
@@ -37,7 +44,6 @@ for (const { files, rounds } of groups.filter((group) => group.files.includes(va
 	if (status !== 0) process.exitCode = 1;
 }
 
-const strangers = "tools/strangers/measure.mjs";
 if (strangers.includes(values.only)) {
 	const program = fileURLToPath(new URL(`../${strangers}`, import.meta.url));
 	const { status } = spawnSync(process.execPath, [program, "--seed", values.seed], { stdio: "inherit" });

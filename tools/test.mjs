@@ -30,6 +30,9 @@ const OWN_FLAGS = ["--tests-only", "--all", "--others", "--release", "--strict"]
 const filters = args.filter((argument) => !OWN_FLAGS.includes(argument));
 
 const { passed, failures, skips } = await runSteps();
+// vitest reports the tests that `-t` leaves out as skipped, without a reason.
+const hasRun = passed + failures.length > 0 || skips.some(({ reason }) => reason !== undefined);
+if (!hasRun && !has("--passWithNoTests")) failures.push({ name: "the arguments", reason: "they select no test" });
 const refused = has("--strict") ? skips.filter((skip) => !isAllowedSkip(skip)) : [];
 const allowed = skips.filter((skip) => !refused.includes(skip));
 for (const { name, reason = "no reason given" } of refused) {

@@ -71,6 +71,19 @@ describe("npm test", () => {
 		expect(runTests({}, "--tests-only")).toMatchObject({ code: 1, lastLine: "0 passed, 1 failed, 0 skipped" });
 	});
 
+	it.each([["--others"], ["-t", "no such name"]])("fails when %s selects no test", (...args) => {
+		const run = runTests({ "a.test.ts": testFile("") }, "--tests-only", ...args);
+		expect(run.code).toBe(1);
+		expect(run.output).toContain("failed: the arguments: they select no test");
+	});
+
+	it.each([
+		["all that it selects skip with a reason", 'it("asks", (context) => context.skip("missing"));', "-t=asks"],
+		["it selects no file and may do so", "", "--passWithNoTests", "b.test.ts"],
+	])("succeeds if %s", (_, body, ...args) => {
+		expect(runTests({ "a.test.ts": testFile(body) }, "--tests-only", ...args).code).toBe(0);
+	});
+
 	const skips = {
 		"a.test.ts": testFile(`
 			it("asks a server", (context) => context.skip("missing nats-server: not on PATH"));
@@ -96,4 +109,9 @@ describe("npm test", () => {
 		expect(run).toMatchObject({ code: 1, lastLine });
 		expect(run.output).toContain("failed: a.test.ts > closes half: skipped (memory links close at once), and tools/");
 	});
+});
+
+it("npm run fuzz fails when --only selects no test", () => {
+	const { code, output } = runScript(plantTree({}), "tools/fuzz.mjs", "--only", "no-such-file");
+	expect([code, output]).toEqual([2, expect.stringContaining('--only "no-such-file" matches none of')]);
 });
