@@ -40,7 +40,7 @@ export interface DayStep {
 export class DayMetrics {
 	readonly #file: string | undefined;
 	#rows: Row[] = [];
-	/** How many lines the file has. 0 before the first one of this process, which writes all of them again: the last may be a part of one. */
+	/** How many lines the file has. 0 at the start and after a failed write, when the last line may be cut. All are then written again. */
 	#lines = 0;
 
 	/** @param file undefined if nothing is to be stored */
@@ -80,9 +80,11 @@ export class DayMetrics {
 	}
 
 	#write(file: string, row: Row): void {
-		if (this.#lines > 0 && this.#lines < 2 * STEPS) {
+		const lines = this.#lines;
+		this.#lines = 0;
+		if (lines > 0 && lines < 2 * STEPS) {
 			appendFileSync(file, `${JSON.stringify(row)}\n`);
-			this.#lines += 1;
+			this.#lines = lines + 1;
 			return;
 		}
 		mkdirSync(dirname(file), { recursive: true });

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FunctionState } from "@skein/runtime";
@@ -29,6 +29,20 @@ it("the metrics of a day outlive a restart, and the file stays small", () => {
 	expect(after.of("my-app/other")).toEqual([]);
 	after.add([state(7)], node, 1_001 * STEP);
 	expect(new DayMetrics(path, 1_001 * STEP).of("my-app/add").at(-1)?.counts[0]).toBe(7);
+});
+
+it("the rows are written again after an append has failed", () => {
+	const path = file();
+	const metrics = new DayMetrics(path, 0);
+	metrics.add([], node, 1);
+	const cut = `${readFileSync(path, "utf8")}{"at":`;
+	rmSync(path);
+	mkdirSync(path);
+	expect(() => metrics.add([], node, 2)).toThrow();
+	rmSync(path, { recursive: true });
+	writeFileSync(path, cut);
+	metrics.add([], node, 3);
+	expect(new DayMetrics(path, 3).ofNode().map(({ at }) => at)).toEqual([1, 2, 3]);
 });
 
 it("a file of version 1 is read, and one of a later version stays as it is", () => {
