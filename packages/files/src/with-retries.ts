@@ -33,8 +33,17 @@ export interface WaitLimit {
 
 /** The upper bound of the backoff. */
 const MAX_DELAY_MS = 5_000;
-/** The timeout is counted in steps, because a thread that other work blocks cannot receive data. A late step counts once. */
 const STEP_MS = 250;
+
+/** Counts a timeout in steps, because a thread that other work blocks cannot receive data. A late step counts once. */
+export function scheduleInSteps(clock: Clock, timeout: number, callback: () => void): Timer {
+	let step: Timer;
+	const countDown = (left: number): void => {
+		step = clock.schedule(Math.min(left, STEP_MS), () => (left > STEP_MS ? countDown(left - STEP_MS) : callback()));
+	};
+	countDown(timeout);
+	return { cancel: () => step.cancel() };
+}
 
 /** @throws the source's last error, or ETIMEDOUT if there was none */
 export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
@@ -52,14 +61,12 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 		expire(error);
 		stop.abort(error);
 	};
-	const countDown = (left: number): void => {
+	const timeOut = (): void =>
+		end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`));
+	const resetTimer = (): void => {
 		timer?.cancel();
-		timer = clock.schedule(Math.min(left, STEP_MS), () => {
-			if (left > STEP_MS) countDown(left - STEP_MS);
-			else end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`));
-		});
+		timer = scheduleInSteps(clock, timeout, timeOut);
 	};
-	const resetTimer = (): void => countDown(timeout);
 	let graceTimer: Timer | undefined;
 	const close = (): void => {
 		if (grace === 0) end(closed());

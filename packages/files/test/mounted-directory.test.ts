@@ -141,6 +141,20 @@ it("a mount that is closing saves a file whose upload makes no progress", async 
 	expect(await closing).toBe(1);
 });
 
+it("a mount that is closing does not give up an upload because this thread was busy", async () => {
+	let respond = (_: typeof DRAFT): void => undefined;
+	const begun = new Promise((resolve) => {
+		respond = resolve;
+	});
+	const { ask, write, saved, mounted, clock } = mountWith(undefined, { begin: () => begun });
+	void ask(Op.flush, await write("healthy"));
+	const closing = mounted.close();
+	clock.stall(6_000);
+	await new Promise<void>(nextTurn);
+	respond(DRAFT);
+	expect([await closing, saved()]).toEqual([0, []]);
+});
+
 it("a mount that is closing waits for a slow upload while it sends bytes", async () => {
 	await startMemoryBucket();
 	const monitor = new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() });

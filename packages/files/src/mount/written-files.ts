@@ -10,8 +10,9 @@
  *     Few programs check the result of `close`, so `command > new && mv new old` would otherwise destroy `old`.
  */
 import { constants } from "node:fs";
-import { type Clock, type FileState, wait } from "@skein/kernel";
+import type { Clock, FileState } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
+import { scheduleInSteps } from "../with-retries.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import { type Inode, type Inodes, type OpenFile, withLock } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
@@ -158,7 +159,10 @@ export class WrittenFiles {
 		const progress = (): number => copies.reduce((sum, [, copy]) => sum + copy.progress, 0);
 		for (let seen = -1; seen !== progress(); ) {
 			seen = progress();
-			await Promise.race([ended, wait(this.#options.clock, CLOSE_IDLE_MS)]);
+			await new Promise<unknown>((resolve, reject) => {
+				const timer = scheduleInSteps(this.#options.clock, CLOSE_IDLE_MS, () => resolve(undefined));
+				ended.finally(() => timer.cancel()).then(resolve, reject);
+			});
 		}
 		this.closeSync("the source had not confirmed it when the mount was closed");
 		return this.#unstored - earlier;
