@@ -1,5 +1,6 @@
 // Tests clients that read late or leave early, with a function whose calls the test ends.
 import { execFileSync } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { constants, mkdtempSync, openSync, rmSync } from "node:fs";
 import { stat } from "node:fs/promises";
@@ -10,6 +11,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
+import { resolveConfig } from "@skein/runtime/config";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { Client } from "../src/clients.js";
@@ -17,6 +19,7 @@ import { CallLimits } from "../src/http/call-limits.js";
 import { EventStreams } from "../src/http/event-streams.js";
 import { handleMcp } from "../src/http/handle-mcp.js";
 import { sendProblem } from "../src/http/problems.js";
+import { serveHttp } from "../src/http/serve-http.js";
 import { McpServer } from "../src/mcp/mcp-server.js";
 import { closeAgentOutput, openAgentOutput, serveAgent } from "../src/mcp/serve-agent.js";
 import { toolsOf } from "../src/mcp/tools.js";
@@ -155,4 +158,34 @@ it("skips a byte order mark, and refuses a call that is not UTF-8", async () => 
 	input.end(`\xef\xbb\xbf${callOf(1).replace("}}", ',"arguments":{"x":"M\xfcller"}}}')}`, "latin1");
 	await serveAgent({ ...fakeClient(), sessions }, { input, output });
 	expect(JSON.parse(output.read())).toMatchObject({ id: 1, error: { message: expect.stringContaining("UTF-8") } });
+});
+
+it("a keep-alive connection times out only if no request has arrived while the thread was busy", async () => {
+	const settings = resolveConfig({ gateway: {} }, "test").gateway!;
+	const clients = { ofRequest: () => fakeClient().client };
+	const at = { name: "--http", written: "", host: "127.0.0.1", port: 0, isOwn: true };
+	const gateway = await serveHttp({ settings, clients, backend: {} } as never, at);
+	let accepted: Socket | undefined;
+	const onSocket = (message: unknown): void => {
+		accepted = (message as { socket: Socket }).socket;
+	};
+	subscribe("net.server.socket", onSocket);
+	const client = connect(Number(new URL(gateway.origin).port), at.host);
+	onTestFinished(() => {
+		unsubscribe("net.server.socket", onSocket);
+		client.destroy();
+		return gateway.close(0);
+	});
+	const ask = async (): Promise<string> => {
+		client.write("GET /missing HTTP/1.1\r\nhost: localhost\r\n\r\n");
+		return String(await once(client, "data"));
+	};
+	await ask();
+	// Like a timer, this runs before the event loop reads the request.
+	await setImmediate();
+	const response = ask();
+	accepted!.emit("timeout");
+	expect(await response).toMatch(/^HTTP\/1.1 404/);
+	accepted!.emit("timeout");
+	await once(client, "close");
 });

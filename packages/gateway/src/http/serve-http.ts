@@ -1,6 +1,8 @@
 /** The HTTP server of `skein gateway`. */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerOptions, type ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { nextTurn } from "@skein/kernel";
 import { type HttpAddress, listenHttp } from "@skein/kernel/http";
 import { closeServer } from "../close-server.js";
 import { openGateway } from "./open-gateway.js";
@@ -32,6 +34,7 @@ export async function serveHttp(options: Omit<GatewayOptions, "prefix">, listenA
 			response.writeContinue();
 		});
 	});
+	server.on("timeout", closeIfIdle);
 	server.on("connect", (_request, socket) => {
 		// The client may disconnect before it reads this.
 		socket.on("error", () => socket.destroy());
@@ -46,4 +49,12 @@ export async function serveHttp(options: Omit<GatewayOptions, "prefix">, listenA
 			await closeServer(Promise.all([closed, drained]), graceMs, () => server.closeAllConnections());
 		},
 	};
+}
+
+/** If this thread was busy, a request may be waiting to be read when the keep-alive timeout fires. */
+function closeIfIdle(socket: Socket): void {
+	const { bytesRead } = socket;
+	nextTurn(() => {
+		if (socket.bytesRead === bytesRead) socket.destroy();
+	});
 }
