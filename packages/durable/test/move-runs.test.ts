@@ -151,3 +151,27 @@ it.each([false, true])("a move to the same store is refused, and changes nothing
 	expect(await move(store, store).catch(({ message }: SkeinError) => message)).toContain("the same store");
 	expect(await store.isDrained()).toBe(isDrained);
 });
+
+it("a debounced run that was postponed after it was copied gets its new time", async () => {
+	let later = 0;
+	const [source, target] = [await open(newMemory(() => realDate() + later)), await open()];
+	const debounced = { isDebounced: true, delay: 3_600_000 } as const;
+	const id = await add(source, "search", debounced);
+	await move(source, target);
+	later = 60_000;
+	expect(await add(source, "search", debounced)).toBe(id);
+	expect(await move(source, target)).toMatchObject({ missing: 0, isSettled: true });
+	expect((await target.find(id))!.due).toBe((await source.find(id))!.due);
+});
+
+it("a schedule without overlap that has created a run after it was copied creates no second one in the target", async () => {
+	let later = 0;
+	const [source, target] = [await open(newMemory(() => realDate() + later)), await open()];
+	const cron = { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run", overlap: "skip" } as const;
+	const id = await add(source, "yearly", { head: { function: "sell", key: "yearly", retries: 0, cron } });
+	await move(source, target);
+	later = 60_000;
+	await source.retry(id);
+	expect(await move(source, target)).toMatchObject({ runs: { waiting: 1, sleeping: 1 }, isSettled: true });
+	await expect(target.retry(id)).rejects.toThrow("allows no overlap");
+});

@@ -113,7 +113,9 @@ function compare(run: WholeRun, present: Present | undefined): Imported {
 	const [source, target] = [fingerprint(run), fingerprint(present.run)];
 	if (present.mark === target) {
 		const wasWoken = present.run.state === STATE.sleeping && run.state <= STATE.ranked;
-		return source !== target || wasWoken ? "copied" : "known";
+		// A debounced call and a time of a schedule change nothing that is in the fingerprint.
+		const wasRescheduled = run.state === STATE.sleeping && run.since > present.run.since;
+		return source !== target || wasWoken || wasRescheduled ? "copied" : "known";
 	}
 	if (present.mark === source || source === target) return "known";
 	// Both stores have got the same call, from a schedule for example. The second call with a key gets the first run.
