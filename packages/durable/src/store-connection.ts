@@ -67,6 +67,8 @@ export class StoreConnection implements StoreAccess {
 			const succeed = (response: T): void => {
 				this.#asking.delete(key);
 				this.#outage = undefined;
+				// An SQL store stays open during an outage, so no new connection marks its end.
+				if (failures > 0 && clock.now() - since > SILENCE) this.#hasWarned = false;
 				resolve(response);
 			};
 			const fail = (error: unknown): void => {

@@ -69,3 +69,21 @@ it("whoever stops, or gives up, no longer waits for a server that is away", asyn
 	await pass(2_000);
 	await stopped;
 });
+
+it("each outage of a store that stays open is reported once", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const { server, pass, comeBack } = start();
+	comeBack();
+	for (const outages of [1, 2]) {
+		const write = vi.fn((): Promise<void> => Promise.reject(away));
+		const asked = [server.use(write), server.use(write)];
+		await pass(5_000);
+		// A response to another request does not end the outage.
+		await server.use(async () => undefined);
+		await pass(2_000);
+		expect(warn).toHaveBeenCalledTimes(outages);
+		write.mockResolvedValue();
+		await pass(2_000);
+		await Promise.all(asked);
+	}
+});
