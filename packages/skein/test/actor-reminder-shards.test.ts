@@ -68,3 +68,16 @@ it("a page that the store refuses does not hold up the other reminders of its sh
 	await cluster.advance("10s");
 	expect([...rung]).toEqual(["bob75", "ann"]);
 });
+
+it("a node warns once if it cannot find out whether the store has reminders", async () => {
+	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	const refuse = (): Promise<never> => Promise.reject(new Error("permission denied"));
+	const find = vi.spyOn(stateStores, "find").mockReturnValue({
+		scheme: "memory",
+		open: () => ({ load: refuse, save: refuse, delete: refuse, close: async () => undefined }),
+	});
+	onTestFinished(() => [warn, find].forEach((spy) => void spy.mockRestore()));
+	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
+	await cluster.advance("60s");
+	expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringMatching("permission denied; reminders")]);
+});

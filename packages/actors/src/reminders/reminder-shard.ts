@@ -20,7 +20,7 @@ const SOON_MS = 50;
 /** How many methods of one shard are called at the same time. */
 const MAX_CALLS = 100;
 /** The node warns when a record has failed in this many polls in a row. */
-const WARN_AFTER_POLLS = 3;
+export const WARN_AFTER_POLLS = 3;
 
 export interface ShardOptions {
 	readonly stored: StoredReminders;

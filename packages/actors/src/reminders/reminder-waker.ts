@@ -3,7 +3,7 @@
  *
  * Version 1 is shared among all nodes, as 0.3.0 does it, and version 2 among those that know it.
  */
-import type { Clock, Timer } from "@skein/kernel";
+import { type Clock, errorMessage, type Timer } from "@skein/kernel";
 import { findFunctionById } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
 import { callAt } from "@skein/runtime/seam";
@@ -19,9 +19,9 @@ import {
 	takeShards,
 	type Waker,
 } from "./reminder-calls.js";
-import { RETRY_MS, ReminderDelivery, relativeModule } from "./reminder-delivery.js";
+import { RETRY_MS, ReminderDelivery, relativeModule, warn } from "./reminder-delivery.js";
 import { nameOfPage, type Page, pageOf, SHARDS, type StoredReminder } from "./reminder-record.js";
-import { POLL_MS, ReminderShard, type ShardOptions } from "./reminder-shard.js";
+import { POLL_MS, ReminderShard, type ShardOptions, WARN_AFTER_POLLS } from "./reminder-shard.js";
 import type { StoredReminders } from "./stored-reminders.js";
 import { VersionChoice } from "./version-choice.js";
 
@@ -36,6 +36,7 @@ export class ReminderWaker implements Waker {
 	readonly #mayOpen: () => boolean;
 	readonly #shards: readonly ReminderShard[];
 	#timer: Timer | undefined;
+	#failedPolls = 0;
 	#isClosed = false;
 
 	/** @param mayOpen whether the store costs nothing. A program without nodes opens another one only when an actor needs it */
@@ -92,7 +93,11 @@ export class ReminderWaker implements Waker {
 		try {
 			if (await this.#stored.exist()) for (const shard of this.#owned()) shard.poll();
 			else if (!isAlone) this.#pollIn(POLL_MS);
-		} catch {
+			this.#failedPolls = 0;
+		} catch (error) {
+			this.#failedPolls += 1;
+			if (this.#failedPolls === WARN_AFTER_POLLS)
+				warn(`cannot read the actor store: ${errorMessage(error)}; reminders do not fire until that succeeds`);
 			this.#pollIn(RETRY_MS);
 		}
 	}
