@@ -1,5 +1,5 @@
 /** The messages that the entry function of an actor's class receives, and the functions that read them. */
-import { SkeinError } from "@skein/kernel";
+import { errorMessage, SkeinError } from "@skein/kernel";
 import { findFunctionById, learnFunction, type RegisteredFunction } from "@skein/registry";
 
 /** The first argument of each such call. It names the request and the actor. The other arguments follow it. */
@@ -208,7 +208,7 @@ export function withoutStack(create: () => SkeinError): SkeinError {
 
 /** A constructor may throw any value, but a reference takes only an error for a failure. */
 export const startFailure = (thrown: unknown): Error =>
-	thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
+	thrown instanceof Error ? thrown : new Error(errorMessage(thrown), { cause: thrown });
 
 interface Callee {
 	readonly id: string;

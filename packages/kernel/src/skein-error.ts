@@ -44,7 +44,15 @@ export function isSkeinError(error: unknown, code?: ErrorCode): error is SkeinEr
 }
 
 /** Returns the message of an error, or any other thrown value as a string. */
-export const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export function errorMessage(error: unknown): string {
+	if (error instanceof Error) return error.message;
+	try {
+		return String(error);
+	} catch {
+		// An object without a prototype has no `toString`.
+		return Object.prototype.toString.call(error);
+	}
+}
 
 /** For an error in a file or a setting: the stack would show where Skein found it, which does not help to correct it. */
 export function withoutStack(error: SkeinError): SkeinError {
