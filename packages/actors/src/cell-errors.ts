@@ -34,20 +34,22 @@ export function logCrash(actor: Ended, task: RunningTask): void {
 const ERROR_LIMITS = { ...defaultCodecLimits, maxDepth: defaultCodecLimits.maxDepth / 2 };
 
 /**
- * Returns the end with its error as the caller of a task would get it: what cannot be sent is replaced by a note. An end travels as a
- * value, and one that the codec refuses would end the session with all its actors.
+ * Returns the error as the caller of a task would get it: what cannot be sent is replaced by a note. This is for errors that travel in a
+ * value. One that the codec refuses would end a stream that many actors share.
  */
-export function sendableEnd(end: ActorEnd): ActorEnd {
-	if (end.error === undefined) return end;
+export function sendableError(error: unknown): unknown {
 	const writer = new ByteWriter(512);
-	encodeError(writer, end.error, ERROR_LIMITS);
+	encodeError(writer, error, ERROR_LIMITS);
 	try {
-		return { ...end, error: decodeError(writer.bytes, 0, writer.position) };
+		return decodeError(writer.bytes, 0, writer.position);
 	} catch {
 		// The `read` of a class has thrown, for example.
-		return { ...end, error: new Error(errorMessage(end.error)) };
+		return new Error(errorMessage(error));
 	}
 }
+
+export const sendableEnd = (end: ActorEnd): ActorEnd =>
+	end.error === undefined ? end : { ...end, error: sendableError(end.error) };
 
 /** @param method undefined for a timer callback */
 export const describeOverdue = (method: string | undefined, stopGrace: number): string =>

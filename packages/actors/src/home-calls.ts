@@ -11,6 +11,7 @@ import {
 } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import type { ActorHome } from "./actor-home.js";
+import { sendableEnd } from "./cell-errors.js";
 import type { ActorAddress, ActorRequest } from "./home-actor.js";
 import { outcomesOf } from "./start-outcomes.js";
 import { entriesOf, type SupervisorRequest, startSupervisor } from "./supervision-tree.js";
@@ -91,7 +92,7 @@ export const superviseActors = distributed(
 export const awaitEnd = distributed({ id: "skein/actors/watch", ...service }, (id: string): Promise<ActorEnd> => {
 	const { signal } = currentTask();
 	return new Promise((resolve) => {
-		const unwatch = home().watch(id, resolve);
+		const unwatch = home().watch(id, (end) => resolve(sendableEnd(end)));
 		const stopWatching = (): void => {
 			unwatch();
 			// The task has to end. Nobody reads its result.

@@ -1,6 +1,7 @@
 /** Reports the outcomes of actors that start together, each as soon as it is known. */
 import { afterMicrotasks } from "@skein/kernel";
 import { startFailure } from "./actor-call.js";
+import { sendableError } from "./cell-errors.js";
 import type { ActorAddress } from "./home-actor.js";
 
 /** Actors with the same outcome share one record. */
@@ -23,7 +24,7 @@ export function outcomesOf(starts: readonly Promise<ActorAddress>[]): AsyncGener
 	for (const [index, start] of starts.entries())
 		start.then(
 			(address) => add(index, address),
-			(error: unknown) => add(index, startFailure(error)),
+			(error: unknown) => add(index, startFailure(sendableError(error))),
 		);
 	return (async function* () {
 		while (left > 0 || known.length > 0) {

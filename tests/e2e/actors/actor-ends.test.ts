@@ -1,5 +1,15 @@
 // What an actor and its callers see when it ends, on a simulated cluster.
-import { actor, currentActor, killActor, spawnActor, stopActor, supervise, watchActor } from "skein";
+import {
+	actor,
+	currentActor,
+	distributed,
+	killActor,
+	spawnActor,
+	spawnFn,
+	stopActor,
+	supervise,
+	watchActor,
+} from "skein";
 import { createTestCluster, type TestCluster } from "skein/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { advanceUntil } from "../../support/simulated-time.js";
@@ -51,6 +61,24 @@ class Fetcher {
 		throw Object.assign(new Error("the request has failed"), { request });
 	}
 }
+
+@actor
+class Parser {
+	constructor(thrown?: "record" | "tree") {
+		if (thrown === "record") throw Object.assign(Object.create(null), { message: "bad input" });
+		let tree = {};
+		for (let depth = 0; depth < 1_000; depth += 1) tree = { tree };
+		if (thrown === "tree") throw Object.assign(new Error("bad input"), { tree });
+	}
+	parse(): void {}
+}
+
+/** Spawns enough actors for a batch. Resolves with the messages of the errors. */
+const spawnParsers = distributed({ id: "actor-ends/spawn-parsers" }, async (thrown: "record" | "tree") => {
+	const parsers = Array.from({ length: 30 }, (_, at) => spawnActor(Parser, at === 20 ? thrown : undefined));
+	const results = await Promise.allSettled(parsers.map((parser) => parser.parse()));
+	return results.flatMap((result) => (result.status === "rejected" ? [result.reason.message] : []));
+});
 
 let cluster: TestCluster;
 beforeEach(() => {
@@ -131,4 +159,16 @@ it("an error with a field that cannot be sent reaches its watcher, and does not 
 		error: { message: "the request has failed", request: { url: "/rooms" } },
 	});
 	for (const guest of guests) expect(await guest.beside(0)).toBe("done");
+});
+
+it.each([
+	["record", "[object Object]"],
+	["tree", "bad input"],
+] as const)("a constructor that throws a %s fails only its own actor of a batch", async (thrown, message) => {
+	expect(await run(() => spawnFn(spawnParsers, thrown))).toEqual([message]);
+});
+
+it("the deeply nested error of a constructor reaches a watcher", async () => {
+	const { parser } = run(() => supervise({ children: { guest: [Guest], parser: [Parser, "tree"] } })).children;
+	expect((await watchActor(parser).next()).value).toMatchObject({ reason: "crashed", error: { message: "bad input" } });
 });
