@@ -14,6 +14,7 @@ import { createMethods } from "./method-proxy.js";
 import { nextId } from "./next-id.js";
 import { outliveAbort } from "./outlive-abort.js";
 import { sendTell } from "./pending-tells.js";
+import { warnOfRefusal } from "./refusals.js";
 import { flushSpawns, requestSpawn } from "./spawn-requests.js";
 import { refuseActivation } from "./start-hooks.js";
 import { stopInBatch } from "./stop-requests.js";
@@ -126,7 +127,7 @@ export async function stopActor(ref: ActorRef<unknown>, options: { readonly drai
  */
 export function killActor(ref: ActorRef<unknown>): void {
 	const remote = remoteOf(ref);
-	if (!refuseActivation(remote.id)) end(remote, "kill").catch(() => undefined);
+	if (!refuseActivation(remote.id)) end(remote, "kill").catch((error) => warnOfRefusal("killActor", error));
 }
 
 /** True for what is left of an instance that has ended. It must not stop the next one. */

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type NatsServer, startNatsServer } from "@skein/testkit";
-import { actorOf, createRuntime, type Runtime, spawnActor, stopActor } from "skein";
+import { actorOf, createRuntime, killActor, type Runtime, spawnActor, stopActor, topic } from "skein";
 import { durable } from "skein/durable";
 import { callAt } from "skein/extend";
 import { openFile, writeFile } from "skein/files";
@@ -11,7 +11,7 @@ import { functionWithId } from "../../support/dial-stranger.js";
 import { makeAuthority } from "../../support/make-authority.js";
 import "skein/objects";
 import "skein/process";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { Cart } from "../fixtures/carts.js";
@@ -147,6 +147,16 @@ it.each<[string, ...unknown[]]>([
 		await expect(ask(programs.get("shop")!, id, ...args)).rejects.toThrow(`"shop" may not call ${ADD} on node guarded`);
 	},
 );
+
+it.each([
+	["a value of the topic prices", () => topic("prices").publish(1)],
+	["killActor", () => killActor(actorOf(Cart, "ann"))],
+])("%s causes a warning if it is refused, because its caller gets no error", async (what, attempt) => {
+	await programs.get("shop")!.run(() => actorOf(Cart, "ann").node());
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await programs.get("web")!.run<unknown>(attempt);
+	await expect.poll(() => warn.mock.calls.join()).toContain(`${what} was refused: "web" may not`);
+});
 
 it("a peer that may read one directory sees no other, and no function of the service reveals more", async () => {
 	const program = programs.get("spiffe://acme/batch")!;

@@ -3,6 +3,7 @@ import { BoundedMap, type NodeView } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import type { NodeNames } from "../identity/node-names.js";
+import { warnOfRefusal } from "../refusals.js";
 import { fitsBatch, MAX_TOPIC_BATCH_BYTES, VALUE_OVERHEAD } from "./subscriptions.js";
 import { announcePositions, deliverValue, FEED, type Position } from "./topic-calls.js";
 
@@ -40,7 +41,7 @@ export class Publisher {
 		const position = this.#positionOf(series);
 		const deliveries = others.map((node) => {
 			const more: [Position?] = takesPositions(node) ? [position] : [];
-			return this.#call(node, (at) => at.spawnFn(deliverValue, topic, value, ...more).outcome());
+			return this.#call(node, (at) => at.spawnFn(deliverValue, topic, value, ...more).outcome(), topic);
 		});
 		return { position, deliveries };
 	}
@@ -80,9 +81,15 @@ export class Publisher {
 		yield batch;
 	}
 
-	async #call(node: NodeView, call: (at: AddressedSpawns) => Promise<{ readonly status: string }>): Promise<void> {
-		const { status } = await call(callAt({ node: node.name }, { background: true }, this.#runtime.place()));
+	/** @param topic that of the value, if the call has one */
+	async #call(
+		node: NodeView,
+		call: (at: AddressedSpawns) => Promise<{ readonly status: string; readonly error?: unknown }>,
+		topic?: string,
+	): Promise<void> {
+		const { status, error } = await call(callAt({ node: node.name }, { background: true }, this.#runtime.place()));
 		if (status === "lost") this.#informed.delete(node.instance);
+		else if (error !== undefined && topic !== undefined) warnOfRefusal(`a value of the topic ${topic}`, error);
 	}
 
 	#start(topic: string): Series {

@@ -1,5 +1,6 @@
 /** The two ways in which a program receives topics from a node: over one feed, or from a node of 0.3.0 over a stream per subscription. */
-import { isSkeinError, SkeinError } from "@skein/kernel";
+import { SkeinError } from "@skein/kernel";
+import { isRefusal } from "../refusals.js";
 import type { FeedReceiver } from "./feed-receiver.js";
 import type { Subscription } from "./subscriptions.js";
 import type { FeedItem, Position, TopicBatch } from "./topic-calls.js";
@@ -38,10 +39,6 @@ export interface FeedUpstream extends Upstream {
 	readPositions(): Promise<readonly Position[]>;
 	resume(): PromiseLike<void>;
 }
-
-/** True for an error that a retry would only repeat. All others mean that the node has gone or is stopping. */
-const isRefusal = (error: unknown): boolean =>
-	isSkeinError(error) && /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/.test(error.code);
 
 export function openFeedUpstream(node: TopicNode, receiver: FeedReceiver): FeedUpstream {
 	const ids = new Map<Subscription, { readonly id: number; readonly followed: Promise<unknown> }>();
