@@ -3,6 +3,7 @@
  * the memory. The page cache holds what is used often.
  *
  * K1  an empty file is not valid memory yet: its creator is about to give it its length, or was killed before that.
+ * K2  reads and writes of one memory take turns, because those of a file are not atomic.
  */
 import type { Stats } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, readFile, rm, stat, unlink, writeFile } from "node:fs/promises";
@@ -27,6 +28,8 @@ const isCode = (error: unknown, code: string): boolean => (error as NodeJS.Errno
 export class PersistentMemory {
 	readonly #directory: string;
 	readonly #limit: number;
+	/** By name: resolves when the last read or write that has arrived is over. */
+	readonly #turns = new Map<string, Promise<unknown>>();
 
 	/** @param limit the maximum total size in bytes */
 	constructor(directory: string, limit: number) {
@@ -63,7 +66,7 @@ export class PersistentMemory {
 
 	/** @throws SKEIN_MEMORY_GONE, SKEIN_MEMORY_BOUNDS */
 	async read(name: string, offset: number, length: number): Promise<Uint8Array> {
-		return this.#withFile(name, "r", async (file) => {
+		return this.#inTurn(name, "r", async (file) => {
 			checkBounds((await file.stat()).size, offset, length);
 			const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
 			await readWhole(file, bytes, offset);
@@ -73,7 +76,7 @@ export class PersistentMemory {
 
 	/** @throws SKEIN_MEMORY_GONE, SKEIN_MEMORY_BOUNDS */
 	async write(name: string, offset: number, bytes: Uint8Array): Promise<void> {
-		await this.#withFile(name, "r+", async (file) => {
+		await this.#inTurn(name, "r+", async (file) => {
 			checkBounds((await file.stat()).size, offset, bytes.length);
 			await writeWhole(file, bytes, offset);
 		});
@@ -84,6 +87,15 @@ export class PersistentMemory {
 		await unlink(this.#pathOf(name)).catch((error: unknown) => {
 			throw isCode(error, "ENOENT") ? gone(name) : error;
 		});
+	}
+
+	/** K2 */
+	#inTurn<T>(name: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
+		const done = Promise.resolve(this.#turns.get(name)).then(() => this.#withFile(name, flags, work));
+		const forget = (): boolean => this.#turns.get(name) === over && this.#turns.delete(name);
+		const over: Promise<unknown> = done.then(forget, forget);
+		this.#turns.set(name, over);
+		return done;
 	}
 
 	async #withFile<T>(name: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {

@@ -1,9 +1,10 @@
 // Tests memory that outlives its program, as the files of one node.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "@skein/runtime";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { ObjectService } from "../src/index.js";
 
 let folder = "";
@@ -16,6 +17,7 @@ beforeEach(async () => {
 	await start();
 });
 afterEach(async () => {
+	vi.restoreAllMocks();
 	await node.shutdown();
 	rmSync(folder, { recursive: true, force: true });
 });
@@ -73,4 +75,19 @@ it("refuses other sizes, offsets outside of it, unknown options, and more than t
 	const full = { code: "SKEIN_MEMORY_FULL" };
 	await expect(node.place().allocate({ size: 401, persist: "b" })).rejects.toMatchObject(full);
 	await node.place().allocate({ size: 400, persist: "b" });
+});
+
+it("reads and writes are atomic, although those of a file are not", async () => {
+	const memory = await node.place().allocate({ size: 200, persist: "counts" });
+	await using file = await open(join(folder, "memory-1/counts.memory"));
+	const handles = Object.getPrototypeOf(file) as { write(...args: unknown[]): unknown };
+	const { write } = handles;
+	let read: Promise<Uint8Array> | undefined;
+	vi.spyOn(handles, "write").mockImplementation(async function (this: unknown, bytes, offset, _length, position) {
+		const written = await write.call(this, bytes, offset, 1, position);
+		read ??= memory.read(0, 200);
+		return written;
+	});
+	await memory.write(0, new Uint8Array(200).fill(1));
+	expect(new Set(await read)).toEqual(new Set([1]));
 });
