@@ -45,7 +45,7 @@ export function fileError(
 	errno: FileErrno,
 	what: string,
 	cause?: unknown,
-	details?: Partial<Transient & HttpFailure & { readonly readyIn: number }>,
+	details?: Partial<Transient & HttpFailure & { readonly readyIn: number; readonly isCancelled: true }>,
 ): SkeinError {
 	return new SkeinError(CODES[errno], `${errno}: ${what}`, {
 		details: { errno, ...details },
@@ -63,9 +63,11 @@ export function transientOf(error: unknown): Transient | undefined {
 	return typeof retryIn === "number" ? { retryIn, isAway: isAway === true } : undefined;
 }
 
-/** Whether a call to a node was aborted or passed its deadline, which says nothing about the file or the node. */
+/** Whether a request was aborted or passed its task's deadline, which says nothing about the file or its source. */
 export const isCancelled = (error: unknown): boolean =>
-	error instanceof JoinError ? error.isCancelled() : isSkeinError(error) && isCancelled(error.cause);
+	error instanceof JoinError
+		? error.isCancelled()
+		: isSkeinError(error) && (error.details.isCancelled === true || isCancelled(error.cause));
 
 /** Undefined for an error that is not about files. */
 export function errnoOf(error: unknown): FileErrno | undefined {

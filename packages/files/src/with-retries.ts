@@ -48,7 +48,7 @@ export function scheduleInSteps(clock: Clock, timeout: number, callback: () => v
 /** @throws the source's last error, or ETIMEDOUT if there was none */
 export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
 	const { clock, timeout, address, signal, grace = 0 } = limit;
-	const closed = (): Error => fileError("EIO", `${address} was closed`);
+	const closed = (): Error => fileError("EIO", `${address} was closed`, undefined, { isCancelled: true });
 	if (signal?.aborted) throw closed();
 	const stop = new AbortController();
 	let timer: Timer | undefined;

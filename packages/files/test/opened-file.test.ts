@@ -57,10 +57,23 @@ function open({ blocks, limit = 100 * BLOCK, perSecond = Number.POSITIVE_INFINIT
 		bandwidth: new Bandwidth(perSecond, clock),
 		clock,
 	};
-	return { file: new OpenedFile(options), asked, ranges, cache, clock, size };
+	return { file: new OpenedFile(options), options, asked, ranges, cache, clock, size };
 }
 
 describe("an opened file", () => {
+	it("gets a block that another mount was fetching when it was closed", async () => {
+		const answer = vi.fn(async ({ offset, length }: ReadOrder) => bytesOf(offset, length));
+		answer.mockReturnValueOnce(new Promise(() => undefined));
+		const { file, options } = open({ blocks: 2, answer });
+		const closing = new AbortController();
+		const ofClosed = new OpenedFile({ ...options, signal: closing.signal }).read(0, 3);
+		await turn();
+		const joined = file.read(0, 3);
+		closing.abort();
+		await expect(ofClosed).rejects.toThrow("was closed");
+		expect(await joined).toEqual(bytesOf(0, 3));
+	});
+
 	it("that is read once comes in ranges that grow, several at a time, and not through the cache", async () => {
 		const { file, size, ranges, cache } = open({ blocks: 60 });
 		const pieces: Uint8Array[] = [];

@@ -2,7 +2,7 @@
  * Caches blocks of files in memory and, optionally, on disk.
  *
  * C1  it never holds more bytes than the limit. The least recently used blocks are evicted first.
- * C2  a block that several readers want is fetched only once, unless that fetch is cancelled with its reader's task.
+ * C2  a block that several readers want is fetched only once, unless that fetch is cancelled with its reader.
  * C3  blocks that arrived in one range share its buffer, so they are evicted together.
  */
 import { isCancelled } from "../file-error.js";
