@@ -75,6 +75,9 @@ export function errnoOf(error: unknown): FileErrno | undefined {
 	return isErrno(errno) ? errno : undefined;
 }
 
+/** Any other error shows that the source responds. */
+export const isSourceFailure = (error: unknown): boolean => /^(EIO|ETIMEDOUT)$/.test(errnoOf(error) ?? "EIO");
+
 export const isErrno = (code: unknown): code is FileErrno => typeof code === "string" && Object.hasOwn(CODES, code);
 
 /** This is transient, because other calls close their files. */

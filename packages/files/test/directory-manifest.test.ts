@@ -79,3 +79,17 @@ it("a directory is read from several copies, and a file that was changed in one 
 	expect(warmed.files).toBe(NAMES.length);
 	expect(warmed.done).toBe(warmed.total);
 });
+
+it("a directory stays usable after a read of a file that is missing or has changed", async () => {
+	const damaged = join(place, "damaged");
+	cpSync(folder, damaged, { recursive: true });
+	const manifest = await store("before-damage", makeManifest(`file:${damaged}`));
+	rmSync(join(damaged, "a.txt"));
+	writeFileSync(join(damaged, "in/a.txt"), "shorter");
+	const { source } = await openDirectory(`file:${damaged}`, { manifest });
+	const idleTimer = { signal: new AbortController().signal, heard: () => undefined };
+	for (const path of ["a.txt", "in/a.txt"]) {
+		await expect(source.read(path, { version: "", offset: 0, length: 1 }, idleTimer)).rejects.toThrow(/ENOENT|ESTALE/);
+		expect(await source.stat("", idleTimer)).toMatchObject({ kind: "folder" });
+	}
+});

@@ -11,7 +11,7 @@ import {
 import { joinSources } from "../copies/join-sources.js";
 import type { ReplicaOrigin } from "../copies/replicas.js";
 import { addressBelow } from "../file-address.js";
-import { fileError } from "../file-error.js";
+import { fileError, isSourceFailure } from "../file-error.js";
 import type { DirectoryManifest } from "./manifest.js";
 
 export interface ManifestDirectoryOptions {
@@ -62,7 +62,7 @@ export class ManifestDirectory implements FileSource {
 	/** For the root, this also probes whether the replicas have recovered from a failure. */
 	async stat(path: string, idleTimer: IdleTimer): Promise<FileState> {
 		if (path === "") {
-			if (this.#failed !== undefined) await this.#file(this.#failed).stat("", idleTimer);
+			if (this.#failed !== undefined) await this.#probe(this.#failed, idleTimer);
 			return DIRECTORY;
 		}
 		const [directory, name] = splitPath(path);
@@ -90,6 +90,15 @@ export class ManifestDirectory implements FileSource {
 
 	async close(): Promise<void> {
 		await Promise.all([...this.#files.values()].map((file) => file.close()));
+	}
+
+	/** A file that is missing or has changed does not make the directory fail. */
+	async #probe(path: string, idleTimer: IdleTimer): Promise<void> {
+		try {
+			await this.#file(path).stat("", idleTimer);
+		} catch (error) {
+			if (isSourceFailure(error)) throw error;
+		}
 	}
 
 	#file(path: string): FileSource {

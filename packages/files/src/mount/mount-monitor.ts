@@ -1,7 +1,7 @@
 /** Collects a mount's metrics, reports when its source is unhealthy, and makes requests fail fast while it is. */
 import { type Clock, type FileSource, type IdleTimer, type Timer, wait } from "@skein/kernel";
 import { DurationTally, type MountMetrics } from "@skein/runtime/seam";
-import { errnoOf } from "../file-error.js";
+import { isSourceFailure } from "../file-error.js";
 
 /** Single failures are normal. A source is unhealthy when no request has succeeded for this long. */
 const UNHEALTHY_AFTER_MS = 3_000;
@@ -160,5 +160,3 @@ export class SourceHealth {
 		}
 	}
 }
-
-const isSourceFailure = (error: unknown): boolean => /^(EIO|ETIMEDOUT)$/.test(errnoOf(error) ?? "EIO");
