@@ -1,6 +1,8 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
@@ -45,6 +47,27 @@ it("skein cluster restarts its only node, also while it cannot write its file", 
 	} finally {
 		await project.skein("cluster", "stop");
 	}
+});
+
+/** Starts the supervisor as `skein cluster start` does. */
+function startSupervisor(cwd: string) {
+	const supervisor = fork(CLI, ["cluster", "keep", "--nodes", "1"], { cwd, execArgv: [], stdio: "ignore" });
+	onTestFinished(() => void supervisor.kill("SIGKILL"));
+	return supervisor;
+}
+
+it("the supervisor of skein cluster ends if it cannot write its file at the start", async () => {
+	using project = userProject({});
+	mkdirSync(join(project.folder, ".skein/cluster.json.new"), { recursive: true });
+	expect(await once(startSupervisor(project.folder), "exit")).toEqual([2, null]);
+});
+
+it("the supervisor of skein cluster ends if the start is interrupted", async () => {
+	using project = userProject({});
+	const supervisor = startSupervisor(project.folder);
+	supervisor.disconnect();
+	expect(await once(supervisor, "exit")).toEqual([0, null]);
+	expect(existsSync(join(project.folder, ".skein/cluster.json"))).toBe(false);
 });
 
 it("the supervisor of skein cluster goes on stopping its nodes if it is asked a second time", async () => {

@@ -201,6 +201,8 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 		config: undefined,
 		faults: faultDirectory(),
 	});
+	// `skein cluster start` was interrupted. The files may be those of a later start by now.
+	if (process.connected === false) return cluster.stop();
 	// A second `skein cluster stop` must not kill this process while it waits for the nodes. That wait has a timeout.
 	process.on("SIGTERM", () => undefined);
 	let written = "";
@@ -220,11 +222,15 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 		}
 		next = realClock.schedule(POLL_MS, poll);
 	}
-	write();
-	process.send?.("ready");
-	// While all nodes wait for their restart, nothing else keeps this process alive.
-	await keepAliveUntil(stopped);
-	next.cancel();
-	await cluster.stop();
+	try {
+		write();
+		process.send?.("ready", () => undefined);
+		// While all nodes wait for their restart, nothing else keeps this process alive.
+		await keepAliveUntil(stopped);
+	} finally {
+		next.cancel();
+		await cluster.stop();
+	}
+	// After a failure, `skein cluster start` prints the log, and removes the files.
 	removeClusterFiles();
 }
