@@ -71,16 +71,27 @@ export interface Striker {
 	readonly stop: (node: string, grace: number) => Promise<void>;
 }
 
-/** No fault is left when `cause` has ended. */
+/** No fault is left when `cause` has ended, when the terminal is closed, or when the process exits. */
 export async function withFaults(
 	{ clock, stopped }: Pick<FaultPlan, "clock" | "stopped">,
 	cause: (striker: Striker) => Promise<void>,
 ): Promise<void> {
-	rmSync(faultDirectory(), { recursive: true, force: true });
+	const frozen = new Set<number>();
+	const endFaults = (): void => {
+		for (const pid of frozen) send(pid, "SIGCONT");
+		rmSync(faultDirectory(), { recursive: true, force: true });
+	};
+	endFaults();
+	let hangUp = (): void => undefined;
+	const hungUp = new Promise<void>((resolve) => {
+		hangUp = resolve;
+	});
+	// The command exits at once if its output cannot be written, as with `| head`.
+	process.on("exit", endFaults).on("SIGHUP", hangUp);
 	const alive = new KeepAlive();
 	alive.hold();
 	let isOver = false;
-	const over = stopped.then(() => {
+	const over = Promise.race([stopped, hungUp]).then(() => {
 		isOver = true;
 	});
 	const pause = (milliseconds: number): Promise<unknown> => Promise.race([wait(clock, milliseconds), over]);
@@ -112,15 +123,18 @@ export async function withFaults(
 		}
 		while (!isOver && clock.now() < until) {
 			send(pid, "SIGSTOP");
+			frozen.add(pid);
 			await pause(fault === "freeze" ? until - clock.now() : FROZEN_MS);
 			send(pid, "SIGCONT");
+			frozen.delete(pid);
 			if (fault === "slow") await pause(RUNNING_MS);
 		}
 	};
 	try {
 		await cause({ isOver: () => isOver, pause, strike, stop });
 	} finally {
-		rmSync(faultDirectory(), { recursive: true, force: true });
+		process.off("exit", endFaults).off("SIGHUP", hangUp);
+		endFaults();
 		alive.close();
 	}
 }
