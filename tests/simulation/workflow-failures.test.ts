@@ -503,3 +503,16 @@ it("outside a workflow, an abort ends the backoff of a step", () => {
 		expect(ended).toHaveBeenCalledOnce();
 	});
 });
+
+it.each([undefined, "throw" as const])(
+	"a run with onCancel %s fails at once with an AggregateError whose errors are no array",
+	(onCancel) => {
+		const fail = vi.fn(() => Promise.reject(Object.assign(new AggregateError([]), { errors: "declined" })));
+		return check(fail, async () => {
+			fail.mockClear();
+			const run = await durable(onCancel === undefined ? {} : { onCancel }).spawnFn(workflow);
+			await expect(run.result()).rejects.toMatchObject({ name: "AggregateError", errors: "declined" });
+			expect(fail).toHaveBeenCalledOnce();
+		});
+	},
+);

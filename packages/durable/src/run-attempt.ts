@@ -10,7 +10,7 @@ import type { RegisteredFunction } from "@skein/registry";
 import type { JoinHandle, Runtime } from "@skein/runtime";
 import { inTrace, spawnFenced } from "@skein/runtime/seam";
 import { changedIfUnreadable } from "./journal/changed-code.js";
-import { isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
+import { hasErrors, isCancelOf, type Parked, writeFacts } from "./journal/run-facts.js";
 import { nameFinalError, nameSkippedStep } from "./journal/stored-journal.js";
 import type { RunFunctions } from "./run-functions.js";
 import type { RunHead } from "./run-records.js";
@@ -297,6 +297,6 @@ const lostTooOften = (): SkeinError =>
 const describeThrown = (thrown: unknown): string =>
 	typeof thrown === "object" && !(thrown instanceof Error)
 		? inspect(thrown, { breakLength: Number.POSITIVE_INFINITY })
-		: thrown instanceof AggregateError && thrown.message === ""
+		: hasErrors(thrown) && thrown.message === ""
 			? thrown.errors.map(errorMessage).join("; ")
 			: errorMessage(thrown);

@@ -71,8 +71,12 @@ export const suspension = (run: string, why: Parked["why"], waits: Partial<Parke
 export const cancelledRun = (run: string, name: string): SkeinError =>
 	new SkeinError("SKEIN_DURABLE_CANCELLED", `the run ${run} of ${name} was cancelled`, { details: { run } });
 
+/** An error that was too large to be sent arrives without its `errors`, and a program may assign anything to them. */
+export const hasErrors = (error: unknown): error is AggregateError =>
+	error instanceof AggregateError && Array.isArray(error.errors);
+
 /** `Promise.any` wraps the errors of its waits. */
 export const isCancelOf = (run: string, error: unknown): boolean =>
-	error instanceof AggregateError
+	hasErrors(error)
 		? error.errors.length > 0 && error.errors.every((one) => isCancelOf(run, one))
 		: isSkeinError(error, "SKEIN_DURABLE_CANCELLED") && error.details?.run === run;
