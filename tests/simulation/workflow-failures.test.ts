@@ -516,3 +516,15 @@ it.each([undefined, "throw" as const])(
 		});
 	},
 );
+
+const double = distributed({ idempotent: true }, (value: number) => value * 2);
+
+it("a child has the key that its options had at its spawnFn", () =>
+	check(
+		async () => {
+			const options = { key: 0 };
+			const starts = [1, 2].map((key) => durable(Object.assign(options, { key })).spawnFn(double, key));
+			return Promise.all((await Promise.all(starts)).map((child) => child.result()));
+		},
+		async () => expect(await (await durable().spawnFn(workflow)).result()).toEqual([2, 4]),
+	));

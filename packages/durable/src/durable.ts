@@ -74,48 +74,46 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		spawnFn: (fn, ...args) =>
 			OwnWork.apart(async () => {
 				const entry = requireIdempotent(requireFunction(fn, "durable().spawnFn"));
+				// The caller may change the options for its next call before this one is stored.
+				const target = { entry, key: options.key };
 				const journal = findJournal();
 				if (transaction !== undefined) {
 					if (journal?.isInStep === false) throw outsideStep();
 					// The journal must not have this call: after a rollback, the step has to make it again.
-					return storeIn(transaction, entry, args);
+					return storeIn(transaction, target, args);
 				}
 				const encoded = encodeArguments(args);
 				const bytes = encoded instanceof Promise ? await encoded : encoded;
-				if (journal === undefined) return runOf(await store(entry, bytes), { isKnown: true });
-				const isOwn = options.key === undefined && cron === undefined && storeOptions.delay === 0;
-				const purpose = Buffer.concat([Buffer.from(`${options.key ?? ""}\n`), bytes]);
+				if (journal === undefined) return runOf(await store(target, bytes), { isKnown: true });
+				const isOwn = target.key === undefined && cron === undefined && storeOptions.delay === 0;
+				const purpose = Buffer.concat([Buffer.from(`${target.key ?? ""}\n`), bytes]);
 				const call = {
 					functions: idsOf(entry),
 					hash: hash("sha256", purpose, "base64").slice(0, 22),
 					prefix: "",
-					hasKey: options.key !== undefined,
+					hasKey: target.key !== undefined,
 				};
 				const { run, position } = await journal.call(call, async (position): Promise<MadeCall> => {
 					const { restarts } = journal.execution.facts;
 					const key = `${entry.id} ${position} of ${journal.run}${restarts === undefined ? "" : ` #${restarts}`}`;
 					const parent = { run: journal.run, key };
-					return { run: await store(entry, bytes, parent), isOwn, ...(mayRepeat ? { position } : {}) };
+					return { run: await store(target, bytes, parent), isOwn, ...(mayRepeat ? { position } : {}) };
 				});
 				return runOf(run, { isKnown: true, position });
 			}),
 	};
 
-	async function store(entry: RegisteredFunction, bytes: Uint8Array, parent?: Parent): Promise<string> {
+	async function store(target: Target, bytes: Uint8Array, parent?: Parent): Promise<string> {
 		const direct = DirectCalls.find();
-		const [id, head, args, more] = describe(entry, bytes, parent);
+		const [id, head, args, more] = describe(target, bytes, parent);
 		return direct?.store({ id, head, args, ...more }) ?? spawnBlocking(durableCalls.store, id, head, args, more);
 	}
 
-	async function storeIn<T>(
-		open: DurableTransaction,
-		entry: RegisteredFunction,
-		args: unknown[],
-	): Promise<DurableRun<T>> {
+	async function storeIn<T>(open: DurableTransaction, target: Target, args: unknown[]): Promise<DurableRun<T>> {
 		const receipt = makeReceipt();
 		let id = receipt;
 		await storeInTransaction(open, receipt, async () => {
-			const [ownId, head, bytes, more] = describe(entry, await encodeArguments(args));
+			const [ownId, head, bytes, more] = describe(target, await encodeArguments(args));
 			// Otherwise only the commit decides which run the call gets.
 			if (head.hasOwnKey === true) id = ownId;
 			return spawnBlocking(durableCalls.addStatement, ownId, head, bytes, { ...more, receipt });
@@ -124,11 +122,11 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 	}
 
 	function describe(
-		entry: RegisteredFunction,
+		{ entry, key: given }: Target,
 		bytes: Uint8Array,
 		parent?: Parent,
 	): Parameters<typeof durableCalls.store> {
-		const key = String(options.key ?? (cron === undefined ? (parent?.key ?? makeKey()) : scheduleKey(entry.id, bytes)));
+		const key = String(given ?? (cron === undefined ? (parent?.key ?? makeKey()) : scheduleKey(entry.id, bytes)));
 		// The runtime sets up tracing, and this call may be the first to need it.
 		if (findCurrentTask() === undefined) Runtime.current();
 		const trace = cron === undefined ? (callTracing.tracer?.current() ?? findCurrentTask()?.trace) : undefined;
@@ -137,7 +135,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 			...(entry.contract === "" ? {} : { contract: entry.contract }),
 			...(entry.calls.length === 0 ? {} : { calls: entry.calls }),
 			key,
-			...(options.key === undefined && cron === undefined ? { hasOwnKey: true } : {}),
+			...(given === undefined && cron === undefined ? { hasOwnKey: true } : {}),
 			retries,
 			...rules,
 			...(trace === undefined ? {} : { trace: Buffer.from(trace).toString("latin1") }),
@@ -155,6 +153,12 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 /** The run may outlive the memory of shared values, so it gets copies. */
 export function encodeArguments(args: unknown[]): Uint8Array | Promise<Uint8Array> {
 	return fetchInside(args)?.then((copies) => valueBytes.ofArguments(copies)) ?? valueBytes.ofArguments(args);
+}
+
+/** The function of a call, and the key that the program has given it. */
+interface Target {
+	readonly entry: RegisteredFunction;
+	readonly key: DurableOptions["key"];
 }
 
 /** The run that makes a call, and the key that the call has there. */
