@@ -10,3 +10,7 @@ it.each([
 	const delayAfter = (failures: number) => retryDelayAfter(new Error("503"), failures, policy, { next: () => random });
 	expect([1, 2, 3, 4, 5].map(delayAfter)).toEqual([...delays, undefined]);
 });
+
+it("a backoff from 0 stays 0 after thousands of failures", () => {
+	expect(retryDelayAfter(new Error("503"), 2_000, { retries: 5_000, from: 0, to: 0 })).toBe(0);
+});

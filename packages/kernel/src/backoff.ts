@@ -2,7 +2,9 @@
 import type { Random } from "./contract/clock.js";
 
 /** Exponential backoff: `initial` for retry 0, then twice as long for each further one, up to `max`. */
-export const backoff = (retry: number, initial: number, max: number): number => Math.min(max, initial * 2 ** retry);
+export const backoff = (retry: number, initial: number, max: number): number =>
+	// The power becomes infinite, and 0 times that is NaN.
+	initial === 0 ? 0 : Math.min(max, initial * 2 ** retry);
 
 /** Takes up to half off a delay at random, so that clients which failed together do not retry together. */
 export const withJitter = (delay: number, random: Random): number => delay * (0.5 + random.next() / 2);
