@@ -21,9 +21,11 @@ export class SlotTable<T> {
 	readonly #entries: (T | undefined)[] = [];
 	readonly #generations: number[] = [];
 	readonly #free: number[] = [];
+	/** The number of empty slots that are not free. */
+	#withheld = 0;
 
 	get size(): number {
-		return this.#entries.length - this.#free.length;
+		return this.#entries.length - this.#free.length - this.#withheld;
 	}
 
 	/** @throws SKEIN_OVERLOADED when 1,048,576 entries are in flight */
@@ -51,6 +53,21 @@ export class SlotTable<T> {
 		this.#generations[slot] = (this.#generations[slot]! + 1) % GENERATIONS;
 		this.#free.push(slot);
 		return entry;
+	}
+
+	/** Like `delete`, but the slot is not used again until `free` is called with the id. */
+	withhold(id: number): T | undefined {
+		const entry = this.delete(id);
+		if (entry === undefined) return undefined;
+		this.#free.pop();
+		this.#withheld += 1;
+		return entry;
+	}
+
+	/** Must be called once for each id that `withhold` has taken back. */
+	free(id: number): void {
+		this.#withheld -= 1;
+		this.#free.push(id & SLOT_MASK);
 	}
 
 	/** Returns a copy, so that entries may be added and removed while a caller iterates over it. */

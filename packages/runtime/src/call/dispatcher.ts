@@ -103,9 +103,8 @@ export class Dispatcher implements ReplySink {
 
 	/** Takes a call that is in `pending`. Unless `frame` is large, it is valid only until this returns. */
 	dispatch(call: OutgoingCall, frame: Frame): void {
-		const error = this.#closed;
 		this.#options.log.begins(call, frame);
-		if (error !== undefined) this.#fail(call, { kind: "cancelled", deadline: false, error });
+		if (this.#closed !== undefined) this.#fail(call, { kind: "cancelled", deadline: false, error: this.#closed });
 		else if (call.to === undefined) this.#placing.place(call, frame, this.#placing.failing.names());
 		else if (this.doubts.holds(call)) this.#retained.keep(call.call, frame);
 		else this.#send(call, frame, call.to.node, false);
@@ -158,6 +157,7 @@ export class Dispatcher implements ReplySink {
 		const call = this.pending.get(frameCall(frame.view, frame.start));
 		if (call === undefined || call.link !== link || call.state !== (link === undefined ? "local" : "remote")) {
 			this.lateReplies += 1;
+			this.pending.onLateFrame(link, frame);
 			return;
 		}
 		const kind = frameKind(frame.view, frame.start);
@@ -190,6 +190,7 @@ export class Dispatcher implements ReplySink {
 		this.links.close(link);
 		this.streams.close(link);
 		this.gangs.onLinkLost(link);
+		this.pending.onLinkLost(link);
 		const calls = this.pending.callsOn(link);
 		for (const call of calls) {
 			if (this.links.mayGoAgain(call, callsRead)) this.#placeAgain(call);
@@ -239,8 +240,7 @@ export class Dispatcher implements ReplySink {
 
 	/** @param waiting how many calls count against `maxPending` besides those that wait for links */
 	#send(call: OutgoingCall, frame: Frame, node: string, preempts: boolean, waiting?: number): void {
-		const { failing } = this.#placing;
-		if (failing.any) failing.tries(node);
+		if (this.#placing.failing.any) this.#placing.failing.tries(node);
 		if (node === this.#name) this.#sendHere(call, frame, preempts);
 		else this.links.send(call, frame, node, waiting ?? this.#placing.queue.size);
 	}
@@ -280,6 +280,7 @@ export class Dispatcher implements ReplySink {
 	#expire(call: OutgoingCall): void {
 		const { here } = call;
 		this.links.tell(call, AbortMode.abort);
+		this.pending.expectLateReply(call);
 		this.#cancel(call, !call.abortAsked);
 		if (here !== undefined) this.#here.stop(here, AbortMode.abort);
 	}
@@ -299,11 +300,9 @@ export class Dispatcher implements ReplySink {
 
 	#placeAgain(call: OutgoingCall): void {
 		this.links.leave(call);
-		if (call.abortAsked) this.#cancel(call, false);
-		else {
-			call.retreat();
-			this.dispatch(call, this.#retained.get(call.call)!);
-		}
+		if (call.abortAsked) return void this.#cancel(call, false);
+		call.retreat();
+		this.dispatch(call, this.#retained.get(call.call)!);
 	}
 
 	#unplaced(call: OutgoingCall, error: Error): void {

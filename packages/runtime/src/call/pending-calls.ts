@@ -4,12 +4,16 @@
  * K1  the process stays alive while there is a pending call that is not in the background. An idle runtime does not keep it alive.
  * K2  one timer serves all deadlines. It is set for the nearest one.
  * K3  deadlines are checked at most every MIN_CHECK_INTERVAL_MS. So a call never times out early, and at most that much late.
+ * K4  the id of a call that has timed out is not used again while its node may still reply, so that no reply reaches a later call.
  */
 
 import { decodeError } from "@skein/codec";
 import {
 	type Clock,
 	type Frame,
+	FrameKind,
+	frameCall,
+	frameKind,
 	frameTarget,
 	KeepAlive,
 	type Link,
@@ -39,6 +43,8 @@ export class PendingCalls {
 	/** @internal */
 	readonly tells: TellProgress;
 	readonly #table = new SlotTable<OutgoingCall>();
+	/** The ids of K4, each with the link on which the reply is due. It is undefined for a reply of this node. */
+	readonly #overdue = new Map<number, Link | undefined>();
 	readonly #clock: Clock;
 	readonly #expired: (call: OutgoingCall) => void;
 	readonly #alive = new KeepAlive();
@@ -86,11 +92,29 @@ export class PendingCalls {
 	}
 
 	remove(call: OutgoingCall): void {
-		if (this.#table.delete(call.call) === undefined) return;
+		const isOverdue = call.deadline !== 0 && this.#overdue.has(call.call);
+		if ((isOverdue ? this.#table.withhold(call.call) : this.#table.delete(call.call)) === undefined) return;
 		if (call.deadline !== 0) this.#deadlines[call.call & SLOT_MASK] = NEVER;
 		if (call.plan.background) return;
 		this.#awaited -= 1;
 		if (this.#awaited === 0) this.#alive.release();
+	}
+
+	/** @internal Must be called right before a call is removed because its time is over (K4). */
+	expectLateReply(call: OutgoingCall): void {
+		if (call.state === "remote" || call.state === "local") this.#overdue.set(call.call, call.link);
+	}
+
+	/** @internal Gets a frame that belongs to no pending call. */
+	onLateFrame(link: Link | undefined, { view, start }: Frame): void {
+		const id = frameCall(view, start);
+		if (frameKind(view, start) >= FrameKind.started || this.#overdue.get(id) !== link) return;
+		if (this.#overdue.delete(id)) this.#table.free(id);
+	}
+
+	/** @internal Called when no more replies can come over the link. */
+	onLinkLost(link: Link): void {
+		for (const [id, due] of this.#overdue) if (due === link && this.#overdue.delete(id)) this.#table.free(id);
 	}
 
 	/** @internal Keeps the process alive as a call does, until `release`. Calls in a row then need not toggle the timer. */
