@@ -17,7 +17,7 @@ import {
 } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 import { realmFunctions, registerFunction } from "@skein/registry";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { LinkRouter, type RouterOptions } from "../src/engine/link-router.js";
 
 registerFunction(() => undefined, { id: "router/any" });
@@ -56,8 +56,9 @@ function route(transfers = false) {
 		},
 		control: (message: ControlMessage) => void told.push(message),
 	} as unknown as Link;
+	const sendStream = vi.fn();
 	const dispatcher = {
-		streams: { holdReply: () => false, allSent: () => undefined },
+		streams: { send: sendStream, holdReply: () => false, allSent: () => undefined },
 		links: { allSent: () => undefined },
 	} as unknown as RouterOptions["dispatcher"];
 	const router = new LinkRouter(link, { name: "caller" } as Member, {
@@ -76,6 +77,7 @@ function route(transfers = false) {
 		admitted,
 		answers,
 		told,
+		sendStream,
 		call: (number: number) => receive(bareFrame(FrameKind.call, number)),
 		abort: (number: number, mode: AbortMode = AbortMode.abort) => receive(bareFrame(FrameKind.abort, number, mode)),
 		/** Completes the call that was admitted with this index, as its thread would. */
@@ -193,4 +195,18 @@ it.each([
 	expect(router.answers.length).toBe(1 + WINDOW);
 	// None of these may also send the node's state.
 	expect(router.told.length - before).toBe(0);
+});
+
+it("a call whose stream cannot be sent gets one reply, so that no second one reaches a later call with its id", () => {
+	const { router, answers, sendStream, call, answer } = route();
+	call(7);
+	sendStream.mockImplementationOnce(() => {
+		throw new Error("the value is too large");
+	});
+	for (const _ of ["too large", "after the gap"]) router.stream(bareFrame(FrameKind.items, 7));
+	answer(0);
+	call(7);
+	answer(1);
+	expect(answers.map(({ kind }) => kind)).toEqual([FrameKind.threw, FrameKind.ok]);
+	expect(sendStream).toHaveBeenCalledOnce();
 });

@@ -72,6 +72,8 @@ export class LinkRouter implements ReplySink {
 	#open = 0;
 	/** The calls of the peer that run here and have streams. */
 	readonly #streamed = new Set<number>();
+	/** The errors of calls whose stream could not be sent. Each replaces the reply, because the peer uses an id again after one reply. */
+	readonly #failed = new Map<number, unknown>();
 	/** The last calls that the peer has withdrawn. It may not have got the replies when the link ends. */
 	readonly #withdrawn = new Set<number>();
 
@@ -100,17 +102,16 @@ export class LinkRouter implements ReplySink {
 	/** Reservations belong to the link over which they were requested. */
 	#control(message: ControlMessage): void {
 		const { node, dispatcher, onControl } = this.#options;
-		const { access } = this;
 		if (message.kind === "reserve") {
 			const { id, amounts, gpus } = message;
 			const problem =
-				access?.findGpuProblem(amounts.gpu) ?? node.reserve(this, id, claimToReserve(amounts, gpus))?.message;
+				this.access?.findGpuProblem(amounts.gpu) ?? node.reserve(this, id, claimToReserve(amounts, gpus))?.message;
 			this.#link.control({ kind: "reserved", id, reason: problem ?? "" });
 		} else if (message.kind === "release") node.release(this, message.id);
 		else if (message.kind === "reserved") dispatcher.gangs.onReserved(this.#link, message.id, message.reason);
 		// Nodes older than 0.2.0 send control messages. A node that lacks the permission gets no response.
-		else if (message.kind === "manage" && access?.may("change") === false) return;
-		else if (message.kind === "explain" && access?.may("read") === false) return;
+		else if (message.kind === "manage" && this.access?.may("change") === false) return;
+		else if (message.kind === "explain" && this.access?.may("read") === false) return;
 		else onControl(this.#peer, message);
 	}
 
@@ -137,21 +138,24 @@ export class LinkRouter implements ReplySink {
 	stream(frame: Frame): void {
 		const call = frameCall(frame.view, frame.start);
 		try {
-			this.#options.dispatcher.streams.send(this.#link, frame);
+			if (!this.#failed.has(call)) this.#options.dispatcher.streams.send(this.#link, frame);
 		} catch (error) {
-			this.#respond(call, FrameKind.threw, error as SkeinError);
+			if (this.admitted.find(call) !== undefined) this.#failed.set(call, error);
 			this.#stop(call, AbortMode.abort);
 		}
 	}
 
 	reply(frame: Frame): void {
+		const call = frameCall(frame.view, frame.start);
 		this.#open -= 1;
-		if (this.#streamed.size > 0) this.#streamed.delete(frameCall(frame.view, frame.start));
+		if (this.#streamed.size > 0) this.#streamed.delete(call);
 		try {
+			if (this.#failed.size > 0 && this.#failed.has(call)) throw this.#failed.get(call);
 			if (this.#options.dispatcher.streams.holdReply(this.#link, frame)) return;
 			this.#isFull = !sendFrame(this.#link, frame);
 		} catch (error) {
-			this.#respond(frameCall(frame.view, frame.start), FrameKind.threw, error as SkeinError);
+			this.#failed.delete(call);
+			this.#respond(call, FrameKind.threw, error as SkeinError);
 		}
 	}
 
