@@ -2,7 +2,9 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { FrameKind, isSkeinError } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { ChannelSupervisor } from "../src/host/channel-supervisor.js";
 import { startPool } from "./fixtures/start-pool.js";
 
 describe("a thread", () => {
@@ -30,6 +32,22 @@ describe("a thread", () => {
 		await using pool = startPool(2);
 		const { value } = await pool.call("add", 1, 2).reply;
 		expect((value as Error).message).toContain("/nowhere/preload.cjs");
+	});
+
+	it("that was replaced may finish draining after no other one could be started", async () => {
+		const clock = createVirtualClock();
+		const failAll = vi.fn();
+		const queued = { channels: [], keyed: { has: () => false, leave: () => undefined } };
+		const options = { clock, programArgs: () => Promise.reject(new Error("no thread")) };
+		const supervisor = new ChannelSupervisor(options as never, { owner: {}, calls: { failAll }, queued } as never);
+		supervisor.start();
+		const replaced = { inFlight: 0, keyed: 0, hasMadeCalls: true, kill: vi.fn() };
+		supervisor.leaving.channels.add(replaced as never);
+		supervisor.leaving.check(replaced as never);
+		await vi.waitFor(() => expect(failAll).toHaveBeenCalled(), 60_000);
+		await clock.advance(1_000);
+		// The closing host lets it dispose of its values first.
+		expect(replaced.kill).not.toHaveBeenCalled();
 	});
 
 	it.each([

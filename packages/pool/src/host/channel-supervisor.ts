@@ -179,9 +179,9 @@ export class ChannelSupervisor {
 		queued.channels = queued.channels.filter((other) => other !== channel);
 	}
 
-	/** Ends a replaced thread that has nothing left to do, after it has disposed of its values. */
+	/** Ends a replaced thread that has nothing left to do, after it has disposed of its values. A host that has failed ends it by closing. */
 	#retire(channel: WorkerChannel): void {
-		if (channel.verdict === undefined) this.host!.retire(channel, () => channel.kill());
+		if (channel.verdict === undefined) this.host?.retire(channel, () => channel.kill());
 	}
 
 	#onClosed(channel: WorkerChannel, cause: Error): void {
