@@ -36,14 +36,16 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 	const send = openLogChannel(node, log);
 	/** True while output is written that was already forwarded. */
 	let isForwarded = false;
-	const forward = (logged: LoggedLine, print: (line: string) => void): void => {
+	/** Returns false if the line is not printed. */
+	const forward = (logged: LoggedLine, print: (line: string) => void): boolean => {
 		const isLeftOut = isBelow(logged.level, minLevel);
-		if (isLeftOut && form === "json") return;
+		if (isLeftOut && form === "json") return false;
 		const described = describeLine(node, logged);
 		if (!isLeftOut) send(writeLine(inLogOrder(described)));
 		isForwarded = true;
 		try {
 			print(form === "json" ? writeLine(described) : "");
+			return true;
 		} finally {
 			isForwarded = false;
 		}
@@ -70,9 +72,11 @@ export function forwardLogs(node: string, form: "text" | "json", log: ThreadLogS
 		const logged = isForwarded ? undefined : readLoggerLine(args[0]);
 		if (logged === undefined) return write(...args);
 		let hasCapacity = true;
-		forward(logged, (line) => {
+		const isPrinted = forward(logged, (line) => {
 			hasCapacity = form === "text" ? write(...args) : write(`${line}\n`, ...args.slice(1));
 		});
+		const written = args.at(-1);
+		if (!isPrinted && typeof written === "function") process.nextTick(written);
 		return hasCapacity;
 	}) as typeof stdout.write;
 }
