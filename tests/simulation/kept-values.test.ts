@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { actor, currentTask, distributed, type JoinHandle, tell } from "skein";
 import type { Shared } from "skein/objects";
 import { createTestCluster, type TestCluster } from "skein/testing";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 
 /** Large enough to stay on its node. */
 const LENGTH = 10_000;
@@ -280,4 +280,30 @@ it("a detached call does not wait for ever for a caller that has ended to replac
 	expect(next.status).toBe("pending");
 	await cluster.advance("30s");
 	expect(await next.outcome()).toEqual({ status: "ok", value: 1 });
+});
+
+it("a handle whose result is kept gives that result through `catch`, and fetches it only if it is awaited", async () => {
+	await using cluster = createTestCluster();
+	const handle = cluster.program.spawnFn(fillOnce, 7);
+	const kept = handle.keep();
+	expect((await handle.catch(() => [0]).catch(() => [1]))?.[0]).toBe(7);
+	await kept.free();
+	const onError = vi.fn((error: unknown) => error);
+	const caught = handle.catch(onError);
+	await cluster.advance("1s");
+	expect(onError).not.toHaveBeenCalled();
+	expect(await caught).toMatchObject({ code: "SKEIN_OBJECT_GONE" });
+	expect(await caught).toBe(onError.mock.lastCall![0]);
+	expect(onError).toHaveBeenCalledOnce();
+});
+
+it("`catch` of a handle whose result is kept is called once with the error of the call", async () => {
+	await using cluster = createTestCluster();
+	const handle = cluster.program.spawnFn(addUp, 9);
+	handle.keep();
+	const rethrow = vi.fn((error: unknown) => Promise.reject(error));
+	const caught = handle.catch(rethrow);
+	handle.abort();
+	await expect(caught).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
+	expect(rethrow).toHaveBeenCalledOnce();
 });

@@ -225,8 +225,9 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 		const call = this.#call;
 		if (call.kept === undefined) {
 			call.kept = new KeptCall(call, this.#owner, () => spawnLike(this.#owner, call));
-			// biome-ignore lint/suspicious/noThenProperty: a handle is a promise
-			Object.defineProperty(this, "then", { value: thenOf(call.kept, () => super.then()) });
+			const { shared } = call.kept;
+			const fetch = (): Promise<unknown> => shared.value();
+			fetchOnDemand(this, fetch, () => super.then());
 		}
 		return call.kept.shared as unknown as Shared<T>;
 	}
@@ -249,11 +250,23 @@ function failureOf({ status, value }: SpawnedCall): Outcome<never> {
 	return { status: "threw", error: value };
 }
 
-/** The `then` of a handle whose result was kept. It fetches the result only for those who want it. */
-const thenOf =
-	(kept: KeptCall, end: () => Promise<unknown>): Promise<unknown>["then"] =>
-	(onValue, onError) =>
-		(typeof onValue === "function" ? kept.shared.value() : end()).then(onValue, onError);
+/**
+ * Makes a promise fetch a kept result only for those who want it. The promise that its `catch` returns does the same.
+ * @param end settles with the promise, without the result
+ */
+function fetchOnDemand(promise: Promise<unknown>, fetch: () => Promise<unknown>, end: () => Promise<unknown>): void {
+	const then = (onValue?: (value: unknown) => unknown, onError?: (error: unknown) => unknown): Promise<unknown> => {
+		if (typeof onValue === "function") return fetch().then(onValue, onError);
+		const caught = end().catch(onError);
+		const endCaught = (): Promise<unknown> => Promise.prototype.then.call(caught);
+		let fetched: Promise<unknown> | undefined;
+		fetchOnDemand(caught, () => (fetched ??= end().then(() => fetch().catch(onError), endCaught)), endCaught);
+		// With another constructor, `await` calls `then`.
+		return Object.defineProperty(caught, "constructor", { value: undefined });
+	};
+	// biome-ignore lint/suspicious/noThenProperty: it is a promise
+	Object.defineProperty(promise, "then", { value: then });
+}
 
 /** Returns a function that makes such a call again and keeps its result. It does not refer to the first call. */
 function spawnLike(
