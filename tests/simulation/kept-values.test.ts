@@ -307,3 +307,11 @@ it("`catch` of a handle whose result is kept is called once with the error of th
 	await expect(caught).rejects.toMatchObject({ code: "SKEIN_TASK_CANCELLED" });
 	expect(rethrow).toHaveBeenCalledOnce();
 });
+
+it("the outcome of a call whose kept result cannot be fetched has the error that says why", async () => {
+	await using cluster = createTestCluster();
+	const handle = cluster.program.spawnFn(fillOnce, 7);
+	expect(await cluster.program.spawnFn(firstOf, { numbers: handle.keep() })).toBe(7);
+	await loseAll(cluster);
+	expect(await handle.outcome()).toMatchObject({ status: "threw", error: { code: "SKEIN_OBJECT_GONE" } });
+});

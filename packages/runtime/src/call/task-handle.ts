@@ -21,7 +21,7 @@ export type Outcome<T> =
 			readonly value: T;
 	  }
 	| {
-			/** The function threw, or the call could not be placed or sent. */
+			/** The function threw, the call could not be placed or sent, or its kept result could not be fetched. */
 			readonly status: "threw";
 			/** The function's own error, or a `SkeinError`. */
 			readonly error: unknown;
@@ -195,7 +195,7 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	outcome(): Promise<Outcome<T>> {
 		return this.then(
 			(value): Outcome<T> => ({ status: "ok", value }),
-			() => failureOf(this.#call),
+			(error: unknown) => failureOf(this.#call, error),
 		);
 	}
 
@@ -243,11 +243,11 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	}
 }
 
-/** How the call ended if it has no result. */
-function failureOf({ status, value }: SpawnedCall): Outcome<never> {
+/** How the call ended if it has no result, or why its kept result cannot be fetched. */
+function failureOf({ status, value }: SpawnedCall, error: unknown): Outcome<never> {
 	if (status === "cancelled") return { status };
 	if (status === "lost") return { status, mayHaveRun: (value as JoinError).mayHaveRun };
-	return { status: "threw", error: value };
+	return { status: "threw", error: status === "ok" ? error : value };
 }
 
 /**
