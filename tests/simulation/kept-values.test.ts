@@ -315,3 +315,12 @@ it("the outcome of a call whose kept result cannot be fetched has the error that
 	await loseAll(cluster);
 	expect(await handle.outcome()).toMatchObject({ status: "threw", error: { code: "SKEIN_OBJECT_GONE" } });
 });
+
+it("a cluster does not get the kept results that a killed node of an earlier one has read", async () => {
+	for (const value of [3, 4]) {
+		await using cluster = createTestCluster();
+		const node = cluster.program.place().onNode("node-1");
+		expect(await node.spawnFn(firstOf, { numbers: node.spawnFn(fillOnce, value).keep() })).toBe(value);
+		cluster.kill("node-1");
+	}
+});

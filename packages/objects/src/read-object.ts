@@ -8,7 +8,7 @@
  */
 import { sendByCopy } from "@skein/codec";
 import { isSkeinError } from "@skein/kernel";
-import { callHere, findCurrentTask } from "@skein/runtime/seam";
+import { callHere, findCurrentTask, objectCache } from "@skein/runtime/seam";
 import { reserveCallView } from "./call-views.js";
 import { collectEventually } from "./collect-garbage.js";
 import { onObjectGone } from "./gone-objects.js";
@@ -79,6 +79,7 @@ export function watchMemory(onGone: (id: string) => void): (buffer: ArrayBufferL
 /** In a function of its own, because what it gives away would keep the variables of `readObject`, and so the first object. */
 function knowObjects(): Map<string, KnownObject> {
 	const objects = new Map<string, KnownObject>();
+	objectCache.clear = () => objects.clear();
 	onObjectGone((id) => {
 		const one = objects.get(id);
 		one?.close();

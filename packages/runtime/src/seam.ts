@@ -42,6 +42,7 @@ export {
 	type KeptOffer,
 	type LostArgumentResponse,
 	type ObjectStore,
+	objectCache,
 	openObjectStore,
 	provideObjectStore,
 	type StoredObject,

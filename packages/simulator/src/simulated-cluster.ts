@@ -13,6 +13,7 @@ import {
 	type RunningCall,
 	resolveConfig,
 } from "@skein/runtime/environment";
+import { objectCache } from "@skein/runtime/seam";
 import { createSeededRandom, type SeededRandom } from "@skein/testkit";
 import { Machine } from "./machine.js";
 import { addressOf, SimulatedNetwork } from "./simulated-network.js";
@@ -74,6 +75,7 @@ export class SimulatedCluster implements TestCluster {
 	constructor(options: SimulationOptions) {
 		const { nodes = 3, seed = 1, loss = 0, repeats = 0, slowest = 1 } = options;
 		this.#options = options;
+		objectCache.clear?.();
 		this.time = new SimulatedTime(() => this.#isAwaited(), options.isHeld);
 		this.#random = createSeededRandom(seed);
 		this.outside = this.#machineOf(OUTSIDE);

@@ -43,6 +43,9 @@ export interface ObjectStore {
 	store(value: unknown, by: object | undefined, of: string): Promise<StoredObject>;
 }
 
+/** A thread that caches objects by id sets this. The simulator calls it, because clusters with the same seed draw the same ids. */
+export const objectCache: { clear?: () => void } = {};
+
 let load: (() => Promise<ObjectStore>) | undefined;
 
 export function provideObjectStore(given: () => Promise<ObjectStore>): void {
