@@ -9,10 +9,10 @@ import { userProject } from "../../support/user-project.js";
 
 vi.setConfig({ testTimeout: 60_000 });
 
-it("what a task enters into an AsyncLocalStorage is not seen by later calls", async () => {
+it("what a task enters into an AsyncLocalStorage is not seen by later calls or items", async () => {
 	using project = userProject({
 		"app.js": `import { AsyncLocalStorage } from "node:async_hooks";
-import { distributed, spawnFn } from "skein";
+import { distributed, spawnFn, spawnMap } from "skein";
 const user = new AsyncLocalStorage();
 export const handle = distributed(async (name) => {
 	if (name !== undefined) user.enterWith(name);
@@ -21,9 +21,19 @@ export const handle = distributed(async (name) => {
 });
 export const signIn = distributed((name) => user.enterWith(name));
 const calls = () => [spawnFn(signIn, "ann"), spawnFn(handle), spawnFn(handle, "bob"), spawnFn(handle)];
-console.log([await Promise.all(calls()), await Promise.all(calls())].join(" "));`,
+console.log([await Promise.all(calls()), await Promise.all(calls())].join(" "));
+const enter = (n) => [user.getStore(), user.enterWith(n)][0];
+export const plain = distributed((n) => enter(n) === undefined);
+export const awaits = distributed(async (n) => (await enter(n)) === undefined && user.getStore() === n);
+export const lazy = distributed((n) => {
+	const before = enter(n);
+	return { then: (done) => done(before === undefined && user.getStore() === n) };
+});
+const items = [...Array(200).keys()];
+for (const fn of [plain, awaits, lazy]) console.log((await spawnMap(fn, items, { chunk: 20 })).every(Boolean));`,
 	});
-	expect(await project.node("app.js")).toMatchObject({ stdout: ",nobody,bob,nobody ,nobody,bob,nobody\n", stderr: "" });
+	const stdout = ",nobody,bob,nobody ,nobody,bob,nobody\ntrue\ntrue\ntrue\n";
+	expect(await project.node("app.js")).toMatchObject({ stdout, stderr: "" });
 });
 
 it("long lines of two threads stay whole in a pipe", async () => {

@@ -4,7 +4,7 @@
  *
  * A scope of its own for each call would slow down all calls, so the instances that were entered are reset instead.
  */
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, type AsyncResource } from "node:async_hooks";
 import { currentTaskStore } from "./running-task.js";
 
 /** The instances that were entered since the last reset. */
@@ -32,4 +32,12 @@ export function resetEnteredStores(): void {
 		if (store.getStore() !== initial) enterWith.call(store, initial);
 	}
 	enteredStores.clear();
+}
+
+/** Call this when an item of a chunk has returned. The next item gets the values of `start`, which include the context of the call. */
+export function restoreEnteredStores(start: AsyncResource): void {
+	for (const store of enteredStores) {
+		const initial = start.runInAsyncScope(store.getStore, store);
+		if (store.getStore() !== initial) enterWith.call(store, initial);
+	}
 }

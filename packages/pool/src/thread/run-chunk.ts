@@ -7,7 +7,9 @@
  *     part of `currentTask()` (`item-task.ts`), or when the budget is used up.
  * H3  one report precedes the reply. It has the results before the last item, and thereby says which items never start.
  * H4  a result is encoded before the next item starts, which may change it.
+ * H5  what an item enters into an `AsyncLocalStorage` does not reach the next item.
  */
+import { AsyncResource } from "node:async_hooks";
 import { unpackValues, ValuePacker } from "@skein/codec";
 import { createArgumentsCheck, genericCodec } from "@skein/codec/typed";
 import {
@@ -25,6 +27,7 @@ import {
 import type { RegisteredFunction } from "@skein/registry";
 import { type Captured, withCaptured } from "./captured-values.js";
 import { watchVariables } from "./change-check.js";
+import { enteredStores, restoreEnteredStores } from "./entered-stores.js";
 import { ItemTask } from "./item-task.js";
 import type { RunningTask } from "./running-task.js";
 
@@ -71,6 +74,8 @@ class ChunkRun {
 	#results: ValuePacker | undefined;
 	/** Undefined until the running item asks for its task. */
 	#itemTask: ItemTask | undefined;
+	/** The async context before the first item. Undefined if there is only one item. */
+	#scope: AsyncResource | undefined;
 	#startedAt = 0;
 	#isOverBudget = false;
 	#isReported = false;
@@ -106,7 +111,8 @@ class ChunkRun {
 			else if (captured !== undefined) this.#check(args);
 			if (captured !== undefined) captured.isChecked = true;
 		}
-		for (let result = entry.fn.apply(entry.owner, args); ; result = this.#callNext()) {
+		if (this.#items.length > 0) this.#scope = new AsyncResource("skein.chunk");
+		for (let result = this.#leaveItem(entry.fn.apply(entry.owner, args)); ; result = this.#callNext()) {
 			if (isThenable(result)) return this.#continueAsync(result);
 			if (!this.#pack(result)) return result;
 		}
@@ -142,7 +148,16 @@ class ChunkRun {
 		this.#itemTask = undefined;
 		if (!this.#omitsItem) args[args.length - 1] = this.#items[this.#results!.count - 1];
 		this.#check?.(args);
-		return args.length === 1 ? fn.call(owner, args[0]) : fn.apply(owner, args);
+		return this.#leaveItem(args.length === 1 ? fn.call(owner, args[0]) : fn.apply(owner, args));
+	}
+
+	/** Passes on what an item has returned (H5). */
+	#leaveItem(result: unknown): unknown {
+		if (enteredStores.size === 0 || this.#scope === undefined) return result;
+		// The `then` of a query builder starts the work, so it needs the item's values.
+		const started = isThenable(result) ? Promise.resolve(result) : result;
+		restoreEnteredStores(this.#scope);
+		return started;
 	}
 
 	#report(isWaiting: boolean): void {
