@@ -154,7 +154,8 @@ function decode(bytes: Uint8Array): Captured | Promise<Captured> {
 
 function ask({ task, send }: Asker): Promise<Captured> {
 	return new Promise((resolve, reject) => {
-		const { signal } = task;
+		// Reading `signal` would mark the result as one that a shutdown may have cut short.
+		const signal = task.ownSignal;
 		signal.throwIfAborted();
 		signal.addEventListener("abort", () => task.aborted && reject(signal.reason), { once: true });
 		task.answered = (frame) => {
