@@ -1,4 +1,4 @@
-import { type Frame, FrameKind, frameIn, HEADER_BYTES, realClock, writeHeader } from "@skein/kernel";
+import { type Frame, FrameKind, frameIn, HEADER_BYTES, realClock, SLOT_MASK, writeHeader } from "@skein/kernel";
 import { createLoopPool } from "@skein/pool";
 import { type CurrentTask, currentTask } from "@skein/pool/thread";
 import { findFunction, registerFunction } from "@skein/registry";
@@ -30,4 +30,31 @@ it("a report of a task that has ended does not reach a later call with the same 
 		expect((await call.reply).kind).toBe(FrameKind.ok);
 	}
 	expect(onStream).not.toHaveBeenCalled();
+});
+
+it("the end of a killed task does not settle a later call with the same id", async () => {
+	const ends: (() => void)[] = [];
+	const work = () => new Promise<void>((resolve) => ends.push(resolve));
+	const entry = findFunction(registerFunction(work, { id: "test/endsLate", module: import.meta.url }))!;
+	const streams = { items: 4, bytes: 1_000 };
+	const pool = createLoopPool({ node: "a", streams, clock: realClock, owner: {}, find: () => entry });
+	const begin = async (): Promise<TestCall> => {
+		const call = new TestCall(0);
+		pool.submit(call, callFrame());
+		await Promise.resolve();
+		return call;
+	};
+	const killed = await begin();
+	pool.kill(killed);
+	expect((await killed.reply).kind).toBe(FrameKind.lost);
+	// Ids repeat after 2,048 calls in a row.
+	for (let count = 1; count < 2_048; count += 1) {
+		const call = await begin();
+		ends.pop()!();
+		await call.reply;
+	}
+	const last = await begin();
+	for (const end of ends.splice(0)) end();
+	expect((await last.reply).kind).toBe(FrameKind.ok);
+	expect([await begin(), await begin()].map(({ id }) => id & SLOT_MASK)).toContain(killed.id & SLOT_MASK);
 });

@@ -4,6 +4,7 @@
  *
  * O1  every submitted call completes exactly once.
  * O2  a task that ignores its abort delays nobody: `kill` completes its call.
+ * O3  a killed task keeps its id until it has ended, so that nothing it sends reaches a later call.
  */
 
 import { failureFrame } from "@skein/codec";
@@ -56,6 +57,8 @@ export function createLoopPool(options: LoopPoolOptions): PoolOfLoop {
 class LoopPool implements PoolOfLoop {
 	readonly #options: LoopPoolOptions;
 	readonly #calls = new SlotTable<PoolCall>();
+	/** The ids of O3. */
+	readonly #killed = new Set<number>();
 	readonly #tasks: Tasks;
 	readonly #ready = new Map<PoolCall, Frame>();
 	readonly #runTimeouts: RunTimeouts;
@@ -99,6 +102,8 @@ class LoopPool implements PoolOfLoop {
 	kill(call: PoolCall): void {
 		this.abort(call);
 		if (this.#calls.get(call.id) !== call) return;
+		this.#calls.withhold(call.id);
+		this.#killed.add(call.id);
 		const error = new SkeinError(
 			"SKEIN_TASK_LOST",
 			"the call was killed; its function may still be running on its node's main thread",
@@ -148,9 +153,11 @@ class LoopPool implements PoolOfLoop {
 	/** Called with what a task sends: values of a stream, or its outcome. */
 	#receive(frame: Frame): void {
 		const kind = frameKind(frame.view, frame.start);
-		const call = this.#calls.get(frameCall(frame.view, frame.start));
-		if (call === undefined) return;
-		if (kind >= FrameKind.items) call.onStream(frame);
+		const id = frameCall(frame.view, frame.start);
+		const call = this.#calls.get(id);
+		if (call === undefined) {
+			if (kind < FrameKind.started && this.#killed.delete(id)) this.#calls.free(id);
+		} else if (kind >= FrameKind.items) call.onStream(frame);
 		else if (kind !== FrameKind.started) this.#respond(call, frame);
 		else if (frameTarget(frame.view, frame.start) === TaskEvent.runs)
 			this.#runTimeouts.set(call, frameRemaining(frame.view, frame.start));
