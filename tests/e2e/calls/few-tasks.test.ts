@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import {
 	addQuickly,
 	awaitAll,
+	awaitThenCompute,
 	churn,
 	countTicks,
 	descend,
@@ -15,7 +16,6 @@ import {
 	manyAtOnce,
 	meet,
 	pollForAll,
-	readThenCompute,
 	stopChurning,
 	useTable,
 } from "../fixtures/few-tasks.js";
@@ -110,17 +110,17 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 	it("so the calls after a task that blocks it go to another thread", async () => {
 		runtime = await createRuntime({ pool: { threads: 2 } });
 		const gate = new Int32Array(new SharedArrayBuffer(4));
-		const quick = (): PromiseLike<void> => runtime.spawnFn(readThenCompute, undefined);
-		await runtime.warmUp(readThenCompute);
+		const quick = (): PromiseLike<void> => runtime.spawnFn(awaitThenCompute, undefined);
+		await runtime.warmUp(awaitThenCompute);
 		await Promise.all(Array.from({ length: 100 }, quick));
 		const before = Array.from({ length: 150 }, quick);
-		const blocker = runtime.spawnFn(readThenCompute, gate);
+		const blocker = runtime.spawnFn(awaitThenCompute, gate);
 		const calls = [...before, ...Array.from({ length: 250 }, quick)];
 		let done = 0;
 		for (const call of calls) void call.then(() => (done += 1));
 		try {
 			// Without a limit, the blocked thread has started far more. On a loaded machine, the limit is above 4.
-			await expect.poll(() => done, { timeout: 30_000 }).toBeGreaterThanOrEqual(350);
+			await expect.poll(() => done, { timeout: 30_000 }).toBeGreaterThanOrEqual(380);
 		} finally {
 			Atomics.store(gate, 0, 1);
 			Atomics.notify(gate, 0);
