@@ -400,7 +400,7 @@ describe("an actor whose revision the store does not confirm", () => {
 			);
 			await cluster.advance("1m");
 			await order.read();
-			expect(warnings().split("\n")).toHaveLength(2);
+			expect(warnings().match(/may be outdated/g)).toHaveLength(2);
 			store.isDown = false;
 			expect(await order.read()).toEqual([[1, 2], 0]);
 		});

@@ -7,7 +7,7 @@ import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 import { add } from "../fixtures/functions.js";
-import { Ledger, Till, Turnstile } from "../fixtures/tills.js";
+import { Barrier, Ledger, Till } from "../fixtures/tills.js";
 
 it("the next activation does not overtake the tells in flight of a recycled thread", async () => {
 	await using node = await createRuntime({
@@ -37,9 +37,9 @@ it("the late end of an activation that was killed in a blocked thread does not e
 	await using runtime = await createRuntime({ pool: { threads: 2 }, actors: { store: "memory:" } });
 	await runtime.run(async () => {
 		// Actors take the threads in turn.
-		const [near, far] = [runtime.place().spawnActor(Turnstile), runtime.place().spawnActor(Turnstile)];
+		const [near, far] = [runtime.place().spawnActor(Barrier), runtime.place().spawnActor(Barrier)];
 		await Promise.all([near.pass(), far.pass()]);
-		const [gate, words] = [actorOf(Turnstile, "north"), new Int32Array(new SharedArrayBuffer(8))];
+		const [gate, words] = [actorOf(Barrier, "north"), new Int32Array(new SharedArrayBuffer(8))];
 		await gate.pass();
 		const end = watchActor(gate).next();
 		tell(gate).jam(words);
