@@ -6,6 +6,7 @@ import type { Booking } from "@skein/cluster";
 import {
 	type CallClaim,
 	type Frame,
+	LARGE_FRAME,
 	type PlacementRequest,
 	type ResourceAmounts,
 	writeDevices,
@@ -13,7 +14,6 @@ import {
 	writeReservation,
 } from "@skein/kernel";
 import type { OutgoingCall } from "./outgoing-call.js";
-import { isTransferred } from "./retained-frames.js";
 
 /** @param gpus empty if the node chooses */
 export function recordChoice(
@@ -43,7 +43,7 @@ export function mayComeAgain({ plan, attempt, extras }: OutgoingCall, frame: Fra
 	if (extras.move !== undefined) return true;
 	if (plan.idempotent || plan.retries > attempt - extras.evictions) return true;
 	// A call that waits for a thread may have to leave. A large one stays, because retaining its frame would cost a copy.
-	return plan.amounts !== undefined && !isTransferred(frame);
+	return plan.amounts !== undefined && frame.attachments === undefined && frame.end - frame.start <= LARGE_FRAME;
 }
 
 /** The claim of a call on this node, if its plan has one. A call on another node has it in its frame. */

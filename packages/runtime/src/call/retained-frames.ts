@@ -69,14 +69,13 @@ export class RetainedFrames {
 const cellOf = (call: number): number => ((call & SLOT_MASK) % CELLS) * CELL;
 const shelfOf = (call: number): number => Math.floor((call & SLOT_MASK) / CELLS);
 
-/** Whether a thread that gets the frame takes its memory, instead of a copy. */
-export const isTransferred = ({ start, end, attachments }: Frame): boolean =>
-	attachments !== undefined || end - start > LARGE_FRAME;
-
-/** Copies a frame that a thread would take, so that the original stays here. */
+/**
+ * Copies a frame that a thread may take while the original stays here: large frames and attachments would
+ * otherwise be transferred to the thread.
+ */
 export function copyToMove(frame: Frame): Frame {
-	if (!isTransferred(frame)) return frame;
 	const { bytes, start, end, attachments } = frame;
+	if (attachments === undefined && end - start <= LARGE_FRAME) return frame;
 	return frameIn(
 		copyBytes(bytes, start, end),
 		attachments?.map((part) => (part instanceof ArrayBuffer ? part.slice(0) : part)),
