@@ -110,7 +110,7 @@ function handleRequest(
 		case "stay":
 			return runSession(task, head);
 		case "rests":
-			return sessionsOf(task).get(head[1])?.isIdle;
+			return sessionsOf(task).get(head[1])?.isIdle();
 		case "leave":
 			if (head[4] === true) task.unschedulable = describeLastNode(task.node);
 			return sessionsOf(task).get(head[1])?.leave(task, head[2], head[3]);

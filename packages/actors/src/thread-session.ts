@@ -2,6 +2,7 @@
  * The thread's side of a session: hosts the actors of one home in one thread. It reports their exits to the home, and stops them when the
  * home is gone.
  */
+import { nextTurn } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import {
 	type ActorEnd,
@@ -123,7 +124,9 @@ export class ThreadSession implements CellOwner {
 	 * True if no actor from `spawnActor` has a message or a timer, and nothing in this thread would keep a program alive, such as a
 	 * server. The thread itself has only ports.
 	 */
-	get isIdle(): boolean {
+	async isIdle(): Promise<boolean> {
+		// A method that has just returned may have left work in `process.nextTick`, as `server.listen` does.
+		await new Promise<void>((resolve) => nextTurn(resolve));
 		for (const cell of this.#cells) {
 			if (identityOf(cell.id) === undefined && (!cell.isIdle || cell.timers > 0)) return false;
 		}

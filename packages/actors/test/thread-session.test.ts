@@ -1,5 +1,5 @@
 import type { RunningTask } from "@skein/runtime/seam";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { ActorCell } from "../src/actor-cell.js";
 import { ThreadSession } from "../src/thread-session.js";
 
@@ -18,4 +18,13 @@ it("an exit that is queued when the node's grace period nears its end still reac
 	session.ended({ id: "1", node: "a" } as ActorCell, { reason: "stopped" });
 	stopping.abort();
 	expect([(await exits.next()).value, (await exits.next()).done]).toEqual([["1"], true]);
+});
+
+it("a thread is not idle if a method has left the start of a server to the next tick", async () => {
+	const resources = vi.spyOn(process, "getActiveResourcesInfo").mockReturnValue(["MessagePort"]);
+	onTestFinished(() => resources.mockRestore());
+	const session = new ThreadSession("a", 0, {} as RunningTask);
+	expect(await session.isIdle()).toBe(true);
+	process.nextTick(() => resources.mockReturnValue(["MessagePort", "TCPServerWrap"]));
+	expect(await session.isIdle()).toBe(false);
 });
