@@ -4,6 +4,7 @@ import { readFields, writeFields } from "../src/grpc/message-codec.js";
 import { declaredFields } from "../src/grpc/message-type.js";
 import { ReflectionService } from "../src/grpc/reflection-service.js";
 import { fileDescriptor, protoText } from "../src/grpc/service-definitions.js";
+import { takeBuffer } from "../src/json/write-json.js";
 import { fakeFunction } from "./fake-function.js";
 
 /** What a function with the parameter `x` gets for a request with these fields. */
@@ -64,6 +65,17 @@ it("does not read a string as a number", () => {
 it("bytes inside a value of unknown type arrive as bytes", () => {
 	const [fn, image] = [fakeFunction(["x"], "[unknown]"), Uint8Array.of(1, 2)];
 	expect(fn.read([{ image: { "@buffer": 0 } }], 100, [image])).toEqual([{ image }]);
+});
+
+it.each([
+	["Uint8Array | { [key: string]: unknown }", Uint8Array.of(1, 2)],
+	["Map<string, unknown> | Uint8Array", Uint8Array.of(1, 2)],
+	["Float32Array | Float64Array", Float64Array.of(0.1)],
+	["Float32Array | Int32Array", Int32Array.of(2 ** 24 + 1)],
+	["Float32Array | Uint8Array", Uint8Array.of(1, 2)],
+])("an array that is sent out of band keeps its type in %s", (type, array) => {
+	const buffers: Buffer[] = [];
+	expect(fakeFunction(["x"], `[${type}]`).read([takeBuffer(array, buffers)], 100, buffers)).toStrictEqual([array]);
 });
 
 it.each([

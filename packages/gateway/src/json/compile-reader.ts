@@ -5,12 +5,20 @@
  * J2  null is read as undefined if undefined is allowed and null is not.
  * J3  in a union, the variant that JSON can represent directly wins: a string is read as a string and not as a Date.
  * J4  a WebSocket delivers dates, maps and the like as such. They match only their own type.
+ * J5  an array that is sent out of band is never read as an object, and keeps its type in a union of typed arrays.
  */
 
 import { nearestName } from "@skein/kernel";
-import { displayText, type ObjectModel, type TupleModel, type TypeModel, templatePattern } from "@skein/macros/types";
+import {
+	type BuiltInName,
+	displayText,
+	type ObjectModel,
+	type TupleModel,
+	type TypeModel,
+	templatePattern,
+} from "@skein/macros/types";
 import { expectedBigint, LongInteger, readBigint, withNumber } from "./parse-json.js";
-import { isConverted, numbersOf, readBuiltIn } from "./read-built-in.js";
+import { isConverted, isObject, numbersOf, readBuiltIn } from "./read-built-in.js";
 import { MISMATCH, type Mismatch, type ReadState } from "./read-state.js";
 import { findBuffer, isBuiltIn } from "./write-json.js";
 
@@ -124,7 +132,7 @@ function readMap(readKey: Reader, readValue: Reader, name: string): Reader {
 	const entry = readTupleOf([readKey, readValue], 2, undefined, "a key and its value");
 	const readList = readItems(entry, name, (entries) => new Map(entries as [unknown, unknown][]));
 	return (json, state) => {
-		if (!isObject(json)) return readList(json instanceof Map ? [...json] : json, state);
+		if (!isObject(json, state)) return readList(json instanceof Map ? [...json] : json, state);
 		const read = new Map<unknown, unknown>();
 		for (const [key, member] of Object.entries(json)) {
 			const mapKey = readPart(readKey, key, key, state);
@@ -160,13 +168,6 @@ const numberIn = (json: unknown): number | undefined => (json instanceof LongInt
 
 const rejectExtra: Reader = (json, state) => state.reject("nothing more", json);
 
-const isObject = (json: unknown): json is Readonly<Record<string, unknown>> =>
-	typeof json === "object" &&
-	json !== null &&
-	!Array.isArray(json) &&
-	!(json instanceof LongInteger) &&
-	!isBuiltIn(json);
-
 /** If undefined is allowed and null is not, null is read as undefined. */
 function optionally(read: Reader, type: TypeModel, optional: boolean): Reader {
 	if (!optional) return read;
@@ -194,7 +195,7 @@ function readObject({ members, index }: ObjectModel, enclosing: Enclosing, name:
 		return (_json, state) => state.rejectWith(`the type has no such property${hint}`);
 	};
 	return (json, state) => {
-		if (!isObject(json)) return state.reject(name, json);
+		if (!isObject(json, state)) return state.reject(name, json);
 		for (const key of discriminants) {
 			const discriminant = Object.hasOwn(json, key) ? json[key] : undefined;
 			if (readPart(readers.get(key)!, discriminant, key, state) === MISMATCH) return MISMATCH;
@@ -240,10 +241,14 @@ function readUnion(of: readonly TypeModel[], enclosing: Enclosing, name: string)
 		...of.filter(({ kind }) => !NATIVE_KINDS.has(kind)),
 	];
 	const readers = ordered.map((one) => compileReader(one, enclosing));
+	const names = ordered.map((one) => (one.kind === "built-in" ? one.name : undefined));
+	/** The other built-in types would convert a buffer, and may round its numbers. */
+	const readersOf = ({ type }: { type?: BuiltInName }): readonly Reader[] =>
+		type && names.includes(type) ? readers.filter((_, at) => (names[at] ?? type) === type) : readers;
 	return (json, state) => {
 		const before = state.mismatch;
 		const mismatches: Mismatch[] = [];
-		for (const read of readers) {
+		for (const read of state.buffers.length === 0 ? readers : readersOf(Object(json))) {
 			const value = read(json, state);
 			if (value !== MISMATCH) {
 				state.mismatch = before;

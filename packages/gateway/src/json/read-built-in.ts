@@ -1,12 +1,21 @@
 /** Reads built-in types that JSON cannot represent, from a string or an array. */
 import type { BuiltInName } from "@skein/macros/types";
-import { readBigint, withNumber } from "./parse-json.js";
+import { LongInteger, readBigint, withNumber } from "./parse-json.js";
 import type { ReadState } from "./read-state.js";
 import { findBuffer, isBuiltIn } from "./write-json.js";
 
 /** Whether reading has made a value of another type. */
 export const isConverted = (json: unknown, value: unknown): boolean =>
 	typeof json !== typeof value || isBuiltIn(json) !== isBuiltIn(value);
+
+/** False for a built-in value, and for the placeholder of a buffer. */
+export const isObject = (json: unknown, state: ReadState): json is Readonly<Record<string, unknown>> =>
+	typeof json === "object" &&
+	json !== null &&
+	!Array.isArray(json) &&
+	!(json instanceof LongInteger) &&
+	!isBuiltIn(json) &&
+	!(state.buffers.length > 0 && "@buffer" in json);
 
 export function readBuiltIn(name: BuiltInName, json: unknown, state: ReadState): unknown {
 	const { expected, read } = builtInForms[name];
