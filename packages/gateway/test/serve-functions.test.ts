@@ -83,3 +83,15 @@ it("runs a function that the gateway's main thread has declared, as its configur
 	expect(await placer.spawnFn(declared)).toBeNull();
 	expect(timeouts[0]).toBeGreaterThan(0);
 });
+
+it("runs a function that the gateway's main thread declares after its process has connected", async () => {
+	const { placer, connect } = await startGateway();
+	const timeouts: number[] = [];
+	await connect(({ function: id, timeout }) => {
+		if (id === "") return undefined;
+		timeouts.push(timeout);
+		return {};
+	}, "served/late");
+	expect(await placer.spawnFn(pythonFunction<() => unknown>("served/late", { timeout: "50s" }))).toBeNull();
+	expect(timeouts[0]).toBeGreaterThan(0);
+});

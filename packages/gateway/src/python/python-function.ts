@@ -1,5 +1,6 @@
 /** Creates a stub for a function that a Python process serves, so that programs can call it like their own. */
 import { type DistributedOptions, SkeinError } from "@skein/kernel";
+import { realmFunctions } from "@skein/registry";
 import { distributed } from "@skein/runtime/seam";
 
 /** The options of `pythonFunction`: those of `distributed` that apply to a function in Python. */
@@ -27,8 +28,14 @@ export function pythonFunction<F extends (...args: any[]) => unknown>(
 	};
 	const own = { id, module: import.meta.url, service: serviceOf(id) };
 	const needs = { resources: { ...resources, ...ONE_CALL }, tolerations: [...tolerations, PYTHON_TAINT] };
-	return distributed({ ...options, ...needs, ...own }, elsewhere as unknown as F);
+	// In a gateway, the process may have connected already. Its forwarder stays, and gets the options.
+	const known = realmFunctions.findById(id)?.fn;
+	const fn = known !== undefined && forwarders.has(known) ? known : elsewhere;
+	return distributed({ ...options, ...needs, ...own }, fn as F);
 }
+
+/** The functions that forward calls to a process. A stub of `pythonFunction` has the same service, but only throws. */
+export const forwarders = new WeakSet<object>();
 
 /** Each function has its own service, because each process may serve different functions. */
 export const serviceOf = (id: string): string => `python:${id}`;

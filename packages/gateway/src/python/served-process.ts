@@ -13,7 +13,7 @@ import { learnOptionsOf, realmFunctions } from "@skein/registry";
 import { currentService, distributed, findCurrentTask, type NodeService } from "@skein/runtime/seam";
 import type { ServeFunctionsRequest, ServeFunctionsResponse } from "../generated/skein/gateway/v1/gateway.js";
 import { type FindMemory, readExact, type ValueMemory, writeExact } from "./exact-json.js";
-import { serviceOf } from "./python-function.js";
+import { forwarders, serviceOf } from "./python-function.js";
 
 const EMPTY_MESSAGE: ServeFunctionsResponse = {
 	node: "",
@@ -91,9 +91,6 @@ export class ServedProcess {
 		return call.result(streams !== undefined);
 	}
 }
-
-/** The functions that forward calls to a process. A stub of `pythonFunction` has the same service, but only throws. */
-const forwarders = new WeakSet<object>();
 
 class ServedFunction implements NodeService {
 	readonly name: string;
