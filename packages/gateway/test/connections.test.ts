@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
+import { nextTurn } from "@skein/kernel";
 import { resolveConfig } from "@skein/runtime/config";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -116,6 +117,22 @@ it.each([
 	socket.write(`POST / HTTP/1.1\r\nhost: localhost\r\n${before}${" ".repeat(2 ** 24)}${after}`);
 	await once(socket, "drain");
 	expect(await text(socket)).toMatch(/^HTTP\/1.1 413 .*SKEIN_GATEWAY_SIZE/s);
+});
+
+it("the rest of a rejected body times out only if none of it has arrived while the thread was busy", async () => {
+	const { server, address } = await listen(fakeClient().client);
+	const client = connect(address);
+	onTestFinished(() => void client.destroy());
+	client.write("POST / HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1000\r\n\r\n");
+	const [[accepted]] = await Promise.all([once(server, "connection"), once(client, "data")]);
+	// Like a timer, this runs before the event loop reads the body.
+	await setImmediate();
+	client.write(" ");
+	accepted.emit("timeout");
+	await new Promise<void>(nextTurn);
+	expect(accepted.destroyed).toBe(false);
+	accepted.emit("timeout");
+	await once(client, "close");
 });
 
 it("lists arguments without `$`, and accepts both names", () => {

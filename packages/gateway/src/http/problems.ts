@@ -1,6 +1,7 @@
 /** Converts errors to problem details (RFC 9457) with a matching HTTP status, and sends them. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
-import { type ErrorCode, errorCodes, isSkeinError, realClock, SkeinError } from "@skein/kernel";
+import type { Socket } from "node:net";
+import { type ErrorCode, errorCodes, isSkeinError, nextTurn, realClock, SkeinError } from "@skein/kernel";
 
 export interface HttpResponse {
 	readonly status: number;
@@ -64,8 +65,16 @@ const [LINGER_MS, LINGER_IDLE_MS] = [30_000, 5_000];
  */
 function endAfterBody(request: IncomingMessage, response: ServerResponse): void {
 	const timer = realClock.schedule(LINGER_MS, () => response.destroy());
-	response.setTimeout(LINGER_IDLE_MS, () => response.destroy()).once("close", () => timer.cancel());
+	response.setTimeout(LINGER_IDLE_MS, () => closeIfIdle(request.socket)).once("close", () => timer.cancel());
 	request.once("end", () => response.end()).resume();
+}
+
+/** If this thread was busy, data may be waiting to be read when the timeout of a socket fires. */
+export function closeIfIdle(socket: Socket): void {
+	const { bytesRead } = socket;
+	nextTurn(() => {
+		if (socket.bytesRead === bytesRead) socket.destroy();
+	});
 }
 
 export function problemResponse(error: unknown, problem: Problem = problemOf(error)): HttpResponse {

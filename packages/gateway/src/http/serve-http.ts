@@ -1,11 +1,10 @@
 /** The HTTP server of `skein gateway`. */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerOptions, type ServerResponse } from "node:http";
-import type { Socket } from "node:net";
-import { nextTurn } from "@skein/kernel";
 import { type HttpAddress, listenHttp } from "@skein/kernel/http";
 import { closeServer } from "../close-server.js";
 import { openGateway } from "./open-gateway.js";
+import { closeIfIdle } from "./problems.js";
 import { checkHeaders } from "./read-body.js";
 import { type GatewayOptions, pathOf } from "./routes.js";
 import { ignoreUpgrade, isSocketRequest } from "./upgrades.js";
@@ -49,12 +48,4 @@ export async function serveHttp(options: Omit<GatewayOptions, "prefix">, listenA
 			await closeServer(Promise.all([closed, drained]), graceMs, () => server.closeAllConnections());
 		},
 	};
-}
-
-/** If this thread was busy, a request may be waiting to be read when the keep-alive timeout fires. */
-function closeIfIdle(socket: Socket): void {
-	const { bytesRead } = socket;
-	nextTurn(() => {
-		if (socket.bytesRead === bytesRead) socket.destroy();
-	});
 }
