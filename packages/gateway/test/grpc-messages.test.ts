@@ -1,4 +1,5 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
+import { addService } from "../src/grpc/add-functions.js";
 import { functionServices } from "../src/grpc/function-services.js";
 import { readFields, writeFields } from "../src/grpc/message-codec.js";
 import { declaredFields } from "../src/grpc/message-type.js";
@@ -89,4 +90,23 @@ it.each([
 ])("a result of the type %s cannot be %j, but can be %j", (type, wrong, convertible, converted) => {
 	expect(() => received(type, { x: wrong })).toThrow("field x");
 	expect(received(type, { x: convertible })).toEqual(converted);
+});
+
+it("a rest parameter whose field is a Value may be omitted, and is otherwise a list", async () => {
+	const call = vi.fn(async () => "");
+	const fn = fakeFunction(["x"], "[...Array<string | null>]", call);
+	const unary = vi.fn();
+	addService({ unary } as never, functionServices([fn])[0]!, () => true);
+	const caller = { client: { functions: { find: () => fn } }, cancelled: new AbortController().signal, context: {} };
+	const send = (x: unknown): Promise<unknown> => {
+		const bytes = writeFields(functionServices([fn])[0]!.methods[0]!.request, { x }).finish();
+		return unary.mock.calls[0]![1](bytes, { ...caller, bytes });
+	};
+	await expect(send("ab")).rejects.toThrow("must be a list");
+	await send(undefined);
+	await send(["ab", null]);
+	expect(call.mock.calls).toEqual([
+		[[], {}],
+		[["ab", null], {}],
+	]);
 });

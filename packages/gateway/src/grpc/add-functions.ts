@@ -8,7 +8,7 @@ import type { Shared } from "@skein/runtime/seam";
 import type { ExposedFunction } from "../exposed-functions.js";
 import * as generic from "../generated/skein/gateway/v1/gateway.js";
 import { parseJson } from "../json/parse-json.js";
-import { findBuffer, writeJson } from "../json/write-json.js";
+import { findBuffer, isBufferView, writeJson } from "../json/write-json.js";
 import { type FindMemory, readExact, writeExact } from "../python/exact-json.js";
 import { callFunction, expectKind, type FunctionCall, type RawArguments, streamFunction } from "./call-function.js";
 import { type FunctionService, isStream } from "./function-services.js";
@@ -144,8 +144,10 @@ function argumentsOf(
 
 /** The last field holds the rest parameter. */
 function spreadLast(list: readonly unknown[], buffers: readonly Uint8Array[]): unknown[] {
-	const rest = list.at(-1);
-	return [...list.slice(0, -1), ...((findBuffer(rest, buffers) ?? rest) as Iterable<unknown>)];
+	// A `Value` is null if it is omitted, and may hold any JSON.
+	const rest = findBuffer(list.at(-1), buffers) ?? list.at(-1) ?? [];
+	if (!Array.isArray(rest) && !isBufferView(rest)) throw new Error("the field of the rest parameter must be a list");
+	return [...list.slice(0, -1), ...rest];
 }
 
 const describe = (fn: ExposedFunction): generic.OfferedFunction => ({
