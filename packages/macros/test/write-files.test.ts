@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { buildProject, describeProject, writeFiles } from "@skein/macros/project";
 import { describe, expect, it } from "vitest";
 import { createProgram, type ProgramFixture } from "./program-fixture.ts";
@@ -17,6 +17,16 @@ describe("files that are written as a set", () => {
 		expect([textOf(program, "out/a/b.js"), textOf(program, "out/c.js")]).toEqual(["b2", "c"]);
 		expect(statSync(program.path("out/c.js")).ino).toBe(ino);
 		expect(readdirSync(program.path("out")).sort()).toEqual(["a", "c.js"]);
+	});
+
+	it("keep the permissions of the files that they replace, also after a rollback", async () => {
+		await using program = createProgram({ "out/cli.js": "a", "out/taken/file": "" });
+		const modeOf = (): number => statSync(program.path("out/cli.js")).mode & 0o777;
+		chmodSync(program.path("out/cli.js"), 0o775);
+		writeFiles(filesOf(program, { "out/cli.js": "b" }));
+		expect(modeOf()).toBe(0o775);
+		expect(() => writeFiles(filesOf(program, { "out/cli.js": "c", "out/taken": "" }))).toThrow(/cannot be written/);
+		expect([textOf(program, "out/cli.js"), modeOf()]).toEqual(["b", 0o775]);
 	});
 
 	it.each([

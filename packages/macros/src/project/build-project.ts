@@ -1,6 +1,6 @@
 /** Compiles a project into JavaScript with the macro applied and codecs included, declarations, and the manifest. */
 
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { groupBy, isInside, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { wireName } from "../contract/contract-of.js";
@@ -192,6 +192,8 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 function writeTemporary({ path, beside }: Change, text: string): void {
 	mkdirSync(dirname(path), { recursive: true });
 	writeFileSync(beside, text);
+	// npm makes the `bin` of a package executable only when it links it. Some file systems have no permissions.
+	attempt(() => chmodSync(beside, statSync(path).mode));
 }
 
 function putBack(change: Change): boolean {
