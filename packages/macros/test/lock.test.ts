@@ -75,6 +75,11 @@ end 2
 		expect(parseLock(formatLock(EMPTY), "skein.lock")).toEqual(EMPTY);
 	});
 
+	it("reads back an id with spaces", () => {
+		const spaced = accepted(EMPTY, fn("my app/send mail", FIB));
+		expect(parseLock(formatLock(spaced), "skein.lock")).toEqual(spaced);
+	});
+
 	it.each<[string, (text: string) => string, string]>([
 		["empty", () => "", "skein.lock:1: it ends where the line `skein.lock 1` was expected"],
 		["something else", () => "{}", "skein.lock:1: it does not begin with `skein.lock 1`"],

@@ -134,7 +134,7 @@ class LockReader {
 		const functions: LockedFunction[] = [];
 		for (;;) {
 			const line = this.#next("`function …` or `end …`");
-			const id = /^function (\S+)$/.exec(line.text)?.[1];
+			const id = /^function (.+)$/.exec(line.text)?.[1];
 			if (id !== undefined) {
 				functions.push(this.#function(id));
 				continue;
