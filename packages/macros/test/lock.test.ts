@@ -199,6 +199,13 @@ describe("what was accepted before", () => {
 		expect(lock.functions[0]!.earlier.map(({ hash }) => hash)).toEqual([contract(FIB).hash]);
 	});
 
+	it("is served by a renamed function before the new name is recorded", () => {
+		const lock = accepted(EMPTY, fn("a/old", FIB));
+		const renamed = fn("a/new", ["[number?]", "number"], { aliases: ["a/old"] });
+		expect(compareLock(lock, [renamed])).toMatchObject({ problems: [], changed: ["a/old"] });
+		expect(compatibleContracts(lock, renamed)).toEqual({ serves: [contract(FIB).hash], calls: [] });
+	});
+
 	it("is forgotten beyond eight changes", () => {
 		let lock = EMPTY;
 		for (let i = 1; i < 12; i++) {

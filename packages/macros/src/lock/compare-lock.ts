@@ -89,20 +89,21 @@ function incompatible(before: LockedFunction, now: ProjectFunction, misfit: stri
 }
 
 function accept(functions: readonly ProjectFunction[], lock: Lock): Lock {
-	const locked = new Map(lock.functions.map((one) => [one.id, one]));
 	const accepted = functions.map((one): LockedFunction => {
 		const { id, contract } = one;
-		const before = [id, ...aliasesOf(one)].flatMap((name) => locked.get(name) ?? []);
-		const known = before.flatMap((old) => [old.contract, ...old.earlier]);
-		const earlier = known.filter(
-			({ hash, signature }, at) =>
-				hash !== contract.hash &&
-				known.findIndex((other) => other.hash === hash) === at &&
-				fitsSomehow(signature, contract.signature),
-		);
+		const earlier = otherContracts(lock, one).filter(({ signature }) => fitsSomehow(signature, contract.signature));
 		return { id, contract, earlier: earlier.slice(0, MAX_EARLIER) };
 	});
 	return { functions: accepted.sort((a, b) => (a.id < b.id ? -1 : 1)) };
+}
+
+/** The contracts that the lock has for a function's id and aliases, other than its present one. */
+function otherContracts(lock: Lock, fn: ProjectFunction): LockedContract[] {
+	const before = [fn.id, ...aliasesOf(fn)].flatMap((name) => byId(lock).get(name) ?? []);
+	const known = before.flatMap((old) => [old.contract, ...old.earlier]);
+	return known.filter(
+		({ hash }, at) => hash !== fn.contract.hash && known.findIndex((other) => other.hash === hash) === at,
+	);
 }
 
 const fitsSomehow = (a: LockedContract["signature"], b: LockedContract["signature"]): boolean =>
@@ -111,11 +112,10 @@ const fitsSomehow = (a: LockedContract["signature"], b: LockedContract["signatur
 /** Finds the earlier contracts that are compatible with a function's present one, in either direction. */
 export function compatibleContracts(
 	lock: Lock | undefined,
-	{ id, contract }: Pick<ProjectFunction, "id" | "contract">,
+	fn: ProjectFunction,
 ): { serves: string[]; calls: string[] } {
-	const locked = lock && byId(lock).get(id);
-	const known = locked === undefined ? [] : [locked.contract, ...locked.earlier];
-	const earlier = known.filter(({ hash }) => hash !== contract.hash);
+	const { contract } = fn;
+	const earlier = lock === undefined ? [] : otherContracts(lock, fn);
 	const hashes = (fits: (one: LockedContract) => boolean): string[] => earlier.filter(fits).map(({ hash }) => hash);
 	return {
 		serves: hashes(({ signature }) => compareContracts(signature, contract.signature) === undefined),
