@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
+import { isUserFile } from "../project/nearest-package.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 
@@ -69,7 +70,10 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 						.map(absolute)
 						.filter((file) => withFunctions.has(file));
 					if (modules.length === 0) return;
-					const outputs = Object.entries(metafile.outputs).filter(([file]) => /\.[cm]?js$/.test(file));
+					const outputs = Object.entries(metafile.outputs).filter(
+						([file, { entryPoint }]) =>
+							/\.[cm]?js$/.test(file) || (entryPoint !== undefined && isUserFile(absolute(entryPoint))),
+					);
 					const files = outputs.flatMap(([, { entryPoint }]) => (entryPoint === undefined ? [] : absolute(entryPoint)));
 					const effects = files.flatMap((file) => effectImports(file, decodeText(readFileSync(file))));
 					const entries = { files: new Set(files), effects: new Set(effects) };

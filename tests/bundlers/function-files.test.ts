@@ -1,0 +1,33 @@
+/** Tests whether threads get a file to load, with less usual options of a bundler. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { type BuildOptions, build } from "esbuild";
+import { skein } from "skein/esbuild";
+import { describe, expect, it } from "vitest";
+import { createProject } from "./bundled-program.ts";
+
+const FILES = {
+	"src/app.ts": 'const { price } = await import("./jobs.ts");\nconsole.log("the program runs", price);\n',
+	"src/jobs.ts": `import { distributed } from "skein";
+export const price = distributed((): number => 1);
+`,
+};
+
+const buildIn = (absWorkingDir: string, options: BuildOptions): Promise<unknown> =>
+	build({
+		absWorkingDir,
+		entryPoints: ["src/app.ts"],
+		bundle: true,
+		platform: "node",
+		format: "esm",
+		plugins: [skein()],
+		...options,
+	});
+
+describe("esbuild", () => {
+	it("writes the file for threads next to a program that has no extension", async () => {
+		const folder = createProject(FILES);
+		await buildIn(folder, { outfile: "dist/tool" });
+		expect(readdirSync(join(folder, "dist")).sort()).toEqual(["skein-functions.mjs", "tool"]);
+	});
+});
