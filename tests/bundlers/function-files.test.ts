@@ -1,5 +1,5 @@
 /** Tests whether threads get a file to load, with less usual options of a bundler. */
-import { readdirSync } from "node:fs";
+import { readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { skein } from "skein/esbuild";
@@ -29,5 +29,12 @@ describe("esbuild", () => {
 		const folder = createProject(FILES);
 		await buildIn(folder, { outfile: "dist/tool" });
 		expect(readdirSync(join(folder, "dist")).sort()).toEqual(["skein-functions.mjs", "tool"]);
+	});
+
+	it("writes the file for threads if the working directory is a link", async () => {
+		const [folder, link] = [createProject(FILES), join(createProject({}), "link")];
+		symlinkSync(folder, link);
+		await buildIn(link, { outdir: "dist" });
+		expect(readdirSync(join(folder, "dist")).sort()).toEqual(["app.js", "skein-functions.mjs"]);
 	});
 });

@@ -3,7 +3,7 @@
  * modules in which functions are declared. From the program's entries it has only the functions and what they need,
  * wherever the entries are imported.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
@@ -65,7 +65,9 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				build.onEnd(async ({ metafile, outputFiles }) => {
 					// The build has failed.
 					if (metafile === undefined) return;
-					const absolute = (file: string): string => resolve(options.absWorkingDir ?? "", file);
+					// esbuild gives paths relative to the real directory.
+					const root = realpathSync(resolve(options.absWorkingDir ?? ""));
+					const absolute = (file: string): string => resolve(root, file);
 					const modules = Object.keys(metafile.inputs)
 						.map(absolute)
 						.filter((file) => withFunctions.has(file));
