@@ -1,5 +1,5 @@
 /** Tests whether threads get a file to load, with less usual options of a bundler. */
-import { readdirSync, symlinkSync } from "node:fs";
+import { readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { skein } from "skein/esbuild";
@@ -23,6 +23,7 @@ const buildIn = (absWorkingDir: string, options: BuildOptions): Promise<unknown>
 		plugins: [skein()],
 		...options,
 	});
+const read = (folder: string, name: string): string => readFileSync(join(folder, "dist", name), "utf8");
 
 describe("esbuild", () => {
 	it("writes the file for threads next to a program that has no extension", async () => {
@@ -36,5 +37,15 @@ describe("esbuild", () => {
 		symlinkSync(folder, link);
 		await buildIn(link, { outdir: "dist" });
 		expect(readdirSync(join(folder, "dist")).sort()).toEqual(["app.js", "skein-functions.mjs"]);
+	});
+
+	it.each([
+		["esm", "import.meta.url"],
+		["cjs", "__filename"],
+	] as const)("without `bundle` lets threads load the %s module itself", async (format, own) => {
+		const folder = createProject(FILES);
+		await buildIn(folder, { entryPoints: ["src/jobs.ts"], outdir: "dist", bundle: false, format });
+		expect(read(folder, "jobs.js")).toContain(`module: ${own},`);
+		expect(read(folder, "jobs.js")).not.toContain("skein-functions");
 	});
 });

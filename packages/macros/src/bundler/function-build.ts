@@ -41,19 +41,22 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const { build } = this.getNativeBuildContext!() as unknown as { build: Build };
 			const file = fileOf(id);
 			const entries = secondBuilds.get(build);
+			const isAlone = build.initialOptions.bundle !== true;
 			const made = macro(code, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
 				entries: entries?.files,
-				isAlone: build.initialOptions.bundle !== true,
+				isAlone,
 				moduleUrl() {
+					// Without a bundle there is no second build, and threads load the module itself.
+					if (isAlone) return build.initialOptions.format === "cjs" ? "__filename" : "import.meta.url";
 					withFunctions.add(file);
 					return functionsUrl(build.initialOptions);
 				},
 			});
 			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
 			if (made !== undefined) made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
-			if (made === undefined || !withFunctions.has(file)) return made;
+			if (made === undefined || isAlone || !withFunctions.has(file)) return made;
 			const name = fileName(build.initialOptions);
 			return { ...made, code: made.code + tracerMark(name, name.endsWith(".mjs")) };
 		},
