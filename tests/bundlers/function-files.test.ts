@@ -3,6 +3,8 @@ import { readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { skein } from "skein/esbuild";
+import { skein as rspackSkein } from "skein/rspack";
+import { skein as webpackSkein } from "skein/webpack";
 import { describe, expect, it } from "vitest";
 import { createProject } from "./bundled-program.ts";
 
@@ -48,4 +50,30 @@ describe("esbuild", () => {
 		expect(read(folder, "jobs.js")).toContain(`module: ${own},`);
 		expect(read(folder, "jobs.js")).not.toContain("skein-functions");
 	});
+});
+
+it.each([
+	["webpack", async (config: object) => (await import("webpack")).default({ ...config, plugins: [webpackSkein()] })],
+	["rspack", async (config: object) => (await import("@rspack/core")).rspack({ ...config, plugins: [rspackSkein()] })],
+])("%s warns of a module with functions that only its own rules find", async (_, createCompiler) => {
+	const declaring = (name: string): string =>
+		`import { distributed } from "skein";\nexport const ${name} = distributed(() => 1);\n`;
+	const folder = createProject({
+		"src/app.js": 'import "./found.js";\nimport "@/missed.js";\n',
+		"src/found.js": `import "@/imported.js";\n${declaring("found")}`,
+		"src/imported.js": declaring("imported"),
+		"src/missed.js": declaring("missed"),
+	});
+	const compiler = await createCompiler({
+		context: folder,
+		mode: "none",
+		target: "node20",
+		entry: "./src/app.js",
+		resolve: { alias: { "@": join(folder, "src") } },
+		output: { path: join(folder, "dist") },
+	});
+	const warnings = await new Promise((resolve, reject) =>
+		compiler.run((error, stats) => (error ? reject(error) : resolve(stats!.compilation.warnings.map(String)))),
+	);
+	expect(warnings).toEqual([expect.stringMatching(/missed\.js has distributed functions that threads cannot load/)]);
 });

@@ -49,7 +49,9 @@ const NAME = "skein-functions";
 export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	let moduleUrl = "";
 	const program: ProgramFiles = { entries: new Set(), effects: new Set() };
+	const withFunctions = new Set<string>();
 	const apply = (compiler: object): void => {
+		warnOfMissedModules(compiler as Compiler, withFunctions);
 		moduleUrl = keepApart(compiler as Compiler, outside, program);
 	};
 	return {
@@ -59,11 +61,15 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const isApart = loaderContext?._module?.layer === NAME;
 			// The imports of the entries decide what a copy runs.
 			if (isApart) for (const entry of program.entries) this.addWatchFile(entry);
+			if (!isApart) withFunctions.delete(file);
 			const made = macro(code, file, {
 				slice: isApart && program.entries.has(file),
 				isForEffect: isApart && program.effects.has(file),
 				entries: isApart ? program.entries : undefined,
-				moduleUrl: () => moduleUrl,
+				moduleUrl() {
+					withFunctions.add(file);
+					return moduleUrl;
+				},
 			});
 			if (made === undefined) return undefined;
 			watchPackage(this, file);
@@ -131,6 +137,21 @@ function errorReporter(compiler: Compiler): <Result>(run: () => Result) => Resul
 	};
 }
 
+/** The entry for threads is chosen before the bundler resolves imports, by rules that lack its `alias` and its plugins. */
+function warnOfMissedModules({ hooks }: Compiler, withFunctions: ReadonlySet<string>): void {
+	hooks.thisCompilation.tap("skein", (compilation) => {
+		compilation.hooks.finishModules.tap("skein", (modules) => {
+			const [inProgram, inThreads] = [new Set<string>(), new Set<string>()];
+			for (const { resource = "", layer } of modules) (layer === NAME ? inThreads : inProgram).add(fileOf(resource));
+			for (const file of withFunctions) {
+				if (!inProgram.has(file) || inThreads.has(file)) continue;
+				const message = `${file} has distributed functions that threads cannot load, because only the bundler finds this module; import it by a relative path, or add its alias to \`paths\` in tsconfig.json`;
+				compilation.warnings.push(new Error(message));
+			}
+		});
+	});
+}
+
 /** The code needs the real location of the output, and not that of the source or an invented one. */
 function keepLocation(options: Compiler["options"], isModule: boolean): void {
 	if (!isModule) {
@@ -187,7 +208,11 @@ interface Hook<Given> {
 
 interface Compilation {
 	readonly errors: unknown[];
-	readonly hooks: { readonly processAssets: Hook<Readonly<Record<string, Source>>> };
+	readonly warnings: unknown[];
+	readonly hooks: {
+		readonly processAssets: Hook<Readonly<Record<string, Source>>>;
+		readonly finishModules: Hook<Iterable<{ readonly resource?: string; readonly layer?: string | null }>>;
+	};
 	updateAsset(name: string, source: Source): void;
 }
 
