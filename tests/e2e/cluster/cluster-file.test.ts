@@ -95,3 +95,17 @@ it("skein cluster does not take a later process with the same id for its supervi
 	using restarted = userProject({ ".skein/cluster.json": JSON.stringify({ ...state, keeper: process.pid }) });
 	expect((await restarted.skein("cluster", "status")).stderr).toContain("no cluster is running");
 });
+
+it("skein cluster start gives way to a start that has finished meanwhile", async () => {
+	const other = JSON.stringify({ version: 1, keeper: process.pid, nodes: [node] });
+	using project = userProject({
+		// Only the node loads this file.
+		"skein.config.js": `import { writeFileSync } from "node:fs";
+writeFileSync(".skein/cluster.json", ${JSON.stringify(other)});
+export default {};`,
+	});
+	const started = await project.skein("cluster", "start", "--nodes", "1");
+	if (started.code === 0) await project.skein("cluster", "stop");
+	expect(started).toMatchObject({ code: 2, stderr: expect.stringContaining("is already running") });
+	expect(project.lines(".skein/cluster.json")).toEqual([other]);
+});

@@ -12,7 +12,7 @@ import { loadConfig } from "@skein/runtime/config";
 import { parseValue } from "../internal/parse-value.js";
 import { printResult } from "./call-command.js";
 import { causeFaults, FAULTS } from "./cause-faults.js";
-import { clusterLog, findCluster, removeClusterFiles, requireCluster } from "./cluster-file.js";
+import { clusterLog, refuseSecondCluster, removeClusterFiles, requireCluster } from "./cluster-file.js";
 import { reportIgnored } from "./ignored-arguments.js";
 import { superviseCluster } from "./local-cluster.js";
 import { type FlagValues, parseFlags, UsageError, unknownArgument, wholeNumber } from "./parse-flags.js";
@@ -93,12 +93,7 @@ export async function clusterCommand(args: string[]): Promise<number> {
 async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 	const nodes = wholeNumber(flags.nodes, "nodes") ?? 5;
 	if (nodes === 0) throw new UsageError("a cluster needs at least one node");
-	const running = findCluster();
-	if (running !== undefined) {
-		throw new UsageError(
-			`a cluster of ${running.nodes.length} nodes is already running in this directory; stop it with: skein cluster stop`,
-		);
-	}
+	refuseSecondCluster();
 	const entry = flags.entry === undefined ? [] : ["--entry", resolve(flags.entry as string)];
 	mkdirSync(dirname(clusterLog()), { recursive: true });
 	const log = openSync(clusterLog(), "w");
@@ -112,6 +107,8 @@ async function start(_: readonly string[], flags: FlagValues): Promise<void> {
 		once(keeper, "exit").then(() => false),
 	]);
 	if (!isReady) {
+		// The files may be those of another start that has finished meanwhile.
+		refuseSecondCluster();
 		const logText = readFileSync(clusterLog(), "utf8").trim();
 		removeClusterFiles();
 		throw new UsageError(`the cluster did not start: ${logText}`);

@@ -68,6 +68,15 @@ export function requireCluster(): ClusterFile {
 	throw new UsageError("no cluster is running in this directory; start one with: skein cluster start --nodes 10");
 }
 
+/** @throws UsageError */
+export function refuseSecondCluster(): void {
+	const running = findCluster();
+	if (running === undefined) return;
+	throw new UsageError(
+		`a cluster of ${running.nodes.length} nodes is already running in this directory; stop it with: skein cluster stop`,
+	);
+}
+
 export function removeClusterFiles(): void {
 	for (const path of [file(), clusterLog(), faultDirectory()])
 		retryWhileOpenSync(() => rmSync(path, { force: true, recursive: true }));

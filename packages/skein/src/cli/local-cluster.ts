@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { errorMessage, findMachine, keepAliveUntil, platform, realClock, toUrlPath, warnOnce } from "@skein/kernel";
 import { hasLostWrite, openRunFile, runFileSetting } from "@skein/runtime/config";
 import { PER_PROCESS } from "./adopt-program.js";
-import { faultDirectory, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
+import { faultDirectory, refuseSecondCluster, removeClusterFiles, writeClusterFile } from "./cluster-file.js";
 import { UsageError } from "./parse-flags.js";
 import { receiveStop } from "./stop-signal.js";
 import { type SupervisedNode, superviseNode } from "./supervise-node.js";
@@ -223,6 +223,8 @@ export async function superviseCluster(nodes: number, entry: string | undefined)
 		next = realClock.schedule(POLL_MS, poll);
 	}
 	try {
+		// Another `skein cluster start` may have finished while these nodes were starting.
+		refuseSecondCluster();
 		write();
 		process.send?.("ready", () => undefined);
 		// While all nodes wait for their restart, nothing else keeps this process alive.
