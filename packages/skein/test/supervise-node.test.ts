@@ -24,3 +24,18 @@ it.each([
 	expect(node.pid).toBe(2);
 	expect(printed).toHaveBeenLastCalledWith(expect.stringMatching(`node-1 did not start .*${code}.*; restarting it`));
 });
+
+it.each([
+	["SIGSEGV", ["skein: node-1 was killed by SIGSEGV while it was stopping, so what it had not saved is lost"]],
+	// It had no handler yet, and so no work.
+	["SIGTERM", []],
+])("the stop of a local node reports a crash, and nothing else (%s)", async (signal, lines) => {
+	using printed = vi.spyOn(console, "error").mockReturnValue();
+	const child = Object.assign(new EventEmitter(), { exitCode: null, signalCode: null, kill: vi.fn() });
+	const starting = superviseNode("node-1", () => child as unknown as ChildProcess, undefined);
+	child.emit("message", { ready: "unix:///node-1.sock" });
+	const stopped = (await starting).stop();
+	child.emit("exit", null, signal);
+	await stopped;
+	expect(printed.mock.calls.flat()).toEqual(lines);
+});

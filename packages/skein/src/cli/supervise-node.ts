@@ -94,7 +94,9 @@ async function end(name: string, child: ChildProcess): Promise<void> {
 	const exited = once(child, "exit");
 	stopChild(child);
 	let loss: string | undefined = "does not respond, so it cannot dispose of its threadLocal values";
+	let isKilled = false;
 	const kill = (): void => {
+		isKilled = true;
 		if (loss !== undefined) printError(`skein: killing a node that ${loss}: ${name}`);
 		child.kill("SIGKILL");
 	};
@@ -106,6 +108,9 @@ async function end(name: string, child: ChildProcess): Promise<void> {
 		insist.cancel();
 		insist = realClock.schedule(grace + DISPOSAL_MS, kill);
 	});
-	await exited;
+	const [, signal] = await exited;
 	insist.cancel();
+	// A node that exits has reported its own losses. SIGTERM ends only one that is still starting.
+	if (signal !== null && signal !== "SIGTERM" && !isKilled)
+		printError(`skein: ${name} was killed by ${signal} while it was stopping, so what it had not saved is lost`);
 }
