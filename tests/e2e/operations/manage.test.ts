@@ -217,6 +217,20 @@ describe("skein cordon, drain and uncordon", () => {
 		expect(new Set(runs.map(({ node }) => node))).toEqual(new Set(["b"]));
 		await skein("uncordon", "a");
 	});
+
+	it("do not call a node drained that is lost while its calls run", async () => {
+		await using node = await startNode("c", `unix://${join(folder, "c")}`, "--seed", nodes[0]!.address);
+		await until(() => seen("c") !== undefined);
+		const call = program.place().onNode("c").spawnFn(sleep, 3_600_000).outcome();
+		await until(() => seen("c").running > 0);
+		const drained = skein("drain", "c", "--seed", node.address);
+		await until(() => seen("c").taints.length > 0);
+		// After this round trip, the node has also responded to the command.
+		await program.changeNode("c", { setLabels: { doomed: "yes" } });
+		await node.kill();
+		expect(await drained).toMatchObject({ stdout: "", stderr: expect.stringContaining("c may not be drained") });
+		await call;
+	});
 });
 
 describe("skein explain", () => {

@@ -136,6 +136,10 @@ export async function drainCommand(args: string[]): Promise<number> {
 	const grace = flags.grace === undefined ? undefined : parseDuration(flags.grace as string, "--grace");
 	return askCluster(flags, async ({ runtime, nodes, silence }) => {
 		requireNode(name, nodes, silence);
+		let isLost = false;
+		void (async () => {
+			for await (const event of runtime.events()) isLost ||= event.kind === "lost" && event.node === name;
+		})();
 		await runtime.changeNode(name, { addTaints: [{ key: UNSCHEDULABLE, effect: "NoSchedule" }] });
 		const node = new DrainedNode(runtime, name);
 		const moved = node.moveActors(grace);
@@ -154,7 +158,8 @@ export async function drainCommand(args: string[]): Promise<number> {
 			return 1;
 		}
 		if (node.hasDroppedTells) return 1;
-		print(describeEnd(name, node.actors));
+		if (isLost) printError(`${name} may not be drained, because the connection to it was lost; drain it again`);
+		else print(describeEnd(name, node.actors));
 		return 0;
 	});
 }
