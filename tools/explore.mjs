@@ -4,11 +4,13 @@
  * so often, each time with other orders, delays and lost nodes. A run in which a promise does not hold is printed, with the
  * seed that repeats it. With `--seconds 300` the programs share that time instead. `--only Abort` chooses them by their names.
  */
-import { spawnSync } from "node:child_process";
+import { fork } from "node:child_process";
+import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
 const vitest = fileURLToPath(new URL("../node_modules/vitest/vitest.mjs", import.meta.url));
+const totalsReporter = fileURLToPath(new URL("totals-reporter.mjs", import.meta.url));
 const seed = String(Math.floor(Math.random() * 2 ** 24));
 const { values } = parseArgs({
 	options: {
@@ -33,8 +35,16 @@ const amount =
 	values.seconds === undefined ? `${numbers.runs} runs of each promise` : `${values.seconds} s for all promises`;
 console.log(`${amount}, from the seed ${values.seed}`);
 const file = "tests/simulation/promises.test.ts";
-const { status } = spawnSync(process.execPath, [vitest, "run", file, ...(only === undefined ? [] : ["-t", only])], {
-	stdio: "inherit",
-	env,
+const reporters = ["--reporter=default", `--reporter=${totalsReporter}`];
+const child = fork(vitest, ["run", file, ...reporters, ...(only === undefined ? [] : ["-t", only])], { env });
+let hasRun = false;
+child.on("message", (/** @type {import("./totals-reporter.mjs").Totals} */ { passed }) => {
+	hasRun = passed > 0;
 });
+const [status] = await once(child, "close");
 process.exitCode = status ?? 1;
+// vitest succeeds if `-t` selects no test.
+if (status === 0 && !hasRun) {
+	console.error(`nothing was explored, because --only "${only}" matches no promise in ${file}`);
+	process.exitCode = 2;
+}

@@ -12,6 +12,14 @@ function runTests(files: Record<string, string>, ...args: string[]) {
 	return { code, output, lastLine: stdout.trimEnd().split("\n").at(-1) };
 }
 
+it.each([
+	["passes", 0],
+	["typo", 2],
+])("npm run explore succeeds only if --only selects something (%s)", (only, code) => {
+	const root = plantTree({ "tests/simulation/promises.test.ts": testFile("") });
+	expect(runScript(root, "tools/explore.mjs", "--only", only).code).toBe(code);
+});
+
 describe("npm test", () => {
 	it("ends with the totals and succeeds when every step does", () => {
 		const run = runTests({ "package.json": scripts("true"), "a.test.ts": testFile("") });
