@@ -5,6 +5,7 @@
  * The condition is on the same line as the part that it belongs to.
  */
 import type MagicString from "magic-string";
+import type { Class, Program, TSModuleDeclaration } from "oxc-parser";
 import { runCheck } from "../diagnose/run-check.js";
 import { findDatasetUses } from "../find/find-datasets.js";
 import { findSpawnCalls } from "../find/imported-names.js";
@@ -18,7 +19,7 @@ import { findCommandLine } from "./command-line.js";
 import { guardArguments, IN_THREAD } from "./guard-arguments.js";
 import { argumentWarnings, type Change, workWarnings } from "./left-out.js";
 import { rootTest } from "./slice-module.js";
-import { definingNames, type SliceUnit, sliceUnits } from "./slice-unit.js";
+import { definingNames, freeNames, isInert, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 /** Most modules do no such work, and are not examined further. */
 const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group|Map)|skein\/data|\.listen\s*\(/;
@@ -128,6 +129,7 @@ export interface ProgramInput {
  *
  * P1  a part that a function needs is never one of them.
  * P2  a part that only declares something is not one of them, because other modules may use it.
+ * P3  a class, a namespace or an enum is always declared. What runs inside it when it is declared may be one of them.
  * The statements and variables whose evaluation is the program's work.
  */
 function programUnits({ units, needed, isRoot, works }: ProgramInput): ReadonlySet<SliceUnit> {
@@ -135,7 +137,7 @@ function programUnits({ units, needed, isRoot, works }: ProgramInput): ReadonlyS
 	// Names that belong to the program. Every part that uses one belongs to the program, too.
 	const names = new Set<string>();
 	const state = new Set([...needed].filter(isState).flatMap((unit) => [...unit.names]));
-	const candidates = units.filter((unit) => /^(?:statement|declaration|default)$/.test(unit.kind) && !isRoot(unit));
+	const candidates = new Set(units.filter((unit) => isEvaluated(unit) && !isRoot(unit)));
 	for (let before = -1; before !== names.size + work.size; ) {
 		before = names.size + work.size;
 		for (const unit of candidates) {
@@ -143,6 +145,11 @@ function programUnits({ units, needed, isRoot, works }: ProgramInput): ReadonlyS
 			if (!isWork) continue;
 			for (const name of unit.names) names.add(name);
 			if (unit.isInert || needed.has(unit)) continue;
+			if (ALWAYS_DECLARED.test(unit.node.type)) {
+				candidates.delete(unit);
+				for (const one of innerUnits(unit)) candidates.add({ ...one, names: new Set([...unit.names, ...one.names]) });
+				continue;
+			}
 			work.add(unit);
 			// Everything that is called on a server belongs to the program, and so do later calls on it.
 			const root = calledBy(unit.node)?.root;
@@ -150,6 +157,24 @@ function programUnits({ units, needed, isRoot, works }: ProgramInput): ReadonlyS
 		}
 	}
 	return work;
+}
+
+const isEvaluated = ({ kind }: SliceUnit): boolean => /^(?:statement|declaration|default)$/.test(kind);
+
+const ALWAYS_DECLARED = /^(?:Class|TSModule|TSEnum)Declaration$/;
+
+/** The statements of a namespace, or the static values and the statements of the static blocks of a class (P3). */
+function innerUnits(unit: SliceUnit): SliceUnit[] {
+	const declared = unit.node as Class | TSModuleDeclaration;
+	const unitsIn = (block: unknown): SliceUnit[] => sliceUnits(block as Program).filter(isEvaluated);
+	if (declared.body?.type === "TSModuleBlock") return unitsIn(declared.body);
+	if (declared.body?.type !== "ClassBody") return [];
+	return declared.body.body.flatMap((member) => {
+		if (member.type === "StaticBlock") return unitsIn(member);
+		const node = member.type === "PropertyDefinition" && member.static ? member.value : null;
+		if (node === null) return [];
+		return [{ ...unit, node, start: node.start, end: node.end, needs: freeNames(node), isInert: isInert(node) }];
+	});
 }
 
 const isState = ({ kind, node }: SliceUnit): boolean => kind === "declaration" && node.type === "VariableDeclarator";
