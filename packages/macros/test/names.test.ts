@@ -60,6 +60,12 @@ export const bb = distributed((b) => b);
 		expect(createNameFinder()([{ ...moved, id: "given" }])).toMatchObject([{ id: "given" }]);
 	});
 
+	it("is never that of another function that is passed by its name, when a tool has moved the code", async () => {
+		await using program = createProgram({ "app.js": TWO.replace("(a) => a", "a").replace("(b) => b", "b") });
+		const site = { file: program.path("app.js"), line: 2, column: 19, told: `${program.url("app.js")}:3:19` };
+		expect(createNameFinder()([{ id: undefined, text: "(b) => b", site }])).toMatchObject([{ id: "my-app/bb" }]);
+	});
+
 	it("is not looked for where code has no file", () => {
 		const site = { file: "evalmachine.<anonymous>", line: 1, column: 1, told: undefined };
 		const [refusal] = createNameFinder()([{ id: undefined, text: "() => 1", site }]);

@@ -106,8 +106,9 @@ function callAt({ code, functions }: ScannedFile, position: RunningPosition, tex
 		({ registration }) => registration.how === "wrap" && offset >= registration.start && offset < registration.end,
 	);
 	if (found === undefined || !position.isRaw || found.registration.how !== "wrap") return found;
-	const written = code.slice(found.fn.start, found.fn.end);
-	return !found.registration.isWritten || isSameText(text, written) ? found : undefined;
+	// A function that is passed by its name has no text here that could confirm the position.
+	if (!found.registration.isWritten) return position.isMoved === true ? undefined : found;
+	return isSameText(text, code.slice(found.fn.start, found.fn.end)) ? found : undefined;
 }
 
 /**
@@ -171,6 +172,8 @@ export interface RunningPosition {
 	readonly column: number;
 	/** True if this is the engine's own position, which is right only if the file was not changed while loading. */
 	readonly isRaw: boolean;
+	/** True for a raw position if a tool gives another one in the same file, which it has therefore changed. */
+	readonly isMoved?: boolean;
 }
 
 /**
@@ -183,8 +186,9 @@ export interface RunningPosition {
  */
 function runningPositions({ file, line, column, told }: RunningCall): RunningPosition[] {
 	const path = pathOf(file);
-	const raw = path === undefined ? [] : [{ file: path, line, column, isRaw: true }];
-	return [...raw, ...mapped(file, line, column), ...parsed(told)];
+	const original = [...mapped(file, line, column), ...parsed(told)];
+	const isMoved = original.some((one) => one.file === path && (one.line !== line || one.column !== column));
+	return path === undefined ? original : [{ file: path, line, column, isRaw: true, isMoved }, ...original];
 }
 
 /** Undefined for anything that is not a file, such as `node:…` or `evalmachine.<anonymous>`. */
