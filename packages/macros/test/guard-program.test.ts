@@ -41,3 +41,8 @@ new A().run();`;
 		expect(load(code, true)).toEqual({ exports: { twice: 4 }, spawned: [] });
 	});
 });
+
+it("a module whose first statement is the program's work still has its registrations", () => {
+	const code = 'console.log("loaded");\nclass Missing extends Error {}\nexports.name = Missing.name;';
+	expect(load(code, true, true).exports).toEqual({ name: "Missing" });
+});

@@ -75,7 +75,8 @@ export function emitRegistrations(emission: Emission): string {
 		text.appendLeft(end, `;${REGISTER_ERROR_CLASS}(${id}, ${name}, ${JSON.stringify(fullId)});`);
 	}
 	const statements = [...importsOf(emission, codecs, module.isScript), ...classesOf(emission), ...first];
-	if (statements.length > 0) text.appendRight(prologueEnd(module), `${statements.join("; ")}; `);
+	// The first statement may have a condition before it already.
+	if (statements.length > 0) text.prependRight(prologueEnd(module), `${statements.join("; ")}; `);
 	return codecs.text();
 }
 
