@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { knownFunctions, transformSource } from "@skein/macros";
 import { describe, expect, it } from "vitest";
 import { createProgram } from "./program-fixture.js";
@@ -352,6 +353,21 @@ export const g = distributed((input: Input, s?: Server): Other => null!);`,
 		expect(code).not.toContain("enum Unneeded");
 		expect(code).not.toContain("./model.ts");
 	});
+});
+
+it("the slice of a module without semicolons does not join the statements around a dropped one", () => {
+	const { code } = transformSource({
+		code: `const { distributed } = require("skein")
+const unit = "n"
+console.log("ran")
+;(BigInt.prototype).toJSON = function () { return this + unit }
+exports.f = distributed(() => JSON.stringify(1n))`,
+		file: "/p/app.cjs",
+		packageName: "p",
+		slice: true,
+	})!;
+	const skein = { distributed: (fn: unknown) => fn, registerFunction: (fn: unknown) => fn };
+	expect(runInNewContext(`${code}\nexports.f()`, { exports: {}, require: () => skein, __filename: "" })).toBe('"1n"');
 });
 
 it("the slice of CommonJS has what an export with a unary operator needs", () => {

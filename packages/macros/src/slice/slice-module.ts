@@ -51,12 +51,19 @@ export function sliceModule(module: ParsedModule, text: MagicString, roots: Slic
 		const { statement } = group[0]!;
 		const stubs = dropped.map((unit) => verbImport(unit, mentions) + stub(unit)).join("");
 		if (dropped.length === group.length) {
-			replace(module, text, { start: statementStart(statement), end: statement.end, by: stubs, holes });
+			const by = stubs || (continuesLine(module, statement.end) ? ";" : "");
+			replace(module, text, { start: statementStart(statement), end: statement.end, by, holes });
 			continue;
 		}
 		dropDeclarators(module, text, { group, kept, holes });
 		if (stubs !== "") text.appendLeft(statement.end, `;${stubs}`);
 	}
+}
+
+/** Whether the next statement needs the semicolon of the one that ends here, because it could continue an earlier line. */
+function continuesLine({ code, program }: ParsedModule, end: number): boolean {
+	const next = program.body.find(({ start }) => start >= end);
+	return next !== undefined && "([`<".includes(code[next.start]!);
 }
 
 /** Returns a test that says whether a part of the module contains a distributed function or an error class. */
