@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { readSource, recordSources } from "../src/loaded-sources.js";
 import { describeUsedCode, rememberFiles } from "../src/reach/describe-used-code.js";
+import { CodeReader } from "../src/reach/used-code.js";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-used-code-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -16,10 +17,14 @@ function notices(head: string, others: Record<string, string> = {}): boolean {
 	const [first, second] = ["1", "2"].map((version) => {
 		for (const [name, text] of Object.entries({ ...others, "main.ts": main }))
 			writeFileSync(join(directory, name), text.replaceAll("@", version));
-		return describeUsedCode(join(directory, "main.ts"), "");
+		const file = join(directory, "main.ts");
+		const { functions } = new CodeReader(new Set()).read(file)!.scanned;
+		return describeUsedCode(file, functions.find(({ kind }) => kind === "closure")!.id);
 	});
 	return first !== second;
 }
+
+const DECLARES = 'import { distributed } from "skein"; const g = distributed(() => @);';
 
 it.each<[string, Record<string, string>?]>([
 	['import c from "./c.json" with { type: "json" }; const f = () => c;', { "c.json": "@" }],
@@ -33,6 +38,10 @@ it.each<[string, Record<string, string>?]>([
 	['import { f } from "./a.js";', { "a.ts": "class T {} T.rate = @; export const f = () => T.rate;" }],
 	['import Decimal from "decimal.js"; Decimal.set({ precision: @ }); const f = () => new Decimal(1);'],
 	["const rules = []; function add(rule) { rules.push(rule); } add(@); const f = () => rules;"],
+	["const rules = []; const add = (rule) => rules.push(rule); export const first = add(@); const f = () => rules;"],
+	["const kinds = new Map(); class Circle { static { kinds.set(Circle, @); } } const f = () => kinds;"],
+	[`${DECLARES} const rules = new Map(); rules.set("g", g); const f = () => rules;`],
+	[`${DECLARES} const rules = []; function add(rule) { rules.push(rule); } add(g); const f = () => rules;`],
 ])("notices a change of what the function uses in %s", (head, others) => {
 	expect(notices(head, others)).toBe(true);
 });
@@ -40,6 +49,13 @@ it.each<[string, Record<string, string>?]>([
 it("ignores comments, types and the rest of the program", () => {
 	const others = { "a.ts": "export const f = (): @ => 0; // @", "b.ts": "export const b = @;" };
 	expect(notices('import { f } from "./a.js"; import { b } from "./b.js"; console.log(b, @);', others)).toBe(false);
+});
+
+it("ignores the other functions and datasets that use the same code", () => {
+	const head = 'import { distributed } from "skein"; const f = () => 0; const g = distributed(() => f() + @);';
+	expect(notices(`${head} await fromItems([@]).map(g).count(); const rows = fromItems([@]).map(() => f());`)).toBe(
+		false,
+	);
 });
 
 it("trusts no module whose directory was swapped", () => {

@@ -2,9 +2,12 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { realDate } from "@skein/kernel";
 import type { Expression } from "oxc-parser";
+import { findDatasetUses } from "../find/find-datasets.js";
+import { findSpawnCalls } from "../find/imported-names.js";
 import { isAsLoaded } from "../loaded-sources.js";
 import { isRuntimeBuild, isUserFile, nearestPackage } from "../project/nearest-package.js";
 import { chooseUnits, neededUnits } from "../slice/choose-units.js";
+import { findSetUps } from "../slice/set-up.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { importSource, type SliceUnit } from "../slice/slice-unit.js";
 import { evaluateLiteral } from "../source/literals.js";
@@ -76,9 +79,12 @@ function isOwn(file: string): boolean {
 	return !isRuntimeBuild(file, nearestPackage(file, new Map()).name);
 }
 
-/** A statement counts if it can reach something that the function uses, unless it is the program's work with functions. */
+/**
+ * A statement, or a declaration that runs code, counts if it can reach something that the function uses, unless it is the
+ * program's work with functions. Putting a function into a used variable is not such work.
+ */
 function usedNodes({ scanned, units }: ReadModule, id: string): SyntaxNode[] {
-	const { functions, found, registering } = scanned;
+	const { module, functions, found, registering } = scanned;
 	const named = functions.filter((one) => one.id === id || one.fullId === id);
 	const roots = named.length > 0 ? named : found;
 	const closures = roots.flatMap(({ registration }) => (registration.how === "lift" ? [registration] : []));
@@ -89,11 +95,18 @@ function usedNodes({ scanned, units }: ReadModule, id: string): SyntaxNode[] {
 	const isWork = rootTest({ offsets: found.map(({ start }) => start), registering });
 	const hasState = (unit: SliceUnit): boolean => !/^(?:node:|skein(?:\/|$))/.test(importSource(unit) ?? "");
 	const used = chooseUnits(units, choice);
+	const datasets = findDatasetUses(module);
+	const spawning = [...findSpawnCalls(module.program), ...datasets.functions].map(({ call }) => call.start);
+	const spawns = rootTest({ offsets: [...spawning, ...datasets.runs], registering: new Set() });
+	const state = new Set([...needed].filter(hasState).flatMap(({ names }) => [...names]));
+	const fills = ({ node }: SliceUnit): boolean => findSetUps([node], units).some(({ path }) => state.has(path[0]!));
 	for (const unit of units) {
-		if (unit.kind !== "statement") continue;
+		if (unit.isInert || !/^(?:statement|declaration|default)$/.test(unit.kind)) continue;
 		const reached = [...neededUnits(units, { isRoot: (one) => one === unit, needs: new Set() })];
-		if (!reached.some(isWork) && reached.some((one) => needed.has(one) && hasState(one)))
-			for (const one of reached) used.add(one);
+		const counts = reached.some(isWork)
+			? !reached.some(spawns) && fills(unit)
+			: reached.some((one) => needed.has(one) && hasState(one));
+		if (counts) for (const one of reached) used.add(one);
 	}
 	return [...closures, ...units.filter((unit) => unit.kind === "always" || used.has(unit))].map(({ node }) => node);
 }
