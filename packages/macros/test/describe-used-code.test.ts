@@ -42,6 +42,7 @@ it.each<[string, Record<string, string>?]>([
 	["const kinds = new Map(); class Circle { static { kinds.set(Circle, @); } } const f = () => kinds;"],
 	[`${DECLARES} const rules = new Map(); rules.set("g", g); const f = () => rules;`],
 	[`${DECLARES} const rules = []; function add(rule) { rules.push(rule); } add(g); const f = () => rules;`],
+	['import { f } from "./both.js";', { "both.js": "export const f = () => @;", "both.ts": "export const f = 0;" }],
 ])("notices a change of what the function uses in %s", (head, others) => {
 	expect(notices(head, others)).toBe(true);
 });
