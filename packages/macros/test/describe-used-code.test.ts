@@ -43,6 +43,10 @@ it.each<[string, Record<string, string>?]>([
 	[`${DECLARES} const rules = new Map(); rules.set("g", g); const f = () => rules;`],
 	[`${DECLARES} const rules = []; function add(rule) { rules.push(rule); } add(g); const f = () => rules;`],
 	['import { f } from "./both.js";', { "both.js": "export const f = () => @;", "both.ts": "export const f = 0;" }],
+	[
+		'import { f } from "./large.js";',
+		{ "large.js": 'export * from "./b.js";'.padEnd(600_000), "b.ts": "export const f = () => @;" },
+	],
 ])("notices a change of what the function uses in %s", (head, others) => {
 	expect(notices(head, others)).toBe(true);
 });

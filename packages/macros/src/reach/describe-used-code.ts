@@ -12,6 +12,7 @@ import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { importSource, type SliceUnit } from "../slice/slice-unit.js";
 import { evaluateLiteral } from "../source/literals.js";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText } from "../source/syntax-node.js";
+import { importsOf } from "./known-functions.js";
 import { createImportResolver, type ImportKind } from "./resolve-import.js";
 import { CodeReader, pathOf, type ReadModule } from "./used-code.js";
 
@@ -58,7 +59,10 @@ export function describeUsedCode(module: string, id: string, start?: ProcessStar
 	};
 	const describeFile = (file: string): string => {
 		const program = reader.read(file)?.scanned.module.program;
-		return program === undefined ? readFileSync(file, "utf8") : describe(program, file);
+		if (program !== undefined) return describe(program, file);
+		const text = readFileSync(file, "utf8");
+		if (isUserFile(file)) for (const { specifier, kind } of importsOf(file, text)) follow(specifier, file, kind);
+		return text;
 	};
 	const path = pathOf(module);
 	if (!isOwn(path)) return undefined;
