@@ -4,11 +4,13 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realClock } from "@skein/kernel";
+import { noTimeout } from "@skein/testkit";
 import { afterAll, describe, expect, it } from "vitest";
 import { warmCache } from "../src/cache/warm-cache.js";
 import { makeManifest } from "../src/manifest/make-manifest.js";
 import { type DirectoryOptions, openDirectory, openFile } from "../src/open-file.js";
 import { withRetries } from "../src/with-retries.js";
+import { startWebServer } from "./web-server.js";
 
 const place = mkdtempSync(join(tmpdir(), "skein-folder-"));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -92,4 +94,23 @@ it("a directory stays usable after a read of a file that is missing or has chang
 		await expect(source.read(path, { version: "", offset: 0, length: 1 }, idleTimer)).rejects.toThrow(/ENOENT|ESTALE/);
 		expect(await source.stat("", idleTimer)).toMatchObject({ kind: "folder" });
 	}
+});
+
+it("a file that keeps failing does not make its directory fail, unless the others fail too", async () => {
+	const manifest = await store("before-failure", makeManifest(`file:${folder}`));
+	let failing = /^\/a\.txt/;
+	await using server = await startWebServer(folder, {
+		ranges: true,
+		answer: ({ url }, response) => failing.test(url!) && Boolean(response.writeHead(500).end()),
+	});
+	const { source } = await openDirectory(server.url, { manifest });
+	/** After a failed read, a mount probes the root until it responds. */
+	const recovers = async (): Promise<boolean> => {
+		await expect(source.read("a.txt", { version: "", offset: 0, length: 1 }, noTimeout)).rejects.toThrow("EIO");
+		for (const _ of NAMES) if (await source.stat("", noTimeout).catch(() => undefined)) return true;
+		return false;
+	};
+	expect(await recovers()).toBe(true);
+	failing = /./;
+	expect(await recovers()).toBe(false);
 });

@@ -22,6 +22,8 @@ export interface ManifestDirectoryOptions {
 }
 
 const MAX_CACHED_SOURCES = 1_000;
+/** The distance between two probed files, as a fraction of the list. Files of one subdirectory often fail together. */
+const PROBE_STEP = 0.618;
 const DIRECTORY: FileState = { kind: "folder", size: 0, modified: 0, version: "" };
 
 export class ManifestDirectory implements FileSource {
@@ -31,7 +33,7 @@ export class ManifestDirectory implements FileSource {
 	readonly #directories = new Map<string, Map<string, FileState>>([["", new Map()]]);
 	readonly #files = new BoundedMap<string, FileSource>(MAX_CACHED_SOURCES);
 	readonly #replicas: readonly { readonly directory: string; readonly origin: ReplicaOrigin }[];
-	/** The last file that could not be read. */
+	/** The last file that could not be read, or that is being probed. */
 	#failed: string | undefined;
 
 	constructor(options: ManifestDirectoryOptions) {
@@ -92,13 +94,17 @@ export class ManifestDirectory implements FileSource {
 		await Promise.all([...this.#files.values()].map((file) => file.close()));
 	}
 
-	/** A file that is missing or has changed does not make the directory fail. */
-	async #probe(path: string, idleTimer: IdleTimer): Promise<void> {
+	/** Each probe tries another file, so that a broken one does not make the directory fail. Nor does one that is missing or has changed. */
+	async #probe(failed: string, idleTimer: IdleTimer): Promise<void> {
+		const paths = [...this.#options.manifest.files.keys()];
+		const path = paths[(paths.indexOf(failed) + Math.floor(PROBE_STEP * paths.length)) % paths.length]!;
+		this.#failed = path;
 		try {
 			await this.#file(path).stat("", idleTimer);
 		} catch (error) {
 			if (isSourceFailure(error)) throw error;
 		}
+		this.#failed = undefined;
 	}
 
 	#file(path: string): FileSource {
