@@ -284,3 +284,28 @@ it("a directory is not renamed while it has the empty remainder of an unstored f
 	await ask(Op.rename, withText("new\0current", 1));
 	expect([rename.mock.calls, lines.at(-1)]).toEqual([[], expect.stringContaining("changes to new/db")]);
 });
+
+it.each([
+	["before", 500],
+	["after", 2_000],
+])("a lookup whose response comes %s that of its directory's rename uses the new name (M3)", async (_, delay) => {
+	const stored: string[] = [];
+	const directory = { ...FILE, kind: "folder" } as const;
+	const stat = vi.fn<MountedTree["stat"]>(async () => directory);
+	const rename = (): Promise<unknown> => wait(clock, 1_000);
+	const begin = async (path: string) => stored.push(path) && DRAFT;
+	const { ask, write, clock } = mountWith(undefined, { rename, begin }, stat);
+	const parent = numberAt(await ask(Op.lookup, withText("old")), 0);
+	// An early response may say that the source has renamed it already, and a late one that it has not.
+	const missing = () => Promise.reject(fileError("ENOENT", "old/sub"));
+	stat.mockImplementationOnce(() => wait(clock, delay).then(delay < 1_000 ? missing : async () => directory));
+	const found = ask(Op.lookup, withText("sub"), parent);
+	void ask(Op.rename, withText("old\0new", 1));
+	for (let step = 0; step < 4; step += 1) {
+		await new Promise<void>(nextTurn);
+		clock.advance(500);
+	}
+	expect(await found).not.toHaveLength(0);
+	await ask(Op.flush, await write("file", numberAt(await found, 0)));
+	expect(stored).toEqual(["new/sub/file"]);
+});

@@ -6,7 +6,8 @@
  *     A file that only grows keeps its inode: see `stored-reads.ts`.
  * M2  signals do not interrupt a request, because programs do not expect EINTR from files, and the kernel does not say
  *     whether a signal is fatal. The source's timeout ends every wait.
- * M3  requests for what is being renamed wait, because they would use its old path.
+ * M3  requests for what is being renamed wait, because they would use its old path. A lookup that is already in flight is
+ *     repeated with the new one.
  */
 import { constants } from "node:os";
 import type { Clock, FileState } from "@skein/kernel";
@@ -99,7 +100,8 @@ export class MountedDirectory {
 	async receive(bytes: Uint8Array): Promise<void> {
 		const request = readRequest(bytes);
 		try {
-			while (this.#findRename(request) !== undefined) await this.#findRename(request);
+			const renames = this.#changes?.renames;
+			while (renames?.findFor(request) !== undefined) await renames.findFor(request);
 			const reply = await (this.#changes?.handle(request) ?? this.#handle(request));
 			if (reply === undefined || this.#write(request.id, reply, 0)) return;
 			// The request has timed out, so the kernel will never release the handle.
@@ -113,14 +115,6 @@ export class MountedDirectory {
 				this.#options.log(error as Error);
 			this.#write(request.id, EMPTY_REPLY, constants.errno[errno]);
 		}
-	}
-
-	#findRename({ op, inode, body }: Request): Promise<unknown> | undefined {
-		if (op === Op.read) return undefined;
-		return (
-			this.#changes?.renames.find(inode) ??
-			(op === Op.rename ? this.#changes?.renames.find(numberAt(body, 0)) : undefined)
-		);
 	}
 
 	/** One error often fails many requests, so it is logged only once. */
@@ -176,7 +170,11 @@ export class MountedDirectory {
 	async #lookup(folder: Inode, name: string): Promise<Uint8Array> {
 		const path = below(folder.path, name);
 		const find = () => this.#changes?.files.stateOf(this.#inodes.findAt(path)) ?? this.#options.tree.stat(path);
-		let [sequence, state] = [this.#inodes.nextSequence(), await find()];
+		const [first, found] = [this.#inodes.nextSequence(), Promise.resolve(find())];
+		await Promise.allSettled([found]);
+		await this.#changes?.renames.find(folder.number);
+		if (path !== below(folder.path, name)) return this.#lookup(folder, name);
+		let [sequence, state] = [first, await found];
 		this.#changes?.checkIdentity(path, state, sequence);
 		const known = this.#inodes.findAt(path);
 		if (known !== undefined && this.#inodes.conflictsWith(known, state))

@@ -1,6 +1,7 @@
 /** The renames that are in progress in a mount. On S3, that of a directory takes long, and is not atomic. */
 import { posix } from "node:path";
 import { errnoOf } from "../file-error.js";
+import { numberAt, Op, type Request } from "./fuse-protocol.js";
 import { below, type Inodes, isWithin } from "./inodes.js";
 
 interface Rename {
@@ -51,6 +52,12 @@ export class Renames {
 		for (const [settled, rename] of this.#running)
 			if (path !== undefined && isWithin(path, rename.path)) return settled;
 		return undefined;
+	}
+
+	/** Like `find`, for the inodes whose paths a request uses. */
+	findFor({ op, inode, body }: Request): Promise<unknown> | undefined {
+		if (op === Op.read) return undefined;
+		return this.find(inode) ?? (op === Op.rename ? this.find(numberAt(body, 0)) : undefined);
 	}
 
 	/** Waits for the renames of directories, and returns how many have failed. The source's timeout ends the wait. */
