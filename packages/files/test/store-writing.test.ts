@@ -246,3 +246,12 @@ it.each([
 	await change(asMount());
 	expect([bucket.keys(), warn.mock.calls]).toEqual([keys, [[expect.stringContaining("s3://b/a"), "SkeinWarning"]]]);
 });
+
+it.each([
+	[[504, 412], "SKEIN_FILES_SOURCE"],
+	[[412], "SKEIN_FILES_CHANGED"],
+])("with write-only credentials, the statuses %j fail a write with %s", async (statuses, code) => {
+	const bucket = await startMemoryBucket();
+	bucket.refuse = ({ method }) => (method === "PUT" ? statuses.shift() : method === "HEAD" ? 403 : undefined);
+	await expect(writeFile("s3://b/a", "x")).rejects.toMatchObject({ code });
+});

@@ -51,6 +51,7 @@ export class StoreDraft implements FileDraft {
 	/** The multipart upload, if there is one. */
 	#upload: Promise<StoreRequest> | undefined;
 	readonly #tags: string[] = [];
+	#commits = 0;
 
 	constructor(address: StoreAddress, options: StoreDraftOptions) {
 		this.#address = address;
@@ -88,6 +89,7 @@ export class StoreDraft implements FileDraft {
 				if (current?.writeId === this.#writeId) return current.state;
 				if (current?.tag !== this.#options.replaces) throw writeConflict(nameOf(this.#address));
 			}
+			this.#commits += 1;
 			const { text, headers } = await this.#commitIfUnchanged(last, idleTimer);
 			const version = versionOf(textIn(text, "ETag") ?? headers.get("etag"), size);
 			return { kind: "file", size, modified: Date.parse(headers.get("date") ?? "") || 0, version };
@@ -102,6 +104,13 @@ export class StoreDraft implements FileDraft {
 			if (status !== 409 && status !== 412 && refusal !== "NoSuchUpload" && refusal !== "NoSuchKey") throw error;
 			const current = await findObject(this.#address, idleTimer);
 			if (current?.writeId === this.#writeId) return current.state;
+			// Write-only credentials cannot see whether the conflict is with an earlier attempt of this write.
+			if (this.#commits > 1 && current?.tag === this.#options.replaces)
+				throw fileError(
+					"EIO",
+					`${nameOf(this.#address)} may have been stored: an attempt was not confirmed, and its retry met a conflict; check the object with credentials that may read it`,
+					error,
+				);
 			throw writeConflict(nameOf(this.#address));
 		}
 	}
