@@ -58,20 +58,23 @@ export class MemoryBudget {
 		return done;
 	}
 
+	/** @throws the error of a resident that could not leave, if the others do not free enough */
 	async #evict(size: number): Promise<boolean> {
 		const isEnough = (): boolean => this.taken + size <= this.limit;
 		if (size > this.limit) return false;
 		for (;;) {
 			const changes = this.#changes;
 			let willChange = this.#awaited.size > 0;
+			const failures: unknown[] = [];
 			for (const resident of this.#residents) {
 				if (isEnough()) break;
 				if (!resident.isPinned && resident.wasRead()) this.#moveToEnd(resident);
-				else if (!resident.isPinned) await resident.leave();
+				else if (!resident.isPinned) await resident.leave().catch((error: unknown) => failures.push(error));
 				willChange ||= resident.isPinned;
 			}
 			if (isEnough()) return true;
 			if (changes !== this.#changes) continue;
+			if (!willChange && failures.length > 0) throw failures[0];
 			if (!willChange) return false;
 			await new Promise<void>((resolve) => {
 				this.#wake = resolve;

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createRuntime, type Runtime, type SkeinConfig } from "@skein/runtime";
 import { afterEach, expect, it } from "vitest";
 import { ObjectService, type Shared, share } from "../src/index.js";
+import { MemoryBudget } from "../src/memory-budget.js";
 import { openPlace } from "../src/object-memory.js";
 import { openObject } from "../src/open-object.js";
 import { addressOf } from "./address-of.js";
@@ -100,4 +101,13 @@ it("a node sends others what it has on disk, and fetches again what it had to re
 	for (const i of [0, 1, 2, 3, 0, 4, 1]) expect(await readOn(reader, all[i]!)).toEqual([i, i]);
 	const atOnce = await Promise.all(all.slice(0, 4).map((one) => readOn(reader, one)));
 	expect(atOnce).toEqual([0, 1, 2, 3].map((i) => [i, i]));
+});
+
+it("copies are still evicted if the disk fails for an object that comes before them", async () => {
+	const budget = new MemoryBudget(2);
+	const [own, copy] = [(await budget.take(1))!, (await budget.take(1))!];
+	const unread = { isPinned: false, wasRead: () => false };
+	own.occupy({ ...unread, leave: () => Promise.reject(new Error("ENOSPC")) });
+	copy.occupy({ ...unread, leave: async () => copy.free() });
+	expect(await budget.take(1)).toBeDefined();
 });
