@@ -93,12 +93,12 @@ export class LocalObject implements Resident {
 		occupy().catch(() => undefined);
 	}
 
-	/** @throws SKEIN_OBJECT_GONE, SKEIN_OBJECT_FULL */
-	async open(): Promise<OpenedObject> {
+	/** @param withoutFile whether the thread cannot open a file. @throws SKEIN_OBJECT_GONE, SKEIN_OBJECT_FULL */
+	async open(withoutFile = false): Promise<OpenedObject> {
 		if (this.#bytes === undefined) this.hold(this.#load());
 		const bytes = await this.#bytes!;
 		await bytes.arrived();
-		const shared = this.#options.address.of === undefined ? bytes.share() : undefined;
+		const shared = this.#options.address.of === undefined || withoutFile ? bytes.share() : undefined;
 		return { ...(shared ?? { memory: bytes.place, start: 0 }), file: bytes.file?.place, used: this.#used };
 	}
 

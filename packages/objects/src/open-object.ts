@@ -77,9 +77,9 @@ export const findObject = distributed(
 /** Returns the memory that all threads of this node share. If the object is not here, it is fetched. */
 export const openObject = distributed(
 	{ id: "skein/objects/open", ...origin },
-	async (of: ObjectAddress): Promise<OpenedObject> => {
+	async (of: ObjectAddress, withoutFile?: boolean): Promise<OpenedObject> => {
 		const object = await currentService<ObjectKeeper>().open(of, currentTask().node);
-		return object.open();
+		return object.open(withoutFile);
 	},
 );
 

@@ -161,12 +161,13 @@ class KnownObject {
 	async #open(): Promise<void> {
 		const here = callHere(this.#by);
 		this.#take(await here.spawnFn(findObject, this.#address.id));
-		while (this.#memory === undefined) {
+		// A pinned object stays in memory, so its file fails to open only for a lasting cause, such as a lack of descriptors.
+		for (let withoutFile = false; this.#memory === undefined; withoutFile = true) {
 			const pinned = here.spawnFn(pinObject, this.#address);
 			try {
 				// The call ends early only if it fails.
 				if ((await pinned.progress.next()).done === true) await pinned;
-				this.#take(await here.spawnFn(openObject, this.#address));
+				this.#take(await here.spawnFn(openObject, this.#address, withoutFile));
 			} finally {
 				pinned.abort();
 			}
@@ -192,7 +193,9 @@ class KnownObject {
 	#view(): ArrayBufferLike {
 		const memory = this.#memory!;
 		if (memory instanceof OpenMemoryFile) return memory.map();
-		const isCopied = this.#address.of !== undefined && memory.byteLength <= MIN_FILE_BYTES;
+		// A copy also replaces the private mapping of a file that this thread could not open (R2).
+		const isCopied =
+			this.#address.of !== undefined && (memory.byteLength <= MIN_FILE_BYTES || this.#file !== undefined);
 		return isCopied ? new Uint8Array(memory).slice().buffer : memory;
 	}
 }

@@ -4,11 +4,14 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime, type SkeinConfig } from "@skein/runtime";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { ObjectService, type Shared, share } from "../src/index.js";
 import { MemoryBudget } from "../src/memory-budget.js";
-import { openPlace } from "../src/object-memory.js";
-import { openObject } from "../src/open-object.js";
+import { OpenMemoryFile } from "../src/memory-file.js";
+import { openPlace, storeBytes } from "../src/object-memory.js";
+import { offerObject, openObject, takeObject } from "../src/open-object.js";
+import { encodeToPack } from "../src/pack-value.js";
+import { readObject } from "../src/read-object.js";
 import { addressOf } from "./address-of.js";
 
 const MIB = 2 ** 20;
@@ -110,4 +113,26 @@ it("copies are still evicted if the disk fails for an object that comes before t
 	own.occupy({ ...unread, leave: () => Promise.reject(new Error("ENOSPC")) });
 	copy.occupy({ ...unread, leave: async () => copy.free() });
 	expect(await budget.take(1)).toBeDefined();
+});
+
+it("a kept result is read although no file descriptor is free, and each read has its own bytes", async () => {
+	const node = await startNode({ memory: 5, disk: 0 });
+	const { place, done } = storeBytes(encodeToPack(new Uint8Array(2 * MIB).fill(7), "result"));
+	const [id, of] = [randomUUID(), "make (task 1)"];
+	await node.spawnFn(offerObject, id, place).progress.next();
+	done();
+	const holder = node.spawnFn(takeObject, id, of);
+	await holder.progress.next();
+	using attempts = vi.spyOn(OpenMemoryFile, "open").mockImplementation(() => {
+		if (attempts.mock.calls.length > 10) throw new Error("the read retries endlessly");
+		return undefined;
+	});
+	const read = async () => (await node.run(() => readObject({ id, node: node.name, of }))) as Uint8Array;
+	try {
+		(await read()).fill(1);
+		const bytes = await read();
+		expect([bytes.length, bytes[0], bytes.at(-1), attempts.mock.calls.length > 0]).toEqual([2 * MIB, 7, 7, true]);
+	} finally {
+		holder.abort();
+	}
 });
