@@ -249,11 +249,13 @@ export class BatchSpread implements WaitingBatch {
 	}
 
 	/**
-	 * An error of the job's own functions ends the job. It does not end if a node lacks these functions, because
-	 * another node may have them.
+	 * An error of the job's own functions ends the job. It does not end if a node lacks these functions, or if a
+	 * neighbour drains or is full, because another node may run them.
 	 */
 	#fail(error: unknown, what: string): void {
-		const isOfNode = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") || isSkeinError(error, "SKEIN_UNSCHEDULABLE");
+		const lacks = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") || isSkeinError(error, "SKEIN_UNSCHEDULABLE");
+		const refuses = isSkeinError(error, "SKEIN_NODE_DRAINING") || isSkeinError(error, "SKEIN_NODE_OVERLOADED");
+		const isOfNode = lacks || (refuses && !this.#isRoot);
 		const message = `${what} of the job failed: ${errorMessage(error)}`;
 		this.#failure ??= { error: isOfNode ? error : new SkeinError("SKEIN_MESH_FAILED", message, { cause: error }) };
 	}

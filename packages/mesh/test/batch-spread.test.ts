@@ -1,5 +1,6 @@
+import { SkeinError } from "@skein/kernel";
 import { createSeededRandom } from "@skein/testkit";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { createSimulatedMesh } from "./simulated-mesh.js";
 
 const PIECES = Array.from({ length: 200 }, (_, i) => i);
@@ -59,6 +60,18 @@ describe("a job in a mesh", () => {
 			expect(mesh.nodes.filter(({ isDead }) => isDead).length).toBe(6);
 		},
 	);
+
+	it.each([
+		["work", "SKEIN_NODE_DRAINING"],
+		["merge", "SKEIN_NODE_DRAINING"],
+		["work", "SKEIN_NODE_OVERLOADED"],
+	] as const)("ends right although a node refuses its own %s with %s", async (step, code) => {
+		const mesh = createSimulatedMesh(5, 4);
+		const refuse = () => Object.assign(Promise.reject(new SkeinError(code, "refused")), { abort() {} });
+		const calls = vi.spyOn(mesh.nodes[1]!.place, step).mockImplementation(refuse);
+		expect(await mesh.sum(PIECES, 8)).toBe(SUM);
+		expect(calls).toHaveBeenCalled();
+	});
 
 	it("is not held up by a death for more than a moment", async () => {
 		const undisturbed = createSimulatedMesh(5, 4);

@@ -1,4 +1,4 @@
-/** Tests how soon other nodes do the work of one that has died. */
+/** Tests how soon other nodes do the work of one that has died or drains. */
 import { currentTask, distributed } from "skein";
 import { defineJob, diffuse } from "skein/mesh";
 import { createTestCluster } from "skein/testing";
@@ -29,4 +29,14 @@ it.each([1, 2, 3])("after a death, its work begins on other nodes within a secon
 	const again = begun.slice(4).map(({ piece }) => piece);
 	expect(again.sort()).toEqual(lost.sort());
 	expect(await sum).toBe(10);
+});
+
+it("other nodes do the pieces of a node that drains", async () => {
+	begun.length = 0;
+	await using cluster = createTestCluster({ nodes: 3, seed: 1 });
+	const pieces = Array.from({ length: 60 }, (_, piece) => piece);
+	const sum = cluster.program.run(() => diffuse(job, pieces));
+	await cluster.advance("3s");
+	void cluster.runtimeOf(begun.at(-1)!.node)!.shutdown({ grace: "1m" });
+	expect(await sum).toBe(1_770);
 });
