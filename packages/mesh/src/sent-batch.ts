@@ -129,8 +129,10 @@ function findLarge(value: unknown): readonly LargeValue[] {
 
 function hasFewMembers(value: unknown): value is object {
 	if (typeof value !== "object" || value === null) return false;
-	const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
-	return isPlain && Object.keys(value).length <= MAX_MEMBERS;
+	if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return false;
+	const { length } = Object.keys(value);
+	// An array with holes or named members, such as a match, cannot be rebuilt from a list of its members.
+	return length <= MAX_MEMBERS && (!Array.isArray(value) || length === value.length);
 }
 
 /** The result is undefined if the value is small, or refers to something that only the codec of a call may pass on. */

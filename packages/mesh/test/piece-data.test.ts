@@ -14,6 +14,8 @@ it.each([
 	[points(1)],
 	[{ points: points(1), centres: [[1, 2]], table: new Map([["a", text]]), none: undefined }],
 	[[text, "short", [text]]],
+	[Object.assign([], { 2: text })],
+	[/(long) text/.exec(text)],
 	[Array.from({ length: 1_000 }, (_, at) => `file ${at}`)],
 ])("a piece is the same after it was sent", async (value) => {
 	const batch = { pieces: [{ number: 7, data: new PieceData(value) }], energy: 3, replicas: 1 };
