@@ -37,6 +37,14 @@ describe("the heartbeat thread of a node", () => {
 		expect(await Promise.all(Array.from({ length: 50 }, () => ask(port)))).toEqual(new Array(50).fill("turns"));
 	});
 
+	it("gets its response through to a node that was blocked after it asked", async () => {
+		const clock = createVirtualClock();
+		const response = probeHeartbeat({ host: HOST, port: await beating("i"), instance: "i", clock });
+		// After a block, the timer that is due fires before any socket is read.
+		clock.step(Number.POSITIVE_INFINITY);
+		expect(await response).toBeOneOf(["turns", "busy"]);
+	});
+
 	it("does not speak for another start of the node (W68)", async () => {
 		const port = await beating("earlier");
 		expect(await ask(port, "later")).toBe(undefined);

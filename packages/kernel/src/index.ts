@@ -282,7 +282,7 @@ export { isObject, isRecord, isThenable } from "./type-guards.js";
 export type { ValueOfKind, valueKind } from "./values-sent.js";
 export { CLASS_KIND, platformForms, SHARED_KIND, sendableAdvice } from "./values-sent.js";
 export { SKEIN_VERSION } from "./version.js";
-export { untilAborted, wait, waitAtMost } from "./waiting.js";
+export { scheduleResponseTimeout, untilAborted, wait, waitAtMost } from "./waiting.js";
 export { warnOnce } from "./warn-once.js";
 export {
 	type CallSpan,

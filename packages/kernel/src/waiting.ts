@@ -1,5 +1,5 @@
 /** These functions wait for some time, for work or for a signal. */
-import type { Clock } from "./contract/clock.js";
+import type { Clock, Timer } from "./contract/clock.js";
 import { listenForAbort } from "./listeners.js";
 
 /** Resolves after this many milliseconds of the clock. */
@@ -15,6 +15,23 @@ export function waitAtMost<T>(clock: Clock, timeout: number | undefined, work: P
 		const timer = timeout === undefined ? undefined : clock.schedule(timeout, () => resolve(false));
 		work.finally(() => timer?.cancel()).then(resolve, reject);
 	});
+}
+
+const TIMEOUT_STEPS = 4;
+
+/**
+ * Schedules the timeout for a response from a socket. After this thread was blocked, a plain timer fires before the
+ * response is read. This one counts in steps, so a block uses up only one step, and sockets are read before the next.
+ */
+export function scheduleResponseTimeout(clock: Clock, milliseconds: number, onTimeout: () => void): Timer {
+	let left = TIMEOUT_STEPS;
+	const step = (): void => {
+		left -= 1;
+		if (left === 0) onTimeout();
+		else timer = clock.schedule(milliseconds / TIMEOUT_STEPS, step);
+	};
+	let timer = clock.schedule(milliseconds / TIMEOUT_STEPS, step);
+	return { cancel: () => timer.cancel() };
 }
 
 /** Resolves when the signal has fired. */

@@ -8,7 +8,7 @@
  */
 import { randomBytes } from "node:crypto";
 import type { Msg } from "@nats-io/transport-node";
-import { type Clock, type Random, SkeinError } from "@skein/kernel";
+import { type Clock, type Random, SkeinError, scheduleResponseTimeout } from "@skein/kernel";
 import type { ByteStream, NatsAddress } from "@skein/transport";
 import { createAwayError } from "./connect-server.js";
 import { createMessage, createOpening, isOpening, MessageType, type NatsMessage, readMessage } from "./nats-message.js";
@@ -223,7 +223,8 @@ export class Endpoint {
 		const response = new Promise<boolean | undefined>((resolve, reject) =>
 			this.#claims.set(token, { listener, resolve, reject }),
 		);
-		const timer = this.#options.clock.schedule(CLAIM_TIMEOUT_MS, () => this.#claims.get(token)?.resolve(undefined));
+		const onTimeout = () => this.#claims.get(token)?.resolve(undefined);
+		const timer = scheduleResponseTimeout(this.#options.clock, CLAIM_TIMEOUT_MS, onTimeout);
 		this.#session.publish(listener, createMessage({ type: MessageType.claim }), this.#subject("link", this.#id, token));
 		return response.finally(() => {
 			timer.cancel();

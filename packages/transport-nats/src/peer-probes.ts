@@ -1,6 +1,6 @@
 /** The probes of a silent peer, and how they are sent over a NATS server. */
 import type { Msg } from "@nats-io/transport-node";
-import type { Clock } from "@skein/kernel";
+import { type Clock, scheduleResponseTimeout } from "@skein/kernel";
 import type { ServerSession } from "./server-session.js";
 
 /** All servers of a cluster respond to this. A user needs the right to publish to it. */
@@ -81,7 +81,7 @@ export function ask<T>({ session, clock, subject }: Asker, { to, text = "", read
 			unsubscribe();
 			resolve(response);
 		};
-		const timer = clock.schedule(PROBE_TIMEOUT_MS, () => end(undefined));
+		const timer = scheduleResponseTimeout(clock, PROBE_TIMEOUT_MS, () => end(undefined));
 		const unsubscribe = session.subscribe(subject, (message) => {
 			const response = read(Buffer.from(message.data).toString("utf8"));
 			if (response !== undefined || isNoResponders(message)) end(response);

@@ -8,7 +8,15 @@
  */
 
 import type { Msg, NatsConnection, Subscription } from "@nats-io/transport-node";
-import { type Clock, isSkeinError, type Random, reconnectBackoff, SkeinError, type Timer } from "@skein/kernel";
+import {
+	type Clock,
+	isSkeinError,
+	type Random,
+	reconnectBackoff,
+	SkeinError,
+	scheduleResponseTimeout,
+	type Timer,
+} from "@skein/kernel";
 import type { NatsAddress } from "@skein/transport";
 import { connectServer, createAwayError, createDeniedError, createServerError, hasLogin } from "./connect-server.js";
 import { MAX_MESSAGE_BYTES } from "./nats-message.js";
@@ -223,7 +231,7 @@ export class ServerSession implements Wire {
 		};
 		connection.flush().then(onPong, () => {});
 		const due = clock.now() + PING_INTERVAL;
-		this.#timer = clock.schedule(PING_INTERVAL, () => {
+		this.#timer = scheduleResponseTimeout(clock, PING_INTERVAL, () => {
 			if (this.#connection !== connection) return;
 			if (hasResponded || clock.now() - due > PING_INTERVAL / 2) this.#ping(connection);
 			else void connection.close();

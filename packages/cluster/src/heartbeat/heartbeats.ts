@@ -1,7 +1,7 @@
 /** A node starts the thread that sends its heartbeats here, and other nodes ask that thread whether the node lives. */
 
 import { createConnection } from "node:net";
-import { type Clock, type PeerLiveness, startServiceThread } from "@skein/kernel";
+import { type Clock, type PeerLiveness, scheduleResponseTimeout, startServiceThread } from "@skein/kernel";
 import { MAX_HEARTBEAT_BYTES, readHeartbeat } from "./heartbeat-line.js";
 
 export interface HeartbeatOptions {
@@ -51,7 +51,7 @@ export function probeHeartbeat({ host, port, instance, clock }: HeartbeatProbe):
 		let received = "";
 		let isRefused = false;
 		const socket = createConnection({ host, port });
-		const timer = clock.schedule(PROBE_TIMEOUT_MS, () => socket.destroy());
+		const timer = scheduleResponseTimeout(clock, PROBE_TIMEOUT_MS, () => socket.destroy());
 		socket.setEncoding("latin1").unref();
 		socket.on("data", (text: string) => {
 			received += text;
