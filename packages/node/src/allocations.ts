@@ -137,24 +137,27 @@ class TenantLedger {
  *
  * A running call is stopped only if it was declared as preemptible.
  * Returns undefined if even that would not free enough capacity.
+ * @param waiting the claims that wait for capacity. They must fit as well, if that is possible
  */
 export function findVictims(
 	claim: CallClaim,
 	calls: readonly AdmittedCall[],
 	allocations: Allocations,
+	waiting: readonly CallClaim[],
 ): readonly AdmittedCall[] | undefined {
+	const claims = [...waiting, claim];
 	const candidates = calls.filter((call) => isPreemptible(call, claim)).sort(byPriority);
 	const left = allocations.copy();
 	const going: AdmittedCall[] = [];
 	for (const call of candidates) {
-		if (fits(left, claim)) break;
+		if (fits(left, claims)) break;
 		left.give(call.claim!);
 		going.push(call);
 	}
-	if (!fits(left, claim)) return undefined;
+	if (!fits(left, claims)) return waiting.length === 0 ? undefined : findVictims(claim, calls, allocations, []);
 	return going.reverse().filter((call) => {
 		if (typeof left.take(call.claim!) === "string") return true;
-		if (fits(left, claim)) return false;
+		if (fits(left, claims)) return false;
 		left.give(call.claim!);
 		return true;
 	});
@@ -172,6 +175,7 @@ function byPriority(a: AdmittedCall, b: AdmittedCall): number {
 	return (a.claim!.priority ?? 0) - (b.claim!.priority ?? 0) || waits(a) - waits(b) || b.id - a.id;
 }
 
-function fits(allocations: Allocations, claim: CallClaim): boolean {
-	return typeof allocations.copy().take(claim) !== "string";
+function fits(allocations: Allocations, claims: readonly CallClaim[]): boolean {
+	const left = allocations.copy();
+	return claims.every((claim) => typeof left.take(claim) !== "string");
 }

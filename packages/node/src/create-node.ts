@@ -250,7 +250,8 @@ class Inbox implements Node {
 		if (claim?.preempts !== true || claim.reservation) return false;
 		// The node decides which devices become free.
 		const { gpus: _, ...wanted } = claim;
-		const victims = findVictims(wanted, this.calls(), this.#allocations);
+		const waiting = this.#awaited.all().map((awaited) => awaited.claim);
+		const victims = findVictims(wanted, this.calls(), this.#allocations, waiting);
 		if (victims === undefined) return false;
 		this.#enter(call, undefined);
 		this.#awaited.add({ call, claim: wanted, frame: keepFrame(frame) });

@@ -239,6 +239,27 @@ describe("a call that may preempt others", () => {
 		});
 	});
 
+	it("does not count on capacity that another call waits for", () => {
+		const { submit, node, pool, submittedCall } = setUp();
+		const half = { ...high, amounts: { cpu: 2 } };
+		submit(1, low);
+		submit(2, low);
+		submit(3, half);
+		submit(4, half);
+		expect(pool.aborted).toEqual([submittedCall(2), submittedCall(1)]);
+		for (const victim of pool.aborted) pool.answer(victim, FrameKind.cancelled);
+		expect(node.calls().map(({ call }) => call)).toEqual(expect.arrayContaining([3, 4]));
+	});
+
+	it("goes before a waiting call of lower priority if only one of them fits", () => {
+		const { submit, node, pool, submittedCall } = setUp();
+		submit(1, { ...low, amounts: { cpu: 4 } });
+		submit(2, high);
+		expect(submit(3, { ...high, priority: 6 })).toBeUndefined();
+		pool.answer(submittedCall(1), FrameKind.cancelled);
+		expect(node.calls().map(({ call }) => call)).toEqual([3]);
+	});
+
 	it.each(["abort", "kill"] as const)("may be ended by %s while it waits, and leaves nothing behind", (how) => {
 		const { submit, node, pool, sink, submittedCall } = setUp();
 		submit(1, { ...low, amounts: { cpu: 4 } });
