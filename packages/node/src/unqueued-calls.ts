@@ -24,10 +24,11 @@ export class AwaitedCalls {
 		return this.#calls.some((awaited) => awaited.call === call);
 	}
 
-	/** Whether one of these calls should get freed capacity before a call with this claim. */
+	/** Whether one of these calls should get freed capacity before a call with this claim, if that needs any. */
 	goBefore(claim: CallClaim): boolean {
 		const [first] = this.#calls;
-		return first !== undefined && priorityOf(claim) < priorityOf(first.claim);
+		if (first === undefined || claim.amounts === undefined || claim.reservation) return false;
+		return priorityOf(claim) < priorityOf(first.claim);
 	}
 
 	add(call: AwaitedCall): void {

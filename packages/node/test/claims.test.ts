@@ -260,6 +260,15 @@ describe("a call that may preempt others", () => {
 		expect(node.calls().map(({ call }) => call)).toEqual([3]);
 	});
 
+	it("does not keep out calls that need no resources, or whose resources are reserved (N5)", () => {
+		const { submit, node, sink } = setUp();
+		submit(1, { ...low, amounts: { cpu: 3 } });
+		node.reserve(sink, 9, { amounts: { cpu: 1 } });
+		submit(2, high);
+		expect(submit(3, { stopGrace: 5 })).toBeUndefined();
+		expect(submit(4, { amounts: { cpu: 1 }, reservation: 9 })).toBeUndefined();
+	});
+
 	it.each(["abort", "kill"] as const)("may be ended by %s while it waits, and leaves nothing behind", (how) => {
 		const { submit, node, pool, sink, submittedCall } = setUp();
 		submit(1, { ...low, amounts: { cpu: 4 } });
