@@ -266,6 +266,8 @@ class Inbox implements Node {
 
 	#admitAwaited(): void {
 		for (const awaited of this.#awaited.all()) {
+			// A call that the pool refuses at once frees its capacity, which may have admitted this one already.
+			if (!this.#awaited.has(awaited.call)) continue;
 			const held = this.#allocations.take(awaited.claim);
 			if (typeof held === "string") continue;
 			const { call, frame } = awaited;

@@ -269,6 +269,15 @@ describe("a call that may preempt others", () => {
 		expect(submit(4, { amounts: { cpu: 1 }, reservation: 9 })).toBeUndefined();
 	});
 
+	it("holds nothing after the threads have refused it at once, also if several have waited", () => {
+		const { submit, node, pool, submittedCall } = setUp();
+		submit(1, { ...low, amounts: { cpu: 4 } });
+		for (const call of [2, 3]) submit(call, { ...high, amounts: { cpu: 1 } });
+		pool.failure = new SkeinError("SKEIN_FUNCTION_LOAD", "no such module");
+		pool.answer(submittedCall(1), FrameKind.cancelled);
+		expect(node.state()).toMatchObject({ free: { cpu: 4 }, running: 0 });
+	});
+
 	it.each(["abort", "kill"] as const)("may be ended by %s while it waits, and leaves nothing behind", (how) => {
 		const { submit, node, pool, sink, submittedCall } = setUp();
 		submit(1, { ...low, amounts: { cpu: 4 } });
