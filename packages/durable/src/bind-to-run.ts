@@ -28,7 +28,8 @@ export function boundToRun(): Bind {
 function bindJob(job: () => unknown): () => unknown {
 	const bound = boundToRun()(job);
 	if (bound === job) return job;
-	// Some libraries count the parameters of a callback, or send its source text elsewhere.
+	// Some libraries count the parameters of a callback, ask whether it is `async`, or send its source text elsewhere.
+	if (Symbol.toStringTag in job) Object.setPrototypeOf(bound, Object.getPrototypeOf(job));
 	if (job.length > 0) Object.defineProperty(bound, "length", { value: job.length });
 	return Object.assign(bound, { toString: () => String(job) });
 }
