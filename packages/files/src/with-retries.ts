@@ -9,6 +9,7 @@ import {
 	listenForAbort,
 	realRandom,
 	reconnectBackoff,
+	scheduleResponseTimeout,
 	type Timer,
 	untilAborted,
 	wait,
@@ -33,17 +34,6 @@ export interface WaitLimit {
 
 /** The upper bound of the backoff. */
 const MAX_DELAY_MS = 5_000;
-const STEP_MS = 250;
-
-/** Counts a timeout in steps, because a thread that other work blocks cannot receive data. A late step counts once. */
-export function scheduleInSteps(clock: Clock, timeout: number, callback: () => void): Timer {
-	let step: Timer;
-	const countDown = (left: number): void => {
-		step = clock.schedule(Math.min(left, STEP_MS), () => (left > STEP_MS ? countDown(left - STEP_MS) : callback()));
-	};
-	countDown(timeout);
-	return { cancel: () => step.cancel() };
-}
 
 /** @throws the source's last error, or ETIMEDOUT if there was none */
 export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTimer) => Promise<T>): Promise<T> {
@@ -65,7 +55,7 @@ export async function withRetries<T>(limit: WaitLimit, work: (idleTimer: IdleTim
 		end(lastError ?? fileError("ETIMEDOUT", `${address} sent no data for ${timeout / 1000} s`));
 	const resetTimer = (): void => {
 		timer?.cancel();
-		timer = scheduleInSteps(clock, timeout, timeOut);
+		timer = scheduleResponseTimeout(clock, timeout, timeOut);
 	};
 	let graceTimer: Timer | undefined;
 	const close = (): void => {

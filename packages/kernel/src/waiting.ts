@@ -17,21 +17,19 @@ export function waitAtMost<T>(clock: Clock, timeout: number | undefined, work: P
 	});
 }
 
-const TIMEOUT_STEPS = 4;
+const STEP_MS = 250;
 
 /**
- * Schedules the timeout for a response from a socket. After this thread was blocked, a plain timer fires before the
- * response is read. This one counts in steps, so a block uses up only one step, and sockets are read before the next.
+ * Schedules the timeout for a response. After this thread was blocked, a plain timer fires before the response is read.
+ * This one counts in steps, so a block uses up only one step, and sockets are read before the next.
  */
 export function scheduleResponseTimeout(clock: Clock, milliseconds: number, onTimeout: () => void): Timer {
-	let left = TIMEOUT_STEPS;
-	const step = (): void => {
-		left -= 1;
-		if (left === 0) onTimeout();
-		else timer = clock.schedule(milliseconds / TIMEOUT_STEPS, step);
+	let step: Timer;
+	const countDown = (left: number): void => {
+		step = clock.schedule(Math.min(left, STEP_MS), () => (left > STEP_MS ? countDown(left - STEP_MS) : onTimeout()));
 	};
-	let timer = clock.schedule(milliseconds / TIMEOUT_STEPS, step);
-	return { cancel: () => timer.cancel() };
+	countDown(milliseconds);
+	return { cancel: () => step.cancel() };
 }
 
 /** Resolves when the signal has fired. */

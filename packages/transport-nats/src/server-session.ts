@@ -219,10 +219,7 @@ export class ServerSession implements Wire {
 		else if (this.isUp) this.#options.onUp();
 	}
 
-	/**
-	 * Sends one ping at a time. If there is no response when the next ping is due, the connection is closed. But if the
-	 * timer fires much too late, this process itself was stopped, and the response may have arrived without being read.
-	 */
+	/** Sends one ping at a time. If there is no response when the next ping is due, the connection is closed. */
 	#ping(connection: NatsConnection): void {
 		const { clock } = this.#options;
 		let hasResponded = false;
@@ -230,10 +227,9 @@ export class ServerSession implements Wire {
 			hasResponded = true;
 		};
 		connection.flush().then(onPong, () => {});
-		const due = clock.now() + PING_INTERVAL;
 		this.#timer = scheduleResponseTimeout(clock, PING_INTERVAL, () => {
 			if (this.#connection !== connection) return;
-			if (hasResponded || clock.now() - due > PING_INTERVAL / 2) this.#ping(connection);
+			if (hasResponded) this.#ping(connection);
 			else void connection.close();
 		});
 	}

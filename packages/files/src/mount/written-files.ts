@@ -10,9 +10,8 @@
  *     Few programs check the result of `close`, so `command > new && mv new old` would otherwise destroy `old`.
  */
 import { constants } from "node:fs";
-import type { Clock, FileState } from "@skein/kernel";
+import { type Clock, type FileState, scheduleResponseTimeout } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
-import { scheduleInSteps } from "../with-retries.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import { type Inode, type Inodes, type OpenFile, withLock } from "./inodes.js";
 import type { MountedTree } from "./mounted-tree.js";
@@ -160,7 +159,7 @@ export class WrittenFiles {
 		for (let seen = -1; seen !== progress(); ) {
 			seen = progress();
 			await new Promise<unknown>((resolve, reject) => {
-				const timer = scheduleInSteps(this.#options.clock, CLOSE_IDLE_MS, () => resolve(undefined));
+				const timer = scheduleResponseTimeout(this.#options.clock, CLOSE_IDLE_MS, () => resolve(undefined));
 				ended.finally(() => timer.cancel()).then(resolve, reject);
 			});
 		}
