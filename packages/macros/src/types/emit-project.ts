@@ -21,6 +21,10 @@ export interface Declarations {
 	readonly diagnostics: readonly ts.Diagnostic[];
 }
 
+/** Where a project is compiled to. */
+export const outputDirectory = ({ outDir }: ts.CompilerOptions, configDirectory: string): string =>
+	outDir ?? `${configDirectory}/dist`;
+
 /** The options with which a project is compiled, from its own. */
 export function outputOptions(options: ts.CompilerOptions, configDirectory: string): ts.CompilerOptions {
 	const { tsBuildInfoFile: _, ...others } = options;
@@ -35,7 +39,7 @@ export function outputOptions(options: ts.CompilerOptions, configDirectory: stri
 		inlineSourceMap: false,
 		incremental: false,
 		composite: false,
-		outDir: options.outDir ?? `${configDirectory}/dist`,
+		outDir: outputDirectory(options, configDirectory),
 	};
 }
 

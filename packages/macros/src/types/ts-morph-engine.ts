@@ -2,9 +2,16 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { decodeText, nearestFileHint, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
+import { decodeText, isInside, nearestFileHint, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { ts } from "ts-morph";
-import { becomesScript, type Declarations, emitCode, emitDeclarations, outputOptions } from "./emit-project.js";
+import {
+	becomesScript,
+	type Declarations,
+	emitCode,
+	emitDeclarations,
+	outputDirectory,
+	outputOptions,
+} from "./emit-project.js";
 import { asInstalled, createProjectProgram } from "./project-program.js";
 import { maySend } from "./sendable-types.js";
 import { declarationAt, describeSignature, describeValue, nodeAt } from "./signature-reader.js";
@@ -159,7 +166,11 @@ function parseConfig(config: string): ts.ParsedCommandLine {
 	);
 	const [broken] = parsed.errors;
 	if (broken !== undefined) throw projectError(inConfig(formatProblem(broken).message, config), positionOf(broken));
-	return { ...parsed, options: asInstalled(config, parsed.options) };
+	// The compiler leaves out only an output directory that the project names.
+	const isOutput = (file: string): boolean =>
+		parsed.options.outDir === undefined && isInside(file, outputDirectory(parsed.options, dirname(config)));
+	const fileNames = parsed.fileNames.filter((file) => !isOutput(file));
+	return { ...parsed, fileNames, options: asInstalled(config, parsed.options) };
 }
 
 function parseLoosely(config: string, files: readonly string[]): ts.ParsedCommandLine {

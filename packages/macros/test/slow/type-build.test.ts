@@ -1,7 +1,7 @@
 import { buildProject, generateAllTypes, generateTypes } from "@skein/macros/project";
 import { expect, it } from "vitest";
 import { sourceHash } from "../../src/manifest/manifest.js";
-import { TSCONFIG, type TypeProject, typeProject } from "../type-project.js";
+import { openTypeProject, TSCONFIG, type TypeProject, typeProject } from "../type-project.js";
 
 const JOBS = `import { distributed } from "skein";
 interface Order { id: number; name: string }
@@ -68,4 +68,14 @@ it("registrations are whole in the output for the oldest target, and imports ins
 		/, \{ id: "my-app\/first", module: import\.meta\.url, line: 3, .*\], codec: __skein_codec0 \}\);/,
 	);
 	expect(code).toContain('import("./more.js")');
+});
+
+/** A project that only checks its types, and names no directory of sources or output. */
+const CHECKED = { target: "es2022", module: "nodenext", lib: ["es2023"], types: [], noEmit: true };
+
+it("a project without `outDir` does not compile the output of an earlier build", async () => {
+	await using project = typeProject({ "src/jobs.ts": JOBS }, { compilerOptions: { ...CHECKED, allowJs: true } });
+	const first = build(project);
+	project.fixture.write(Object.fromEntries(Object.entries(first).map(([name, text]) => [`dist/${name}`, text])));
+	expect(build({ ...project, ...openTypeProject(project.fixture) })).toEqual(first);
 });
