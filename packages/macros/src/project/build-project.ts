@@ -2,7 +2,7 @@
 
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { groupBy, isInside, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
+import { groupBy, retryWhileOpenSync, SkeinError, withoutStack, withSlashes } from "@skein/kernel";
 import { wireName } from "../contract/contract-of.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { shareCodecs } from "../emit/shared-codecs.js";
@@ -14,6 +14,7 @@ import { manifestOf, sourceHash } from "../manifest/manifest.js";
 import { transformForCompiler } from "../transform-source.js";
 import type { EmittedFile, SourceOf, TypeEngine } from "../types/type-engine.js";
 import type { ProjectFile, ProjectFunction } from "./describe-project.js";
+import { enclosingDirectory } from "./enclosing-directory.js";
 import { nearestPackage, type PackageCache } from "./nearest-package.js";
 
 export interface BuildInput {
@@ -46,7 +47,7 @@ export function buildProject({ engine, config, described, lock, referred = [] }:
 	const functions = listed.flatMap((one) => one.functions);
 	const sources = [...new Set(listed.map(({ scanned }) => sourceHash(scanned.module.code)))].sort();
 	const manifest = `${JSON.stringify({ ...manifestOf(functions, directory), sources }, null, "\t")}\n`;
-	const output = emitted.length === 0 ? directory : commonDirectory(emitted.map(({ path }) => path));
+	const output = emitted.length === 0 ? directory : enclosingDirectory(emitted.map(({ path }) => path));
 	return [...emitted, { path: join(output, "skein.manifest.json"), text: manifest }];
 }
 
@@ -76,7 +77,7 @@ function placeCodecs(
 	const formOf = (one: ProjectFile): string => `${isScript(engine, one)} ${extensionOf(one.file)} ${kindOf(one.file)}`;
 	for (const group of groupBy(described, formOf).values()) {
 		const { file } = group[0]!;
-		const directory = commonDirectory(sources.get(kindOf(file))!);
+		const directory = enclosingDirectory(sources.get(kindOf(file))!);
 		const placed = new Map<string, string>();
 		for (const [codec, { name, text }] of shareCodecs(group, types, isScript(engine, group[0]!))) {
 			const path = join(directory, name + extensionOf(file));
@@ -136,13 +137,6 @@ export function generateTypes(
 		calls: withEncodings(calls),
 		codec,
 	};
-}
-
-/** The innermost directory that contains all these files. There must be at least one. */
-function commonDirectory(files: readonly string[]): string {
-	let common = dirname(files[0]!);
-	for (const path of files) while (!isInside(path, common) && common !== dirname(common)) common = dirname(common);
-	return common;
 }
 
 interface Change extends EmittedFile {

@@ -2,8 +2,10 @@
 
 import { basename, dirname, join, relative } from "node:path";
 import remapping from "@jridgewell/remapping";
+import { isInside } from "@skein/kernel";
 import { ts } from "ts-morph";
 import type { Additions } from "../emit/emit-registrations.js";
+import { enclosingDirectory } from "../project/enclosing-directory.js";
 import { readLibraries, readReferredSources } from "./project-program.js";
 import { type ImportedFiles, runnableImports } from "./runnable-imports.js";
 import type { EmitSource, EmittedFile, SourceOf } from "./type-engine.js";
@@ -41,6 +43,18 @@ export function outputOptions(options: ts.CompilerOptions, configDirectory: stri
 		composite: false,
 		outDir: outputDirectory(options, configDirectory),
 	};
+}
+
+/**
+ * TypeScript 6 writes the output from the directory of the `tsconfig.json`. A project without `outDir` may have sources
+ * outside of it, which then need a `rootDir` that contains them.
+ */
+export function withRoot(settings: ts.CompilerOptions, sources: readonly string[]): ts.CompilerOptions {
+	const { rootDir, configFilePath: config } = settings;
+	if (rootDir !== undefined || typeof config !== "string") return settings;
+	// The compiler leaves a JSON file outside of the root where it is.
+	const isAtHome = sources.every((file) => file.endsWith(".json") || isInside(file, dirname(config)));
+	return isAtHome ? settings : { ...settings, rootDir: enclosingDirectory([config, ...sources]) };
 }
 
 /**
@@ -152,7 +166,7 @@ function importedFiles(program: ts.Program, { settings, fileOf, outputOf }: Emit
 	return {
 		fileOf,
 		outputOf,
-		directoryOf: (file) => join(settings.outDir!, relative(commonDirectory(program), dirname(file))),
+		directoryOf: (file) => join(settings.outDir!, relative(settings.rootDir ?? rootOf(program), dirname(file))),
 		isScript: (file) => becomesScript(file, settings),
 	};
 }
@@ -172,7 +186,7 @@ function withOptions<T>(program: ts.Program, settings: ts.CompilerOptions, work:
 }
 
 /** The directory that becomes the output directory. The compiler's declarations do not have this method. */
-const commonDirectory = (program: ts.Program): string =>
+const rootOf = (program: ts.Program): string =>
 	(program as unknown as { getCommonSourceDirectory(): string }).getCommonSourceDirectory();
 
 /** With `node16` and later, the compiler decides for each file, as Node does. */

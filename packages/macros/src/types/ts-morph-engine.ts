@@ -7,10 +7,12 @@ import { ts } from "ts-morph";
 import {
 	becomesScript,
 	type Declarations,
+	type EmitSettings,
 	emitCode,
 	emitDeclarations,
 	outputDirectory,
 	outputOptions,
+	withRoot,
 } from "./emit-project.js";
 import { asInstalled, createProjectProgram } from "./project-program.js";
 import { maySend } from "./sendable-types.js";
@@ -69,11 +71,12 @@ function createEngine({ config, files: given }: TsMorphOptions): TypeEngine {
 		const found = path === undefined ? undefined : program().getSourceFile(path);
 		return found === undefined || isInstalled(specifier, importer) ? undefined : outputOfReferred(program(), found);
 	};
-	const how = { settings: outputOptions(parsed.options, dirname(config)), fileOf, outputOf };
+	const settings = outputOptions(parsed.options, dirname(config));
+	const how = (): EmitSettings => ({ settings: withRoot(settings, files()), fileOf, outputOf });
 	// To find the problems of declarations is most of the work of writing them, so both are done at once.
 	const declared = new WeakMap<ts.Program, Declarations>();
 	const declarations = (): Declarations => {
-		const made = declared.get(program()) ?? emitDeclarations(program(), how);
+		const made = declared.get(program()) ?? emitDeclarations(program(), how());
 		declared.set(program(), made);
 		return made;
 	};
@@ -96,8 +99,8 @@ function createEngine({ config, files: given }: TsMorphOptions): TypeEngine {
 		resolve: (file, specifier) => project.resolve(file, specifier),
 		refresh: (file) => project.refresh(file),
 		problems: () => problemsOf(program(), declarations),
-		becomesScript: (file) => becomesScript(source(file), how.settings),
-		emit: (textOf, added) => [...emitCode(program(), how, { textOf, added }), ...declarations().files],
+		becomesScript: (file) => becomesScript(source(file), settings),
+		emit: (textOf, added) => [...emitCode(program(), how(), { textOf, added }), ...declarations().files],
 	};
 }
 

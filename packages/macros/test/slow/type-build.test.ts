@@ -1,4 +1,12 @@
-import { buildProject, generateAllTypes, generateTypes } from "@skein/macros/project";
+import { relative } from "node:path";
+import { withSlashes } from "@skein/kernel";
+import {
+	buildProject,
+	createTsMorphEngine,
+	describeProject,
+	generateAllTypes,
+	generateTypes,
+} from "@skein/macros/project";
 import { expect, it } from "vitest";
 import { sourceHash } from "../../src/manifest/manifest.js";
 import { openTypeProject, TSCONFIG, type TypeProject, typeProject } from "../type-project.js";
@@ -78,4 +86,20 @@ it("a project without `outDir` does not compile the output of an earlier build",
 	const first = build(project);
 	project.fixture.write(Object.fromEntries(Object.entries(first).map(([name, text]) => [`dist/${name}`, text])));
 	expect(build({ ...project, ...openTypeProject(project.fixture) })).toEqual(first);
+});
+
+it("a source outside the directory of a project without `outDir` is compiled into its output", async () => {
+	await using project = typeProject({
+		"src/shared.ts": `${JOBS}export class SharedError extends Error {}\n`,
+		"app/main.ts": `export { first as shared } from "../src/shared.js";\n${JOBS.replaceAll("const ", "const own_")}`,
+		"app/tsconfig.json": JSON.stringify({ compilerOptions: CHECKED }),
+	});
+	const config = project.fixture.path("app/tsconfig.json");
+	const engine = createTsMorphEngine({ config });
+	expect(engine.problems()).toEqual([]);
+	const files = buildProject({ engine, described: describeProject(engine), config, lock: undefined });
+	const paths = files.map(({ path }) => withSlashes(relative(project.fixture.path("app/dist"), path)));
+	expect(paths.filter((path) => path.startsWith(".."))).toEqual([]);
+	expect(paths).toEqual(expect.arrayContaining(["app/main.js", "src/shared.js", "src/shared.d.ts"]));
+	expect(paths).toContainEqual(expect.stringMatching(/^skein-codecs\//));
 });
