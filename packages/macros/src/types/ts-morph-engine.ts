@@ -121,8 +121,11 @@ function outputOfReferred(program: ts.Program, { fileName }: ts.SourceFile): str
 		for (const one of references) {
 			if (one === undefined || seen.has(one)) continue;
 			seen.add(one);
-			const isThere = one.commandLine.fileNames.includes(fileName);
-			const output = isThere ? ts.getOutputFileNames(one.commandLine, fileName, false)[0] : visit(one.references);
+			const { commandLine, sourceFile, references: further } = one;
+			const outDir = outputDirectory(commandLine.options, dirname(sourceFile.fileName));
+			const built = { ...commandLine, options: { ...commandLine.options, outDir } };
+			const isThere = commandLine.fileNames.includes(fileName);
+			const output = isThere ? ts.getOutputFileNames(built, fileName, false)[0] : visit(further);
 			if (output !== undefined) return output;
 		}
 		return undefined;

@@ -103,3 +103,16 @@ it("a source outside the directory of a project without `outDir` is compiled int
 	expect(paths).toEqual(expect.arrayContaining(["app/main.js", "src/shared.js", "src/shared.d.ts"]));
 	expect(paths).toContainEqual(expect.stringMatching(/^skein-codecs\//));
 });
+
+it("an import from a referenced project without `outDir` leads to its output", async () => {
+	const { noEmit: _, ...options } = CHECKED;
+	await using project = typeProject(
+		{
+			"src/app.ts": 'export { one } from "../lib/one.js";\n',
+			"lib/one.ts": "export const one = 1;\n",
+			"lib/tsconfig.json": JSON.stringify({ compilerOptions: { ...options, composite: true } }),
+		},
+		{ ...TSCONFIG, references: [{ path: "lib" }] },
+	);
+	expect(build(project)["app.js"]).toContain('"../lib/dist/one.js"');
+});
