@@ -2,6 +2,7 @@ import {
 	compareContracts,
 	compareTypes,
 	contractOf,
+	generateCodec,
 	parseTypeText,
 	type TupleModel,
 	type TypeModel,
@@ -39,6 +40,17 @@ export const f = distributed((shape: Shape, n = 1): Promise<string[]> => Promise
 export async function f(box: Readonly<Box>, count?: number): Promise<Array<string>> { return []; }`,
 		});
 		expect(second).toBe(first);
+	});
+
+	it("has `undefined` for an optional `void`, which a lock and a codec can hold", async () => {
+		await using project = typeProject({
+			"src/app.ts": `${HEAD}interface Reply<T> { ok: boolean; data?: T }
+export const f = distributed((pair: [number, void?], none?: void): Reply<void> => ({ ok: true }));`,
+		});
+		const { signature } = project.fn("f").contract;
+		expect(() => new Function(generateCodec(signature))).not.toThrow();
+		expect(typeText(signature.parameters)).toBe("[[number, undefined?], undefined?]");
+		expect(typeText(signature.result)).toBe("{ data?: undefined; ok: boolean }");
 	});
 
 	it("is the one it was: a change here is a change of the wire", () => {

@@ -100,8 +100,14 @@ function bind(draft: DraftType, scope: Scope): TypeModel {
 }
 
 /** An optional item may be undefined anyway, so its type need not say so. */
-function placed(type: TypeModel, optional: boolean): ItemModel {
-	if (!optional || type.kind !== "union") return { type, optional };
+const placed = (type: TypeModel, optional: boolean): ItemModel => ({
+	type: optional ? withoutUndefined(type) : type,
+	optional,
+});
+
+/** An optional `void` is `void | undefined`. It stays undefined, because a union needs options. */
+export function withoutUndefined(type: TypeModel): TypeModel {
+	if (type.kind !== "union") return type;
 	const defined = type.of.filter(({ kind }) => kind !== "undefined");
-	return { type: defined.length === 1 ? defined[0]! : { kind: "union", of: defined }, optional };
+	return defined.length > 1 ? { kind: "union", of: defined } : (defined[0] ?? { kind: "undefined" });
 }

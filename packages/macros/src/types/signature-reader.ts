@@ -1,6 +1,7 @@
 /** Reads the signature of the function at a position in the source, as a model. */
 import { ts } from "ts-morph";
 import type { Span } from "../source/position.js";
+import { withoutUndefined } from "./bind-self.js";
 import type { DescribedParameter, DescribedSignature } from "./type-engine.js";
 import type { ItemModel, TupleModel, TypeModel } from "./type-model.js";
 import { TypeReader } from "./type-reader.js";
@@ -140,13 +141,6 @@ function describeResult(checker: ts.TypeChecker, reader: TypeReader, signature: 
 	return awaited.flags & (ts.TypeFlags.Void | ts.TypeFlags.Never)
 		? { kind: "undefined" }
 		: reader.readWithStreams(awaited, "result");
-}
-
-/** The question mark of an optional parameter already says that it may be undefined. */
-function withoutUndefined(type: TypeModel): TypeModel {
-	if (type.kind !== "union") return type;
-	const defined = type.of.filter(({ kind }) => kind !== "undefined");
-	return defined.length === 1 ? defined[0]! : { kind: "union", of: defined };
 }
 
 /** Where a part of the signature is written. If it is in another file, this is the expression that names the function. */
