@@ -40,7 +40,7 @@ export function createProject(files: Readonly<Record<string, string>>, prefix = 
 		mkdirSync(dirname(join(folder, name)), { recursive: true });
 		writeFileSync(join(folder, name), text);
 	}
-	mkdirSync(join(folder, "node_modules"));
+	mkdirSync(join(folder, "node_modules"), { recursive: true });
 	symlinkSync(join(ROOT, "node_modules/skein"), join(folder, "node_modules/skein"));
 	for (const name of INSTALLED) symlinkSync(join(ROOT, "node_modules", name), join(folder, "node_modules", name));
 	return folder;

@@ -1,12 +1,13 @@
 /** Tests whether threads get a file to load, with less usual options of a bundler. */
-import { readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { skein } from "skein/esbuild";
 import { skein as rspackSkein } from "skein/rspack";
 import { skein as webpackSkein } from "skein/webpack";
 import { describe, expect, it } from "vitest";
-import { createProject } from "./bundled-program.ts";
+import { builds } from "./build-with.ts";
+import { createProject, runProgram } from "./bundled-program.ts";
 
 const FILES = {
 	"src/app.ts": 'const { price } = await import("./jobs.ts");\nconsole.log("the program runs", price);\n',
@@ -77,3 +78,37 @@ it.each([
 	);
 	expect(warnings).toEqual([expect.stringMatching(/missed\.js has distributed functions that threads cannot load/)]);
 });
+
+/** A module as `skein build` writes it. */
+const BUILT = {
+	module: `import { registerFunction as __skein_register } from "skein/register-function";
+import { distributed } from "skein";
+export const twice = __skein_register(distributed((n) => n * 2), { id: "lib/twice", module: import.meta.url, line: 2 });
+`,
+	commonjs: `const { registerFunction: __skein_register } = require("skein/register-function");
+const skein_1 = require("skein");
+exports.twice = __skein_register((0, skein_1.distributed)((n) => n * 2), { id: "lib/twice", module: __filename, line: 2 });
+`,
+};
+
+it.each([
+	["webpack", "node_modules/lib", "module", false],
+	["webpack", "lib", "commonjs", false],
+	["rspack", "node_modules/lib", "module", true],
+] as const)(
+	"%s gives threads the functions of a built library in %s, of type %s",
+	async (bundler, directory, type, commonjs) => {
+		const folder = createProject({
+			"src/app.ts": `import { spawnFn } from "skein";
+import { twice } from "../${directory}/index.js";
+spawnFn(twice, 21).then(console.log);
+`,
+			[`${directory}/package.json`]: JSON.stringify({ name: "lib", type, peerDependencies: { skein: "*" } }),
+			[`${directory}/index.js`]: BUILT[type],
+		});
+		await builds[bundler]!({ folder, commonjs });
+		rmSync(join(folder, directory), { recursive: true });
+		const { stdout, stderr } = runProgram(folder, commonjs ? "dist/app.cjs" : "dist/app.mjs");
+		expect([stdout, stderr]).toEqual(["42\n", ""]);
+	},
+);

@@ -45,18 +45,29 @@ interface LoaderView {
 
 const NAME = "skein-functions";
 
+/** Where the registrations that `skein build` has written name their own module. */
+const OWN_MODULE =
+	/(?<=, module: )(?:import\.meta\.url|__filename)(?=, line: \d)|(?<=registerClasses\)?\(\{ module: )(?:import\.meta\.url|__filename)/g;
+
 /** Modules that match `outside` stay out of the bundle. */
 export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	let moduleUrl = "";
-	const program: ProgramFiles = { entries: new Set(), effects: new Set() };
+	const program: ProgramFiles = { entries: new Set(), effects: new Set(), modules: new Set() };
 	const withFunctions = new Set<string>();
+	// CommonJS has no `import.meta`, also if the output is an ES module.
+	const relocate = (own: string): string => moduleUrl.replace("import.meta.url", own);
 	const apply = (compiler: object): void => {
 		warnOfMissedModules(compiler as Compiler, withFunctions);
 		moduleUrl = keepApart(compiler as Compiler, outside, program);
 	};
 	return {
-		transform(this: UnpluginBuildContext, code, id) {
+		transformInclude: (id) => program.modules.has(fileOf(id)),
+		transform(this: UnpluginBuildContext, given, id) {
 			const file = fileOf(id);
+			// In a bundle, a built module would name the program's file, and threads would run all of that.
+			const code = program.modules.has(file) ? given.replace(OWN_MODULE, relocate) : given;
+			const relocated = code === given ? undefined : code;
+			if (!isUserFile(file)) return relocated;
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;
 			const isApart = loaderContext?._module?.layer === NAME;
 			// The imports of the entries decide what a copy runs.
@@ -71,7 +82,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					return moduleUrl;
 				},
 			});
-			if (made === undefined) return undefined;
+			if (made === undefined) return relocated;
 			watchPackage(this, file);
 			// Whether threads get the program's arguments depends on all the modules that this one imports.
 			if (isApart) loaderContext!.cacheable(false);
@@ -86,6 +97,8 @@ interface ProgramFiles {
 	readonly entries: Set<string>;
 	/** The files that the entries import without using a name from them. */
 	readonly effects: Set<string>;
+	/** The modules of the entry for threads. Some may be installed. */
+	readonly modules: Set<string>;
 }
 
 /**
@@ -114,6 +127,8 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 			for (const one of effectImports(file, decodeText(readFileSync(file)))) program.effects.add(one);
 		}
 		const modules = reporting(() => modulesOf(files)) ?? [];
+		program.modules.clear();
+		for (const file of modules) program.modules.add(file);
 		return modules.length === 0 ? own : { ...own, [NAME]: { import: modules, filename, layer: NAME } };
 	};
 	// This is not `new URL(…)`, because the bundlers would copy such a file.

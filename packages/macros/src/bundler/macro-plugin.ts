@@ -123,7 +123,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 			reading = undefined;
 			await readTypes(this as Context);
 		},
-		transformInclude: (id) => isUserFile(fileOf(id)),
+		transformInclude: (id) => isUserFile(fileOf(id)) || parts.transformInclude?.(id),
 	};
 };
 
