@@ -209,6 +209,12 @@ describe("a generated codec and the generic one", () => {
 		}
 	});
 
+	it.each(["[0]", "[-1 | 0 | 1]"])("keep the sign of a zero whose type is a literal, in %s", (takes) => {
+		const codec = codecOf(parseTypeText(takes) as TupleModel);
+		expect(throughCodec(codec, [0])).toEqual({ typed: true, args: [0] });
+		expect(throughCodec(codec, [-0]).args).toEqual([-0]);
+	});
+
 	it("take each other's place for values that only look like their type", () => {
 		const point = objectOf({ x: { kind: "number" }, y: { kind: "number" } });
 		const codec = codecOf({ kind: "tuple", items: [{ type: point, optional: false }], rest: undefined });

@@ -220,7 +220,8 @@ export class EncoderEmitter {
 		if (typeof plan === "string") throw new Error(plan);
 		plan.forEach(({ type, tag, test }, at) => {
 			code.line(`${at === 0 ? "" : "else "}if (${test(v)}) { bytes[p++] = ${tag};`);
-			if (!/^(?:literal|undefined|null)$/.test(type.kind)) this.#encode(code, { type, scope: scoped.scope }, v);
+			const isTested = type.kind === "literal" ? type.value !== 0 : type.kind === "undefined" || type.kind === "null";
+			if (!isTested) this.#encode(code, { type, scope: scoped.scope }, v);
 			code.line("}");
 		});
 		code.line("else return false;");

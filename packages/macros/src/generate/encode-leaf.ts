@@ -35,7 +35,8 @@ export function encodeLeaf(code: CodeWriter, type: TypeModel, v: string): void {
 			code.line(`if (${v} !== ${type.kind}) return false;`);
 			return;
 		case "literal":
-			code.line(`if (${v} !== ${literalText(type.value)}) return false;`);
+			// A literal takes no bytes, so -0 would arrive as 0.
+			code.line(`if (${v} !== ${literalText(type.value)}${type.value === 0 ? ` || 1 / ${v} < 0` : ""}) return false;`);
 			return;
 		case "built-in":
 			encodeBuiltIn(code, type.name, v);
