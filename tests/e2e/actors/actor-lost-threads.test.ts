@@ -1,6 +1,8 @@
 // Tests the tells of actors whose thread is replaced, blocked or dead. That needs real threads.
-import type { ChildProcess } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { actorOf, createRuntime, killActor, stopActor, tell, watchActor } from "skein";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../../support/run-command.js";
@@ -63,6 +65,7 @@ const PRINTER = `
 		async jam(how) {
 			await new Promise((resolve) => (this.#resume = resolve));
 			if (how === "exit") process.exit(1);
+			if (how === "wait") await new Promise(() => {});
 			Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 		}
 		print() {}
@@ -104,6 +107,29 @@ it("a node whose thread with spawned actors is blocked when it stops says that t
 		code: 1,
 		stderr: expect.stringContaining("a thread with actors did not respond, so any tells in their mailboxes are lost"),
 	});
+});
+
+it.each([
+	["wait", "messages to actors while it was shutting down, and exits with 1"],
+	["block", "a thread with actors did not respond"],
+])("a gateway exits with 1 if it stops with tells behind a method that does %s", async (how, warning) => {
+	const jobs = `import { distributed, spawnActor, tell } from "skein";
+	import { Printer } from "./printer.js";
+	export const jam = distributed(async () => {
+		const printer = spawnActor(Printer);
+		tell(printer).jam("${how}");
+		for (const _ of [1, 2, 3]) tell(printer).print();
+		await printer.resume();
+	});`;
+	using project = userProject({ "printer.js": PRINTER, "jobs.js": jobs });
+	const flags = ["--entry", "jobs.js", "--expose", "my-app/jam", "--http", "127.0.0.1:0", "--grace", "100ms"];
+	const gateway = fork(CLI, ["gateway", ...flags, "--threads", "1"], { cwd: project.folder, silent: true });
+	onTestFinished(() => void gateway.kill("SIGKILL"));
+	const [{ ready }] = await once(gateway, "message");
+	expect((await fetch(`${ready}/call/my-app/jam`, { method: "POST", body: "[]" })).ok).toBe(true);
+	gateway.kill("SIGTERM");
+	const [stderr, [code]] = await Promise.all([text(gateway.stderr!), once(gateway, "exit")]);
+	expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining(warning) });
 });
 
 it("a node warns that tells may be lost when a thread with actors dies", async () => {

@@ -20,6 +20,7 @@ import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { respondOnOwnPipe } from "./respond-on-own-pipe.js";
 import { exitIfUnread } from "./standard-output.js";
+import { watchLosses } from "./stop-losses.js";
 import { hasTerminal, stopRequested } from "./stop-requested.js";
 import { print, printError } from "./terminal.js";
 
@@ -80,6 +81,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 	const offered = clients.unrestricted.functions;
 	const input = output && (requests === undefined ? process.stdin : new Socket({ fd: requests, writable: false }));
 	let isWhole = true;
+	let hasLosses: boolean;
 	try {
 		const agent =
 			input &&
@@ -108,6 +110,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		process.send?.({ ready: server?.origin, grpc: rpc?.address, node: runtime.address });
 		alive.hold();
 		const cause = await Promise.race([stop, ...(agent === undefined ? [] : [agent])]);
+		const reportLosses = watchLosses(runtime, config.node.name, printError);
 		const areAllAborted = cause === "aborted" && server === undefined && rpc === undefined;
 		const grace = cause === "disconnect" ? 0 : areAllAborted ? Math.min(graceMs, CLEANUP_MS) : graceMs;
 		const closed = Promise.all([server?.close(grace), rpc?.close(grace)]);
@@ -115,6 +118,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		// A node that shuts down activates no actors, which the accepted calls may still need.
 		const spentMs = Object.keys(settings.actors).length > 0 ? await waitUpTo(runtime, closed, grace / 2) : 0;
 		await Promise.all([closed, runtime.shutdown({ grace: grace - spentMs })]);
+		hasLosses = reportLosses();
 	} finally {
 		// An agent that is still connected would keep the process alive.
 		input?.destroy();
@@ -124,7 +128,7 @@ export async function gatewayCommand(args: string[]): Promise<number> {
 		if (output !== undefined) isWhole = await closeAgentOutput(output);
 	}
 	if (output !== undefined) exitIfUnread([process.stdout, process.stderr]);
-	return isWhole ? 0 : 1;
+	return isWhole && !hasLosses ? 0 : 1;
 }
 
 /** Resolves with the milliseconds that it has waited. */

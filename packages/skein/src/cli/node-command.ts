@@ -15,6 +15,7 @@ import { findStopGrace } from "./cluster-file.js";
 import { withDefaultTransport } from "./deploy/default-transport.js";
 import { offerEntries, warnOfProgramReads } from "./offer-entries.js";
 import { configFlags, type FlagValues, listOf, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
+import { watchLosses } from "./stop-losses.js";
 import { hasTerminal, LOCAL_GRACE_MS, stopRequested } from "./stop-requested.js";
 import { receiveStop } from "./stop-signal.js";
 import { print, printError } from "./terminal.js";
@@ -112,18 +113,13 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	writeNodeLog({ node: name, level: "info", message: `node ${name} is shutting down, because ${why}` });
 	alive.close();
 	const chaosGrace = typeof flags.faults === "string" ? findStopGrace(flags.faults, name) : undefined;
-	const { deadLetters } = runtime;
+	const reportLosses = watchLosses(runtime, name, (message) => log("error", message));
 	// If the process that started this one has ended, nobody waits for the running calls.
 	await runtime.shutdown({ grace: cause === "disconnect" ? 0 : (chaosGrace ?? callGrace) });
 	await notified;
 	if (chaosGrace !== undefined) return EXIT_RESTART;
-	const dropped = runtime.deadLetters - deadLetters;
-	if (dropped > 0) log("error", describeDropped(name, dropped));
-	return runtime.hasLostData || dropped > 0 ? 1 : 0;
+	return reportLosses() ? 1 : 0;
 }
-
-const describeDropped = (node: string, count: number): string =>
-	`skein: node ${node} dropped ${count} ${count === 1 ? "message" : "messages"} to actors while it was shutting down, and exits with 1. Give it a longer --grace, and keep another node running for the receivers`;
 
 type Log = (level: "info" | "error", message: string) => void;
 
