@@ -191,6 +191,7 @@ export class ActorService implements NodeService {
 		const { attempts, failures, lateSeconds } = this.waker.delivery.counts;
 		return {
 			active: this.#identities?.count ?? 0,
+			threads: new Set(Array.from(this.hosted.values(), ({ key }) => key)).size,
 			...this.#metrics!.counts,
 			storeUp: this.#monitor!.isUp ? 1 : 0,
 			reminderCallsTotal: attempts,

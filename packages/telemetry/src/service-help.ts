@@ -1,6 +1,7 @@
 /** The help texts of the series that Skein's own services count. */
 export const SERVICE_HELP: Readonly<Record<string, string>> = {
 	skein_actors_active: "Keyed actors that are active on this node.",
+	skein_actors_threads: "Worker threads of this node that host actors, keyed or spawned.",
 	skein_actors_activations_total: "Keyed actors that were activated on this node, including those that moved here.",
 	skein_actors_activation_failures_total: "Activations that failed, in the store or in the constructor.",
 	skein_actors_mailbox_messages: "Running and queued messages of all actors on this node.",

@@ -1,12 +1,15 @@
 // Tests how programs with actors end. No one tells them to.
-import type { ChildProcess } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createRuntime } from "skein";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
-import { fixture } from "../../support/start-node.js";
+import { CLI, fixture } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
+import { Ledger } from "../fixtures/tills.js";
 
 const run = async (...args: string[]): Promise<string[]> => {
 	const onStart = (child: ChildProcess): void => onTestFinished(() => void child.kill("SIGKILL"));
@@ -69,4 +72,16 @@ it("a node of `skein run` is not killed while a keyed actor handles its last tel
 	});
 	const { code, stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1");
 	expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "sent\n", stderr: "" });
+});
+
+it("a local node with only spawned actors asks for its whole grace period before it is killed", async () => {
+	using project = userProject({});
+	const flags = ["--entry", fixture("tills.ts"), "--transport", "tcp://127.0.0.1:0", "--faults", "faults"];
+	const node = fork(CLI, ["node", ...flags, "--threads", "1", "--quiet"], { cwd: project.folder });
+	onTestFinished(() => void node.kill("SIGKILL"));
+	const [{ ready }] = await once(node, "message");
+	await using program = await createRuntime({ pool: { threads: 0 }, discovery: { static: [ready] } });
+	await program.place().spawnActor(Ledger).read();
+	node.kill("SIGTERM");
+	expect((await once(node, "message"))[0]).toEqual({ needsTime: true, grace: 10_000 });
 });

@@ -96,8 +96,9 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	process.send?.({ ready: runtime.address });
 	alive.hold();
 	const cause = await stop;
-	// Keyed actors get the whole grace period to handle their tells and save their states.
-	const hasActors = (runtime.metrics().services.actors?.active ?? 0) > 0;
+	// Actors get the whole grace period to handle their tells and save their states.
+	const { active = 0, threads = 0 } = runtime.metrics().services.actors ?? {};
+	const hasActors = active > 0 || threads > 0;
 	// `skein run` and `skein cluster` then wait longer before they kill the node. Running calls must not use up that time.
 	const needsTime = process.connected && (hasActors || threadsNeedTime() || process.execArgv.includes("--cpu-prof"));
 	const callGrace = needsTime && !hasActors && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
