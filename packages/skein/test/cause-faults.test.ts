@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { withFaults } from "../src/cli/cause-faults.js";
 import { faultDirectory, writeClusterFile } from "../src/cli/cluster-file.js";
 
-// The command exits at once when its output cannot be written, and gets SIGHUP when its terminal is closed.
+// The command exits at once after an uncaught error, and gets SIGHUP when its terminal is closed.
 it.each(["exit", "SIGHUP"])("no fault is left after the event %s", async (event) => {
 	const [cwd, directory] = [process.cwd(), mkdtempSync(join(tmpdir(), "skein-faults-"))];
 	process.chdir(directory);

@@ -1,7 +1,8 @@
 // Tests that `skein durable` follows its flags, or says that it does not.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { text } from "node:stream/consumers";
+import { renameSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
@@ -32,15 +33,26 @@ await durable.many(Array.from({ length: 102 }, () => [later]), { delay: "1d" });
 		.toContain("--search is empty");
 });
 
-it("a bulk change fails if it ends early because nobody reads its output", async () => {
+it("a command whose output nobody reads does all its work, and keeps its exit code", async () => {
 	using project = userProject({
 		"app.js": `import { distributed } from "skein"; import { durable } from "skein/durable";
 export const later = distributed({ idempotent: true }, () => 1);
-await durable.many(Array.from({ length: 20 }, () => [later]), { delay: "1d" });`,
+for (let key = 0; key < 20; key += 1) await durable({ key: String(key), delay: "1d" }).spawnFn(later, process.pid);`,
 	});
 	await project.node("app.js");
-	const cancel = spawn(process.execPath, [CLI, "durable", "cancel", "--status", "sleeping"], { cwd: project.folder });
-	cancel.stdout.destroy();
-	const [stderr, [code]] = await Promise.all([text(cancel.stderr), once(cancel, "exit")]);
-	expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("may be unchanged") });
+	renameSync(join(project.folder, ".skein/durable"), join(project.folder, "target"));
+	await project.node("app.js");
+	const unread = async (...args: string[]): Promise<unknown> => {
+		const command = spawn(process.execPath, [CLI, ...args], { cwd: project.folder });
+		command.stdout.destroy();
+		command.stderr.destroy();
+		return (await once(command, "exit"))[0];
+	};
+	// The target has other runs with the same keys.
+	expect.soft(await unread("durable", "move", "--to", "file:./target")).toBe(1);
+	// --step is ignored, with a line on standard error.
+	expect.soft(await unread("durable", "cancel", "--status", "sleeping", "--step", "a")).toBe(0);
+	expect.soft((await project.skein("durable", "list", "--json")).stdout).toBe("[]\n");
+	// A command that only prints must not go on forever.
+	await unread("actors", "--json", "--watch");
 });

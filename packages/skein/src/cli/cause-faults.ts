@@ -86,7 +86,7 @@ export async function withFaults(
 	const hungUp = new Promise<void>((resolve) => {
 		hangUp = resolve;
 	});
-	// The command exits at once if its output cannot be written, as with `| head`.
+	// An uncaught error ends the command without running `finally`.
 	process.on("exit", endFaults).on("SIGHUP", hangUp);
 	const alive = new KeepAlive();
 	alive.hold();

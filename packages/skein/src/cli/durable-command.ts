@@ -223,23 +223,12 @@ export async function durableCommand(args: string[]): Promise<number> {
 		}
 		const { runs, hasMore } = await chosenRuns(store, request);
 		const chosen = runs.slice(0, limit);
-		process.stdout.prependListener("error", reportEarlyEnd);
-		try {
-			for (const { id } of chosen) await run({ store, id, ...request });
-		} finally {
-			process.stdout.off("error", reportEarlyEnd);
-		}
+		for (const { id } of chosen) await run({ store, id, ...request });
 		if (hasMore || chosen.length < runs.length) printError("skein: more runs match, which --limit has left unchanged");
 		else if (runs.length === 0) print("no matching runs");
 		return undefined;
 	});
 	return later === undefined ? 0 : later(config, flags.entry === undefined ? config.entry : listOf(flags.entry));
-}
-
-/** `main.ts` ends the process if its output cannot be written, and counts a reader that has left, such as `head`, as a success. */
-function reportEarlyEnd(): void {
-	printError("skein: stopped because the output cannot be written, so some matching runs may be unchanged");
-	process.exitCode = 1;
 }
 
 async function retryStep(store: RunStore, id: string, step: string): Promise<void> {

@@ -81,7 +81,7 @@ async function follow(run: ProcessRun): Promise<number> {
 		if (run.status === "pending" && process.stderr.isTTY)
 			printError(`skein: waiting for a node: ${run.explain().summary}`);
 	});
-	// Other commands end at once when the reader of their output leaves. This one first ends the program.
+	// `copy` handles the errors of the output, by ending the program.
 	process.stdout.removeAllListeners("error");
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => run.kill(signal));
 	try {

@@ -7,6 +7,7 @@ import { CLUSTER_FLAGS, JOIN_FLAGS } from "./ask-cluster.js";
 import { STORE_FLAGS, storeOptions, withFiles } from "./file-flags.js";
 import { onlyOne, parseFlags, UsageError } from "./parse-flags.js";
 import { printTable } from "./printing.js";
+import { exitOnOutputError } from "./standard-output.js";
 import { print, printJson } from "./terminal.js";
 
 const LIST_FLAGS = {
@@ -62,6 +63,7 @@ export async function catCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	if (positionals.length === 0) throw new UsageError(`missing file\n${CAT_USAGE}`);
+	exitOnOutputError();
 	await withFiles(flags, positionals, async () => {
 		for (const address of positionals) {
 			await using file = await openFile(address, storeOptions(flags));
@@ -71,10 +73,7 @@ export async function catCommand(args: string[]): Promise<number> {
 	return 0;
 }
 
-/**
- * `main.ts` ends the process if a write fails, or if the reader wants no more.
- * @param isOwn whether nobody else has the memory of large pieces. A custom source may retain it
- */
+/** @param isOwn whether nobody else has the memory of large pieces. A custom source may retain it */
 async function writeToStdout(pieces: AsyncIterable<Uint8Array>, isOwn: boolean): Promise<void> {
 	const write = promisify<Uint8Array, void>((piece, done) => process.stdout.write(piece, (error) => done(error)));
 	// What is sent to a closed port is freed at once. Collecting the pieces would take a third of the processor time.

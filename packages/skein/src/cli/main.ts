@@ -4,7 +4,7 @@ import { isSkeinError, nearestName, SKEIN_VERSION } from "@skein/kernel";
 import { describeError } from "../internal/error-entry.js";
 import "../internal/services.js";
 import { UsageError } from "./parse-flags.js";
-import { completeWrites, confirmWrites } from "./standard-output.js";
+import { completeWrites, confirmWrites, handleOutputErrors } from "./standard-output.js";
 import { formatValue, print, printError } from "./terminal.js";
 
 interface Command {
@@ -213,12 +213,7 @@ async function main([name = "--help", ...args]: string[]): Promise<number> {
 }
 
 for (const stream of [process.stdout, process.stderr]) completeWrites(stream);
-// The reader of the output may stop reading early, as `head` does.
-process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-	if (error.code === "EPIPE") process.exit();
-	printError(`standard output could not be written: ${error.message}`);
-	process.exit(1);
-});
+handleOutputErrors();
 
 try {
 	process.exitCode = await main(process.argv.slice(2));

@@ -1,5 +1,6 @@
 /** Commands print their tables, times and sizes with these functions. */
 import { type NodeView, realClock, wait } from "@skein/kernel";
+import { exitOnOutputError } from "./standard-output.js";
 import { stopRequested } from "./stop-requested.js";
 import { plainText, print } from "./terminal.js";
 
@@ -71,6 +72,7 @@ const HOME = "\x1b[H\x1b[J";
  */
 export async function eachSecond(isRepeated: boolean, show: () => Promise<number>): Promise<number> {
 	if (!isRepeated) return show();
+	exitOnOutputError();
 	let isOver = false;
 	const stop = stopRequested().then(() => {
 		isOver = true;

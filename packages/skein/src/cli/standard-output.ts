@@ -2,6 +2,7 @@
 import { type BigIntStats, existsSync, fstatSync, fsyncSync, statfsSync, writeFileSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import { type Clock, platform, realClock } from "@skein/kernel";
+import { printError } from "./terminal.js";
 
 const UNREAD_TIMEOUT_MS = 1_000;
 const MAX_UNREAD_BYTES = 16 * 2 ** 20;
@@ -28,6 +29,28 @@ export function completeWrites(stream: Writable & { readonly fd: number }): void
 		}
 		done();
 	};
+}
+
+/**
+ * Lets a command finish its work if its output cannot be written. A reader that has left, as `head` does, changes no exit
+ * code. Any other error of standard output is printed, and makes the command fail.
+ */
+export function handleOutputErrors(): void {
+	let hasFailed = false;
+	process.stderr.on("error", () => undefined);
+	process.stdout.on("error", ({ code, message }: NodeJS.ErrnoException) => {
+		if (code === "EPIPE" || hasFailed) return;
+		hasFailed = true;
+		printError(`standard output could not be written: ${message}`);
+		process.on("exit", () => {
+			process.exitCode ||= 1;
+		});
+	});
+}
+
+/** For a command that changes nothing, and whose output may be long or endless. */
+export function exitOnOutputError(): void {
+	process.stdout.on("error", () => process.exit());
 }
 
 /** FUSE, NFS and two versions of SMB report a failed write only at `fsync` or `close`. */

@@ -6,6 +6,7 @@ import { KeepAlive, type StateStore, splitLines, withoutLogin } from "@skein/ker
 import { loadConfig } from "@skein/runtime/config";
 import { reportIgnored } from "./ignored-arguments.js";
 import { configFlags, type FlagValues, noFile, parseFlags, UsageError, unknownArgument } from "./parse-flags.js";
+import { exitOnOutputError } from "./standard-output.js";
 import { print, printError, printJsonWithNotes, printValue } from "./terminal.js";
 
 const FLAGS = {
@@ -57,6 +58,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 	export: {
 		words: [0, 1, 2],
 		async run(request) {
+			exitOnOutputError();
 			const [entry, key] = request.words;
 			// The first and the last line are not records.
 			let count = -2;

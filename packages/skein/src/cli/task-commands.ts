@@ -6,6 +6,7 @@ import { inspectCluster, readLogs, type TaskSnapshot } from "@skein/telemetry/in
 import { askCluster, CLUSTER_FLAGS, type ClusterResponse } from "./ask-cluster.js";
 import { type FlagValues, parseFlags, UsageError, wholeNumber } from "./parse-flags.js";
 import { eachSecond, printTable, writeBytes, writeTime } from "./printing.js";
+import { exitOnOutputError } from "./standard-output.js";
 import { stopRequested } from "./stop-requested.js";
 import { plainText, print, printError, printJson } from "./terminal.js";
 
@@ -129,6 +130,7 @@ export async function logsCommand(args: string[]): Promise<number> {
 		return 0;
 	}
 	if (positionals.length > 0) throw new UsageError(`unexpected "${positionals[0]}"\n${LOGS_USAGE}`);
+	exitOnOutputError();
 	return askCluster(flags, async ({ runtime, nodes, missing, silence }) => {
 		for (const reason of missing) printError(reason);
 		const asked = nodes.filter(({ name }) => flags.node === undefined || name === flags.node);
