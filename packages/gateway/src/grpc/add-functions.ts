@@ -8,7 +8,7 @@ import type { Shared } from "@skein/runtime/seam";
 import type { ExposedFunction } from "../exposed-functions.js";
 import * as generic from "../generated/skein/gateway/v1/gateway.js";
 import { parseJson } from "../json/parse-json.js";
-import { findBuffer, isBufferView, writeJson } from "../json/write-json.js";
+import { findBuffer, isBufferView, withExactIntegers, writeJson } from "../json/write-json.js";
 import { type FindMemory, readExact, writeExact } from "../python/exact-json.js";
 import { callFunction, expectKind, type FunctionCall, type RawArguments, streamFunction } from "./call-function.js";
 import { type FunctionService, isStream } from "./function-services.js";
@@ -171,5 +171,5 @@ function parseArguments({ json, buffers }: generic.Value = { json: "[]", buffers
 
 function toValue(fn: ExposedFunction, value: unknown): generic.Value {
 	const buffers: Buffer[] = [];
-	return { json: writeJson(value, fn.isPlain, buffers), buffers };
+	return { json: withExactIntegers(writeJson(value, fn.isPlain, buffers)), buffers };
 }

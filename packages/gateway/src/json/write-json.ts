@@ -59,6 +59,23 @@ function stringify(value: unknown, isPlain: boolean, buffers: Buffer[] | undefin
 	);
 }
 
+/** Digits that are not part of a fraction, and may be 2^53 or more. */
+const LARGE_INTEGER = /(?<![.\d])(?:9\d{15}|\d{17,21})(?![.\d])/;
+const ESCAPE_QUOTE_OR_LARGE_INTEGER = new RegExp(String.raw`\\.|"|${LARGE_INTEGER.source}`, "g");
+
+/**
+ * Gives whole numbers their exact digits. JavaScript prints 2^60 as 1152921504606847000, which is another number in a
+ * language that reads it as an integer.
+ */
+export function withExactIntegers(json: string): string {
+	if (!LARGE_INTEGER.test(json)) return json;
+	let isInString = false;
+	return json.replace(ESCAPE_QUOTE_OR_LARGE_INTEGER, (token) => {
+		if (token === '"') isInString = !isInString;
+		return isInString || token === '"' ? token : String(BigInt(Number(token)));
+	});
+}
+
 /** The replacer for `JSON.stringify`, which has already called `toJSON`. `this` still has the original value. */
 export function inJson(this: Readonly<Record<string, unknown>>, key: string, written: unknown): unknown {
 	const value = valueToWrite(this[key], written);

@@ -13,6 +13,7 @@ import {
 	typeNameOf,
 	valueToWrite,
 	warnOfBlob,
+	withExactIntegers,
 } from "../json/write-json.js";
 
 type Members = Readonly<Record<string, unknown>>;
@@ -60,7 +61,7 @@ export function writeExact(value: unknown, find?: FindMemory): ExactValue {
 		file,
 	}));
 	return {
-		value: { json: json.slice(1, -1), buffers },
+		value: { json: withExactIntegers(json.slice(1, -1)), buffers },
 		memories: used.size === 0 ? "" : JSON.stringify(memories),
 		used,
 	};
