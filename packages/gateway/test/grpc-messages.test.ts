@@ -110,3 +110,27 @@ it("a rest parameter whose field is a Value may be omitted, and is otherwise a l
 		[["ab", null], {}],
 	]);
 });
+
+it.each([
+	["number", null, "result"],
+	["string", undefined, "result"],
+	["Array<string>", null, "result"],
+	["Array<{ price: number }>", [{ price: null }], "price"],
+	["number | null", null, undefined],
+	["{ price?: number; other: string | number | null }", { other: null }, undefined],
+	["unknown", null, undefined],
+])(
+	"a result of the type %s that is %j is sent, with one warning if it lacks a field: %s",
+	async (type, value, name) => {
+		using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+		const result = fakeFunction(["x"], `[${type}]`).parameters.items[0]!.type;
+		const fn = { ...fakeFunction([], "[]", async () => value), id: `app/${type}`, result };
+		const unary = vi.fn();
+		addService({ unary } as never, functionServices([fn])[0]!, () => true);
+		const bytes = new Uint8Array();
+		const caller = { client: { functions: { find: () => fn } }, cancelled: new AbortController().signal, context: {} };
+		for (const _ of [1, 2]) await unary.mock.calls[0]![1](bytes, { ...caller, bytes });
+		const expected = name === undefined ? [] : [expect.stringContaining(`${fn.id} has no value for the field ${name}`)];
+		expect(warn.mock.calls.map(([message]) => message)).toEqual(expected);
+	},
+);

@@ -1,7 +1,7 @@
 /**
  * Exposes the functions over gRPC: through the generic service, which takes their ids, and as one method per function.
  */
-import { SkeinError } from "@skein/kernel";
+import { SkeinError, warnOnce } from "@skein/kernel";
 import { jsonSchema } from "@skein/macros/types";
 import type { Runtime } from "@skein/runtime";
 import type { Shared } from "@skein/runtime/seam";
@@ -14,7 +14,7 @@ import { callFunction, expectKind, type FunctionCall, type RawArguments, streamF
 import { type FunctionService, isStream } from "./function-services.js";
 import { BYTES, type Caller, decode, type GrpcCalls } from "./grpc-calls.js";
 import { HeldValues } from "./held-values.js";
-import { type DecodeContext, readFields, writeFields } from "./message-codec.js";
+import { type DecodeContext, type OnMissing, readFields, writeFields } from "./message-codec.js";
 import type { MessageType } from "./message-type.js";
 
 export const GENERIC_SERVICE = "skein.gateway.v1.GatewayService";
@@ -99,6 +99,7 @@ export function addService(
 	for (const { name: method, fn, request, response } of methods) {
 		const path = `/${name}/${method}`;
 		const asZero = zeroWithWarning(path);
+		const onMissing = warningOfMissing(fn.id);
 		const callOf = async (caller: Caller): Promise<FunctionCall> => {
 			const allowed = await caller.client.functions.find(fn.id);
 			const absent = isStrict(caller) ? () => undefined : asZero;
@@ -106,7 +107,7 @@ export function addService(
 			const { list, length, buffers } = decode(read, caller.bytes);
 			return { fn: allowed, args: allowed.read(list, length, buffers) };
 		};
-		const write = (result: unknown): Uint8Array => writeFields(response, { result }).finish();
+		const write = (result: unknown): Uint8Array => writeFields(response, { result }, onMissing).finish();
 		if (isStream(fn))
 			calls.stream([path, BYTES, BYTES], async function* (_, caller) {
 				for await (const { value, isEnd } of streamFunction(await callOf(caller), caller))
@@ -130,6 +131,13 @@ function zeroWithWarning(path: string): DecodeContext["absent"] {
 		return 0;
 	};
 }
+
+const warningOfMissing =
+	(id: string): OnMissing =>
+	({ name }) => {
+		const message = `a result of ${id} has no value for the field ${name}, although its type requires one, so gRPC clients read a default such as 0; correct the function's return type`;
+		warnOnce(message, "SKEIN_CONTRACT_VIOLATION", `missing field of ${id}`);
+	};
 
 function argumentsOf(
 	{ parameters }: ExposedFunction,

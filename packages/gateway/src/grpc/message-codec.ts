@@ -103,24 +103,41 @@ function addBuffer(content: Uint8Array, type: keyof typeof bufferTypes, buffers:
 	return { "@buffer": buffers.length - 1, type };
 }
 
-export function writeFields({ fields }: MessageType, values: Members, writer = new BinaryWriter()): BinaryWriter {
+/** Called for a field that is omitted because it is `null` or `undefined`, although its type allows neither. */
+export type OnMissing = (field: MessageField) => void;
+
+export function writeFields(
+	{ fields }: MessageType,
+	values: Members,
+	onMissing?: OnMissing,
+	writer = new BinaryWriter(),
+): BinaryWriter {
 	for (const field of fields) {
 		const value = values[field.member];
-		if (value === undefined || value === null) continue;
+		if (value === undefined || value === null) {
+			if (!field.allowsNull && !field.allowsUndefined) onMissing?.(field);
+			continue;
+		}
 		checkResult(field, value);
 		if (field.view !== undefined) writer.tag(field.number, 2).bytes(bytesOf(value, field.view));
-		else if (!field.isList) writeOne(field, value, writer);
-		else for (const item of value as Iterable<unknown>) writeOne(field, item, writer);
+		else if (!field.isList) writeOne(field, value, onMissing, writer);
+		else for (const item of value as Iterable<unknown>) writeOne(field, item, onMissing, writer);
 	}
 	return writer;
 }
 
-function writeOne({ type, number }: MessageField, value: unknown, writer: BinaryWriter): void {
+function writeOne(
+	{ type, number }: MessageField,
+	value: unknown,
+	onMissing: OnMissing | undefined,
+	writer: BinaryWriter,
+): void {
 	if (type === "double") writer.tag(number, 1).double(value as number);
 	else if (type === "bool") writer.tag(number, 0).bool(value as boolean);
 	else if (type === "string") writer.tag(number, 2).string(value instanceof Date ? value.toISOString() : String(value));
 	else if (type === "bytes") writer.tag(number, 2).bytes(rawBytes(value));
-	else if (typeof type !== "string") writeFields(type, value as Members, writer.tag(number, 2).fork()).join();
+	else if (typeof type !== "string")
+		writeFields(type, value as Members, onMissing, writer.tag(number, 2).fork()).join();
 	else Value.encode(Value.wrap(JSON.parse(writeJson(value, false))), writer.tag(number, 2).fork()).join();
 }
 
