@@ -1,4 +1,5 @@
 // Tests the nodes that represent processes in other languages. The test plays those processes.
+import { nextTurn } from "@skein/kernel";
 import { realmFunctions } from "@skein/registry";
 import { Runtime } from "@skein/runtime";
 import { resolveConfig } from "@skein/runtime/config";
@@ -23,6 +24,7 @@ async function startGateway() {
 	const calls = { duplex: (_: unknown, given: typeof open) => (open = given) } as unknown as GrpcCalls;
 	const serving = serveFunctions(calls, "", { config, runtime, settings: { maxBody: 1 }, findMemory: () => undefined });
 	onTestFinished(() => serving.close(0).then(() => runtime.shutdown()));
+	const handlers: ReturnType<typeof open>[] = [];
 	/** Resolves when the gateway has accepted the process. */
 	function connect(respond: Respond, id = "served/work"): Promise<void> {
 		const send = (message: unknown): void => {
@@ -31,10 +33,12 @@ async function startGateway() {
 			if (response !== undefined) void handler.receive({ ...EMPTY, ...response, call });
 		};
 		const handler = open({ send, end() {} }, { mayServe: () => true } as never, "");
+		handlers.push(handler);
 		const process = JSON.stringify({ functions: [id], calls: 1, node: {} });
 		return handler.receive({ ...EMPTY, process });
 	}
-	return { placer: runtime.place().withTolerations([PYTHON_TAINT]).withResources(ONE_CALL), serving, connect };
+	const placer = runtime.place().withTolerations([PYTHON_TAINT]).withResources(ONE_CALL);
+	return { placer, serving, connect, handlers };
 }
 
 it("a stream that was called for a single value is aborted in its process", async () => {
@@ -63,6 +67,23 @@ it.each([
 	const call = isStream ? placer.spawnStream(work<() => AsyncIterable<unknown>>()).next() : placer.spawnFn(work());
 	await expect(call).rejects.toMatchObject({ [expected === name ? "name" : "code"]: expected });
 });
+
+it.each([false, true])(
+	"a call is lost at once if its process dies during the grace period (stream: %s)",
+	async (isStream) => {
+		const { placer, serving, connect, handlers } = await startGateway();
+		let closing: Promise<void> | undefined;
+		await connect(({ function: id }) => {
+			if (id === "") return undefined;
+			closing = serving.close("1h");
+			nextTurn(() => void handlers[0]!.close());
+			return isStream ? { isItem: true } : undefined;
+		});
+		const call = isStream ? placer.spawnStream(work<() => AsyncIterable<unknown>>()).next() : placer.spawnFn(work());
+		await expect(call).rejects.toMatchObject({ code: "SKEIN_TASK_LOST" });
+		await closing;
+	},
+);
 
 it("a process that connects while the gateway closes is refused, and may try again", async () => {
 	const { serving, connect } = await startGateway();

@@ -35,7 +35,7 @@ export { type AddressFinder, LateAddress, type Receiver, type ThreadOfNode } fro
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
 export { warnOfTellsAtExit } from "./call/program-tells.js";
 export { noteDefinition } from "./config/extensions.js";
-export { awaitInGrace } from "./engine/drain-within.js";
+export { awaitInGrace, endGraceOn } from "./engine/drain-within.js";
 export { fetchInside } from "./kept/fetch-inside.js";
 export type { Shared } from "./kept/object-store.js";
 export {

@@ -2,6 +2,7 @@
 import { type Duration, SkeinError } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
 import { type GatewaySettings, type ResolvedConfig, resolveConfig } from "@skein/runtime/config";
+import { endGraceOn } from "@skein/runtime/seam";
 import type { Client } from "../clients.js";
 import {
 	ServeFunctionsRequest as Request,
@@ -48,6 +49,10 @@ export function serveFunctions(calls: GrpcCalls, path: string, options: ServingO
 	const open = ({ send, end }: ResponseStream<Response>, client: Client): DuplexHandler<ServeFunctionsRequest> => {
 		const process = new ServedProcess(send);
 		let node: Promise<Runtime> | undefined;
+		let onDisconnect = (): void => undefined;
+		const disconnected = new Promise<void>((resolve) => {
+			onDisconnect = resolve;
+		});
 		return {
 			async receive(message) {
 				if (node !== undefined) return process.receive(message);
@@ -55,11 +60,14 @@ export function serveFunctions(calls: GrpcCalls, path: string, options: ServingO
 				if (isClosing) throw new SkeinError("SKEIN_RUNTIME_CLOSED", "the gateway is shutting down");
 				node = startNode(message.process, process, client, options);
 				nodes.set(node, { process, end });
-				process.welcome((await node).nodes()[0]!.name, maxResponseBytes(options.settings));
+				const started = await node;
+				endGraceOn(started, disconnected);
+				process.welcome(started.nodes()[0]!.name, maxResponseBytes(options.settings));
 			},
 			async close() {
 				if (node === undefined) return;
 				nodes.delete(node);
+				onDisconnect();
 				await node.then((runtime) => runtime.shutdown()).catch(() => undefined);
 			},
 		};

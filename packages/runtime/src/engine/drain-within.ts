@@ -37,6 +37,13 @@ export function awaitInGrace(runtime: Owner, work: Promise<unknown>): void {
 	awaited.set(runtime, Promise.allSettled([awaited.get(runtime), work]));
 }
 
+const graceEnds = new WeakMap<Owner, Promise<void>>();
+
+/** Makes the grace period of a runtime end when `end` resolves, because its tasks can then no longer finish. Their calls are lost. */
+export function endGraceOn(runtime: Owner, end: Promise<void>): void {
+	graceEnds.set(runtime, end);
+}
+
 /** Resolves with false if data was lost. */
 export async function closeEngine(engine: Engine, grace: number, owner: Owner, tells: ProgramTells): Promise<boolean> {
 	const { clock } = owner;
@@ -81,12 +88,14 @@ async function drainWithin(
 		await waitAtMost(clock, CLEAN_UP, engine.cleanUp());
 		return false;
 	}
-	if (await waitAtMost(clock, Math.max(0, start + BEFORE_SIGNALS * grace - clock.now()), drained)) return true;
+	const outcome = Promise.race([drained, graceEnds.get(owner)?.then(() => false) ?? drained]);
+	const isOver = outcome.then(() => true);
+	if (await waitAtMost(clock, Math.max(0, start + BEFORE_SIGNALS * grace - clock.now()), isOver)) return outcome;
 	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
 	const details = { hasStopped: true };
 	const error = new SkeinError("SKEIN_TASK_EVICTED", message, { details });
 	engine.hurry(error);
-	if (await waitAtMost(clock, (1 - BEFORE_SIGNALS) * grace, drained)) return true;
+	if (await waitAtMost(clock, (1 - BEFORE_SIGNALS) * grace, isOver)) return outcome;
 	// The remaining calls already hold this error, and their tasks have not stopped at the signal.
 	details.hasStopped = false;
 	const late = engine.node.calls();
