@@ -33,6 +33,8 @@ it.each([
 	["{ [key: string]: unknown }", { day: new Date(0), ratio: Number.NaN, id: 1n, counts: new Map([["a", 1]]) }],
 	["Array<string | Date>", [new Date(0), "later"]],
 	["Array<string | bigint>", [1n]],
+	["Array<number | null>", [Number.NaN, null, Number.NEGATIVE_INFINITY]],
+	["Array<number>", [Number.NaN]],
 ])("a value that has the type %s reaches the function unchanged (V2)", async (type, value) => {
 	const held = new HeldValues({ run: (work) => work() }, 10);
 	const caller = { client: { name: "" }, cancelled: new AbortController().signal } as Caller;
@@ -40,4 +42,14 @@ it.each([
 	const ids = [await held.hold(caller, async () => shared as never)];
 	const [argument] = await held.read(fakeFunction(["x"], `[${type}]`), { list: [null], length: 6, ids }, caller);
 	expect(argument).toBe(shared);
+});
+
+it("a value that needs a conversion keeps its NaN (V2)", async () => {
+	const held = new HeldValues({ run: (work) => work() }, 10);
+	const caller = { client: { name: "" }, cancelled: new AbortController().signal } as Caller;
+	const ids = [
+		await held.hold(caller, async () => ({ value: async () => ({ note: null, ratio: Number.NaN }) }) as never),
+	];
+	const fn = fakeFunction(["x"], "[{ note?: string; ratio: number | null }]");
+	expect(await held.read(fn, { list: [null], length: 6, ids }, caller)).toStrictEqual([{ ratio: Number.NaN }]);
 });

@@ -150,8 +150,13 @@ async function argumentOf(
 	const json = writeJson(value, false, buffers);
 	const reader = compileReader(type);
 	// Reading its JSON would turn a date into a string wherever the type allows both, as `unknown` does.
-	const unconverted = reader(value, new ReadState(json.length, [], { mayConvert: false, isDecoded: true }));
+	const options = { isDecoded: true, allowsNonFinite: true };
+	const unconverted = reader(value, new ReadState(json.length, [], { ...options, mayConvert: false }));
 	if (!isDeepStrictEqual(unconverted, value)) {
+		// It would also turn NaN into null.
+		const direct = new ReadState(json.length, [], options);
+		const converted = reader(value, direct);
+		if (converted !== MISMATCH && direct.hasNonFinite) return converted;
 		const state = new ReadState(json.length, buffers);
 		state.path.push(at);
 		const read = reader(parseJson(json), state);

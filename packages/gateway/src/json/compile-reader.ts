@@ -39,7 +39,8 @@ export function compileReader(type: TypeModel, enclosing: Enclosing = []): Reade
 		case "null":
 			return (json, state) => (json === null ? json : state.reject(name, json));
 		case "number":
-			return (json, state) => (Number.isFinite(json) ? json : (numberIn(json) ?? state.reject(name, json)));
+			return (json, state) =>
+				Number.isFinite(json) ? json : (numberIn(json) ?? state.readNonFinite(json) ?? state.reject(name, json));
 		case "boolean":
 			return (json, state) => (typeof json === "boolean" ? json : state.reject(name, json));
 		case "string": {

@@ -28,11 +28,20 @@ export class ReadState {
 	readonly mayConvert: boolean;
 	/** Whether the values come from JavaScript, so that the digits of a number as written are not known. */
 	readonly isDecoded: boolean;
+	/** Whether `NaN` and the infinities count as numbers. */
+	readonly #allowsNonFinite: boolean;
+	/** Whether one of them was read. */
+	hasNonFinite = false;
 	/** How many more values may be read. This bounds backtracking over unions in recursive types. */
 	#budget: number;
 
 	/** @param length the length of the JSON string, without out-of-band buffers */
-	constructor(length: number, buffers: readonly Uint8Array[] = [], { mayConvert = true, isDecoded = false } = {}) {
+	constructor(
+		length: number,
+		buffers: readonly Uint8Array[] = [],
+		{ mayConvert = true, isDecoded = false, allowsNonFinite = false } = {},
+	) {
+		this.#allowsNonFinite = allowsNonFinite;
 		this.isDecoded = isDecoded;
 		this.mayConvert = mayConvert;
 		this.buffers = buffers;
@@ -43,6 +52,13 @@ export class ReadState {
 	takeStep(): boolean {
 		this.#budget -= 1;
 		return this.#budget > 0 && this.path.length <= MAX_DEPTH;
+	}
+
+	/** For a value that is not a finite number. Returns undefined unless it is a number that is allowed all the same. */
+	readNonFinite(value: unknown): number | undefined {
+		if (!this.#allowsNonFinite || typeof value !== "number") return undefined;
+		this.hasNonFinite = true;
+		return value;
 	}
 
 	reject(expected: string, value: unknown, isOtherVariant = false): typeof MISMATCH {
