@@ -27,6 +27,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}, stat?: Moun
 	const recovery = newRecovery();
 	let reply = Buffer.alloc(0);
 	const kernel = { isWaiting: true };
+	const errors: number[] = [];
 	const mounted = new MountedDirectory({
 		tree: {
 			list,
@@ -39,6 +40,8 @@ function mountWith(list?: MountedTree["list"], writing: object = {}, stat?: Moun
 		isOwn: () => false,
 		write(parts) {
 			reply = Buffer.concat(parts.slice(1));
+			const errno = -Buffer.from(parts[0]!).readInt32LE(4);
+			if (errno > 0) errors.push(errno);
 			return kernel.isWaiting;
 		},
 		log: ({ message }) => lines.push(message),
@@ -58,7 +61,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}, stat?: Moun
 	};
 	const saved = () =>
 		lines.flatMap((line) => /saved as (\S+)/.exec(line)?.[1] ?? []).map((path) => readFileSync(path, "utf8"));
-	return { ask, write, saved, mounted, kernel, clock, lines, folder, recovery, newRecovery };
+	return { ask, write, saved, mounted, kernel, clock, lines, errors, folder, recovery, newRecovery };
 }
 
 const numbers = (...values: number[]): Buffer => Buffer.from(BigUint64Array.from(values, BigInt).buffer);
@@ -308,4 +311,13 @@ it.each([
 	expect(await found).not.toHaveLength(0);
 	await ask(Op.flush, await write("file", numberAt(await found, 0)));
 	expect(stored).toEqual(["new/sub/file"]);
+});
+
+it("a rename succeeds although the source does not respond after it", async () => {
+	const stat = vi.fn<MountedTree["stat"]>(async () => FILE);
+	const rename = async () => void stat.mockRejectedValue(fileError("ETIMEDOUT", "no response"));
+	const { ask, lines, errors } = mountWith(undefined, { rename }, stat);
+	await ask(Op.lookup, withText("old"));
+	await ask(Op.rename, withText("old\0new", 1));
+	expect([stat.mock.lastCall?.[0], errors, lines]).toEqual(["new", [], []]);
 });

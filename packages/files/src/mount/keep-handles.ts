@@ -30,7 +30,8 @@ export async function keepHandles(
 	});
 	await change();
 	await forEachConcurrently(files, CONCURRENCY, async (inode) => {
-		const [previous, state] = [before.get(inode), await findState(tree, inode.path)];
+		// The change has succeeded, even if the source does not respond now. The handles then keep their version.
+		const [previous, state] = [before.get(inode), await tree.stat(inode.path).catch(() => undefined)];
 		// The kernel has cached the size, and would append there. Without the new version, it must look the file up again.
 		if (state !== undefined && previous?.size === state.size)
 			followVersion(mount, inode, { previousVersion: previous.version, state });
