@@ -51,7 +51,7 @@ export interface MountOptions extends DirectoryOptions {
 export interface Mount extends AsyncDisposable {
 	/** The path of the mount point. */
 	readonly folder: string;
-	/** Resolves when the file system has been unmounted, by anyone. */
+	/** Resolves when the file system has been unmounted, by anyone. Rejects if the thread that serves it has failed. */
 	readonly ended: Promise<void>;
 	/** Returns the mount's counters, and whether its source responds. */
 	metrics(): MountMetrics;
@@ -109,7 +109,7 @@ export async function mount(
 const dropMessage = (): void => undefined;
 
 /** Once a worker thread's output is piped to it, a full or closed standard error would end the process. */
-function logSafely(line: string): void {
+export function logSafely(line: string): void {
 	process.stderr.off("error", dropMessage).on("error", dropMessage);
 	console.error(line);
 }
@@ -155,8 +155,7 @@ async function serve(
 	});
 	openMounts.add(monitor);
 	const ignoreExit = onProcessEvent("exit", closeSync);
-	await kernel.ready;
-	const ended = kernel.ended.then(async () => {
+	const ended = kernel.ended.finally(async () => {
 		const alive = new KeepAlive();
 		alive.hold();
 		if ((await mounted.close().finally(() => alive.close())) > 0) options.onUnstored?.();
@@ -166,6 +165,8 @@ async function serve(
 		openMounts.delete(monitor);
 		await tree.close();
 	});
+	// The reader thread may fail to start, for example without a free file descriptor.
+	await Promise.race([kernel.ready, ended]);
 	const end = (): Promise<void> => kernel.close().then(() => ended);
 	return { folder, ended, metrics: () => monitor.metrics(), close: end, [Symbol.asyncDispose]: end };
 }

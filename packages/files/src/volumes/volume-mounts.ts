@@ -2,7 +2,7 @@
 import { mkdir, rmdir } from "node:fs/promises";
 import { parseFileAddress } from "../file-address.js";
 import { errnoOf, fileError } from "../file-error.js";
-import { type Mount, type MountOptions, mount } from "../mount/mount.js";
+import { logSafely, type Mount, type MountOptions, mount } from "../mount/mount.js";
 import { prepareMountPoint } from "../mount/mount-device.js";
 import { sourceOptions } from "../open-source.js";
 
@@ -55,7 +55,9 @@ export class VolumeMounts {
 			await mkdir(directory, { recursive: true });
 			const view = await mount(address, directory, { ...this.#options, ...options, isForOthers: true });
 			this.#mounts.set(directory, { view, fingerprint });
-			void view.ended.then(() => this.#mounts.get(directory)?.view === view && this.#mounts.delete(directory));
+			void view.ended
+				.catch(({ message }: Error) => logSafely(`${directory}: the mount has failed: ${message}`))
+				.then(() => this.#mounts.get(directory)?.view === view && this.#mounts.delete(directory));
 		});
 	}
 
