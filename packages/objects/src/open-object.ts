@@ -2,7 +2,7 @@
  * What a node does for its own threads and its own program: it keeps their objects, gives them the objects that they
  * read, and has the result of a task until the caller takes it over.
  */
-import { untilAborted } from "@skein/kernel";
+import { SkeinError, untilAborted } from "@skein/kernel";
 import { type CurrentTask, currentService, currentTask, distributed } from "@skein/runtime/seam";
 import type { ObjectKeeper } from "./lend-object.js";
 import type { LocalObject, OpenedObject } from "./local-object.js";
@@ -35,9 +35,7 @@ export const fillObject = distributed(
 	{ id: "skein/objects/fill", ...origin },
 	async (id: string, place: SharedArrayBuffer | MemoryFile): Promise<void> => {
 		const { objects } = currentService<ObjectKeeper>();
-		const given = openPlace(place);
-		if (given === undefined) throw objectGone({ id, node: currentTask().node });
-		const bytes = await reserveFor(given, objects.rooms.take(place.byteLength));
+		const bytes = await reserveFor(openGiven(place), objects.rooms.take(place.byteLength));
 		const object = objects.find(id);
 		if (object === undefined) bytes.release();
 		else object.hold(Promise.resolve(bytes));
@@ -90,9 +88,7 @@ export const offerObject = distributed(
 		const task = currentTask();
 		const { objects } = currentService<ObjectKeeper>();
 		// The thread has the file open until this task has reported.
-		const given = openPlace(memory);
-		if (given === undefined) throw objectGone({ id, node: task.node });
-		const bytes = await reserveFor(given, objects.rooms.waitFor(memory.byteLength, task.signal));
+		const bytes = await reserveFor(openGiven(memory), objects.rooms.waitFor(memory.byteLength, task.signal));
 		const isTaken = new Promise<true>((resolve) => {
 			objects.offers.set(id, () => {
 				resolve(true);
@@ -129,6 +125,14 @@ function takeOffer(task: CurrentTask, own: OwnObject): LocalObject {
 	object.hold(Promise.resolve(bytes));
 	task.report(bytes.byteLength);
 	return object;
+}
+
+/** The thread that waits for this call has the file open, so it cannot be gone. @throws SKEIN_OBJECT_FULL */
+function openGiven(place: SharedArrayBuffer | MemoryFile): SharedArrayBuffer | OpenMemoryFile {
+	const given = openPlace(place);
+	if (given !== undefined) return given;
+	const message = `node ${currentTask().node} cannot open the memory of a shared object of ${place.byteLength} bytes, probably because its process has too many open files; free objects, close files, or raise the limit (ulimit -n)`;
+	throw new SkeinError("SKEIN_OBJECT_FULL", message, { details: { size: place.byteLength } });
 }
 
 /** A file that gets no space is closed at once. */

@@ -136,3 +136,13 @@ it("a kept result is read although no file descriptor is free, and each read has
 		holder.abort();
 	}
 });
+
+it("a node without a free file descriptor refuses a shared value and a kept result, and says why", async () => {
+	const node = await startNode({ memory: 5, disk: 0 });
+	const { place, done } = storeBytes(encodeToPack(new Uint8Array(2 * MIB), "result"));
+	using _ = vi.spyOn(OpenMemoryFile, "open").mockReturnValue(undefined);
+	const full = { code: "SKEIN_OBJECT_FULL", message: expect.stringContaining("too many open files") };
+	await expect(shareOn(node, 1, 2 * MIB)).rejects.toMatchObject(full);
+	await expect(node.spawnFn(offerObject, randomUUID(), place)).rejects.toMatchObject(full);
+	done();
+});
