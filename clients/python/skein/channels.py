@@ -15,13 +15,16 @@ import re
 import socket
 import struct
 import tempfile
+import warnings
 from typing import Any, Iterator, Optional
 
 import numpy
 
 from .errors import SkeinError
 
-_END, _CLOSE = 0xFFFFFFFF, 0xFFFFFFFE
+_END, _CLOSE, _CONFIRM = 0xFFFFFFFF, 0xFFFFFFFE, 0xFFFFFFFB
+#: What the host tells a writer.
+_REFUSED, _CONFIRMED = b"\2", b"\3"
 _TRACE_BYTES = 56
 
 
@@ -71,10 +74,12 @@ class Channel:
     def _leave(self, mark: int) -> None:
         reading, self._reading = self._reading, None
         writing, self._writing = self._writing, None
-        if writing is not None:
-            writing.end(mark)
-        if reading is not None:
-            reading.socket.close()
+        try:
+            if writing is not None:
+                writing.end(mark)
+        finally:
+            if reading is not None:
+                reading.socket.close()
 
 
 def channel(address: str) -> Channel:
@@ -95,6 +100,8 @@ class _Connection:
         if "refused" in answer:
             raise SkeinError(f"the channel {address} refused the connection: {answer['refused']}", answer)
         self.slots: int = answer["slots"]
+        self._max_bytes: Optional[int] = answer.get("longest")
+        self._confirms = "confirm" in answer.get("offers", ())
         self._type, self._shape = _type_of(address, answer["of"])
         self._is_traced: bool = answer["of"].get("trace", False)
         self.trace: Optional[str] = None
@@ -116,14 +123,24 @@ class _Connection:
         content = bytes(values) if self._type is None else self._array(values).tobytes()
         if self._is_traced:
             content += (trace or "").encode("latin1")[: _TRACE_BYTES - 1].ljust(_TRACE_BYTES, b"\0")
+        # The host would drop this message and the connection.
+        if self._max_bytes is not None and len(content) > self._max_bytes:
+            raise ValueError(f"the message is {len(content) - self._max_bytes} bytes too long for the channel {self.address}")
         self.socket.sendall(struct.pack("<I", len(content)) + content)
 
     def end(self, mark: int) -> None:
-        """Returns when the other program has everything."""
-        with self.socket:
-            self.socket.sendall(struct.pack("<I", mark))
-            while self._file.read(1):
-                pass
+        """Returns when the other program has everything. Warns if it has not confirmed that."""
+        is_whole = not self._confirms
+        with self.socket, self._file:
+            self.socket.sendall(struct.pack("<II", _CONFIRM, mark) if self._confirms else struct.pack("<I", mark))
+            while byte := self._file.read(1):
+                if byte == _REFUSED:
+                    message = f"another thread or process already writes to the channel {self.address}, which was opened for one producer"
+                    raise SkeinError(message, {"code": "SKEIN_CHANNEL_OCCUPIED", "retryable": True})
+                is_whole = is_whole or byte == _CONFIRMED
+        if not is_whole:
+            message = f"messages to the channel {self.address} may be lost: it was closed, or the process that hosts it is gone"
+            warnings.warn(message, RuntimeWarning)
 
     def _array(self, values: Any) -> "numpy.ndarray":
         array = numpy.asarray(values, self._type)

@@ -2,13 +2,16 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { bytes, type Channel, type ChannelOptions, channel, matrix, struct, vector } from "@skein/channels";
 import { type CallTracer, callTracing } from "@skein/kernel";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { trafficOf } from "../src/channel-service.js";
+import { sendHandshake } from "../src/socket/handshake.js";
 import type { SocketChannel } from "../src/socket-channel.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-c-"));
@@ -259,4 +262,43 @@ it("a program in Python reads messages as numpy arrays, and sends them", async (
 	const frame = (await trades[Symbol.asyncIterator]().next()).value!;
 	expect([trades.of.copy(frame.data), frame.trace]).toEqual([{ id: 7, price: 2.5 }, TRACE]);
 	expect(await once(reader, "exit")).toEqual([0, null]);
+});
+
+/** Sends a message to each channel, and prints the outcome. */
+const WRITER = `
+import sys, warnings
+from skein.channels import channel
+warnings.simplefilter("error")
+for address in sys.argv[1:]:
+    try:
+        with channel(address) as texts:
+            texts.send(b"12345")
+        print("sent")
+    except Exception as error:
+        print(getattr(error, "code", type(error).__name__))
+`;
+
+it("a program in Python learns that its message has not arrived", async (context) => {
+	if (!existsSync("/usr/lib/python3/dist-packages/grpc")) context.skip("missing python3-grpcio");
+	const short = channel(`ipc://${join(folder, "short")}`, { of: bytes(4) });
+	const taken = channel("tcp://127.0.0.1:0", { of: bytes(5), producers: "one" });
+	await Promise.all([short.send(Uint8Array.of(1)), taken.send(Uint8Array.of(1))]);
+	onTestFinished(() => void [short, taken].map((one) => one.close()));
+	// A host that exits before it has read the message.
+	const dying = createServer((socket) => {
+		sendHandshake(socket, { slots: 1, offers: ["confirm"], of: bytes(5).description });
+		let received = Buffer.alloc(0);
+		socket.on("data", (chunk: Buffer) => {
+			received = Buffer.concat([received, chunk]);
+			if (received.readInt32LE(received.length - 4) === -1) socket.end();
+		});
+	});
+	await once(dying.listen(join(folder, "dying")), "listening");
+	onTestFinished(() => void dying.close());
+	const writer = spawn("/usr/bin/python3", ["-uc", WRITER, short.address, `ipc://${dying.address()}`, taken.address], {
+		stdio: ["ignore", "pipe", "inherit"],
+		env: { ...process.env, PYTHONPATH: join(CLIENTS, "python") },
+	});
+	started.push(writer);
+	expect(await text(writer.stdout)).toBe("ValueError\nRuntimeWarning\nSKEIN_CHANNEL_OCCUPIED\n");
 });
