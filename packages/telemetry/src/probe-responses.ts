@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { warnOnce } from "@skein/kernel";
 import { listenHttp, pageHeaders, parseHttpAddress } from "@skein/kernel/http";
 import type { HealthServer, ObservedRuntime } from "@skein/runtime";
 import { LoopDelay } from "./loop-delay.js";
@@ -34,10 +35,16 @@ export class ProbeResponses {
 	/** Undefined for any other path. */
 	async respond(path: string): Promise<ControlResponse | undefined> {
 		if (path === "/health") return [200, "ok"];
-		if (path === "/ready") return this.#readiness();
-		if (path !== "/metrics") return undefined;
-		await this.#runtime.serviceChecks?.measure();
-		return [200, writeMetrics(this.#runtime) + writeCallMetrics(this.#runtime, this.#delay), METRICS];
+		try {
+			if (path === "/ready") return this.#readiness();
+			if (path !== "/metrics") return undefined;
+			await this.#runtime.serviceChecks?.measure();
+			return [200, writeMetrics(this.#runtime) + writeCallMetrics(this.#runtime, this.#delay), METRICS];
+		} catch (error) {
+			// A service of the program has thrown. These paths need no authentication, so only the log has the error.
+			warnOnce(`${path} failed: ${error}`, undefined, path);
+			return [503, "The node cannot report its state; see its log."];
+		}
 	}
 
 	close(): void {

@@ -51,3 +51,16 @@ it("says that the health address is in use", async () => {
 	const taken = createRuntime({ health: new URL(runtime.health).host, pool: { threads: 0 } });
 	await expect(taken).rejects.toMatchObject({ code: "SKEIN_TRANSPORT_IN_USE" });
 });
+
+it("a service whose metrics or check throw fails the request, and does not end the process", async () => {
+	const fail = (): never => {
+		throw new Error("a secret");
+	};
+	using _ = vi.spyOn(runtime, "metrics").mockImplementation(fail);
+	using __ = vi
+		.spyOn(runtime, "serviceChecks", "get")
+		.mockReturnValue({ problems: fail, measure: async () => undefined });
+	using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+	for (const path of ["/metrics", "/ready"]) expect(await ask(path)).toMatch(/^503 (?!.*secret)/);
+	expect(warn.mock.calls.map(([message]) => message)).toEqual(Array(2).fill(expect.stringContaining("a secret")));
+});
