@@ -127,7 +127,7 @@ it("a kept result is read although no file descriptor is free, and each read has
 		if (attempts.mock.calls.length > 10) throw new Error("the read retries endlessly");
 		return undefined;
 	});
-	const read = async () => (await node.run(() => readObject({ id, node: node.name, of }))) as Uint8Array;
+	const read = async () => (await node.run(() => readObject({ id, node: node.nodes()[0]!.name, of }))) as Uint8Array;
 	try {
 		(await read()).fill(1);
 		const bytes = await read();
