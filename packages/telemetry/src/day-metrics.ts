@@ -46,7 +46,8 @@ export class DayMetrics {
 	/** @param file undefined if nothing is to be stored */
 	constructor(file: string | undefined, now: number) {
 		const [head, ...lines] = file !== undefined && existsSync(file) ? readFileSync(file, "utf8").split("\n") : [HEAD];
-		if (head !== HEAD) return;
+		// A crash of the machine can leave the file empty.
+		if (head !== HEAD && head !== "") return;
 		this.#file = file;
 		this.#rows = lines.flatMap(readRow).filter(({ at }) => at > now - STEPS * STEP);
 	}

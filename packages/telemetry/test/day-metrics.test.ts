@@ -63,3 +63,11 @@ it("a file of version 1 is read, and one of a later version stays as it is", () 
 	expect(readFileSync(path, "utf8")).toBe(later);
 	expect(existsSync(`${path}.new`)).toBe(false);
 });
+
+it("an empty file is written again", () => {
+	const path = file();
+	new DayMetrics(path, 0).add([], node, 0);
+	writeFileSync(path, "");
+	new DayMetrics(path, 10).add([], node, 10);
+	expect(new DayMetrics(path, 20).ofNode()).toEqual([{ at: 10, node }]);
+});
