@@ -4,7 +4,7 @@
  * V1  a service is started once, before its first call is handled. Services that were given to the node itself start with the node.
  * V2  `close` is called for the services that were started.
  */
-import { type Pool, SkeinError } from "@skein/kernel";
+import { errorMessage, type Pool, SkeinError, warnOnce } from "@skein/kernel";
 import { createLatePool } from "@skein/pool";
 import { findFunctionById, type RegisteredFunction, registerElsewhere, routeToService } from "@skein/registry";
 import type { AnyService, ServiceOf } from "./node-service.js";
@@ -88,7 +88,7 @@ export class ServiceRegistry {
 
 	/** The metrics of the started services, by their names. */
 	metrics(): Readonly<Record<string, Readonly<Record<string, number>>>> {
-		const counts = [...this.#entries].map(([name, { running }]) => [name, running?.metrics?.()] as const);
+		const counts = [...this.#entries].map(([name, { running }]) => [name, running && metricsOf(running)] as const);
 		return Object.fromEntries(counts.flatMap(([name, numbers]) => (numbers === undefined ? [] : [[name, numbers]])));
 	}
 
@@ -162,6 +162,16 @@ export class ServiceRegistry {
 	async #started(): Promise<Service[]> {
 		const all = await Promise.allSettled([...this.#entries.values()].map(({ started }) => started));
 		return all.flatMap((one) => (one.status === "fulfilled" && one.value !== undefined ? [one.value] : []));
+	}
+}
+
+/** Timers and the node's shutdown read the metrics, so an error must not reach them. */
+function metricsOf(service: Service): Readonly<Record<string, number>> | undefined {
+	try {
+		return service.metrics?.();
+	} catch (error) {
+		warnOnce(`the metrics of the service ${service.name} are left out: ${errorMessage(error)}`);
+		return undefined;
 	}
 }
 
