@@ -1,10 +1,12 @@
 /** Sends the same request to several nodes. */
 import { isSkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { callAt, type GivesValue, type Spawnable } from "@skein/runtime/seam";
+import { callAt, findCurrentTask, type GivesValue, type Spawnable } from "@skein/runtime/seam";
 
 /** A node that does not respond within this time is left out. */
-const RESPONSE_TIMEOUT = "2s";
+const RESPONSE_TIMEOUT_MS = 2_000;
+/** A node that asks for another one uses this part of its own time, so that a frozen program does not make it look silent. */
+const RELAYED_SHARE = 0.75;
 
 export interface NodeResponse<T> {
 	readonly node: string;
@@ -26,9 +28,11 @@ export async function askEach<A extends unknown[], T>(
 	query: Spawnable<A, T> & GivesValue<T>,
 	...args: A
 ): Promise<NodeResponses<Awaited<T>>> {
+	const left = findCurrentTask()?.deadline ?? Number.POSITIVE_INFINITY;
+	const timeout = Math.min(RESPONSE_TIMEOUT_MS, Math.ceil(RELAYED_SHARE * left));
 	const outcomes = await Promise.all(
 		nodes.map(async ({ name: node }) => {
-			const calls = callAt({ node }, { timeout: RESPONSE_TIMEOUT }, runtime.place());
+			const calls = callAt({ node }, { timeout }, runtime.place());
 			return { node, outcome: await calls.spawnFn(query, ...(args as never)).outcome() };
 		}),
 	);

@@ -18,6 +18,8 @@ export interface TaskSnapshot extends TaskList {
 	/** The name of the runtime's node. */
 	readonly by: string;
 	readonly metrics: RuntimeMetrics;
+	/** The programs that it has asked for the caller, and that did not respond. Nodes older than 0.4 do not say. */
+	readonly silent?: readonly string[];
 }
 
 export class IntrospectionService implements NodeService {
@@ -45,7 +47,10 @@ const inspectNode = distributed(
 		};
 		if (known === undefined) return [own];
 		const unasked = others.filter(({ name }) => !known.includes(name));
-		return [own, ...(await inspectEach(runtime, unasked, filter)).snapshots];
+		const { snapshots, silent } = await inspectEach(runtime, unasked, filter);
+		// Programs come and go.
+		const connected = new Set(runtime.nodes().map(({ name }) => name));
+		return [{ ...own, silent: silent.filter((name) => connected.has(name)) }, ...snapshots];
 	},
 );
 
@@ -68,7 +73,11 @@ export async function inspectCluster(runtime: Runtime, filter: TaskFilter = {}):
 	const [self, ...others] = runtime.nodes();
 	const known = [self?.name ?? "", ...others.map(({ name }) => name)];
 	const responses = await inspectEach(runtime, others, filter, known);
-	return { ...responses, snapshots: [...new Map(responses.snapshots.map((one) => [one.key, one])).values()] };
+	const snapshots = [...new Map(responses.snapshots.map((one) => [one.key, one])).values()];
+	const relayed = snapshots
+		.flatMap(({ silent = [] }) => silent)
+		.filter((name) => !snapshots.some(({ by }) => by === name));
+	return { ...responses, snapshots, silent: [...new Set([...responses.silent, ...relayed])] };
 }
 
 /**
