@@ -4,7 +4,7 @@ import { matchContract } from "@skein/registry";
 import { expect, it } from "vitest";
 
 const contract = contractOf({ parameters: parseTypeText("[number]") as TupleModel, result: parseTypeText("string")! });
-const one = { id: "a/f", contract } as ProjectFunction;
+const one = { id: "a/f", contract, options: {} } as ProjectFunction;
 
 it("a program calls, and is called by, one that was built with the first encoding, in the generic one", () => {
 	const now = generateTypes(one, undefined);
