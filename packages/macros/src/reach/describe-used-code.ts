@@ -9,7 +9,7 @@ import { isRuntimeBuild, isTypeScript, isUserFile, nearestPackage } from "../pro
 import { chooseUnits, neededUnits } from "../slice/choose-units.js";
 import { findSetUps } from "../slice/set-up.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
-import { importSource, type SliceUnit } from "../slice/slice-unit.js";
+import { importSource, isEvaluated, type SliceUnit } from "../slice/slice-unit.js";
 import { evaluateLiteral } from "../source/literals.js";
 import { field, forEachChild, isNode, type SyntaxNode, syntaxText } from "../source/syntax-node.js";
 import { importsOf } from "./known-functions.js";
@@ -115,7 +115,7 @@ function usedNodes({ scanned, units }: ReadModule, id: string): SyntaxNode[] {
 	const state = new Set([...needed].filter(hasState).flatMap(({ names }) => [...names]));
 	const fills = ({ node }: SliceUnit): boolean => findSetUps([node], units).some(({ path }) => state.has(path[0]!));
 	for (const unit of units) {
-		if (unit.isInert || !/^(?:statement|declaration|default)$/.test(unit.kind)) continue;
+		if (unit.isInert || !isEvaluated(unit)) continue;
 		const reached = [...neededUnits(units, { isRoot: (one) => one === unit, needs: new Set() })];
 		const counts = reached.some(isWork)
 			? !reached.some(spawns) && fills(unit)

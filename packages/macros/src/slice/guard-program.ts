@@ -19,7 +19,7 @@ import { findCommandLine } from "./command-line.js";
 import { guardArguments, IN_THREAD } from "./guard-arguments.js";
 import { argumentWarnings, type Change, workWarnings } from "./left-out.js";
 import { rootTest } from "./slice-module.js";
-import { definingNames, freeNames, isInert, type SliceUnit, sliceUnits } from "./slice-unit.js";
+import { definingNames, freeNames, isEvaluated, isInert, type SliceUnit, sliceUnits } from "./slice-unit.js";
 
 /** Most modules do no such work, and are not examined further. */
 const MAY_WORK = /spawn(?:Fn|Blocking|Stream|Group|Map)|skein\/data|\.listen\s*\(/;
@@ -158,8 +158,6 @@ function programUnits({ units, needed, isRoot, works }: ProgramInput): ReadonlyS
 	}
 	return work;
 }
-
-const isEvaluated = ({ kind }: SliceUnit): boolean => /^(?:statement|declaration|default)$/.test(kind);
 
 const ALWAYS_DECLARED = /^(?:Class|TSModule|TSEnum)Declaration$/;
 

@@ -29,6 +29,9 @@ export interface SliceUnit {
 
 export const sliceUnits = (program: Program): SliceUnit[] => program.body.flatMap(unitsOf);
 
+/** False for imports, export lists and the parts that always stay. */
+export const isEvaluated = ({ kind }: SliceUnit): boolean => /^(?:statement|declaration|default)$/.test(kind);
+
 function unitsOf(statement: Statement): SliceUnit[] {
 	switch (statement.type) {
 		case "ImportDeclaration":
