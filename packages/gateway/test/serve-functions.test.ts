@@ -92,27 +92,27 @@ it("a process that connects while the gateway closes is refused, and may try aga
 	await closing;
 });
 
-it("runs a function that the gateway's main thread has declared, as its configuration may do", async () => {
-	const declared = pythonFunction<() => unknown>("served/declared", { timeout: "50s" });
+/** Starts a gateway with a process that serves this function, and records the timeouts of its calls. */
+async function serveAndRecord(served: string) {
 	const { placer, connect } = await startGateway();
 	const timeouts: number[] = [];
 	await connect(({ function: id, timeout }) => {
 		if (id === "") return undefined;
 		timeouts.push(timeout);
 		return {};
-	}, "served/declared");
+	}, served);
+	return { placer, timeouts };
+}
+
+it("runs a function that the gateway's main thread has declared, as its configuration may do", async () => {
+	const declared = pythonFunction<() => unknown>("served/declared", { timeout: "50s" });
+	const { placer, timeouts } = await serveAndRecord("served/declared");
 	expect(await placer.spawnFn(declared)).toBeNull();
 	expect(timeouts[0]).toBeGreaterThan(0);
 });
 
 it("runs a function that the gateway's main thread declares after its process has connected", async () => {
-	const { placer, connect } = await startGateway();
-	const timeouts: number[] = [];
-	await connect(({ function: id, timeout }) => {
-		if (id === "") return undefined;
-		timeouts.push(timeout);
-		return {};
-	}, "served/late");
+	const { placer, timeouts } = await serveAndRecord("served/late");
 	expect(await placer.spawnFn(pythonFunction<() => unknown>("served/late", { timeout: "50s" }))).toBeNull();
 	expect(timeouts[0]).toBeGreaterThan(0);
 });
