@@ -93,7 +93,7 @@ async function openForReading(
 	await loadSources(addresses);
 	const files = addresses.map((address) => ({
 		address,
-		source: openSource(address, sourceOptions(options, settings.cache.limit)),
+		source: openSource(address, sourceOptions(options, settings.maxDownload)),
 	}));
 	try {
 		const stored = fileIn(await storedManifest(options), addresses);

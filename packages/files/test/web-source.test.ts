@@ -1,13 +1,16 @@
 // Tests what only web servers do. All of them listen on this machine's loopback address.
 
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { brotliCompressSync, constants, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { noTimeout } from "@skein/testkit";
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openFile } from "../src/open-file.js";
 import { fileOnServer, WebSource } from "../src/source/web-source.js";
 import { startWebServer } from "./web-server.js";
@@ -60,6 +63,19 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 	it("a file that must be read as a whole is refused when it has more bytes than the limit", async () => {
 		await using server = await startWebServer(folder, { ranges: false });
 		await expect(openFile(`${server.url}data`, { limit: "600k" })).rejects.toMatchObject({ code: "SKEIN_FILES_LIMIT" });
+	});
+
+	it.each([
+		[{}, 10 * 2 ** 30],
+		[{ cache: join(folder, "cache") }, 10 * 2 ** 30],
+		[{ cache: join(folder, "cache"), limit: "20Gi" }, 20 * 2 ** 30],
+		[{ cache: join(folder, "cache"), limit: "1Mi" }, 2 ** 28],
+	])("with %o, a download is refused at once if it announces more than %i bytes", async (options, maxBytes) => {
+		const server = createServer((_, response) => response.writeHead(200, { "content-length": 2 ** 40 }).end());
+		await once(server.listen(0, "127.0.0.1"), "listening");
+		onTestFinished(() => void server.close());
+		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/data`;
+		await expect(openFile(url, { ...options, timeout: "1s" })).rejects.toThrow(`has more than ${maxBytes} bytes`);
 	});
 
 	it("after a broken connection only the rest is requested", async () => {

@@ -105,7 +105,7 @@ async function* filesAt(address: string, options: ListFilesOptions): AsyncGenera
 
 /** If the server does not support ranges, only a download reveals the size. */
 async function webFile(address: string, options: ListFilesOptions): Promise<Match> {
-	const source = openSource(address, sourceOptions(options, (await readSettings(options)).cache.limit));
+	const source = openSource(address, sourceOptions(options, (await readSettings(options)).maxDownload));
 	const stat = request(source.nameOf(""), options, (idleTimer) => source.stat("", idleTimer));
 	const { size, modified, version } = await stat.finally(() => source.close());
 	return { address, size, modified, version };

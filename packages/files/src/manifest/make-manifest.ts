@@ -19,9 +19,9 @@ const CONCURRENCY = 8;
 /** The errors are those of `openFile`. */
 export async function makeManifest(address: string, { key, ...options }: ManifestOptions = {}): Promise<string> {
 	const signer = key === undefined ? undefined : await readPrivateKey(key);
-	const { block, timeout, cache } = await readSettings(options);
+	const { block, timeout, maxDownload } = await readSettings(options);
 	await loadSources([address]);
-	const source = openSource(address, { maxBytes: cache.limit });
+	const source = openSource(address, { maxBytes: maxDownload });
 	const limit = { clock: realClock, timeout, address };
 	try {
 		const state = await withRetries(limit, (idleTimer) => source.stat("", idleTimer));

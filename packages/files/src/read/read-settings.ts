@@ -39,11 +39,14 @@ export interface ReadSettings {
 	readonly block: number;
 	/** Milliseconds. */
 	readonly timeout: number;
+	/** The size limit for a file that must be downloaded whole, in bytes. */
+	readonly maxDownload: number;
 	/** All files that are opened with these settings share it. */
 	readonly bandwidth?: Bandwidth;
 }
 
 const MEMORY_CACHE_BYTES = 256 * 1024 * 1024;
+const DISK_BYTES = 10 * 1024 ** 3;
 
 const shared = new BlockCache(MEMORY_CACHE_BYTES);
 
@@ -65,11 +68,13 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 	if (!isBlockSize(bytes))
 		throw new SkeinError("SKEIN_CONFIG_INVALID", `block: must be between 64 KiB and 16 MiB, not ${String(block)}`);
 	const settings = { block: bytes, timeout: parseDuration(timeout, "timeout"), ...bandwidthOf(options) };
+	const size = parseBytes(limit ?? DISK_BYTES, "limit");
 	if (cache !== undefined) {
-		const opened = await cacheIn(cache, parseBytes(limit ?? "10Gi", "limit"));
+		const opened = await cacheIn(cache, size);
 		const disk = await viewOf(opened.disk, options, [from].flat().join(" "));
 		const blocks = disk === opened.disk ? opened.cache : opened.cache.before(disk);
-		return { ...settings, disk, directory: opened.disk, cache: blocks };
+		const maxDownload = Math.max(size, MEMORY_CACHE_BYTES);
+		return { ...settings, maxDownload, disk, directory: opened.disk, cache: blocks };
 	}
 	const needsDirectory = (["share", "cacheKey"] as const).find((name) => options[name] !== undefined);
 	if (needsDirectory !== undefined)
@@ -77,7 +82,7 @@ export async function readSettings(options: OpenOptions, from: string | readonly
 			"SKEIN_CONFIG_INVALID",
 			`${needsDirectory}: this option needs a cache directory; set \`cache\``,
 		);
-	return { ...settings, cache: limit === undefined ? shared : new BlockCache(parseBytes(limit, "limit")) };
+	return { ...settings, maxDownload: size, cache: limit === undefined ? shared : new BlockCache(size) };
 }
 
 function bandwidthOf({ bandwidth }: OpenOptions): Pick<ReadSettings, "bandwidth"> {

@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import type { FileState, IdleTimer } from "@skein/kernel";
 import { asWriteError, fileError } from "../file-error.js";
 import { codingsOf, decompress } from "../read/decompress.js";
-import { isCompressed, type WebResponse } from "./web-request.js";
+import { dropBody, isCompressed, type WebResponse } from "./web-request.js";
 
 const readInto = promisify(read);
 const writeFrom = promisify(write);
@@ -35,6 +35,10 @@ export interface SpoolOptions {
 
 /** @throws EFBIG, ENOSPC; EIO if a compressed body is truncated or damaged */
 export async function spoolFile(response: WebResponse, options: SpoolOptions): Promise<SpooledFile> {
+	if (Number(response.headers.get("content-length")) > options.maxBytes) {
+		await dropBody(response);
+		throw tooLarge(options);
+	}
 	let spool = await fill(response.body ?? [], options);
 	const version = `${storedVersion(response, spool.size)}#${randomUUID()}`;
 	const encoding = response.isRaw && spool.size > 0 ? response.headers.get("content-encoding") : null;
@@ -63,22 +67,22 @@ function storedVersion(response: WebResponse, size: number): string {
 	return isStrong && (isRaw || !isCompressed(response)) ? `${tag} ${size}` : "";
 }
 
-async function fill(
-	chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-	{ url, maxBytes, idleTimer }: SpoolOptions,
-): Promise<Spool> {
+function tooLarge({ url, maxBytes }: SpoolOptions): Error {
+	const remedy =
+		maxBytes === 0
+			? ", so it cannot be cached, mounted or listed; download it with skein cp"
+			: ` and has more than ${maxBytes} bytes; open it with a higher \`limit\`, or download it with another tool`;
+	return fileError("EFBIG", `${url} does not support range requests${remedy}`);
+}
+
+async function fill(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: SpoolOptions): Promise<Spool> {
+	const { url, maxBytes, idleTimer } = options;
 	const spool = new Spool(url);
 	try {
 		for await (const chunk of chunks) {
 			idleTimer.signal.throwIfAborted();
 			idleTimer.heard();
-			if (spool.size + chunk.length > maxBytes) {
-				const remedy =
-					maxBytes === 0
-						? ", so it cannot be cached, mounted or listed; download it with skein cp"
-						: ` and has more than ${maxBytes} bytes; raise the limit to read it`;
-				throw fileError("EFBIG", `${url} does not support range requests${remedy}`);
-			}
+			if (spool.size + chunk.length > maxBytes) throw tooLarge(options);
 			await spool.append(chunk).catch((error) => {
 				throw asWriteError(error, `the download of ${url} into ${tmpdir()}`);
 			});

@@ -64,7 +64,7 @@ export async function copyFile(
 async function open(address: string, access: Access, object?: StoredObject): Promise<OpenedFile> {
 	const { signal } = access;
 	const settings = await readSettings(access);
-	const source = openSource(address, sourceOptions(access, object === undefined ? settings.cache.limit : 0));
+	const source = openSource(address, sourceOptions(access, object === undefined ? settings.maxDownload : 0));
 	try {
 		// A response to HEAD may lack the size, and does not show whether an encoded object has ranges.
 		const known = object?.state.size ? object.state : undefined;
