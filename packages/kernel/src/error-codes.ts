@@ -51,7 +51,7 @@ export const errorCodes = {
 	SKEIN_DATA_ROW: final("a row of a dataset is malformed or ambiguous, or cannot be written in the chosen format"),
 	SKEIN_DURABLE_CANCELLED: final("a durable run was cancelled"),
 	SKEIN_DURABLE_CHANGED: final("the workflow's code no longer matches the journal of the run"),
-	SKEIN_DURABLE_FORMAT: final("the queue holds a record that this release cannot read"),
+	SKEIN_DURABLE_FORMAT: final("a store of workflows, or a record in it, cannot be read or migrated"),
 	SKEIN_DURABLE_FULL: again("the store for durable calls is full"),
 	SKEIN_DURABLE_NOT_IDEMPOTENT: final("a durable call needs an idempotent function"),
 	SKEIN_DURABLE_OUTSIDE: final("a workflow operation was used outside a durable run"),
@@ -59,7 +59,7 @@ export const errorCodes = {
 	SKEIN_DURABLE_SLEEPS: final("the durable run is suspended, which ends its current attempt"),
 	SKEIN_DURABLE_STEP: final("a workflow uses a step wrongly, for example two with the same name"),
 	SKEIN_DURABLE_TIMEOUT: final("a durable run timed out waiting for a signal"),
-	SKEIN_DURABLE_TOO_LARGE: final("the arguments or result of a durable call exceed the server's message size limit"),
+	SKEIN_DURABLE_TOO_LARGE: final("the arguments or result of a durable call exceed the store's size limit"),
 	SKEIN_DURABLE_UNCONFIGURED: final("no store is configured for durable calls"),
 	SKEIN_DURABLE_UNKNOWN: final("no durable run with that id was found"),
 	SKEIN_FILES_ARCHIVED: final("the file is in archival storage, and restoring it takes hours"),
@@ -175,7 +175,7 @@ export const errorCodes = {
 	SKEIN_TRANSPORT_DENIED: final("the NATS server rejected this node, or denied a subject that it needs"),
 	SKEIN_TRANSPORT_IN_USE: final("the address is already in use"),
 	SKEIN_TRANSPORT_INSECURE: final("the listener would be reachable from the network without authentication"),
-	SKEIN_TRANSPORT_UNREACHABLE: again("nothing is listening at the address"),
+	SKEIN_TRANSPORT_UNREACHABLE: again("a node or a store cannot be reached, or did not respond"),
 	SKEIN_UNSCHEDULABLE: final("no node can ever run the call"),
 } as const satisfies Record<string, CodeMeaning>;
 

@@ -56,7 +56,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 		'Correct the row, or set the option that the message names. `onBadRow: "skip"` leaves out malformed rows.',
 	SKEIN_DURABLE_CANCELLED: "Start a new run if the work is still needed.",
 	SKEIN_DURABLE_CHANGED: "Start a node with the previous code to finish this run, or cancel the run.",
-	SKEIN_DURABLE_FORMAT: "Upgrade this node to the release that wrote the record.",
+	SKEIN_DURABLE_FORMAT: "The message names the cause. If a later release wrote the record, upgrade this node.",
 	SKEIN_DURABLE_FULL: "Free up space on the disk, or in the server's stream.",
 	SKEIN_DURABLE_NOT_IDEMPOTENT: "If it is safe to run the function twice, declare it with `idempotent: true`.",
 	SKEIN_DURABLE_OUTSIDE: "Call the function with `durable().spawnFn(…)`.",
@@ -160,6 +160,6 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_TRANSPORT_DENIED: "Check the credentials and permissions on the server ([NATS.md](NATS.md)).",
 	SKEIN_TRANSPORT_IN_USE: "Stop the other program, or choose another address.",
 	SKEIN_TRANSPORT_INSECURE: "Give all nodes a `secret` or certificates, or listen on 127.0.0.1.",
-	SKEIN_TRANSPORT_UNREACHABLE: "Check the address, and that the node is running.",
+	SKEIN_TRANSPORT_UNREACHABLE: "Check the address, and that the node or server is running.",
 	SKEIN_UNSCHEDULABLE: "The message says what each node lacks, and the smallest change that would help.",
 };

@@ -45,7 +45,7 @@ export interface TestCluster extends AsyncDisposable {
 	/** Starts the node again under its name. If it is running, it is killed first. */
 	restart(node: string): void;
 	/**
-	 * Stops all nodes in order, and starts them again. Tasks get 100 ms to finish.
+	 * Shuts all nodes down at once, and starts them again. Tasks get 100 ms to finish.
 	 * @param change is called while no node runs, for example to switch a mock to the next release of your code
 	 */
 	deploy(change?: () => void): Promise<void>;

@@ -35,7 +35,7 @@ export const FrameKind = {
 	abort: 6,
 	/** The thread that ran the call ended; the payload is an encoded error. The call may have run. */
 	lost: 7,
-	/** In worker channels: a test has moved the clock; the payload is the number of milliseconds. */
+	/** On links: a `Control` message. In worker channels: a request in JSON, such as to move the clock. */
 	control: 8,
 	ping: 9,
 	pong: 10,

@@ -6,7 +6,8 @@ export interface AccessRule {
 	/** Ids of functions and of classes of actors that it may call, `*` for any string, as in `my-app/*`. Default: none. */
 	readonly call?: string | readonly string[];
 	/**
-	 * Services that it may use: `actors`, `objects`, `memory`, `files`, `process`, `gpus`, `mesh`, `durable`, or `*`. Default: none.
+	 * Services that it may use: `actors`, `objects`, `memory`, `files`, `process`, `gpus`, `mesh`, `durable`, `data`,
+	 * `locks`, `ends`, `words`, a service of your own, or `*`. Default: none.
 	 * Services that run functions or actors on its behalf are still limited by `call`. `files/data` means the directory that the node
 	 * exports as `data`. Writing there needs `files/data:write`.
 	 */

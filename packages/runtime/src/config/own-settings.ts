@@ -128,7 +128,7 @@ export const ownTable = {
 	},
 	/**
 	 * Access rules for this node. Without rules, every peer that can connect may do everything. With rules, a peer may do
-	 * only what a rule allows. The rules do not apply to processes of the same user on this machine.
+	 * only what a rule allows. The rules do not apply to links over Unix sockets or in memory.
 	 */
 	access: records<AccessRule>(),
 	/** Allows listening on an address that other machines can reach without a secret, so that peers are not authenticated. Default false. */
