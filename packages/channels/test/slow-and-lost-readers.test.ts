@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, createServer, Socket } from "node:net";
+import { type AddressInfo, createConnection, createServer, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -16,11 +16,12 @@ import { turnLoop } from "../src/event-loop.js";
 import { Sharers } from "../src/mapped/sharers.js";
 import { openRing } from "../src/ring/create-ring.js";
 import { enterRing } from "../src/ring/ring-memory.js";
-import { type ByteSource, sendHandshake } from "../src/socket/handshake.js";
-import { host } from "../src/socket/host.js";
+import { ByteSource, readHandshake, sendHandshake, VERSION } from "../src/socket/handshake.js";
+import { host, receive } from "../src/socket/host.js";
 import { Hub } from "../src/socket/hub.js";
 import { openSocket, shareRing } from "../src/socket/open-socket.js";
 import { dialSocket } from "../src/socket/open-sockets.js";
+import { Port } from "../src/socket/port.js";
 import { ReaderWindow } from "../src/socket/serve-reader.js";
 import { type OpenSocket, socketTarget } from "../src/socket/socket-target.js";
 import type { SocketChannel } from "../src/socket-channel.js";
@@ -153,6 +154,34 @@ it.each(["timers", "connection"])("a thread that was busy while it dialled dials
 	now.mockReturnValue(6_000);
 	if (first === "timers") clock.advance(6_000);
 	expect(await text(await dialling)).toBe("served");
+});
+
+it.each([
+	{ client: "has sent its handshake", sends: true, response: expect.objectContaining({ slots: 0 }) },
+	{ client: "stays silent", sends: false, response: undefined },
+])("a host that was busy drops a client only for its own delay: one that $client", async ({ sends, response }) => {
+	const server = createServer();
+	opened.push(server);
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	const client = createConnection((server.address() as AddressInfo).port, "127.0.0.1");
+	opened.push({ close: () => client.destroy() });
+	const [accepted] = (await once(server, "connection")) as [Socket];
+	const timers: (() => void)[] = [];
+	const schedule = (_: number, callback: () => void) => {
+		timers.push(callback);
+		return { cancel: () => undefined };
+	};
+	vi.spyOn(realClock, "schedule").mockImplementation(schedule);
+	vi.spyOn(accepted, "setTimeout").mockImplementation((ms, callback) => {
+		if (callback !== undefined) schedule(ms, callback);
+		return accepted;
+	});
+	void receive(accepted, new Port(true));
+	// After a block, all timers are due, and they fire before sockets are read.
+	for (const fire of timers.splice(0)) fire();
+	if (sends) sendHandshake(client, { channel: VERSION, does: "carry" });
+	else while (timers.length > 0) timers.shift()!();
+	expect(await readHandshake(new ByteSource(client))).toEqual(response);
 });
 
 /** Shares the ring of a host that does nothing but accept the connection. */

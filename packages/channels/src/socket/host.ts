@@ -2,7 +2,7 @@
 
 import { chmodSync } from "node:fs";
 import type { AddressInfo, Server, Socket } from "node:net";
-import { platform, SkeinError } from "@skein/kernel";
+import { platform, realClock, SkeinError, scheduleResponseTimeout } from "@skein/kernel";
 import { dialableAddress } from "@skein/kernel/dialable-host";
 import { clearPath } from "@skein/kernel/stale-socket";
 import { Sharers } from "../mapped/sharers.js";
@@ -109,7 +109,7 @@ function opened<T, V>(
 	};
 }
 
-/** How long a new connection has to send its handshake. */
+/** How long a new connection has to send its handshake. Time in which this thread is blocked does not count. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /** Reads the handshake of a new connection, and passes the connection to its channel. */
@@ -117,7 +117,8 @@ export async function receive(socket: Socket, port: Port): Promise<void> {
 	withoutDelay(socket).unref();
 	// The socket's reader learns of its end.
 	socket.on("error", () => socket.destroy());
-	socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
+	const timeout = scheduleResponseTimeout(realClock, HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
+	socket.once("close", timeout.cancel);
 	const source = new ByteSource(socket);
 	try {
 		const hello = await readHandshake(source);
@@ -130,7 +131,7 @@ export async function receive(socket: Socket, port: Port): Promise<void> {
 			rejectHandshake(socket, "SKEIN_CHANNEL_LOST", reason);
 			return;
 		}
-		socket.setTimeout(0);
+		timeout.cancel();
 		if (hello.program !== undefined) guard(hello.program, socket);
 		if (hello.does === "pulse") {
 			await source.next();

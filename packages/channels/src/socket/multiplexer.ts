@@ -9,7 +9,7 @@
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { realClock, SkeinError, type Timer } from "@skein/kernel";
+import { SkeinError } from "@skein/kernel";
 import type { ByteSource } from "./handshake.js";
 
 const ENDS = 0xffff_ffff;
@@ -147,7 +147,6 @@ class MultiplexedStream extends Duplex {
 	/** Received bytes that no window update has covered yet. */
 	#unreportedBytes = 0;
 	#isHeld = false;
-	#timer: Timer | undefined;
 
 	constructor(owner: StreamOwner) {
 		super({ allowHalfOpen: false });
@@ -191,7 +190,6 @@ class MultiplexedStream extends Duplex {
 	}
 
 	override _destroy(error: Error | null, callback: (error: Error | null) => void): void {
-		this.#timer?.cancel();
 		this.unref();
 		this.#owner.leave();
 		callback(error);
@@ -206,13 +204,6 @@ class MultiplexedStream extends Duplex {
 	unref(): this {
 		if (this.#isHeld) this.#owner.hold(false);
 		this.#isHeld = false;
-		return this;
-	}
-
-	/** Calls back after this many milliseconds, unless it is called again. 0 means never. */
-	setTimeout(milliseconds: number, onTimeout?: () => void): this {
-		this.#timer?.cancel();
-		if (milliseconds > 0 && onTimeout !== undefined) this.#timer = realClock.schedule(milliseconds, onTimeout);
 		return this;
 	}
 

@@ -56,9 +56,5 @@ function asSocket(client: WebSocket, below: Socket): Socket {
 		below.unref();
 		return stream;
 	};
-	stream.setTimeout = (milliseconds, onTimeout) => {
-		below.setTimeout(milliseconds, onTimeout);
-		return stream;
-	};
 	return stream;
 }
