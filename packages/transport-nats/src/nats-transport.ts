@@ -134,8 +134,9 @@ async function listen(
 ): Promise<Listener> {
 	const address = parseAddress(uri, "nats");
 	const name = address.name === "" ? freeName() : address.name;
-	const endpoint = await endpoints.get(address);
 	await trust?.ready();
+	// An endpoint closes when its last user leaves, so nothing may be awaited before it is used.
+	const endpoint = await endpoints.get(address);
 	const accept = (stream: ByteStream): void =>
 		trust === undefined ? onStream(stream) : encryptAccepted(trust, stream, onStream);
 	const close = await endpoint.openListener(name, accept);

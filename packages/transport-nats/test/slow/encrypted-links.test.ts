@@ -70,3 +70,16 @@ describe("a node on the same server", () => {
 		await listener.close();
 	});
 });
+
+it("a node listens although a dial of its own fails while its keys are being prepared", async () => {
+	const trust = createTrust({ secret: { secret: SECRET, cluster: "skein" } })!;
+	await trust.ready();
+	const transport = createNatsTransport({ trust });
+	const failed = transport.dial(`${server.uri}/nobody`, createSetup("near")).catch((error: unknown) => error);
+	const ready = vi.spyOn(trust, "ready").mockImplementation(async () => void (await failed));
+	const listener = await transport.listen(server.uri, createSetup("near"), () => undefined);
+	expect(await failed).toMatchObject({ code: "SKEIN_TRANSPORT_UNREACHABLE" });
+	expect(ready).toHaveBeenCalledOnce();
+	await (await transportOf(SECRET).dial(listener.address, createSetup("other"))).close();
+	await listener.close();
+});
