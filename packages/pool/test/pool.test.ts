@@ -86,6 +86,20 @@ describe("calls", () => {
 		expect(order).toEqual(["short", "long"]);
 	});
 
+	it("that are finished are reported before a long one ends, also in a thread that was replaced", async () => {
+		const { call, keyed } = start(1, { recycle: { tasks: 1 } });
+		const stays = keyed("hang");
+		await call("add", 0, 0).reply;
+		// The thread learns that the function is short, so it does not wake the node before it.
+		await Promise.all(Array.from({ length: 100 }, () => keyed("busy", 0).reply));
+		// This call runs in the replacement.
+		await call("add", 0, 0).reply;
+		for (let round = 0; round < 20; round += 1) await keyed("busy", 0).reply;
+		const [short, endless] = [keyed("busy", 0), keyed("busy", 1e9)];
+		expect((await short.reply).kind).toBe(FrameKind.ok);
+		expect(endless.channel).toBe(stays.channel);
+	});
+
 	it("see their task: id, node, attempt", async () => {
 		expect((await start(1).call("task").reply).value).toEqual({
 			id: "7-z",

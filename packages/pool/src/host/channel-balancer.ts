@@ -13,6 +13,8 @@ export interface ChannelBalancerOptions {
 	readonly stealer: CallStealer;
 	readonly failing: FailingRunners<WorkerChannel>;
 	readonly clock: Clock;
+	/** The channels of replaced threads that have not ended. */
+	readonly replaced: Iterable<WorkerChannel>;
 	/** Whether calls are in flight. */
 	isBusy(): boolean;
 	/** Replaces the threads that have reached a limit of `pool.recycle`. */
@@ -28,6 +30,7 @@ export class ChannelBalancer {
 		this.#options = options;
 		const watched = {
 			channels: () => options.queued.channels,
+			replaced: options.replaced,
 			isBusy: options.isBusy,
 			pump: () => this.#pump(),
 			move: (from: WorkerChannel, to: WorkerChannel) => this.#move(from, to),

@@ -26,7 +26,10 @@ export interface WatchedChannel {
 }
 
 export interface WatchedChannels<L extends WatchedChannel> {
+	/** The channels that take new calls. */
 	channels(): readonly L[];
+	/** The channels of replaced threads that still finish their calls. They are only read. */
+	readonly replaced?: Iterable<L>;
 	/** Whether calls are in flight. */
 	isBusy(): boolean;
 	/** Sends queued calls for which there is capacity by now. */
@@ -81,8 +84,9 @@ export class ChannelWatch<L extends WatchedChannel> {
 		// The time is set first, because the results of a check may lead to new calls at once. Those must not start
 		// another watch or another check.
 		this.#polledAt = now;
-		const { channels, isBusy, pump, move } = this.#watched;
+		const { channels, replaced = [], isBusy, pump, move } = this.#watched;
 		for (const channel of channels()) if (channel.hasUnread) channel.poll();
+		for (const channel of replaced) if (channel.hasUnread) channel.poll();
 		pump();
 		let idle: L[] | undefined;
 		// A call that blocks its thread counts as waiting, too, and cannot move. So the first stuck channel may have nothing to give.

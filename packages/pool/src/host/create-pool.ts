@@ -113,14 +113,6 @@ class ThreadPool implements PoolOfThreads {
 		this.#calls = calls;
 		const isBusy = (): boolean => calls.table.size > 0;
 		this.#stealer = new CallStealer({ owner, queued, clock: options.callClock ?? clock, isBusy });
-		this.#balancer = new ChannelBalancer({
-			stealer: this.#stealer,
-			queued,
-			failing: failures.channels,
-			clock,
-			isBusy,
-			recycle: () => this.#channels.recycler?.check(),
-		});
 		this.#channels = new ChannelSupervisor(options, {
 			owner,
 			calls,
@@ -129,6 +121,15 @@ class ThreadPool implements PoolOfThreads {
 			createChannel: () => this.#createChannel(),
 			completed: () => this.#completed,
 			pumpSoon: () => this.#balancer.pumpSoon(),
+		});
+		this.#balancer = new ChannelBalancer({
+			stealer: this.#stealer,
+			queued,
+			failing: failures.channels,
+			clock,
+			replaced: this.#channels.leaving.channels,
+			isBusy,
+			recycle: () => this.#channels.recycler?.check(),
 		});
 		const overdue = {
 			channels: () => this.#channels.all(),
