@@ -205,7 +205,12 @@ class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	}
 
 	abortHandle(): AbortHandle {
-		return { id: this.id, abort: (reason) => this.abort(reason), isFinished: () => this.isFinished() };
+		let handle: JoinHandle<T> | undefined = this;
+		// The handle refers to the result. So the functions below must not use `this`.
+		void this.#call.ended(() => {
+			handle = undefined;
+		});
+		return { id: this.id, abort: (reason) => handle?.abort(reason), isFinished: () => handle?.isFinished() ?? true };
 	}
 
 	kill(): void {

@@ -1,0 +1,40 @@
+// Tests how tasks are stopped by their handles and by calls of higher priority, in simulated time.
+import { setImmediate } from "node:timers/promises";
+import { heldBytes } from "@skein/testkit";
+import { expect, it } from "vitest";
+import { currentTask, distributed } from "../src/index.js";
+import { createTestCluster } from "../src/testing.js";
+
+const module = import.meta.url;
+
+const quick = distributed({ id: "stopped/quick", module }, (): object => ({}));
+const polite = distributed({ id: "stopped/polite", module, idempotent: true }, async (): Promise<void> => {
+	const { attempt, signal } = currentTask();
+	if (attempt === 0) await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+});
+
+it("an abort handle does not retain the result of its task", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const run = async () => {
+		const handle = cluster.program.spawnFn(quick);
+		return { aborts: handle.abortHandle(), result: new WeakRef(await handle) };
+	};
+	const { aborts, result } = await run();
+	await cluster.advance("1s");
+	await setImmediate();
+	heldBytes();
+	expect(result.deref()).toBeUndefined();
+	aborts.abort();
+	expect(aborts.isFinished()).toBe(true);
+});
+
+it("an abort handle stops its task", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const handle = cluster.program.spawnFn(polite);
+	const aborts = handle.abortHandle();
+	await cluster.advance("1s");
+	expect([aborts.id, aborts.isFinished()]).toEqual([handle.id, false]);
+	aborts.abort();
+	expect(await handle.outcome()).toEqual({ status: "cancelled" });
+	expect(aborts.isFinished()).toBe(true);
+});
