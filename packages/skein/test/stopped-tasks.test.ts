@@ -6,11 +6,17 @@ import { currentTask, distributed } from "../src/index.js";
 import { createTestCluster } from "../src/testing.js";
 
 const module = import.meta.url;
+const sleep = (milliseconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 const quick = distributed({ id: "stopped/quick", module }, (): object => ({}));
 const polite = distributed({ id: "stopped/polite", module, idempotent: true }, async (): Promise<void> => {
 	const { attempt, signal } = currentTask();
 	if (attempt === 0) await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+});
+const stubborn = distributed({ id: "stopped/stubborn", module, idempotent: true }, async (): Promise<number> => {
+	const { attempt } = currentTask();
+	if (attempt === 0) await sleep(60_000);
+	return attempt;
 });
 
 it("an abort handle does not retain the result of its task", async () => {
@@ -37,4 +43,26 @@ it("an abort handle stops its task", async () => {
 	aborts.abort();
 	expect(await handle.outcome()).toEqual({ status: "cancelled" });
 	expect(aborts.isFinished()).toBe(true);
+});
+
+it("a preempted task that ignores its signal loses its resources after the grace period", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const all = cluster.program.place().withResources({ cpu: 4 });
+	const victim = all.preemptible().spawnFn(stubborn);
+	await cluster.advance("1s");
+	const urgent = all.withPriority(5).spawnFn(quick);
+	await cluster.advance("9s");
+	expect(urgent.isFinished()).toBe(false);
+	await cluster.advance("2s");
+	expect(urgent.status).toBe("ok");
+	expect(await victim).toBe(1);
+});
+
+it("kill() settles the handle of a task that ignores its signal", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const handle = cluster.program.spawnFn(stubborn);
+	await cluster.advance("1s");
+	handle.kill();
+	await cluster.advance("1s");
+	expect(handle.status).toBe("cancelled");
 });

@@ -119,10 +119,9 @@ export class ChannelSupervisor {
 		const message = `the worker thread was terminated because ${whose} ${why}`;
 		channel.verdict = new SkeinError("SKEIN_TASK_EVICTED", message, { details: { isThreadTerminated: true } });
 		this.replace(channel);
-		const { clock, openHere } = this.#options;
+		const { clock } = this.#options;
 		if (channel.endPrograms()) clock.schedule(REAP_DELAY_MS, () => channel.kill());
 		else channel.kill();
-		if (openHere !== undefined) return;
 		clock.schedule(EXIT_TIMEOUT_MS, () => {
 			channel.poll();
 			if (!channel.closed) clock.schedule(EXIT_WARNING_MS, () => warnIfRunning(channel));

@@ -182,7 +182,9 @@ class ThreadPool implements PoolOfThreads {
 
 	kill(call: PoolCall): void {
 		call.aborted = true;
-		if (!this.takeBack(call) && call.channel !== undefined)
+		// The main thread cannot be terminated, so its task is abandoned.
+		if (this.#options.openHere !== undefined) this.abort(call, 0);
+		else if (!this.takeBack(call) && call.channel !== undefined)
 			this.#channels.terminate(call.channel as WorkerChannel, call, "was killed");
 	}
 
