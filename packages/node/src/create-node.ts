@@ -15,6 +15,8 @@
  *     draining does not wait for them, and no taint stops them.
  * N7  when a call is aborted, the calls that its task made are aborted too, whatever the task itself does. The call
  *     releases its resources when its grace period is over, at the latest.
+ * N9  a call that preempts waits here only while calls are stopping. If others have got the freed capacity, it is refused.
+ *     If its caller could not send it again, it keeps waiting, but no longer keeps other calls out.
  */
 import { failureFrame } from "@skein/codec";
 import {
@@ -265,12 +267,11 @@ class Inbox implements Node {
 	}
 
 	#admitAwaited(): void {
-		for (const awaited of this.#awaited.all()) {
+		for (const { call, claim, frame } of this.#awaited.all()) {
 			// A call that the pool refuses at once frees its capacity, which may have admitted this one already.
-			if (!this.#awaited.has(awaited.call)) continue;
-			const held = this.#allocations.take(awaited.claim);
+			if (!this.#awaited.has(call)) continue;
+			const held = this.#allocations.take(claim);
 			if (typeof held === "string") continue;
-			const { call, frame } = awaited;
 			this.#awaited.remove(call);
 			call.claim = held;
 			this.#tally.add(call.target, held);
@@ -283,6 +284,7 @@ class Inbox implements Node {
 				call.onReply(failureFrame(FrameKind.refused, error as SkeinError));
 			}
 		}
+		this.#awaited.reviewSoon(this, this.#options.clock);
 	}
 
 	readonly #finished = (call: AdmittedCall): void => {

@@ -1,6 +1,17 @@
 /** Admitted calls that are not in the shared threads' queue, and the removal of calls when a node drains or a caller is gone. */
-import { bareFrame, type CallClaim, type Frame, FrameKind, type Pool, type SkeinError } from "@skein/kernel";
+import { failureFrame } from "@skein/codec";
+import {
+	bareFrame,
+	type CallClaim,
+	type Clock,
+	type Frame,
+	FrameKind,
+	type Pool,
+	type SkeinError,
+} from "@skein/kernel";
 import type { AdmittedCall, ReplySink } from "./admitted-call.js";
+import type { Node } from "./node.js";
+import { lacks } from "./node-reports.js";
 
 interface AwaitedCall {
 	readonly call: AdmittedCall;
@@ -14,6 +25,9 @@ export class AwaitedCalls {
 	/** How many there are. */
 	size = 0;
 	#calls: readonly AwaitedCall[] = [];
+	/** False after all victims have stopped. */
+	#hasVictims = false;
+	#isReviewScheduled = false;
 
 	/** Returns a copy, because the list may change while a caller iterates over it. */
 	all(): readonly AwaitedCall[] {
@@ -27,18 +41,34 @@ export class AwaitedCalls {
 	/** Whether one of these calls should get freed capacity before a call with this claim, if that needs any. */
 	goBefore(claim: CallClaim): boolean {
 		const [first] = this.#calls;
-		if (first === undefined || claim.amounts === undefined || claim.reservation) return false;
+		if (first === undefined || !this.#hasVictims || claim.amounts === undefined || claim.reservation) return false;
 		return priorityOf(claim) < priorityOf(first.claim);
 	}
 
 	add(call: AwaitedCall): void {
 		this.#calls = [...this.#calls, call].sort((a, b) => priorityOf(b.claim) - priorityOf(a.claim));
 		this.size = this.#calls.length;
+		this.#hasVictims = true;
 	}
 
 	remove(call: AdmittedCall): void {
 		this.#calls = this.#calls.filter((awaited) => awaited.call !== call);
 		this.size = this.#calls.length;
+	}
+
+	/** Refuses the calls for which no victim is left (N9). This runs later, because more victims may be about to be stopped. */
+	reviewSoon(node: Node, clock: Clock): void {
+		if (this.size === 0 || this.#isReviewScheduled) return;
+		this.#isReviewScheduled = true;
+		clock.schedule(0, () => {
+			this.#isReviewScheduled = false;
+			if (node.calls().some(({ stopping, claim }) => stopping && claim?.amounts !== undefined)) return;
+			this.#hasVictims = false;
+			const error = lacks(node.description, "capacity: another call has got what was freed for this one");
+			for (const { call, claim } of this.#calls) {
+				if (claim.stays !== true && this.has(call)) call.onReply(failureFrame(FrameKind.refused, error));
+			}
+		});
 	}
 }
 

@@ -260,6 +260,39 @@ describe("a call that may preempt others", () => {
 		expect(node.calls().map(({ call }) => call)).toEqual([3]);
 	});
 
+	it.each([
+		{ priority: 5, runs: 2, refused: 3 },
+		{ priority: 6, runs: 3, refused: 2 },
+	])("is refused if another one has got the capacity of its victims (priority $priority)", (expected) => {
+		const { submit, node, pool, sink, clock, submittedCall } = setUp();
+		submit(1, low);
+		submit(4, low);
+		submit(2, high);
+		submit(3, { ...high, priority: expected.priority });
+		for (const victim of [1, 4]) {
+			clock.advance(1);
+			expect(node.running).toBe(victim === 1 ? 4 : 3);
+			pool.answer(submittedCall(victim), FrameKind.cancelled);
+		}
+		clock.advance(1);
+		expect(node.calls().map(({ call }) => call)).toEqual([expected.runs]);
+		expect(sink.heard.slice(2)).toEqual([[FrameKind.refused, expected.refused]]);
+		expect(submit(5, { amounts: { cpu: 1 } })).toBeUndefined();
+	});
+
+	it("waits for the call that has got the capacity of its victims if it could not be sent again", () => {
+		const { submit, node, pool, clock, submittedCall } = setUp();
+		submit(1, { ...low, amounts: { cpu: 4 } });
+		submit(2, high);
+		submit(3, { ...high, stays: true });
+		pool.answer(submittedCall(1), FrameKind.cancelled);
+		clock.advance(1);
+		expect(submit(4, { amounts: { cpu: 1 } }), "it keeps no other call out").toBeUndefined();
+		pool.answer(submittedCall(2));
+		expect(submittedCall(3)).toBeDefined();
+		expect(node.free).toMatchObject({ cpu: 0 });
+	});
+
 	it("does not keep out calls that need no resources, or whose resources are reserved (N5)", () => {
 		const { submit, node, sink } = setUp();
 		submit(1, { ...low, amounts: { cpu: 3 } });
