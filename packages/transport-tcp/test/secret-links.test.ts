@@ -1,10 +1,12 @@
 import { scryptSync } from "node:crypto";
+import { once } from "node:events";
 import { type AddressInfo, connect, createServer, Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
-import { FrameKind, HEADER_BYTES, type Link, writeHeader } from "@skein/kernel";
+import { FrameKind, HEADER_BYTES, type Link, realClock, writeHeader } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
 import { createTrust } from "@skein/transport";
 import { createTcpTransport } from "@skein/transport-tcp";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createSetup, failure } from "./support/nodes.js";
 
 const SECRET = "marker of a secret over tcp";
@@ -172,4 +174,37 @@ it("a node with a secret makes no link to a listener that does not encrypt", asy
 		/it closed the connection\. If only one side has a `secret`, give both the same one$/,
 	);
 	await plain.close();
+});
+
+describe("a slow TLS handshake (W33)", () => {
+	async function connectSlowly() {
+		const trust = createTrust({ secret: { secret: SECRET, cluster: "skein" } })!;
+		await trust.ready();
+		const clock = createVirtualClock();
+		vi.spyOn(realClock, "schedule").mockImplementation((ms, callback) => clock.schedule(ms, callback));
+		const server = trust.createServer({ handshakeTimeout: 1, allowHalfOpen: true }, () => {});
+		await once(server.listen(0, "127.0.0.1"), "listening");
+		const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
+		const [, accepted] = (await once(server, "tlsClientError")) as [Error, TLSSocket];
+		onTestFinished(() => {
+			for (const socket of [client, accepted]) socket.destroy();
+			server.close();
+		});
+		return { trust, server, client, accepted, clock };
+	}
+
+	it("is closed when its time is up", async () => {
+		const { accepted, clock } = await connectSlowly();
+		clock.advance(25_000);
+		expect(accepted.destroyed).toBe(true);
+	});
+
+	it("keeps its connection if it ends in time", async () => {
+		const { trust, server, client, accepted, clock } = await connectSlowly();
+		clock.advance(24_000);
+		trust.connect({ socket: client }).on("error", () => {});
+		await once(server, "secureConnection");
+		clock.advance(60_000);
+		expect(accepted.destroyed).toBe(false);
+	});
 });

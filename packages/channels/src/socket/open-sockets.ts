@@ -12,8 +12,6 @@ export interface Dialled {
 	readonly timeoutMs?: number;
 }
 
-/** How long a new connection has to prove that it has the secret. */
-const TLS_TIMEOUT_MS = 5_000;
 /** How long the operating system of another machine has to respond. Its program may take longer. */
 const CONNECT_TIMEOUT_MS = 5_000;
 /** A thread was busy if a timer of the first duration has not run after the second. */
@@ -88,7 +86,7 @@ export async function createSocketServer(
 ): Promise<Server> {
 	if ("isWeb" in target) return (await import("./web-socket.js")).createWebSocketServer(origins, onSocket);
 	if (secret === undefined) return createServer(onSocket);
-	return (await trustIn(secret)).createServer({ handshakeTimeout: TLS_TIMEOUT_MS }, onSocket);
+	return (await trustIn(secret)).createServer({}, onSocket);
 }
 
 function opened<S extends Socket>(socket: S, event: string, timeoutMs?: number): Promise<S> {

@@ -9,19 +9,13 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { Server } from "node:net";
-import {
-	type ConnectionOptions,
-	connect,
-	createServer,
-	type TLSSocket,
-	type TlsOptions,
-	type Server as TlsServer,
-} from "node:tls";
+import { type ConnectionOptions, connect, type TLSSocket, type TlsOptions, type Server as TlsServer } from "node:tls";
 import { type Clock, realClock, SkeinError } from "@skein/kernel";
 import type { TransportObserver } from "../transport-options.js";
 import { CertificateFiles, type CertificateOptions } from "./certificate-files.js";
 import { certificateName, fitsHost } from "./certificate-marks.js";
 import { Refusals, turnAway } from "./refusals.js";
+import { createTlsServer } from "./tls-server.js";
 import { Distrust, type OnTrusted, PROTOCOL, type Trust, type TrustChange } from "./trust.js";
 
 /** The milliseconds between two checks of the files, while there are links or listeners. */
@@ -105,7 +99,7 @@ export class CertificateTrust implements Trust {
 
 	createServer(options: TlsOptions, onSocket: OnTrusted): Server {
 		const asks = { requestCert: true, rejectUnauthorized: false };
-		const server = createServer({ ...options, ...PROTOCOL, ...this.#files.texts, ...asks }, (socket) => {
+		const server = createTlsServer({ ...options, ...this.#files.texts, ...asks }, (socket) => {
 			let identity: string;
 			try {
 				identity = this.identify(socket);

@@ -14,7 +14,6 @@ import {
 	type ConnectionOptions,
 	connect,
 	createSecureContext,
-	createServer,
 	type SecureContext,
 	type TLSSocket,
 	type TlsOptions,
@@ -23,6 +22,7 @@ import { platform, SkeinError } from "@skein/kernel";
 import { deriveKey } from "@skein/kernel/derive-key";
 import type { TransportObserver } from "../transport-options.js";
 import { Refusals } from "./refusals.js";
+import { createTlsServer } from "./tls-server.js";
 import {
 	Distrust,
 	type OnTrusted,
@@ -158,10 +158,9 @@ export class SecretTrust implements Trust {
 		const proved = new WeakSet<TLSSocket>();
 		/** Those that have another secret, as they say. */
 		const others = new WeakSet<TLSSocket>();
-		const server = createServer(
+		const server = createTlsServer(
 			{
 				...options,
-				...PROTOCOL,
 				pskCallback: (socket, name) => {
 					const known = name === KEY_NAME ? this.#keys.at(-1) : this.#keys.find((key) => key.name === name);
 					if (known === undefined && name.startsWith(KEY_NAME)) others.add(socket);

@@ -77,8 +77,6 @@ export const PROTOCOL = {
 	maxVersion: "TLSv1.3",
 	/** With the default of Node 20, a new link costs ten times as much. */
 	ecdhCurve: "X25519:P-256",
-	/** The maximum number of milliseconds for the TLS handshake. */
-	handshakeTimeout: 5_000,
 } as const;
 
 /**
