@@ -1,5 +1,6 @@
 import { transformSource } from "@skein/macros";
 import { describe, expect, it } from "vitest";
+import { leftOutWarning } from "../src/diagnose/find-left-out.js";
 
 /** What the functions of the program use. All statements of the tests stand before it. */
 const PROGRAM = `import axios from "axios";
@@ -163,4 +164,24 @@ results.push(await spawnFn(run, "many"));`;
 		'rate = await spawnFn(run, "one");',
 	]);
 	expect(transformSource({ code, file: "/jobs.js", packageName: "my-app", isInThread: true })!.leftOut).toEqual([]);
+});
+
+describe.each([{ isEntry: true }, { isEntry: false }])("a `var` in a top-level block or loop, with %o", (options) => {
+	const warned = (statements: string): string[] => {
+		const code = `import { spawnFn } from "skein";\n${statements}`;
+		const { leftOut } = transformSource({ code, file: "/jobs.js", packageName: "my-app", ...options })!;
+		return leftOut.map((one) => leftOutWarning("/jobs.js", one).message);
+	};
+
+	it.each([
+		"for (var n = 0; n < 3; n++) await spawnFn(() => n);",
+		"for (var n of [1, 2]) await spawnFn(() => n);",
+		"try { var n = await spawnFn(() => 1); } catch {} const get = () => n; await spawnFn(() => get());",
+	])("is reported if threads skip it and a function uses it: %s", (statements) => {
+		expect(warned(statements)).toEqual([expect.stringMatching(/"n".*declare it with let or const/)]);
+	});
+
+	it("is not reported if no function uses it", () => {
+		expect(warned("for (var n of [1, 2]) await spawnFn((n) => n, n);")).toEqual([]);
+	});
 });

@@ -17,15 +17,17 @@ export function findLeftOut({ file, scanned }: Pick<ProjectFile, "file" | "scann
 	return leftOut(module, choice).map((one) => leftOutWarning(file, one));
 }
 
-export const leftOutWarning = (file: string, { name, span, runsCommands, isWork }: Change): Diagnostic => ({
+export const leftOutWarning = (file: string, change: Change): Diagnostic => ({
 	code: "SKEIN_MACRO_LEFT_OUT",
 	severity: "warning",
 	file,
-	span,
-	message: `this statement runs only on the main thread, so functions that use "${name}" do not see its effect in worker threads; ${runsCommands === true ? PASS_OPTIONS : moveOrInitialize(name, isWork)}`,
+	span: change.span,
+	message: `this statement runs only on the main thread, so functions that use "${change.name}" do not see its effect in worker threads; ${adviceFor(change)}`,
 });
 
-const PASS_OPTIONS = "pass the options to the function as an argument: spawnFn(fn, options)";
-
-const moveOrInitialize = (name: string, isWork = false): string =>
-	`${isWork ? "" : "move both to a separate module, or "}initialize "${name}" where it is declared`;
+function adviceFor({ name, runsCommands, isWork, isHoisted }: Change): string {
+	if (runsCommands === true) return "pass the options to the function as an argument: spawnFn(fn, options)";
+	if (isHoisted === true)
+		return "this var belongs to the module, so closures do not capture it: declare it with let or const, or pass it as an argument";
+	return `${isWork === true ? "" : "move both to a separate module, or "}initialize "${name}" where it is declared`;
+}

@@ -67,7 +67,7 @@ export function guardProgram(
 	const skipped = [...work].filter((unit) => unit.kind === "statement" && !parses.includes(unit));
 	const findChanges = (): Change[] => [
 		...argumentWarnings(found, guarded, usedUnits),
-		...workWarnings(skipped, guarded, usedUnits),
+		...workWarnings(skipped, { ...guarded, needs }, usedUnits),
 	];
 	return [...unparsed, ...(runCheck(module.file, findChanges) ?? [])];
 }

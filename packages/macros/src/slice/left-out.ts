@@ -5,6 +5,7 @@
 import { isBuiltin } from "node:module";
 import type { CallExpression } from "oxc-parser";
 import { runCheck } from "../diagnose/run-check.js";
+import { hoistedNames } from "../scope/find-binding.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
 import {
@@ -34,7 +35,7 @@ function findChanges({ program, code }: ParsedModule, choice: SliceChoice): Chan
 	// A slice may retain an exported function that only the program calls.
 	const needed = neededUnits(units, choice);
 	const unneeded = units.filter((unit) => !needed.has(unit));
-	const findChange = createChangeFinder(usedNames(units, kept, choice), unneeded);
+	const findChange = createSkippedFinder(units, { kept, unneeded }, choice);
 	const parsers = findCommandLine(units)?.parsers;
 	const statements = others.flatMap(({ kind, node, needs }) => {
 		const change = kind === "import" || kind === "always" ? undefined : findChange(node);
@@ -64,13 +65,30 @@ export function argumentWarnings(
 /** The same for the statements of another module than the entry that threads skip as the program's work. */
 export function workWarnings(
 	skipped: readonly SliceUnit[],
-	{ units, isRoot }: GuardedUnits,
+	{ units, ...choice }: GuardedUnits & SliceChoice,
 	needed: ReadonlySet<SliceUnit>,
 ): Change[] {
 	if (skipped.length === 0) return [];
 	const unneeded = units.filter((unit) => !needed.has(unit));
-	const findChange = createChangeFinder(usedNames(units, needed, { isRoot }), unneeded);
+	const findChange = createSkippedFinder(units, { kept: needed, unneeded }, choice);
 	return skipped.flatMap(({ node }) => findChange(node) ?? []).map((change) => ({ ...change, isWork: true }));
+}
+
+/** A `var` in a top-level block or loop counts as state: it belongs to the module, so closures do not capture it. */
+function createSkippedFinder(
+	units: readonly SliceUnit[],
+	{ kept, unneeded }: { readonly kept: ReadonlySet<SliceUnit>; readonly unneeded: readonly SliceUnit[] },
+	choice: SliceChoice,
+): ChangeFinder {
+	const used = usedNames(units, kept, choice);
+	const hoisted = units
+		.flatMap(({ kind, node }) => (kind === "statement" ? [...hoistedNames(node)] : []))
+		.filter((name) => used.mentioned.has(name) || choice.needs.has(name));
+	const findChange = createChangeFinder({ ...used, state: new Set([...used.state, ...hoisted]) }, unneeded);
+	return (statement) => {
+		const change = findChange(statement);
+		return change !== undefined && hoisted.includes(change.name) ? { ...change, isHoisted: true } : change;
+	};
 }
 
 function usedNames(
@@ -106,6 +124,8 @@ export interface Change {
 	readonly runsCommands?: boolean;
 	/** True for a statement that counts as the program's work, as one that spawns does. It would in another module, too. */
 	readonly isWork?: boolean;
+	/** True if the name is that of a `var` in a top-level block or loop. */
+	readonly isHoisted?: boolean;
 }
 
 /**
