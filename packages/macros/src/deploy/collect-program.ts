@@ -134,7 +134,7 @@ class ProgramWalk {
 		const name = PACKAGE_NAME.exec(path)?.[0];
 		if (name !== undefined && this.#addPackage(name, file) && name === "skein") return;
 		if (path.startsWith(".")) {
-			// The resolver hides links, and prefers `x.ts` to an `x.js` that the loader would take.
+			// The resolver hides links.
 			const literal = resolve(dirname(file), path);
 			if (isFile(literal)) this.add(literal);
 			else for (const one of [literal, dirname(literal)].filter(existsSync)) this.#set.follow(one);

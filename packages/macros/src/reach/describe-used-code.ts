@@ -5,7 +5,7 @@ import type { Expression } from "oxc-parser";
 import { findDatasetUses } from "../find/find-datasets.js";
 import { findSpawnCalls } from "../find/imported-names.js";
 import { isAsLoaded } from "../loaded-sources.js";
-import { isRuntimeBuild, isTypeScript, isUserFile, nearestPackage } from "../project/nearest-package.js";
+import { isRuntimeBuild, isUserFile, nearestPackage } from "../project/nearest-package.js";
 import { chooseUnits, neededUnits } from "../slice/choose-units.js";
 import { findSetUps } from "../slice/set-up.js";
 import { closureNeeds, rootTest } from "../slice/slice-module.js";
@@ -43,7 +43,7 @@ export function describeUsedCode(module: string, id: string, start?: ProcessStar
 	const imported = new Set<string>();
 	const follow = (specifier: string, file: string, kind: ImportKind): void => {
 		const found = resolve(specifier, file, kind);
-		if (found !== undefined && isOwn(found)) imported.add(loadedFile(found, specifier, kind));
+		if (found !== undefined && isOwn(found)) imported.add(found);
 	};
 	const describe = (root: SyntaxNode, file: string): string => {
 		const made = reader.read(file)!.scanned.module.code.matchAll(/(?<![\w$])([\w$]+)\s*=\s*[\w.]*createRequire\(/g);
@@ -72,13 +72,6 @@ export function describeUsedCode(module: string, id: string, start?: ProcessStar
 	if (start !== undefined && ![path, ...imported].every((file) => isAsLoaded(file) ?? isUntouched(file, start)))
 		texts.push(String(start.time));
 	return texts.filter((text) => text !== "").join("\n");
-}
-
-/** The resolver prefers a source to the JavaScript next to it, but Node.js loads the JavaScript if it finds it by its own rules. */
-function loadedFile(found: string, specifier: string, kind: ImportKind): string {
-	const compiled = found.replace(/\.([cm]?)tsx?$/, ".$1js");
-	const isPlain = kind === "require" ? !isTypeScript(specifier) : /\.[cm]?js$/.test(specifier);
-	return isPlain && specifier.startsWith(".") && existsSync(compiled) ? compiled : found;
 }
 
 function isUntouched(file: string, { time, isSwapped }: ProcessStart): boolean {

@@ -1,11 +1,12 @@
 /** Finds the files that imports name: for passes that read a program, and for the loader where Node has no rule. */
 
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { dirname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { NapiResolveOptions, ResolverFactory } from "oxc-resolver";
 import { type CompilerOptionsCache, compilerOptionsFor, findConfigFile } from "../project/compiler-options.js";
-import { isUserFile } from "../project/nearest-package.js";
+import { isTypeScript, isUserFile } from "../project/nearest-package.js";
 import { SLICE_QUERY } from "../slice-query.js";
 
 /** `import` and `require` may find different files of a package. */
@@ -35,20 +36,42 @@ const optionsFor = (kind: ImportKind): NapiResolveOptions => ({
 	builtinModules: true,
 });
 
+/** This is loaded at the first use, because most threads never need it. */
+function createFactory(options: NapiResolveOptions): ResolverFactory {
+	const { ResolverFactory } = createRequire(import.meta.url)("oxc-resolver") as typeof import("oxc-resolver");
+	return new ResolverFactory(options);
+}
+
 /**
- * Finds the file that an import names, by the rules of TypeScript's compiler and of Node: extensions, directories, `paths`,
- * `#imports` and packages.
+ * Finds the file that the loader loads for an import (L1 to L3). If a source has JavaScript next to it, that is the
+ * JavaScript whenever Node finds it by its own rules.
  */
 export function createImportResolver(): ImportResolver {
+	const resolveSource = createSourceResolver();
+	const configs: CompilerOptionsCache = new Map();
+	const ofNode: Partial<Record<ImportKind, ResolverFactory>> = {};
+	return (specifier, from, kind = "import") => {
+		const found = resolveSource(specifier, from, kind);
+		if (found === undefined || !isTypeScript(found)) return found;
+		if (!existsSync(found.replace(/tsx?$/, "js")) || isInPaths(specifier, from, configs)) return found;
+		const rules = { extensions: [".js"], extensionAlias: {}, fullySpecified: kind === "import" };
+		ofNode[kind] ??= createFactory({ ...optionsFor(kind), ...rules });
+		return ofNode[kind].sync(dirname(from), specifier).path ?? found;
+	};
+}
+
+/**
+ * Finds the file that an import names, by the rules of TypeScript's compiler and of Node: extensions, directories, `paths`,
+ * `#imports` and packages. Like the compiler, it prefers a source to the JavaScript next to it.
+ */
+export function createSourceResolver(): ImportResolver {
 	const resolvers = new Map<string, ResolverFactory>();
 	const resolverFor = (kind: ImportKind, configFile?: string): ResolverFactory => {
 		const key = configFile === undefined ? kind : `${kind} ${configFile}`;
 		const known = resolvers.get(key);
 		if (known !== undefined) return known;
-		// This is loaded at the first use, because most threads never need it.
-		const { ResolverFactory } = createRequire(import.meta.url)("oxc-resolver") as typeof import("oxc-resolver");
 		const tsconfig = configFile === undefined ? "auto" : ({ configFile, references: "auto" } as const);
-		const made = new ResolverFactory({ ...optionsFor(kind), tsconfig });
+		const made = createFactory({ ...optionsFor(kind), tsconfig });
 		resolvers.set(key, made);
 		return made;
 	};
@@ -82,7 +105,7 @@ export interface SpecifierRules {
  * L3  Node resolves everything else. If it finds nothing, an extension may be missing, or the import may name a directory.
  */
 export function createSpecifierRules(): SpecifierRules {
-	const resolve = createImportResolver();
+	const resolve = createSourceResolver();
 	const configs: CompilerOptionsCache = new Map();
 	const after: SpecifierRules["after"] = (specifier, parentUrl, kind) => {
 		const parent = userFile(parentUrl);
@@ -94,13 +117,10 @@ export function createSpecifierRules(): SpecifierRules {
 	return {
 		after,
 		before(specifier, parentUrl, kind) {
-			if (/^(?:\.{0,2}\/|file:)/.test(specifier)) return typescriptSpecifier(specifier, parentUrl);
+			if (PATH.test(specifier)) return typescriptSpecifier(specifier, parentUrl);
 			const parent = userFile(parentUrl);
 			if (parent === undefined || specifier.startsWith("node:")) return specifier;
-			const { paths } = compilerOptionsFor(parent, configs);
-			return matches(specifier, Object.keys(paths ?? {}))
-				? (after(specifier, parentUrl, kind) ?? specifier)
-				: specifier;
+			return isInPaths(specifier, parent, configs) ? (after(specifier, parentUrl, kind) ?? specifier) : specifier;
 		},
 	};
 }
@@ -110,6 +130,13 @@ function userFile(url: string | undefined): string | undefined {
 	const file = url?.startsWith("file:") === true ? fileURLToPath(url) : undefined;
 	return file !== undefined && isUserFile(file) ? file : undefined;
 }
+
+const PATH = /^(?:\.{0,2}\/|file:)/;
+
+const isInPaths = (specifier: string, from: string, configs: CompilerOptionsCache): boolean =>
+	!PATH.test(specifier) &&
+	isUserFile(from) &&
+	matches(specifier, Object.keys(compilerOptionsFor(from, configs).paths ?? {}));
 
 const matches = (specifier: string, patterns: readonly string[]): boolean =>
 	patterns.some((pattern) => {

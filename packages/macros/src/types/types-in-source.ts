@@ -15,7 +15,7 @@ import type {
 } from "oxc-parser";
 import { jsonSchema, type ManifestFunction } from "../manifest/manifest.js";
 import { nearestPackage } from "../project/nearest-package.js";
-import { createImportResolver } from "../reach/resolve-import.js";
+import { createSourceResolver } from "../reach/resolve-import.js";
 import { scanSource, unregisteredMethods } from "../scan-source.js";
 import { type ParsedModule, parseModule } from "../source/parse-module.js";
 import { field, forEachChild, type SyntaxNode } from "../source/syntax-node.js";
@@ -119,7 +119,7 @@ class Modules {
 	depth = 0;
 	/** The names of the types that are being read, with their files. */
 	readonly open = new Set<string>();
-	readonly #resolve = createImportResolver();
+	readonly #resolve = createSourceResolver();
 	readonly #readers = new Map<string, SourceReader | undefined>();
 
 	/** Undefined if the file is not there, or is not TypeScript. */
