@@ -269,6 +269,15 @@ describe("a changed function serves those who called the old one", () => {
 		expect(compareContracts(signature(...before), signature(...now))).toBe(misfit);
 	});
 
+	it("forgets what it has concluded from an assumption that was wrong", () => {
+		// `z` alternates between string and number, but after a number only numbers are expected.
+		const given = type(
+			"{ a: Recursive<{ a: Recursive<{ a: Self<1>; b?: Self<0>; z: number }>; z: string }>; z: string }",
+		);
+		const expected = type("Recursive<{ a: Recursive<{ a: Self<0>; z: number }> | Self<0>; z: string }>");
+		expect(compareTypes(given, expected)).toBeDefined();
+	});
+
 	it("sees that a type unrolled once is the same type", () => {
 		const once = type("Recursive<{ next?: Self<0> }>");
 		const twice = type("Recursive<{ next?: { next?: Self<0> } }>");

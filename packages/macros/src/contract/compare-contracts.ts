@@ -63,21 +63,31 @@ interface Scoped {
 }
 
 class Comparison {
-	readonly #assumed = new Map<TypeModel, Set<TypeModel>>();
+	/** Undefined for a pair that is assumed to fit. The path of a misfit begins at its pair. */
+	readonly #known = new Map<TypeModel, Map<TypeModel, Misfit | undefined>>();
+	/** The pairs that are assumed to fit, the latest last. */
+	readonly #assumed: (readonly [TypeModel, TypeModel])[] = [];
 
 	compare(given: Scoped, expected: Scoped, path: string): Misfit | undefined {
 		const from = unfold(given);
 		const to = unfold(expected);
 		if (to.type.kind === "any" || from.type.kind === "any") return undefined;
-		if (from !== given || to !== expected) {
-			const assumed = this.#assumed.get(from.type) ?? new Set();
-			if (assumed.has(to.type)) return undefined;
-			this.#assumed.set(from.type, assumed.add(to.type));
-			const misfit = this.#inside(from, to, path);
-			if (misfit !== undefined) assumed.delete(to.type);
-			return misfit;
-		}
-		return this.#inside(from, to, path);
+		if (from === given && to === expected) return this.#inside(from, to, path);
+		const misfit = this.#assuming(from, to);
+		return misfit && { ...misfit, path: path + misfit.path };
+	}
+
+	#assuming(from: Scoped, to: Scoped): Misfit | undefined {
+		const known = this.#known.get(from.type) ?? new Map<TypeModel, Misfit | undefined>();
+		if (known.has(to.type)) return known.get(to.type);
+		this.#known.set(from.type, known.set(to.type, undefined));
+		const count = this.#assumed.push([from.type, to.type]);
+		const misfit = this.#inside(from, to, "");
+		if (misfit === undefined) return undefined;
+		// The pairs that seemed to fit since then may have relied on this one.
+		for (const [a, b] of this.#assumed.splice(count - 1)) this.#known.get(a)!.delete(b);
+		known.set(to.type, misfit);
+		return misfit;
 	}
 
 	#inside(from: Scoped, to: Scoped, path: string): Misfit | undefined {
