@@ -97,6 +97,17 @@ describe("a generated codec and the generic one", () => {
 		expect(through(new ByteWriter(), { a: 1, b: 2, c: 3 })).toBe('{"a":1,"b":2,"c":3}');
 	});
 
+	it.each([
+		"Array<string>",
+		"Array<string | undefined>",
+		"Array<unknown>",
+		"[string, string]",
+		'["a1"?, ...Array<string>]',
+	])("keep the index and the groups of a regular expression's match that is declared as %s", (type) => {
+		const [match] = codecOf(parseTypeText(`[${type}]`) as TupleModel).decoded([/a(?<digit>\d)/.exec("-a1")]);
+		expect({ ...(match as object) }).toEqual({ 0: "a1", 1: "1", index: 1, groups: { digit: "1" } });
+	});
+
 	it("give the same results", () => {
 		const cases = types.chain((type) => fc.tuple(fc.constant(type), valuesOf(type)));
 		fc.assert(

@@ -13,7 +13,16 @@ import { CodeWriter, type Recursive, resolve, type Scope, type Scoped, target } 
 import { encodeLeaf, encodeText, IN, OUT, RESERVE } from "./encode-leaf.js";
 import { type MemberOrders, numberMessage } from "./member-orders.js";
 import { planUnion } from "./union-plan.js";
-import { admitsUndefined, fixedSize, hasText, MAX_COUNT, MAX_EMPTY, minSize, whyGeneric } from "./wire-facts.js";
+import {
+	admitsString,
+	admitsUndefined,
+	fixedSize,
+	hasText,
+	MAX_COUNT,
+	MAX_EMPTY,
+	minSize,
+	whyGeneric,
+} from "./wire-facts.js";
 
 export class EncoderEmitter {
 	readonly #names = { count: 0 };
@@ -68,6 +77,7 @@ export class EncoderEmitter {
 				return;
 			case "tuple":
 				code.line(`if (!Array.isArray(${v}) || k.prototypeOf(${v}) !== k.arrayPrototype) return false;`);
+				refuseMatch(code, { type: type.items[0]?.type ?? type.rest ?? { kind: "undefined" }, scope }, v);
 				this.#tuple(code, { type, scope }, v);
 				return;
 			case "map":
@@ -90,6 +100,7 @@ export class EncoderEmitter {
 			`if (!Array.isArray(${v}) || k.prototypeOf(${v}) !== k.arrayPrototype) return false;`,
 			`if (${v}.length > ${MAX_COUNT}) return false;`,
 		);
+		refuseMatch(code, item, v);
 		this.#items(code, item, v, 0);
 	}
 
@@ -248,4 +259,9 @@ export class EncoderEmitter {
 		this.functions.push(code.text());
 		return name;
 	}
+}
+
+/** Only the generic codec sends the `index` and `groups` of a regular expression's match, whose first item is a string. */
+function refuseMatch(code: CodeWriter, first: Scoped, v: string): void {
+	if (admitsString(first)) code.line(`if (${v}.index !== undefined) return false;`);
 }

@@ -176,6 +176,12 @@ export function admitsUndefined(scoped: Scoped): boolean {
 	return type.kind === "union" && type.of.some((option) => admitsUndefined({ type: option, scope }));
 }
 
+export function admitsString(scoped: Scoped): boolean {
+	const { type, scope } = resolve(scoped);
+	if (type.kind === "union") return type.of.some((option) => admitsString({ type: option, scope }));
+	return type.kind === "literal" ? typeof type.value === "string" : type.kind === "string" || type.kind === "any";
+}
+
 export interface StreamPosition {
 	/** 0 for the result, 1 for the first argument. The entry for a rest argument applies to all later arguments, too. */
 	readonly at: number;
