@@ -108,6 +108,19 @@ describe("a generated codec and the generic one", () => {
 		expect({ ...(match as object) }).toEqual({ 0: "a1", 1: "1", index: 1, groups: { digit: "1" } });
 	});
 
+	it.each([
+		["`${number}%`", "10 %", "ten%"],
+		["`#${number}`", "#0x1f", "#0x"],
+		["`${bigint}n`", "0x1fn", "1.5n"],
+		["`id-${string & { brand: 1; }}`", "id-7", "7"],
+		["`\\${a${string}}`", "${ab}", "ab"],
+		["`${string}\\b`", "a\b", "a"],
+	])("take what TypeScript takes for %s", (type, right, wrong) => {
+		const { decoded } = codecOf(parseTypeText(`[${type}]`) as TupleModel);
+		expect(decoded([right])).toEqual([right]);
+		expect(outcomeOf(() => decoded([wrong]))).toHaveProperty("code");
+	});
+
 	it("give the same results", () => {
 		const cases = types.chain((type) => fc.tuple(fc.constant(type), valuesOf(type)));
 		fc.assert(

@@ -15,6 +15,9 @@ const MAX_NODES = 2_000;
 const MAX_DEPTH = 24;
 const MAX_OPTIONS = 200;
 
+/** Writes a type as `typeToString` does by default, but of any length. */
+const WHOLE = ts.TypeFormatFlags.UseAliasDefinedOutsideCurrentScope | ts.TypeFormatFlags.NoTruncation;
+
 const BUILT_IN: ReadonlySet<string> = new Set(builtInNames);
 const STREAMS: ReadonlySet<string> = new Set([
 	"AsyncGenerator",
@@ -122,7 +125,8 @@ export class TypeReader {
 		if (flags & TypeFlags.BooleanLiteral) return literal(this.#checker.typeToString(type) === "true");
 		if (type.isStringLiteral() || type.isNumberLiteral()) return literal(type.value);
 		if (flags & TypeFlags.BigIntLiteral) return literal(bigintOf((type as ts.BigIntLiteralType).value));
-		if (flags & TypeFlags.TemplateLiteral) return { kind: "string", template: this.#checker.typeToString(type) };
+		if (flags & TypeFlags.TemplateLiteral)
+			return { kind: "string", template: this.#checker.typeToString(type, undefined, WHOLE) };
 		if (flags & TypeFlags.StringLike && !type.isUnion()) return { kind: "string" };
 		if (flags & TypeFlags.NumberLike && !type.isUnion()) return { kind: "number" };
 		if (flags & TypeFlags.BigIntLike) return { kind: "bigint" };
@@ -174,9 +178,8 @@ export class TypeReader {
 		if (global && Object.hasOwn(VALUE_KINDS, name)) return { kind: "value-kind", tag: VALUE_KINDS[name]! };
 		const never = global ? NEVER_SENT[name] : undefined;
 		if (never !== undefined) return { kind: "unsendable", what: never };
-		if (type.getCallSignatures().length + type.getConstructSignatures().length > 0) {
+		if (type.getCallSignatures().length + type.getConstructSignatures().length > 0)
 			return { kind: "unsendable", what: "a function" };
-		}
 		return this.#members(type, name, global);
 	}
 
@@ -206,8 +209,7 @@ export class TypeReader {
 			const of = sendableModels(this.#program, type) as DraftType[];
 			if (of.length > 0) return of.length === 1 ? of[0]! : { kind: "union", of };
 			// With `number[] & { readonly brand: "sorted" }` the value is an array, whatever the type adds.
-			const isArray = !isClass(type) && checker.isArrayLikeType(type);
-			if (isArray) return any("an array with additional properties");
+			if (!isClass(type) && checker.isArrayLikeType(type)) return any("an array with additional properties");
 			const advice =
 				global && Object.hasOwn(platformForms, name) ? { advice: platformForms[name] } : this.#adviceFor(type, name);
 			return { kind: "unsendable", what: foreign, ...advice };

@@ -88,15 +88,21 @@ const PREFIX = "type T = ";
  */
 export function parseTypeText(text: string): TypeModel | undefined {
 	const code = PREFIX + text;
-	const { program, errors } = parseSync("type.ts", code);
-	const [statement, more] = program.body;
-	if (errors.length > 0 || more !== undefined || statement?.type !== "TSTypeAliasDeclaration") return undefined;
+	const node = parseType(code);
+	if (node === undefined) return undefined;
 	try {
-		return new TypeTextReader(code).read(statement.typeAnnotation);
+		return new TypeTextReader(code).read(node);
 	} catch (error) {
 		if (error instanceof NotAType) return undefined;
 		throw error;
 	}
+}
+
+function parseType(code: string): TSType | undefined {
+	const { program, errors } = parseSync("type.ts", code);
+	const [statement, more] = program.body;
+	const isType = errors.length === 0 && more === undefined && statement?.type === "TSTypeAliasDeclaration";
+	return isType ? statement.typeAnnotation : undefined;
 }
 
 export class NotAType extends Error {}
@@ -225,26 +231,25 @@ export class TypeTextReader {
 	}
 }
 
-/** Writes the regular expression for a template literal type, as source text. */
+const OTHER_BASES = "0[xX][\\da-fA-F]+|0[oO][0-7]+|0[bB][01]+";
+
 const HOLES: Readonly<Record<string, string>> = {
 	string: "[\\s\\S]*",
 	any: "[\\s\\S]*",
-	number: "[+-]?(?:\\d[\\d_]*\\.?\\d*|\\.\\d+)(?:[eE][+-]?\\d+)?|Infinity|-Infinity|NaN",
-	bigint: "-?\\d+",
+	number: `\\s*(?:[+-]?(?:\\d[\\d_]*\\.?\\d*|\\.\\d+)(?:[eE][+-]?\\d+)?|${OTHER_BASES})\\s*|Infinity|-Infinity|NaN`,
+	bigint: `-?(?:\\d+|${OTHER_BASES})`,
 	boolean: "true|false",
 	null: "null",
 	undefined: "undefined",
 };
 
+/** Writes the regular expression for a template literal type, as source text. */
 export function templatePattern(template: string): string {
-	const inner = template.slice(1, -1);
-	let source = "";
-	let at = 0;
-	for (const match of inner.matchAll(/\$\{([^}]*)\}/g)) {
-		source += escaped(inner.slice(at, match.index)) + hole(match[1] ?? "");
-		at = match.index + match[0].length;
-	}
-	return `/^${source}${escaped(inner.slice(at))}$/`;
+	const code = PREFIX + template;
+	const node = parseType(code);
+	if (node?.type !== "TSTemplateLiteralType") return `/^${HOLES.string}$/`;
+	const holes = node.types.map(({ start, end }) => hole(code.slice(start, end)));
+	return `/^${node.quasis.map(({ value }, at) => escaped(value.cooked ?? "") + (holes[at] ?? "")).join("")}$/`;
 }
 
 /** A placeholder of an unknown type accepts every string. */
@@ -257,9 +262,7 @@ function hole(type: string): string {
 	return `(?:${options.join("|")})`;
 }
 
-/** The escape sequences of a template, such as `\u20AC`, mean the same in a regular expression. */
 const escaped = (text: string): string =>
 	text
-		.replace(/\\.|[\\^$.*+?()[\]{}|/]/g, (found) => (found.length > 1 ? found : `\\${found}`))
-		.replace(/\n/g, "\\n")
-		.replace(/\r/g, "\\r");
+		.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&")
+		.replace(/[^ -~]/g, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
