@@ -121,6 +121,15 @@ describe("a generated codec and the generic one", () => {
 		expect(outcomeOf(() => decoded([wrong]))).toHaveProperty("code");
 	});
 
+	it("take the member of an enum that is NaN", () => {
+		const nan: TypeModel = { kind: "literal", value: Number.NaN };
+		for (const type of [nan, { kind: "union", of: [nan, { kind: "literal", value: 1 }] } as const]) {
+			const { decoded } = codecOf({ kind: "tuple", items: [{ type, optional: false }], rest: undefined });
+			expect(decoded([Number.NaN])).toEqual([Number.NaN]);
+			expect(outcomeOf(() => decoded([2]))).toHaveProperty("code");
+		}
+	});
+
 	it("give the same results", () => {
 		const cases = types.chain((type) => fc.tuple(fc.constant(type), valuesOf(type)));
 		fc.assert(

@@ -11,6 +11,7 @@ import {
 	type TupleModel,
 } from "@skein/macros/project";
 import { describe, expect, it } from "vitest";
+import { typeProject } from "./type-project.ts";
 
 type Signature = readonly [takes: string, gives: string];
 
@@ -73,6 +74,31 @@ end 2
 		expect(parseLock(formatLock(lock), "skein.lock")).toEqual(lock);
 		expect(parseLock(formatLock(lock).replaceAll("\n", "\r\n"), "skein.lock")).toEqual(lock);
 		expect(parseLock(formatLock(EMPTY), "skein.lock")).toEqual(EMPTY);
+	});
+
+	it("reads back numbers that are not finite, and templates that are long or have several lines", async () => {
+		await using project = typeProject({
+			"src/app.ts": `import { distributed } from "skein";
+enum Limit { None = Infinity, Low = -Infinity, Unknown = NaN }
+export const limit = distributed((limit: Limit, name: "-Infinity") => {});
+export const lines = distributed((text: \`\${string}\\n\\n  # \\\\u000A\`) => {});
+export const long = distributed((text: \`${"x".repeat(400)}\${string}\`) => {});`,
+		});
+		for (const name of ["limit", "lines", "long"]) {
+			const made = accepted(EMPTY, project.fn(name));
+			expect(parseLock(formatLock(made), "skein.lock").functions[0]!.contract.hash).toBe(
+				project.fn(name).contract.hash,
+			);
+		}
+	});
+
+	it("is not written if it could not be read back", () => {
+		const parameters: TupleModel = { kind: "tuple", items: [], rest: undefined };
+		const broken = {
+			...fn("a/f", FIB),
+			contract: contractOf({ parameters, result: { kind: "string", template: "`" } }),
+		};
+		expect(() => formatLock(accepted(lock, broken))).toThrow(/^a\/f cannot be recorded/);
 	});
 
 	it("reads back an id with spaces", () => {

@@ -5,7 +5,7 @@
  * allowed. As long as the value is right, nothing is allocated.
  */
 import type { ObjectModel, StreamModel, TupleModel, TypeModel } from "../types/type-model.js";
-import { displayText, literalText, memberName, templatePattern } from "../types/type-text.js";
+import { displayText, literalTest, memberName, templatePattern } from "../types/type-text.js";
 import { CodeWriter, resolve, type Scope, type Scoped, target } from "./code-writer.js";
 import { planUnion } from "./union-plan.js";
 
@@ -115,7 +115,7 @@ export class CheckerEmitter {
 				code.line(`if (${v} !== ${type.kind}) ${bad}`);
 				return;
 			case "literal":
-				code.line(`if (${v} !== ${literalText(type.value)}) ${bad}`);
+				code.line(`if (!(${literalTest(v, type.value)})) ${bad}`);
 				return;
 			case "array":
 				code.line(`if (!Array.isArray(${v})) ${bad}`);

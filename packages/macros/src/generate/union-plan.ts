@@ -1,7 +1,7 @@
 /** Decides how code can tell the options of a union apart by looking at a value. The first test that is true decides. */
 import { SHARED_KIND } from "@skein/kernel";
 import type { LiteralValue, ObjectModel, TypeModel } from "../types/type-model.js";
-import { literalText } from "../types/type-text.js";
+import { literalTest, literalText } from "../types/type-text.js";
 import { resolve, type Scoped } from "./code-writer.js";
 
 export interface UnionOption {
@@ -57,7 +57,7 @@ function shapeOf(type: TypeModel, discriminant: string | undefined): Shape | und
 				? { kind: "string", test: (value) => `typeof ${value} === "string"` }
 				: undefined;
 		case "literal":
-			return { kind: `literal ${literalText(type.value)}`, test: (value) => `${value} === ${literalText(type.value)}` };
+			return { kind: `literal ${literalText(type.value)}`, test: (value) => literalTest(value, type.value) };
 		case "array":
 		case "tuple":
 			return { kind: "array", test: (value) => `Array.isArray(${value})` };
@@ -91,8 +91,8 @@ function objectTest(type: ObjectModel, member: string | undefined): (value: stri
 	const plain = (value: string): string =>
 		`typeof ${value} === "object" && ${value} !== null && (k.prototypeOf(${value}) === k.objectPrototype || k.prototypeOf(${value}) === null)`;
 	if (member === undefined) return plain;
-	const literal = literalText(literalAt(type, member)!);
-	return (value) => `${plain(value)} && ${value}[${JSON.stringify(member)}] === ${literal}`;
+	const literal = literalAt(type, member)!;
+	return (value) => `${plain(value)} && ${literalTest(`${value}[${JSON.stringify(member)}]`, literal)}`;
 }
 
 /** A required member that has a different literal value in each of the objects. */

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { decodeText, SkeinError, withoutStack } from "@skein/kernel";
 import { contractOf } from "../contract/contract-of.js";
 import type { SignatureModel, TypeModel } from "../types/type-model.js";
-import { memberName, parseTypeText, typeText } from "../types/type-text.js";
+import { memberName, parseTypeText, typeLine } from "../types/type-text.js";
 
 export interface LockedContract {
 	/** 16 hex digits. */
@@ -46,8 +46,21 @@ const HEAD = [
 /**
  * Writes a lock as text. Each function has its own block of lines, so that a change of a function is a change of its
  * lines.
+ * @throws SKEIN_CONTRACT_LOCK if the text could not be read back
  */
 export function formatLock({ functions }: Lock): string {
+	for (const one of functions) {
+		try {
+			parseLock(lockText([one]), "skein.lock");
+		} catch (cause) {
+			const message = `${one.id} cannot be recorded, because skein.lock could not be read with its id and types; give it simpler ones`;
+			throw withoutStack(new SkeinError("SKEIN_CONTRACT_LOCK", message, { cause }));
+		}
+	}
+	return lockText(functions);
+}
+
+function lockText(functions: readonly LockedFunction[]): string {
 	const lines = [...HEAD, ""];
 	for (const { id, contract, earlier } of functions) {
 		lines.push(`function ${id}`, ...contractLines("contract", contract));
@@ -66,7 +79,7 @@ const typeLines = (word: string, type: TypeModel): string[] =>
 
 /** Written on one line if it fits, and otherwise with one line for each member. */
 function wrapped(type: TypeModel, indent: number): string {
-	const text = typeText(type);
+	const text = typeLine(type);
 	if (text.length + indent <= WIDTH) return text;
 	const step = " ".repeat(indent - 2);
 	const inner = (one: TypeModel): string => wrapped(one, indent + 2);

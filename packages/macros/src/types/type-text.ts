@@ -69,6 +69,10 @@ export function literalText(value: LiteralValue): string {
 	return typeof value === "string" ? JSON.stringify(value) : String(value);
 }
 
+/** Source text of an expression that is true if the variable has the value. */
+export const literalTest = (variable: string, value: LiteralValue): string =>
+	Number.isNaN(value) ? `Number.isNaN(${variable})` : `${variable} === ${literalText(value)}`;
+
 export const memberName = (name: string): string => (IDENTIFIER.test(name) ? name : JSON.stringify(name));
 
 function itemText({ type, optional }: ItemModel): string {
@@ -81,13 +85,22 @@ const memberText = ({ name, type, optional }: MemberModel): string =>
 	`${memberName(name)}${optional ? "?" : ""}: ${typeText(type)}`;
 
 const PREFIX = "type T = ";
+/** This also matches strings and templates, so that it does not match inside them. */
+const MINUS_INFINITY = /"(?:[^"\\]|\\.)*"|`(?:[^`\\]|\\.)*`|-Infinity/g;
+
+/** Stands for a line break in a template. TypeScript never writes one this way. */
+const LINE_BREAK = "\\u000A";
+
+/** For a file in which lines and their indentation have a meaning. `parseTypeText` reads this, too. */
+export const typeLine = (type: TypeModel): string => typeText(type).replaceAll("\n", LINE_BREAK);
 
 /**
  * Turns the text of a type back into a model. `typeText` writes such text, and locks contain it.
  * `undefined` for text that is not such a type.
  */
 export function parseTypeText(text: string): TypeModel | undefined {
-	const code = PREFIX + text;
+	// The syntax of types has no `-Infinity`, but it has numbers that overflow.
+	const code = PREFIX + text.replace(MINUS_INFINITY, (found) => (found[0] === "-" ? "-1e999" : found));
 	const node = parseType(code);
 	if (node === undefined) return undefined;
 	try {
@@ -149,7 +162,9 @@ export class TypeTextReader {
 	}
 
 	#template({ start, end }: TSType): TypeModel {
-		const text = this.#code.slice(start, end);
+		const text = this.#code
+			.slice(start, end)
+			.replace(/\\(?:u000A|.)/g, (found) => (found === LINE_BREAK ? "\n" : found));
 		return text.includes("${") ? { kind: "string", template: text } : { kind: "literal", value: text.slice(1, -1) };
 	}
 
@@ -213,6 +228,7 @@ export class TypeTextReader {
 				throw new NotAType();
 			return one.value;
 		};
+		if (name === "Infinity" || name === "NaN") return { kind: "literal", value: Number(name) };
 		if (name === "Array") return { kind: "array", item: type(0) };
 		if (name === "Set") return { kind: "set", item: type(0) };
 		if (name === "Map") return { kind: "map", key: type(0), value: type(1) };
