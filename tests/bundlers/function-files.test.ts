@@ -112,3 +112,22 @@ spawnFn(twice, 21).then(console.log);
 		expect([stdout, stderr]).toEqual(["42\n", ""]);
 	},
 );
+
+it("webpack keeps the id of a built library's sendable class, which its minifier renames", async () => {
+	const folder = createProject({
+		"src/app.ts": `import { sendable, spawnFn } from "skein";
+import { Box, twice } from "lib";
+spawnFn(twice, new Box()).then((result) => console.log(result));
+try { sendable(class Other {}, { id: "Box" }); } catch { console.log("the id is Box"); }
+`,
+		"node_modules/lib/package.json": JSON.stringify({ name: "lib", type: "module", peerDependencies: { skein: "*" } }),
+		"node_modules/lib/index.js": `import { registerClasses as __skein_registerClasses } from "skein/register-function";
+import { sendable } from "skein";
+__skein_registerClasses({ module: import.meta.url });
+export class Box { valueOf() { return 21; } }
+sendable(Box);
+${BUILT.module}`,
+	});
+	await builds.webpack!({ folder });
+	expect(runProgram(folder)).toMatchObject({ stdout: "the id is Box\n42\n", stderr: "" });
+});

@@ -225,6 +225,15 @@ function keepClassNames({ program }: ParsedModule, text: MagicString, calls: Sca
 	}
 }
 
+/** The same for a module that `skein build` has written. Lines keep their numbers. */
+export function withClassNames(code: string, file: string): string {
+	const scanned = code.includes("registerClasses") ? scanSource({ code, file, packageName: "" }) : undefined;
+	if (scanned === undefined || scanned.registering.size === 0) return code;
+	const text = new MagicString(code);
+	keepClassNames(scanned.module, text, scanned.sendables);
+	return text.toString();
+}
+
 function rewrite({ emission, functions, findLeftOut }: Prepared, warnings: Diagnostic[] = []): TransformResult {
 	const { module, text } = emission;
 	const codecs = emitRegistrations(emission);

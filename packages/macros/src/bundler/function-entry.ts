@@ -13,6 +13,7 @@ import type { UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isUserFile } from "../project/nearest-package.js";
 import { knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
+import { withClassNames } from "../transform-source.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
 
@@ -65,7 +66,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		transform(this: UnpluginBuildContext, given, id) {
 			const file = fileOf(id);
 			// In a bundle, a built module would name the program's file, and threads would run all of that.
-			const code = program.modules.has(file) ? given.replace(OWN_MODULE, relocate) : given;
+			const code = program.modules.has(file) ? withClassNames(given, file).replace(OWN_MODULE, relocate) : given;
 			const relocated = code === given ? undefined : code;
 			if (!isUserFile(file)) return relocated;
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;
