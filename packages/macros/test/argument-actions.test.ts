@@ -113,6 +113,8 @@ describe("threads cannot skip", () => {
 		`${FLAGS}db.connect().then(() => db.query(flags.sql));`,
 		`${FLAGS}const isOther = process.argv[1] !== import.meta.filename; if (isOther) act(flags);`,
 		'import * as all from "./flags.js";\nall.flags.migrate && act(1);',
+		"let values; try { ({ values } = parseArgs({})); } catch {}\nif (values.migrate) act(1);",
+		'let force = 0; for (const one of process.argv) if (one === "-f") force++;\nif (force > 0) act(1);',
 	])("%s", (code) => {
 		expect(examine({ "lib.js": code }).repeated).toContainEqual(expect.stringMatching(/^lib\.js:2:/));
 	});
@@ -139,6 +141,7 @@ describe("threads cannot skip", () => {
 describe("threads can have the arguments", () => {
 	it.each([
 		`${FLAGS}if (name) act(1);`,
+		"const at = 1; act(at); for (let at = 2; at < process.argv.length; at++);",
 		`${FLAGS}if (isMainThread) { if (flags.migrate) act(1); }`,
 		`${FLAGS}const pool = new Pool(flags.url); pool.on("error", report); await pool.connect(); log.info(flags);`,
 		`${FLAGS}export const settings = flags.file ? JSON.parse(await readFile(flags.file)) : {};`,

@@ -1,5 +1,6 @@
 /** Finds out by the syntax which values of a module depend on the program's arguments, and what they are if it has none. */
 import type { CallExpression, Expression } from "oxc-parser";
+import { assignedNames } from "../scope/find-assignments.js";
 import { forEachFreeReference } from "../scope/free-references.js";
 import { field, forEachChild, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember } from "./calls.js";
@@ -29,10 +30,11 @@ export class ArgumentValues {
 		this.names = new Set(imported);
 		for (let before = -1; before !== this.names.size; ) {
 			before = this.names.size;
-			for (const { kind, node, names } of units) {
+			for (const { kind, node, names, needs } of units) {
 				if (!/^(?:declaration|default|statement)$/.test(kind) || !this.dependsOn(node)) continue;
 				for (const name of kind === "default" ? ["exports"] : names) this.names.add(name);
-				if (!isInert(node) && !node.type.startsWith("Class")) for (const name of changedBy(node)) this.names.add(name);
+				if (!isInert(node) && !node.type.startsWith("Class"))
+					for (const name of changedBy(node, needs)) this.names.add(name);
 			}
 		}
 	}
@@ -115,8 +117,11 @@ const readsParsed = (node: SyntaxNode, hasCommander: boolean): boolean =>
 /** Methods that change a collection. */
 export const FILLS = /^(?:set|add|push|unshift|shift|pop|splice|delete|clear|sort)$/;
 
-/** The variables that the node assigns or fills, also in functions that it defines. */
-function changedBy(node: SyntaxNode, names: string[] = []): string[] {
+/**
+ * The variables that the node assigns or fills, also in functions that it defines.
+ * @param free the names that the unit does not declare itself
+ */
+function changedBy(node: SyntaxNode, free: ReadonlySet<string>, names: string[] = []): string[] {
 	const { callee, arguments: given } = node as CallExpression;
 	const called = node.type === "CallExpression" ? calledMember(callee) : undefined;
 	const filled =
@@ -124,7 +129,8 @@ function changedBy(node: SyntaxNode, names: string[] = []): string[] {
 	const target = node.type === "AssignmentExpression" ? field(node, "left") : filled;
 	const name = isNode(target) ? rootOf(target) : undefined;
 	if (name !== undefined && !/^(?:process|globalThis|module)$/.test(name)) names.push(name);
-	forEachChild(node, (child) => void changedBy(child, names));
+	for (const one of assignedNames(node) ?? []) if (free.has(one)) names.push(one);
+	forEachChild(node, (child) => void changedBy(child, free, names));
 	return names;
 }
 
