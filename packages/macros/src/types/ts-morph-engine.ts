@@ -224,7 +224,10 @@ function declarationOf(checker: ts.TypeChecker, node: ts.Node | undefined): Decl
 	if (node === undefined) return undefined;
 	let symbol = checker.getSymbolAtLocation(ts.isPropertyAccessExpression(node) ? node.name : node);
 	if (symbol !== undefined && symbol.flags & ts.SymbolFlags.Alias) symbol = checker.getAliasedSymbol(symbol);
-	const declaration = symbol?.valueDeclaration;
+	// The first declaration of a function with overloads is only a signature.
+	const declaration =
+		symbol?.declarations?.find((one) => ts.isFunctionLike(one) && "body" in one && one.body) ??
+		symbol?.valueDeclaration;
 	if (declaration === undefined) return undefined;
 	return {
 		file: declaration.getSourceFile().fileName,

@@ -292,3 +292,12 @@ it("a diagnostic is shown with its location and the lines there", () => {
 		].join("\n"),
 	);
 });
+
+it("a distributed function with overloads can be spawned", async () => {
+	const code = `/** @distributed */
+export function f(a: string): string;
+export function f(a: number): number;
+export function f(a: unknown): unknown { return a; }
+await spawnFn(f, 1);`;
+	expect(await diagnose(code)).toEqual([]);
+});
