@@ -5,6 +5,10 @@ import type { Reply, Request } from "./exchange.js";
 /** They bound the time for which a transaction holds its locks. */
 const MAX_REQUESTS = 1_000;
 const MAX_BYTES = 8 * 1024 * 1024;
+/** A batch of this size does not time out because the link is slow. */
+const MIN_BYTES = 64 * 1024;
+/** Each batch that has got its replies raises a lowered limit by this factor. */
+const GROWTH = 1.1;
 
 interface Pending {
 	readonly request: Request;
@@ -25,6 +29,8 @@ export class RequestBatches {
 	readonly #options: BatchOptions;
 	#pending: Pending[] = [];
 	#count = 0;
+	/** On a slow link a large batch times out, which looks like an outage. So the batches after an outage are smaller. */
+	#maxBytes = MAX_BYTES;
 	/** Whether a batch is wanted even if it has no requests. */
 	#isWanted = false;
 	#sending: Promise<void> | undefined;
@@ -74,7 +80,10 @@ export class RequestBatches {
 		const { splitAbove = MAX_REQUESTS } = this.#options;
 		const limit = Math.min(MAX_REQUESTS, this.size, Math.max(splitAbove, this.size / 3));
 		let count = 0;
-		for (let bytes = 0; count < limit && bytes < MAX_BYTES; count += 1) bytes += this.#pending[count]!.bytes;
+		for (let bytes = 0; count < limit; count += 1) {
+			bytes += this.#pending[count]!.bytes;
+			if (count > 0 && bytes > this.#maxBytes) break;
+		}
 		return this.#pending.splice(0, count);
 	}
 
@@ -83,7 +92,10 @@ export class RequestBatches {
 		try {
 			replies = await this.#send(batch.map(({ request }) => request));
 		} catch (error) {
-			if (batch.length <= 1 || isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE")) {
+			const isOutage = isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE");
+			const size = batch.reduce((sum, { bytes }) => sum + bytes, 0);
+			if (isOutage && size > MIN_BYTES) this.#maxBytes = Math.min(this.#maxBytes, size / 2);
+			if (batch.length <= 1 || isOutage) {
 				for (const { reject } of batch) reject(error);
 				return;
 			}
@@ -92,6 +104,7 @@ export class RequestBatches {
 			await this.#sendBatch(batch.slice(0, half));
 			return this.#sendBatch(batch.slice(half));
 		}
+		this.#maxBytes = Math.min(MAX_BYTES, this.#maxBytes * GROWTH);
 		// A batch has consecutive numbers.
 		for (const { number, value, error } of replies) {
 			const { resolve, reject } = batch[number - batch[0]!.request.number]!;
