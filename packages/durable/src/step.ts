@@ -55,12 +55,13 @@ function beginStep(name: string, body: () => unknown, options: StepOptions): Pro
 	}
 }
 
-/** Outside a workflow, retries are a loop in memory. */
+/** Outside a workflow, retries are a loop in memory. They end when the step around this one has failed. */
 async function runPlainly(name: string, body: () => unknown, policy: StepPolicy): Promise<unknown> {
 	const task = findCurrentTask();
+	const outer = StepAttempt.find();
 	let key: string | undefined;
 	const options = {
-		...{ owner: undefined, outer: StepAttempt.find(), name, timeout: policy.timeout },
+		...{ owner: undefined, outer, name, timeout: policy.timeout },
 		key: () => (key ??= randomUUID()),
 		taskSignal: task && (() => task.ownSignal),
 	};
@@ -69,9 +70,9 @@ async function runPlainly(name: string, body: () => unknown, policy: StepPolicy)
 			return await new StepAttempt({ ...options, attempt, round: attempt }).run(body);
 		} catch (error) {
 			const pause = retryDelayAfter(error, attempt + 1, policy);
-			if (pause === undefined) throw error;
+			if (pause === undefined || outer?.failure !== undefined) throw error;
 			await waitUntil(realDate() + pause, task);
-			if (task?.aborted === true) throw error;
+			if (task?.aborted === true || outer?.failure !== undefined) throw error;
 		}
 	}
 }
