@@ -167,10 +167,16 @@ export class RunAttempt {
 		await reports;
 		this.usesJournal ||= !this.run.isNew || call.node !== name;
 		this.#leaveSlot();
-		if (outcome.status === "ok") await this.#completed(outcome.value, call.node ?? name);
-		else if (outcome.status === "threw") await this.#threw(changedIfUnreadable(outcome.error, args), call.node);
-		else if (isSkeinError(failure, "SKEIN_TASK_DEADLINE")) await this.#threw(failure, call.node);
-		else if (this.#host.isStopping || wasEvicted(failure)) await this.putBack({ attempts: this.#number + 1 });
+		try {
+			if (outcome.status === "ok") await this.run.complete(valueBytes.ofResult(outcome.value), this.usesJournal);
+			else if (outcome.status === "threw") await this.#threw(changedIfUnreadable(outcome.error, args), call.node);
+			else if (isSkeinError(failure, "SKEIN_TASK_DEADLINE")) await this.#threw(failure, call.node);
+			else if (this.#host.isStopping || wasEvicted(failure)) await this.putBack({ attempts: this.#number + 1 });
+		} catch (error) {
+			// An outcome that cannot be stored fails the run, because another attempt would have the same.
+			if (!isSkeinError(error) || !/^SKEIN_(?:CODEC_|DURABLE_TOO_LARGE)/.test(error.code)) throw error;
+			await this.#failed(error, call.node ?? name);
+		}
 	}
 
 	/** When reports come faster than they can be stored, only the latest one counts. */
@@ -195,16 +201,6 @@ export class RunAttempt {
 			warn(error);
 		}
 		if (storing !== undefined) await storing;
-	}
-
-	/** A result that cannot be stored fails the run, because another attempt would return the same. */
-	async #completed(value: unknown, node: string): Promise<void> {
-		try {
-			await this.run.complete(valueBytes.ofResult(value), this.usesJournal);
-		} catch (error) {
-			if (!isSkeinError(error) || !/^SKEIN_(?:CODEC_|DURABLE_TOO_LARGE)/.test(error.code)) throw error;
-			await this.#failed(error, node);
-		}
 	}
 
 	/** Without a node the function never ran. */
