@@ -7,6 +7,7 @@
  * T4  an error counts only while the lease is valid. Otherwise the run belongs to another node.
  * T5  only attempts that have begun count as lost. A node may have refused the run, or never have received it.
  * T6  a node that has lost the run takes no fencing token, however long it was paused.
+ * T7  a write that is repeated after an outage checks again that its attempt is the latest, unless it stores a result.
  */
 import { errorMessage, realDate } from "@skein/kernel";
 import type { Parked } from "../journal/run-facts.js";
@@ -28,6 +29,8 @@ import type { Lease, TakenRun, UseQueue } from "./taken-run.js";
 
 /** In milliseconds: ten years. */
 const FOREVER = 3_650 * 24 * 3_600_000;
+
+type Try = { readonly queue: RunQueue; readonly mayStore: Promise<boolean> };
 
 export interface StreamRunOptions {
 	readonly use: UseQueue;
@@ -114,7 +117,7 @@ export class StreamRun implements ClaimedRun {
 		const { id, head } = this;
 		const begun = this.#begun!;
 		this.#isSettled = true;
-		if (!(await this.#isLatest())) return;
+		if (!(await use((queue) => this.#isLatest(queue)))) return;
 		const remains = hasJournal ? await use((queue) => runRemains.read(queue, id)) : undefined;
 		if (remains?.journal.length || retainedRun.isLong(begun.args))
 			await use(async (queue) =>
@@ -132,17 +135,20 @@ export class StreamRun implements ClaimedRun {
 	/** Stores the run twice: in the list of failed runs for people, and as ended for those who wait for it. */
 	async fail(head: RunHead, bytes: Uint8Array): Promise<void> {
 		const { use } = this.#options;
-		if (!(await this.#put("failed", head))) return;
-		if (!(await use((queue) => runEnds.add(queue, this.id, head, { status: "failed", bytes }))))
-			await use((queue) => runEnds.removeIfCancelled(queue, "failed", this.id));
+		const isStored = await this.#end(async (one) => {
+			const isListed = await this.#put(one, "failed", head);
+			if (!isListed || !(await runEnds.add(one.queue, this.id, head, { status: "failed", bytes })))
+				await runEnds.removeIfCancelled(one.queue, "failed", this.id);
+			return isListed;
+		});
+		if (!isStored) return;
 		await use((queue) => runEnds.announce(queue, this.id, head));
 		this.#done();
 	}
 
 	async sleep(head: RunHead, delay: number): Promise<void> {
 		const due = realDate() + delay;
-		if (!(await this.#put("waits", { ...head, due }, { due, rank: rankOf(head) }))) return;
-		this.#done();
+		await this.#wait({ ...head, due }, { due, rank: rankOf(head) });
 		// A run that is due finds its end when it is taken.
 		if (delay === 0) return;
 		await this.#options.use((queue) => runEnds.removeIfCancelled(queue, "waits", this.id));
@@ -155,8 +161,7 @@ export class StreamRun implements ClaimedRun {
 		await use((queue) => inBatches(runs, (run) => runEnds.addWaiter(queue, run, id)));
 		const due = Math.min(until ?? Number.POSITIVE_INFINITY, realDate() + FOREVER);
 		const options = { due, rank: rankOf(head), awaits: signal ?? ("others" as const) };
-		if (!(await this.#put("waits", { ...head, due, isParked: true, hasJournal: true }, options))) return;
-		this.#done();
+		await this.#wait({ ...head, due, isParked: true, hasJournal: true }, options);
 		// What came before the record was there has not woken it.
 		await use(async (queue) => {
 			const hasSignal = signal !== undefined && (await runSignals.list(queue, id, signal)).length > 0;
@@ -167,15 +172,22 @@ export class StreamRun implements ClaimedRun {
 
 	/** The new record says which entries are void, and the node that takes it removes them. */
 	async restart(head: RunHead, args: Uint8Array): Promise<void> {
-		const { use, lease } = this.#options;
+		const { use } = this.#options;
 		const { id } = this;
 		this.#isSettled = true;
 		const record = await use(async (queue) => {
 			const staleUntil = await runRemains.closeJournal(queue, id);
 			return largeValues.put(queue, "arguments", { head: { ...head, due: realDate(), staleUntil }, body: args });
 		});
-		if (!(await this.#isLatest()) || !lease.isValid) return use((queue) => largeValues.remove(queue, record.head));
-		await use((queue) => queue.put("waits", id, writeRecord(record.head, record.body), { rank: rankOf(head) }));
+		let isSent = false;
+		const isStored = await this.#end(async ({ queue, mayStore }) => {
+			if (!(await mayStore)) return false;
+			isSent = true;
+			await queue.put("waits", id, writeRecord(record.head, record.body), { rank: rankOf(head) });
+			return true;
+		});
+		// The server may have a record that it has not acknowledged, and that needs the arguments.
+		if (!isStored) return isSent ? undefined : use((queue) => largeValues.remove(queue, record.head));
 		this.#done();
 		await use((queue) => largeValues.remove(queue, this.#record.head));
 	}
@@ -192,7 +204,7 @@ export class StreamRun implements ClaimedRun {
 	async release(): Promise<void> {
 		const { use, lease, released } = this.#options;
 		try {
-			if (this.#isSettled || !lease.isValid || !(await this.#isLatest())) return;
+			if (this.#isSettled || !lease.isValid || !(await use((queue) => this.#isLatest(queue)))) return;
 			if (this.#begun === undefined)
 				await use((queue) => queue.put("begun", this.id, retainedRun.begun(this.#attempt(this.#record.body))));
 			this.#taken.giveBack();
@@ -229,34 +241,43 @@ export class StreamRun implements ClaimedRun {
 		this.#taken.done();
 	}
 
-	/** Returns false if this attempt may store no such outcome. */
-	async #put(stream: "waits" | "failed", head: RunHead, options: PutOptions = {}): Promise<boolean> {
+	/** Calls `write` with each try, which must await `mayStore` before it stores the outcome (T7). */
+	#end(write: (one: Try) => Promise<boolean>): Promise<boolean> {
 		const { use, lease } = this.#options;
+		let tries = 0;
+		this.#isSettled = true;
+		const mayStore = async (queue: RunQueue) => (await this.#isLatest(queue, tries++ > 0)) && lease.isValid;
+		return use((queue) => write({ queue, mayStore: mayStore(queue) }));
+	}
+
+	/** Even if this try stores nothing, an earlier one may have stored the record. */
+	async #wait(head: RunHead, options: PutOptions): Promise<void> {
+		if (await this.#end((one) => this.#put(one, "waits", head, options))) this.#done();
+	}
+
+	async #put({ queue, mayStore }: Try, to: "waits" | "failed", head: RunHead, options?: PutOptions): Promise<boolean> {
 		const { id } = this;
 		const { value, isReused } = this.#record.head;
-		this.#isSettled = true;
-		const [isLatest, steps, large] = await Promise.all([
-			this.#isLatest(),
-			use((queue) => queue.find("steps", id)),
-			use((queue) => runNotes.find(queue, "large", id)),
+		const [isAllowed, steps, large] = await Promise.all([
+			mayStore,
+			queue.find("steps", id),
+			runNotes.find(queue, "large", id),
 		]);
-		if (!isLatest || !lease.isValid) return false;
+		if (!isAllowed) return false;
 		const marks = definedOf({ value, isReused, hasJournal: steps && true, hasLargeEntries: large && true });
 		const record = writeRecord({ attempts: head.failures ?? 0, ...head, ...marks }, this.#record.body);
-		await use((queue) => queue.put(stream, id, record, options));
+		await queue.put(to, id, record, options);
 		return true;
 	}
 
 	/** Whether the record is still the one that this node has taken, and no other attempt has begun. */
-	async #isLatest(): Promise<boolean> {
+	async #isLatest(queue: RunQueue, isRepeated = false): Promise<boolean> {
 		const token = this.#begun?.token;
-		const [isCurrent, isReplaced] = await this.#options.use((queue) =>
-			Promise.all([
-				// Only a cancel removes the record of a first attempt, and that replaces the attempt.
-				(token !== undefined && this.#isFirst && this.#options.lease.isValid) || this.#isCurrent(queue),
-				token !== undefined && retainedRun.isReplaced(queue, this.id, token),
-			]),
-		);
+		const [isCurrent, isReplaced] = await Promise.all([
+			// Before its outcome, only a cancel removes the record of a first attempt, and that replaces the attempt.
+			(token !== undefined && !isRepeated && this.#isFirst && this.#options.lease.isValid) || this.#isCurrent(queue),
+			token !== undefined && retainedRun.isReplaced(queue, this.id, token),
+		]);
 		return isCurrent && !isReplaced;
 	}
 

@@ -2,6 +2,7 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import type { ClaimedRun } from "../../src/run-store.js";
+import { writeRecord } from "../../src/stored-record.js";
 import { type Begun, HOUR, NOTHING, type OpenNats, openNats, pauseBefore, type TestNode } from "./open-nats.js";
 
 const STEP = { group: "step", name: "charge", bytes: NOTHING } as const;
@@ -61,4 +62,52 @@ it("a first entry is refused if the run has completed while it was on its way", 
 	const { token } = await (await nats.startNode()).begin();
 	pauseBefore("steps", () => completeElsewhere(nats).then(() => clock.stall(HOUR)));
 	expect(await nats.store.addEntries(id, token, [STEP], 0)).toBeUndefined();
+});
+
+const OUTCOMES = {
+	sleep: (run: ClaimedRun) => run.sleep(run.head, 9 * HOUR),
+	park: (run: ClaimedRun) => run.park(run.head, { why: "waits", until: undefined, signal: 0, runs: [] }),
+	restart: (run: ClaimedRun) => run.restart(run.head, Uint8Array.of(1)),
+	fail: (run: ClaimedRun) => run.fail(run.head, NOTHING),
+};
+
+it.for([
+	["sleep", "waits"],
+	["park", "waits"],
+	["restart", "waits"],
+	["fail", "failed"],
+	["fail", "ends"],
+] as const)(
+	"if an outage interrupts a %s before its write to %s, it is dropped once another node has continued the run",
+	async ([outcome, stream], context) => {
+		const nats = await openNats(context);
+		const id = await nats.add("order");
+		const { run } = await (await nats.startNode()).begin();
+		let latest: unknown;
+		const read = () => Promise.all([nats.store.find(id), nats.queue.find("waits", id), nats.queue.find("ends", id)]);
+		pauseBefore(stream, async () => {
+			const next = (await takeOver(nats)).run;
+			await next.sleep(next.head, HOUR);
+			latest = await read();
+			throw new Error("the connection was closed");
+		});
+		await OUTCOMES[outcome](run);
+		expect(await read()).toEqual(latest);
+	},
+);
+
+it("a ranked run whose park is repeated is woken by a signal that came before it", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const id = await add("order", { priority: 1 });
+	const node = await startNode();
+	const { run } = await node.begin();
+	await store.signal(id, { name: "paid", bytes: NOTHING });
+	pauseBefore("waits", async () => {
+		await queue.put("waits", id, writeRecord({ ...run.head, isParked: true, due: Date.now() + HOUR }, NOTHING), {
+			due: Date.now() + HOUR,
+		});
+		throw new Error("the connection was closed");
+	});
+	await OUTCOMES.park(run);
+	expect((await node.begin()).run.id).toBe(id);
 });
