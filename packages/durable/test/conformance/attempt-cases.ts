@@ -95,7 +95,7 @@ export function leaseCases(it: Declare): void {
 		it(
 			`another node gets the ${queueKind} runs of a frozen one, whose attempts then store nothing`,
 			async (world) => {
-				const ends = ["complete", "fail", "park", "sleep", "lose"] as const;
+				const ends = ["complete", "fail", "park", "sleep", "restart", "lose"] as const;
 				const frozen = await world.node({ slots: ends.length });
 				await Promise.all(ends.map((end) => world.add(end, { head })));
 				const stale = await frozen.nextOnes(ends.length);
@@ -112,7 +112,7 @@ export function leaseCases(it: Declare): void {
 					expect(await old.step("ship")).toBeUndefined();
 					await old.run.report(bytesOf("stale"));
 					const end = old.head.key as (typeof ends)[number];
-					await (end === "sleep" ? old.sleep(0) : old[end]());
+					await (end === "sleep" ? old.sleep(0) : end === "restart" ? old.restart("stale") : old[end]());
 					expect(await world.status(attempt.id), end).toBe("running");
 					expect(await attempt.step("ship"), end).toBeDefined();
 					await attempt.complete("latest");

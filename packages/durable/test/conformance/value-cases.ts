@@ -64,6 +64,17 @@ export function valueCases(it: Declare): void {
 		}
 	});
 
+	it("keys, names and errors can be empty", async (world) => {
+		const attempt = await world.start(await world.node(), "");
+		const { id } = attempt;
+		for (const key of ["", "", undefined]) await world.store.signal(id, { name: "", key, bytes: bytesOf("") });
+		expect(await world.store.signals(id, 0)).toMatchObject([{ name: "" }, { name: "" }]);
+		await attempt.write({ group: "step", name: "", failed: true });
+		await attempt.fail("");
+		expect(await world.store.find(id)).toMatchObject({ key: "", status: "failed", errors: [{ message: "" }] });
+		expect([await world.store.findByKey(""), await world.store.retryStep(id, "")]).toEqual([[id], true]);
+	});
+
 	for (const [what, text] of Object.entries(ODD_TEXTS))
 		it(`keys and names can have ${what}`, async (world) => {
 			const node = await world.node();
