@@ -229,8 +229,10 @@ export class BatchSpread implements WaitingBatch {
 				this.wake();
 			}
 		} catch (error) {
-			if (isSkeinError(error, "SKEIN_MESH_FAILED")) this.#failure ??= { error };
-			else if (isSkeinError(error) && !error.retryable) this.#refusals.set(neighbour, error);
+			if (isSkeinError(error, "SKEIN_MESH_FAILED")) {
+				// A node of 0.3 reports its own refusal as a failure of the job.
+				if (!isRefusal(error.cause)) this.#failure ??= { error };
+			} else if (isSkeinError(error) && !error.retryable) this.#refusals.set(neighbour, error);
 			this.#avoided.set(neighbour, this.#host.clock.now() + FAILURE_BACKOFF_MS);
 		}
 		this.#stops.delete(stop);
@@ -254,9 +256,11 @@ export class BatchSpread implements WaitingBatch {
 	 */
 	#fail(error: unknown, what: string): void {
 		const lacks = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN") || isSkeinError(error, "SKEIN_UNSCHEDULABLE");
-		const refuses = isSkeinError(error, "SKEIN_NODE_DRAINING") || isSkeinError(error, "SKEIN_NODE_OVERLOADED");
-		const isOfNode = lacks || (refuses && !this.#isRoot);
+		const isOfNode = lacks || (isRefusal(error) && !this.#isRoot);
 		const message = `${what} of the job failed: ${errorMessage(error)}`;
 		this.#failure ??= { error: isOfNode ? error : new SkeinError("SKEIN_MESH_FAILED", message, { cause: error }) };
 	}
 }
+
+const isRefusal = (error: unknown): boolean =>
+	isSkeinError(error, "SKEIN_NODE_DRAINING") || isSkeinError(error, "SKEIN_NODE_OVERLOADED");

@@ -1,3 +1,4 @@
+import { ByteWriter, decodeError, defaultCodecLimits, encodeError } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 import { createSeededRandom } from "@skein/testkit";
 import { describe, expect, it, vi } from "vitest";
@@ -71,6 +72,19 @@ describe("a job in a mesh", () => {
 		const calls = vi.spyOn(mesh.nodes[1]!.place, step).mockImplementation(refuse);
 		expect(await mesh.sum(PIECES, 8)).toBe(SUM);
 		expect(calls).toHaveBeenCalled();
+	});
+
+	it("ends right although a draining node of 0.3 reports its refusal as a failure of the job", async () => {
+		const mesh = createSimulatedMesh(5, 4);
+		const cause = new SkeinError("SKEIN_NODE_DRAINING", "refused");
+		const failure = new SkeinError("SKEIN_MESH_FAILED", "piece 1 of the job failed: refused", { cause });
+		const writer = new ByteWriter(512);
+		encodeError(writer, failure, defaultCodecLimits);
+		const gives = vi.spyOn(mesh.nodes[0]!.place, "give").mockImplementationOnce(() => {
+			throw decodeError(writer.bytes, 0, writer.position);
+		});
+		expect(await mesh.sum(PIECES, 8)).toBe(SUM);
+		expect(gives).toHaveBeenCalled();
 	});
 
 	it("is not held up by a death for more than a moment", async () => {
