@@ -7,12 +7,12 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
-import { openSqlite } from "@skein/kernel";
+import { openSqlite, realClock } from "@skein/kernel";
 import { KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
-import { createVirtualClock, startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
+import { createVirtualClock, startNatsServer, startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 // The store of SQLite has a thread, which loads built code.
-import { openDatabaseStore } from "../dist/state/open-store.js";
+import { openDatabaseStore, openStore } from "../dist/state/open-store.js";
 import { openRedisStore } from "../src/state/redis-store.js";
 
 const folder = await mkdtemp(join(tmpdir(), "skein-states-"));
@@ -180,15 +180,26 @@ async function proxyOf(uri: string): Promise<ServerProxy> {
 	};
 }
 
+/** Replaces the timers of the clients, and those of the real clock. */
+function fakeTimers(): void {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	const schedule = vi.spyOn(realClock, "schedule").mockImplementation((delay, callback) => {
+		const timer = setTimeout(callback, delay);
+		return { cancel: () => clearTimeout(timer) };
+	});
+	onTestFinished(() => {
+		vi.useRealTimers();
+		schedule.mockRestore();
+	});
+}
+
 it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replaced", async (kind, context) => {
 	const server = kind === "Redis" ? redis : postgres;
 	if (server.missing) context.skip(server.missing);
 	const [proxy, clock] = [await proxyOf(server.uri), createVirtualClock()];
 	const store = await (kind === "Redis" ? openRedisStore(proxy.uri, clock) : openDatabaseStore(proxy.uri));
 	const revision = await store.save("silent", Buffer.from("one"), 0);
-	// The timer of `pg` is its own.
-	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-	onTestFinished(() => void vi.useRealTimers());
+	fakeTimers();
 	const dropped = proxy.silence();
 	const failure = store.load("silent").catch((error) => error);
 	await dropped;
@@ -205,8 +216,7 @@ it.for(["Redis", "PostgreSQL"])("%s: a store closes although a request gets no r
 	if (server.missing) context.skip(server.missing);
 	const [proxy, clock] = [await proxyOf(server.uri), createVirtualClock()];
 	const store = await (kind === "Redis" ? openRedisStore(proxy.uri, clock) : openDatabaseStore(proxy.uri));
-	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-	onTestFinished(() => void vi.useRealTimers());
+	fakeTimers();
 	const dropped = proxy.silence();
 	const failure = store.load("silent").catch((error) => error);
 	await dropped;
@@ -215,6 +225,40 @@ it.for(["Redis", "PostgreSQL"])("%s: a store closes although a request gets no r
 	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
 	expect(String(await failure)).toMatch(/no response within 20 s|read timeout/);
 	await closed;
+});
+
+it.for(["Redis", "PostgreSQL", "NATS"])("%s: a save outlasts a block of this thread", async (kind, context) => {
+	const server = kind === "NATS" ? await startNatsServer() : kind === "Redis" ? redis : postgres;
+	if (kind === "NATS") onTestFinished(() => server.stop());
+	if (server.missing) context.skip(server.missing);
+	// The commands of redis 6 share one timer.
+	if (kind === "Redis") fakeTimers();
+	const store = await (kind === "NATS" ? openStore({ store: server.uri, login: {} }) : openDatabaseStore(server.uri));
+	const revision = await store.save("blocked", Buffer.from("one"), 0);
+	if (kind !== "Redis") fakeTimers();
+	const saved = store.save("blocked", Buffer.from("two"), revision!);
+	// No socket is read meanwhile. After a block, the timers that were set before it fire first.
+	for (let tick = 0; tick < 10; tick += 1) await new Promise((resolve) => process.nextTick(resolve));
+	expect(vi.getTimerCount()).toBeGreaterThan(0);
+	vi.runOnlyPendingTimers().useRealTimers();
+	expect(await saved).toBeGreaterThan(revision!);
+	await store.close();
+});
+
+it("NATS: a request without a response times out", async (context) => {
+	const nats = await startNatsServer();
+	onTestFinished(() => nats.stop());
+	if (nats.missing) context.skip(nats.missing);
+	const proxy = await proxyOf(nats.uri);
+	const store = await openStore({ store: proxy.uri, login: {} });
+	await store.load("silent");
+	fakeTimers();
+	const dropped = proxy.silence();
+	const failure = store.load("silent").catch((error) => error);
+	await dropped;
+	vi.advanceTimersByTime(5_000).useRealTimers();
+	expect(await failure).toHaveProperty("name", "TimeoutError");
+	await store.close();
 });
 
 it("Redis: a save in flight gets its response before the store closes", async (context) => {

@@ -1,4 +1,5 @@
 /** Opens connections to PostgreSQL with the client `pg`, for the stores of actors and workflows. */
+import type { Timer } from "./contract/clock.js";
 import {
 	CONNECT_TIMEOUT,
 	KEEP_ALIVE_DELAY,
@@ -6,6 +7,8 @@ import {
 	RESPONSE_TIMEOUT,
 	type StoreSetting,
 } from "./database-client.js";
+import { realClock } from "./real-world.js";
+import { scheduleResponseTimeout } from "./waiting.js";
 
 /** The subset of a `Pool` of `pg` that is used. */
 export interface PostgresPool<Row = unknown> {
@@ -31,18 +34,39 @@ export interface PostgresClient {
 interface Postgres<Row> {
 	readonly default: {
 		readonly Pool: new (options: object) => PostgresPool<Row>;
-		readonly Client: new (options: object) => Pick<PostgresClient, "on">;
+		readonly Client: new (options: object) => PostgresConnection;
 	};
+}
+
+/** The subset of a `Client` of `pg` that is used. */
+interface PostgresConnection {
+	readonly connection: { readonly stream: { destroy(error: Error): void } };
+	/** It has the parameters of the address, too. */
+	readonly connectionParameters: { readonly query_timeout?: unknown };
+	on(event: "error" | "end" | "drain", listener: () => void): void;
+	query(...args: unknown[]): unknown;
 }
 
 /** The pool drops a connection after any error, so the next query opens another. */
 export async function createPool<Row = unknown>(address: string, key: StoreSetting): Promise<PostgresPool<Row>> {
 	const { default: postgres } = await loadClient<Postgres<Row>>("pg", address, key);
 	class Connection extends postgres.Client {
+		#timer: Timer | undefined;
+
 		constructor(options: object) {
 			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
 			// The query in flight gets the error. Without a listener, a dropped connection would end the process.
 			this.on("error", () => undefined);
+			for (const event of ["drain", "end"] as const) this.on(event, () => this.#timer?.cancel());
+		}
+
+		/** A connection has one query at a time. The `query_timeout` of `pg` would count the time in which this thread is blocked. */
+		override query(...args: unknown[]): unknown {
+			const expire = (): void => this.connection.stream.destroy(new Error("Query read timeout"));
+			this.#timer?.cancel();
+			if (!this.connectionParameters.query_timeout)
+				this.#timer = scheduleResponseTimeout(realClock, RESPONSE_TIMEOUT, expire);
+			return super.query(...args);
 		}
 	}
 	const pool = new postgres.Pool({
@@ -50,7 +74,6 @@ export async function createPool<Row = unknown>(address: string, key: StoreSetti
 		connectionString: address,
 		// In the pool, this limits the wait for a free connection.
 		connectionTimeoutMillis: RESPONSE_TIMEOUT,
-		query_timeout: RESPONSE_TIMEOUT,
 		keepAlive: true,
 		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY,
 		// An idle connection does not keep a program running.

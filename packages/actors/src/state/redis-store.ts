@@ -1,5 +1,12 @@
 /** Stores states in a Redis or Valkey server, with the client `redis`. Each state is a hash with its revision and its bytes. */
-import { type Clock, nextTurn, realClock, SkeinError, type StateStore, withoutLogin } from "@skein/kernel";
+import {
+	type Clock,
+	realClock,
+	SkeinError,
+	type StateStore,
+	scheduleResponseTimeout,
+	withoutLogin,
+} from "@skein/kernel";
 import {
 	CONNECT_TIMEOUT,
 	KEEP_ALIVE_DELAY,
@@ -31,9 +38,9 @@ const SOCKET = {
 };
 /**
  * With this, strings that the server sends (type `$`, 36) arrive as bytes. It is passed with each command, because
- * `sendCommand` of redis 5 ignores `withTypeMapping`.
+ * `sendCommand` of redis 5 ignores `withTypeMapping`. The `timeout` of redis 6 would count the time in which this thread is blocked.
  */
-const AS_BYTES = { typeMapping: { 36: Buffer } };
+const COMMAND_OPTIONS = { typeMapping: { 36: Buffer }, timeout: undefined };
 const keyOf = (name: string): string => `skein:state:${name}`;
 
 /**
@@ -95,18 +102,11 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 	const { createClient } = await loadClient<Redis>("redis", address);
 	const withinTimeout = (client: Client, response: Promise<unknown>): Promise<unknown> =>
 		new Promise((resolve, reject) => {
-			let isPending = true;
-			const expire = (): void => {
-				if (!isPending) return;
+			const timer = scheduleResponseTimeout(clock, RESPONSE_TIMEOUT, () => {
 				reject(unreachable(address, new Error(`no response within ${RESPONSE_TIMEOUT / 1000} s`)));
 				if (client.isOpen) client.destroy();
-			};
-			// If this thread was blocked, the response may be waiting to be read.
-			const timer = clock.schedule(RESPONSE_TIMEOUT, () => nextTurn(expire));
-			void response.then(resolve, reject).then(() => {
-				isPending = false;
-				timer.cancel();
 			});
+			void response.then(resolve, reject).then(() => timer.cancel());
 		});
 	const connect = async (): Promise<Client> => {
 		// By default, redis 6 sends HELLO, which older servers and some proxies do not know.
@@ -134,7 +134,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 		const used = opened;
 		const client = await used;
 		try {
-			return await withinTimeout(client, client.sendCommand(args, AS_BYTES));
+			return await withinTimeout(client, client.sendCommand(args, COMMAND_OPTIONS));
 		} catch (error) {
 			if (isFromCluster(error)) throw unsupportedCluster(address, error);
 			if (isRetry || !isFromReplica(error)) throw error;

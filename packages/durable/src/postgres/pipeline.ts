@@ -62,7 +62,7 @@ function roundTrip(client: PostgresClient, steps: readonly Step[]): Promise<Row[
 		let rows: Row[] = [];
 		let columns: (readonly [name: string, parse: (text: string) => Scalar])[] = [];
 		const query = {
-			// `pg` wraps this function to end its timer for `query_timeout`.
+			// `pg` wraps this function to end its timer, if the address sets `query_timeout`.
 			callback: (error?: Error): void => (error ? reject(error) : resolve(results)),
 			submit(connection: Connection): void {
 				connection.stream.cork();

@@ -1,5 +1,6 @@
 // The link to PostgreSQL when connections break, servers restart or fail over, and nodes freeze or collide.
 import { once } from "node:events";
+import { realClock } from "@skein/kernel";
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
@@ -111,13 +112,12 @@ it("a read-only server is an outage, and its connections are closed", async () =
 it("a connection that has gone silent is an outage, and is replaced", async () => {
 	const proxy = await proxyOf(address);
 	const link = await openLink(proxy.uri);
-	// The timer of `pg` is its own.
-	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-	onTestFinished(() => void vi.useRealTimers());
+	const clock = createVirtualClock();
+	using _ = vi.spyOn(realClock, "schedule").mockImplementation((delay, callback) => clock.schedule(delay, callback));
 	const held = proxy.hold("BEGIN");
 	const failure = link.exchange(adding([runOf("a")])).catch((error) => error);
 	await held;
-	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
+	await clock.advance(RESPONSE_TIMEOUT);
 	expect(await failure).toMatchObject(UNREACHABLE);
 	expect((await link.exchange(adding([runOf("a")], 1))).claims).toHaveLength(1);
 });
