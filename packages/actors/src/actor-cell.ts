@@ -12,14 +12,14 @@
  * A6  if the disposer exceeds its time limits (dispose-actor.ts), the actor ends without it, and it can no longer save.
  * A7  a result is encoded before the next message or the disposer can change it.
  */
-import { setMaxListeners } from "node:events";
 import { afterMicrotasks, isThenable, SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
+import { mayEnterMailbox } from "./callbacks.js";
 import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
 import { ConcurrentTasks, hasRunningTells, type Message, MessageQueue, startQueued } from "./cell-messages.js";
-import { awaitNextActivation, dispose } from "./dispose-actor.js";
+import { awaitNextActivation, createEndController, dispose, warnOfBlockedMailbox } from "./dispose-actor.js";
 import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
@@ -120,11 +120,7 @@ export class ActorCell {
 
 	/** This signal fires when the instance has ended. */
 	get signal(): AbortSignal {
-		if (this.#controller === undefined) {
-			this.#controller = new AbortController();
-			// Each timer and subscription listens.
-			setMaxListeners(0, this.#controller.signal);
-		}
+		this.#controller ??= createEndController();
 		if (this.outcome !== undefined) this.#controller.abort();
 		return this.#controller.signal;
 	}
@@ -164,7 +160,7 @@ export class ActorCell {
 
 	/** Runs the method when all earlier messages are done. */
 	send(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (!this.isOpen) throw this.#missed(turn);
+		if (!this.isOpen) return this.#sendToStopping(turn, method, args);
 		return this.#running === undefined ? this.#run(turn, method, args) : this.#enqueue({ turn, method, args });
 	}
 
@@ -258,6 +254,13 @@ export class ActorCell {
 		return refusalBy(this);
 	}
 
+	/** A reentrant method may need an ordinary one before it can end. The disposer then waits for both. */
+	#sendToStopping(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
+		if (!mayEnterMailbox(turn, this.#running?.number)) throw this.#missed(turn);
+		const result = this.#running === undefined ? this.#run(turn, method, args) : this.#enqueue({ turn, method, args });
+		return this.#concurrent!.add(turn.task, result, false);
+	}
+
 	#enqueue(message: Message<ActorTurn>): Promise<unknown> {
 		const { chain, method } = message.turn;
 		const deadlock = chain && deadlockOf(chain, this, this.#running!.number);
@@ -292,10 +295,7 @@ export class ActorCell {
 			// An actor that is being stopped is not replaced. If it is keyed, the next call activates it again.
 			const next = this.isOpen ? { cell: this.#createNext(task), why: `${who} is restarted: ${why}` } : undefined;
 			this.end({ reason: "crashed", error: new SkeinError("SKEIN_TASK_DEADLINE", `${who}: ${why}`) }, next);
-		} else {
-			const message = `${who}: ${why}, and its mailbox is blocked. Set \`restart\` to have the actor restarted in this case`;
-			task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
-		}
+		} else warnOfBlockedMailbox(task, `${who}: ${why}`);
 	}
 
 	/** Returns the cell of the next instance, which takes over the mailbox. */

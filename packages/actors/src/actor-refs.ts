@@ -27,6 +27,7 @@ import {
 	type ActorHead,
 	actorGone,
 	actorGoneWithoutStack,
+	type CallChain,
 	internString,
 	type MessageHead,
 	methodId,
@@ -176,6 +177,9 @@ export class RemoteActor implements AddressFinder, Receiver {
 		waitIfHeld(this.id, this.address);
 	}
 
+	/** @internal Called before a call for which a message of this actor may wait. */
+	noteChain(_chain: CallChain): void {}
+
 	/** Called before each message. */
 	protected seek(): void {}
 
@@ -266,10 +270,10 @@ export function createRef<T>(remote: RemoteActor, members?: object): ActorRef<T>
 		const typed = remote.entryOf(method);
 		if (remote.isStream(method)) {
 			const entry = typed as (head: ActorHead, ...args: unknown[]) => AsyncIterable<unknown, unknown, never>;
-			const nextHead = createHeads("stream", remote.id, method);
+			const nextHead = createHeads("stream", remote, method);
 			return (...args: unknown[]) => remote.others.spawnStream(entry, nextHead(), ...args);
 		}
-		const nextHead = createHeads("call", remote.id, method);
+		const nextHead = createHeads("call", remote, method);
 		const isConcurrent = remote.limits?.reentrant?.includes(method) === true;
 		return (...args: unknown[]) =>
 			(isConcurrent ? remote.others : remote.senderFor(method).calls).spawnFn(typed, nextHead(), ...args);
@@ -278,12 +282,16 @@ export function createRef<T>(remote: RemoteActor, members?: object): ActorRef<T>
 }
 
 /** Gives the head of each call of one method. If an actor makes the call, the head says which messages wait for it. */
-function createHeads(kind: "call" | "stream", actor: string, method: string): () => MessageHead {
+function createHeads(kind: "call" | "stream", remote: RemoteActor, method: string): () => MessageHead {
+	const actor = remote.id;
 	/** The head of all calls that no actor makes. */
 	let encoded: MessageHead | undefined;
 	return () => {
 		const turn = findCurrentTask()?.heir;
-		if (turn instanceof ActorTurn) return [kind, actor, method, turn.longerChain];
+		if (turn instanceof ActorTurn) {
+			if (turn.chain !== undefined || turn.cell.id === actor) remote.noteChain(turn.longerChain);
+			return [kind, actor, method, turn.longerChain];
+		}
 		encoded ??= encodeTexts([kind, actor, method] as const);
 		return encoded;
 	};

@@ -4,6 +4,7 @@
  * `runTimeout` limits both from their start. `timeout` is the limit of calls, and programs rely on clean-ups that take longer. So it counts
  * only from when a message waits for the next activation of the key. A slow disposer otherwise causes a warning.
  */
+import { setMaxListeners } from "node:events";
 import { isThenable, untilAborted } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
@@ -49,6 +50,13 @@ function awaitedOf(actor: object): AbortController {
 
 /** Starts the `timeout` of the clean-up, because it blocks the key. */
 export const awaitNextActivation = (actor: object): void => awaitedOf(actor).abort();
+
+/** For the signal of an instance's end, to which each timer and subscription listens. */
+export function createEndController(): AbortController {
+	const controller = new AbortController();
+	setMaxListeners(0, controller.signal);
+	return controller;
+}
 
 /** Returns how the actor has ended. */
 export function dispose(actor: StoppingActor, task: RunningTask, work: PendingWork): ActorEnd | Promise<ActorEnd> {
@@ -123,6 +131,11 @@ async function runDisposer(actor: StoppingActor, task: RunningTask): Promise<voi
 /** Resolves when the limits of the class start to count, which may be never. */
 async function untilLimited(actor: StoppingActor): Promise<void> {
 	if (!classLimits(actor.of).hasRunTimeout) await untilAborted(awaitedOf(actor).signal);
+}
+
+export function warnOfBlockedMailbox(task: RunningTask, why: string): void {
+	const message = `${why}, and its mailbox is blocked. Set \`restart\` to have the actor restarted in this case`;
+	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
 }
 
 function warnOfTells(actor: StoppingActor, task: RunningTask, count: number): void {

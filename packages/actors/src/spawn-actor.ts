@@ -7,6 +7,7 @@ import type { ActorOptions } from "./actor.js";
 import type { ActorEnd } from "./actor-call.js";
 import { ActorTurn } from "./actor-cell.js";
 import { type ActorRef, createRef, RemoteActor, remoteOf, type ToldActor } from "./actor-refs.js";
+import { stoppedBy } from "./callbacks.js";
 import { awaitEnd, type EndMode, endActor } from "./home-calls.js";
 import { recordOwnEnd } from "./identity/early-crashes.js";
 import { callLimits, withRestarts } from "./message-limits.js";
@@ -116,6 +117,7 @@ export async function stopActor(ref: ActorRef<unknown>, options: { readonly drai
 	const turn = findCurrentTask()?.heir;
 	const isItself = turn instanceof ActorTurn && turn.cell.id === remote.id;
 	if (refuseActivation(remote.id)) return;
+	if (isItself) stoppedBy.set(turn.cell, turn.number);
 	await end(isItself ? remote : remote.senderFor(), isItself ? "leave" : drain ? "drain" : "stop", drain);
 	// The home does not stop an instance before it knows that it has started.
 	if (isItself && turn.cell.isOpen) void turn.cell.stop(drain, turn.task);

@@ -1,6 +1,15 @@
 // Tests the reentrant methods of a keyed actor that moves, and calls that come back to it, in simulated time.
 import { expect, it, vi } from "vitest";
-import { actor, actorOf, actorState, currentActor, currentTask, tell } from "../src/index.js";
+import {
+	type ActorRef,
+	actor,
+	actorOf,
+	actorState,
+	currentActor,
+	currentTask,
+	stopActor,
+	tell,
+} from "../src/index.js";
 import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 /** On the machines of a test cluster, `setTimeout` follows the virtual clock. */
@@ -148,5 +157,130 @@ it("a method can call back while its actor waits to be rebalanced", async () => 
 		expect((await calls).map(({ status }) => status)).toEqual(["ok", "ok", "ok", "ok"]);
 		expect(await Promise.all(orders.map((order) => order.node()))).toContain("node-2");
 		expect(await Promise.all(orders.map((order) => order.read()))).toEqual([[1], [1], [1], [1]]);
+	});
+});
+
+/** Holds one reference for all its calls. */
+class Clerk {
+	readonly #till: ActorRef<Till>;
+	constructor(key: string) {
+		this.#till = actorOf(Till, key);
+	}
+	node(): string {
+		return currentTask().node;
+	}
+	async call(method: "add" | "append", item: number): Promise<void> {
+		await this.#till[method](item);
+	}
+	async callAfterTell(method: "add" | "append", item: number): Promise<void> {
+		tell(this.#till).append(-item);
+		await sleep(100);
+		await this.#till[method](item);
+	}
+}
+actor(Clerk, { id: "callbacks/Clerk", module: import.meta.url });
+
+type Way = ["call" | "callAfterTell", "add" | "append"];
+
+class Till {
+	readonly items = actorState<number[]>([]);
+	readonly #clerk: ActorRef<Clerk>;
+	constructor(key: string) {
+		this.#clerk = actorOf(Clerk, key);
+	}
+	node(): string {
+		return currentTask().node;
+	}
+	read(): number[] {
+		return this.items.value;
+	}
+	add(item: number): Promise<void> {
+		return this.append(item);
+	}
+	async append(item: number): Promise<void> {
+		await this.items.update((items) => [...items, item]);
+	}
+	async sell([how, method]: Way): Promise<void> {
+		await sleep(1_000);
+		await this.#clerk[how](method, 1);
+		await this.#clerk[how](method, 2);
+	}
+	sellConcurrently(way: Way): Promise<void> {
+		return this.sell(way);
+	}
+	async close(delay: number): Promise<void> {
+		await sleep(delay);
+		await stopActor(currentActor().ref);
+	}
+	async reopen(): Promise<void> {
+		await stopActor(currentActor().ref);
+		void currentActor<Till>().ref.append(1).outcome();
+		await sleep(1_000);
+	}
+}
+actor(Till, { id: "callbacks/Till", module: import.meta.url, reentrant: ["add", "sellConcurrently"] });
+
+/** Resolves with the outcome of a call whose actor stops while it runs, or with undefined if it takes over 3 s. */
+async function whileStopping(cluster: TestCluster, till: ActorRef<Till>, call: { outcome(): Promise<unknown> }) {
+	let outcome: unknown;
+	void call.outcome().then((settled) => {
+		outcome = settled;
+	});
+	await cluster.advance(500);
+	void stopActor(till).catch(() => undefined);
+	await cluster.advance(2_500);
+	return outcome;
+}
+
+it("a call reaches a stopping actor that waits for it, although its reference waits for the next activation", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const till = actorOf(Till, "ann");
+		expect(await whileStopping(cluster, till, till.sell(["callAfterTell", "add"]))).toMatchObject({ status: "ok" });
+		expect(await till.read()).toEqual([1, 2, -1, -2]);
+	});
+});
+
+it("a call reaches a stopping actor that waits for it, although its reference has an outdated address", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const [till, clerk] = [actorOf(Till, "ann"), actorOf(Clerk, "ann")];
+		await clerk.call("add", 0);
+		expect(await clerk.node()).not.toBe(await till.node());
+		await Promise.all([cluster.runtimeOf(await till.node())!.shutdown({ grace: "5s" }), cluster.advance("10s")]);
+		await till.node();
+		expect(await whileStopping(cluster, till, till.sell(["call", "add"]))).toMatchObject({ status: "ok" });
+		expect(await till.read()).toEqual([0, 1, 2]);
+	});
+});
+
+it("a reentrant method can call an ordinary one while its node stops", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const till = actorOf(Till, "ann");
+		const node = cluster.runtimeOf(await till.node())!;
+		const call = till.sellConcurrently(["call", "append"]).outcome();
+		await cluster.advance(500);
+		await Promise.all([node.shutdown({ grace: "20s" }), cluster.advance("30s")]);
+		expect(await call).toMatchObject({ status: "ok" });
+		expect(await till.read()).toEqual([1, 2]);
+	});
+});
+
+it("a call that comes back to the mailbox of a stopping actor fails as a deadlock", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const till = actorOf(Till, "ann");
+		const outcome = await whileStopping(cluster, till, till.sell(["callAfterTell", "append"]));
+		expect(outcome).toMatchObject({ error: { code: "SKEIN_ACTOR_DEADLOCK" } });
+	});
+});
+
+it("a method that has stopped its own actor can leave a call for the next activation", async () => {
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		await actorOf(Till, "ann").reopen();
+		await cluster.advance("1s");
+		expect(await actorOf(Till, "ann").read()).toEqual([1]);
 	});
 });

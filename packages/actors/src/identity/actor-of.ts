@@ -2,7 +2,7 @@
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import { type ActorClass, findActorClass, findFunction, requireActor } from "@skein/registry";
 import { type AddressedSpawns, type CallAddress, callHere, findCurrentTask, place } from "@skein/runtime/seam";
-import { actorGone } from "../actor-call.js";
+import { actorGone, type CallChain } from "../actor-call.js";
 import type { ActorRef } from "../actor-refs.js";
 import { createRef, RemoteActor, type RemoteOptions } from "../actor-refs.js";
 import { cellsOn } from "../describe-cells.js";
@@ -64,6 +64,10 @@ export class IdentityActor extends RemoteActor {
 	readonly #methods: string[] = [];
 	/** The methods that other nodes have, and the node of the actor does not. */
 	#lacks: readonly string[] | undefined;
+	/** True if the actor itself may wait for a call in flight, and no lookup has been made for that call. */
+	#hasCallback = false;
+	/** Interrupts the wait for the next activation. */
+	#onCallback: (() => void) | undefined;
 
 	constructor(options: RemoteOptions) {
 		super(options);
@@ -85,8 +89,20 @@ export class IdentityActor extends RemoteActor {
 	override countCall(change: 1 | -1): void {
 		this.busy.count(change);
 		const isIdle = this.busy.inFlight === 0;
-		if (isIdle) this.#assumesRestart = false;
+		if (isIdle) {
+			this.#assumesRestart = false;
+			this.#hasCallback = false;
+		}
 		if (change === -1) this.#budget.onMessageEnd(isIdle || this.address.address !== undefined);
+	}
+
+	/** @internal */
+	override noteChain(chain: CallChain): void {
+		if (!chain.some(([actor]) => actor === this.id)) return;
+		for (const ref of [this, this.busy.sender as IdentityActor]) {
+			ref.#hasCallback = true;
+			ref.#onCallback?.();
+		}
 	}
 
 	/** If the node of the actor lacks the method, the actor moves before the message is sent. So no later message overtakes it. */
@@ -130,17 +146,43 @@ export class IdentityActor extends RemoteActor {
 
 	async #locate({ node, key }: CallAddress, error: unknown): Promise<FoundActor> {
 		const delay = this.#budget.spend(this.id, error);
-		const found = await callHere(this.by).spawnFn(findIdentity, this.#lookup(node !== NOWHERE.node), delay);
-		if (found.isNew === true) this.#budget.countActivation();
 		// After the end of an instance or of its thread, the next one may have the same address.
 		const hasEnded = isSkeinError(error, "SKEIN_ACTOR_GONE") || isSkeinError(error, "SKEIN_TASK_LOST");
-		if (found.node === node && found.key === key && !hasEnded) {
+		const isUnreached = (found: FoundActor): boolean => found.node === node && found.key === key && !hasEnded;
+		const found = await (node === NOWHERE.node ? this.#ask(false, delay) : this.#findNext(delay, isUnreached));
+		if (found.isNew === true) this.#budget.countActivation();
+		if (isUnreached(found)) {
 			// The node was gone when the call was sent, and may be back under its name. This is assumed once, so that no call loops.
 			this.#assumesRestart = !this.#assumesRestart && isSkeinError(error, "SKEIN_UNSCHEDULABLE");
 			// Otherwise the directory says that the actor is still there, but calls do not reach it.
 			if (!this.#assumesRestart) throw error;
 		}
 		return found;
+	}
+
+	/**
+	 * Waits for the next activation if the actor stops. But it cannot end before a call that it waits for. So each such call makes all
+	 * messages go once more to where the actor is now. It accepts that call, and refuses the others again.
+	 */
+	async #findNext(delay: number, isUnreached: (found: FoundActor) => boolean): Promise<FoundActor> {
+		let next: PromiseLike<FoundActor> | undefined;
+		for (;;) {
+			while (this.#hasCallback) {
+				this.#hasCallback = false;
+				const current = await this.#ask(false, delay);
+				if (!isUnreached(current)) return current;
+			}
+			next ??= this.#ask(true, delay);
+			const interrupted = new Promise<void>((resolve) => {
+				this.#onCallback = resolve;
+			});
+			const found = await Promise.race([next, interrupted]);
+			if (found !== undefined) return found;
+		}
+	}
+
+	#ask(isMissed: boolean, delay = 0): PromiseLike<FoundActor> {
+		return callHere(this.by).spawnFn(findIdentity, this.#lookup(isMissed), delay);
 	}
 
 	/** There is always an address, because the next call activates the actor again. */
@@ -175,7 +217,7 @@ export class IdentityActor extends RemoteActor {
 	/** Resolves even if the actor stays, so that only the calls of the missing method fail, when they are sent again. */
 	async #upgrade(left: CallAddress): Promise<FoundActor> {
 		await callHere(this.by).spawnFn(upgradeIdentity, this.#lookup(false)).outcome();
-		const found = await callHere(this.by).spawnFn(findIdentity, this.#lookup(true));
+		const found = await this.#ask(true);
 		this.#stuckOn = found.node === left.node ? left.node : undefined;
 		return found;
 	}
