@@ -7,6 +7,7 @@ import {
 	actorState,
 	currentActor,
 	currentTask,
+	killActor,
 	stopActor,
 	tell,
 } from "../src/index.js";
@@ -282,5 +283,25 @@ it("a method that has stopped its own actor can leave a call for the next activa
 		await actorOf(Till, "ann").reopen();
 		await cluster.advance("1s");
 		expect(await actorOf(Till, "ann").read()).toEqual([1]);
+	});
+});
+
+it.each([
+	["killActor ends", "error"],
+	["a method can stop", "ok"],
+])("%s an actor that waits to be rebalanced", async (how, status) => {
+	await using cluster = await startCluster();
+	cluster.kill("node-2");
+	await cluster.advance("40s");
+	await cluster.program.run(async () => {
+		const tills = [..."abcd"].map((key) => actorOf(Till, key));
+		await Promise.all(tills.map((till) => till.node()));
+		const calls = Promise.all(tills.map((till) => till.close(20_000).outcome()));
+		cluster.restart("node-2");
+		await cluster.advance("15s");
+		if (how === "killActor ends") for (const till of tills) killActor(till);
+		await cluster.advance("30s");
+		const expected = status === "ok" ? { status } : { error: { message: expect.stringContaining("was killed") } };
+		expect(await calls).toMatchObject(tills.map(() => expected));
 	});
 });

@@ -86,8 +86,8 @@ export class Directory {
 	 */
 	async find(id: string, activate: (() => Promise<Spot>) | undefined, isMissed: boolean): Promise<OwnerResponse> {
 		await this.sync();
-		const from = activate === undefined || isMissed ? undefined : this.#known.get(id)?.move?.from;
-		// The move waits for the running message, which may wait for this caller. If the actor refuses the caller, it asks again.
+		const from = isMissed ? undefined : this.#known.get(id)?.move?.from;
+		// The move waits for the running message, which may wait for this caller or for its kill. If the actor refuses a message, its sender asks again.
 		if (from !== undefined) return { isOwner: true, spot: from };
 		if (activate !== undefined) void this.#reportWait(id);
 		if (isMissed) await this.#check(id).then(() => this.sync());
