@@ -48,7 +48,10 @@ export const runViews = {
 		return runs.map(({ id }) => id).slice(0, functions === undefined ? undefined : 1);
 	},
 
-	/** `next` has the index of the stream, the last record that was read, and the last record of each stream at the first page. */
+	/**
+	 * `next` has the index of the stream, the last record that was read, the last record of each stream at the first page, and the
+	 * fingerprints of the listed runs that have a claim.
+	 */
 	async list(queue: RunQueue, { status, limit, after }: RunQuery): Promise<RunPage> {
 		const streams = PLACES[status];
 		const lastOf = async (stream: RunStream): Promise<number> =>
@@ -58,6 +61,7 @@ export const runViews = {
 			0,
 			...(await Promise.all(streams.map(lastOf))),
 		];
+		const claimed = new Set(ends.splice(streams.length));
 		const taken = streams.includes("runs") ? (await queue.deliveries()).last : 0;
 		const runs: FoundRun[] = [];
 		for (let read = 0; place < streams.length && runs.length < limit && read < Math.max(limit, MAX_READ); read += 1) {
@@ -75,9 +79,11 @@ export const runViews = {
 			const view = viewOf(run, taken);
 			const isListed =
 				view.status === (status === "dismissed" ? "failed" : status) && !runs.some(({ id }) => id === run.id);
-			if (isListed && !(await isElsewhere(queue, run, status))) runs.push(view);
+			if (!isListed || claimed.has(fingerprintOf(run)) || (await isElsewhere(queue, run, status))) continue;
+			runs.push(view);
+			if (stream === "waits" && status === "running") claimed.add(fingerprintOf(run));
 		}
-		return { runs, next: place < streams.length ? [place, sequence, ...ends].join(" ") : undefined };
+		return { runs, next: place < streams.length ? [place, sequence, ...ends, ...claimed].join(" ") : undefined };
 	},
 
 	/** Runs with a priority or a limit count as sleeping until they have ended. */
@@ -105,6 +111,9 @@ export const runViews = {
 		return hasCompleted ? retainedRun.find(queue, id) : { args, attempt, journal };
 	},
 };
+
+/** The last 48 bits of a run's id, which are those of a hash. */
+const fingerprintOf = ({ id }: Located): number => Number.parseInt(id.slice(-12), 16);
 
 /** For a failed run, the list of failed ones has more details than its end. */
 async function locateDetails(queue: RunQueue, id: string): Promise<Located | undefined> {

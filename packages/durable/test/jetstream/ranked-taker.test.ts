@@ -111,3 +111,16 @@ it.for([1, 2])("R3 runs under one limit start in the order of their calls, on %i
 	await Promise.all(works);
 	expect(started).toEqual(keys);
 });
+
+it("a running run is listed once although its claim is renewed between two pages", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context, { lease: 60_000 });
+	const clock = createVirtualClock();
+	const id = await add("renewed", { priority: 1 });
+	await (await startNode({ clock })).begin();
+	const { sequence } = (await queue.find("waits", id))!;
+	const first = await store.list({ status: "running", limit: 1 });
+	clock.advance(30_000);
+	await expect.poll(async () => (await queue.find("waits", id))!.sequence).toBeGreaterThan(sequence);
+	const second = await store.list({ status: "running", limit: 1, after: first.next });
+	expect([first, second].map(({ runs }) => runs.map((run) => run.id))).toEqual([[id], []]);
+});
