@@ -1,4 +1,4 @@
-/** A FIFO queue as a doubly linked list. Each method takes constant time. */
+/** A FIFO queue as a doubly linked list. Each method but `insert` and `clear` takes constant time. */
 
 /** The node of one value in its queue. */
 export interface QueueNode<T> {
@@ -35,6 +35,19 @@ export class LinkedQueue<T> implements Iterable<T> {
 		if (this.#last === undefined) this.#first = place;
 		else this.#last.behind = place;
 		this.#last = place;
+		this.#size += 1;
+		return place;
+	}
+
+	/** Puts a value before the values at the end for which `isLater` is true. */
+	insert(value: T, isLater: (other: T) => boolean): QueueNode<T> {
+		let before = this.#last;
+		while (before !== undefined && isLater(before.value)) before = before.before;
+		if (before === undefined) return this.unshift(value);
+		if (before.behind === undefined) return this.push(value);
+		const place: QueueNode<T> = { value, before, behind: before.behind, hasLeft: false };
+		before.behind.before = place;
+		before.behind = place;
 		this.#size += 1;
 		return place;
 	}

@@ -88,3 +88,24 @@ it("a result after the signal of a shutdown stands, with a warning if the functi
 		[expect.stringContaining("last/stopsEarly returned after"), { type: "SkeinWarning" }],
 	]);
 });
+
+let begun: number[] = [];
+const note = distributed({ id: "last/note", module: import.meta.url }, (n: number): void => void begun.push(n));
+
+it("calls that a stopping node refuses start before later ones when the node is back", async () => {
+	await using cluster = createTestCluster({ nodes: 1 });
+	const pinned = cluster.program.place().onNode("node-1").waitForNodes();
+	await pinned.spawnFn(note, 0);
+	begun = [];
+	const stopped = cluster.runtimeOf("node-1")!.shutdown({ grace: "1s" });
+	const calls = [];
+	// The first calls are still in flight when the program learns of the shutdown.
+	for (let n = 0; n < 40; n += 1) {
+		calls.push(pinned.spawnFn(note, n));
+		await cluster.advance(0.1);
+	}
+	await stopped;
+	cluster.restart("node-1");
+	await Promise.all(calls);
+	expect(begun).toEqual([...calls.keys()]);
+});

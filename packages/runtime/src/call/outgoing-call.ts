@@ -203,6 +203,7 @@ export abstract class OutgoingCall {
 	retreat(this: Own): void {
 		this.state = "pending";
 		this.node = undefined;
+		if (this.entered !== undefined) this.ownExtras().hasReturned = true;
 		this.entered = undefined;
 		this.here = undefined;
 		if (this.extras.move !== undefined) this.ownExtras().move = undefined;

@@ -9,6 +9,8 @@
  * W4  a call that joins the queue is placed in the same turn, after those that go before it.
  * W5  calls that wait for a node to join have a line of their own. So each call in a line learns that no present node
  *     can run it, or that one can now.
+ * W6  calls that have come back from a node are older than those that were never sent. So they go first, in the order in
+ *     which they were made, and have lines of their own.
  */
 import { type Clock, type NodeView, type PlacementRequest, type ResourceAmounts, warnOnce } from "@skein/kernel";
 import {
@@ -81,11 +83,12 @@ export class WaitingCalls {
 			this.#woken = undefined;
 			return;
 		}
-		const text = textOf(call.plan.request);
+		const { hasReturned } = call.extras;
+		const text = hasReturned ? `back ${textOf(call.plan.request)}` : textOf(call.plan.request);
 		const request = awaitsNode ? `join ${text}` : call.plan.waitForNodes ? `wait ${text}` : text;
 		const waiting = { call, request, priority: call.priority, awaitsNode };
 		this.#calls.set(call, waiting);
-		this.#byPriority.add(waiting, waiting.priority);
+		this.#byPriority.add(waiting, waiting.priority, hasReturned ? Number.MIN_SAFE_INTEGER + call.sequence : undefined);
 		if (awaitsNode) this.#options.onAwaitsNode(call, () => this.#calls.get(call) === waiting && this.remove(call));
 	}
 

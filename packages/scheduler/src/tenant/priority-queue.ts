@@ -8,7 +8,7 @@ import { LinkedQueue, type QueueNode } from "@skein/kernel";
 
 interface Entry<C> {
 	readonly call: C;
-	/** How many calls arrived before this one. */
+	/** Its position among the calls of its priority. */
 	readonly at: number;
 }
 
@@ -31,11 +31,15 @@ export class PriorityQueue<C extends { readonly request: unknown }> {
 		return this.#priorities[0];
 	}
 
-	add(call: C, priority: number): void {
+	/** @param at its position. By default it is the number of calls that have arrived before it */
+	add(call: C, priority: number, at: number = this.#added): void {
 		const level = this.#levels.get(priority) ?? this.#open(priority);
 		const line = level.get(call.request) ?? new LinkedQueue<Entry<C>>();
 		level.set(call.request, line);
-		this.#entries.set(call, line.push({ call, at: this.#added }));
+		this.#entries.set(
+			call,
+			line.insert({ call, at }, (other) => other.at > at),
+		);
 		this.#added += 1;
 	}
 
