@@ -321,3 +321,12 @@ it("a rename succeeds although the source does not respond after it", async () =
 	await ask(Op.rename, withText("old\0new", 1));
 	expect([stat.mock.lastCall?.[0], errors, lines]).toEqual(["new", [], []]);
 });
+
+it("logs that the open files of a renamed one could not follow it", async () => {
+	const stat = vi.fn<MountedTree["stat"]>(async () => FILE);
+	const rename = async () => void stat.mockRejectedValue(fileError("ETIMEDOUT", "no response"));
+	const { ask, write, lines, errors } = mountWith(undefined, { rename }, stat);
+	await ask(Op.flush, await write("old"));
+	await ask(Op.rename, withText("old\0new", 1));
+	expect([errors, lines]).toEqual([[], [expect.stringMatching(/^new .* open .*no response/)]]);
+});

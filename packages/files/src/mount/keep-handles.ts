@@ -11,6 +11,7 @@ const CONCURRENCY = 8;
 interface MountState {
 	readonly tree: MountedTree;
 	readonly inodes: Inodes;
+	readonly warn: (message: string) => void;
 }
 
 /**
@@ -22,7 +23,7 @@ export async function keepHandles(
 	locked: readonly Inode[],
 	change: () => Promise<void>,
 ): Promise<void> {
-	const { tree, inodes } = mount;
+	const { tree, inodes, warn } = mount;
 	const files = locked.filter(({ seen }) => seen?.kind === "file");
 	const before = new Map<Inode, FileState | undefined>();
 	await forEachConcurrently(files, CONCURRENCY, async (inode) => {
@@ -31,7 +32,12 @@ export async function keepHandles(
 	await change();
 	await forEachConcurrently(files, CONCURRENCY, async (inode) => {
 		// The change has succeeded, even if the source does not respond now. The handles then keep their version.
-		const [previous, state] = [before.get(inode), await tree.stat(inode.path).catch(() => undefined)];
+		const state = await tree.stat(inode.path).catch(({ message }: Error) => {
+			if (inodes.handlesOf(inode).length > 0)
+				warn(`${inode.path} was changed, but programs that have it open may have to open it again: ${message}`);
+			return undefined;
+		});
+		const previous = before.get(inode);
 		// The kernel has cached the size, and would append there. Without the new version, it must look the file up again.
 		if (state !== undefined && previous?.size === state.size)
 			followVersion(mount, inode, { previousVersion: previous.version, state });
