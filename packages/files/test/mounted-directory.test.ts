@@ -330,3 +330,19 @@ it("logs that the open files of a renamed one could not follow it", async () => 
 	await ask(Op.rename, withText("old\0new", 1));
 	expect([errors, lines]).toEqual([[], [expect.stringMatching(/^new .* open .*no response/)]]);
 });
+
+it.each([
+	["directory", Op.mkdir, withText("sub", 0)],
+	["link", Op.symlink, withText("sub\0target")],
+])("a rename waits for a %s that is being created in its directory (M3)", async (_, op, body) => {
+	const done: string[] = [];
+	const create = (path: string): Promise<unknown> => wait(clock, 1_000).then(() => done.push(path));
+	const writing = { makeFolder: create, makeLink: create, rename: async () => done.push("rename") };
+	const { ask, clock } = mountWith(undefined, writing, async () => ({ ...FILE, kind: "folder" }));
+	const parent = numberAt(await ask(Op.lookup, withText("old")), 0);
+	const both = Promise.all([ask(op, body, parent), ask(Op.rename, withText("old\0new", 1))]);
+	await new Promise<void>(nextTurn);
+	clock.advance(1_000);
+	await both;
+	expect(done).toEqual(["old/sub", "rename"]);
+});

@@ -59,6 +59,8 @@ export class DirectoryChanges {
 		const modeAt = (at: number): number | undefined => writing.setMode && body.readUInt32LE(at) & 0o777;
 		const pathAt = (at: number, folder = inode): string => below(inodes.get(folder).path, newName(body, at));
 		const done = (work: Promise<void>): Promise<Uint8Array> => work.then(() => EMPTY_REPLY);
+		// A rename waits for the locks below its path. On S3, a late key would create the old directory again.
+		const inParent = (create: () => Promise<Uint8Array>) => withLock(inodes.get(inode), create);
 		switch (op) {
 			case Op.write: {
 				const bytes = body.subarray(40, 40 + body.readUInt32LE(16));
@@ -74,7 +76,7 @@ export class DirectoryChanges {
 			case Op.setattr:
 				return this.#setAttributes(inodes.get(inode), body);
 			case Op.mkdir:
-				return this.#makeFolder(pathAt(8), modeAt(0));
+				return inParent(() => this.#makeFolder(pathAt(8), modeAt(0)));
 			case Op.unlink:
 			case Op.rmdir:
 				return done(this.#remove(below(inodes.get(inode).path, nameIn(body)), op === Op.rmdir ? "folder" : "file"));
@@ -86,7 +88,7 @@ export class DirectoryChanges {
 			case Op.statfs:
 				return Promise.resolve(statfsReply(this.#options.recovery.freeBytes()));
 			case Op.symlink:
-				return this.#makeLink(pathAt(0), textIn(body, body.indexOf(0) + 1));
+				return inParent(() => this.#makeLink(pathAt(0), textIn(body, body.indexOf(0) + 1)));
 			case Op.link:
 			case Op.mknod:
 				throw fileError("EPERM", "hard links, pipes and devices cannot be created in a mount");
