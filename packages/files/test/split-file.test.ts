@@ -10,6 +10,7 @@ import { type OpenFileOptions, openFile } from "../src/open-file.js";
 import { parityBlocks, rebuildBlock } from "../src/parts/reed-solomon.js";
 import { splitFile } from "../src/parts/split-file.js";
 import { SplitSource } from "../src/parts/split-source.js";
+import { startWebServer } from "./web-server.js";
 
 describe("spare blocks", () => {
 	const data = [[1, 2, 3, 255], [4, 5, 6], [200]].map((block) => Uint8Array.from(block));
@@ -73,6 +74,12 @@ describe("a file in 4+2 parts", () => {
 		expect(Buffer.compare(await read(), bytes)).toBe(0);
 		rmSync(paths[4]!);
 		await expect(read()).rejects.toMatchObject({ code: "SKEIN_FILES_SOURCE" });
+	});
+
+	it("can be split from a web server without range requests", async () => {
+		await using server = await startWebServer(folder, { ranges: false });
+		const [first] = await splitFile(`${server.url}x`, { parts: "1+1", out: join(folder, "web") });
+		expect(Buffer.compare(readFileSync(first!), bytes)).toBe(0);
 	});
 
 	it("is not opened with too few addresses, and does not replace older parts", async () => {

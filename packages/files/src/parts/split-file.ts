@@ -28,7 +28,7 @@ export async function splitFile(address: string, { parts, out, key }: SplitOptio
 			`parts: expected two numbers from 1 to 16, such as 4+2, not "${parts}"`,
 		);
 	const signer = key === undefined ? undefined : await readPrivateKey(key);
-	await using file = await openFile(address, { block: BLOCK_BYTES, limit: 2 * data * BLOCK_BYTES });
+	await using file = await openFile(address, { block: BLOCK_BYTES });
 	await mkdir(out, { recursive: true }).catch((error: unknown) => {
 		throw asFileError(error, out);
 	});
