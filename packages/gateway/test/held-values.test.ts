@@ -53,3 +53,17 @@ it("a value that needs a conversion keeps its NaN (V2)", async () => {
 	const fn = fakeFunction(["x"], "[{ note?: string; ratio: number | null }]");
 	expect(await held.read(fn, { list: [null], length: 6, ids }, caller)).toStrictEqual([{ ratio: Number.NaN }]);
 });
+
+it.each([
+	["unknown", Number.NaN],
+	["unknown", [Number.POSITIVE_INFINITY]],
+	["unknown", { id: 1n }],
+	["unknown", new Map([["a", 1]])],
+	["string | Date", new Date(0)],
+])("a conversion of one member leaves another of the type %s as it is (V2)", async (type, data) => {
+	const held = new HeldValues({ run: (work) => work() }, 10);
+	const caller = { client: { name: "" }, cancelled: new AbortController().signal } as Caller;
+	const ids = [await held.hold(caller, async () => ({ value: async () => ({ data, tags: ["a"] }) }) as never)];
+	const fn = fakeFunction(["x"], `[{ data: ${type}; tags: Set<string> }]`);
+	expect(await held.read(fn, { list: [null], length: 6, ids }, caller)).toStrictEqual([{ data, tags: new Set("a") }]);
+});

@@ -15,7 +15,7 @@ import type { ExposedFunction } from "../exposed-functions.js";
 import { compileReader } from "../json/compile-reader.js";
 import { parseJson } from "../json/parse-json.js";
 import { MISMATCH, ReadState } from "../json/read-state.js";
-import { writeJson } from "../json/write-json.js";
+import { isBuiltIn, writeJson } from "../json/write-json.js";
 import type { FunctionCall, RawArguments } from "./call-function.js";
 import type { Caller } from "./grpc-calls.js";
 
@@ -153,10 +153,8 @@ async function argumentOf(
 	const options = { isDecoded: true, allowsNonFinite: true };
 	const unconverted = reader(value, new ReadState(json.length, [], { ...options, mayConvert: false }));
 	if (!isDeepStrictEqual(unconverted, value)) {
-		// It would also turn NaN into null.
-		const direct = new ReadState(json.length, [], options);
-		const converted = reader(value, direct);
-		if (converted !== MISMATCH && direct.hasNonFinite) return converted;
+		const converted = reader(value, new ReadState(json.length, [], options));
+		if (converted !== MISMATCH && isChangedByJson(value)) return converted;
 		const state = new ReadState(json.length, buffers);
 		state.path.push(at);
 		const read = reader(parseJson(json), state);
@@ -165,4 +163,11 @@ async function argumentOf(
 	}
 	types.add(typeText(type));
 	return shared;
+}
+
+/** Whether JSON would turn a part of the value into something else, such as NaN into null. */
+function isChangedByJson(value: unknown): boolean {
+	if (typeof value === "number") return !Number.isFinite(value);
+	if (typeof value !== "object" || value === null) return typeof value === "bigint";
+	return isBuiltIn(value) || Object.values(value).some(isChangedByJson);
 }

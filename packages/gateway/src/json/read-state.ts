@@ -30,8 +30,6 @@ export class ReadState {
 	readonly isDecoded: boolean;
 	/** Whether `NaN` and the infinities count as numbers. */
 	readonly #allowsNonFinite: boolean;
-	/** Whether one of them was read. */
-	hasNonFinite = false;
 	/** How many more values may be read. This bounds backtracking over unions in recursive types. */
 	#budget: number;
 
@@ -56,9 +54,7 @@ export class ReadState {
 
 	/** For a value that is not a finite number. Returns undefined unless it is a number that is allowed all the same. */
 	readNonFinite(value: unknown): number | undefined {
-		if (!this.#allowsNonFinite || typeof value !== "number") return undefined;
-		this.hasNonFinite = true;
-		return value;
+		return this.#allowsNonFinite && typeof value === "number" ? value : undefined;
 	}
 
 	reject(expected: string, value: unknown, isOtherVariant = false): typeof MISMATCH {
