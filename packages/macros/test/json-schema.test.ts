@@ -15,6 +15,15 @@ it("a schema says how JSON holds what it has no form for", () => {
 	expect(schemaOf("Uint32Array")).toMatchObject({ type: "array", items: { type: "number" } });
 });
 
+it("a schema names the members of an enum that JSON writes as null", () => {
+	const { anyOf } = JSON.parse(JSON.stringify(schemaOf("1 | Infinity | NaN")));
+	expect(anyOf).toEqual([
+		{ const: 1 },
+		{ description: "Infinity", type: "null" },
+		{ description: "NaN", type: "null" },
+	]);
+});
+
 it("a type that refers to itself is found where the schema stands in its document", () => {
 	const tree = "Recursive<{ children: Array<Self<0>> }>";
 	const children = { type: "array", items: { $ref: "#/components/Tree" } };

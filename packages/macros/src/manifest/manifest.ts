@@ -116,9 +116,10 @@ class SchemaWriter {
 			case "bigint":
 				return BIGINT;
 			case "literal":
+				if (isJsonLiteral(type)) return { const: type.value };
 				return typeof type.value === "bigint"
 					? { const: String(type.value), description: "bigint" }
-					: { const: type.value };
+					: { description: String(type.value), type: "null" };
 			case "array":
 				return { type: "array", items: this.write(type.item, `${at}/items`) };
 			case "set":
@@ -137,7 +138,7 @@ class SchemaWriter {
 			case "object":
 				return this.#object(type, at);
 			case "union":
-				if (type.of.every((one) => one.kind === "literal" && typeof one.value !== "bigint")) {
+				if (type.of.every(isJsonLiteral)) {
 					return { enum: type.of.map((one) => (one.kind === "literal" ? one.value : null)) };
 				}
 				return { anyOf: type.of.map((one, i) => this.write(one, `${at}/anyOf/${i}`)) };
@@ -183,6 +184,11 @@ class SchemaWriter {
 		return { type: "array", prefixItems, minItems: 2, items: false };
 	}
 }
+
+/** False for a bigint, NaN and the infinities. */
+const isJsonLiteral = (type: TypeModel): boolean =>
+	type.kind === "literal" &&
+	(typeof type.value === "number" ? Number.isFinite(type.value) : typeof type.value !== "bigint");
 
 function builtIn(name: BuiltInName): JsonSchema {
 	if (name === "Date") return { type: "string", format: "date-time", description: name };
