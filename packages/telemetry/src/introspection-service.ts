@@ -48,11 +48,15 @@ const inspectNode = distributed(
 		if (known === undefined) return [own];
 		const unasked = others.filter(({ name }) => !known.includes(name));
 		const { snapshots, silent } = await inspectEach(runtime, unasked, filter);
-		// Programs come and go.
-		const connected = new Set(runtime.nodes().map(({ name }) => name));
-		return [{ ...own, silent: silent.filter((name) => connected.has(name)) }, ...snapshots];
+		return [{ ...own, silent: stillConnected(runtime, silent) }, ...snapshots];
 	},
 );
+
+/** Programs come and go. */
+function stillConnected(runtime: Runtime, names: readonly string[]): string[] {
+	const connected = new Set(runtime.nodes().map(({ name }) => name));
+	return names.filter((name) => connected.has(name));
+}
 
 interface TaskSnapshots extends Omit<NodeResponses<unknown>, "answers"> {
 	readonly snapshots: readonly TaskSnapshot[];
@@ -103,18 +107,27 @@ const RELAYED: ReadonlySet<string> = new Set(
 	["channels", "objects", "files", "report", "function", "day", "call"].map((name) => `$skein/${name}`),
 );
 
+/** A caller adds this to `known` if it accepts names among the responses. Nodes older than 0.4 ignore it, and do not send it. */
+const WITH_SILENT = "$skein/with-silent";
+
 /**
- * Asks the nodes that only this one has a link to. `known` are the names of those that the caller asks itself.
+ * Asks the nodes that only this one has a link to. `known` are the names of those that the caller asks itself. A string
+ * in the result is the name of a node that did not respond.
  * @throws SKEIN_ACCESS_DENIED
  */
 export const relay = distributed(
 	{ id: "$skein/relay", module: import.meta.url, service: "sight" },
-	async (query: string, known: readonly string[], ...args: unknown[]): Promise<readonly NodeResponse<unknown>[]> => {
+	async (
+		query: string,
+		known: readonly string[],
+		...args: unknown[]
+	): Promise<readonly (NodeResponse<unknown> | string)[]> => {
 		if (!RELAYED.has(query))
 			throw new SkeinError("SKEIN_ACCESS_DENIED", `a node does not forward the query ${query} to other nodes`);
 		const runtime = Runtime.current();
 		const unasked = runtime.nodes().filter(({ name }, at) => at > 0 && !known.includes(name));
-		return (await askEach(runtime, unasked, functionWithId(query), ...args)).answers;
+		const { answers, silent } = await askEach(runtime, unasked, functionWithId(query), ...args);
+		return known.includes(WITH_SILENT) ? [...answers, ...stillConnected(runtime, silent)] : answers;
 	},
 );
 
@@ -125,14 +138,17 @@ export async function askAround<T>(
 	...args: readonly unknown[]
 ): Promise<NodeResponses<T>> {
 	const [, ...others] = runtime.nodes();
-	const known = runtime.nodes().map(({ name }) => name);
+	const known = [...runtime.nodes().map(({ name }) => name), WITH_SILENT];
 	const [own, relayed] = await Promise.all([
 		askEach(runtime, others, functionWithId(id), ...args),
 		askEach(runtime, others, relay, id, known, ...args),
 	]);
+	const entries = relayed.answers.flatMap(({ answer }) => answer);
 	// Several nodes may have a link to the same program.
-	const relayedByNode = new Map(relayed.answers.flatMap(({ answer }) => answer).map((one) => [one.node, one]));
-	return { ...own, answers: [...own.answers, ...relayedByNode.values()] as NodeResponse<T>[] };
+	const relayedByNode = new Map(entries.filter((one) => typeof one !== "string").map((one) => [one.node, one]));
+	const silent = entries.filter((one) => typeof one === "string").filter((name) => !relayedByNode.has(name));
+	const answers = [...own.answers, ...relayedByNode.values()] as NodeResponse<T>[];
+	return { ...own, answers, silent: [...new Set([...own.silent, ...silent])] };
 }
 
 /** Asks `runtime` itself, too. */

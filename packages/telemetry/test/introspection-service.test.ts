@@ -2,7 +2,7 @@ import { createRuntime, Runtime } from "@skein/runtime";
 import { callAt, callHere, currentTask, distributed } from "@skein/runtime/seam";
 import { expect, it, vi } from "vitest";
 import { askEach } from "../src/ask-each.js";
-import { IntrospectionService, inspectCluster, relay } from "../src/introspection-service.js";
+import { askAround, IntrospectionService, inspectCluster, relay } from "../src/introspection-service.js";
 
 it("a node relays only read-only queries for its caller", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 0 }, services: [new IntrospectionService()] });
@@ -45,4 +45,7 @@ it("a node names the programs that it has asked in vain", async () => {
 	await using _ = await createRuntime({ pool, discovery, node: { name: "no-service" } });
 	await using asker = await createRuntime({ pool, discovery });
 	expect(await inspectCluster(asker)).toMatchObject({ snapshots: { length: 1 }, silent: ["no-service"] });
+	expect(await askAround(asker, "$skein/report")).toMatchObject({ answers: { length: 1 }, silent: ["no-service"] });
+	// Nodes older than 0.4 take each entry for a response.
+	expect(await callHere(node.place()).spawnFn(relay, "$skein/report", [])).toEqual([]);
 });
