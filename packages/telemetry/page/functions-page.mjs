@@ -103,6 +103,8 @@ async function call({ path, id }, fields, rest) {
 		const isStream = response.headers.get("content-type") === "text/event-stream";
 		const value = isStream ? text : JSON.parse(text);
 		if (!response.ok) throw new Error(value.name ? `${value.name}: ${value.detail}` : value.detail);
+		// A stream that fails later has the status 200.
+		if (isStream && /^event: error$/m.test(text)) throw new Error(text);
 		show(
 			byId("called"),
 			html("p", { class: "state" }, glyph("ok"), html("strong", {}, `ok after ${passed()}`)),

@@ -77,6 +77,11 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 	await page.getByLabel("loud").selectOption("true");
 	await page.getByRole("button", { name: "Call", exact: true }).click();
 	await page.getByText('"text": "HELLO EVE"').waitFor();
+	const body = 'data: 1\n\nevent: error\ndata: {"detail":"the stream broke"}\n\n';
+	await page.route("**/greet", (route) => route.fulfill({ contentType: "text/event-stream", body }), { times: 1 });
+	await page.getByRole("button", { name: "Call", exact: true }).click();
+	await page.getByText("the stream broke").waitFor();
+	expect.soft(await page.locator("#called").textContent()).toMatch(/^threw after /);
 	await page.getByRole("button", { name: "purge" }).click();
 	const sent = async (): Promise<string | null> => {
 		const call = page.getByRole("button", { name: "Call", exact: true });
