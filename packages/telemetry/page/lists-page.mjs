@@ -63,14 +63,22 @@ const channelCells = ({ address, of, waiting, slots, waits = 0, dropped, node, t
 	words(thread === undefined ? node : `${node}, thread ${thread}`),
 ];
 
+/** Returns whether the node has done it. The error stays on the page until the next change. */
+async function changeRun(words) {
+	const { problem } = await send("/run", words);
+	const alert = placeOf("runs").querySelector("[role=alert]");
+	alert.textContent = problem ?? "";
+	if (problem !== undefined) alert.scrollIntoView({ block: "nearest" });
+	return problem === undefined;
+}
+
 const runCells = ({ id, key, function: name, status, since, due, failures, error = "", isParked }) => {
 	const mayRetry = status === "failed" || status === "sleeping";
 	const change = (how, more) => async () => {
 		const said = more === undefined ? {} : more();
 		if (said === undefined) return;
-		const { problem } = await send("/run", { id, how, ...said });
+		await changeRun({ id, how, ...said });
 		await drawList("runs");
-		if (problem !== undefined) placeOf("runs").firstChild.textContent = problem;
 	};
 	const button = (title, how, more) =>
 		html("button", { type: "button", class: "tool", onclick: change(how, more) }, title);
@@ -114,10 +122,7 @@ const failures = (rows) =>
 		.filter((run, at, failed) => failed.findIndex(failedAlike(run)) === at)
 		.map((run) => {
 			const retry = async () => {
-				for (const { id } of latest.filter(failedAlike(run))) {
-					const { problem } = await send("/run", { id, how: "retry" });
-					if (problem !== undefined) break;
-				}
+				for (const { id } of latest.filter(failedAlike(run))) if (!(await changeRun({ id, how: "retry" }))) break;
 				await drawList("runs");
 			};
 			const count = rows.filter(failedAlike(run)).length;
@@ -217,9 +222,9 @@ export async function drawList(name) {
 		const table = html("table", { class: "wide" }, html("thead", {}, html("tr", {}, head)), html("tbody"));
 		// On a phone, the arrow keys scroll to the other columns.
 		main.tabIndex = 0;
-		show(main, html("p", {}), html("ul", {}), table);
+		show(main, html("p", {}), html("div", { class: "threw", role: "alert" }), html("ul", {}), table);
 	}
-	const [text, list, table] = main.children;
+	const [text, , list, table] = main.children;
 	if (!response.ok) {
 		text.textContent = await response.text();
 		table.hidden = true;

@@ -149,6 +149,9 @@ it("shows nodes and tasks as they are, calls a function through its form, and sa
 		await program.run(() => durable({ retries: 0 }).spawnFn(refuseWithout, join(folder, log), stock));
 	await page.getByText(/^2 runs of skein-e2e\/refuseWithout failed: /).waitFor();
 	writeFileSync(stock, "");
+	await page.route("**/run?*", (route) => route.fulfill({ status: 503, body: "the store is down" }), { times: 1 });
+	await page.getByRole("button", { name: "Retry these runs" }).click();
+	await page.getByRole("alert").filter({ hasText: "the store is down" }).waitFor();
 	await page.getByRole("button", { name: "Retry these runs" }).click();
 	await page.getByText("No durable runs are in progress or have failed").waitFor();
 
