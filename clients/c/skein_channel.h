@@ -60,7 +60,7 @@ typedef struct {
 } skein_channel;
 
 enum { SKEIN_TAIL = 0, SKEIN_HEAD = 16, SKEIN_WRITING = 32, SKEIN_END = 33, SKEIN_DROPPED = 34, SKEIN_WRITER = 36, SKEIN_READER = 37 };
-enum { SKEIN_READING = 38, SKEIN_FEWEST = 39, SKEIN_HEARD = 40, SKEIN_JOINS = 41, SKEIN_PLACES = 42 };
+enum { SKEIN_READING = 38, SKEIN_FEWEST = 39, SKEIN_HEARD = 40, SKEIN_JOINS = 41, SKEIN_PLACES = 42, SKEIN_ENDED_BY_HOST = 2 };
 enum { SKEIN_ITEMS = 48, SKEIN_ROOM = 64, SKEIN_PEERS = 80, SKEIN_MOST_PEERS = 255, SKEIN_SLOTS = 336 };
 enum { SKEIN_FREE = 0, SKEIN_CLAIMED = 1, SKEIN_READY = 2, SKEIN_TAKEN = 3, SKEIN_STATE = 7, SKEIN_LAP = 11, SKEIN_NOBODY = 256, SKEIN_ALL = 512 };
 enum { SKEIN_OWNER = 0, SKEIN_NEXT = 1, SKEIN_HELD = 2, SKEIN_MISSED = 3, SKEIN_PLACE_WORDS = 16, SKEIN_MOST_READERS = 128, SKEIN_TURNS = 1 << 20 };
@@ -463,6 +463,8 @@ static inline int skein_wait(skein_channel *channel, int gate, int (*attempt)(sk
 static inline int32_t *skein_next(skein_channel *channel, int gate, int (*attempt)(skein_channel *), int milliseconds) {
 	channel->why = attempt(channel);
 	if (channel->why == SKEIN_NONE) channel->why = skein_wait(channel, gate, attempt, milliseconds);
+	/* Other ends close the ring, too, when they find that its host is gone. */
+	if (channel->why == SKEIN_CLOSED && skein_load(channel->words + SKEIN_END) != SKEIN_ENDED_BY_HOST) channel->why = SKEIN_LOST;
 	return channel->why < 0 ? NULL : skein_slot(channel, (uint32_t)channel->why) + 2;
 }
 

@@ -40,7 +40,7 @@ impl Ring {
                 return Ok(None);
             }
             if seen.ahead == 0 || seen.ahead == self.lap_mask {
-                return if writing & 1 == 0 { Ok(None) } else { Err(Error::Closed) };
+                return if writing & 1 == 0 { Ok(None) } else { Err(self.why_closed()) };
             }
             self.catch_up(part, place + NEXT, seen);
             self.wake(ROOM);

@@ -21,6 +21,7 @@ pub const PEERS: usize = 80;
 pub const MAX_PEERS: usize = 255;
 const SLOTS: usize = 336;
 
+const ENDED_BY_HOST: i32 = 2;
 const NOBODY: i32 = 256;
 const ALL: i32 = 512;
 const TURNS: i32 = 1 << 20;
@@ -96,7 +97,7 @@ impl Ring {
         loop {
             let writing = self.load(WRITING);
             if writing & 1 != 0 {
-                return Err(Error::Closed);
+                return Err(self.why_closed());
             }
             let part = self.part(writing / 2);
             let seen = self.look(part, part.tail)?;
@@ -162,7 +163,7 @@ impl Ring {
             if seen.ahead != self.lap_mask && (seen.ahead != 0 || phase != FREE) {
                 self.catch_up(part, part.head, seen);
             } else if !self.leave_turn(reading, writing) {
-                return if writing & 1 == 0 { Ok(None) } else { Err(Error::Closed) };
+                return if writing & 1 == 0 { Ok(None) } else { Err(self.why_closed()) };
             }
         }
     }
@@ -177,6 +178,11 @@ impl Ring {
     pub fn close(&self) {
         self.swap(END, 0, 1);
         self.mapping.tell();
+    }
+
+    /// Other ends close the ring, too, when they find that its host is gone.
+    pub fn why_closed(&self) -> Error {
+        if self.load(END) == ENDED_BY_HOST { Error::Closed } else { Error::Lost }
     }
 
     pub fn message(&self, slot: u32) -> *mut u8 {

@@ -220,6 +220,16 @@ describe.each(Object.entries(LANGUAGES))("a program in %s", (name, language) => 
 		]);
 	});
 
+	it.each(["many", "all"] as const)("does not take a lost host for the end (consumers: %s)", async (consumers) => {
+		const [from, to] = [await open({ consumers }), await open()];
+		const ended = run(from, to);
+		await from.send([1]);
+		await to.receive();
+		// As another end does when it finds that the host is gone.
+		from.inner!.rings.to.close();
+		expect((await ended)[0]).toBe(name === "C" ? 3 : 1);
+	});
+
 	it("says why it cannot open a channel", () => {
 		const { status, stderr } = spawnSync(program!, [join(folder, "none"), join(folder, "none")], { encoding: "utf8" });
 		expect([status, stderr]).toEqual([1, expect.stringContaining("no program has opened this channel")]);
