@@ -9,6 +9,7 @@
 A program of Skein must have opened the channel. Its messages are numbers, structs or bytes.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -107,7 +108,9 @@ class _Connection:
         self.trace: Optional[str] = None
 
     def ask(self, count: int) -> None:
-        self.socket.sendall(struct.pack("<I", count))
+        # A host that has exited may have sent everything. If it has not, the next read says so.
+        with contextlib.suppress(ConnectionError):
+            self.socket.sendall(struct.pack("<I", count))
 
     def message(self) -> Any:
         (length,) = struct.unpack("<I", self._exactly(4))

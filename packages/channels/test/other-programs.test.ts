@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { bytes, type Channel, type ChannelOptions, channel, matrix, struct, vector } from "@skein/channels";
 import { type CallTracer, callTracing } from "@skein/kernel";
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, type TestContext } from "vitest";
 import { trafficOf } from "../src/channel-service.js";
 import { sendHandshake } from "../src/socket/handshake.js";
 import type { SocketChannel } from "../src/socket-channel.js";
@@ -311,4 +311,31 @@ it("a program in Python learns that its message has not arrived", async (context
 	});
 	started.push(writer);
 	expect(await text(writer.stdout)).toBe("ValueError\nRuntimeWarning\nSKEIN_CHANNEL_OCCUPIED\n");
+});
+
+/** Starts a program in Python, which has `frames`, the channel at the address. */
+function runPython(context: TestContext, address: string, code: string) {
+	if (!existsSync("/usr/lib/python3/dist-packages/grpc")) context.skip("missing python3-grpcio");
+	const start = "import sys, warnings\nfrom skein.channels import channel\nframes = channel(sys.argv[1])";
+	const child = spawn("/usr/bin/python3", ["-uc", `${start}\n${code}`, address], {
+		stdio: ["pipe", "pipe", "inherit"],
+		env: { ...process.env, PYTHONPATH: join(CLIENTS, "python") },
+	});
+	started.push(child);
+	return child;
+}
+
+it("a slow program in Python reads what it has prefetched after the host has exited", async (context) => {
+	const host = createServer();
+	await once(host.listen(join(folder, "finished")), "listening");
+	onTestFinished(() => void host.close());
+	const reader = runPython(context, `ipc://${host.address()}`, "print(frames.receive(), sys.stdin.read(), *frames)");
+	const [socket] = await once(host, "connection");
+	await once(socket, "data");
+	sendHandshake(socket, { slots: 2, of: bytes(1).description });
+	await once(socket, "data");
+	socket.end(Buffer.from("0100000061" + "0100000062" + "ffffffff", "hex"), () => socket.destroy());
+	await once(socket, "close");
+	reader.stdin.end("then");
+	expect(await text(reader.stdout)).toBe("b'a' then b'b'\n");
 });
