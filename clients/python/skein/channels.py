@@ -25,7 +25,7 @@ from .errors import SkeinError
 
 _END, _CLOSE, _CONFIRM = 0xFFFFFFFF, 0xFFFFFFFE, 0xFFFFFFFB
 #: What the host tells a writer.
-_REFUSED, _CONFIRMED = b"\2", b"\3"
+_CLOSING, _REFUSED, _CONFIRMED = b"\1", b"\2", b"\3"
 _TRACE_BYTES = 56
 
 
@@ -55,7 +55,10 @@ class Channel:
             yield message
 
     def send(self, values: Any, trace: Optional[str] = None) -> None:
-        """Sends numbers in the shape that the messages have, or bytes. A channel with `trace: true` carries the traceparent."""
+        """Sends numbers in the shape that the messages have, or bytes. A channel with `trace: true` carries the traceparent.
+
+        Warns if the channel was closed. Its readers get the end only when this writer has left it.
+        """
         if self._writing is None:
             self._writing = _Connection(self.address, "write")
         self._writing.send(values, trace)
@@ -104,6 +107,7 @@ class _Connection:
         self._max_bytes: Optional[int] = answer.get("longest")
         self._confirms = "confirm" in answer.get("offers", ())
         self._type, self._shape = _type_of(address, answer["of"])
+        self._is_refused = False
         self._is_traced: bool = answer["of"].get("trace", False)
         self.trace: Optional[str] = None
 
@@ -129,21 +133,42 @@ class _Connection:
         # The host would drop this message and the connection.
         if self._max_bytes is not None and len(content) > self._max_bytes:
             raise ValueError(f"the message is {len(content) - self._max_bytes} bytes too long for the channel {self.address}")
+        self._check_host()
         self.socket.sendall(struct.pack("<I", len(content)) + content)
 
     def end(self, mark: int) -> None:
         """Returns when the other program has everything. Warns if it has not confirmed that."""
         is_whole = not self._confirms
         with self.socket, self._file:
+            if self._is_refused:
+                raise self._occupied()
             self.socket.sendall(struct.pack("<II", _CONFIRM, mark) if self._confirms else struct.pack("<I", mark))
             while byte := self._file.read(1):
                 if byte == _REFUSED:
-                    message = f"another thread or process already writes to the channel {self.address}, which was opened for one producer"
-                    raise SkeinError(message, {"code": "SKEIN_CHANNEL_OCCUPIED", "retryable": True})
+                    raise self._occupied()
                 is_whole = is_whole or byte == _CONFIRMED
         if not is_whole:
             message = f"messages to the channel {self.address} may be lost: it was closed, or the process that hosts it is gone"
             warnings.warn(message, RuntimeWarning)
+
+    def _check_host(self) -> None:
+        """Reads what the host has sent to this writer, without waiting."""
+        timeout = self.socket.gettimeout()
+        self.socket.settimeout(0)
+        try:
+            byte = self._file.read(1)
+        finally:
+            self.socket.settimeout(timeout)
+        self._is_refused = self._is_refused or byte == _REFUSED
+        if self._is_refused:
+            raise self._occupied()
+        if byte == _CLOSING:
+            message = f"the channel {self.address} was closed, so its messages may never be read; stop sending, and leave it"
+            warnings.warn(message, RuntimeWarning, stacklevel=4)
+
+    def _occupied(self) -> SkeinError:
+        message = f"another thread or process already writes to the channel {self.address}, which was opened for one producer"
+        return SkeinError(message, {"code": "SKEIN_CHANNEL_OCCUPIED", "retryable": True})
 
     def _array(self, values: Any) -> "numpy.ndarray":
         array = numpy.asarray(values, self._type)

@@ -325,6 +325,33 @@ function runPython(context: TestContext, address: string, code: string) {
 	return child;
 }
 
+const ENDLESS_WRITER = `
+warnings.simplefilter("error")
+try:
+    with frames:
+        while True:
+            frames.send(b"1")
+except Exception as error:
+    print(getattr(error, "code", error))
+`;
+
+it("a program in Python that keeps sending learns that the channel was closed", async (context) => {
+	const frames = channel(`ipc://${join(folder, "endless")}`, { of: bytes(1) }) as unknown as SocketChannel<Uint8Array>;
+	await frames.opened;
+	const output = text(runPython(context, frames.address, ENDLESS_WRITER).stdout);
+	await frames.receive();
+	void frames.close();
+	while ((await frames.receive()) !== undefined);
+	expect(await output).toContain("was closed");
+});
+
+it("a program in Python that keeps sending learns that the channel has another producer", async (context) => {
+	const frames = channel("tcp://127.0.0.1:0", { of: bytes(1), producers: "one" });
+	await frames.send(Uint8Array.of(1));
+	onTestFinished(() => void frames.close());
+	expect(await text(runPython(context, frames.address, ENDLESS_WRITER).stdout)).toBe("SKEIN_CHANNEL_OCCUPIED\n");
+});
+
 it("a slow program in Python reads what it has prefetched after the host has exited", async (context) => {
 	const host = createServer();
 	await once(host.listen(join(folder, "finished")), "listening");
