@@ -98,6 +98,19 @@ describe("CSV as people save it", () => {
 		expect(await rowsOf(`#id,tags\n${rows.map((row) => Object.values(row).join()).join("\n")}`)).toEqual(rows);
 	});
 
+	it.each([5_000, 2 ** 30])("finds the table below 100 kB of comments, in partitions of %i", async (partitionBytes) => {
+		const path = save(`${`# ${"x".repeat(1_000)}\r\n\r\n`.repeat(100)}a;b\r\n1;2\r\n`);
+		expect((await read("csv", path, { partitionBytes })).rows).toEqual([{ a: "1", b: "2" }]);
+		expect(process.emitWarning).not.toHaveBeenCalled();
+	});
+
+	it("reads more than 1 MiB of lines that begin with # as the table, and warns unless `skipRows` is set", async () => {
+		const content = `#id,note\n${`#1,${"x".repeat(11_000)}\n`.repeat(100)}`;
+		expect(await rowsOf(content, { skipRows: 0 })).toHaveLength(100);
+		expect(await rowsOf(content)).toHaveLength(100);
+		expect(process.emitWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("`skipRows`"), "SkeinWarning");
+	});
+
 	it("finds the separator of a file without a header, or asks for it", async () => {
 		const long = "x\n".repeat(20_000);
 		expect(await rowsOf(`1;"${long}"\n`, { header: false })).toEqual([{ column1: "1", column2: long }]);

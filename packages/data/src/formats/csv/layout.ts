@@ -38,6 +38,8 @@ interface Table {
 const SAMPLE_LENGTH = 32 * 1024;
 /** The sample grows up to this length while a quote in its first row is open. */
 const MAX_SAMPLE_LENGTH = 4 * 1024 * 1024;
+/** Comments at the start of a file do not count towards the sample, up to this length. */
+const MAX_COMMENTS_LENGTH = 1024 * 1024;
 const SAMPLE_ROWS = 100;
 /** In a tie, the earlier one wins: values have commas more often than tabs. */
 const SEPARATORS = ["\t", ";", ",", "|"];
@@ -51,8 +53,10 @@ export async function readLayout(file: OpenedFile, options: ReadCsvOptions): Pro
 export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOptions, name: string): Promise<Head> {
 	let [text, sample, lines, skipped] = ["", "", 0, 0];
 	let declared: string | undefined;
-	let quotes = 0;
-	const needsMore = (): boolean => sample.length < (quotes % 2 === 0 ? SAMPLE_LENGTH : MAX_SAMPLE_LENGTH);
+	let [quotes, comments] = [0, 0];
+	const mayHaveTitle = (options.header ?? true) === true && options.skipRows === undefined;
+	const isInComments = (): boolean => mayHaveTitle && comments === sample.length && comments <= MAX_COMMENTS_LENGTH;
+	const needsMore = (): boolean => sample.length < (quotes % 2 === 0 ? comments + SAMPLE_LENGTH : MAX_SAMPLE_LENGTH);
 	while (needsMore()) {
 		const next = await texts.next();
 		if (next.done === true) break;
@@ -69,11 +73,17 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 				lines++;
 			} else if (needsMore()) {
 				if (sample === "" || quotes % 2 === 1) quotes += line.split('"').length - 1;
+				if (isInComments() && /^(?:"?#|[\s,;]*$)/.test(line)) comments += line.length;
 				sample += line;
 			} else break;
 		}
 	}
 	if (sample === "") return { layout: undefined, rest: "", lines };
+	if (comments > MAX_COMMENTS_LENGTH)
+		process.emitWarning(
+			`${name}: all lines of the first MiB begin with "#", so comments may be read as rows; set \`skipRows\` to the number of lines above the header`,
+			"SkeinWarning",
+		);
 	const layout = layoutOf(
 		chooseTable(sample, declared === undefined ? options : { separator: declared, ...options }, name),
 		options,
