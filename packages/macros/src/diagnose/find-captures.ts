@@ -7,6 +7,7 @@
  */
 
 import type { ProjectFile } from "../project/describe-project.js";
+import { assignedNames } from "../scope/find-assignments.js";
 import { patternNames } from "../scope/find-binding.js";
 import { forEachFreeReference } from "../scope/free-references.js";
 import type { Span } from "../source/position.js";
@@ -57,13 +58,8 @@ interface Assignment {
 function assignmentsTo(program: SyntaxNode, variables: ReadonlySet<string>): Assignment[] {
 	const found: Assignment[] = [];
 	const visit = (node: SyntaxNode): void => {
-		const target = assignedTarget(node);
-		if (target !== undefined) {
-			for (const name of target.type === "Identifier"
-				? [String(field(target, "name"))]
-				: patternNames(target as never)) {
-				if (variables.has(name)) found.push({ name, at: node.start });
-			}
+		if (!isExempt(node)) {
+			for (const name of assignedNames(node) ?? []) if (variables.has(name)) found.push({ name, at: node.start });
 		}
 		forEachChild(node, visit);
 	};
@@ -71,13 +67,8 @@ function assignmentsTo(program: SyntaxNode, variables: ReadonlySet<string>): Ass
 	return found;
 }
 
-function assignedTarget(node: SyntaxNode): SyntaxNode | undefined {
-	if (node.type === "UpdateExpression") return field(node, "argument") as SyntaxNode;
-	if (node.type !== "AssignmentExpression" || /^(?:\?\?|\|\|)=$/.test(String(field(node, "operator"))))
-		return undefined;
-	const left = field(node, "left") as SyntaxNode;
-	return left.type === "MemberExpression" ? undefined : left;
-}
+const isExempt = (node: SyntaxNode): boolean =>
+	node.type === "VariableDeclaration" || /^(?:\?\?|\|\|)=$/.test(String(field(node, "operator")));
 
 function nodeAt(root: SyntaxNode, { start, end }: Span): SyntaxNode | undefined {
 	if (root.start === start && root.end === end && root.type !== "Program") return root;

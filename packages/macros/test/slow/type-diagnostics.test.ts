@@ -192,6 +192,18 @@ describe("at its exact location is reported", () => {
 			"warning SKEIN_MACRO_CAPTURE",
 			'f uses the variable "limit", which other code in this module assigns',
 		],
+		[
+			"a variable of the module that others assign through a cast",
+			"let limit = 3;\nexport function configure(n: number) { (limit as unknown) = n; }\nexport const f = distributed((n: number): boolean => n < «limit»);",
+			"warning SKEIN_MACRO_CAPTURE",
+			'f uses the variable "limit"',
+		],
+		[
+			"a variable of the module that others assign in the head of a loop",
+			"let limit = 3;\nexport function configure(n: number) { for (limit of [n]); }\nexport const f = distributed((n: number): boolean => n < «limit»);",
+			"warning SKEIN_MACRO_CAPTURE",
+			'f uses the variable "limit"',
+		],
 	])("%s", async (_, marked, code, message) => {
 		const foreign = "// of another file\n".repeat(20);
 		const found = await diagnose(marked, {
