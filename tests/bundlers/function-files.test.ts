@@ -1,7 +1,7 @@
 /** Tests whether threads get a file to load, with less usual options of a bundler. */
 import { readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { type BuildOptions, build } from "esbuild";
+import { type BuildOptions, build, type Plugin } from "esbuild";
 import { skein } from "skein/esbuild";
 import { skein as rspackSkein } from "skein/rspack";
 import { skein as webpackSkein } from "skein/webpack";
@@ -130,4 +130,24 @@ ${BUILT.module}`,
 	});
 	await builds.webpack!({ folder });
 	expect(runProgram(folder)).toMatchObject({ stdout: "the id is Box\n42\n", stderr: "" });
+});
+
+describe("esbuild without a file as its entry", () => {
+	const contents = 'import "./src/app.ts";';
+	const virtual: Plugin = {
+		name: "virtual",
+		setup({ onResolve, onLoad, initialOptions }) {
+			onResolve({ filter: /^start$/ }, ({ path }) => ({ path, namespace: "virtual" }));
+			onLoad({ filter: /^start$/ }, () => ({ contents, resolveDir: initialOptions.absWorkingDir! }));
+		},
+	};
+
+	it.each([
+		["`stdin`", (resolveDir: string): BuildOptions => ({ entryPoints: [], stdin: { contents, resolveDir } })],
+		["a virtual entry", (): BuildOptions => ({ entryPoints: ["start"], plugins: [virtual, skein()] })],
+	])("writes the file for threads for %s", async (_, optionsIn) => {
+		const folder = createProject(FILES);
+		await buildIn(folder, { outfile: "dist/app.mjs", ...optionsIn(folder) });
+		expect(read(folder, "skein-functions.mjs")).toContain("my-app/price");
+	});
 });

@@ -3,7 +3,7 @@
  * modules in which functions are declared. From the program's entries it has only the functions and what they need,
  * wherever the entries are imported.
  */
-import { readFileSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
@@ -79,7 +79,9 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 						([file, { entryPoint }]) =>
 							/\.[cm]?js$/.test(file) || (entryPoint !== undefined && isUserFile(absolute(entryPoint))),
 					);
-					const files = outputs.flatMap(([, { entryPoint }]) => (entryPoint === undefined ? [] : absolute(entryPoint)));
+					const starts = outputs.flatMap(([, { entryPoint }]) => entryPoint ?? []);
+					// `stdin` and the virtual modules of plugins are not files.
+					const files = starts.map(absolute).filter((file) => existsSync(file));
 					const effects = files.flatMap((file) => effectImports(file, decodeText(readFileSync(file))));
 					const entries = { files: new Set(files), effects: new Set(effects) };
 					const plugins = (options.plugins ?? []).map((plugin) => again(plugin, entries));
