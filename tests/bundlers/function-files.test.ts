@@ -151,3 +151,19 @@ describe("esbuild without a file as its entry", () => {
 		expect(read(folder, "skein-functions.mjs")).toContain("my-app/price");
 	});
 });
+
+it("esbuild with `splitting` gives threads the set-up of a module that is imported on demand, but not that of an entry", async () => {
+	const setUp = (name: string): string => `import { distributed } from "skein";
+const rates = new Map();
+rates.set("set-up of ${name}", 1);
+export const ${name} = distributed(() => 1);
+`;
+	const folder = createProject({
+		"src/app.ts": 'await import("./jobs.ts");\nawait import("./tool.ts");\n',
+		"src/jobs.ts": setUp("jobs"),
+		"src/tool.ts": setUp("tool"),
+	});
+	await buildIn(folder, { entryPoints: ["src/app.ts", "./src/tool"], outdir: "dist", splitting: true });
+	expect(read(folder, "skein-functions.mjs")).toContain("set-up of jobs");
+	expect(read(folder, "skein-functions.mjs")).not.toContain("set-up of tool");
+});

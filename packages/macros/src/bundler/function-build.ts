@@ -8,6 +8,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isUserFile } from "../project/nearest-package.js";
+import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 
@@ -81,7 +82,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					);
 					const starts = outputs.flatMap(([, { entryPoint }]) => entryPoint ?? []);
 					// `stdin` and the virtual modules of plugins are not files.
-					const files = starts.map(absolute).filter((file) => existsSync(file));
+					const onDisk = starts.map(absolute).filter((file) => existsSync(file));
+					const files = options.splitting === true ? onlyConfigured(options, root, onDisk) : onDisk;
 					const effects = files.flatMap((file) => effectImports(file, decodeText(readFileSync(file))));
 					const entries = { files: new Set(files), effects: new Set(effects) };
 					const plugins = (options.plugins ?? []).map((plugin) => again(plugin, entries));
@@ -93,6 +95,18 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			},
 		},
 	};
+}
+
+/**
+ * With `splitting`, esbuild also reports the modules that are imported on demand as entries. This removes them, unless
+ * the options have an entry that does not lead to one file, such as a pattern.
+ */
+function onlyConfigured({ entryPoints = [] }: BuildOptions, root: string, files: string[]): string[] {
+	const find = createImportResolver();
+	const configured = Object.values<string | { in: string }>(entryPoints).map(
+		(one) => find(resolve(root, typeof one === "string" ? one : one.in), join(root, "entry.js")) ?? "",
+	);
+	return configured.every((file) => files.includes(file)) ? configured : files;
 }
 
 const fileName = ({ format, platform }: BuildOptions): string =>
