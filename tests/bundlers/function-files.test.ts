@@ -6,7 +6,7 @@ import { skein } from "skein/esbuild";
 import { skein as rspackSkein } from "skein/rspack";
 import { skein as webpackSkein } from "skein/webpack";
 import { describe, expect, it } from "vitest";
-import { builds } from "./build-with.ts";
+import { type Build, builds } from "./build-with.ts";
 import { createProject, runProgram } from "./bundled-program.ts";
 
 const FILES = {
@@ -166,4 +166,30 @@ export const ${name} = distributed(() => 1);
 	await buildIn(folder, { entryPoints: ["src/app.ts", "./src/tool"], outdir: "dist", splitting: true });
 	expect(read(folder, "skein-functions.mjs")).toContain("set-up of jobs");
 	expect(read(folder, "skein-functions.mjs")).not.toContain("set-up of tool");
+});
+
+/** An ES module of esbuild has no `require` for the packages that stay external. */
+const withRequire: Build = async ({ folder }) => {
+	const js = 'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);';
+	await buildIn(folder, { outfile: "dist/app.mjs", banner: { js } });
+};
+
+it.each([
+	["webpack", builds.webpack!],
+	["rspack", builds.rspack!],
+	["esbuild", withRequire],
+])("%s gives threads the functions of a CommonJS file if its output is an ES module", async (_, build) => {
+	const folder = createProject({
+		"src/app.ts": `import { spawnFn } from "skein";
+import jobs from "./jobs.cjs";
+spawnFn(jobs.twice, 21).then(console.log);
+`,
+		"src/jobs.cjs": `const { distributed } = require("skein");
+const twice = distributed((n) => n * 2);
+module.exports = { twice };
+`,
+	});
+	await build({ folder });
+	rmSync(join(folder, "src"), { recursive: true });
+	expect(runProgram(folder)).toMatchObject({ stdout: "42\n", stderr: "" });
 });

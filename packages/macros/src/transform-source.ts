@@ -52,9 +52,9 @@ export interface TransformInput {
 	readonly moduleSuffix?: string;
 	/**
 	 * Returns source text for the URL or path under which worker threads load the module. It replaces `import.meta.url`
-	 * and the suffix, and is called only if the module has functions to register.
+	 * and the suffix, and is called only if the module has functions to register. `isScript` is true for CommonJS.
 	 */
-	readonly moduleUrl?: (() => string) | undefined;
+	readonly moduleUrl?: ((isScript: boolean) => string) | undefined;
 	/**
 	 * What was generated from the types of the functions, by id. By default nothing, and values are sent in the generic
 	 * encoding.
@@ -204,7 +204,8 @@ function prepare(scanned: ScannedSource, input: ScannedInput, isImported = false
 		hasSendables: sendables.length > 0,
 		packageName: input.packageName,
 		registerImport: input.registerImport ?? DEFAULT_REGISTER_IMPORT,
-		moduleUrl: input.moduleUrl ?? (() => (module.isScript ? "__filename" : moduleUrl(input.moduleSuffix ?? ""))),
+		moduleUrl: () =>
+			input.moduleUrl?.(module.isScript) ?? (module.isScript ? "__filename" : moduleUrl(input.moduleSuffix ?? "")),
 		types,
 		importOf,
 	};

@@ -22,6 +22,9 @@ interface Entries {
 	readonly effects: ReadonlySet<string>;
 }
 
+/** Stands for `import.meta.url`, which would make esbuild read a CommonJS file as an ES module. */
+const OUTPUT_URL = "__skein_output_url";
+
 /** Modules that match `outside` stay out of the bundle. */
 export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	const secondBuilds = new WeakMap<object, Entries>();
@@ -58,14 +61,15 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
 			if (made !== undefined) made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
 			if (made === undefined || isAlone || !withFunctions.has(file)) return made;
-			const name = fileName(build.initialOptions);
-			return { ...made, code: made.code + tracerMark(name, name.endsWith(".mjs")) };
+			return { ...made, code: made.code + markOf(build.initialOptions) };
 		},
 		esbuild: {
 			setup(build) {
 				const { initialOptions: options } = build;
 				if (options.bundle !== true || secondBuilds.has(build)) return;
 				options.metafile = true;
+				const url = options.define?.["import.meta.url"] ?? "import.meta.url";
+				if (fileName(options).endsWith(".mjs")) options.define = { ...options.define, [OUTPUT_URL]: url };
 				build.onEnd(async ({ metafile, outputFiles }) => {
 					// The build has failed.
 					if (metafile === undefined) return;
@@ -115,8 +119,13 @@ const fileName = ({ format, platform }: BuildOptions): string =>
 /** Source text of an expression for the URL or path of that file. */
 function functionsUrl(options: BuildOptions): string {
 	const name = fileName(options);
-	const own = name.endsWith(".cjs") ? "__filename" : "import.meta.url";
+	const own = name.endsWith(".cjs") ? "__filename" : OUTPUT_URL;
 	return `${own}.replace(/[^\\/\\\\]*$/, ${JSON.stringify(name)})`;
+}
+
+function markOf(options: BuildOptions): string {
+	const name = fileName(options);
+	return tracerMark(name, name.endsWith(".mjs")).replace("import.meta.url", OUTPUT_URL);
 }
 
 function secondBuild(options: BuildOptions, modules: readonly string[], directory: string): BuildOptions {

@@ -78,9 +78,9 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				slice: isApart && program.entries.has(file),
 				isForEffect: isApart && program.effects.has(file),
 				entries: isApart ? program.entries : undefined,
-				moduleUrl() {
+				moduleUrl(isScript) {
 					withFunctions.add(file);
-					return moduleUrl;
+					return isScript ? relocate("__filename") : moduleUrl;
 				},
 			});
 			if (made === undefined) return relocated;
