@@ -193,3 +193,26 @@ module.exports = { twice };
 	rmSync(join(folder, "src"), { recursive: true });
 	expect(runProgram(folder)).toMatchObject({ stdout: "42\n", stderr: "" });
 });
+
+it("webpack gives threads and nodes a function and an actor that name their own module", async () => {
+	const folder = createProject({
+		"src/app.ts": `import { spawnActor, spawnFn } from "skein";
+import { Half, twice } from "./jobs.ts";
+console.log("the program runs");
+spawnFn(twice, 21).then(async (result) => {
+	const half = await spawnActor(Half);
+	console.log(result, await half.of(result));
+	process.exit();
+});
+`,
+		"src/jobs.ts": `import { actor, distributed } from "skein";
+export const twice = distributed({ id: "my/twice", module: import.meta.url }, (n: number) => n * 2);
+export const Half = actor(class { of(n: number) { return n / 2; } }, { id: "my/Half", module: import.meta.url });
+`,
+	});
+	await builds.webpack!({ folder, commonjs: true });
+	rmSync(join(folder, "src"), { recursive: true });
+	const expected = { stdout: "the program runs\n42 21\n", stderr: "" };
+	expect(runProgram(folder, "dist/app.cjs")).toMatchObject(expected);
+	expect(runProgram(folder, "dist/app.cjs", "--nodes", "1")).toMatchObject(expected);
+});

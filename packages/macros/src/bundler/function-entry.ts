@@ -13,9 +13,9 @@ import type { UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isUserFile } from "../project/nearest-package.js";
 import { knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
-import { withClassNames } from "../transform-source.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
+import { relocateBuilt, relocateExplicit } from "./own-module.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
@@ -46,10 +46,6 @@ interface LoaderView {
 
 const NAME = "skein-functions";
 
-/** Where the registrations that `skein build` has written name their own module. */
-const OWN_MODULE =
-	/(?<=, module: )(?:import\.meta\.url|__filename)(?=, line: \d)|(?<=registerClasses\)?\(\{ module: )(?:import\.meta\.url|__filename)/g;
-
 /** Modules that match `outside` stay out of the bundle. */
 export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	let moduleUrl = "";
@@ -65,8 +61,9 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		transformInclude: (id) => program.modules.has(fileOf(id)),
 		transform(this: UnpluginBuildContext, given, id) {
 			const file = fileOf(id);
-			// In a bundle, a built module would name the program's file, and threads would run all of that.
-			const code = program.modules.has(file) ? withClassNames(given, file).replace(OWN_MODULE, relocate) : given;
+			const code = program.modules.has(file)
+				? relocateExplicit(relocateBuilt(given, file, relocate), file, relocate)
+				: given;
 			const relocated = code === given ? undefined : code;
 			if (!isUserFile(file)) return relocated;
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;

@@ -11,6 +11,8 @@ export interface StatedIdentity {
 	readonly hasId: boolean;
 	/** True if both id and module are given, so that the function registers itself. */
 	readonly isComplete: boolean;
+	/** The position of the value of `module`. */
+	readonly module?: Span | undefined;
 }
 
 const NOTHING: StatedIdentity = { literalId: undefined, hasId: false, isComplete: false };
@@ -18,10 +20,12 @@ const NOTHING: StatedIdentity = { literalId: undefined, hasId: false, isComplete
 export function statedIdentity(options: Argument | undefined): StatedIdentity {
 	const id = findOption(options, "id");
 	if (id === undefined) return NOTHING;
+	const module = findOption(options, "module")?.value;
 	return {
 		literalId: literalText(id.value),
 		hasId: true,
-		isComplete: findOption(options, "module") !== undefined,
+		isComplete: module !== undefined,
+		module,
 	};
 }
 

@@ -62,10 +62,10 @@ const withIdentity =
 		const call = init === null ? undefined : unwrapExpression(init);
 		if (call?.type !== "CallExpression" || !isCalled(call.callee, names) || id.type !== "Identifier") return [];
 		const [of, options] = call.arguments;
-		const { isComplete, literalId } = statedIdentity(options);
+		const { isComplete, literalId, module } = statedIdentity(options);
 		if (!isComplete || of === undefined) return [];
 		const fn = { start: of.start, end: of.end };
-		const registration = { how: "itself" } as const;
+		const registration = { how: "itself", module: module! } as const;
 		const found: FoundFunction = {
 			name: id.name,
 			kind: "actor",
@@ -125,7 +125,7 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 		// These are not options of a function.
 		options: undefined,
 		registration: identity.isComplete
-			? { how: "itself" }
+			? { how: "itself", module: identity.module! }
 			: { how: "actor", at: end, local, hidden: hiddenMethods(declared), decorator, options: decorator && options },
 	};
 	const methods = publicMethods(declared, found, end);

@@ -64,7 +64,7 @@ function callForm(module: ParsedModule, candidate: Candidate, call: CallExpressi
 	const fn = marked.type === "SpreadElement" ? marked : unwrapExpression(marked);
 	refuseHiddenId(module, call, identity);
 	const registration: Registration = identity.isComplete
-		? { how: "itself" }
+		? { how: "itself", module: identity.module! }
 		: {
 				how: "wrap",
 				start: call.start,

@@ -38,7 +38,7 @@ export type Registration =
 	| ActorRegistration
 	| MemberRegistration
 	/** The options have id and module, so `distributed` registers the function itself. */
-	| { readonly how: "itself" };
+	| { readonly how: "itself"; readonly module: Span };
 
 /** An expression whose value is the function. */
 export interface WrapRegistration {

@@ -70,12 +70,15 @@ function calledName(callee: SyntaxNode): string {
 function declared([options]: readonly Argument[]): RegisteredInText[] {
 	if (!statedIdentity(options).isComplete) return [];
 	const { id, ...others } = evaluateLiteral(options!) as Record<string, unknown>;
-	return typeof id === "string" ? [{ id, options: isLiteralBut(options!, "module") ? others : aliasesOf(others) }] : [];
+	if (typeof id !== "string") return [];
+	const place = placeIn(options!) ?? "";
+	const stated = isLiteralBut(options!, "module") ? others : aliasesOf(others);
+	return [{ id, options: stated, ...(/skein-functions\.[cm]js$/.test(place) && { place }) }];
 }
 
 /** The options are those of the class. They say nothing of the function that stands for it. */
 const declaredActor = (given: readonly Argument[]): RegisteredInText[] =>
-	given.slice(0, 2).flatMap((one) => declared([one]).map(({ id }) => ({ id, options: {} })));
+	given.slice(0, 2).flatMap((one) => declared([one]).map((found) => ({ ...found, options: {} })));
 
 function registered([fn, info]: readonly Argument[]): RegisteredInText[] {
 	const known = info === undefined ? undefined : (evaluateLiteral(info) as Partial<RegisteredInText> | undefined);

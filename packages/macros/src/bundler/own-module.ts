@@ -1,0 +1,31 @@
+/**
+ * Rewrites registrations that name their own module. In a bundle, that would be the program's file, all of which threads
+ * would run, or a path on the machine that has built it. Lines keep their numbers.
+ */
+import MagicString from "magic-string";
+import { scanSource } from "../scan-source.js";
+import { withClassNames } from "../transform-source.js";
+
+/** Returns source text for the file for threads. `own` is `import.meta.url` or `__filename`. */
+type Relocate = (own: string) => string;
+
+/** Where the registrations that `skein build` has written name their own module. */
+const OWN_MODULE =
+	/(?<=, module: )(?:import\.meta\.url|__filename)(?=, line: \d)|(?<=registerClasses\)?\(\{ module: )(?:import\.meta\.url|__filename)/g;
+
+/** For a module that `skein build` has written. */
+export const relocateBuilt = (code: string, file: string, relocate: Relocate): string =>
+	withClassNames(code, file).replace(OWN_MODULE, relocate);
+
+/** For functions and actors with an explicit `module: import.meta.url`. */
+export function relocateExplicit(code: string, file: string, relocate: Relocate): string {
+	if (!/\bmodule["']?\s*:\s*(?:import\.meta\.url|__filename)/.test(code)) return code;
+	const text = new MagicString(code);
+	for (const { registration } of scanSource({ code, file, packageName: "", leavesStrays: true })?.found ?? []) {
+		if (registration.how !== "itself") continue;
+		const { start, end } = registration.module;
+		const own = code.slice(start, end);
+		if (own === "import.meta.url" || own === "__filename") text.update(start, end, relocate(own));
+	}
+	return text.toString();
+}
