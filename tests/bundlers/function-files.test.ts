@@ -113,6 +113,16 @@ spawnFn(twice, 21).then(console.log);
 	},
 );
 
+const WITH_CLASS = {
+	"node_modules/lib/package.json": JSON.stringify({ name: "lib", type: "module", peerDependencies: { skein: "*" } }),
+	"node_modules/lib/index.js": `import { registerClasses as __skein_registerClasses } from "skein/register-function";
+import { sendable } from "skein";
+__skein_registerClasses({ module: import.meta.url });
+export class Box { valueOf() { return 21; } }
+sendable(Box);
+${BUILT.module}`,
+};
+
 it("webpack keeps the id of a built library's sendable class, which its minifier renames", async () => {
 	const folder = createProject({
 		"src/app.ts": `import { sendable, spawnFn } from "skein";
@@ -120,13 +130,7 @@ import { Box, twice } from "lib";
 spawnFn(twice, new Box()).then((result) => console.log(result));
 try { sendable(class Other {}, { id: "Box" }); } catch { console.log("the id is Box"); }
 `,
-		"node_modules/lib/package.json": JSON.stringify({ name: "lib", type: "module", peerDependencies: { skein: "*" } }),
-		"node_modules/lib/index.js": `import { registerClasses as __skein_registerClasses } from "skein/register-function";
-import { sendable } from "skein";
-__skein_registerClasses({ module: import.meta.url });
-export class Box { valueOf() { return 21; } }
-sendable(Box);
-${BUILT.module}`,
+		...WITH_CLASS,
 	});
 	await builds.webpack!({ folder });
 	expect(runProgram(folder)).toMatchObject({ stdout: "the id is Box\n42\n", stderr: "" });
@@ -215,4 +219,18 @@ export const Half = actor(class { of(n: number) { return n / 2; } }, { id: "my/H
 	const expected = { stdout: "the program runs\n42 21\n", stderr: "" };
 	expect(runProgram(folder, "dist/app.cjs")).toMatchObject(expected);
 	expect(runProgram(folder, "dist/app.cjs", "--nodes", "1")).toMatchObject(expected);
+});
+
+it("esbuild gives threads a built library's sendable class once, if the program has functions too", async () => {
+	const folder = createProject({
+		"src/app.ts": `import { distributed, spawnFn } from "skein";
+import { Box, twice } from "lib";
+const open = distributed((box: Box) => box instanceof Box);
+console.log(await spawnFn(open, new Box()), await spawnFn(twice, new Box()));
+`,
+		...WITH_CLASS,
+	});
+	await buildIn(folder, { outfile: "dist/app.mjs", minify: true });
+	rmSync(join(folder, "node_modules/lib"), { recursive: true });
+	expect(runProgram(folder)).toMatchObject({ stdout: "true 42\n", stderr: "" });
 });

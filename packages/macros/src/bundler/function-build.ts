@@ -8,9 +8,11 @@ import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isUserFile } from "../project/nearest-package.js";
+import { mayHoldFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
+import { namesOwnModule, relocateBuilt } from "./own-module.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
 type BuildOptions = Build["initialOptions"];
@@ -41,11 +43,23 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 	});
 	return {
 		resolveId: (id) => (outside.test(id) ? { id, external: true } : undefined),
-		transform(this: UnpluginBuildContext, code, id) {
+		// Other plugins do not get to load a file that is included.
+		transformInclude(id) {
+			const file = fileOf(id);
+			return mayHoldFunctions(file) && existsSync(file) && namesOwnModule(decodeText(readFileSync(file)));
+		},
+		transform(this: UnpluginBuildContext, given, id) {
 			const { build } = this.getNativeBuildContext!() as unknown as { build: Build };
 			const file = fileOf(id);
 			const entries = secondBuilds.get(build);
 			const isAlone = build.initialOptions.bundle !== true;
+			const fileForThreads = (): string => {
+				withFunctions.add(file);
+				return functionsUrl(build.initialOptions);
+			};
+			const code = isAlone ? given : relocateBuilt(given, file, fileForThreads);
+			const relocated = code === given ? undefined : code + markOf(build.initialOptions);
+			if (!isUserFile(file)) return relocated;
 			const made = macro(code, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
@@ -54,13 +68,13 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				moduleUrl() {
 					// Without a bundle there is no second build, and threads load the module itself.
 					if (isAlone) return build.initialOptions.format === "cjs" ? "__filename" : "import.meta.url";
-					withFunctions.add(file);
-					return functionsUrl(build.initialOptions);
+					return fileForThreads();
 				},
 			});
+			if (made === undefined) return relocated;
 			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
-			if (made !== undefined) made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
-			if (made === undefined || isAlone || !withFunctions.has(file)) return made;
+			made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
+			if (isAlone || !withFunctions.has(file)) return made;
 			return { ...made, code: made.code + markOf(build.initialOptions) };
 		},
 		esbuild: {

@@ -13,6 +13,8 @@ type Relocate = (own: string) => string;
 const OWN_MODULE =
 	/(?<=, module: )(?:import\.meta\.url|__filename)(?=, line: \d)|(?<=registerClasses\)?\(\{ module: )(?:import\.meta\.url|__filename)/g;
 
+export const namesOwnModule = (code: string): boolean => code.search(OWN_MODULE) >= 0;
+
 /** For a module that `skein build` has written. */
 export const relocateBuilt = (code: string, file: string, relocate: Relocate): string =>
 	withClassNames(code, file).replace(OWN_MODULE, relocate);

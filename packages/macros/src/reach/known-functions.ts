@@ -187,7 +187,7 @@ const byDirectory = new Map<string, boolean>();
  * Whether a file can have distributed functions. These are the user's own files, and those of installed packages that
  * depend on the runtime.
  */
-function mayHoldFunctions(file: string): boolean {
+export function mayHoldFunctions(file: string): boolean {
 	if (isUserFile(file)) return true;
 	const directory = SCRIPT.test(file) ? PACKAGE.exec(file)?.[0] : undefined;
 	if (directory === undefined) return false;
