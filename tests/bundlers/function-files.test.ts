@@ -1,6 +1,8 @@
 /** Tests whether threads get a file to load, with less usual options of a bundler. */
 import { readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { type BuildOptions, build, type Plugin } from "esbuild";
 import { skein } from "skein/esbuild";
 import { skein as rspackSkein } from "skein/rspack";
@@ -27,6 +29,23 @@ const buildIn = (absWorkingDir: string, options: BuildOptions): Promise<unknown>
 		...options,
 	});
 const read = (folder: string, name: string): string => readFileSync(join(folder, "dist", name), "utf8");
+
+/** Builds CommonJS with webpack, without its optimizations. */
+async function packIn(context: string, config: object): Promise<void> {
+	const { default: webpack } = await import("webpack");
+	const use = fileURLToPath(new URL("./strip-types-loader.mjs", import.meta.url));
+	const compiler = webpack({
+		context,
+		mode: "none",
+		target: "node20",
+		output: { path: join(context, "dist") },
+		module: { rules: [{ test: /\.ts$/, use }] },
+		plugins: [webpackSkein()],
+		...config,
+	});
+	const stats = await promisify(compiler.run.bind(compiler))();
+	expect([...stats!.compilation.errors, ...stats!.compilation.warnings].map(String)).toEqual([]);
+}
 
 describe("esbuild", () => {
 	it("writes the file for threads next to a program that has no extension", async () => {
@@ -233,4 +252,51 @@ console.log(await spawnFn(open, new Box()), await spawnFn(twice, new Box()));
 	await buildIn(folder, { outfile: "dist/app.mjs", minify: true });
 	rmSync(join(folder, "node_modules/lib"), { recursive: true });
 	expect(runProgram(folder)).toMatchObject({ stdout: "true 42\n", stderr: "" });
+});
+
+describe("a source with outdated JavaScript next to it", () => {
+	const STALE = {
+		"src/app.ts": `import { distributed } from "skein";
+import "./set-up.js";
+import { price } from "./jobs.js";
+export const own = distributed(() => 1);
+console.log("the program runs", price);
+`,
+		"src/set-up.ts": "setInterval(() => {}, 1000);\n",
+		"src/jobs.ts": FILES["src/jobs.ts"],
+		"src/by-name.ts": 'require("./jobs");\n',
+		"src/app.js": "",
+		"src/set-up.js": "",
+		"src/jobs.js": "export const price = 0;",
+	};
+
+	it.each([
+		["./src/app.ts", { extensionAlias: { ".js": [".ts", ".js"] } }],
+		["./src/app.js", { extensionAlias: { ".js": [".ts", ".js"] } }],
+		["./src/by-name.ts", { extensions: [".ts", ".js"] }],
+	])("gives threads its functions if webpack prefers it, from the entry %s", async (entry, resolve) => {
+		const folder = createProject(STALE);
+		await packIn(folder, { entry, resolve });
+		expect(read(folder, "skein-functions.cjs")).toContain("my-app/price");
+		expect(read(folder, "skein-functions.cjs")).not.toContain("the program runs");
+	});
+
+	it("gives threads no functions if webpack prefers the JavaScript", async () => {
+		const folder = createProject(STALE);
+		await packIn(folder, { entry: "./src/app.ts", resolve: { extensions: [".ts", ".js"] } });
+		expect(read(folder, "skein-functions.cjs")).not.toContain("my-app/price");
+	});
+
+	it("starts no timer in threads if a plugin prefers it", async () => {
+		const folder = createProject(STALE);
+		const sources: Plugin = {
+			name: "sources",
+			setup: ({ onResolve }) =>
+				onResolve({ filter: /^\..*\.js$/ }, ({ resolveDir, path }) => ({
+					path: join(resolveDir, path.replace(/js$/, "ts")),
+				})),
+		};
+		await buildIn(folder, { outdir: "dist", plugins: [sources, skein()] });
+		expect(read(folder, "skein-functions.mjs")).toMatch(/if \(!.*\)\s*setInterval/);
+	});
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { UnpluginBuildContext } from "unplugin";
 import { nearestPackage } from "../project/nearest-package.js";
 import { importsOf } from "../reach/known-functions.js";
-import { createImportResolver } from "../reach/resolve-import.js";
+import { createSourceResolver } from "../reach/resolve-import.js";
 import type { TransformInput, TransformResult } from "../transform-source.js";
 
 /** What the plugin of a bundler says about a file: where threads find its functions, and which part of it they need. */
@@ -49,7 +49,9 @@ export function watchPackage(bundler: Pick<UnpluginBuildContext, "addWatchFile">
 /** Finds the program's own files that an entry imports without using a name from them. */
 export function effectImports(entry: string, code: string): string[] {
 	// A resolver caches which files exist, so it must not outlive a build.
-	const resolve = createImportResolver();
+	const resolve = createSourceResolver();
 	const own = importsOf(entry, code).filter(({ specifier, isForEffect }) => isForEffect && specifier.startsWith("."));
-	return own.flatMap(({ specifier }) => resolve(specifier, entry) ?? []);
+	const found = own.flatMap(({ specifier }) => resolve(specifier, entry) ?? []);
+	// Bundlers differ in whether they prefer a source or the JavaScript next to it.
+	return found.flatMap((file) => [...new Set([file, file.replace(/tsx?$/, "js")])].filter(existsSync));
 }

@@ -6,13 +6,13 @@
  * what they need.
  */
 import { readFileSync } from "node:fs";
-import { join, posix } from "node:path";
+import { extname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { decodeText } from "@skein/kernel";
 import type { UnpluginBuildContext, UnpluginOptions } from "unplugin";
-import { isUserFile } from "../project/nearest-package.js";
+import { isTypeScript, isUserFile } from "../project/nearest-package.js";
 import { knownFunctions } from "../reach/known-functions.js";
-import { createImportResolver } from "../reach/resolve-import.js";
+import { createImportResolver, createSourceResolver, type ImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
 import { relocateBuilt, relocateExplicit } from "./own-module.js";
@@ -23,6 +23,7 @@ interface Compiler extends OutputCompiler {
 	readonly options: {
 		entry: Entries | (() => Entries | Promise<Entries>);
 		context?: string;
+		resolve?: { extensions?: string[]; extensionAlias?: Record<string, string | string[]> };
 		externals?: unknown;
 		externalsType?: string;
 		output: { module?: boolean };
@@ -117,14 +118,15 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 	const reporting = errorReporter(compiler);
 	options.entry = async () => {
 		const own = typeof entries === "function" ? await entries() : entries;
-		const files = filesOf(own, options.context ?? "");
+		const resolve = resolverLike(options.resolve);
+		const files = filesOf(own, options.context ?? "", resolve);
 		program.entries.clear();
 		program.effects.clear();
 		for (const file of files) {
 			program.entries.add(file);
 			for (const one of effectImports(file, decodeText(readFileSync(file)))) program.effects.add(one);
 		}
-		const modules = reporting(() => modulesOf(files)) ?? [];
+		const modules = reporting(() => modulesOf(files, resolve)) ?? [];
 		program.modules.clear();
 		for (const file of modules) program.modules.add(file);
 		return modules.length === 0 ? own : { ...own, [NAME]: { import: modules, filename, layer: NAME } };
@@ -178,15 +180,24 @@ function keepLocation(options: Compiler["options"], isModule: boolean): void {
 	};
 }
 
-function filesOf(entries: Entries, directory: string): string[] {
-	const resolve = createImportResolver();
+/** If a source has JavaScript next to it, this takes the one that the bundler's options prefer. */
+function resolverLike({ extensions = [], extensionAlias = {} }: Compiler["options"]["resolve"] = {}): ImportResolver {
+	const [ofSources, ofLoader] = [createSourceResolver(), createImportResolver()];
+	return (specifier, from, kind) => {
+		const order = /\.[cm]?jsx?$/.test(specifier) ? [extensionAlias[extname(specifier)] ?? []].flat() : extensions;
+		const first = order.find((one) => /^\.[cm]?[jt]s$/.test(one)) ?? "";
+		return (isTypeScript(first) ? ofSources : ofLoader)(specifier, from, kind);
+	};
+}
+
+function filesOf(entries: Entries, directory: string, resolve: ImportResolver): string[] {
 	const requests = Object.values(entries).flatMap((entry) => entry.import ?? []);
 	return requests.flatMap((request) => resolve(request, join(directory, "entry.js")) ?? []).filter(isUserFile);
 }
 
 /** The modules in which functions are declared, or which call `sendable`. */
-function modulesOf(entries: readonly string[]): string[] {
-	const { functions, classModules } = knownFunctions(entries);
+function modulesOf(entries: readonly string[], resolve: ImportResolver): string[] {
+	const { functions, classModules } = knownFunctions(entries, resolve);
 	const urls = [...functions.map(({ module }) => module), ...classModules];
 	return [...new Set(urls.map((url) => fileURLToPath(url.replace(/\?.*$/, ""))))];
 }

@@ -24,7 +24,7 @@ import {
 	registeredFunctions,
 	statedOptions,
 } from "./registered-functions.js";
-import { createImportResolver, type ImportKind } from "./resolve-import.js";
+import { createImportResolver, type ImportKind, type ImportResolver } from "./resolve-import.js";
 import { isBuilt, isPlainImport } from "./runs-as-built.js";
 
 export interface KnownFunction extends KnownTypes {
@@ -60,8 +60,10 @@ interface Reached {
  * `entries` must be absolute paths.
  * @throws SKEIN_MACRO_SYNTAX, SKEIN_MACRO_CLASH and the other errors of the syntactic pass
  */
-export function knownFunctions(entries: readonly string[]): KnownFunctions {
-	const resolve = createImportResolver();
+export function knownFunctions(
+	entries: readonly string[],
+	resolve: ImportResolver = createImportResolver(),
+): KnownFunctions {
 	const functions: KnownFunction[] = [];
 	const classModules = new Set<string>();
 	const problems: Error[] = [];
