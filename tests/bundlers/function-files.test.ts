@@ -7,7 +7,7 @@ import { type BuildOptions, build, type Plugin } from "esbuild";
 import { skein } from "skein/esbuild";
 import { skein as rspackSkein } from "skein/rspack";
 import { skein as webpackSkein } from "skein/webpack";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Build, builds } from "./build-with.ts";
 import { createProject, runProgram } from "./bundled-program.ts";
 
@@ -298,5 +298,36 @@ console.log("the program runs", price);
 		};
 		await buildIn(folder, { outdir: "dist", plugins: [sources, skein()] });
 		expect(read(folder, "skein-functions.mjs")).toMatch(/if \(!.*\)\s*setInterval/);
+	});
+});
+
+describe.each([
+	[
+		"esbuild",
+		(folder: string, name: string, output: string) =>
+			buildIn(folder, { entryPoints: [`src/${name}.ts`], outfile: `dist/${output}` }),
+	],
+	[
+		"webpack",
+		(folder: string, name: string, filename: string) =>
+			packIn(folder, { entry: `./src/${name}.ts`, output: { path: join(folder, "dist"), filename } }),
+	],
+])("a second build of %s into one directory", (_, buildOne) => {
+	async function warningsOf(...outputs: (readonly [string, string])[]): Promise<string[]> {
+		const folder = createProject({ "src/a.ts": FILES["src/jobs.ts"], "src/b.ts": FILES["src/jobs.ts"] });
+		const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+		onTestFinished(() => warn.mockRestore());
+		for (const [name, output] of outputs) await buildOne(folder, name, output);
+		return warn.mock.calls.map(String);
+	}
+
+	it("warns that the first program has lost its file for threads", async () => {
+		expect(await warningsOf(["a", "a.js"], ["b", "b.js"])).toEqual([
+			expect.stringMatching(/has replaced .*skein-functions\.[cm]js, .* a\.js; .*a directory of its own/),
+		]);
+	});
+
+	it("does not warn of the program's own earlier files", async () => {
+		expect(await warningsOf(["a", "a-5QX7ZK2M.js"], ["a", "a.js"], ["a", "a.js"])).toEqual([]);
 	});
 });

@@ -29,12 +29,14 @@ export interface BundlerOptions {
 	readonly types?: string;
 }
 
+export const TRACED = "__skeinTraced";
+
 /** A statement from which tracers such as `@vercel/nft` learn of a file for threads. `path` is relative to the output that gets it. */
 export function tracerMark(path: string, isModule: boolean): string {
 	const file = isModule
 		? `new URL(${JSON.stringify(path)}, import.meta.url)`
 		: `__dirname + ${JSON.stringify(`/${path}`)}`;
-	return `\n;globalThis.__skeinTraced = function () { return ${file}; };\n`;
+	return `\n;globalThis.${TRACED} = function () { return ${file}; };\n`;
 }
 
 /** Removes the query and the fragment from the id of a module. The name of a directory may contain `#`. */

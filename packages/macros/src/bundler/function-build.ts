@@ -12,6 +12,7 @@ import { mayHoldFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
+import { warnOfOtherBuilds } from "./other-builds.js";
 import { namesOwnModule, relocateBuilt } from "./own-module.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
@@ -108,6 +109,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					for (const directory of new Set(outputs.map(([file]) => dirname(file)))) {
 						const made = await build.esbuild.build(secondBuild({ ...options, plugins }, modules, directory));
 						outputFiles?.push(...(made.outputFiles ?? []));
+						const own = Object.keys(metafile.outputs).map(absolute);
+						warnOfOtherBuilds(absolute(join(directory, fileName(options))), own);
 					}
 				});
 			},

@@ -15,11 +15,13 @@ import { knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver, createSourceResolver, type ImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
+import { warnOfOtherBuilds } from "./other-builds.js";
 import { relocateBuilt, relocateExplicit } from "./own-module.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
 	readonly watchMode?: boolean;
+	readonly outputPath: string;
 	readonly options: {
 		entry: Entries | (() => Entries | Promise<Entries>);
 		context?: string;
@@ -113,6 +115,11 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 	const filename = `${NAME}.${isModule ? "mjs" : "cjs"}`;
 	keepLocation(options, isModule);
 	leadToFunctions(compiler, filename);
+	compiler.hooks.afterEmit.tap("skein", (compilation) => {
+		const written = compilation.getAssets().map(({ name }) => join(compiler.outputPath, fileOf(name)));
+		const file = join(compiler.outputPath, filename);
+		if (written.includes(file)) warnOfOtherBuilds(file, written);
+	});
 	options.experiments = { ...options.experiments, layers: true };
 	const entries = options.entry;
 	const reporting = errorReporter(compiler);
@@ -216,7 +223,7 @@ const keepOutside =
 
 /** The part of the compilers' interface that is used here. */
 export interface OutputCompiler {
-	readonly hooks: { readonly thisCompilation: Hook<Compilation> };
+	readonly hooks: { readonly thisCompilation: Hook<Compilation>; readonly afterEmit: Hook<Compilation> };
 	readonly webpack: {
 		readonly Compilation: { readonly PROCESS_ASSETS_STAGE_PRE_PROCESS: number };
 		readonly sources: {
@@ -237,6 +244,7 @@ interface Compilation {
 		readonly processAssets: Hook<Readonly<Record<string, Source>>>;
 		readonly finishModules: Hook<Iterable<{ readonly resource?: string; readonly layer?: string | null }>>;
 	};
+	getAssets(): readonly { readonly name: string }[];
 	updateAsset(name: string, source: Source): void;
 }
 
