@@ -217,9 +217,11 @@ module.exports = { twice };
 	expect(runProgram(folder)).toMatchObject({ stdout: "42\n", stderr: "" });
 });
 
-it("webpack gives threads and nodes a function and an actor that name their own module", async () => {
-	const folder = createProject({
-		"src/app.ts": `import { spawnActor, spawnFn } from "skein";
+it.each(["cjs", "mjs"])(
+	"webpack gives threads and nodes a function and an actor that name their own module, in app.%s",
+	async (type) => {
+		const folder = createProject({
+			"src/app.ts": `import { spawnActor, spawnFn } from "skein";
 import { Half, twice } from "./jobs.ts";
 console.log("the program runs");
 spawnFn(twice, 21).then(async (result) => {
@@ -228,17 +230,18 @@ spawnFn(twice, 21).then(async (result) => {
 	process.exit();
 });
 `,
-		"src/jobs.ts": `import { actor, distributed } from "skein";
+			"src/jobs.ts": `import { actor, distributed } from "skein";
 export const twice = distributed({ id: "my/twice", module: import.meta.url }, (n: number) => n * 2);
 export const Half = actor(class { of(n: number) { return n / 2; } }, { id: "my/Half", module: import.meta.url });
 `,
-	});
-	await builds.webpack!({ folder, commonjs: true });
-	rmSync(join(folder, "src"), { recursive: true });
-	const expected = { stdout: "the program runs\n42 21\n", stderr: "" };
-	expect(runProgram(folder, "dist/app.cjs")).toMatchObject(expected);
-	expect(runProgram(folder, "dist/app.cjs", "--nodes", "1")).toMatchObject(expected);
-});
+		});
+		await builds.webpack!({ folder, commonjs: type === "cjs" });
+		rmSync(join(folder, "src"), { recursive: true });
+		const expected = { stdout: "the program runs\n42 21\n", stderr: "" };
+		expect(runProgram(folder, `dist/app.${type}`)).toMatchObject(expected);
+		expect(runProgram(folder, `dist/app.${type}`, "--nodes", "1")).toMatchObject(expected);
+	},
+);
 
 it("esbuild gives threads a built library's sendable class once, if the program has functions too", async () => {
 	const folder = createProject({

@@ -5,6 +5,7 @@
  */
 import type { Argument, CallExpression, Expression } from "oxc-parser";
 import { statedIdentity } from "../find/distributed-options.js";
+import { importedNames } from "../find/imported-names.js";
 import { evaluateLiteral, isLiteral } from "../source/literals.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import { field, forEachChild, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
@@ -26,12 +27,15 @@ export interface RegisteredInText extends KnownTypes {
 /** `registering` has the names under which the module imports `registerFunction`. */
 export function registeredFunctions({ program }: ParsedModule, registering: ReadonlySet<string>): RegisteredInText[] {
 	const found: RegisteredInText[] = [];
+	// A minifier renames imports.
+	const { members } = importedNames(program, new Set(["skein"]));
 	const visit = (node: SyntaxNode): void => {
 		if (node.type === "CallExpression") {
 			const { callee, arguments: given } = node as CallExpression;
 			const name = calledName(callee);
-			if (name === "distributed") found.push(...declared(given));
-			else if (name === "actor") found.push(...declaredActor(given));
+			const imported = members.get(name) ?? name;
+			if (imported === "distributed") found.push(...declared(given));
+			else if (imported === "actor") found.push(...declaredActor(given));
 			else if (name === "registerFunction" || registering.has(name)) found.push(...registered(given));
 		}
 		forEachChild(node, visit);
