@@ -32,7 +32,7 @@ export class CallExtras<Call> {
 	hasSpoken = false;
 	/** True if the call has been in the pending queue. */
 	hasWaited = false;
-	/** True if the call has come back from a node or from its link. */
+	/** @internal True if the call has come back from a node or from its link. */
 	hasReturned = false;
 	/** Set only while the call waits. It says why. */
 	waiting: (() => Explanation) | undefined = undefined;
