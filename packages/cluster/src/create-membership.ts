@@ -224,13 +224,14 @@ class GossipMembership implements Membership {
 		if (peer.dialsLate) this.#lists.add(hello.functions);
 		peer.connection.add(link);
 		this.#peers.add(peer);
-		void link.closed.then(({ error }) => this.#remove(link, peer, error));
 		if (isDialled) {
 			if (this.#gossip.expect(link, peer)) void this.#contacts.meetAll(this.#gossip.met());
 			this.#links.dialled(link, peer);
 		}
 		this.#known.met(peer);
 		this.#options.onLink(link, peer);
+		// The link may have ended already. Its calls must arrive before that is reported, or the node would deny having read them.
+		void link.closed.then(({ error }) => this.#remove(link, peer, error));
 		this.#gossip.sendInitialState(link, peer);
 		if (known === undefined) this.#emitEvent("joined", peer);
 		else if (wasSilent && !peer.busy) this.#emitEvent("changed", peer);

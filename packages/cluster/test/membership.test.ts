@@ -430,3 +430,25 @@ describe("a node that leaves", () => {
 		expect(events).toEqual([]);
 	});
 });
+
+it("a link that has ended during its handshake delivers its frames before it is reported as closed", async () => {
+	const seen: string[] = [];
+	const link = linkTo("a");
+	link.end();
+	await turn();
+	const membership = createMembership({
+		self: SELF,
+		fits: () => true,
+		seeds: ["memory://a"],
+		dial: () => Promise.resolve(link),
+		// As `Link.attach` does.
+		onLink: () => queueMicrotask(() => seen.push("frames")),
+		onLinkClosed: () => seen.push("closed"),
+		onChange: () => undefined,
+		clock: createVirtualClock(),
+		random: { next: () => 0 },
+	});
+	await membership.join();
+	await turn();
+	expect(seen).toEqual(["frames", "closed"]);
+});

@@ -151,7 +151,7 @@ export interface Link {
 	 * link, except that a state which is too long is sent without its list of running calls. It never throws.
 	 */
 	control(message: ControlMessage): void;
-	/** Called once. Frames that arrived earlier are delivered first, in order. */
+	/** Called once. Frames that arrived earlier are delivered first, in order, in the next microtask. */
 	attach(handlers: LinkHandlers): void;
 	/**
 	 * Writes what is queued, then closes. Idempotent. Frames that the peer has not read may be lost.
