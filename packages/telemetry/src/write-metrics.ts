@@ -49,7 +49,7 @@ export function writeMetrics(runtime: ObservedRuntime): string {
 			metrics.traffic.received,
 		],
 		["skein_calls_retried_total", "counter", "Retries of lost calls.", metrics.retried],
-		["skein_dead_letters_total", "counter", "Messages sent to actors that had stopped.", metrics.deadLetters],
+		["skein_dead_letters_total", "counter", "Messages that no actor has handled.", metrics.deadLetters],
 		[
 			"skein_late_replies_total",
 			"counter",
