@@ -56,6 +56,10 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 	const withFunctions = new Set<string>();
 	// CommonJS has no `import.meta`, also if the output is an ES module.
 	const relocate = (own: string): string => moduleUrl.replace("import.meta.url", own);
+	const relocateAll = (given: string, file: string): string => {
+		const code = relocateBuilt(given, file, relocate);
+		return moduleUrl.includes("import.meta.url") ? code : relocateExplicit(code, file, moduleUrl);
+	};
 	const apply = (compiler: object): void => {
 		warnOfMissedModules(compiler as Compiler, withFunctions);
 		moduleUrl = keepApart(compiler as Compiler, outside, program);
@@ -64,9 +68,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		transformInclude: (id) => program.modules.has(fileOf(id)),
 		transform(this: UnpluginBuildContext, given, id) {
 			const file = fileOf(id);
-			const code = program.modules.has(file)
-				? relocateExplicit(relocateBuilt(given, file, relocate), file, relocate)
-				: given;
+			const code = program.modules.has(file) ? relocateAll(given, file) : given;
 			const relocated = code === given ? undefined : code;
 			if (!isUserFile(file)) return relocated;
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;

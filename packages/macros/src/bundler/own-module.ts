@@ -19,15 +19,17 @@ export const namesOwnModule = (code: string): boolean => code.search(OWN_MODULE)
 export const relocateBuilt = (code: string, file: string, relocate: Relocate): string =>
 	withClassNames(code, file).replace(OWN_MODULE, relocate);
 
-/** For functions and actors with an explicit `module: import.meta.url`. */
-export function relocateExplicit(code: string, file: string, relocate: Relocate): string {
-	if (!/\bmodule["']?\s*:\s*(?:import\.meta\.url|__filename)/.test(code)) return code;
+/**
+ * For functions and actors with an explicit `module: import.meta.url`, in CommonJS output. Elsewhere such a module names the
+ * program's file, which some programs deploy alone.
+ */
+export function relocateExplicit(code: string, file: string, location: string): string {
+	if (!/\bmodule["']?\s*:\s*import\.meta\.url/.test(code)) return code;
 	const text = new MagicString(code);
 	for (const { registration } of scanSource({ code, file, packageName: "", leavesStrays: true })?.found ?? []) {
 		if (registration.how !== "itself") continue;
 		const { start, end } = registration.module;
-		const own = code.slice(start, end);
-		if (own === "import.meta.url" || own === "__filename") text.update(start, end, relocate(own));
+		if (code.slice(start, end) === "import.meta.url") text.update(start, end, location);
 	}
 	return text.toString();
 }
