@@ -40,10 +40,12 @@ interface Postgres<Row> {
 
 /** The subset of a `Client` of `pg` that is used. */
 interface PostgresConnection {
-	readonly connection: { readonly stream: { destroy(error: Error): void } };
+	readonly connection: {
+		readonly stream: { destroy(error: Error): void; on(event: "data", listener: () => void): void };
+	};
 	/** It has the parameters of the address, too. */
 	readonly connectionParameters: { readonly query_timeout?: unknown };
-	on(event: "error" | "end" | "drain", listener: () => void): void;
+	on(event: "error" | "connect" | "end" | "drain", listener: () => void): void;
 	query(...args: unknown[]): unknown;
 }
 
@@ -51,22 +53,33 @@ interface PostgresConnection {
 export async function createPool<Row = unknown>(address: string, key: StoreSetting): Promise<PostgresPool<Row>> {
 	const { default: postgres } = await loadClient<Postgres<Row>>("pg", address, key);
 	class Connection extends postgres.Client {
+		/** Set while a query waits for its response. */
 		#timer: Timer | undefined;
 
 		constructor(options: object) {
 			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
 			// The query in flight gets the error. Without a listener, a dropped connection would end the process.
 			this.on("error", () => undefined);
-			for (const event of ["drain", "end"] as const) this.on(event, () => this.#timer?.cancel());
+			for (const event of ["drain", "end"] as const) this.on(event, () => this.#stopTimer());
+			// Only silence counts, so a large response can take any time. TLS replaces the stream during the handshake.
+			this.on("connect", () => this.connection.stream.on("data", () => this.#timer && this.#restartTimer()));
 		}
 
 		/** A connection has one query at a time. The `query_timeout` of `pg` would count the time in which this thread is blocked. */
 		override query(...args: unknown[]): unknown {
+			if (!this.connectionParameters.query_timeout) this.#restartTimer();
+			return super.query(...args);
+		}
+
+		#restartTimer(): void {
 			const expire = (): void => this.connection.stream.destroy(new Error("Query read timeout"));
 			this.#timer?.cancel();
-			if (!this.connectionParameters.query_timeout)
-				this.#timer = scheduleResponseTimeout(realClock, RESPONSE_TIMEOUT, expire);
-			return super.query(...args);
+			this.#timer = scheduleResponseTimeout(realClock, RESPONSE_TIMEOUT, expire);
+		}
+
+		#stopTimer(): void {
+			this.#timer?.cancel();
+			this.#timer = undefined;
 		}
 	}
 	const pool = new postgres.Pool({

@@ -80,12 +80,14 @@ export class Session {
  * @param idle after how many milliseconds the server ends the transaction of a node that is frozen
  */
 export function beginning(isolation: "READ COMMITTED" | "REPEATABLE READ", idle: number): readonly Statement[] {
+	const isWrite = isolation === "READ COMMITTED";
 	const settings = {
 		idle_in_transaction_session_timeout: Math.ceil(idle),
 		// For a node that freezes while the server sends it a large result.
 		tcp_user_timeout: Math.ceil(idle),
-		statement_timeout: RESPONSE_TIMEOUT,
-		lock_timeout: 0,
+		// This would include the time to send the arguments of a claimed run. Writes scan no tables, so they limit only lock waits.
+		statement_timeout: isWrite ? 0 : RESPONSE_TIMEOUT,
+		lock_timeout: isWrite ? RESPONSE_TIMEOUT : 0,
 		bytea_output: "hex",
 		// The statistics of a queue are always out of date, and every statement has an index.
 		enable_seqscan: "off",

@@ -1,7 +1,9 @@
 // The link to PostgreSQL when connections break, servers restart or fail over, and nodes freeze or collide.
 import { once } from "node:events";
+import type { Socket } from "node:net";
 import { realClock } from "@skein/kernel";
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import type { PostgresClient } from "@skein/kernel/postgres-pool";
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import type { ChangeHints } from "../../src/sql/exchange.js";
@@ -120,6 +122,37 @@ it("a connection that has gone silent is an outage, and is replaced", async () =
 	await clock.advance(RESPONSE_TIMEOUT);
 	expect(await failure).toMatchObject(UNREACHABLE);
 	expect((await link.exchange(adding([runOf("a")], 1))).claims).toHaveLength(1);
+});
+
+it.for([
+	["is read, however long it takes", RESPONSE_TIMEOUT - 1, { claims: [{ isNew: true }] }],
+	["is an outage if it stops halfway", RESPONSE_TIMEOUT, UNREACHABLE],
+] as const)("a slow response %s", async ([, silence, expected]) => {
+	const proxy = await proxyOf(address);
+	const [link, clock] = [await openLink(proxy.uri), createVirtualClock()];
+	using _ = vi.spyOn(realClock, "schedule").mockImplementation((delay, callback) => clock.schedule(delay, callback));
+	using queries = vi.spyOn((await import("pg" as string)).default.Client.prototype, "query");
+	const held = proxy.hold("BEGIN");
+	const outcome = link.exchange(adding([runOf("a")], 1)).catch((error) => error);
+	const { near, far, message } = await held;
+	far.write(message);
+	const [response] = await once(far, "data");
+	far.pause();
+	await clock.advance(RESPONSE_TIMEOUT - 1);
+	near.write(response.subarray(0, 1));
+	await once((queries.mock.contexts.at(-1) as PostgresClient).connection.stream as Socket, "data");
+	await clock.advance(silence);
+	near.write(response.subarray(1));
+	near.pipe(far).pipe(near);
+	expect(await outcome).toMatchObject(expected);
+});
+
+it("the server limits an exchange's wait for a lock, and not the time to send it a large value", async () => {
+	const [link, sql] = [await openLink(address), await openClient(address)];
+	await sql(`ALTER TABLE ${schema}.owners ADD limits text
+		DEFAULT current_setting('lock_timeout') || ' ' || current_setting('statement_timeout')`);
+	await link.exchange(adding([runOf("a")]));
+	expect(await sql(`SELECT limits FROM ${schema}.owners`)).toEqual([{ limits: "20s 0" }]);
 });
 
 it.for(["before its COMMIT", "in the middle of a large value"] as const)(
