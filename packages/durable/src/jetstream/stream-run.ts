@@ -273,12 +273,12 @@ export class StreamRun implements ClaimedRun {
 	/** Whether the record is still the one that this node has taken, and no other attempt has begun. */
 	async #isLatest(queue: RunQueue, isRepeated = false): Promise<boolean> {
 		const token = this.#begun?.token;
-		const [isCurrent, isReplaced] = await Promise.all([
-			// Before its outcome, only a cancel removes the record of a first attempt, and that replaces the attempt.
-			(token !== undefined && !isRepeated && this.#isFirst && this.#options.lease.isValid) || this.#isCurrent(queue),
-			token !== undefined && retainedRun.isReplaced(queue, this.id, token),
-		]);
-		return isCurrent && !isReplaced;
+		if (token === undefined) return this.#isCurrent(queue);
+		// Whoever removes the record of a first attempt before its outcome also replaces the one in `begun`, until that expires.
+		const skips = !isRepeated && this.#isFirst && this.#options.lease.isValid;
+		const [isCurrent, last] = await Promise.all([skips || this.#isCurrent(queue), queue.find("begun", this.id)]);
+		if (last === undefined) return skips ? this.#isCurrent(queue) : isCurrent;
+		return isCurrent && last.sequence <= token;
 	}
 
 	async #isCurrent(queue: RunQueue): Promise<boolean> {

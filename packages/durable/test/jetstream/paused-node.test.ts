@@ -111,3 +111,15 @@ it("a ranked run whose park is repeated is woken by a signal that came before it
 	await OUTCOMES.park(run);
 	expect((await node.begin()).run.id).toBe(id);
 });
+
+it("a first attempt that was cut off for longer than `durable.keep` does not revive its run", async (context) => {
+	const nats = await openNats(context);
+	const { queue, store } = nats;
+	const id = await nats.add("order", { hasOwnKey: true });
+	const { run } = await (await nats.startNode()).begin();
+	await completeElsewhere(nats);
+	await expect.poll(() => queue.find("runs", id)).toBeUndefined();
+	for (const stream of ["ends", "begun"] as const) await queue.remove(stream, (await queue.find(stream, id))!);
+	await OUTCOMES.sleep(run);
+	expect(await store.find(id)).toBeUndefined();
+});
