@@ -96,12 +96,7 @@ export async function repairWakes(queue: RunQueue, signal: AbortSignal): Promise
 }
 
 export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promise<void> {
-	// A node or a retry was interrupted, and the run has continued. It would count as failed when its end has expired.
-	for (const id of await idsIn(queue, "failed", signal)) {
-		const failed = await queue.find("failed", id);
-		if (failed !== undefined && (await findIn(queue, "ends", id))?.head.status === "completed")
-			await queue.remove("failed", failed);
-	}
+	for (const id of await idsIn(queue, "failed", signal)) await runEnds.removeStaleFailure(queue, id);
 	for (const stream of ["steps", "signals", "links"] as const)
 		for (const id of await idsIn(queue, stream, signal)) {
 			if (id.startsWith(CALLERS)) await runEnds.release(queue, id.slice(CALLERS.length));

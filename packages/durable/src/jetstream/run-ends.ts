@@ -99,6 +99,13 @@ export const runEnds = {
 		}
 	},
 
+	/** A node or a retry was interrupted, and the run has completed since. It would count as failed when its end has expired. */
+	async removeStaleFailure(queue: RunQueue, id: string): Promise<void> {
+		const failed = await queue.find("failed", id);
+		if (failed !== undefined && (await findIn(queue, "ends", id))?.head.status === "completed")
+			await queue.remove("failed", failed);
+	},
+
 	async removeCopy(queue: RunQueue, id: string): Promise<void> {
 		const copy = await runNotes.find(queue, "end", id);
 		if (copy === undefined) return;

@@ -122,8 +122,10 @@ async function locateDetails(queue: RunQueue, id: string): Promise<Located | und
 }
 
 /** Whether another record says what has become of the run. */
-async function isElsewhere(queue: RunQueue, { id, stream }: Located, status: RunQuery["status"]): Promise<boolean> {
+async function isElsewhere(queue: RunQueue, run: Located, status: RunQuery["status"]): Promise<boolean> {
+	const { id, stream } = run;
 	if (status === "dismissed") return (await queue.find("failed", id)) !== undefined;
+	if (status === "failed") return statusOf((await locateRun(queue, id, 1)) ?? run, 0) !== "failed";
 	if (status !== "running" && status !== "waiting") return false;
 	const others = stream === "runs" ? (["ends", "waits"] as const) : (["ends"] as const);
 	return (await Promise.all(others.map((other) => queue.find(other, id)))).some((record) => record !== undefined);

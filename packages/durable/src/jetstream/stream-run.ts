@@ -128,6 +128,7 @@ export class StreamRun implements ClaimedRun {
 		// Others wait for the slot of a run with a limit.
 		if (this.queueKind === "plain") linger(this.#taken);
 		else this.#taken.done();
+		if (head.attempts || head.restarts) await use((queue) => runEnds.removeStaleFailure(queue, id));
 		if (remains !== undefined) await use((queue) => runRemains.remove(queue, remains));
 		if (this.#record.head.value !== undefined) await use((queue) => largeValues.remove(queue, this.#record.head));
 	}

@@ -112,6 +112,24 @@ it("a ranked run whose park is repeated is woken by a signal that came before it
 	expect((await node.begin()).run.id).toBe(id);
 });
 
+it("a run whose failure was dropped halfway is not listed as failed, and stays completed", async (context) => {
+	const nats = await openNats(context);
+	const { queue, store } = nats;
+	const id = await nats.add("order");
+	const { run } = await (await nats.startNode()).begin();
+	let next!: Begun;
+	pauseBefore("ends", async () => {
+		next = await takeOver(nats);
+		throw new Error("the connection was closed");
+	});
+	await OUTCOMES.fail(run);
+	expect.soft((await store.list({ status: "failed", limit: 9 })).runs).toEqual([]);
+	await next.run.complete(NOTHING, false).then(() => next.run.release());
+	await expect.poll(() => queue.find("runs", id)).toBeUndefined();
+	await queue.remove("ends", (await queue.find("ends", id))!);
+	expect(await store.find(id)).toBeUndefined();
+});
+
 it("a first attempt that was cut off for longer than `durable.keep` does not revive its run", async (context) => {
 	const nats = await openNats(context);
 	const { queue, store } = nats;
