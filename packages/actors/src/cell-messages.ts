@@ -107,6 +107,8 @@ export function startQueued<M extends Message<{ readonly task: RunningTask }>>(
 export class ConcurrentTasks {
 	/** The tasks with what their methods returned. A stream does not report its end, so some of these may have finished. */
 	readonly #tasks = new Map<RunningTask, unknown>();
+	/** The numbers of the tells whose methods still run. `isEmpty` removes their tasks. */
+	#tells: Set<number> | undefined;
 	/** At this size, finished tasks are removed. */
 	#limit = 16;
 	#added = 0;
@@ -121,7 +123,12 @@ export class ConcurrentTasks {
 		this.#tasks.set(task, result);
 		this.#added += 1;
 		if (isStream || !isThenable(result)) return result;
-		const over = (): void => void this.#tasks.delete(task);
+		const { isTell, number } = task.heir as Turn<never>;
+		if (isTell) this.#tells = (this.#tells ?? new Set<number>()).add(number);
+		const over = (): void => {
+			this.#tasks.delete(task);
+			this.#tells?.delete(number);
+		};
 		result.then(over, over);
 		return result;
 	}
@@ -138,7 +145,12 @@ export class ConcurrentTasks {
 			const turn = heir as Turn<never>;
 			if (turn.number === number) return !turn.isStream && isThenable(result);
 		}
-		return false;
+		return this.#tells?.has(number) === true;
+	}
+
+	/** Called when the actor no longer waits for the methods of tells, so that their later calls go to the next instance. */
+	forgetTells(): void {
+		this.#tells = undefined;
 	}
 
 	/** Resolves when the methods are done or have failed, including those that start meanwhile. It does not wait for streams. */
@@ -156,6 +168,7 @@ export class ConcurrentTasks {
 	fail(error: Error): void {
 		for (const task of this.#tasks.keys()) task.fail(error);
 		this.#tasks.clear();
+		this.forgetTells();
 		this.#onFail();
 	}
 

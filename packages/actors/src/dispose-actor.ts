@@ -74,13 +74,14 @@ async function cleanUp(
 	task: RunningTask,
 	{ concurrent, beforeDispose }: PendingWork,
 ): Promise<ActorEnd> {
-	const { timeout, hookTimeout, stopGrace } = classLimits(actor.of);
+	const { hookTimeout, stopGrace } = classLimits(actor.of);
 	try {
 		try {
-			const methods = concurrent?.settled();
-			const limits = { what: "a reentrant method", timeout, stopGrace };
-			await (methods && Promise.race([methods, untilLimited(actor).then(() => waitWithin(task, limits, methods))]));
+			await (concurrent && waitForMethods(actor, task, concurrent));
 			if (hasRunningTells(actor)) warnOfTells(actor, task, await waitForRunningTells(actor, task, stopGrace));
+			concurrent?.forgetTells();
+			// The tells may have called back meanwhile.
+			if (concurrent !== undefined) await waitForMethods(actor, task, concurrent);
 		} finally {
 			if (beforeDispose !== undefined) await task.successor().enter(beforeDispose);
 		}
@@ -106,6 +107,13 @@ async function cleanUp(
 		actor.isReplaced = true;
 		return { reason: "crashed", error };
 	}
+}
+
+function waitForMethods(actor: StoppingActor, task: RunningTask, concurrent: ConcurrentTasks): Promise<unknown> {
+	const { timeout, stopGrace } = classLimits(actor.of);
+	const limits = { what: "a reentrant method", timeout, stopGrace };
+	const methods = concurrent.settled();
+	return Promise.race([methods, untilLimited(actor).then(() => waitWithin(task, limits, methods))]);
 }
 
 export const disposerOf = ({ instance }: StoppingActor): (() => unknown) | undefined =>

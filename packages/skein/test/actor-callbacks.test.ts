@@ -118,6 +118,46 @@ it("a node that stops saves what a reentrant tell changes, and warns of one that
 	]);
 });
 
+/** The number of calls of `step` that have started. */
+let steps = 0;
+
+class Walker {
+	readonly steps = actorState(0);
+	node(): string {
+		return currentTask().node;
+	}
+	read(): number {
+		return this.steps.value;
+	}
+	async walk(): Promise<void> {
+		const { signal, ref } = currentActor<Walker>();
+		while (!signal.aborted) await ref.step().outcome();
+	}
+	async step(): Promise<void> {
+		steps += 1;
+		await sleep(700);
+		this.steps.value += 1;
+	}
+	async [Symbol.asyncDispose](): Promise<void> {
+		await sleep(300);
+	}
+}
+actor(Walker, { id: "callbacks/Walker", module: import.meta.url, reentrant: ["walk"], stopGrace: "2s" });
+
+it("a node that stops finishes and saves each call back that it has accepted from an endless tell", async () => {
+	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const walker = actorOf(Walker, "ann");
+		const node = cluster.runtimeOf(await walker.node())!;
+		tell(walker).walk();
+		await cluster.advance(100);
+		await Promise.all([node.shutdown({ grace: "20s" }), cluster.advance("10s")]);
+		expect(steps).toBeGreaterThan(2);
+		expect(await walker.read()).toBe(steps);
+	});
+});
+
 it("an actor is not idle while a reentrant tell may change its state", async () => {
 	await using cluster = await startCluster();
 	await cluster.program.run(async () => {
@@ -266,6 +306,20 @@ it("a reentrant method can call an ordinary one while its node stops", async () 
 		expect(await call).toMatchObject({ status: "ok" });
 		expect(await till.read()).toEqual([1, 2]);
 	});
+});
+
+it.each(["add", "append"] as const)("a reentrant tell can call back `%s` while its node stops", async (method) => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = await startCluster();
+	await cluster.program.run(async () => {
+		const till = actorOf(Till, "ann");
+		const node = cluster.runtimeOf(await till.node())!;
+		tell(till).sellConcurrently(["call", method]);
+		await cluster.advance(500);
+		await Promise.all([node.shutdown({ grace: "20s" }), cluster.advance("30s")]);
+		expect(await till.read()).toEqual([1, 2]);
+	});
+	expect(warn.mock.calls).toEqual([]);
 });
 
 it("a call that comes back to the mailbox of a stopping actor fails as a deadlock", async () => {
