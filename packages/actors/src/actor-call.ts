@@ -34,7 +34,7 @@ export type ActorHead =
 	/** Only the home on the same node sends this. */
 	| readonly ["stopAll", actors: readonly string[]]
 	/** The response is the number of queued tells that were dropped. Threads of 0.3.0 respond with undefined. */
-	| readonly ["kill", actor: string]
+	| readonly ["kill", actor: string, epoch?: number]
 	/** Ends the actor between two messages, with its states saved, unless something would be lost with it. */
 	| readonly ["move", actor: string]
 	/** The node drains: these actors end with their states saved, or stay if that fails. The response is a `Vacated`. */

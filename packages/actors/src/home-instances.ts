@@ -142,7 +142,7 @@ export class HomeInstances {
 		const { session } = actor;
 		if (session === undefined) return;
 		if (!actor.isAwaited) this.#epoch = (this.#epoch ?? 0) + 1;
-		const killed = session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock);
+		const killed = session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock, actor.epoch);
 		move?.countKill(actor.request.entry, killed);
 		void killed.then(() => {
 			if (actor.isOver) this.#detach(actor);

@@ -86,7 +86,7 @@ export class HomeSession<A> {
 	 * Resolves when the instance has ended, or its thread. That is ended, with all that runs there, if it is blocked. The result is the
 	 * number of queued tells that were dropped, or undefined if the thread does not say.
 	 */
-	kill(entry: AnyFunction, actor: string, clock: Clock): Promise<number | undefined> {
+	kill(entry: AnyFunction, actor: string, clock: Clock, epoch?: number): Promise<number | undefined> {
 		const { node, by } = this.#options;
 		const ask = async (): Promise<void> => callAt({ node }, {}, by).spawnFn(endThread, this.id);
 		const check = (): void => {
@@ -94,7 +94,10 @@ export class HomeSession<A> {
 			// If this fails, the next check asks again.
 			ask().catch(() => undefined);
 		};
-		const killed = this.#calls.spawnFn(entry as ActorEntry, ["kill", actor]);
+		const killed = this.#calls.spawnFn(
+			entry as ActorEntry,
+			epoch === undefined ? ["kill", actor] : ["kill", actor, epoch],
+		);
 		let timer = clock.schedule(UNRESPONSIVE_AFTER_MS, check);
 		return killed.outcome().then((response) => {
 			timer.cancel();

@@ -31,7 +31,7 @@ import { fenceSender, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
-import { closedCells, stopAll, stopCell, ThreadSession, vacate } from "./thread-session.js";
+import { closedCells, killCell, stopAll, stopCell, ThreadSession, vacate } from "./thread-session.js";
 
 type HeadOf<K> = Extract<ActorHead, readonly [K, ...unknown[]]>;
 
@@ -82,7 +82,7 @@ function handleRequest(
 		case "stopAll":
 			return stopAll(head[1], task);
 		case "kill":
-			return kill(cellsOn(task).get(head[1]));
+			return killCell(cellsOn(task).get(head[1]), head[2]);
 		case "move":
 			return moveOut(cellsOn(task).get(head[1]), task);
 		case "vacate":
@@ -117,12 +117,6 @@ function handleRequest(
 		case "late":
 			return runLate(of, task, head);
 	}
-}
-
-function kill(cell: ActorCell | undefined): number {
-	const tells = cell?.queuedTells ?? 0;
-	cell?.end({ reason: "killed" });
-	return tells;
 }
 
 function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean {

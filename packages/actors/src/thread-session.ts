@@ -214,6 +214,14 @@ export function stopCell(
 	return stopped;
 }
 
+/** A cell of a later epoch is the next activation of the key, for which the kill is not meant. */
+export function killCell(cell: ActorCell | undefined, epoch = 0): number {
+	if (cell === undefined || ((cell.stay as ThreadSession).epochs.get(cell) ?? 0) > epoch) return 0;
+	const tells = cell.queuedTells;
+	cell.end({ reason: "killed" });
+	return tells;
+}
+
 export async function stopAll(ids: readonly string[], task: RunningTask): Promise<void> {
 	const cells = cellsOn(task);
 	await Promise.all(ids.map((id) => stopCell(cells.get(id), task)));

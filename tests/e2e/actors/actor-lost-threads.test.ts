@@ -9,7 +9,7 @@ import { runCommand } from "../../support/run-command.js";
 import { CLI } from "../../support/start-node.js";
 import { userProject } from "../../support/user-project.js";
 import { add } from "../fixtures/functions.js";
-import { Barrier, Ledger, Till } from "../fixtures/tills.js";
+import { Barrier, Bollard, Ledger, Till } from "../fixtures/tills.js";
 
 it("the next activation does not overtake the tells in flight of a recycled thread", async () => {
 	await using node = await createRuntime({
@@ -54,6 +54,33 @@ it("the late end of an activation that was killed in a blocked thread does not e
 		// A thread reports its exits in order.
 		await stopActor(near);
 		expect([await gate.pass(), await far.passAt("north")]).toEqual([2, 3]);
+	});
+});
+
+it("a kill during the replacement of a stuck instance does not end the next activation", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 2 }, actors: { store: "memory:" } });
+	await runtime.run(async () => {
+		const [near, far] = [runtime.place().spawnActor(Barrier), runtime.place().spawnActor(Barrier)];
+		await Promise.all([near.pass(), far.pass()]);
+		const [gate, words] = [actorOf(Bollard, "north"), new Int32Array(new SharedArrayBuffer(12))];
+		const stuck = gate.hang(words);
+		await expect.poll(() => Atomics.load(words, 2), { timeout: 60_000 }).toBe(1);
+		const end = watchActor(gate).next();
+		stuck.abort();
+		await stuck.outcome();
+		tell(gate).count();
+		await expect.poll(() => Atomics.load(words, 0), { timeout: 60_000 }).toBe(1);
+		killActor(gate);
+		await end;
+		// Actors take the threads in turn, so the next activation gets the blocked one.
+		await runtime.place().spawnActor(Barrier).pass();
+		const { running } = runtime.nodes()[0]!;
+		const count = actorOf(Bollard, "north").count();
+		await expect.poll(() => runtime.nodes()[0]!.running, { timeout: 60_000 }).toBeGreaterThan(running);
+		await far.pass();
+		Atomics.store(words, 1, 1);
+		Atomics.notify(words, 1);
+		expect(await count).toBe(3);
 	});
 });
 
