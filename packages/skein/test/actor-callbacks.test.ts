@@ -359,3 +359,25 @@ it.each([
 		expect(await calls).toMatchObject(tills.map(() => expected));
 	});
 });
+
+it.each(["joins", "leaves"])("an actor that waits to be rebalanced blocks no lookup when a node %s", async (change) => {
+	using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+	await using cluster = createTestCluster({ nodes: 3, seed: 1 });
+	await cluster.advance("5s");
+	for (const name of ["node-2", "node-3"]) {
+		cluster.kill(name);
+		await cluster.advance("40s");
+	}
+	await cluster.program.run(async () => {
+		const orders = [..."abcdefgh"].map((key) => actorOf(Order, key));
+		await Promise.all(orders.map((order) => order.node()));
+		const calls = Promise.all(orders.map((order) => order.addLater(1, 20_000).outcome()));
+		cluster.restart("node-2");
+		await cluster.advance("13s");
+		if (change === "joins") cluster.restart("node-3");
+		else void cluster.runtimeOf("node-2")!.shutdown({ grace: "1s" });
+		await cluster.advance("30s");
+		expect((await calls).map(({ status }) => status)).toEqual(orders.map(() => "ok"));
+		expect(await Promise.all(orders.map((order) => order.read()))).toEqual(orders.map(() => [1]));
+	});
+});

@@ -92,13 +92,13 @@ export class DirectoryOwner {
 	}
 
 	move({ id, module, from, to }: Move): Promise<boolean> {
-		return this.directory.move(id, from, async () => {
+		return this.directory.move(id, from, async (claim) => {
 			const isOutdated = this.directory.watchSync();
 			const released = await this.#nodes.at(from.host).spawnFn(releaseIdentity, id, from.key).outcome();
 			// After an error the actor may still be there. If it is not, its callers find that out.
 			if (released.status !== "ok" || !released.value) return from;
 			// A new claim would let this pass the fence before its responses are known.
-			if (isOutdated()) throw superseded();
+			if (isOutdated() || !claim()) throw superseded();
 			try {
 				return await this.#activateAt(to, id, module);
 			} catch (error) {

@@ -52,12 +52,19 @@ export interface DirectoryOptions {
  */
 const HANDOVER_RETENTION_MS = 60_000;
 
+interface Moving {
+	readonly from: Spot;
+	isReported: boolean;
+	/** While it is `waiting` for the end at `from`, which takes as long as the running message, a synchronization must not wait for it. */
+	phase: "waiting" | "handedOver" | "activating";
+}
+
 interface Known {
 	readonly spot: Promise<Spot>;
 	/** Set while the node of the actor is asked whether the actor is still there. */
 	check?: Promise<void> | undefined;
 	/** Set while the actor moves. */
-	move?: { readonly from: Spot; isReported: boolean } | undefined;
+	move?: Moving | undefined;
 	/** The time at which the entry was handed over to another owner. */
 	handedOverAt?: number;
 }
@@ -101,16 +108,21 @@ export class Directory {
 
 	/**
 	 * Moves an actor. Callers that have missed it wait meanwhile. Nothing happens if the actor does not live at `from`.
-	 * @param move resolves with the address that the actor has then
+	 * @param move resolves with the address that the actor has then. It activates the actor only if `claim` returns true
 	 */
-	async move(id: string, from: Spot, move: () => Promise<Spot>): Promise<boolean> {
+	async move(id: string, from: Spot, move: (claim: () => boolean) => Promise<Spot>): Promise<boolean> {
 		await this.sync();
 		const known = this.#known.get(id);
 		const spot = await known?.spot.catch(() => undefined);
 		const isThere = isAt(spot, from) && this.#known.get(id) === known;
 		if (!isThere || this.ownerOf(id) !== this.#options.self) return false;
-		const moving = this.#remember(id, move());
-		moving.move = { from, isReported: false };
+		const state: Moving = { from, isReported: false, phase: "waiting" };
+		const claim = (): boolean => {
+			if (state.phase === "waiting") state.phase = "activating";
+			return state.phase === "activating";
+		};
+		const moving = this.#remember(id, move(claim));
+		moving.move = state;
 		try {
 			return (await moving.spot).host !== from.host;
 		} finally {
@@ -136,7 +148,10 @@ export class Directory {
 			if (ownerAmong(id) !== owner) continue;
 			known.handedOverAt ??= now;
 			if (now - known.handedOverAt > HANDOVER_RETENTION_MS) this.#known.delete(id);
-			else
+			else if (known.move !== undefined && known.move.phase !== "activating") {
+				known.move.phase = "handedOver";
+				spots.push(Promise.resolve([id, known.move.from]));
+			} else
 				spots.push(
 					known.spot.then(
 						(spot) => [id, spot],
@@ -211,6 +226,7 @@ export class Directory {
 	async #learn(id: string, spot: Spot): Promise<void> {
 		const { hasLeft, end } = this.#options;
 		const known = this.#known.get(id);
+		if (known?.move?.phase !== "activating" && isAt(known?.move?.from, spot)) return;
 		const before = await known?.spot.catch(() => undefined);
 		if (before !== undefined && !isAt(before, spot) && !(await hasLeft(id, before))) {
 			// The report may be older than the end of that actor.
