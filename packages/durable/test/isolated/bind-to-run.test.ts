@@ -1,9 +1,9 @@
 import { expect, it, vi } from "vitest";
-import "../src/bind-to-run.js";
+import "../../src/bind-to-run.js";
 
 const workflow = vi.hoisted(() => ({ fence: {} }));
 vi.mock("@skein/runtime/seam", () => ({ findCurrentTask: () => workflow }));
-vi.mock("../src/journal/own-work.js", () => ({}));
+vi.mock("../../src/journal/own-work.js", () => ({}));
 
 type Job = (...args: never[]) => unknown;
 const bindJob = Reflect.get(globalThis, "__skein_job") as (job: Job) => Job;
