@@ -257,6 +257,21 @@ console.log(await spawnFn(open, new Box()), await spawnFn(twice, new Box()));
 	expect(runProgram(folder)).toMatchObject({ stdout: "true 42\n", stderr: "" });
 });
 
+it("esbuild writes one file if the only functions are those of a built library", async () => {
+	const folder = createProject({
+		"src/app.ts": `import { spawnFn } from "skein";
+import { twice } from "lib";
+console.log(await spawnFn(twice, 21));
+`,
+		...WITH_CLASS,
+		"node_modules/lib/index.js": BUILT.module,
+	});
+	await buildIn(folder, { outfile: "dist/app.mjs" });
+	rmSync(join(folder, "node_modules/lib"), { recursive: true });
+	expect(readdirSync(join(folder, "dist"))).toEqual(["app.mjs"]);
+	expect(runProgram(folder)).toMatchObject({ stdout: "42\n", stderr: "" });
+});
+
 describe("a source with outdated JavaScript next to it", () => {
 	const STALE = {
 		"src/app.ts": `import { distributed } from "skein";

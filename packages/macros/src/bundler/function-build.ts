@@ -8,7 +8,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isUserFile } from "../project/nearest-package.js";
-import { mayHoldFunctions } from "../reach/known-functions.js";
+import { knownFunctions, mayHoldFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
@@ -32,6 +32,15 @@ const OUTPUT_URL = "__skein_output_url";
 export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	const secondBuilds = new WeakMap<object, Entries>();
 	const withFunctions = new Set<string>();
+	/** Whether the program of each running build calls `sendable`. */
+	const withClasses = new WeakMap<BuildOptions, boolean>();
+	const hasClasses = (options: BuildOptions): boolean => {
+		if (!withClasses.has(options)) {
+			const entries = configuredEntries(options, resolve(options.absWorkingDir ?? "")).filter((file) => file !== "");
+			withClasses.set(options, knownFunctions(entries).classModules.length > 0);
+		}
+		return withClasses.get(options)!;
+	};
 	const again = ({ name, setup }: EsbuildPlugin, entries: Entries): EsbuildPlugin => ({
 		name,
 		setup(build) {
@@ -58,7 +67,9 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				withFunctions.add(file);
 				return functionsUrl(build.initialOptions);
 			};
-			const code = isAlone ? given : relocateBuilt(given, file, fileForThreads);
+			// Without sendable classes, threads can load a built module from the program's file, which some programs deploy alone.
+			const isMoved = !isAlone && namesOwnModule(given) && (entries !== undefined || hasClasses(build.initialOptions));
+			const code = isMoved ? relocateBuilt(given, file, fileForThreads) : given;
 			const relocated = code === given ? undefined : code + markOf(build.initialOptions);
 			if (!isUserFile(file)) return relocated;
 			const made = macro(code, file, {
@@ -83,6 +94,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				const { initialOptions: options } = build;
 				if (options.bundle !== true || secondBuilds.has(build)) return;
 				options.metafile = true;
+				build.onStart(() => void withClasses.delete(options));
 				const url = options.define?.["import.meta.url"] ?? "import.meta.url";
 				if (fileName(options).endsWith(".mjs")) options.define = { ...options.define, [OUTPUT_URL]: url };
 				build.onEnd(async ({ metafile, outputFiles }) => {
@@ -122,12 +134,17 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
  * With `splitting`, esbuild also reports the modules that are imported on demand as entries. This removes them, unless
  * the options have an entry that does not lead to one file, such as a pattern.
  */
-function onlyConfigured({ entryPoints = [] }: BuildOptions, root: string, files: string[]): string[] {
+function onlyConfigured(options: BuildOptions, root: string, files: string[]): string[] {
+	const configured = configuredEntries(options, root);
+	return configured.every((file) => files.includes(file)) ? configured : files;
+}
+
+/** An entry that does not lead to one file gives an empty string. */
+function configuredEntries({ entryPoints = [] }: BuildOptions, root: string): string[] {
 	const find = createImportResolver();
-	const configured = Object.values<string | { in: string }>(entryPoints).map(
+	return Object.values<string | { in: string }>(entryPoints).map(
 		(one) => find(resolve(root, typeof one === "string" ? one : one.in), join(root, "entry.js")) ?? "",
 	);
-	return configured.every((file) => files.includes(file)) ? configured : files;
 }
 
 const fileName = ({ format, platform }: BuildOptions): string =>
