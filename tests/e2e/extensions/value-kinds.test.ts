@@ -70,5 +70,7 @@ it("one that takes time to read becomes a note in the error of a stream argument
 		throw Object.assign(new Error("overdrawn"), { loan: new Loan("lost") });
 	}
 	expect(await runtime.spawnFn(failWhileReading, source())).toBe("[test.loan]");
-	expect(await runtime.spawnFn(sumAll, [1], { by: 1 })).toEqual({ sum: 1, reading: 0 });
+	// Nothing waits for the dropped read. Loans are read in order, so it has failed before this one is complete.
+	const more = { by: new Loan(1) } as unknown as { by: number };
+	expect(await runtime.spawnFn(sumAll, [1], more)).toEqual({ sum: 1, reading: 0 });
 });
