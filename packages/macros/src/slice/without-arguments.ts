@@ -5,7 +5,7 @@ import { forEachFreeReference } from "../scope/free-references.js";
 import { field, forEachChild, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import { calledMember } from "./calls.js";
 import { keyOf, readsArguments } from "./process-reads.js";
-import { isInert, type SliceUnit } from "./slice-unit.js";
+import { isEvaluated, isInert, type SliceUnit } from "./slice-unit.js";
 
 /** Undefined where this is used if the syntax does not tell the value. */
 type Known = { readonly value: unknown } | undefined;
@@ -30,8 +30,8 @@ export class ArgumentValues {
 		this.names = new Set(imported);
 		for (let before = -1; before !== this.names.size; ) {
 			before = this.names.size;
-			for (const { kind, node, names, needs } of units) {
-				if (!/^(?:declaration|default|statement)$/.test(kind) || !this.dependsOn(node)) continue;
+			for (const { kind, node, names, needs } of units.filter(isEvaluated)) {
+				if (!this.dependsOn(node)) continue;
 				for (const name of kind === "default" ? ["exports"] : names) this.names.add(name);
 				if (!isInert(node) && !node.type.startsWith("Class"))
 					for (const name of changedBy(node, needs)) this.names.add(name);
