@@ -9,24 +9,16 @@ export interface StatedIdentity {
 	/** The `id`, if it is a string literal. */
 	readonly literalId: string | undefined;
 	readonly hasId: boolean;
-	/** True if both id and module are given, so that the function registers itself. */
-	readonly isComplete: boolean;
-	/** The position of the value of `module`. */
+	/** The position of the value of `module`, if an id is given, too. Such a function registers itself. */
 	readonly module?: Span | undefined;
 }
 
-const NOTHING: StatedIdentity = { literalId: undefined, hasId: false, isComplete: false };
+const NOTHING: StatedIdentity = { literalId: undefined, hasId: false };
 
 export function statedIdentity(options: Argument | undefined): StatedIdentity {
 	const id = findOption(options, "id");
 	if (id === undefined) return NOTHING;
-	const module = findOption(options, "module")?.value;
-	return {
-		literalId: literalText(id.value),
-		hasId: true,
-		isComplete: module !== undefined,
-		module,
-	};
+	return { literalId: literalText(id.value), hasId: true, module: findOption(options, "module")?.value };
 }
 
 /** True for `checkpoints: true`. If another expression gives the value, registration refuses the function. */
@@ -71,7 +63,7 @@ function literalText(value: Expression): string | undefined {
  * @throws SKEIN_MACRO_UNSUPPORTED
  */
 export function refuseHiddenId(module: ParsedModule, at: Span, identity: StatedIdentity): void {
-	if (!identity.hasId || identity.literalId !== undefined || identity.isComplete) return;
+	if (!identity.hasId || identity.literalId !== undefined || identity.module !== undefined) return;
 	throw macroError(
 		"SKEIN_MACRO_UNSUPPORTED",
 		"the id of a distributed function must be a string literal, so that it is known without running the program; write the string here, or add `module: import.meta.url` to the options",

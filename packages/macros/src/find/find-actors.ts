@@ -62,8 +62,8 @@ const withIdentity =
 		const call = init === null ? undefined : unwrapExpression(init);
 		if (call?.type !== "CallExpression" || !isCalled(call.callee, names) || id.type !== "Identifier") return [];
 		const [of, options] = call.arguments;
-		const { isComplete, literalId, module } = statedIdentity(options);
-		if (!isComplete || of === undefined) return [];
+		const { literalId, module } = statedIdentity(options);
+		if (module === undefined || of === undefined) return [];
 		const fn = { start: of.start, end: of.end };
 		const registration = { how: "itself", module: module! } as const;
 		const found: FoundFunction = {
@@ -124,13 +124,14 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 		fn: { start: declared.start, end: declared.end },
 		// These are not options of a function.
 		options: undefined,
-		registration: identity.isComplete
-			? { how: "itself", module: identity.module! }
-			: { how: "actor", at: end, local, hidden: hiddenMethods(declared), decorator, options: decorator && options },
+		registration:
+			identity.module !== undefined
+				? { how: "itself", module: identity.module }
+				: { how: "actor", at: end, local, hidden: hiddenMethods(declared), decorator, options: decorator && options },
 	};
 	const methods = publicMethods(declared, found, end);
 	// Nothing here can name the methods of a class that registers itself.
-	return identity.isComplete ? [{ ...found, methods }] : [found, ...methods];
+	return identity.module !== undefined ? [{ ...found, methods }] : [found, ...methods];
 }
 
 /** TypeScript's `private` and `protected` do not exist at run time. */

@@ -63,15 +63,16 @@ function callForm(module: ParsedModule, candidate: Candidate, call: CallExpressi
 	const marked = markedFunction(call)!;
 	const fn = marked.type === "SpreadElement" ? marked : unwrapExpression(marked);
 	refuseHiddenId(module, call, identity);
-	const registration: Registration = identity.isComplete
-		? { how: "itself", module: identity.module! }
-		: {
-				how: "wrap",
-				start: call.start,
-				end: call.end,
-				owner: candidate.owner,
-				isWritten: /^(?:ArrowFunction|Function)Expression$/.test(fn.type),
-			};
+	const registration: Registration =
+		identity.module !== undefined
+			? { how: "itself", module: identity.module }
+			: {
+					how: "wrap",
+					start: call.start,
+					end: call.end,
+					owner: candidate.owner,
+					isWritten: /^(?:ArrowFunction|Function)Expression$/.test(fn.type),
+				};
 	return {
 		name: candidate.name,
 		kind: "call",

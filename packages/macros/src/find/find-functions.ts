@@ -108,5 +108,5 @@ function complaint({ call, isDecorator }: Use): string | undefined {
 	if (isDecorator) return STRAY_DECORATOR;
 	if (call === undefined) return undefined;
 	if (markedFunction(call) === undefined) return FACTORY;
-	return statedIdentity(callOptions(call)).isComplete ? undefined : TOP_LEVEL_ONLY;
+	return statedIdentity(callOptions(call)).module === undefined ? TOP_LEVEL_ONLY : undefined;
 }

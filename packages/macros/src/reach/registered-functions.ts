@@ -72,7 +72,7 @@ function calledName(callee: SyntaxNode): string {
 }
 
 function declared([options]: readonly Argument[]): RegisteredInText[] {
-	if (!statedIdentity(options).isComplete) return [];
+	if (statedIdentity(options).module === undefined) return [];
 	const { id, ...others } = evaluateLiteral(options!) as Record<string, unknown>;
 	if (typeof id !== "string") return [];
 	const place = placeIn(options!) ?? "";
