@@ -12,18 +12,19 @@
  * A6  if the disposer exceeds its time limits (dispose-actor.ts), the actor ends without it, and it can no longer save.
  * A7  a result is encoded before the next message or the disposer can change it.
  */
-import { afterMicrotasks, isThenable, SkeinError } from "@skein/kernel";
+import { afterMicrotasks, createSharedController, isThenable, type SkeinError } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
 import { mayEnterMailbox } from "./callbacks.js";
-import { calledByOwnDisposer, describeActor, describeOverdue, endedDuringCall, mailboxFull } from "./cell-errors.js";
+import { calledByOwnDisposer, endedDuringCall, mailboxFull } from "./cell-errors.js";
 import { ConcurrentTasks, hasRunningTells, type Message, MessageQueue, startQueued } from "./cell-messages.js";
-import { awaitNextActivation, createEndController, dispose, warnOfBlockedMailbox } from "./dispose-actor.js";
+import { awaitNextActivation, dispose } from "./dispose-actor.js";
 import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import type { IdleWatch } from "./identity/idle-watch.js";
 import { classLimits } from "./message-limits.js";
+import { replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
 import { type ActorMethod, type Birth, Turn } from "./turn.js";
 
@@ -120,7 +121,7 @@ export class ActorCell {
 
 	/** This signal fires when the instance has ended. */
 	get signal(): AbortSignal {
-		this.#controller ??= createEndController();
+		this.#controller ??= createSharedController();
 		if (this.outcome !== undefined) this.#controller.abort();
 		return this.#controller.signal;
 	}
@@ -288,14 +289,7 @@ export class ActorCell {
 		if (!this.#isMissed && (this.#waiting?.messages() ?? []).every(({ turn }) => turn.task.aborted)) return;
 		// Handle this only once for each message.
 		this.#isOverdue = false;
-		const { task, method } = this.#running!;
-		const [who, why] = [describeActor(this), describeOverdue(method, classLimits(this.of).stopGrace)];
-		if (this.isReplaceable) {
-			this.isReplaced = true;
-			// An actor that is being stopped is not replaced. If it is keyed, the next call activates it again.
-			const next = this.isOpen ? { cell: this.#createNext(task), why: `${who} is restarted: ${why}` } : undefined;
-			this.end({ reason: "crashed", error: new SkeinError("SKEIN_TASK_DEADLINE", `${who}: ${why}`) }, next);
-		} else warnOfBlockedMailbox(task, `${who}: ${why}`);
+		replaceOrWarn(this, this.#running!, (task) => this.#createNext(task));
 	}
 
 	/** Returns the cell of the next instance, which takes over the mailbox. */

@@ -30,6 +30,11 @@ export function logCrash(actor: Ended, task: RunningTask): void {
 	task.enter(() => console.error("skein: the actor %s %s:", describeActor(actor), what, error));
 }
 
+/** Warns that code of an actor runs for too long. */
+export function warnOfDelay(task: RunningTask, message: string): void {
+	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
+}
+
 /** Leaves room for the values that contain the error. */
 const ERROR_LIMITS = { ...defaultCodecLimits, maxDepth: defaultCodecLimits.maxDepth / 2 };
 
@@ -50,10 +55,6 @@ export function sendableError(error: unknown): unknown {
 
 export const sendableEnd = (end: ActorEnd): ActorEnd =>
 	end.error === undefined ? end : { ...end, error: sendableError(end.error) };
-
-/** @param method undefined for a timer callback */
-export const describeOverdue = (method: string | undefined, stopGrace: number): string =>
-	`${method === undefined ? "a timer callback" : `the method ${method}`} is still running ${stopGrace} ms after it was asked to stop`;
 
 export const mailboxFull = ({ name }: Named, capacity: number): SkeinError =>
 	new SkeinError(

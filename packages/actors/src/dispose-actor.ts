@@ -4,12 +4,11 @@
  * `runTimeout` limits both from their start. `timeout` is the limit of calls, and programs rely on clean-ups that take longer. So it counts
  * only from when a message waits for the next activation of the key. A slow disposer otherwise causes a warning.
  */
-import { setMaxListeners } from "node:events";
 import { isThenable, untilAborted } from "@skein/kernel";
 import type { ActorClass } from "@skein/registry";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
-import { describeActor } from "./cell-errors.js";
+import { describeActor, warnOfDelay } from "./cell-errors.js";
 import { type ConcurrentTasks, hasRunningTells, waitForRunningTells } from "./cell-messages.js";
 import { outboxes } from "./events/open-outboxes.js";
 import { runHook, waitWithin } from "./hook-limits.js";
@@ -50,13 +49,6 @@ function awaitedOf(actor: object): AbortController {
 
 /** Starts the `timeout` of the clean-up, because it blocks the key. */
 export const awaitNextActivation = (actor: object): void => awaitedOf(actor).abort();
-
-/** For the signal of an instance's end, to which each timer and subscription listens. */
-export function createEndController(): AbortController {
-	const controller = new AbortController();
-	setMaxListeners(0, controller.signal);
-	return controller;
-}
 
 /** Returns how the actor has ended. */
 export function dispose(actor: StoppingActor, task: RunningTask, work: PendingWork): ActorEnd | Promise<ActorEnd> {
@@ -141,11 +133,6 @@ async function untilLimited(actor: StoppingActor): Promise<void> {
 	if (!classLimits(actor.of).hasRunTimeout) await untilAborted(awaitedOf(actor).signal);
 }
 
-export function warnOfBlockedMailbox(task: RunningTask, why: string): void {
-	const message = `${why}, and its mailbox is blocked. Set \`restart\` to have the actor restarted in this case`;
-	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
-}
-
 function warnOfTells(actor: StoppingActor, task: RunningTask, count: number): void {
 	if (count === 0 || actor.outcome !== undefined) return;
 	const what =
@@ -153,12 +140,12 @@ function warnOfTells(actor: StoppingActor, task: RunningTask, count: number): vo
 			? "a reentrant method that `tell` has started is"
 			: `${count} reentrant methods that \`tell\` has started are`;
 	const message = `${describeActor(actor)} ends while ${what} still running. Later changes of its state are lost. To wait longer, raise \`stopGrace\` of the class`;
-	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
+	warnOfDelay(task, message);
 }
 
 function warnOfDisposer(actor: StoppingActor, task: RunningTask): void {
 	if (actor.outcome !== undefined) return;
 	const after = classLimits(actor.of).hookTimeout;
 	const message = `${describeActor(actor)}: the disposer is still running after ${after} ms. Set \`runTimeout\` on the class to limit it`;
-	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
+	warnOfDelay(task, message);
 }

@@ -205,6 +205,7 @@ export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export {
 	allowThreadOutput,
+	createSharedController,
 	emitWarningNow,
 	isExitOnly,
 	listenForAbort,

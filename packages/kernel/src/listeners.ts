@@ -11,6 +11,13 @@ export function listenForAbort(signal: AbortSignal | undefined, listener: () => 
 	signal?.addEventListener("abort", listener, { once: true });
 }
 
+/** For a signal to which any number of listeners may be added directly, also by the program or a library. */
+export function createSharedController(): AbortController {
+	const controller = new AbortController();
+	setMaxListeners(0, controller.signal);
+	return controller;
+}
+
 /** Adds a listener that does not count against the limit of `process`. Returns an idempotent function that removes it. */
 export function onProcessEvent<T>(event: string, listener: (value: T) => void): () => void {
 	const restore = allowListener(process);

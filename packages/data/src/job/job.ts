@@ -2,10 +2,16 @@
  * One run of a dataset. It owns the tasks, the blocks and the progress records of the run, and ends them when it
  * is closed. Placement and retries are the runtime's.
  */
-import { setMaxListeners } from "node:events";
 import { availableParallelism } from "node:os";
 import { hasReference } from "@skein/codec";
-import { type Clock, findGlobalFlag, listenForAbort, SkeinError, type Timer } from "@skein/kernel";
+import {
+	type Clock,
+	createSharedController,
+	findGlobalFlag,
+	listenForAbort,
+	SkeinError,
+	type Timer,
+} from "@skein/kernel";
 import {
 	callerOf,
 	findCurrentTask,
@@ -71,7 +77,7 @@ export class Job {
 	readonly #options: DatasetRunOptions & { readonly resume?: boolean };
 	readonly #placer: Placer;
 	readonly #caller = callerOf(place());
-	readonly #stop = new AbortController();
+	readonly #stop = createSharedController();
 	readonly #placement: Placement;
 	readonly #running = new Set<Promise<unknown>>();
 	readonly #blocks = new JobBlocks();
@@ -104,7 +110,6 @@ export class Job {
 		this.#options = options;
 		this.#placer = options.place ?? place();
 		this.#placement = new Placement(this.#placer, this.signal);
-		setMaxListeners(0, this.signal);
 		if (options.signal?.aborted === true) this.#abort();
 		listenForAbort(options.signal, this.#abort);
 	}

@@ -8,9 +8,16 @@
  * R3  the runs of a limit are admitted one at a time, so that they start in their order.
  * R4  if the queues share their slots, runs with a limit do not take the last one twice in a row while a plain run waits.
  */
-import { setMaxListeners } from "node:events";
 import type { Msg } from "@nats-io/transport-node";
-import { type Clock, isSkeinError, type Random, realDate, type Timer, wait } from "@skein/kernel";
+import {
+	type Clock,
+	createSharedController,
+	isSkeinError,
+	type Random,
+	realDate,
+	type Timer,
+	wait,
+} from "@skein/kernel";
 import type { RunHead } from "../run-records.js";
 import type { Claims, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord } from "../stored-record.js";
@@ -41,7 +48,7 @@ export interface RunTakerOptions {
 export class RunTaker implements Claims {
 	readonly #options: RunTakerOptions;
 	readonly #clock: Clock;
-	readonly #stopping = new AbortController();
+	readonly #stopping = createSharedController();
 	readonly #ready = new ReadyRuns();
 	readonly #waker: RunWaker;
 	readonly #sweep: QueueSweep;
@@ -70,7 +77,6 @@ export class RunTaker implements Claims {
 		this.#options = options;
 		this.#queue = queue;
 		this.#clock = queue.clock;
-		setMaxListeners(0, this.#stopping.signal);
 		const add = (run: ReadyRun): void => {
 			this.#ready.add(run);
 			this.poll();

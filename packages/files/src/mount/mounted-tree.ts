@@ -1,6 +1,6 @@
 /** The files of a mounted source, with caching, retries and timeouts. The errors are those of `fileError`. */
-import { setMaxListeners } from "node:events";
 import {
+	createSharedController,
 	type DraftPart,
 	type FileDraft,
 	type FileState,
@@ -95,9 +95,7 @@ export async function openTree(
 	if (writing !== undefined) await withRetries(limit, (idleTimer) => writing.check("", idleTimer));
 	const health = new SourceHealth({ clock, probe });
 	// The readers are other processes, so their requests do not keep this one alive.
-	const closing = new AbortController();
-	// Every request of the kernel listens to it.
-	setMaxListeners(0, closing.signal);
+	const closing = createSharedController();
 	const background = { inBackground: true, signal: closing.signal };
 	const isChecked = options.manifest !== undefined;
 	const known = { ...limit, ...background, isKnown: true };
