@@ -56,7 +56,6 @@ describe("CSV as people save it", () => {
 		"Full name,\nAnn Lee,x\nBob Ray,y\n",
 		"name,city\nAnn,Oslo\n\nCy,Bern,CH\nDi,Rome,IT\n",
 		"name,n\nAnn,1\n\nname,n,city\nCy,2,Bern\nDi,3,Rome\n",
-		"# made by x, 2026\nname,n\nAnn,1\n",
 		"a,b,\r\r\nAnn,Oslo,x\r\r\nBob,Rome,y\r\r\n",
 		"Report of March 3, 2026\n\nname,n\n\nAnn,1\n",
 		"Sales report\n\nname\nAnn\n",
@@ -96,6 +95,37 @@ describe("CSV as people save it", () => {
 	it.each([5, 150])("does not take a header that begins with # for a comment above %i rows", async (length) => {
 		const rows = Array.from({ length }, (_, id) => ({ "#id": String(id), tags: "a|b|c" }));
 		expect(await rowsOf(`#id,tags\n${rows.map((row) => Object.values(row).join()).join("\n")}`)).toEqual(rows);
+	});
+
+	it.each([
+		["# a, b\n".repeat(6), "name,n\nAnn,1\n"],
+		["# a, b\n".repeat(150), "name,2026\nAnn,1\n"],
+		["# a, b\n", "name,city\nAnn,Oslo\n"],
+		["# a\n# b, c\n# d\n", "name,city\nAnn,Oslo\n"],
+		["# a\n", "name\nAnn\n"],
+		["#a\n\n#b; c\n", "name\nAnn\n"],
+	])("asks whether lines with # that fit the table are comments, unless an option says so (%#)", async (top, table) => {
+		await expect(rowsOf(top + table, { onBadRow: "skip" })).rejects.toThrow("set `skipRows`");
+		for (const options of [{ skipRows: top.split("\n").length - 1 }, { columns: { name: "string" } }] as const)
+			expect(await rowsOf(top + table, options)).toEqual(await rowsOf(table));
+	});
+
+	it.each([
+		["# made by x, 2026\nname,n\nAnn,1\n", {}],
+		["#id,tags\nx,a|b|c\ny,a|b|c\n", {}],
+		["# id, name\nid,name\n1,Ann\n", { columns: { name: "string" } }],
+	] as const)("does not guess whether %j begins with a comment", async (content, options) => {
+		await expect(rowsOf(content, options)).rejects.toThrow("may be a comment or the header");
+	});
+
+	it("warns of a header that begins with #, unless quotes or an option confirm it", async () => {
+		const rows = [{ "#": "1", name: "Ann" }];
+		expect(await rowsOf('"#",name\n1,Ann\n')).toEqual(rows);
+		for (const options of [{ skipRows: 0 }, { columns: { name: "string" } }] as const)
+			expect(await rowsOf("#,name\n1,Ann\n", options)).toEqual(rows);
+		expect(process.emitWarning).not.toHaveBeenCalled();
+		expect(await rowsOf("#,name\n1,Ann\n")).toEqual(rows);
+		expect(process.emitWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("`skipRows`"), "SkeinWarning");
 	});
 
 	it.each([5_000, 2 ** 30])("finds the table below 100 kB of comments, in partitions of %i", async (partitionBytes) => {

@@ -28,6 +28,11 @@ it("reads back CSV rows whose values are all null", async () => {
 			expect((await read("csv", await write("csv", [{}, {}], { columns, header }), { header })).rows).toHaveLength(2);
 });
 
+it("quotes a leading # in CSV, so that it is not taken for a comment", async () => {
+	const rows = [{ "#tag": "#a" }, { "#tag": "b" }];
+	expect((await read("csv", await write("csv", rows))).rows).toEqual(rows);
+});
+
 it("separates a .tsv file with tabs, and leaves a missing column empty whatever its name is", async () => {
 	const options = { path: newPath(".tsv"), columns: ["a", "constructor"] };
 	expect(await textOf(write("csv", [{ a: "😀" }], options))).toBe("a\tconstructor\n😀\t\n");

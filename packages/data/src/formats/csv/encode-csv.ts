@@ -13,8 +13,8 @@ export interface CsvEncoder {
 
 const FORMULA = /^(?:[\t\r]|\s*[=+\-@＝＋－＠])/;
 const SIGNED_NUMBER = /^ *[+-][.,]?\d[\d.,]*(?:e[+-]?\d+)?%? *$/i;
-/** Other separators are quoted too, so that no reader detects the wrong one. Quotes distinguish "" from null. */
-const NEEDS_QUOTES = /[",;|\t\r\n]|^\s|\s$|^$|^sep=/i;
+/** Other separators and `#` are quoted too, so that no reader detects the wrong one, or a comment. Quotes distinguish "" from null. */
+const NEEDS_QUOTES = /[",;|\t\r\n]|^[\s#]|\s$|^$|^sep=/i;
 
 export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	const { separator = ",", header = true, escapeFormulas = true } = options;

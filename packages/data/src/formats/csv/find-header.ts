@@ -11,6 +11,8 @@ export interface SampleRow {
 	readonly end: number;
 	readonly followsBlank: boolean;
 	readonly isMalformed: boolean;
+	/** Whether its line begins with `#`. */
+	readonly hasHash: boolean;
 }
 
 export interface Header {
@@ -45,11 +47,22 @@ export function hasNames({ fields }: SampleRow, wanted: readonly string[]): bool
 
 export const isComment = ({ width, fields }: SampleRow): boolean => width === 1 && fields[0]!.startsWith("#");
 
+/**
+ * Judges a header that begins with `#`, which may be a comment that fits the table.
+ * @param rows the header and the rows below it
+ */
+export function judgeHash(rows: readonly SampleRow[], wanted: readonly string[]): "certain" | "likely" | "ambiguous" {
+	if (rows[0]?.hasHash !== true) return "certain";
+	const rival = rows.find(({ hasHash }) => !hasHash);
+	if (wanted.length > 0) return rival !== undefined && hasNames(rival, wanted) ? "ambiguous" : "certain";
+	return rival === undefined || (rival === rows[1] && rival.fields.some(isNumber)) ? "likely" : "ambiguous";
+}
+
 /** A value that happens to equal the name of a missing column must not turn its row into the header. */
 function canBeHeader(rows: readonly SampleRow[], index: number): boolean {
 	const filled = ({ fields }: SampleRow): number => fields.filter((field) => field.trim() !== "").length;
 	const row = rows[index]!;
-	return row.followsBlank || rows.slice(0, index).every((above) => filled(above) < filled(row));
+	return row.followsBlank || rows.slice(0, index).every((above) => above.hasHash || filled(above) < filled(row));
 }
 
 /** Narrower rows may also be a table of their own, or a single column whose later values contain the separator. */
@@ -87,10 +100,7 @@ const MAX_WIDE_TITLE_ROWS = 5;
 
 /** A title such as `Report of March 3, 2026` can have as many fields as the table. */
 function belowWideTitle(rows: readonly SampleRow[]): Header | undefined {
-	const hasComment = rows[0]?.fields[0]?.startsWith("#");
-	const index = rows
-		.slice(0, MAX_WIDE_TITLE_ROWS + 1)
-		.findIndex(({ followsBlank, fields }) => (hasComment ? !fields[0]!.startsWith("#") : followsBlank));
+	const index = rows.slice(0, MAX_WIDE_TITLE_ROWS + 1).findIndex(({ followsBlank }) => followsBlank);
 	if (index <= 0 || rows[index]!.fields.some(isNumber)) return undefined;
 	const isOneColumn = rows.every(({ width, followsBlank }, at) => width === 1 && followsBlank === (at === 1));
 	if (isOneColumn && /\S\s+\S/.test(rows[0]!.fields[0]!)) return { index, isAmbiguous: true };

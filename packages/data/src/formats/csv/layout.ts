@@ -4,7 +4,7 @@ import { BoundedMap } from "@skein/kernel";
 import { excerpt } from "../bad-rows.js";
 import { findColumns, foldName } from "../columns.js";
 import { invalid, type ReadCsvOptions } from "../options.js";
-import { FIRST_ROW, findHeader, hasNames, isComment, isProse, type SampleRow } from "./find-header.js";
+import { FIRST_ROW, findHeader, hasNames, isComment, isProse, judgeHash, type SampleRow } from "./find-header.js";
 import { type DecimalEvidence, decimalEvidenceOf } from "./parse-values.js";
 import { countLineEndings, type Dialect, RowScanner } from "./row-scanner.js";
 
@@ -79,11 +79,6 @@ export async function readHead(texts: AsyncIterator<string>, options: ReadCsvOpt
 		}
 	}
 	if (sample === "") return { layout: undefined, rest: "", lines };
-	if (comments > MAX_COMMENTS_LENGTH)
-		process.emitWarning(
-			`${name}: all lines of the first MiB begin with "#", so comments may be read as rows; set \`skipRows\` to the number of lines above the header`,
-			"SkeinWarning",
-		);
 	const layout = layoutOf(
 		chooseTable(sample, declared === undefined ? options : { separator: declared, ...options }, name),
 		options,
@@ -136,24 +131,33 @@ function chooseTable(sample: string, options: ReadCsvOptions, fileName: string):
 		throw invalid(
 			`${fileName}: "${best.separator}" or "${second.separator}" may separate the fields of "${textOf(best)}"; set \`separator\``,
 		);
-	warnOfTitle(best, fileName);
+	if (header === true && skipRows === undefined) reportGuesses(best, options, fileName);
 	return best;
 }
 
-const reportedTitles = new BoundedMap<string, true>(100);
-
-/** No evidence of a title is proof. Files of the same shape are reported once in each thread. */
-function warnOfTitle({ title, rows, separator }: Table, fileName: string): void {
-	if (title.every(isComment)) return;
+/** No evidence of a title is proof. A doubt about `#` must not count against a separator, so it is raised only here. */
+function reportGuesses({ title, rows, separator }: Table, { columns = {} }: ReadCsvOptions, fileName: string): void {
 	const textOf = (some: readonly SampleRow[]) => excerpt(some.map(({ fields }) => fields.join(separator)).join("\n"));
 	const header = textOf(rows.slice(0, 1));
-	const shape = `${title.length} ${header}`;
-	if (reportedTitles.has(shape)) return;
-	reportedTitles.set(shape, true);
-	process.emitWarning(
-		`${fileName}: "${textOf(title)}" is left out as a title above the header "${header}"; set \`skipRows\` to confirm or correct this`,
-		"SkeinWarning",
-	);
+	const verdict = judgeHash(rows, Object.keys(columns).map(foldName));
+	const remedy = "set `skipRows` to the number of lines above the header, or to 0 if there are none";
+	if (verdict === "ambiguous") throw invalid(`${fileName}: "${header}" may be a comment or the header; ${remedy}`);
+	if (verdict === "likely")
+		warnOnce(`# ${header}`, `${fileName}: "${header}" is read as the header, but may be a comment; ${remedy}`);
+	if (!title.every(isComment))
+		warnOnce(
+			`${title.length} ${header}`,
+			`${fileName}: "${textOf(title)}" is left out as a title above the header "${header}"; set \`skipRows\` to confirm or correct this`,
+		);
+}
+
+const reportedShapes = new BoundedMap<string, true>(100);
+
+/** Files of the same shape are reported once in each thread. */
+function warnOnce(shape: string, message: string): void {
+	if (reportedShapes.has(shape)) return;
+	reportedShapes.set(shape, true);
+	process.emitWarning(message, "SkeinWarning");
 }
 
 /** Tabs are rare in values, so they win a tie. */
@@ -206,13 +210,23 @@ function sampleRows(sample: string, dialect: Dialect): SampleRow[] {
 		if (scanner.isBlank) continue;
 		const fields = scanner.fields.slice(0, scanner.count);
 		const width = fields.findLastIndex((field) => field.trim() !== "") + 1;
-		rows.push({ fields, width, end: scanner.position, followsBlank, isMalformed: scanner.isMalformed });
+		const { start, position: end, isMalformed } = scanner;
+		rows.push({ fields, width, end, followsBlank, isMalformed, hasHash: sample[start] === "#" });
 		// Such a row may be a comment for one separator and the header for another. Both must be ranked by the same lines.
 		if (!fields[0]!.startsWith("#")) count++;
 	}
 	// Without a header, rows of empty fields may be all that shows the number of columns.
 	if (rows.length === 0 && !scanner.isOpen)
-		return [{ fields: scanner.fields, width: 0, end: scanner.position, followsBlank: false, isMalformed: false }];
+		return [
+			{
+				fields: scanner.fields,
+				width: 0,
+				end: scanner.position,
+				followsBlank: false,
+				isMalformed: false,
+				hasHash: false,
+			},
+		];
 	return rows;
 }
 
