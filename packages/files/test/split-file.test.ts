@@ -82,6 +82,14 @@ describe("a file in 4+2 parts", () => {
 		expect(Buffer.compare(readFileSync(first!), bytes)).toBe(0);
 	});
 
+	it("leaves none of the file in the cache when it splits it", async () => {
+		await using server = await startWebServer(folder, { ranges: true });
+		const [first] = await splitFile(`${server.url}x`, { parts: "1+1", out: join(folder, "web") });
+		expect(Buffer.compare(readFileSync(first!), bytes)).toBe(0);
+		await using file = await openFile(`${server.url}x`);
+		expect(file.has(0, 1)).toBe(false);
+	});
+
 	it("is not opened with too few addresses, and does not replace older parts", async () => {
 		const more = splitFile(`file:${join(folder, "x")}`, { parts: "4+2", out: folder });
 		await expect(more).rejects.toThrow("already exists");

@@ -6,6 +6,7 @@ import { asFileError } from "../file-error.js";
 import { isPartCount, sha256 } from "../manifest/manifest.js";
 import { readPrivateKey, writeManifest } from "../manifest/stored-manifest.js";
 import { openFile } from "../open-file.js";
+import type { OpenedFile } from "../read/opened-file.js";
 import { parityBlocks } from "./reed-solomon.js";
 
 export interface SplitOptions {
@@ -38,10 +39,8 @@ export async function splitFile(address: string, { parts, out, key }: SplitOptio
 	const parityHashes: string[] = [];
 	const targets = await Promise.all(paths.map((path) => create(path)));
 	try {
-		for (let offset = 0; offset < file.size; offset += data * BLOCK_BYTES) {
-			const row = await file.read(offset, data * BLOCK_BYTES);
-			const count = Math.ceil(row.length / BLOCK_BYTES);
-			const blocks = Array.from({ length: count }, (_, i) => row.subarray(i * BLOCK_BYTES, (i + 1) * BLOCK_BYTES));
+		for await (const blocks of rowsOf(file, data)) {
+			const count = blocks.length;
 			while (blocks.length < data) blocks.push(new Uint8Array());
 			const parity = parityBlocks(blocks, spare);
 			await Promise.all([...blocks, ...parity].map((block, i) => targets[i]!.appendFile(block)));
@@ -56,6 +55,18 @@ export async function splitFile(address: string, { parts, out, key }: SplitOptio
 	const target = await create(`${name}.manifest`);
 	await target.writeFile(writeManifest(manifest, signer)).finally(() => target.close());
 	return [...paths, `${name}.manifest`];
+}
+
+/** Yields `width` blocks at a time. The chunks bypass the cache, and are whole blocks until the end of the file. */
+async function* rowsOf(file: OpenedFile, width: number): AsyncGenerator<Uint8Array[]> {
+	const row: Uint8Array[] = [];
+	for await (const chunk of file.chunks(0, file.size, true)) {
+		for (let at = 0; at < chunk.length; at += BLOCK_BYTES) {
+			row.push(chunk.subarray(at, at + BLOCK_BYTES));
+			if (row.length === width) yield row.splice(0);
+		}
+	}
+	if (row.length > 0) yield row;
 }
 
 /** Never overwrites a file. */
