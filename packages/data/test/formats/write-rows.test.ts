@@ -33,6 +33,11 @@ it("quotes a leading # in CSV, so that it is not taken for a comment", async () 
 	expect((await read("csv", await write("csv", rows))).rows).toEqual(rows);
 });
 
+it("reads back dates outside of the years 0 to 9999 from CSV", async () => {
+	const rows = [-8.64e15, "-000001-12-31T23:59Z", "+010000-01-01", 8.64e15].map((time) => ({ a: new Date(time) }));
+	expect((await read("csv", await write("csv", rows), { columns: { a: "date" } })).rows).toEqual(rows);
+});
+
 it("separates a .tsv file with tabs, and leaves a missing column empty whatever its name is", async () => {
 	const options = { path: newPath(".tsv"), columns: ["a", "constructor"] };
 	expect(await textOf(write("csv", [{ a: "😀" }], options))).toBe("a\tconstructor\n😀\t\n");

@@ -13,6 +13,9 @@ export interface CsvEncoder {
 
 const FORMULA = /^(?:[\t\r]|\s*[=+\-@＝＋－＠])/;
 const SIGNED_NUMBER = /^ *[+-][.,]?\d[\d.,]*(?:e[+-]?\d+)?%? *$/i;
+/** A date outside of the years 0 to 9999. */
+const SIGNED_DATE = /^[+-]\d{6}-\d\d-\d\dT[\d:.]+Z$/;
+const isFormula = (text: string): boolean => FORMULA.test(text) && !SIGNED_NUMBER.test(text) && !SIGNED_DATE.test(text);
 /** Other separators and `#` are quoted too, so that no reader detects the wrong one, or a comment. Quotes distinguish "" from null. */
 const NEEDS_QUOTES = /[",;|\t\r\n]|^[\s#]|\s$|^$|^sep=/i;
 
@@ -23,8 +26,7 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	let inferred: Set<string> | undefined;
 
 	function textOf(value: unknown, row?: unknown): string | undefined {
-		if (typeof value === "string")
-			return escapeFormulas && FORMULA.test(value) && !SIGNED_NUMBER.test(value) ? `'${value}` : value;
+		if (typeof value === "string") return escapeFormulas && isFormula(value) ? `'${value}` : value;
 		if (value === null) return undefined;
 		if (typeof value === "number" || typeof value === "bigint") return String(value);
 		// Base64 may begin with "+", but has no characters with which to call a function.

@@ -95,7 +95,8 @@ function parseBoolean(text: string): boolean | BadValue {
 	return /^(?:false|f|no|n|0)$/i.test(text) ? false : new BadValue("is not true, false, yes, no, 1 or 0");
 }
 
-const DATE = /^(\d{1,4})([-/. ])(\d{1,2}|[a-z]{3})\2(\d{1,4})(?:(?:T|,? )(.+))?$/i;
+/** ISO 8601 gives a year outside of 0 to 9999 a sign and six digits. */
+const DATE = /^(\d{1,4}|[+-]\d{6})([-/. ])(\d{1,2}|[a-z]{3})\2(\d{1,4})(?:(?:T|,? )(.+))?$/i;
 const TIME =
 	/^(\d\d?):([0-5]\d)(?::([0-5]\d)(?:[.,](\d+))?)?(?: ?([ap])m)? ?(?:Z|UTC|([+-])([01]\d)(?::?([0-5]\d))?)?$/i;
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
@@ -106,7 +107,7 @@ function parseDate(text: string, { dateOrder }: Notation): Date | BadValue {
 	const [, first = "", , middle = "", last = "", time] = DATE.exec(text) ?? [];
 	const named = MONTHS.indexOf(middle.toLowerCase()) + 1;
 	let [year, month, day] = [Number(first), named || Number(middle), Number(last)];
-	if (first.length !== 4) {
+	if (first.length < 4) {
 		if (last.length !== 4) return NOT_A_DATE;
 		[year, day] = [day, year];
 		if (named === 0 && dateOrder === undefined && day !== month && day <= 12 && month <= 12)
