@@ -1,4 +1,4 @@
-/** Encodes JSON for all writers. Unlike `JSON.stringify`, it never drops a function, or turns contents into `{}`. */
+/** Encodes JSON for all writers. Unlike `JSON.stringify`, it never drops a function, or writes `{}` or `null` for a value. */
 import { types } from "node:util";
 import { isBytes, isDate, isError, isMap, isSet } from "../../built-in-types.js";
 import { unwritable } from "../columns.js";
@@ -22,6 +22,7 @@ export function toJson(value: unknown, row: unknown): string | undefined {
 const isCode = (value: unknown): boolean => typeof value === "function" || typeof value === "symbol";
 
 function isPlain(value: unknown, depth: number): boolean {
+	if (typeof value === "number") return Number.isFinite(value);
 	if (typeof value !== "object" || value === null) return typeof value !== "bigint" && !isCode(value);
 	if (depth === 0) return false;
 	if (Array.isArray(value)) return value.every((item) => isPlain(item, depth - 1));
@@ -39,6 +40,8 @@ function isPlain(value: unknown, depth: number): boolean {
 function replace(this: Record<string, unknown>, name: string, value: unknown): unknown {
 	if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
 	if (isCode(value)) throw new Error(`a ${typeof value} would be lost; remove or convert it with map()`);
+	if ((typeof value === "number" || value instanceof Number) && !Number.isFinite(Number(value)))
+		throw new Error(`JSON has no ${value}; convert it to null or a string with map()`);
 	if (typeof value !== "object") return value;
 	const original = this[name];
 	if (isBytes(original)) return Buffer.from(original).toString("base64");
