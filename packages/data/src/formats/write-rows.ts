@@ -25,7 +25,7 @@ async function* gzip(chunks: AsyncIterable<string | Uint8Array>): AsyncGenerator
 	yield* pipeline(chunks, createGzip(), () => undefined);
 }
 
-/** Far below the longest string that V8 allows, however large a batch is. */
+/** Far below the longest string that V8 allows, however large a batch is. Readers detect the encoding in as many bytes. */
 const CHUNK_LENGTH = 64 * 1024;
 
 async function* encode(
@@ -36,15 +36,20 @@ async function* encode(
 	const csv = format === "csv" ? (await import("./csv/encode-csv.js")).createCsvEncoder(options) : undefined;
 	const encodeRow = csv?.encodeRow ?? (format === "jsonl" ? encodeJsonLine : encodeLine);
 	let text = csv?.head ?? "";
+	let mayNeedMark = csv !== undefined;
+	function takeChunk(): string {
+		// Readers take zero bytes at the start of a file for UTF-16, unless it has a byte-order mark.
+		const chunk = mayNeedMark && text.includes("\0") ? `\ufeff${text}` : text;
+		[text, mayNeedMark] = ["", false];
+		return wellFormed(chunk);
+	}
 	for await (const rows of batches) {
 		for (const row of rows) {
 			text += `${encodeRow(row)}\n`;
-			if (text.length < CHUNK_LENGTH) continue;
-			yield wellFormed(text);
-			text = "";
+			if (text.length >= CHUNK_LENGTH) yield takeChunk();
 		}
 	}
-	yield wellFormed(text);
+	yield takeChunk();
 	return csv?.getColumns();
 }
 

@@ -38,6 +38,11 @@ it("reads back dates outside of the years 0 to 9999 from CSV", async () => {
 	expect((await read("csv", await write("csv", rows), { columns: { a: "date" } })).rows).toEqual(rows);
 });
 
+it.each(["h\0e\0l\0l\0o\0", "<html>", "PK\x03\x04", -0])("reads back %o at the start of a CSV file", async (a) => {
+	const path = await write("csv", [{ a }], { header: false });
+	expect((await read("csv", path, { header: ["a"], columns: { a: typeof a } })).rows).toEqual([{ a }]);
+});
+
 it("separates a .tsv file with tabs, and leaves a missing column empty whatever its name is", async () => {
 	const options = { path: newPath(".tsv"), columns: ["a", "constructor"] };
 	expect(await textOf(write("csv", [{ a: "😀" }], options))).toBe("a\tconstructor\n😀\t\n");

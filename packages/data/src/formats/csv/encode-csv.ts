@@ -16,8 +16,11 @@ const SIGNED_NUMBER = /^ *[+-][.,]?\d[\d.,]*(?:e[+-]?\d+)?%? *$/i;
 /** A date outside of the years 0 to 9999. */
 const SIGNED_DATE = /^[+-]\d{6}-\d\d-\d\dT[\d:.]+Z$/;
 const isFormula = (text: string): boolean => FORMULA.test(text) && !SIGNED_NUMBER.test(text) && !SIGNED_DATE.test(text);
-/** Other separators and `#` are quoted too, so that no reader detects the wrong one, or a comment. Quotes distinguish "" from null. */
-const NEEDS_QUOTES = /[",;|\t\r\n]|^[\s#]|\s$|^$|^sep=/i;
+/**
+ * Quotes distinguish "" from null. They also keep readers from detecting another separator, a comment, HTML, or the
+ * signature of a binary format.
+ */
+const NEEDS_QUOTES = /[",;|\p{Cc}]|^[\s#<]|\s$|^$|^sep=/iu;
 
 export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	const { separator = ",", header = true, escapeFormulas = true } = options;
@@ -28,7 +31,7 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	function textOf(value: unknown, row?: unknown): string | undefined {
 		if (typeof value === "string") return escapeFormulas && isFormula(value) ? `'${value}` : value;
 		if (value === null) return undefined;
-		if (typeof value === "number" || typeof value === "bigint") return String(value);
+		if (typeof value === "number" || typeof value === "bigint") return Object.is(value, -0) ? "-0" : String(value);
 		// Base64 may begin with "+", but has no characters with which to call a function.
 		if (isBytes(value)) return Buffer.from(value).toString("base64");
 		const json = toJson(value, row);
