@@ -61,9 +61,13 @@ export const retainedRun = {
 		return record === sequence && delivery > deliveries ? undefined : begun.sequence;
 	},
 
-	/** Whether another attempt has begun after the one with this fencing token, or the run was cancelled. */
-	async isReplaced(queue: RunQueue, id: string, token: number): Promise<boolean> {
-		return ((await queue.find("begun", id))?.sequence ?? 0) > token;
+	/**
+	 * Whether another attempt has begun after the one with this fencing token, or the run was cancelled.
+	 * @param mayRun decides if the record has expired, as it does during a long attempt and after the end of the run
+	 */
+	async isReplaced(queue: RunQueue, id: string, token: number, mayRun: () => Promise<boolean>): Promise<boolean> {
+		const last = await queue.find("begun", id);
+		return last === undefined ? !(await mayRun()) : last.sequence > token;
 	},
 
 	/**

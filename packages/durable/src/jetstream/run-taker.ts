@@ -18,9 +18,11 @@ import {
 	type Timer,
 	wait,
 } from "@skein/kernel";
+import { InFlight } from "../in-flight.js";
 import type { RunHead } from "../run-records.js";
 import type { Claims, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord } from "../stored-record.js";
+import type { AttemptFence } from "./attempt-fence.js";
 import { QueueSweep } from "./queue-sweep.js";
 import { RankedRun } from "./ranked-run.js";
 import { type ReadyRun, ReadyRuns } from "./ready-runs.js";
@@ -46,6 +48,8 @@ export interface RunTakerOptions {
 }
 
 export class RunTaker implements Claims {
+	/** The attempts that have begun and are not released, by their tokens. */
+	readonly attempts: InFlight<AttemptFence> = new InFlight();
 	readonly #options: RunTakerOptions;
 	readonly #clock: Clock;
 	readonly #stopping = createSharedController();
@@ -205,7 +209,8 @@ export class RunTaker implements Claims {
 		if (queueKind === "plain") this.#reservedUntil = 0;
 		let run: StreamRun | undefined;
 		try {
-			run = await StreamRun.open(taken, { use, node, lease, released, linger: (one) => this.#linger(one) });
+			const { attempts } = this;
+			run = await StreamRun.open(taken, { use, node, lease, attempts, released, linger: (one) => this.#linger(one) });
 		} finally {
 			if (run === undefined) await released();
 		}

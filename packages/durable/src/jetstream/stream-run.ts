@@ -7,15 +7,17 @@
  * T4  an error counts only while the lease is valid. Otherwise the run belongs to another node.
  * T5  only attempts that have begun count as lost. A node may have refused the run, or never have received it.
  * T6  a node that has lost the run takes no fencing token, however long it was paused.
- * T7  a write that is repeated after an outage checks again that its attempt is the latest, unless it stores a result.
+ * T7  a write that is repeated after an outage checks again that its attempt is the latest. For a result, its record must be current.
  */
 import { errorMessage, realDate } from "@skein/kernel";
+import type { InFlight } from "../in-flight.js";
 import type { Parked } from "../journal/run-facts.js";
 import { type RunHead, rankOf } from "../run-records.js";
 import type { ClaimedRun, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
+import { AttemptFence } from "./attempt-fence.js";
 import { largeValues } from "./large-values.js";
-import { findEnd, findIn } from "./locate-run.js";
+import { findEnd } from "./locate-run.js";
 import { type Attempt, countLosses, retainedRun } from "./retained-run.js";
 import { wakeForMissedCancel } from "./run-control.js";
 import { runEnds, wakeRun } from "./run-ends.js";
@@ -36,6 +38,8 @@ export interface StreamRunOptions {
 	readonly use: UseQueue;
 	readonly node: Pick<RunConsumer, "name" | "warn">;
 	readonly lease: Lease;
+	/** The attempts of the node that have begun, by their tokens. */
+	readonly attempts: InFlight<AttemptFence>;
 	/** Removes a completed run from the queue soon, together with other requests. */
 	readonly linger: (taken: TakenRun) => void;
 	/** Called last by `release`. */
@@ -50,9 +54,10 @@ export class StreamRun implements ClaimedRun {
 	readonly #taken: TakenRun;
 	readonly #record: StoredRecord<StreamHead>;
 	readonly #options: StreamRunOptions;
+	readonly #fence: AttemptFence;
 	/** How many attempts were lost since the record was stored. */
 	readonly #losses: number;
-	#begun: (Attempt & { readonly token: number }) | undefined;
+	#begun: Attempt | undefined;
 	/** True once the attempt has an outcome. If the server refuses that, the run comes again when its lease ends, and not at once. */
 	#isSettled = false;
 
@@ -69,6 +74,7 @@ export class StreamRun implements ClaimedRun {
 		this.#record = record;
 		this.#losses = losses;
 		this.#options = options;
+		this.#fence = new AttemptFence(taken, record.head, options);
 	}
 
 	/** Returns undefined, and removes the record, if the run has ended or sleeps. */
@@ -76,7 +82,7 @@ export class StreamRun implements ClaimedRun {
 		const record = readRecord<StreamHead>(taken.bytes);
 		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
 		const run = new StreamRun(taken, record, losses, options);
-		if (!run.#isFirst && (await run.#isOver())) return undefined;
+		if (!run.#fence.isFirst && (await run.#isOver())) return undefined;
 		const { staleUntil } = record.head;
 		if (staleUntil !== undefined) await options.use((queue) => runRemains.removeJournal(queue, taken.id, staleUntil));
 		return run;
@@ -85,7 +91,7 @@ export class StreamRun implements ClaimedRun {
 	async begin(): Promise<{ readonly token: number; readonly args: Uint8Array } | undefined> {
 		const { use, lease } = this.#options;
 		const { head, body } = this.#record;
-		let last = this.#isFirst ? 0 : await this.#lastToken();
+		let last = this.#fence.isFirst ? 0 : await this.#lastToken();
 		if (last === undefined) return undefined;
 		const args =
 			head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
@@ -95,7 +101,9 @@ export class StreamRun implements ClaimedRun {
 			if (token === undefined) continue;
 			// After a pause of more than `durable.keep`, the record of a later attempt has expired.
 			if (!lease.isValid && (await this.#isOver())) return undefined;
-			this.#begun = { ...attempt, token };
+			this.#begun = attempt;
+			this.#fence.token = token;
+			this.#options.attempts.set(token, this.#fence);
 			return { token, args };
 		}
 		return undefined;
@@ -103,27 +111,31 @@ export class StreamRun implements ClaimedRun {
 
 	async report(bytes: Uint8Array): Promise<void> {
 		await this.#options.use(async (queue) => {
-			if (await retainedRun.isReplaced(queue, this.id, this.#begun?.token ?? 0)) return;
+			if (await this.#fence.isReplaced(queue)) return;
 			await queue.put("progress", this.id, writeRecord({}, bytes));
 		});
 	}
 
 	isFinal(): Promise<boolean> {
-		return this.#options.use((queue) => storedJournal.isFinal(queue, this.id, this.#begun?.token ?? 0));
+		return this.#options.use((queue) => storedJournal.isFinal(queue, this.id, this.#fence.token ?? 0));
 	}
 
 	async complete(bytes: Uint8Array, hasJournal: boolean): Promise<void> {
 		const { use, node, linger } = this.#options;
 		const { id, head } = this;
 		const begun = this.#begun!;
+		const fence = this.#fence;
 		this.#isSettled = true;
-		if (!(await use((queue) => this.#isLatest(queue)))) return;
-		const remains = hasJournal ? await use((queue) => runRemains.read(queue, id)) : undefined;
+		if (!(await use((queue) => fence.isLatest(queue)))) return;
+		const remains = hasJournal ? await fence.ifCurrent((queue) => runRemains.read(queue, id)) : undefined;
 		if (remains?.journal.length || retainedRun.isLong(begun.args))
-			await use(async (queue) =>
-				retainedRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? [])),
-			).catch((error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`));
-		await use((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
+			await fence
+				.ifCurrent(async (queue) =>
+					retainedRun.keep(queue, id, begun, await storedJournal.fill(queue, remains?.journal ?? [])),
+				)
+				.catch((error: unknown) => node.warn(`could not retain the journal of a finished run: ${errorMessage(error)}`));
+		const isFirstEnd = await fence.ifCurrent((queue) => runEnds.add(queue, id, head, { status: "completed", bytes }));
+		if (isFirstEnd === undefined) return;
 		await use((queue) => runEnds.announce(queue, id, head));
 		// Others wait for the slot of a run with a limit.
 		if (this.queueKind === "plain") linger(this.#taken);
@@ -205,20 +217,15 @@ export class StreamRun implements ClaimedRun {
 	async release(): Promise<void> {
 		const { use, lease, released } = this.#options;
 		try {
-			if (this.#isSettled || !lease.isValid || !(await use((queue) => this.#isLatest(queue)))) return;
+			if (this.#isSettled || !lease.isValid || !(await use((queue) => this.#fence.isLatest(queue)))) return;
 			if (this.#begun === undefined)
 				await use((queue) => queue.put("begun", this.id, retainedRun.begun(this.#attempt(this.#record.body))));
 			this.#taken.giveBack();
 		} finally {
+			this.#options.attempts.delete(this.#fence.token ?? 0);
 			lease.release();
 			await released();
 		}
-	}
-
-	/** True if nothing else can have happened to the run, unless the server says so when the run begins. */
-	get #isFirst(): boolean {
-		const { hasOwnKey, attempts, woke, value, claim } = this.#record.head;
-		return hasOwnKey === true && this.#taken.deliveries === 1 && (attempts ?? woke ?? value ?? claim) === undefined;
 	}
 
 	#attempt(args: Uint8Array): Attempt {
@@ -247,7 +254,7 @@ export class StreamRun implements ClaimedRun {
 		const { use, lease } = this.#options;
 		let tries = 0;
 		this.#isSettled = true;
-		const mayStore = async (queue: RunQueue) => (await this.#isLatest(queue, tries++ > 0)) && lease.isValid;
+		const mayStore = async (queue: RunQueue) => (await this.#fence.isLatest(queue, tries++ > 0)) && lease.isValid;
 		return use((queue) => write({ queue, mayStore: mayStore(queue) }));
 	}
 
@@ -271,30 +278,13 @@ export class StreamRun implements ClaimedRun {
 		return true;
 	}
 
-	/** Whether the record is still the one that this node has taken, and no other attempt has begun. */
-	async #isLatest(queue: RunQueue, isRepeated = false): Promise<boolean> {
-		const token = this.#begun?.token;
-		if (token === undefined) return this.#isCurrent(queue);
-		// Whoever removes the record of a first attempt before its outcome also replaces the one in `begun`, until that expires.
-		const skips = !isRepeated && this.#isFirst && this.#options.lease.isValid;
-		const [isCurrent, last] = await Promise.all([skips || this.#isCurrent(queue), queue.find("begun", this.id)]);
-		if (last === undefined) return skips ? this.#isCurrent(queue) : isCurrent;
-		return isCurrent && last.sequence <= token;
-	}
-
-	async #isCurrent(queue: RunQueue): Promise<boolean> {
-		const { claim } = this.#record.head;
-		if (claim === undefined) return (await queue.find("runs", this.id))?.sequence === this.#taken.sequence;
-		return (await findIn(queue, "waits", this.id))?.head.claim?.by === claim.by;
-	}
-
 	/** Whether the run has ended or sleeps, or its record was replaced. The record is then removed. */
 	async #isOver(): Promise<boolean> {
 		const { id } = this;
 		const { head } = this.#record;
 		const isOver = await this.#options.use(async (queue) => {
 			const sleeps = this.queueKind === "plain" ? queue.find("waits", id) : undefined;
-			const [end, sleeping, isCurrent] = await Promise.all([findEnd(queue, id), sleeps, this.#isCurrent(queue)]);
+			const [end, sleeping, isCurrent] = await Promise.all([findEnd(queue, id), sleeps, this.#fence.isCurrent(queue)]);
 			const { status, isCopy } = end === undefined ? ({} as Partial<StreamEnd>) : readRecord<StreamEnd>(end.bytes).head;
 			// No attempt at this record has failed, so the copy is from before a retry, and is about to be removed.
 			const isStale = isCopy === true && status === "failed" && this.#taken.deliveries === 1;

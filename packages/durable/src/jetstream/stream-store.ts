@@ -38,6 +38,7 @@ export class StreamStore implements Contract.RunStore {
 	readonly #debouncing = new Map<string, Promise<string>>();
 	/** The runs that were passed to `add`. One that comes again after an outage may have ended. */
 	static readonly #added = new WeakSet<object>();
+	#taker: RunTaker | undefined;
 
 	constructor(queue: RunQueue) {
 		this.queue = queue;
@@ -156,7 +157,7 @@ export class StreamStore implements Contract.RunStore {
 
 	async openJournal(id: string, token: number, isFirst: boolean, after = 0): Promise<readonly JournalEntry[]> {
 		const { queue } = this;
-		if (await retainedRun.isReplaced(queue, id, token)) return storedJournal.list(queue, id);
+		if (await this.#isReplaced(id, token)) return storedJournal.list(queue, id);
 		return storedJournal.open(queue, id, {
 			token,
 			isFirst,
@@ -173,7 +174,7 @@ export class StreamStore implements Contract.RunStore {
 	): Promise<readonly number[] | undefined> {
 		const { queue } = this;
 		const requestedAt = queue.clock.now();
-		if (await retainedRun.isReplaced(queue, id, token)) return undefined;
+		if (await this.#isReplaced(id, token)) return undefined;
 		const numbers: number[] = [];
 		for (const entry of entries) {
 			const number = await storedJournal.add(queue, id, { ...entry, token }, numbers.at(-1) ?? last);
@@ -183,7 +184,7 @@ export class StreamStore implements Contract.RunStore {
 		}
 		// During a pause, another attempt may have completed the run. Its journal is then empty again, and takes a first entry.
 		const wasPaused = last === 0 && queue.clock.now() - requestedAt > queue.lease / 3;
-		return wasPaused && (await retainedRun.isReplaced(queue, id, token)) ? undefined : numbers;
+		return wasPaused && (await this.#isReplaced(id, token)) ? undefined : numbers;
 	}
 
 	async addOutput(
@@ -192,9 +193,7 @@ export class StreamStore implements Contract.RunStore {
 		channel: Contract.Channel,
 		items: readonly Contract.OutputItem[],
 	): Promise<boolean> {
-		return (
-			!(await retainedRun.isReplaced(this.queue, id, token)) && runOutput.add(this.queue, id, token, channel, items)
-		);
+		return !(await this.#isReplaced(id, token)) && runOutput.add(this.queue, id, token, channel, items);
 	}
 
 	lastOutput(id: string, channel: Contract.Channel): Promise<Contract.OutputItem | undefined> {
@@ -215,13 +214,25 @@ export class StreamStore implements Contract.RunStore {
 		const queueOf = (store: Contract.RunStore): RunQueue => (store as StreamStore).queue;
 		const use: UseQueue = (ask, signal) => connection.use((store) => ask(queueOf(store)), undefined, signal);
 		const taker = new RunTaker(this.queue, { use, node, random: realRandom });
-		connection.onOpen((store) => taker.connect(queueOf(store)));
+		this.#taker = taker;
+		connection.onOpen((store) => {
+			(store as StreamStore).#taker = taker;
+			taker.connect(queueOf(store));
+		});
 		return taker;
 	}
 
 	async close(): Promise<void> {
 		await Promise.allSettled(this.#adding);
 		await this.queue.close();
+	}
+
+	/** Only the node that has claimed the run knows which record an attempt belongs to. */
+	#isReplaced(id: string, token: number): Promise<boolean> {
+		return retainedRun.isReplaced(this.queue, id, token, async () => {
+			const own = this.#taker?.attempts.get(token);
+			return own === undefined ? (await this.find(id))?.status === "running" : own.isCurrent(this.queue);
+		});
 	}
 
 	#noteFunction(name: string): Promise<unknown> {

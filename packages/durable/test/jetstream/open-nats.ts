@@ -18,6 +18,8 @@ export const NEVER: AbortSignal = new AbortController().signal;
 export interface Begun {
 	readonly run: ClaimedRun;
 	readonly token: number;
+	/** That of the node. */
+	readonly store: RunStore;
 }
 
 export interface TestNode {
@@ -117,7 +119,7 @@ export async function openNats(
 				async begin() {
 					if (runs.length === 0) allow(1);
 					const run = await vi.waitUntil(() => runs.shift(), { timeout: 20_000, interval: 5 });
-					return { run, token: (await run.begin())!.token };
+					return { run, token: (await run.begin())!.token, store: await connection.use(async (one) => one) };
 				},
 			};
 		},
