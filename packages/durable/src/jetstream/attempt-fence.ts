@@ -45,6 +45,13 @@ export class AttemptFence {
 		return isCurrent && !isReplaced;
 	}
 
+	/** Removes the record in `failed` that an interrupted failure or retry has left. The run must have been seen to have no end. */
+	async removeStaleFailure(queue: RunQueue): Promise<void> {
+		const failed = await queue.find("failed", this.#taken.id);
+		if (failed !== undefined && (await this.isCurrent(queue)) && this.#lease.isValid)
+			await queue.remove("failed", failed);
+	}
+
 	/**
 	 * For the requests that follow `isLatest`. After an outage or a pause, the key may have its next run. So the request is dropped, and
 	 * returns undefined, unless the record is current.

@@ -172,17 +172,17 @@ async function finishRetry(queue: RunQueue, record: Located): Promise<void> {
 	else if ((await queue.find("failed", record.id))?.sequence === record.sequence) await resume(queue, record);
 }
 
-/** Lets a failed run continue with all its retries. Returns false if it has not failed yet, or has ended in another way since. */
+/** Lets a failed run continue with all its retries. Returns false if it has not failed yet, or has continued since. */
 async function resume(queue: RunQueue, failed: Located, request: object = {}): Promise<boolean> {
 	const { id, body } = failed;
 	// The record of its last attempt may still be there, and would keep the new one out.
 	const last = await Promise.all([findIn(queue, "runs", id), findIn(queue, "waits", id)]);
 	const [open, end] = [last.filter((record) => record !== undefined), await findIn(queue, "ends", id)];
 	if (end === undefined ? open.length > 0 : end.head.status !== "failed") {
-		// A node stores the end after the record in `failed`. A later record is that of a retry that was interrupted.
+		// A node stores the end after the record in `failed`. A later record is that of a run that has continued.
 		if (end === undefined && open.some(({ since }) => since <= failed.since)) return false;
 		await queue.remove("failed", failed);
-		return end === undefined;
+		return false;
 	}
 	await storedJournal.renewWaits(queue, id);
 	for (const record of open) await queue.remove(record.stream, record);

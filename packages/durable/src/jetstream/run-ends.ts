@@ -76,8 +76,10 @@ export const runEnds = {
 		await queue.remove("notes", note);
 	},
 
+	/** Removes all that says that a run has ended. */
 	async remove(queue: RunQueue, id: string): Promise<void> {
-		const end = await queue.find("ends", id);
+		const [end, failed] = await Promise.all([queue.find("ends", id), findIn(queue, "failed", id)]);
+		if (failed !== undefined) await queue.remove("failed", failed).then(() => largeValues.remove(queue, failed.head));
 		if (end !== undefined) await queue.remove("ends", end);
 		await runEnds.removeCopy(queue, id);
 	},

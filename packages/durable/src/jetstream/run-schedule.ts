@@ -46,8 +46,8 @@ export const runSchedule = {
 			if (there !== undefined && there.head.cron === undefined) throw keyOfOpenRun(head);
 			const { due, last, owed, ...known } = there?.head ?? ({} as Partial<RunHead>);
 			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
-			// The schedule may have been cancelled before.
-			if (found?.stream === "ends") await runEnds.remove(queue, id);
+			// The key may have had a run, or a schedule that was cancelled.
+			if (found !== undefined && there === undefined) await runEnds.remove(queue, id);
 			const time = hasSameTimes(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
 			const sequence = (there ?? (await queue.find("waits", id)))?.sequence ?? 0;
 			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;

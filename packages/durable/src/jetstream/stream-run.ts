@@ -83,7 +83,10 @@ export class StreamRun implements ClaimedRun {
 		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
 		const run = new StreamRun(taken, record, losses, options);
 		if (!run.#fence.isFirst && (await run.#isOver())) return undefined;
-		const { staleUntil } = record.head;
+		const { staleUntil, attempts, isParked } = record.head;
+		// Only a lost attempt, or a retry, can have left one.
+		if (taken.deliveries > 1 || (attempts === 0 && !isParked))
+			await options.use((queue) => run.#fence.removeStaleFailure(queue));
 		if (staleUntil !== undefined) await options.use((queue) => runRemains.removeJournal(queue, taken.id, staleUntil));
 		return run;
 	}
@@ -147,9 +150,9 @@ export class StreamRun implements ClaimedRun {
 
 	/** Stores the run twice: in the list of failed runs for people, and as ended for those who wait for it. */
 	async fail(head: RunHead, bytes: Uint8Array): Promise<void> {
-		const { use } = this.#options;
+		const { use, lease } = this.#options;
 		const isStored = await this.#end(async (one) => {
-			const isListed = await this.#put(one, "failed", head);
+			const isListed = (await this.#put(one, "failed", head)) && lease.isValid;
 			if (!isListed || !(await runEnds.add(one.queue, this.id, head, { status: "failed", bytes })))
 				await runEnds.removeIfCancelled(one.queue, "failed", this.id);
 			return isListed;

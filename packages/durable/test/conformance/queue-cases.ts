@@ -266,6 +266,16 @@ export function scheduleCases(it: Declare): void {
 		expect(await world.status(id)).toBe("sleeping");
 	});
 
+	it("a schedule replaces a failed run with its key, and a retry triggers it", async (world) => {
+		const node = await world.node();
+		const failed = await world.start(node, "report");
+		await failed.fail();
+		const id = await world.add("report", { head: { cron: yearly(2) } });
+		expect(await world.store.count()).toMatchObject({ failed: 0, sleeping: 1 });
+		await world.store.retry(id);
+		expect(await world.store.count()).toSatisfy(({ waiting, running }) => waiting + running === 1);
+	});
+
 	it("the schedule of a renamed function is replaced, so that there is only one", async (world) => {
 		const id = await world.add("report", { head: { cron: yearly(2), function: "shop/old" } });
 		expect(await world.add("report", { head: { cron: yearly(2) }, aliases: ["shop/old"] })).toBe(id);

@@ -141,3 +141,23 @@ it("a first attempt that was cut off for longer than `durable.keep` does not rev
 	await OUTCOMES.sleep(run);
 	expect(await store.find(id)).toBeUndefined();
 });
+
+it("a failure that a lost node has stored halfway is no longer counted once the run continues", async (context) => {
+	const nats = await openNats(context);
+	const id = await nats.add("order");
+	const { run } = await (await nats.startNode()).begin();
+	await nats.queue.put("failed", id, writeRecord(run.head, NOTHING));
+	await takeOver(nats);
+	expect(await nats.store.count()).toMatchObject({ running: 1, failed: 0 });
+});
+
+it("a node that was paused in the middle of a failure does not end the run", async (context) => {
+	const nats = await openNats(context);
+	const clock = createVirtualClock();
+	const id = await nats.add("order");
+	const { run } = await (await nats.startNode({ clock })).begin();
+	pauseBefore("failed", async () => clock.stall(HOUR + 1));
+	await OUTCOMES.fail(run);
+	await OUTCOMES.sleep((await takeOver(nats)).run);
+	expect([(await nats.store.find(id))?.status, (await nats.store.count()).failed]).toEqual(["sleeping", 0]);
+});

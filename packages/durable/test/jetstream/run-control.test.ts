@@ -6,7 +6,7 @@ import { storedJournal } from "../../src/jetstream/stream-journal.js";
 import type { NewEntry } from "../../src/journal/stored-journal.js";
 import { type RunHead, runId } from "../../src/run-records.js";
 import { valueBytes, writeRecord } from "../../src/stored-record.js";
-import { NEVER, NOTHING, openNats, pauseBefore } from "./open-nats.js";
+import { HOUR, NEVER, NOTHING, openNats, pauseBefore } from "./open-nats.js";
 
 const RUN = runId("order", "my-app/sell");
 const nothing = valueBytes.ofResult(undefined);
@@ -114,4 +114,31 @@ it("whoever waits for many ends gets that of a new run without asking, also one 
 	await end(late, 2);
 	expect((await ends).map(({ bytes }) => bytes[0])).toEqual([1, 2]);
 	expect(find.mock.calls.filter(([, id]) => id === late)).toEqual([]);
+});
+
+it("the failure of a run whose retry was interrupted is no longer counted once the run continues", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const id = await add("order");
+	const node = await startNode();
+	const { run } = await node.begin();
+	await run.fail(run.head, error);
+	const { remove } = queue;
+	using _ = vi
+		.spyOn(queue, "remove")
+		.mockImplementation(async (stream, record) =>
+			stream === "failed" ? undefined : remove.call(queue, stream, record),
+		);
+	await store.retry(id);
+	await node.begin();
+	expect((await store.count()).failed).toBe(0);
+});
+
+it("retry wakes a sleeping run although an earlier failure was left behind", async (context) => {
+	const { queue, store } = await openFailed(context);
+	const due = Date.now() + HOUR;
+	const { since } = (await queue.find("failed", RUN))!;
+	await vi.waitUntil(() => Date.now() > Date.parse(since), { interval: 1 });
+	await queue.put("waits", RUN, writeRecord({ function: "my-app/sell", key: "order", due }, nothing), { due });
+	await store.retry(RUN);
+	expect([(await store.find(RUN))?.status, (await store.count()).failed]).toEqual(["waiting", 0]);
 });
