@@ -15,6 +15,11 @@ export type Row = Record<string, Scalar>;
  */
 const MAX_ROUND_TRIP_BYTES = 128 * 1024;
 
+const uploadErrors = new WeakSet<object>();
+
+/** Whether the error has ended a round trip with a large value. */
+export const isFromUpload = (error: unknown): boolean => uploadErrors.has(Object(error));
+
 /** Returns the rows of each statement. After an error, the later ones do not run. Several statements need a `BEGIN`. */
 export async function sendAll(client: PostgresClient, statements: readonly Statement[]): Promise<Row[][]> {
 	const results: Row[][] = [];
@@ -63,7 +68,12 @@ function roundTrip(client: PostgresClient, steps: readonly Step[]): Promise<Row[
 		let columns: (readonly [name: string, parse: (text: string) => Scalar])[] = [];
 		const query = {
 			// `pg` wraps this function to end its timer, if the address sets `query_timeout`.
-			callback: (error?: Error): void => (error ? reject(error) : resolve(results)),
+			callback(error?: Error): void {
+				// Only a large statement is parsed in the round trip before.
+				if (error && steps[0]!.parse === undefined) uploadErrors.add(error);
+				if (error) reject(error);
+				else resolve(results);
+			},
 			submit(connection: Connection): void {
 				connection.stream.cork();
 				for (const { parse, run } of steps) {

@@ -10,7 +10,7 @@ import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { inboxStatements, NOW, takeInbox } from "./inbox.js";
 import { Listener } from "./listener.js";
-import type { Statement } from "./pipeline.js";
+import { isFromUpload, type Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
 import { PostgresTransaction } from "./postgres-transaction.js";
 import { inSchema, prepareSchema, type StoreIdentity, schemaOf } from "./schema.js";
@@ -79,7 +79,10 @@ class PostgresLink implements SqlLink {
 			} catch (thrown) {
 				if (isConflict(thrown) && conflicts++ < MAX_CONFLICTS) continue;
 				const error = storeError(this.#address, thrown);
-				if (commit.inDoubt === undefined) throw error;
+				if (commit.inDoubt === undefined) {
+					if (error.code !== "SKEIN_TRANSPORT_UNREACHABLE" || !isFromUpload(thrown) || isRejected(thrown)) throw error;
+					throw new SkeinError(error.code, error.message, { cause: thrown, details: { isInUpload: true } });
+				}
 				if (this.#closed !== undefined || this.#clock.now() - commit.inDoubt.since > MAX_DOUBT_MS) {
 					const message = `${error.message}; it is unknown whether the last changes were stored`;
 					throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", message, { cause: error, details: { isInDoubt: true } });

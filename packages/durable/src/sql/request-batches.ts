@@ -9,6 +9,8 @@ const MAX_BYTES = 8 * 1024 * 1024;
 const MIN_BYTES = 64 * 1024;
 /** Each batch that has got its replies raises a lowered limit by this factor. */
 const GROWTH = 1.1;
+/** A value fails when the connection has ended this often while it was sent. More time would let it hold its locks beyond a lease. */
+const MAX_UPLOADS = 3;
 
 interface Pending {
 	readonly request: Request;
@@ -31,6 +33,8 @@ export class RequestBatches {
 	#count = 0;
 	/** On a slow link a large batch times out, which looks like an outage. So the batches after an outage are smaller. */
 	#maxBytes = MAX_BYTES;
+	/** How often a value was cut off. A repeated request is a new one, so a value is known by its size. */
+	readonly #cutUploads = new Map<number, number>();
 	/** Whether a batch is wanted even if it has no requests. */
 	#isWanted = false;
 	#sending: Promise<void> | undefined;
@@ -95,6 +99,7 @@ export class RequestBatches {
 			const isOutage = isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE");
 			const size = batch.reduce((sum, { bytes }) => sum + bytes, 0);
 			if (isOutage && size > MIN_BYTES) this.#maxBytes = Math.min(this.#maxBytes, size / 2);
+			if (isOutage && error.details?.isInUpload === true) this.#countUpload(batch, size, error);
 			if (batch.length <= 1 || isOutage) {
 				for (const { reject } of batch) reject(error);
 				return;
@@ -105,11 +110,24 @@ export class RequestBatches {
 			return this.#sendBatch(batch.slice(half));
 		}
 		this.#maxBytes = Math.min(MAX_BYTES, this.#maxBytes * GROWTH);
+		if (this.#cutUploads.size > 0) for (const { bytes } of batch) this.#cutUploads.delete(bytes);
 		// A batch has consecutive numbers.
 		for (const { number, value, error } of replies) {
 			const { resolve, reject } = batch[number - batch[0]!.request.number]!;
 			if (error === undefined) resolve(value as never);
 			else reject(new SkeinError(error.code, error.message));
 		}
+	}
+
+	/** Only a value that is nearly all of its batch can be the cause. Others may arrive in a smaller batch. */
+	#countUpload(batch: readonly Pending[], size: number, cause: SkeinError): void {
+		const large = batch.find(({ bytes }) => bytes > MIN_BYTES && size - bytes <= MIN_BYTES);
+		if (large === undefined) return;
+		const { bytes, reject } = large;
+		const tries = (this.#cutUploads.get(bytes) ?? 0) + 1;
+		if (tries < MAX_UPLOADS) return void this.#cutUploads.set(bytes, tries);
+		this.#cutUploads.delete(bytes);
+		const message = `a value of ${bytes} bytes did not reach the workflow store in ${tries} tries, probably because the connection is too slow to send it in half of durable.lease, and at most 10 s; save the data in a file or bucket, and pass its path or URL instead`;
+		reject(new SkeinError("SKEIN_DURABLE_TOO_LARGE", message, { cause, details: { bytes } }));
 	}
 }

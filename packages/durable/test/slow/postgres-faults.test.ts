@@ -6,6 +6,7 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import type { PostgresClient } from "@skein/kernel/postgres-pool";
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { openStore } from "../../src/open-store.js";
 import type { ChangeHints } from "../../src/sql/exchange.js";
 import { adding, newSchema, openClient, openLink, proxyOf, runOf, waitsForLock } from "./postgres-fixture.js";
 
@@ -210,4 +211,23 @@ it.for([
 		CREATE TRIGGER fails BEFORE INSERT ON ${schema}.owners EXECUTE FUNCTION ${schema}.fail()`);
 	await expect(link.exchange(adding([runOf("a")]))).rejects.toMatchObject({ code });
 	expect(await sql(`SELECT FROM ${schema}.runs`)).toEqual([]);
+});
+
+it("a value that is too slow to send fails after three tries, and the writes around it are stored", async () => {
+	const proxy = await proxyOf(address);
+	const settings = { server: undefined, store: proxy.uri, isChosen: true, login: {}, sync: "normal" } as const;
+	const connection = openStore({ ...settings, idle: 1_000, lease: 1_000, keep: 3_600_000 }, undefined, realClock);
+	onTestFinished(() => connection.close());
+	// The value never arrives whole, and the server ends the transaction.
+	const stall = (): Promise<unknown> =>
+		proxy.hold("middle").then(({ near, far }) => {
+			far.on("close", () => near.destroy());
+			if (++tries < 5) void stall();
+		});
+	let tries = 0;
+	void stall();
+	const args = Buffer.concat([Buffer.alloc(300_000), Buffer.from("middle".repeat(10)), Buffer.alloc(300_000)]);
+	const runs = [runOf("a"), runOf("b", { args }), runOf("c")];
+	const ids = await Promise.all(runs.map((run) => connection.use((store) => store.add(run)).catch((error) => error)));
+	expect([tries, ...ids]).toMatchObject([3, runs[0]!.id, { code: "SKEIN_DURABLE_TOO_LARGE" }, runs[2]!.id]);
 });
