@@ -95,8 +95,7 @@ async function requireRun(queue: RunQueue, id: string): Promise<Located> {
 async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<boolean> {
 	const { id, head } = run;
 	const mayUndo = isOpen(run) && head.onCancel !== undefined && head.cron === undefined && !isForced;
-	if (mayUndo && (head.attempts !== undefined || (await queue.find("begun", id))?.sequence !== undefined))
-		return requestCancel(queue, run);
+	if (mayUndo && (await hasBegun(queue, run))) return requestCancel(queue, run);
 	const isFirst = isOpen(run) && (await runControl.end(queue, id, head));
 	const [remains, ...records] = await Promise.all([
 		runRemains.read(queue, id),
@@ -127,6 +126,10 @@ async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<
 	await runEnds.announce(queue, id, head);
 	return isFirst;
 }
+
+/** The record in `begun` expires during a first attempt that outlasts `durable.keep`. */
+const hasBegun = async (queue: RunQueue, { id, head }: Located): Promise<boolean> =>
+	(head.attempts ?? (await queue.find("begun", id)) ?? (await queue.find("steps", id))) !== undefined;
 
 /** People can then see what the run had done. */
 async function keepJournal(queue: RunQueue, run: Located, { journal }: Remains): Promise<void> {

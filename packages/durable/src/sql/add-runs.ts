@@ -130,12 +130,12 @@ const holdsKey = ({ state }: RunRow, { reuse }: NewRun): boolean =>
 
 const isSameCall = (row: RunRow, { call }: RunHead): boolean => call !== undefined && headOf(row).call === call;
 
-/** The fencing token grows, so that no attempt of the earlier run can end this one. */
+/** No attempt of the earlier run has the token 0, which says that the run has not begun. */
 async function emptyRow(rows: RunRows, { id, args }: NewRun): Promise<RunRow> {
 	const row = rows.get(id);
 	if (row === undefined) return rows.create(id, args);
 	await rows.items.clear([row.seq]);
-	return Object.assign(row, { args, result: null, waiters: "", token: row.token + 1 });
+	return Object.assign(row, { args, result: null, waiters: "", token: 0 });
 }
 
 /** A row with an id of its own, so that whoever waits for an earlier run of the key gets that one's result. */

@@ -89,6 +89,24 @@ export function lifetimeCases(it: Declare): void {
 		expect([await world.store.cancel(id), await world.status(id)]).toEqual([true, "cancelled"]);
 	});
 
+	it(
+		"after keep, a cancel still lets a run with onCancel undo its work only if that run has begun",
+		async (world) => {
+			const node = await world.node();
+			const long = await world.start(node, undefined, UNDOES);
+			await long.step("charge");
+			const failed = await world.start(node, "k");
+			await failed.fail();
+			const reuse = () => world.add("k", { ...UNDOES, delay: HOUR });
+			await until(async () => (await world.status(await reuse())) === "sleeping");
+			for (const { id } of [long, failed]) await world.store.cancel(id);
+			expect(await signalsOf(world, long.id)).toEqual([CANCEL_SIGNAL]);
+			// Its end may have expired already.
+			expect(["cancelled", undefined]).toContain(await world.status(failed.id));
+		},
+		{ keep: 1_000 },
+	);
+
 	it("a wake waits for the park, and the next attempt reads only the entries that it lacks", async (world) => {
 		const node = await world.node();
 		const first = await world.start(node);
