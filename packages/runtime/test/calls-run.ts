@@ -124,7 +124,8 @@ export class CallsRun {
 			if (step.kind === "die") pick(cluster.nodes, step.at)!.pool.die();
 			else pick(links, step.at)?.cut();
 		}
-		await turn();
+		// A link that was quiet reads before it writes, so its frames leave up to two turns later.
+		for (let turns = 0; turns < 3; turns += 1) await turn();
 		this.#noteArrived();
 	}
 

@@ -28,6 +28,21 @@ vi.mock("../../src/ring/ring-memory.js", async (original) => {
 			!(flag === real.IN_RING.started && currentWorld().isDead(memory.shared, "reads")) && real.claim(memory, at, flag),
 	};
 });
+vi.mock("../../src/ring/ring-reader.js", async (original) => {
+	const { RingReader } = await original<typeof import("../../src/ring/ring-reader.js")>();
+	return {
+		// The code of a dead thread runs on here. It must not free the frames that it skips.
+		RingReader: class extends RingReader {
+			override done(position: number): void {
+				if (currentWorld().isDead(this.memory.shared, "reads")) this.head = position;
+				else super.done(position);
+			}
+			override free(): boolean {
+				return !currentWorld().isDead(this.memory.shared, "reads") && super.free();
+			}
+		},
+	};
+});
 vi.mock("../../src/ring/ring-writer.js", async (original) => {
 	const { RingWriter } = await original<typeof import("../../src/ring/ring-writer.js")>();
 	return {

@@ -19,6 +19,8 @@ import { createSimulatedWire, type SimulatedWire, type WireEnd } from "../suppor
 
 const SEED = 20_261_121;
 const RUNS = 150;
+/** After this long, a closing link gives up a peer that has not answered its last ping. */
+const LINGER_MS = 1_000;
 
 type Step =
 	| { readonly kind: "send"; readonly side: 0 | 1; readonly sizes: readonly number[] }
@@ -78,7 +80,8 @@ class Talk {
 	readonly #wire: SimulatedWire;
 	isCut = false;
 	#numbers = 0;
-	#waited = 0;
+	/** The milliseconds after which a peer could be given up. */
+	#timeLeft: number = defaultLinkLimits.idleTimeout;
 
 	private constructor(wire: SimulatedWire, clock: VirtualClock, links: readonly [Link, Link]) {
 		this.#wire = wire;
@@ -121,6 +124,7 @@ class Talk {
 		else if (step.kind === "move") this.sides[step.side].end.arrive(step.most);
 		else if (step.kind === "close") {
 			this.sides[step.side].isClosed = true;
+			this.#timeLeft = Math.min(this.#timeLeft, LINGER_MS);
 			void this.sides[step.side].link.close();
 		} else if (step.kind === "control") this.#tell(this.sides[step.side]);
 		else for (const bytes of step.sizes) this.#send(this.sides[step.side], bytes);
@@ -138,8 +142,8 @@ class Talk {
 
 	/** The wait is never so long that a peer would be given up. */
 	#wait(milliseconds: number): void {
-		if (this.#waited + milliseconds >= defaultLinkLimits.idleTimeout) return;
-		this.#waited += milliseconds;
+		if (milliseconds >= this.#timeLeft) return;
+		this.#timeLeft -= milliseconds;
 		this.clock.advance(milliseconds);
 	}
 
