@@ -1,5 +1,6 @@
 /** Sends several statements to PostgreSQL in one round trip. They are unnamed, so they leave nothing behind in a pooler's connection. */
 import type { PostgresClient } from "@skein/kernel/postgres-pool";
+import type { Upload, UploadWatch } from "./upload-watch.js";
 import { type Parameter, parserOf, type Scalar } from "./wire-values.js";
 
 export interface Statement {
@@ -15,18 +16,17 @@ export type Row = Record<string, Scalar>;
  */
 const MAX_ROUND_TRIP_BYTES = 128 * 1024;
 
-const uploadErrors = new WeakSet<object>();
-
-/** Whether the error has ended a round trip with a large value. */
-export const isFromUpload = (error: unknown): boolean => uploadErrors.has(Object(error));
-
 /** Returns the rows of each statement. After an error, the later ones do not run. Several statements need a `BEGIN`. */
-export async function sendAll(client: PostgresClient, statements: readonly Statement[]): Promise<Row[][]> {
+export async function sendAll(
+	client: PostgresClient,
+	statements: readonly Statement[],
+	uploads?: UploadWatch,
+): Promise<Row[][]> {
 	const results: Row[][] = [];
 	let steps: Step[] = [];
 	let bytes = 0;
 	const flush = async (): Promise<void> => {
-		if (steps.length > 0) results.push(...(await roundTrip(client, steps)));
+		if (steps.length > 0) results.push(...(await roundTrip(client, steps, uploads)));
 		steps = [];
 		bytes = 0;
 	};
@@ -58,19 +58,21 @@ interface Connection {
 	bind(message: { values: readonly Parameter["value"][] }): void;
 	describe(message: { type: "P" }): void;
 	execute(message: object): void;
+	flush(): void;
 	sync(): void;
+	once(event: "bindComplete", listener: () => void): void;
 }
 
-function roundTrip(client: PostgresClient, steps: readonly Step[]): Promise<Row[][]> {
+function roundTrip(client: PostgresClient, steps: readonly Step[], uploads: UploadWatch | undefined): Promise<Row[][]> {
 	return new Promise((resolve, reject) => {
 		const results: Row[][] = [];
 		let rows: Row[] = [];
 		let columns: (readonly [name: string, parse: (text: string) => Scalar])[] = [];
+		let upload: Upload | undefined;
 		const query = {
 			// `pg` wraps this function to end its timer, if the address sets `query_timeout`.
 			callback(error?: Error): void {
-				// Only a large statement is parsed in the round trip before.
-				if (error && steps[0]!.parse === undefined) uploadErrors.add(error);
+				upload?.end(error);
 				if (error) reject(error);
 				else resolve(results);
 			},
@@ -80,6 +82,12 @@ function roundTrip(client: PostgresClient, steps: readonly Step[]): Promise<Row[
 					if (parse) connection.parse({ text: parse.text, types: (parse.parameters ?? []).map(({ type }) => type) });
 					if (run === undefined) continue;
 					connection.bind({ values: (run.parameters ?? []).map(({ value }) => value) });
+					// Only a large statement is parsed in the round trip before. The server confirms its arrival before it runs it.
+					if (parse === undefined && uploads !== undefined) {
+						upload = uploads.begin();
+						connection.once("bindComplete", upload.arrived);
+						connection.flush();
+					}
 					connection.describe({ type: "P" });
 					connection.execute({});
 				}

@@ -10,11 +10,12 @@ import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { inboxStatements, NOW, takeInbox } from "./inbox.js";
 import { Listener } from "./listener.js";
-import { isFromUpload, type Statement } from "./pipeline.js";
+import type { Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
 import { PostgresTransaction } from "./postgres-transaction.js";
 import { inSchema, prepareSchema, type StoreIdentity, schemaOf } from "./schema.js";
 import { beginning, Session } from "./session.js";
+import { UploadWatch } from "./upload-watch.js";
 import { parameterOf } from "./wire-values.js";
 
 /** After so many conflicts in a row, the exchange fails as in an outage. */
@@ -49,6 +50,7 @@ class PostgresLink implements SqlLink {
 	readonly #times: StoreTimes;
 	readonly #clock: Clock;
 	readonly #listener: Listener;
+	readonly #uploads: UploadWatch;
 	readonly #beginWrite: readonly Statement[];
 	readonly #beginRead: readonly Statement[];
 	readonly #start: Statement;
@@ -63,7 +65,9 @@ class PostgresLink implements SqlLink {
 		this.#listener = new Listener(pool, this.#schema, clock);
 		this.addStatement = inboxStatements(this.#schema, identity);
 		// Nodes that wait for the locks of a frozen one must get them in time to renew their own leases.
-		this.#beginWrite = beginning("READ COMMITTED", Math.min(times.lease, RESPONSE_TIMEOUT) / 2);
+		const idle = Math.min(times.lease, RESPONSE_TIMEOUT) / 2;
+		this.#beginWrite = beginning("READ COMMITTED", idle);
+		this.#uploads = new UploadWatch(clock, idle);
 		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT);
 		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby,
 			coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0) AS inbox`;
@@ -80,8 +84,8 @@ class PostgresLink implements SqlLink {
 				if (isConflict(thrown) && conflicts++ < MAX_CONFLICTS) continue;
 				const error = storeError(this.#address, thrown);
 				if (commit.inDoubt === undefined) {
-					if (error.code !== "SKEIN_TRANSPORT_UNREACHABLE" || !isFromUpload(thrown) || isRejected(thrown)) throw error;
-					throw new SkeinError(error.code, error.message, { cause: thrown, details: { isInUpload: true } });
+					if (error.code !== "SKEIN_TRANSPORT_UNREACHABLE" || !this.#uploads.hasCutOff(thrown)) throw error;
+					throw new SkeinError(error.code, error.message, { cause: thrown, details: { isSlowUpload: true } });
 				}
 				if (this.#closed !== undefined || this.#clock.now() - commit.inDoubt.since > MAX_DOUBT_MS) {
 					const message = `${error.message}; it is unknown whether the last changes were stored`;
@@ -123,7 +127,7 @@ class PostgresLink implements SqlLink {
 		/** Rows that reach the inbox later are left to the next exchange, so that this one is not put off for ever. */
 		let last: number | undefined;
 		for (;;) {
-			const outcome = await Session.run(this.#pool, begin, async (session) => {
+			const work = async (session: Session): Promise<Outcome | undefined> => {
 				const start = await this.#begin(session);
 				if (commit.inDoubt !== undefined) {
 					const text = inSchema("SELECT exchange FROM skein.owners WHERE id = $1", this.#schema);
@@ -150,7 +154,8 @@ class PostgresLink implements SqlLink {
 					throw error;
 				}
 				return outcome;
-			});
+			};
+			const outcome = await Session.run(this.#pool, begin, work, this.#uploads);
 			if (outcome !== undefined) return outcome;
 		}
 	}

@@ -3,9 +3,11 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
 import { type Row, type Statement, sendAll } from "./pipeline.js";
 import { isConflict } from "./postgres-errors.js";
+import type { UploadWatch } from "./upload-watch.js";
 
 export class Session {
 	readonly #client: PostgresClient;
+	readonly #uploads: UploadWatch | undefined;
 	#unsent: Statement[] = [];
 	/** The round trip that `#unsent` will be part of. */
 	#next: Promise<Row[][]> | undefined;
@@ -17,8 +19,9 @@ export class Session {
 		this.#fault ??= error;
 	};
 
-	private constructor(client: PostgresClient) {
+	private constructor(client: PostgresClient, uploads: UploadWatch | undefined) {
 		this.#client = client;
+		this.#uploads = uploads;
 		client.on("error", this.#noteFault);
 	}
 
@@ -27,9 +30,10 @@ export class Session {
 		pool: PostgresPool,
 		begin: readonly Statement[],
 		work: (session: Session) => Promise<T>,
+		uploads?: UploadWatch,
 	): Promise<T> {
 		const client = await pool.connect();
-		const session = new Session(client);
+		const session = new Session(client, uploads);
 		let isReusable = false;
 		try {
 			session.defer(...begin);
@@ -64,7 +68,7 @@ export class Session {
 			this.#unsent = [];
 			this.#next = undefined;
 			if (this.#fault !== undefined) throw this.#fault;
-			return sendAll(this.#client, statements);
+			return sendAll(this.#client, statements, this.#uploads);
 		});
 		this.#last = this.#next;
 		return (await this.#next)[index] as Result[];

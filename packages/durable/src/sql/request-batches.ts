@@ -9,7 +9,7 @@ const MAX_BYTES = 8 * 1024 * 1024;
 const MIN_BYTES = 64 * 1024;
 /** Each batch that has got its replies raises a lowered limit by this factor. */
 const GROWTH = 1.1;
-/** A value fails when the connection has ended this often while it was sent. More time would let it hold its locks beyond a lease. */
+/** A value fails when it was this often too slow to send. More time would let it hold its locks beyond a lease. */
 const MAX_UPLOADS = 3;
 
 interface Pending {
@@ -99,7 +99,7 @@ export class RequestBatches {
 			const isOutage = isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE");
 			const size = batch.reduce((sum, { bytes }) => sum + bytes, 0);
 			if (isOutage && size > MIN_BYTES) this.#maxBytes = Math.min(this.#maxBytes, size / 2);
-			if (isOutage && error.details?.isInUpload === true) this.#countUpload(batch, size, error);
+			if (isOutage && error.details?.isSlowUpload === true) this.#countUpload(batch, size, error);
 			if (batch.length <= 1 || isOutage) {
 				for (const { reject } of batch) reject(error);
 				return;

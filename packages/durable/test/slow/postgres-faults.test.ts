@@ -1,13 +1,15 @@
 // The link to PostgreSQL when connections break, servers restart or fail over, and nodes freeze or collide.
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import { realClock } from "@skein/kernel";
+import { type Clock, realClock, realRandom } from "@skein/kernel";
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import type { PostgresClient } from "@skein/kernel/postgres-pool";
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { openStore } from "../../src/open-store.js";
+import type { NewRun } from "../../src/run-store.js";
 import type { ChangeHints } from "../../src/sql/exchange.js";
+import { SqlStore } from "../../src/sql/sql-store.js";
+import { StoreConnection } from "../../src/store-connection.js";
 import { adding, newSchema, openClient, openLink, proxyOf, runOf, waitsForLock } from "./postgres-fixture.js";
 
 const server = await startPostgres();
@@ -213,21 +215,52 @@ it.for([
 	expect(await sql(`SELECT FROM ${schema}.runs`)).toEqual([]);
 });
 
-it("a value that is too slow to send fails after three tries, and the writes around it are stored", async () => {
-	const proxy = await proxyOf(address);
-	const settings = { server: undefined, store: proxy.uri, isChosen: true, login: {}, sync: "normal" } as const;
-	const connection = openStore({ ...settings, idle: 1_000, lease: 1_000, keep: 3_600_000 }, undefined, realClock);
+const LEASE = 20_000;
+const LARGE = runOf("b", { args: Buffer.concat([Buffer.alloc(300_000), Buffer.from("middle".repeat(10))]) });
+
+/** Returns a function that stores a run as a program does, and resolves with its id or the error. */
+async function openAdder(uri: string, clock: Clock): Promise<(run: NewRun) => Promise<unknown>> {
+	const store = new SqlStore({ link: await openLink(uri, LEASE, clock), clock: realClock, lease: LEASE, keep: LEASE });
+	const connection = new StoreConnection({ clock: realClock, random: realRandom, connect: async () => store });
 	onTestFinished(() => connection.close());
-	// The value never arrives whole, and the server ends the transaction.
-	const stall = (): Promise<unknown> =>
-		proxy.hold("middle").then(({ near, far }) => {
-			far.on("close", () => near.destroy());
-			if (++tries < 5) void stall();
-		});
-	let tries = 0;
-	void stall();
-	const args = Buffer.concat([Buffer.alloc(300_000), Buffer.from("middle".repeat(10)), Buffer.alloc(300_000)]);
-	const runs = [runOf("a"), runOf("b", { args }), runOf("c")];
-	const ids = await Promise.all(runs.map((run) => connection.use((store) => store.add(run)).catch((error) => error)));
-	expect([tries, ...ids]).toMatchObject([3, runs[0]!.id, { code: "SKEIN_DURABLE_TOO_LARGE" }, runs[2]!.id]);
+	return (run) => connection.use((one) => one.add(run)).catch((error: unknown) => error);
+}
+
+it.for([
+	["the link is too slow for it", "advance", { code: "SKEIN_DURABLE_TOO_LARGE" }],
+	["the thread is blocked", "stall", LARGE.id],
+	["the connection breaks", undefined, LARGE.id],
+] as const)("a value that is cut off three times fails only if it is slow: %s", async ([, time, expected]) => {
+	const [proxy, clock] = [await proxyOf(address), createVirtualClock()];
+	const add = await openAdder(proxy.uri, clock);
+	const runs = [runOf("a"), LARGE, runOf("c")];
+	const ids = Promise.all(runs.map(add));
+	for (let tries = 0; tries < 3; tries += 1) {
+		const { near, far } = await proxy.hold("middle");
+		if (time !== undefined) clock[time](LEASE / 2);
+		for (const socket of [near, far]) socket.destroy();
+	}
+	expect(await ids).toMatchObject([runs[0]!.id, expected, runs[2]!.id]);
+});
+
+it("a value that has arrived does not fail, however often the server is too slow to store it", async () => {
+	const [sql, clock] = [await openClient(address), createVirtualClock()];
+	const add = await openAdder(address, clock);
+	await sql(`CREATE FUNCTION ${schema}.hang() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NEW; END';
+		CREATE TRIGGER hang BEFORE INSERT ON ${schema}.runs FOR EACH ROW EXECUTE FUNCTION ${schema}.hang();
+		SELECT pg_advisory_lock(1)`);
+	const id = add(LARGE);
+	const ended: unknown[] = [];
+	const waiting = async (): Promise<unknown> =>
+		(await sql("SELECT pid FROM pg_locks WHERE NOT granted AND objid = 1 AND pid <> ALL($1)", [ended]))[0]?.pid;
+	while (ended.length < 3) {
+		ended.push(await vi.waitUntil(waiting, { timeout: 20_000 }));
+		// By the end of this round trip, the link has read all that the server has sent it.
+		await sql("SELECT");
+		clock.advance(LEASE / 2);
+		await sql("SELECT pg_terminate_backend($1)", ended.slice(-1));
+	}
+	await sql("SELECT pg_advisory_unlock(1)");
+	expect(await id).toBe(LARGE.id);
 });
