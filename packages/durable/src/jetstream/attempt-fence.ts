@@ -5,6 +5,8 @@ import { retainedRun } from "./retained-run.js";
 import type { RunQueue } from "./run-queue.js";
 import type { Lease, TakenRun, UseQueue } from "./taken-run.js";
 
+export type Try = { readonly queue: RunQueue; readonly mayStore: Promise<boolean> };
+
 export class AttemptFence {
 	/** True if nothing else can have happened to the run, unless the server says so when the run begins. */
 	readonly isFirst: boolean;
@@ -45,11 +47,29 @@ export class AttemptFence {
 		return isCurrent && !isReplaced;
 	}
 
-	/** Removes the record in `failed` that an interrupted failure or retry has left. The run must have been seen to have no end. */
+	/** Calls `write` with each try, which must await `mayStore` before it stores the outcome. */
+	storeOutcome(write: (one: Try) => Promise<boolean>): Promise<boolean> {
+		let tries = 0;
+		const mayStore = async (queue: RunQueue) => (await this.isLatest(queue, tries++ > 0)) && this.#lease.isValid;
+		return this.#use((queue) => write({ queue, mayStore: mayStore(queue) }));
+	}
+
+	/**
+	 * Removes the record in `failed` that an interrupted failure or retry has left. Call it when the attempt has begun. An earlier one may
+	 * still store its end: then the end is seen here, or that attempt sees that it is replaced, and calls `restoreFailure`.
+	 */
 	async removeStaleFailure(queue: RunQueue): Promise<void> {
-		const failed = await queue.find("failed", this.#taken.id);
-		if (failed !== undefined && (await this.isCurrent(queue)) && this.#lease.isValid)
-			await queue.remove("failed", failed);
+		const { id } = this.#taken;
+		const failed = await queue.find("failed", id);
+		if (failed === undefined || (await queue.find("ends", id)) !== undefined) return;
+		if (await this.isLatest(queue, true)) await queue.remove("failed", failed);
+	}
+
+	/** Stores the record in `failed` again if a later attempt may have taken it for stale. Call it after the end was stored. */
+	async restoreFailure(queue: RunQueue, record: Uint8Array): Promise<void> {
+		const { id } = this.#taken;
+		if ((await this.isReplaced(queue)) && (await findIn(queue, "ends", id))?.head.status === "failed")
+			await queue.put("failed", id, record);
 	}
 
 	/**

@@ -15,7 +15,7 @@ import type { Parked } from "../journal/run-facts.js";
 import { type RunHead, rankOf } from "../run-records.js";
 import type { ClaimedRun, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
-import { AttemptFence } from "./attempt-fence.js";
+import { AttemptFence, type Try } from "./attempt-fence.js";
 import { largeValues } from "./large-values.js";
 import { findEnd } from "./locate-run.js";
 import { type Attempt, countLosses, retainedRun } from "./retained-run.js";
@@ -23,7 +23,6 @@ import { wakeForMissedCancel } from "./run-control.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { runSignals } from "./run-messages.js";
 import { runNotes } from "./run-notes.js";
-import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
 import { storedJournal } from "./stream-journal.js";
 import { definedOf, inBatches, type PutOptions, type StreamEnd, type StreamHead } from "./streams.js";
@@ -31,8 +30,6 @@ import type { Lease, TakenRun, UseQueue } from "./taken-run.js";
 
 /** In milliseconds: ten years. */
 const FOREVER = 3_650 * 24 * 3_600_000;
-
-type Try = { readonly queue: RunQueue; readonly mayStore: Promise<boolean> };
 
 export interface StreamRunOptions {
 	readonly use: UseQueue;
@@ -83,10 +80,7 @@ export class StreamRun implements ClaimedRun {
 		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
 		const run = new StreamRun(taken, record, losses, options);
 		if (!run.#fence.isFirst && (await run.#isOver())) return undefined;
-		const { staleUntil, attempts, isParked } = record.head;
-		// Only a lost attempt, or a retry, can have left one.
-		if (taken.deliveries > 1 || (attempts === 0 && !isParked))
-			await options.use((queue) => run.#fence.removeStaleFailure(queue));
+		const { staleUntil } = record.head;
 		if (staleUntil !== undefined) await options.use((queue) => runRemains.removeJournal(queue, taken.id, staleUntil));
 		return run;
 	}
@@ -107,6 +101,9 @@ export class StreamRun implements ClaimedRun {
 			this.#begun = attempt;
 			this.#fence.token = token;
 			this.#options.attempts.set(token, this.#fence);
+			// Only a lost attempt, or a retry, can have left one.
+			if (this.#taken.deliveries > 1 || head.lost || (head.attempts === 0 && !head.isParked))
+				await use((queue) => this.#fence.removeStaleFailure(queue));
 			return { token, args };
 		}
 		return undefined;
@@ -152,9 +149,11 @@ export class StreamRun implements ClaimedRun {
 	async fail(head: RunHead, bytes: Uint8Array): Promise<void> {
 		const { use, lease } = this.#options;
 		const isStored = await this.#end(async (one) => {
-			const isListed = (await this.#put(one, "failed", head)) && lease.isValid;
-			if (!isListed || !(await runEnds.add(one.queue, this.id, head, { status: "failed", bytes })))
-				await runEnds.removeIfCancelled(one.queue, "failed", this.id);
+			const record = await this.#put(one, "failed", head);
+			const isListed = record !== undefined && lease.isValid;
+			if (isListed && (await runEnds.add(one.queue, this.id, head, { status: "failed", bytes })))
+				await this.#fence.restoreFailure(one.queue, record);
+			else await runEnds.removeIfCancelled(one.queue, "failed", this.id);
 			return isListed;
 		});
 		if (!isStored) return;
@@ -252,21 +251,23 @@ export class StreamRun implements ClaimedRun {
 		this.#taken.done();
 	}
 
-	/** Calls `write` with each try, which must await `mayStore` before it stores the outcome (T7). */
 	#end(write: (one: Try) => Promise<boolean>): Promise<boolean> {
-		const { use, lease } = this.#options;
-		let tries = 0;
 		this.#isSettled = true;
-		const mayStore = async (queue: RunQueue) => (await this.#fence.isLatest(queue, tries++ > 0)) && lease.isValid;
-		return use((queue) => write({ queue, mayStore: mayStore(queue) }));
+		return this.#fence.storeOutcome(write);
 	}
 
 	/** Even if this try stores nothing, an earlier one may have stored the record. */
 	async #wait(head: RunHead, options: PutOptions): Promise<void> {
-		if (await this.#end((one) => this.#put(one, "waits", head, options))) this.#done();
+		if (await this.#end(async (one) => (await this.#put(one, "waits", head, options)) !== undefined)) this.#done();
 	}
 
-	async #put({ queue, mayStore }: Try, to: "waits" | "failed", head: RunHead, options?: PutOptions): Promise<boolean> {
+	/** Returns the record if it was stored. */
+	async #put(
+		{ queue, mayStore }: Try,
+		to: "waits" | "failed",
+		head: RunHead,
+		options?: PutOptions,
+	): Promise<Uint8Array | undefined> {
 		const { id } = this;
 		const { value, isReused } = this.#record.head;
 		const [isAllowed, steps, large] = await Promise.all([
@@ -274,11 +275,11 @@ export class StreamRun implements ClaimedRun {
 			queue.find("steps", id),
 			runNotes.find(queue, "large", id),
 		]);
-		if (!isAllowed) return false;
+		if (!isAllowed) return undefined;
 		const marks = definedOf({ value, isReused, hasJournal: steps && true, hasLargeEntries: large && true });
 		const record = writeRecord({ attempts: head.failures ?? 0, ...head, ...marks }, this.#record.body);
 		await queue.put(to, id, record, options);
-		return true;
+		return record;
 	}
 
 	/** Whether the run has ended or sleeps, or its record was replaced. The record is then removed. */

@@ -13,9 +13,11 @@ function receive(node: TestNode): Promise<ClaimedRun> {
 }
 
 /** Ends the lease of the first run in the queue, and begins that run on a new node. */
-async function takeOver({ queue, startNode }: OpenNats): Promise<Begun> {
+const takeOver = async (nats: OpenNats): Promise<Begun> => (await nextNode(nats)).begin();
+
+function nextNode({ queue, startNode }: OpenNats): Promise<TestNode> {
 	queue.connection.publish("$JS.ACK.skein-runs.nodes.1.1.1.0.0", "-NAK");
-	return (await startNode()).begin();
+	return startNode();
 }
 
 async function completeElsewhere(nats: OpenNats): Promise<void> {
@@ -161,3 +163,16 @@ it("a node that was paused in the middle of a failure does not end the run", asy
 	await OUTCOMES.sleep((await takeOver(nats)).run);
 	expect([(await nats.store.find(id))?.status, (await nats.store.count()).failed]).toEqual(["sleeping", 0]);
 });
+
+it.for(["has taken", "has begun"] as const)(
+	"a run can be retried if its node has ended it as failed when the next node %s it",
+	async (moment, context) => {
+		const nats = await openNats(context);
+		const id = await nats.add("order");
+		const { run } = await (await nats.startNode()).begin();
+		pauseBefore("ends", () => (moment === "has begun" ? takeOver(nats) : nextNode(nats).then(receive)));
+		await OUTCOMES.fail(run);
+		expect((await nats.store.count()).failed).toBe(1);
+		await nats.store.retry(id);
+	},
+);
