@@ -4,15 +4,14 @@ import { reuseHolder, warnOfReplacedRun } from "../key-warnings.js";
 import { numberedKey, type RunHead, rankOf, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { writeRecord } from "../stored-record.js";
+import { findLeftovers } from "./key-leftovers.js";
 import { largeValues } from "./large-values.js";
-import { findIn, isOpen, type Located, locatedIn, locateRun } from "./locate-run.js";
+import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { runControl } from "./run-control.js";
 import { runEnds } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
-import { type Notes, noteId, runNotes } from "./run-notes.js";
-import { runOutput } from "./run-output.js";
+import { type Notes, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
-import { runRemains } from "./run-remains.js";
 import { runSchedule } from "./run-schedule.js";
 import type { StreamHead } from "./streams.js";
 
@@ -137,36 +136,15 @@ async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<
 	// The key is free after `durable.keep`, but a caller of the old run still needs its end.
 	if (first?.head.isCopy === true && found !== undefined)
 		return addNext(queue, run, { ...found, earlier: [...found.earlier, first] });
-	// Another call may store its run at any time. What is read before the key is seen to be free belongs to the old run.
-	const streams = ["runs", "waits", "failed", "progress", "notes", "ends"] as const;
-	const [remains, removeOutput, ...records] = await Promise.all([
-		runRemains.read(queue, id),
-		runOutput.findRemains(queue, id),
-		...streams.map((stream) => queue.find(stream, stream === "notes" ? noteId("end", id) : id)),
-	]);
-	const isReused = remains.journal.length > 0 || records.some((record) => record !== undefined);
-	if (isReused || (remains.lastSignal ?? remains.lastLink ?? removeOutput) !== undefined) {
+	const leftovers = await findLeftovers(queue, id);
+	if (leftovers !== undefined) {
 		const there = await locateRun(queue, id, 3);
 		if (there !== undefined && holdsKey(there, run)) return idOfHolder(run, there);
-		// The run has ended since its records were read, so there may be more of them.
-		if (
-			there !== undefined &&
-			!records.some((record) => record?.sequence === there.sequence && record.since === there.since)
-		)
-			return addKeyed(queue, run, found);
-		await runRemains.remove(queue, remains);
-		await removeOutput?.();
-		// The end goes last, because it keeps the other records from being run.
-		for (const [index, stream] of streams.entries()) {
-			const record = records[index];
-			if (record === undefined) continue;
-			await queue.remove(stream, record);
-			if (stream === "failed" || stream === "notes")
-				await largeValues.remove(queue, locatedIn("failed", id, record).head);
-		}
+		if (there !== undefined && !leftovers.includes(there)) return addKeyed(queue, run, found);
+		await leftovers.remove();
 	}
 	const generation = Math.max(realDate(), (first?.head.generation ?? 0) + 1);
-	const head: StreamHead = { ...run.head, generation, ...(isReused ? { isReused } : {}) };
+	const head: StreamHead = { ...run.head, generation, ...(leftovers?.hasRun ? { isReused: true } : {}) };
 	return store(queue, { ...run, head });
 }
 

@@ -76,14 +76,6 @@ export const runEnds = {
 		await queue.remove("notes", note);
 	},
 
-	/** Removes all that says that a run has ended. */
-	async remove(queue: RunQueue, id: string): Promise<void> {
-		const [end, failed] = await Promise.all([queue.find("ends", id), findIn(queue, "failed", id)]);
-		if (failed !== undefined) await queue.remove("failed", failed).then(() => largeValues.remove(queue, failed.head));
-		if (end !== undefined) await queue.remove("ends", end);
-		await runEnds.removeCopy(queue, id);
-	},
-
 	/**
 	 * Removes a record that was written while the run was cancelled, which would outlast the end and revive the run. A cancel calls it
 	 * after it has stored the end, and a node after it has stored the record, so one of them sees both.

@@ -7,6 +7,7 @@ import { realDate } from "@skein/kernel";
 import { type CronRule, keyOfOpenRun, type RunHead, rankOf, stillOpen } from "../run-records.js";
 import { hasSameTimes, nextTime, planTick, runAt } from "../schedule-times.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
+import { findLeftovers } from "./key-leftovers.js";
 import { findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import type { RunQueue } from "./run-queue.js";
@@ -46,8 +47,7 @@ export const runSchedule = {
 			if (there !== undefined && there.head.cron === undefined) throw keyOfOpenRun(head);
 			const { due, last, owed, ...known } = there?.head ?? ({} as Partial<RunHead>);
 			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
-			// The key may have had a run, or a schedule that was cancelled.
-			if (found !== undefined && there === undefined) await runEnds.remove(queue, id);
+			if (there === undefined && !(await clearKey(queue, id))) continue;
 			const time = hasSameTimes(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
 			const sequence = (there ?? (await queue.find("waits", id)))?.sequence ?? 0;
 			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;
@@ -85,6 +85,16 @@ export const runSchedule = {
 		}
 	},
 };
+
+/** Removes what an earlier run, or a cancelled schedule, has left. Returns false if the key has been used meanwhile. */
+async function clearKey(queue: RunQueue, id: string): Promise<boolean> {
+	const leftovers = await findLeftovers(queue, id);
+	if (leftovers === undefined) return true;
+	const there = await locateRun(queue, id, 3);
+	if (there !== undefined && (isOpen(there) || !leftovers.includes(there))) return false;
+	await leftovers.remove();
+	return true;
+}
 
 /** The id of the previous run, if it is open and the schedule allows no overlap. */
 async function blockingRun(queue: RunQueue, { cron, last }: ScheduleHead): Promise<string | undefined> {

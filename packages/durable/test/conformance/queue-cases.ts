@@ -276,6 +276,17 @@ export function scheduleCases(it: Declare): void {
 		expect(await world.store.count()).toSatisfy(({ waiting, running }) => waiting + running === 1);
 	});
 
+	it("a schedule has neither the journal nor the state of the run whose key it takes", async (world) => {
+		const node = await world.node();
+		const failed = await world.start(node, "report");
+		await failed.step("charge");
+		await node.store.addOutput(failed.id, failed.token, "state", [{ offset: 0, bytes: new Uint8Array() }]);
+		await failed.fail();
+		const id = await world.add("report", { head: { cron: yearly(2) } });
+		const [history, state] = await Promise.all([world.store.history(id), world.store.lastOutput(id, "state")]);
+		expect([history?.journal, state]).toEqual([[], undefined]);
+	});
+
 	it("the schedule of a renamed function is replaced, so that there is only one", async (world) => {
 		const id = await world.add("report", { head: { cron: yearly(2), function: "shop/old" } });
 		expect(await world.add("report", { head: { cron: yearly(2) }, aliases: ["shop/old"] })).toBe(id);
