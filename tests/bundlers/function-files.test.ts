@@ -243,33 +243,63 @@ export const Half = actor(class { of(n: number) { return n / 2; } }, { id: "my/H
 	},
 );
 
-it("esbuild gives threads a built library's sendable class once, if the program has functions too", async () => {
-	const folder = createProject({
-		"src/app.ts": `import { distributed, spawnFn } from "skein";
+const EXPLICIT = `import { actor, distributed } from "skein";
+export const plus = distributed({ id: "my/plus", module: import.meta.url }, (n: number) => n + 1);
+export const Half = actor(class { of(n: number) { return n / 2; } }, { id: "my/Half", module: import.meta.url });
+`;
+
+const minified: Build = async ({ folder }) => void (await buildIn(folder, { outfile: "dist/app.mjs", minify: true }));
+
+describe.each([
+	["esbuild", minified],
+	["rollup", builds.rollup!],
+])("%s, with a built library and a module that name themselves,", (_, build) => {
+	it("gives threads and nodes a sendable class once", async () => {
+		const folder = createProject({
+			"src/app.ts": `import { distributed, spawnActor, spawnFn } from "skein";
 import { Box, twice } from "lib";
+import { Half, plus } from "./jobs.ts";
 const open = distributed((box: Box) => box instanceof Box);
-console.log(await spawnFn(open, new Box()), await spawnFn(twice, new Box()));
+const [box, half] = [new Box(), await spawnActor(Half)];
+console.log(await spawnFn(plus, box), await half.of(box), await spawnFn(open, box), await spawnFn(twice, box));
+process.exit();
 `,
-		...WITH_CLASS,
+			"src/jobs.ts": EXPLICIT,
+			...WITH_CLASS,
+		});
+		await build({ folder });
+		for (const name of ["src", "node_modules/lib"]) rmSync(join(folder, name), { recursive: true });
+		const expected = { stdout: "22 10.5 true 42\n", stderr: "" };
+		expect(runProgram(folder)).toMatchObject(expected);
+		expect(runProgram(folder, "dist/app.mjs", "--nodes", "1")).toMatchObject(expected);
 	});
-	await buildIn(folder, { outfile: "dist/app.mjs", minify: true });
-	rmSync(join(folder, "node_modules/lib"), { recursive: true });
-	expect(runProgram(folder)).toMatchObject({ stdout: "true 42\n", stderr: "" });
+
+	it("writes one file if there is no such class and no other function", async () => {
+		const folder = createProject({
+			"src/app.ts": `import { spawnFn } from "skein";
+import { twice } from "lib";
+import { plus } from "./jobs.ts";
+console.log(await spawnFn(twice, 21), await spawnFn(plus, 1));
+`,
+			"src/jobs.ts": EXPLICIT,
+			...WITH_CLASS,
+			"node_modules/lib/index.js": BUILT.module,
+		});
+		await build({ folder });
+		rmSync(join(folder, "node_modules/lib"), { recursive: true });
+		expect(readdirSync(join(folder, "dist")).filter((name) => !name.endsWith(".map"))).toEqual(["app.mjs"]);
+		expect(runProgram(folder)).toMatchObject({ stdout: "42 2\n", stderr: "" });
+	});
 });
 
-it("esbuild writes one file if the only functions are those of a built library", async () => {
+it("esbuild warns of a module that names itself if only an alias leads to a sendable class", async () => {
 	const folder = createProject({
-		"src/app.ts": `import { spawnFn } from "skein";
-import { twice } from "lib";
-console.log(await spawnFn(twice, 21));
-`,
-		...WITH_CLASS,
-		"node_modules/lib/index.js": BUILT.module,
+		"src/app.ts": `import "boxes";\n${EXPLICIT}`,
+		"src/box.ts": 'import { sendable } from "skein";\nsendable(class Box {});\n',
 	});
-	await buildIn(folder, { outfile: "dist/app.mjs" });
-	rmSync(join(folder, "node_modules/lib"), { recursive: true });
-	expect(readdirSync(join(folder, "dist"))).toEqual(["app.mjs"]);
-	expect(runProgram(folder)).toMatchObject({ stdout: "42\n", stderr: "" });
+	using warn = vi.spyOn(console, "warn").mockReturnValue();
+	await buildIn(folder, { outdir: "dist", alias: { boxes: "./src/box.ts" } });
+	expect(warn.mock.calls).toEqual([[expect.stringMatching(/functions of .*app\.ts, .* sendable in .*box\.ts/)]]);
 });
 
 describe("a source with outdated JavaScript next to it", () => {

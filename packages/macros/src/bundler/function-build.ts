@@ -8,12 +8,12 @@ import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isUserFile } from "../project/nearest-package.js";
-import { knownFunctions, mayHoldFunctions } from "../reach/known-functions.js";
+import { importsOf, mayHoldFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
-import { namesOwnModule, relocateBuilt } from "./own-module.js";
+import { OwnModules, registersClasses, relocateAll } from "./own-module.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
 type BuildOptions = Build["initialOptions"];
@@ -23,6 +23,8 @@ interface Entries {
 	readonly files: ReadonlySet<string>;
 	/** The files that the entries import without using a name from them. */
 	readonly effects: ReadonlySet<string>;
+	/** The options of the first build. */
+	readonly program: BuildOptions;
 }
 
 /** Stands for `import.meta.url`, which would make esbuild read a CommonJS file as an ES module. */
@@ -32,15 +34,28 @@ const OUTPUT_URL = "__skein_output_url";
 export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	const secondBuilds = new WeakMap<object, Entries>();
 	const withFunctions = new Set<string>();
-	/** Whether the program of each running build calls `sendable`. */
-	const withClasses = new WeakMap<BuildOptions, boolean>();
-	const hasClasses = (options: BuildOptions): boolean => {
-		if (!withClasses.has(options)) {
-			const entries = configuredEntries(options, resolve(options.absWorkingDir ?? "")).filter((file) => file !== "");
-			withClasses.set(options, knownFunctions(entries).classModules.length > 0);
-		}
-		return withClasses.get(options)!;
+	const withClasses = new Set<string>();
+	/** For each running build of a program. */
+	const ownModules = new WeakMap<BuildOptions, OwnModules>();
+	const fileForThreads = (file: string, { initialOptions }: Build): string => {
+		withFunctions.add(file);
+		return functionsUrl(initialOptions);
 	};
+	/** Returns undefined unless the module names itself and moves to the file for threads. */
+	const relocate = (code: string, file: string, build: Build): string | undefined => {
+		const options = secondBuilds.get(build)?.program ?? build.initialOptions;
+		if (ownModules.get(options)?.moves(code, file, searchedEntries(options)) !== true) return undefined;
+		return relocateAll(code, file, () => fileForThreads(file, build));
+	};
+	/** Loads the installed modules that move. The macro does not run for them. */
+	const loadLibraries = (build: Build): void =>
+		build.onLoad({ filter: /node_modules/, namespace: "file" }, ({ path }) => {
+			if (isUserFile(path) || !mayHoldFunctions(path) || !existsSync(path)) return undefined;
+			const code = decodeText(readFileSync(path));
+			if (registersClasses(code)) withClasses.add(path);
+			const moved = relocate(code, path, build);
+			return moved === undefined ? undefined : { contents: moved + markOf(build.initialOptions), loader: "default" };
+		});
 	const again = ({ name, setup }: EsbuildPlugin, entries: Entries): EsbuildPlugin => ({
 		name,
 		setup(build) {
@@ -53,26 +68,13 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 	});
 	return {
 		resolveId: (id) => (outside.test(id) ? { id, external: true } : undefined),
-		// Other plugins do not get to load a file that is included.
-		transformInclude(id) {
-			const file = fileOf(id);
-			return mayHoldFunctions(file) && existsSync(file) && namesOwnModule(decodeText(readFileSync(file)));
-		},
 		transform(this: UnpluginBuildContext, given, id) {
 			const { build } = this.getNativeBuildContext!() as unknown as { build: Build };
 			const file = fileOf(id);
 			const entries = secondBuilds.get(build);
 			const isAlone = build.initialOptions.bundle !== true;
-			const fileForThreads = (): string => {
-				withFunctions.add(file);
-				return functionsUrl(build.initialOptions);
-			};
-			// Without sendable classes, threads can load a built module from the program's file, which some programs deploy alone.
-			const isMoved = !isAlone && namesOwnModule(given) && (entries !== undefined || hasClasses(build.initialOptions));
-			const code = isMoved ? relocateBuilt(given, file, fileForThreads) : given;
-			const relocated = code === given ? undefined : code + markOf(build.initialOptions);
-			if (!isUserFile(file)) return relocated;
-			const made = macro(code, file, {
+			const moved = relocate(given, file, build);
+			const made = macro(moved ?? given, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
 				entries: entries?.files,
@@ -80,10 +82,12 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 				moduleUrl() {
 					// Without a bundle there is no second build, and threads load the module itself.
 					if (isAlone) return build.initialOptions.format === "cjs" ? "__filename" : "import.meta.url";
-					return fileForThreads();
+					return fileForThreads(file, build);
 				},
 			});
-			if (made === undefined) return relocated;
+			if (registersClasses(made?.code ?? given)) withClasses.add(file);
+			else withClasses.delete(file);
+			if (made === undefined) return moved && moved + markOf(build.initialOptions);
 			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
 			made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
 			if (isAlone || !withFunctions.has(file)) return made;
@@ -92,9 +96,11 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		esbuild: {
 			setup(build) {
 				const { initialOptions: options } = build;
-				if (options.bundle !== true || secondBuilds.has(build)) return;
+				if (options.bundle !== true) return;
+				loadLibraries(build);
+				if (secondBuilds.has(build)) return;
 				options.metafile = true;
-				build.onStart(() => void withClasses.delete(options));
+				build.onStart(() => void ownModules.set(options, new OwnModules()));
 				const url = options.define?.["import.meta.url"] ?? "import.meta.url";
 				if (fileName(options).endsWith(".mjs")) options.define = { ...options.define, [OUTPUT_URL]: url };
 				build.onEnd(async ({ metafile, outputFiles }) => {
@@ -103,10 +109,10 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					// esbuild gives paths relative to the real directory.
 					const root = realpathSync(resolve(options.absWorkingDir ?? ""));
 					const absolute = (file: string): string => resolve(root, file);
-					const modules = Object.keys(metafile.inputs)
-						.map(absolute)
-						.filter((file) => withFunctions.has(file));
+					const inputs = Object.keys(metafile.inputs).map(absolute);
+					const modules = inputs.filter((file) => withFunctions.has(file));
 					if (modules.length === 0) return;
+					ownModules.get(options)!.warnOfStaying(inputs.filter((file) => withClasses.has(file)));
 					const outputs = Object.entries(metafile.outputs).filter(
 						([file, { entryPoint }]) =>
 							/\.[cm]?js$/.test(file) || (entryPoint !== undefined && isUserFile(absolute(entryPoint))),
@@ -116,7 +122,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					const onDisk = starts.map(absolute).filter((file) => existsSync(file));
 					const files = options.splitting === true ? onlyConfigured(options, root, onDisk) : onDisk;
 					const effects = files.flatMap((file) => effectImports(file, decodeText(readFileSync(file))));
-					const entries = { files: new Set(files), effects: new Set(effects) };
+					const entries = { files: new Set(files), effects: new Set(effects), program: options };
 					const plugins = (options.plugins ?? []).map((plugin) => again(plugin, entries));
 					for (const directory of new Set(outputs.map(([file]) => dirname(file)))) {
 						const made = await build.esbuild.build(secondBuild({ ...options, plugins }, modules, directory));
@@ -145,6 +151,24 @@ function configuredEntries({ entryPoints = [] }: BuildOptions, root: string): st
 	return Object.values<string | { in: string }>(entryPoints).map(
 		(one) => find(resolve(root, typeof one === "string" ? one : one.in), join(root, "entry.js")) ?? "",
 	);
+}
+
+/** The files from which the program is searched. This finds them only when it is iterated. */
+function* searchedEntries(options: BuildOptions): Iterable<string> {
+	const root = resolve(options.absWorkingDir ?? "");
+	yield* configuredEntries(options, root).filter((file) => file !== "");
+	if (options.stdin === undefined) return;
+	const { code, file } = stdinOf(options.stdin, root);
+	const find = createImportResolver();
+	const imported = importsOf(file, code).flatMap(({ specifier, kind }) => find(specifier, file, kind) ?? []);
+	yield* imported.filter(mayHoldFunctions);
+}
+
+/** The text of `stdin`, and a path from which its imports are resolved. */
+function stdinOf({ contents, resolveDir = "", loader }: NonNullable<BuildOptions["stdin"]>, root: string) {
+	const extension = loader === "ts" || loader === "tsx" || loader === "jsx" ? loader : "js";
+	const code = typeof contents === "string" ? contents : decodeText(contents);
+	return { code, file: resolve(root, resolveDir, `stdin.${extension}`) };
 }
 
 const fileName = ({ format, platform }: BuildOptions): string =>

@@ -6,20 +6,21 @@
  * thread runs the program, whatever imports the entry. Libraries stay whole, and all these files share them.
  */
 import { readFileSync } from "node:fs";
-import { basename, dirname, extname, resolve } from "node:path";
+import { basename, dirname, extname, isAbsolute, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import MagicString from "magic-string";
 import type { UnpluginOptions } from "unplugin";
 import { warnOfSkippedStartUp } from "../diagnose/find-skipped-set-up.js";
 import { CODEC_DIRECTORY } from "../emit/shared-codecs.js";
 import { isUserFile } from "../project/nearest-package.js";
-import { importsOf } from "../reach/known-functions.js";
+import { importsOf, mayHoldFunctions } from "../reach/known-functions.js";
 import { DEFAULT_REGISTER_IMPORT } from "../scan-source.js";
 import { type ServerModules, serveModules, threadEnvironment, type ViteServer } from "../served/serve-modules.js";
 import { type BundledModule, findStartUpCode } from "./bundle-start-up.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, watchPackage } from "./bundler-macro.js";
 import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
+import { mayNameItself, OwnModules, registersClasses, relocateAll } from "./own-module.js";
 
 /** The part of `this` in a bundler's hook that is used here. */
 interface Bundler {
@@ -64,6 +65,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 	let isAlone = false;
 	let server: ViteServer | undefined;
 	let query: string | undefined;
+	const withClasses = new Set<string>();
 	/** Threads get a server of modules when the first function is found. */
 	const servedUrl = (): string => {
 		query ??= (server && serveModules(server)) ?? UNSERVED;
@@ -76,6 +78,14 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		// each needs its own.
 		return urlPlaceholder(bundler.emitFile({ type: "chunk", id: copyOf(file), name }));
 	};
+	let own = new OwnModules();
+	const relocate = (code: string, file: string, bundler: Bundler): string =>
+		own.moves(code, file, entries) ? relocateAll(code, file, () => urlOf(file, bundler)) : code;
+	/** A library has no copy. With a chunk of its own it is not in the program's file, so it can go on naming itself. */
+	const separateLibrary = (code: string, id: string, bundler: Bundler): undefined => {
+		const name = `${basename(id, extname(id))}-functions`;
+		if (own.moves(code, id, entries)) bundler.emitFile({ type: "chunk", id, name });
+	};
 	const hooks = {
 		async moduleParsed(this: unknown, { id }: { readonly id: string }): Promise<void> {
 			if (!isNitro || !COPY.test(id)) return;
@@ -83,7 +93,12 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			await keepEffects(this as Bundler, file, sourceOf(this as Bundler, file));
 		},
 		buildEnd(this: unknown, error?: Error): void {
-			if (isBuild && !error) checkStartUp(this as Bundler, isBundledAgain, printed);
+			const bundler = this as Bundler;
+			if (isBuild && !error) {
+				checkStartUp(bundler, isBundledAgain, printed);
+				own.warnOfStaying([...withClasses].filter((id) => bundler.getModuleInfo(id) !== null));
+			}
+			own = new OwnModules();
 		},
 		renderChunk: {
 			order: "post" as const,
@@ -114,7 +129,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			const bundler = this as Bundler;
 			const file = originalOf(id);
 			await bundler.load({ id: file });
-			const code = sourceOf(bundler, file);
+			const code = relocate(sourceOf(bundler, file), file, bundler);
 			const made = macro(code, file, {
 				isAlone,
 				entries,
@@ -126,9 +141,11 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				made ?? { code, map: new MagicString(code).generateMap({ source: file, includeContent: true, hires: true }) }
 			);
 		},
+		transformInclude: (id) => isBuild && isAbsolute(id) && mayHoldFunctions(id),
 		transform(this: unknown, code, id) {
 			if (COPY.test(id)) return undefined;
 			const file = fileOf(id);
+			if (!isUserFile(file)) return separateLibrary(code, id, this as Bundler);
 			if (!isBuild) return macro(code, file, { moduleUrl: servedUrl, isAlone: true });
 			if (id !== file) return macro(code, file, { isAlone });
 			const bundler = this as Bundler;
@@ -138,16 +155,21 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				entries.add(file);
 				effects.set(file, effectImports(file, code));
 			}
-			const made = macro(code, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
+			const moved = relocate(code, file, bundler);
+			const made = macro(moved, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
+			if (registersClasses(made?.code ?? "")) withClasses.add(file);
+			else withClasses.delete(file);
 			if (made !== undefined) watchPackage(bundler, file);
-			return made;
+			return made ?? (moved === code ? undefined : { code: moved, map: null });
 		},
 		rollup: {
 			...hooks,
 			// Entries are recognised in `transform`, and a cache may come from any earlier build, also with another instance of this plugin.
 			// A module must also register the same ids as its copy, which is never cached.
-			shouldTransformCachedModule({ id, code }) {
-				return this.getModuleInfo(id)?.isEntry === true || code.includes(DEFAULT_REGISTER_IMPORT) || null;
+			// Whether a module that names itself moves depends on other modules.
+			shouldTransformCachedModule({ id, code, meta }) {
+				const isEntry = this.getModuleInfo(id)?.isEntry === true;
+				return isEntry || code.includes(DEFAULT_REGISTER_IMPORT) || mayNameItself(meta.skeinSource ?? code) || null;
 			},
 		},
 		rolldown: hooks as never,

@@ -11,12 +11,12 @@ import { fileURLToPath } from "node:url";
 import { decodeText } from "@skein/kernel";
 import type { UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isTypeScript, isUserFile } from "../project/nearest-package.js";
-import { knownFunctions } from "../reach/known-functions.js";
+import { type KnownFunctions, knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver, createSourceResolver, type ImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
-import { relocateBuilt, relocateExplicit } from "./own-module.js";
+import { relocateAll, relocateBuilt, relocateExplicit } from "./own-module.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
@@ -52,13 +52,17 @@ const NAME = "skein-functions";
 /** Modules that match `outside` stay out of the bundle. */
 export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	let moduleUrl = "";
-	const program: ProgramFiles = { entries: new Set(), effects: new Set(), modules: new Set() };
+	const program: ProgramFiles = { entries: new Set(), effects: new Set(), modules: new Set(), hasClasses: false };
 	const withFunctions = new Set<string>();
 	// CommonJS has no `import.meta`, also if the output is an ES module.
 	const relocate = (own: string): string => moduleUrl.replace("import.meta.url", own);
-	const relocateAll = (given: string, file: string): string => {
+	const relocateOwn = (given: string, file: string): string => {
+		if (program.hasClasses) return relocateAll(given, file, relocate);
+		// An explicit module names the program's file, which some programs deploy alone. But in CommonJS output,
+		// `import.meta.url` would become the path of the source.
 		const code = relocateBuilt(given, file, relocate);
-		return moduleUrl.includes("import.meta.url") ? code : relocateExplicit(code, file, moduleUrl);
+		if (moduleUrl.includes("import.meta.url")) return code;
+		return relocateExplicit(code, file, (own) => (own === "__filename" ? own : moduleUrl));
 	};
 	const apply = (compiler: object): void => {
 		warnOfMissedModules(compiler as Compiler, withFunctions);
@@ -68,7 +72,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		transformInclude: (id) => program.modules.has(fileOf(id)),
 		transform(this: UnpluginBuildContext, given, id) {
 			const file = fileOf(id);
-			const code = program.modules.has(file) ? relocateAll(given, file) : given;
+			const code = program.modules.has(file) ? relocateOwn(given, file) : given;
 			const relocated = code === given ? undefined : code;
 			if (!isUserFile(file)) return relocated;
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;
@@ -102,6 +106,8 @@ interface ProgramFiles {
 	readonly effects: Set<string>;
 	/** The modules of the entry for threads. Some may be installed. */
 	readonly modules: Set<string>;
+	/** Whether one of them calls `sendable`. */
+	hasClasses: boolean;
 }
 
 /**
@@ -135,7 +141,9 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 			program.entries.add(file);
 			for (const one of effectImports(file, decodeText(readFileSync(file)))) program.effects.add(one);
 		}
-		const modules = reporting(() => modulesOf(files, resolve)) ?? [];
+		const known = reporting(() => knownFunctions(files, resolve));
+		const modules = known === undefined ? [] : modulesOf(known);
+		program.hasClasses = known !== undefined && known.classModules.length > 0;
 		program.modules.clear();
 		for (const file of modules) program.modules.add(file);
 		return modules.length === 0 ? own : { ...own, [NAME]: { import: modules, filename, layer: NAME } };
@@ -205,8 +213,7 @@ function filesOf(entries: Entries, directory: string, resolve: ImportResolver): 
 }
 
 /** The modules in which functions are declared, or which call `sendable`. */
-function modulesOf(entries: readonly string[], resolve: ImportResolver): string[] {
-	const { functions, classModules } = knownFunctions(entries, resolve);
+function modulesOf({ functions, classModules }: KnownFunctions): string[] {
 	const urls = [...functions.map(({ module }) => module), ...classModules];
 	return [...new Set(urls.map((url) => fileURLToPath(url.replace(/\?.*$/, ""))))];
 }

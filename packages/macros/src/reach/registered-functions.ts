@@ -25,7 +25,10 @@ export interface RegisteredInText extends KnownTypes {
 }
 
 /** `registering` has the names under which the module imports `registerFunction`. */
-export function registeredFunctions({ program }: ParsedModule, registering: ReadonlySet<string>): RegisteredInText[] {
+export function registeredFunctions(
+	{ program, code }: ParsedModule,
+	registering: ReadonlySet<string>,
+): RegisteredInText[] {
 	const found: RegisteredInText[] = [];
 	// A minifier renames imports.
 	const { members } = importedNames(program, new Set(["skein"]));
@@ -34,8 +37,8 @@ export function registeredFunctions({ program }: ParsedModule, registering: Read
 			const { callee, arguments: given } = node as CallExpression;
 			const name = calledName(callee);
 			const imported = members.get(name) ?? name;
-			if (imported === "distributed") found.push(...declared(given));
-			else if (imported === "actor") found.push(...declaredActor(given));
+			if (imported === "distributed") found.push(...declared(given, code));
+			else if (imported === "actor") found.push(...declaredActor(given, code));
 			else if (name === "registerFunction" || registering.has(name)) found.push(...registered(given));
 		}
 		forEachChild(node, visit);
@@ -71,18 +74,24 @@ function calledName(callee: SyntaxNode): string {
 	return callee.type === "Identifier" ? (field(callee, "name") as string) : "";
 }
 
-function declared([options]: readonly Argument[]): RegisteredInText[] {
-	if (statedIdentity(options).module === undefined) return [];
+/** How the plugin of Rollup names a file for threads. The name itself can be any. */
+const CHUNK_URL = /^(?:new globalThis\.URL\(|__dirname \+ "\/[^"]*"$)/;
+
+function declared([options]: readonly Argument[], code: string): RegisteredInText[] {
+	const { module } = statedIdentity(options);
+	if (module === undefined) return [];
 	const { id, ...others } = evaluateLiteral(options!) as Record<string, unknown>;
 	if (typeof id !== "string") return [];
 	const place = placeIn(options!) ?? "";
 	const stated = isLiteralBut(options!, "module") ? others : aliasesOf(others);
-	return [{ id, options: stated, ...(/skein-functions\.[cm]js$/.test(place) && { place }) }];
+	const isMoved =
+		/skein-functions\.[cm]js$/.test(place) || (place !== "" && CHUNK_URL.test(code.slice(module.start, module.end)));
+	return [{ id, options: stated, ...(isMoved && { place }) }];
 }
 
 /** The options are those of the class. They say nothing of the function that stands for it. */
-const declaredActor = (given: readonly Argument[]): RegisteredInText[] =>
-	given.slice(0, 2).flatMap((one) => declared([one]).map((found) => ({ ...found, options: {} })));
+const declaredActor = (given: readonly Argument[], code: string): RegisteredInText[] =>
+	given.slice(0, 2).flatMap((one) => declared([one], code).map((found) => ({ ...found, options: {} })));
 
 function registered([fn, info]: readonly Argument[]): RegisteredInText[] {
 	const known = info === undefined ? undefined : (evaluateLiteral(info) as Partial<RegisteredInText> | undefined);
