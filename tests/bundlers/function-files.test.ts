@@ -200,6 +200,7 @@ const withRequire: Build = async ({ folder }) => {
 it.each([
 	["webpack", builds.webpack!],
 	["rspack", builds.rspack!],
+	["rollup", builds.rollup!],
 	["esbuild", withRequire],
 ])("%s gives threads the functions of a CommonJS file if its output is an ES module", async (_, build) => {
 	const folder = createProject({

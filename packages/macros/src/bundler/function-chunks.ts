@@ -48,6 +48,9 @@ const originalOf = (id: string): string => id.replace(COPY, "");
 /** While a version of vite that cannot serve threads serves the program, they load the user's files as they are. */
 const UNSERVED = "?skein=module";
 
+/** The module that Rollup's plugin for CommonJS puts in place of a `require` of an external module. */
+const REQUIRED = /^\0(.+)\?commonjs-external$/;
+
 const NITRO_PLUGINS = ["node-externals", "import-meta"];
 
 /**
@@ -85,6 +88,11 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 	const separateLibrary = (code: string, id: string, bundler: Bundler): undefined => {
 		const name = `${basename(id, extname(id))}-functions`;
 		if (own.moves(code, id, entries)) bundler.emitFile({ type: "chunk", id, name });
+	};
+	/** Without `esmExternals`, the plugin for CommonJS imports a default export, which the runtime does not have. */
+	const requireRuntime = (code: string, specifier: string) => {
+		if (!outside.test(specifier) || !code.startsWith("export { default } from")) return undefined;
+		return { code: `import * as all from ${JSON.stringify(specifier)}; export default all;`, map: null };
 	};
 	const hooks = {
 		async moduleParsed(this: unknown, { id }: { readonly id: string }): Promise<void> {
@@ -141,9 +149,10 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				made ?? { code, map: new MagicString(code).generateMap({ source: file, includeContent: true, hires: true }) }
 			);
 		},
-		transformInclude: (id) => isBuild && isAbsolute(id) && mayHoldFunctions(id),
+		transformInclude: (id) => isBuild && (REQUIRED.test(id) || (isAbsolute(id) && mayHoldFunctions(id))),
 		transform(this: unknown, code, id) {
 			if (COPY.test(id)) return undefined;
+			if (REQUIRED.test(id)) return requireRuntime(code, id.replace(REQUIRED, "$1"));
 			const file = fileOf(id);
 			if (!isUserFile(file)) return separateLibrary(code, id, this as Bundler);
 			if (!isBuild) return macro(code, file, { moduleUrl: servedUrl, isAlone: true });
