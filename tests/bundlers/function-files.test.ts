@@ -170,8 +170,16 @@ describe("esbuild without a file as its entry", () => {
 		["a virtual entry", (): BuildOptions => ({ entryPoints: ["start"], plugins: [virtual, skein()] })],
 	])("writes the file for threads for %s", async (_, optionsIn) => {
 		const folder = createProject(FILES);
-		await buildIn(folder, { outfile: "dist/app.mjs", ...optionsIn(folder) });
+		expect(await buildIn(folder, { outfile: "dist/app.mjs", ...optionsIn(folder) })).toMatchObject({ warnings: [] });
 		expect(read(folder, "skein-functions.mjs")).toContain("my-app/price");
+	});
+
+	it("warns of a function in the text of `stdin`, and writes one file", async () => {
+		const folder = createProject({});
+		const stdin = { contents: 'import { spawnFn } from "skein";\nawait spawnFn(() => 1);', resolveDir: folder };
+		const result = await buildIn(folder, { entryPoints: [], stdin, outfile: "dist/app.mjs", logLevel: "silent" });
+		expect(result).toMatchObject({ warnings: [{ text: expect.stringMatching(/`stdin` .* move them to a file/) }] });
+		expect(readdirSync(join(folder, "dist"))).toEqual(["app.mjs"]);
 	});
 });
 

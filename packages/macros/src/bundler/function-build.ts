@@ -7,9 +7,11 @@ import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { decodeText } from "@skein/kernel";
 import type { EsbuildPlugin, UnpluginBuildContext, UnpluginOptions } from "unplugin";
+import { runCheck } from "../diagnose/run-check.js";
 import { isUserFile } from "../project/nearest-package.js";
 import { importsOf, mayHoldFunctions } from "../reach/known-functions.js";
 import { createImportResolver } from "../reach/resolve-import.js";
+import { scanSource } from "../scan-source.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
@@ -96,6 +98,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		esbuild: {
 			setup(build) {
 				const { initialOptions: options } = build;
+				if (!secondBuilds.has(build)) build.onStart(() => ({ warnings: checkStdin(options) }));
 				if (options.bundle !== true) return;
 				loadLibraries(build);
 				if (secondBuilds.has(build)) return;
@@ -162,6 +165,20 @@ function* searchedEntries(options: BuildOptions): Iterable<string> {
 	const find = createImportResolver();
 	const imported = importsOf(file, code).flatMap(({ specifier, kind }) => find(specifier, file, kind) ?? []);
 	yield* imported.filter(mayHoldFunctions);
+}
+
+/** esbuild shows the text of `stdin` to no plugin, and the second build could not import it. */
+function checkStdin(options: BuildOptions): { text: string }[] {
+	if (options.stdin === undefined) return [];
+	const { code, file } = stdinOf(options.stdin, resolve(options.absWorkingDir ?? ""));
+	const scanned = runCheck(file, () => scanSource({ code, file, packageName: "", leavesStrays: true }));
+	if (scanned === undefined) return [];
+	const isPlain =
+		scanned.sendables.length === 0 && scanned.found.every(({ registration }) => registration.how === "itself");
+	if (isPlain && !new OwnModules().moves(code, file, searchedEntries(options))) return [];
+	const text =
+		"the text of `stdin` has distributed functions, actors or sendable classes, which threads may not find, because esbuild lets no plugin transform that text; move them to a file, and import it";
+	return [{ text }];
 }
 
 /** The text of `stdin`, and a path from which its imports are resolved. */
