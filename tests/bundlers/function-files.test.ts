@@ -320,7 +320,12 @@ export const own = distributed(() => 1);
 console.log("the program runs", price);
 `,
 		"src/set-up.ts": "setInterval(() => {}, 1000);\n",
-		"src/jobs.ts": FILES["src/jobs.ts"],
+		"src/jobs.ts": `import "./migrate.js";\n${FILES["src/jobs.ts"]}`,
+		"src/flags.ts": "export const command = process.argv[2];\n",
+		"src/migrate.ts": `import { rmSync } from "node:fs"; import { command } from "./flags.js";
+if (command === "migrate") rmSync("old");
+`,
+		"src/migrate.js": "",
 		"src/by-name.ts": 'require("./jobs");\n',
 		"src/app.js": "",
 		"src/set-up.js": "",
@@ -336,6 +341,8 @@ console.log("the program runs", price);
 		await packIn(folder, { entry, resolve });
 		expect(read(folder, "skein-functions.cjs")).toContain("my-app/price");
 		expect(read(folder, "skein-functions.cjs")).not.toContain("the program runs");
+		// Threads get no arguments, because they would repeat what the source does with them.
+		expect(read(folder, "skein-functions.cjs")).toMatch(/skein-arguments:.*migrate\.ts:2/);
 	});
 
 	it("gives threads no functions if webpack prefers the JavaScript", async () => {

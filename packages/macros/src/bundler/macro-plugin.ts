@@ -8,20 +8,18 @@
  *     imports of types are removed, so the plugin adds them as dependencies.
  */
 import { existsSync } from "node:fs";
-import { basename, resolve, sep } from "node:path";
+import { resolve, sep } from "node:path";
 import { SkeinError, withoutStack } from "@skein/kernel";
 import type { UnpluginBuildContext, UnpluginContext, UnpluginFactory, UnpluginOptions } from "unplugin";
 import { formatDiagnostic } from "../diagnose/diagnostic.js";
 import { leftOutWarning } from "../diagnose/find-left-out.js";
 import { warnOfSkippedSetUp } from "../diagnose/find-skipped-set-up.js";
-import { runCheck } from "../diagnose/run-check.js";
 import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "../project/nearest-package.js";
 import { withCompiler } from "../project/with-compiler.js";
-import { ArgumentCheck } from "../reach/argument-check.js";
-import { argumentsMark, UNPARSED } from "../slice-query.js";
 import { transformSource } from "../transform-source.js";
+import { createArgumentsMarker } from "./bundled-arguments.js";
 import { type BundlerMacro, type BundlerOptions, fileOf } from "./bundler-macro.js";
 import { CodecModules } from "./codec-modules.js";
 import { functionBuild } from "./function-build.js";
@@ -36,7 +34,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 	const packages: PackageCache = new Map();
 	let index: IdIndex = createIdIndex();
 	let project: ProjectTypes | undefined;
-	let check: ArgumentCheck | undefined;
+	let markOf: ((file: string) => string) | undefined;
 	const printed: Set<string> = new Set();
 	const codecs = new CodecModules();
 	const macro: BundlerMacro = (code, file, { isAlone = false, entries, ...placing }) => {
@@ -50,13 +48,9 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
 		for (const one of made?.warnings ?? []) console.warn(formatDiagnostic(one, code));
 		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
-		if (check === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed);
-		check ??= new ArgumentCheck([...entries]);
-		// Threads get no arguments if it is unknown what they would do with them.
-		const unknown = { repeated: [`${basename(file)} (a file that could not be checked)`], unparsed: [] };
-		const { repeated, unparsed } = runCheck(file, () => check!.inModules([file])) ?? unknown;
-		const mark = argumentsMark(repeated[0] ?? (unparsed[0] && UNPARSED + unparsed[0]));
-		return { ...made, code: made.code + made.codecs + mark };
+		if (markOf === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed);
+		markOf ??= createArgumentsMarker([...entries]);
+		return { ...made, code: made.code + made.codecs + markOf(file) };
 	};
 	const parts = partsOf(framework)(macro, RUNTIME, printed);
 	let reading: Promise<void> | undefined;
@@ -118,7 +112,7 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		async buildStart() {
 			index = createIdIndex();
 			packages.clear();
-			check = undefined;
+			markOf = undefined;
 			printed.clear();
 			reading = undefined;
 			await readTypes(this as Context);

@@ -18,7 +18,7 @@ import { findingsOfMarks, MAY_READ_ARGUMENTS, readArgumentsMarks } from "../slic
 import { positionAt } from "../source/position.js";
 import type { SyntaxNode } from "../source/syntax-node.js";
 import { importsOf, knownFunctions } from "./known-functions.js";
-import { createImportResolver } from "./resolve-import.js";
+import { createImportResolver, type ImportResolver } from "./resolve-import.js";
 import { findUnparsedReads, MAY_HAVE_PARSER } from "./unparsed-reads.js";
 import { CodeReader, pathOf, type ReadModule, reexportSource } from "./used-code.js";
 
@@ -45,15 +45,16 @@ interface Examined extends Omit<ArgumentFindings, "unparsed"> {
 export class ArgumentCheck {
 	readonly #entries: ReadonlySet<string>;
 	readonly #reader: CodeReader;
-	readonly #resolve = createImportResolver();
+	readonly #resolve: ImportResolver;
 	readonly #packages: PackageCache = new Map();
 	readonly #files = new Map<string, { readonly code: string; readonly imports: readonly string[] }>();
 	readonly #examined = new Map<string, Examined | undefined>();
 
 	/** @param entries the paths or URLs of the files whose statements no thread runs */
-	constructor(entries: readonly string[]) {
+	constructor(entries: readonly string[], resolve: ImportResolver = createImportResolver()) {
+		this.#resolve = resolve;
 		this.#entries = new Set(entries.map(pathOf));
-		this.#reader = new CodeReader(this.#entries);
+		this.#reader = new CodeReader(this.#entries, resolve);
 	}
 
 	/** @param modules paths or URLs that threads load, besides the modules with functions that the entries import */
@@ -105,7 +106,7 @@ export class ArgumentCheck {
 
 	#modulesWithFunctions(): readonly string[] {
 		try {
-			const { functions, classModules } = knownFunctions([...this.#entries].filter(isUserFile));
+			const { functions, classModules } = knownFunctions([...this.#entries].filter(isUserFile), this.#resolve);
 			return [...functions.map(({ module }) => module), ...classModules];
 		} catch (error) {
 			// The error is reported when the module is loaded.

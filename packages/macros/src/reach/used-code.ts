@@ -10,7 +10,7 @@ import { closureNeeds, rootTest } from "../slice/slice-module.js";
 import { importSource, type SliceUnit, sliceUnits } from "../slice/slice-unit.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { SyntaxNode } from "../source/syntax-node.js";
-import { createImportResolver } from "./resolve-import.js";
+import { createImportResolver, type ImportResolver } from "./resolve-import.js";
 
 export interface UsedCode {
 	readonly module: ParsedModule;
@@ -36,11 +36,12 @@ export class CodeReader {
 	readonly #modules = new Map<string, ReadModule | undefined>();
 	readonly #sources = new Map<string, string | undefined>();
 	readonly #packages: PackageCache = new Map();
-	readonly #resolve = createImportResolver();
+	readonly #resolve: ImportResolver;
 
 	/** @param entries the paths of the files whose statements no thread runs */
-	constructor(entries: ReadonlySet<string>) {
+	constructor(entries: ReadonlySet<string>, resolve: ImportResolver = createImportResolver()) {
 		this.#entries = entries;
+		this.#resolve = resolve;
 	}
 
 	/**
