@@ -1,4 +1,5 @@
 // What the options of a call mean for the items of a map, on a simulated cluster.
+import { setTimeout as pause } from "node:timers/promises";
 import { currentTask, distributed, place, spawnMap } from "skein";
 import { durable, step } from "skein/durable";
 import { createTestCluster, explore, type TestCluster } from "skein/testing";
@@ -36,6 +37,11 @@ export const workFor = distributed(async (seconds: number) => {
 	signal.addEventListener("abort", () => log.push(`${seconds} aborted`));
 	await sleep(seconds * 1_000);
 	return seconds;
+});
+export const workAgainFor = distributed({ idempotent: true }, (seconds: number) => {
+	const { signal, attempt, node } = currentTask();
+	if (seconds > 0) log.push(`attempt ${attempt} on ${node}`);
+	return pause(seconds * 1_000, seconds, { signal });
 });
 export const attemptOf = distributed({ idempotent: true, retries: 1 }, (n: number) =>
 	note(n) === 40 ? currentTask().attempt : -1,
@@ -186,6 +192,17 @@ describe("in a cluster", () => {
 		await cluster.advance("6s");
 		expect(started).toHaveLength(1);
 		expect(await map).toEqual([0, 1]);
+	});
+
+	it.each([1, 2])("uses up no retry when a node that stops hands back an item of a chunk of %i", async (chunk) => {
+		await cluster.advance("1s");
+		const map = cluster.program.place().withRetries(1).spawnMap(workAgainFor, [60, 0], { chunk });
+		const node = (): string => log.at(-1)!.split(" on ")[1]!;
+		await cluster.advance("1s");
+		await Promise.all([cluster.runtimeOf(node())!.shutdown({ grace: "1s" }), cluster.advance("2s")]);
+		cluster.kill(node());
+		expect(await map).toEqual([60, 0]);
+		expect(log.map((line) => line.split(" on ")[0])).toEqual(["attempt 0", "attempt 1", "attempt 2"]);
 	});
 
 	describe("when a node is lost in the middle of a chunk", () => {

@@ -118,14 +118,15 @@ export class ChunkSender {
 	}
 
 	/** @throws what `spawnFn` throws for the first item, before anything is sent */
-	send(chunk: PackedItems, { attempts, copies }: ItemRange, onMessage: (message: ChunkMessage) => void): SentChunk {
+	send(chunk: PackedItems, range: ItemRange, onMessage: (message: ChunkMessage) => void): SentChunk {
 		const { count, first, packed: items } = chunk;
+		const { attempts, copies } = range;
 		const { caller, site } = this.#host;
 		if (!this.#isSupported && this.#captured.part.length > 0) {
 			this.#captured = asArguments(this.#allVariables());
 			this.#entry = this.#measuredEntry();
 		}
-		const retries = Math.max(0, this.retries - attempts);
+		const retries = Math.max(0, this.retries - range.losses);
 		// A copy that may be sent again must keep its buffers. A node of 0.3.0 refuses captured variables.
 		if (copies !== undefined && (retries > 0 || this.#captured.part.length > 0)) unmark(first);
 		// The map makes the last retry itself, so that it can isolate the item.

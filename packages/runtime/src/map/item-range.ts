@@ -3,8 +3,10 @@ import type { Batch } from "./pulled-items.js";
 
 export interface ItemRange extends Batch {
 	readonly from: number;
-	/** How often they were lost. */
+	/** How often they were attempted in earlier calls. */
 	readonly attempts: number;
+	/** How many of these attempts count against `retries`. An eviction does not. */
+	readonly losses: number;
 	/** True if one of them may be what ends their thread, and each has only one attempt left (see `isolation.ts`). */
 	readonly isSuspect?: boolean;
 }

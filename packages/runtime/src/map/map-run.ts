@@ -82,7 +82,7 @@ export class MapRun {
 	/** Pulls the rest of an input that is an array, and gives it up. */
 	pullRest(): ItemRange {
 		const items = this.source.take(this.source.total! - this.pulled)?.items ?? [];
-		const range = { from: this.pulled, items, attempts: 0 };
+		const range = { from: this.pulled, items, attempts: 0, losses: 0 };
 		this.pulled += items.length;
 		closeItems(items);
 		return range;
@@ -178,7 +178,7 @@ export class MapRun {
 			closeItems(batch.items);
 			return undefined;
 		}
-		const range = { from: this.pulled, items: batch.items, copies: batch.copies, attempts: 0 };
+		const range = { from: this.pulled, items: batch.items, copies: batch.copies, attempts: 0, losses: 0 };
 		this.pulled += range.items.length;
 		// A batch that was pulled for a larger chunk is sent whole if there is capacity, so that it is not encoded again.
 		return this.#takeFirst(range, pacer.allowsChunks ? freeCapacity : 1);
