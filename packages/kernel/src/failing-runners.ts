@@ -55,6 +55,12 @@ export class FailingRunners<P> {
 		this.#pause(streak);
 	}
 
+	/** Gives the runner no calls for the longest backoff, because it has probably ended. */
+	avoid(runner: P): void {
+		this.#streaks.set(runner, { failures: 0, until: this.#clock.now() + MAX_BACKOFF_MS });
+		this.any = true;
+	}
+
 	/** Records that a call was sent to the runner. */
 	tries(runner: P): void {
 		const streak = this.#streaks.get(runner);
