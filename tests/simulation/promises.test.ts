@@ -8,6 +8,7 @@ import { CALL_PROOFS } from "./promises/calls.js";
 import { DATA_PROOFS } from "./promises/data.js";
 import { DURABLE_PROOFS } from "./promises/durable.js";
 import { KEYED_ACTOR_PROOFS } from "./promises/keyed-actors.js";
+import { MAP_PROOFS } from "./promises/maps.js";
 import { type Program, stays } from "./promises/notes.js";
 
 const { SKEIN_TEST_EXPLORE_RUNS: runs = "6", SKEIN_TEST_EXPLORE_SEED: seed = "1" } = process.env;
@@ -31,6 +32,7 @@ const PAGES = [
 		proofs: { ...ACTOR_PROOFS, ...KEYED_ACTOR_PROOFS },
 	},
 	{ page: "WORKFLOW-SEMANTICS", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
+	{ page: "MAP", promises: /^## Guarantees\n.*?\n## /gms, proofs: MAP_PROOFS },
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");
 

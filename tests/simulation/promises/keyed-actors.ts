@@ -1,48 +1,11 @@
 /** The promises of docs/ACTOR-SEMANTICS.md about keyed actors while nodes stop, drain, crash and join. */
 import { type ActorRef, actor, actorOf, actorState, currentTask, distributed, place, tell } from "skein";
-import { callAt } from "skein/extend";
 import type { World } from "skein/testing";
 import { expect } from "vitest";
-import { functionWithId } from "../../support/dial-stranger.js";
+import { type Change, crashAndJoin, drain, hasJoined, NODES, pauseUpTo, pick, stopAndJoin } from "./changes.js";
 import { endOf, numbers, type Proofs, pause, until, withoutFaults } from "./notes.js";
 
-const NODES = ["node-1", "node-2", "node-3"];
 const KEYS = ["a", "b", "c"];
-const CORDON = { key: "skein/unschedulable", effect: "NoSchedule" } as const;
-
-const pick = <T>(list: readonly T[]): T => list[Math.floor(Math.random() * list.length)]!;
-/** Mostly short, so that messages are in flight when something changes. */
-const pauseUpTo = (ms: number): Promise<void> => pause(ms * Math.random() ** 4);
-
-type Change = (world: World, node: string) => Promise<void>;
-
-const stopAndJoin: Change = async ({ cluster }, node) => {
-	const stopped = cluster.runtimeOf(node)?.shutdown({ grace: "20s" });
-	// A node that is killed meanwhile never finishes.
-	await Promise.race([stopped, pause(30_000)]);
-	await pauseUpTo(1_000);
-	cluster.restart(node);
-};
-
-/** What `skein drain` and `skein uncordon` do. */
-const drain: Change = async ({ program }, node) => {
-	await program.changeNode(node, { addTaints: [CORDON] });
-	const unsaved = await callAt({ node }, { timeout: 60_000 }).spawnFn(functionWithId("skein/actors/vacate"));
-	expect(unsaved).toMatchObject({ states: 0 });
-	await program.changeNode(node, { removeTaints: [CORDON] });
-};
-
-const crashAndJoin: Change = async ({ cluster }, node) => {
-	cluster.kill(node);
-	await pauseUpTo(2_000);
-	cluster.restart(node);
-};
-
-/** The name does not tell, because the program lists a node that has crashed until it notices that. */
-function hasJoined({ cluster, program }: World, node: string): boolean {
-	const running = cluster.runtimeOf(node)?.nodes()[0]?.instance;
-	return running !== undefined && program.nodes().some(({ instance }) => instance === running);
-}
 
 /** What the callers of one run share. Only a simulation can do so. */
 let run: { isOver: boolean; changedAt: number; readonly outdated: Outdated[]; readonly saved: Map<string, Answer> };
