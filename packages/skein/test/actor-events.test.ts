@@ -148,6 +148,24 @@ it.each([1, 2])("each event arrives once and in order through a rolling update (
 	expect(seen).toMatchObject({ values: range(1, 120), missed: 0 });
 });
 
+it("an activation that a stopping node refuses is not a gap", async () => {
+	await using cluster = await start(3);
+	const seen = await listen(cluster);
+	const node = cluster.runtimeOf("node-1")!;
+	const activate = realmFunctions.findById("skein/actors/activate")!.fn as (id: string) => unknown;
+	// The stop waits for the listener, and is over before an activation has compared its store with those of the other nodes.
+	cluster.delay("program", "node-1", "50ms");
+	for (const other of ["node-2", "node-3"]) cluster.delay(other, "node-1", "400ms");
+	const stopped = node.shutdown({ grace: "30s" });
+	await cluster.advance("20ms");
+	const refused = callAt({ node: "node-1" }, {}, node.place())
+		.spawnFn(activate, `${LOBBY.actor}\n${LOBBY.key}`)
+		.outcome();
+	await Promise.all([stopped, cluster.advance("10s")]);
+	expect(seen.missed).toBe(0);
+	expect(await refused).toMatchObject({ error: { code: "SKEIN_NODE_DRAINING" } });
+});
+
 it("a listener that is behind misses nothing when a node joins", async () => {
 	await using cluster = await start(2);
 	await Promise.all([cluster.kill("node-2"), cluster.advance("40s")]);

@@ -151,6 +151,8 @@ export class Identities implements IdentityHandlers {
 		if (tells !== undefined) this.earlierTells.add(tells);
 		let living = this.#living.get(id);
 		if (living === undefined) {
+			// The node may stop before the activation has failed, and listeners would take the actor for lost.
+			this.#refuseIfDraining();
 			living = this.#make(id, module);
 			this.#living.set(id, living);
 			this.#onActivation(living);
