@@ -271,6 +271,27 @@ it("the crash of another node is not a gap, and a listener that was cut off catc
 	await expect(listen(cluster, undefined, stopped)).rejects.toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
 });
 
+it("the log that a partition has left behind is not continued, so a listener that resumes gets no event twice", async () => {
+	await using cluster = await start(3);
+	const say = async () => (await Promise.all([cluster.room.say(), cluster.advance("1s")]))[0];
+	const node = await say();
+	cluster.partition([node]);
+	await cluster.advance("40s");
+	await say();
+	cluster.heal();
+	await cluster.advance("2m");
+	const first = await listen(cluster);
+	const addTaints = [{ key: "skein/unschedulable", effect: "NoSchedule" }] as const;
+	for (const other of ["node-1", "node-2", "node-3"])
+		if (other !== node) await cluster.program.changeNode(other, { addTaints });
+	expect(await say()).toBe(node);
+	first.close();
+	await say();
+	expect([first, await listen(cluster, first.position)]).toMatchObject(
+		[[3], [4]].map((values) => ({ values, missed: 0 })),
+	);
+});
+
 it("a listener that was away learns of a crash that may have taken an activation of its idle actor", async () => {
 	await using cluster = await start(3);
 	const node = await cluster.room.say();

@@ -37,7 +37,7 @@ interface HasEvents extends NodeService {
 	readonly events: {
 		readonly logs: {
 			append(id: string, entries: readonly LogEntry[]): Promise<void> | undefined;
-			give(id: string): Promise<TakenLog>;
+			give(id: string, before?: string): Promise<TakenLog>;
 			adopt(logs: readonly NamedLog[]): boolean;
 		};
 		openFeed(feed: string, signal: AbortSignal): AsyncGenerator<FeedBatch, void, never>;
@@ -60,9 +60,10 @@ export const appendEvents = distributed(
 	(id: string, entries: readonly LogEntry[]): Promise<void> | undefined => here([id]).logs.append(id, entries),
 );
 
+/** With `before`, the node gives its log away only if that is of an earlier series. */
 export const takeEventLog = distributed(
 	{ id: "skein/actors/take-event-log", ...service },
-	(id: string): Promise<TakenLog> => here([id]).logs.give(id),
+	(id: string, before?: string): Promise<TakenLog> => here([id]).logs.give(id, before),
 );
 
 /** Responds with false if the node is stopping, too. */

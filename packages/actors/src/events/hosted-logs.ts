@@ -5,9 +5,10 @@
  * L2  a log stays after its actor has ended, until the actor broadcasts on another node or this one stops.
  * L3  if the log of an actor is not found, a new series starts. So a number in a series never stands for two events.
  * L4  a node that crashes may have had events for which it had not fetched the log. So the logs of actors that may have been there get a gap.
+ * L5  a node that was unreachable may return with an earlier series of an actor. That one is ended, because listeners take the latest for current.
  */
 import { hash } from "node:crypto";
-import { realDate, wait } from "@skein/kernel";
+import { BoundedMap, realDate, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { NodeNames } from "../identity/node-names.js";
 import { fitsBatch } from "../topics/subscriptions.js";
@@ -16,6 +17,7 @@ import { ENTRY_OVERHEAD, EventLog, LogBudget, type LogEntry, type LogSlice, size
 import type { SavedNumbering } from "./saved-numbering.js";
 
 const MAX_LOGS = 100_000;
+const MAX_LOST_NODES = 1_000;
 /** How long a node that does not respond delays the first event of an activation, or a stop. */
 export const PEER_TIMEOUT_MS = 5_000;
 /** A node still shows a log that it has given away for this long, so that a new listener finds it while it is in transit. */
@@ -45,6 +47,9 @@ export class HostedLogs {
 	readonly #pending = new Map<string, { readonly batches: (readonly LogEntry[])[]; readonly done: Promise<void> }>();
 	/** When the actor of an existing log last became active here. */
 	readonly #resumedAt = new WeakMap<EventLog, number>();
+	readonly #addedAt = new WeakMap<EventLog, number>();
+	/** When nodes have crashed or become unreachable, by their instances. */
+	readonly #lostAt = new BoundedMap<string, number>(MAX_LOST_NODES);
 	#crashedAt = Number.NEGATIVE_INFINITY;
 	#restored: Promise<void> | undefined;
 	#isLast = false;
@@ -109,9 +114,10 @@ export class HostedLogs {
 		return undefined;
 	}
 
-	async give(id: string): Promise<TakenLog> {
+	async give(id: string, before?: string): Promise<TakenLog> {
 		if (!this.has(id)) await Promise.all([this.#transfer, this.#restored]);
-		if (this.has(id)) return this.#release(id);
+		const series = this.#logs.get(id)?.series;
+		if (series !== undefined) return before === undefined || series < before ? this.#release(id) : undefined;
 		return this.#copies.has(id) ? "moved" : undefined;
 	}
 
@@ -144,16 +150,31 @@ export class HostedLogs {
 			if (gone.length === 0 && known.size === before.size) continue;
 			this.#startEpoch();
 			const left = this.#runtime.cluster().nodes.flatMap(({ name, state }) => (state === "left" ? [name] : []));
-			if (gone.some(([, name]) => !left.includes(name!))) this.#onCrash();
+			const lost = gone.flatMap(([node, name]) => (left.includes(name!) ? [] : [node]));
+			if (lost.length > 0) this.#onCrash(lost);
+			for (const node of known.keys()) if (!before.has(node) && this.#lostAt.has(node)) void this.#onReturn(node);
 		}
 		// The shutdown begins. At its end there are no links, and every node seems to be the last.
 		this.#isLast = !this.#nodes.hasOthers;
 	}
 
-	#onCrash(): void {
+	#onCrash(nodes: readonly string[]): void {
 		this.#crashedAt = this.#runtime.clock.now();
+		for (const node of nodes) if (!this.#lostAt.has(node)) this.#lostAt.set(node, this.#crashedAt);
 		for (const [id, log] of this.#logs)
 			if (!this.#options.isActive(id) || this.#isRecent(this.#resumedAt.get(log))) void this.append(id, [undefined]);
+	}
+
+	/** L5. It asks for one log at a time, and starts over if the node is lost again and returns. */
+	async #onReturn(node: string): Promise<void> {
+		const since = this.#lostAt.get(node)! - DETECTION_SKEW_MS;
+		for (const [id, log] of [...this.#logs]) {
+			if (this.#addedAt.get(log)! < since) continue;
+			const response = await this.#nodes.at(node).spawnFn(takeEventLog, id, log.series).outcome();
+			if (response.status !== "ok") return;
+			if (typeof response.value === "object" && this.has(id)) void this.append(id, [undefined]);
+		}
+		this.#lostAt.delete(node);
 	}
 
 	#isRecent(time = Number.NEGATIVE_INFINITY): boolean {
@@ -221,6 +242,7 @@ export class HostedLogs {
 		if (this.#logs.size >= this.#evictAt) this.#evict();
 		const log = new EventLog(this.#budget, series);
 		this.#logs.set(id, log);
+		this.#addedAt.set(log, this.#runtime.clock.now());
 		return log;
 	}
 
