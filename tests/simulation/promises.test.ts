@@ -7,6 +7,7 @@ import { ACTOR_PROOFS } from "./promises/actors.js";
 import { CALL_PROOFS } from "./promises/calls.js";
 import { DATA_PROOFS } from "./promises/data.js";
 import { DURABLE_PROOFS } from "./promises/durable.js";
+import { EVENT_PROOFS } from "./promises/events.js";
 import { KEYED_ACTOR_PROOFS } from "./promises/keyed-actors.js";
 import { MAP_PROOFS } from "./promises/maps.js";
 import { type Program, stays } from "./promises/notes.js";
@@ -32,6 +33,7 @@ const PAGES = [
 		proofs: { ...ACTOR_PROOFS, ...KEYED_ACTOR_PROOFS },
 	},
 	{ page: "WORKFLOW-SEMANTICS", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
+	{ page: "ACTOR-SEMANTICS", promises: /^\*\*Order of events\..*/gm, proofs: EVENT_PROOFS },
 	{ page: "MAP", promises: /^## Guarantees\n.*?\n## /gms, proofs: MAP_PROOFS },
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");

@@ -46,3 +46,14 @@ export function hasJoined({ cluster, program }: World, node: string): boolean {
 	const running = cluster.runtimeOf(node)?.nodes()[0]?.instance;
 	return running !== undefined && program.nodes().some(({ instance }) => instance === running);
 }
+
+/** A change may fail if a fault hits its node. */
+export const tolerant =
+	(change: Change): Change =>
+	async (world, node) => {
+		try {
+			await change(world, node);
+		} catch (error) {
+			if (world.faults().length === 0) throw error;
+		}
+	};

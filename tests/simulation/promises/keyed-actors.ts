@@ -2,7 +2,17 @@
 import { type ActorRef, actor, actorOf, actorState, currentTask, distributed, place, tell } from "skein";
 import type { World } from "skein/testing";
 import { expect } from "vitest";
-import { type Change, crashAndJoin, drain, hasJoined, NODES, pauseUpTo, pick, stopAndJoin } from "./changes.js";
+import {
+	type Change,
+	crashAndJoin,
+	drain,
+	hasJoined,
+	NODES,
+	pauseUpTo,
+	pick,
+	stopAndJoin,
+	tolerant,
+} from "./changes.js";
 import { endOf, numbers, type Proofs, pause, until, withoutFaults } from "./notes.js";
 
 const KEYS = ["a", "b", "c"];
@@ -91,17 +101,6 @@ async function ask(key: string, counter: ActorRef<Counter>, added: number): Prom
 	if (answer.count > (run.saved.get(key)?.count ?? 0)) run.saved.set(key, answer);
 	return true;
 }
-
-/** A change may fail if a fault hits its node. */
-const tolerant =
-	(change: Change): Change =>
-	async (world, node) => {
-		try {
-			await change(world, node);
-		} catch (error) {
-			if (world.faults().length === 0) throw error;
-		}
-	};
 
 async function expectNoOutdatedAnswers(world: World): Promise<void> {
 	await duringChanges(world, [stopAndJoin, drain, crashAndJoin].map(tolerant), readAndWrite);
