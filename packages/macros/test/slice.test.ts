@@ -279,18 +279,20 @@ export const g = distributed(() => 2);
 export class Room {}
 actor(Room, { id: "my-app/Room", module: import.meta.url, idleTimeout: 0 });
 export const Hall = actor(class {}, { id: "my-app/Hall", module: import.meta.url });
+@actor({ id: "my-app/Yard", module: import.meta.url }) export class Yard {}
 console.log("the program");`;
 		const input = { file: "/app.js", packageName: "my-app" };
 		const built = transformSource({ ...input, code })!.code;
 		for (const one of [code, built]) {
 			const made = transformSource({ ...input, code: one, slice: true })!.code;
 			expect(made.match(/"my-app\/\w+"/g)).toEqual(
-				expect.arrayContaining(['"my-app/f"', '"my-app/g"', '"my-app/Room"', '"my-app/Hall"']),
+				expect.arrayContaining(['"my-app/f"', '"my-app/g"', '"my-app/Room"', '"my-app/Hall"', '"my-app/Yard"']),
 			);
+			expect(made).not.toContain("@actor");
 			expect(made).not.toContain("the program");
 			await using program = createProgram({ "app.js": one });
 			const { functions } = knownFunctions([program.path("app.js")]);
-			expect(functions.map(({ id }) => id).sort()).toEqual(["my-app/Hall", "my-app/Room", "my-app/f", "my-app/g"]);
+			expect(functions.map(({ id }) => id).sort()).toEqual(["my-app/Hall", "my-app/Room", "my-app/Yard", "my-app/f", "my-app/g"]);
 		}
 	});
 

@@ -27,6 +27,18 @@ class Clerk {
 	}
 }
 
+@actor({ id: "tests/Greeter", module: import.meta.url })
+class Greeter {
+	greet(name: string): string {
+		return `hello ${name}`;
+	}
+}
+
+it("a decorator with its own id and module needs no compiler that knows decorators", async () => {
+	await using cluster = createTestCluster({ nodes: 1, seed: 1 });
+	expect(await cluster.program.run(async () => await spawnActor(Greeter).greet("Ann"))).toBe("hello Ann");
+});
+
 it("an actor that still starts can be an argument of other actors, also of supervised ones", async () => {
 	await using cluster = createTestCluster({ nodes: 2, seed: 3 });
 	await cluster.program.run(async () => {

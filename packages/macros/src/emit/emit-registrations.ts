@@ -7,7 +7,7 @@
  */
 import type MagicString from "magic-string";
 import { wantsCheckpoints } from "../find/distributed-options.js";
-import type { ActorRegistration, FoundFunction, MethodRegistration } from "../find/found-function.js";
+import type { ActorRegistration, DecoratedActor, FoundFunction, MethodRegistration } from "../find/found-function.js";
 import type { NamedFunction, ScannedSource } from "../scan-source.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import type { Span } from "../source/position.js";
@@ -167,7 +167,10 @@ function emitFunction(emission: Emission, found: Emission["functions"][number], 
 	const { registration } = found;
 	const uses = findRunUses(emission.module, found, emission.functions);
 	if (uses !== undefined) bindRun(emission.module, text, uses);
-	if (registration.how === "itself") return [];
+	if (registration.how === "itself") {
+		if (registration.decorated !== undefined) emitDecoratorCall(emission, registration.decorated);
+		return [];
+	}
 	if (hasCheckpoints(found)) addCheckpoints(emission.module, text, found);
 	const info = infoOf(emission, found, codecs);
 	switch (registration.how) {
@@ -221,6 +224,14 @@ function emitActor(
 	const typed = inherited === "" ? "" : `, inherited: { ${inherited} }`;
 	text.appendLeft(at, `;${REGISTER_ACTOR}(${local}, { ${info}, hidden: ${JSON.stringify(hidden)}${given}${typed} });`);
 	if (decorator !== undefined) erase(module, text, decorator);
+}
+
+function emitDecoratorCall(
+	{ module, text }: Emission,
+	{ at, local, decorator, callee, options }: DecoratedActor,
+): void {
+	text.appendLeft(at, `;${inOneLine(module, callee)}(${local}, ${inOneLine(module, options)});`);
+	erase(module, text, decorator);
 }
 
 function erase({ code }: ParsedModule, text: MagicString, { start, end }: Span): void {

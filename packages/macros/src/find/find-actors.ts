@@ -65,7 +65,7 @@ const withIdentity =
 		const { literalId, module } = statedIdentity(options);
 		if (module === undefined || of === undefined) return [];
 		const fn = { start: of.start, end: of.end };
-		const registration = { how: "itself", module: module! } as const;
+		const registration = { how: "itself", module } as const;
 		const found: FoundFunction = {
 			name: id.name,
 			kind: "actor",
@@ -116,6 +116,8 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 	refuseHiddenId(module, options ?? declared, identity);
 	const local = declared.id!.name;
 	const { start, end } = item.statement;
+	const decorated = decorator &&
+		options && { at: end, local, decorator, callee: calleeOf(decorator.expression), options };
 	const found: FoundFunction = {
 		name: local,
 		kind: "actor",
@@ -126,7 +128,7 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 		options: undefined,
 		registration:
 			identity.module !== undefined
-				? { how: "itself", module: identity.module }
+				? { how: "itself", module: identity.module, decorated }
 				: { how: "actor", at: end, local, hidden: hiddenMethods(declared), decorator, options: decorator && options },
 	};
 	const methods = publicMethods(declared, found, end);

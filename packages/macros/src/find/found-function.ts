@@ -38,7 +38,14 @@ export type Registration =
 	| ActorRegistration
 	| MemberRegistration
 	/** The options have id and module, so `distributed` registers the function itself. */
-	| { readonly how: "itself"; readonly module: Span };
+	| { readonly how: "itself"; readonly module: Span; readonly decorated?: DecoratedActor | undefined };
+
+/** A class that registers itself through `@actor({ id, module })`. Node.js has no decorators, so this becomes a call. */
+export interface DecoratedActor extends Pick<ActorRegistration, "at" | "local"> {
+	readonly decorator: Span;
+	readonly callee: Expression;
+	readonly options: Expression;
+}
 
 /** An expression whose value is the function. */
 export interface WrapRegistration {
