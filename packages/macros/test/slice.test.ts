@@ -292,7 +292,13 @@ console.log("the program");`;
 			expect(made).not.toContain("the program");
 			await using program = createProgram({ "app.js": one });
 			const { functions } = knownFunctions([program.path("app.js")]);
-			expect(functions.map(({ id }) => id).sort()).toEqual(["my-app/Hall", "my-app/Room", "my-app/Yard", "my-app/f", "my-app/g"]);
+			expect(functions.map(({ id }) => id).sort()).toEqual([
+				"my-app/Hall",
+				"my-app/Room",
+				"my-app/Yard",
+				"my-app/f",
+				"my-app/g",
+			]);
 		}
 	});
 
