@@ -71,6 +71,8 @@ export class FailingRunners<P> {
 	paused(): ReadonlySet<P> {
 		if (!this.any) return NONE;
 		const now = this.#clock.now();
+		// A runner that was only avoided may never get the call that would end its streak.
+		for (const [runner, { failures, until }] of this.#streaks) if (failures === 0 && until <= now) this.forget(runner);
 		return new Set([...this.#streaks].filter(([, { until }]) => now < until).map(([runner]) => runner));
 	}
 

@@ -11,6 +11,14 @@ const setUp = () => {
 	return { clock, places, fail };
 };
 
+it("a runner that was avoided is forgotten afterwards, even if no call goes there", () => {
+	const { clock, places } = setUp();
+	places.avoid("a");
+	expect([...places.paused()]).toEqual(["a"]);
+	clock.advance(1_000);
+	expect([[...places.paused()], places.any]).toEqual([[], false]);
+});
+
 describe("a runner on which calls fail", () => {
 	it("is passed over from the second failure on, twice as long after each, until a call works there", () => {
 		const { clock, places, fail } = setUp();
