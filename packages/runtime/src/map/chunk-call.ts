@@ -30,6 +30,8 @@ export interface ChunkCallOptions {
 	readonly section: ChunkSection;
 	readonly caller: Caller;
 	readonly site: { stack?: string } | undefined;
+	/** True if an earlier call may have started the items. */
+	readonly mayHaveRun: boolean;
 	/** The message is valid only until this returns. */
 	readonly onMessage: (message: ChunkMessage) => void;
 }
@@ -40,11 +42,13 @@ export class ChunkCall extends SpawnedCall {
 	/** True if the chunk did not start because its node has a release before 0.4.0, or allows only smaller frames. */
 	isUnsupported = false;
 	readonly #isMandatory: boolean;
+	readonly #mayHaveRun: boolean;
 	readonly #onMessage: ChunkCallOptions["onMessage"];
 
-	constructor({ entry, plan, section, caller, site, onMessage }: ChunkCallOptions) {
+	constructor({ entry, plan, section, caller, site, mayHaveRun, onMessage }: ChunkCallOptions) {
 		super(entry, withChunk(plan, section), caller, site);
 		this.#isMandatory = isMandatoryChunk(section);
+		this.#mayHaveRun = mayHaveRun;
 		this.#onMessage = onMessage;
 	}
 
@@ -65,6 +69,6 @@ export class ChunkCall extends SpawnedCall {
 	override settleFailure(failure: CallFailure): void {
 		this.isUnsupported =
 			this.#isMandatory && failure.kind === "unplaced" && isSkeinError(failure.error, "SKEIN_LINK_FRAME");
-		super.settleFailure(failure);
+		super.settleFailure(failure.kind === "lost" && this.#mayHaveRun ? { ...failure, mayHaveRun: true } : failure);
 	}
 }

@@ -120,7 +120,7 @@ export class ChunkSender {
 	/** @throws what `spawnFn` throws for the first item, before anything is sent */
 	send(chunk: PackedItems, range: ItemRange, onMessage: (message: ChunkMessage) => void): SentChunk {
 		const { count, first, packed: items } = chunk;
-		const { attempts, copies } = range;
+		const { attempts, copies, mayHaveRun = false } = range;
 		const { caller, site } = this.#host;
 		if (!this.#isSupported && this.#captured.part.length > 0) {
 			this.#captured = asArguments(this.#allVariables());
@@ -137,7 +137,7 @@ export class ChunkSender {
 		const asksThreads = caller.threads === undefined && this.#isTimeToAsk();
 		const section = { attempts, budget, omitsItem: this.#omitsItem, asksThreads, captured: this.#captured.part, items };
 		const plan = this.#host.planWith(overrides);
-		const call = new ChunkCall({ entry: this.#entry, plan, section, caller, site, onMessage });
+		const call = new ChunkCall({ entry: this.#entry, plan, section, caller, site, mayHaveRun, onMessage });
 		const handle = createHandle<unknown>(caller, call);
 		const item = this.#omitsItem ? [] : [first];
 		const args = [...this.#captured.args, ...item];

@@ -181,13 +181,13 @@ export class ChunksInFlight {
 			this.sender.sendSingly();
 			this.#owner.handedBack(range);
 		} else if (status === "lost" && losses !== undefined && this.#mayRetry(error as JoinError)) {
-			const { cause } = error as JoinError;
+			const { cause, mayHaveRun } = error as JoinError;
 			// Only the dispatcher counts its own retries, so a map in a task knows just those that were due to losses.
 			const attempts = range.attempts + Math.max(call!.attempt + 1, losses - range.losses);
 			// A node that is lost once has most likely failed for another reason than an item.
 			const isSuspect = (losses > 1 || isSkeinError(cause, "SKEIN_TASK_LOST")) && losses === this.sender.retries;
-			if (isSkeinError(cause, "SKEIN_TASK_EVICTED")) this.#owner.handedBack({ ...range, attempts });
-			else this.#owner.handedBack({ ...range, attempts, losses, isSuspect });
+			if (isSkeinError(cause, "SKEIN_TASK_EVICTED")) this.#owner.handedBack({ ...range, attempts, mayHaveRun });
+			else this.#owner.handedBack({ ...range, attempts, mayHaveRun, losses, isSuspect });
 		} else {
 			// The thread has refused the first item, so it has not started the others.
 			const failed = isSkeinError(error, "SKEIN_CONTRACT_VIOLATION") ? this.#keepFirst(range, 1) : range;

@@ -7,6 +7,8 @@ export interface ItemRange extends Batch {
 	readonly attempts: number;
 	/** How many of these attempts count against `retries`. An eviction does not. */
 	readonly losses: number;
+	/** True if one of these attempts may have started. */
+	readonly mayHaveRun?: boolean;
 	/** True if one of them may be what ends their thread, and each has only one attempt left (see `isolation.ts`). */
 	readonly isSuspect?: boolean;
 }
