@@ -247,8 +247,28 @@ it("a crash is reported although no event follows, and earlier positions do not 
 	await cluster.advance("40s");
 	expect(seen.missed).toBe(1);
 	await Promise.all([cluster.room.say(3), cluster.advance("1s")]);
-	expect(seen).toMatchObject({ values: range(1, 5), missed: 1 });
+	expect(seen).toMatchObject({ values: range(1, 5), missed: 2 });
 	expect(await listen(cluster, position)).toMatchObject({ values: [3, 4, 5], missed: 1 });
+});
+
+it("a whole series that is lost after a reported crash is another gap", async () => {
+	await using cluster = await start(3);
+	const seen = await listen(cluster);
+	const crash = async (node: string) => {
+		await Promise.all([cluster.kill(node), cluster.advance("40s")]);
+		await Promise.all([cluster.restart(node), cluster.advance("10s")]);
+	};
+	const room = () => cluster.runtimeOf("node-1")!.run(() => actorOf(Room, LOBBY.key));
+	const say = async () => (await Promise.all([room().say(), cluster.advance("1s")]))[0];
+	await crash(await say());
+	expect(seen.missed).toBe(1);
+	cluster.partition(["program"]);
+	await cluster.advance("20s");
+	await crash(await say());
+	cluster.heal();
+	await cluster.advance("30s");
+	await say();
+	expect(seen).toMatchObject({ values: [1, 3], missed: 2 });
 });
 
 it("the crash of another node is not a gap, and a listener that was cut off catches up", async () => {

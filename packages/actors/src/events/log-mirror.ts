@@ -112,7 +112,8 @@ export class LogMirror {
 		this.#interruptedAt = previous === undefined ? -1 : this.#log.last;
 		this.#isCopy = isCopy;
 		if (isCopy) this.#expectGap();
-		this.#append(slice, previous !== undefined && !this.#hasOpenGap);
+		// A gap that was reported earlier does not cover this one, because a whole series may have come and gone since.
+		this.#append(slice, previous !== undefined);
 		this.#hasOpenGap = hasRival;
 	}
 
