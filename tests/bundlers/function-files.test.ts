@@ -301,6 +301,26 @@ console.log(await spawnFn(twice, 21), await spawnFn(plus, 1));
 	});
 });
 
+it.each(["rollup", "rolldown"])("%s runs a CommonJS library with a sendable class in threads", async (bundler) => {
+	const folder = createProject({
+		"src/app.ts": `import { spawnFn } from "skein";
+import { Box, twice } from "lib";
+spawnFn(twice, new Box()).then(console.log);
+`,
+		"node_modules/lib/package.json": JSON.stringify({ name: "lib", peerDependencies: { skein: "*" } }),
+		"node_modules/lib/index.js": `${BUILT.commonjs}
+const { registerClasses: __skein_registerClasses } = require("skein/register-function");
+__skein_registerClasses({ module: __filename });
+class Box { valueOf() { return 21; } }
+(0, skein_1.sendable)(Box);
+exports.Box = Box;
+`,
+	});
+	await builds[bundler]!({ folder, commonjs: true });
+	rmSync(join(folder, "node_modules/lib"), { recursive: true });
+	expect(runProgram(folder, "dist/app.cjs")).toMatchObject({ stdout: "42\n", stderr: "" });
+});
+
 it("esbuild warns of a module that names itself if only an alias leads to a sendable class", async () => {
 	const folder = createProject({
 		"src/app.ts": `import "boxes";\n${EXPLICIT}`,

@@ -45,6 +45,13 @@ const COPY = /\.skein-functions(?=\.[cm]?[jt]sx?$)/;
 const copyOf = (file: string): string => file.replace(/(?:\.skein-functions)?(?=\.[cm]?[jt]sx?$)/, ".skein-functions");
 const originalOf = (id: string): string => id.replace(COPY, "");
 
+/**
+ * Ends the name of a module that only imports a library. The chunk of the library itself would not do for threads, because
+ * it does not run CommonJS until that is required.
+ */
+const LIBRARY_ENTRY = ".skein-library.mjs";
+const isVirtual = (id: string): boolean => COPY.test(id) || id.endsWith(LIBRARY_ENTRY);
+
 /** While a version of vite that cannot serve threads serves the program, they load the user's files as they are. */
 const UNSERVED = "?skein=module";
 
@@ -84,10 +91,12 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 	let own = new OwnModules();
 	const relocate = (code: string, file: string, bundler: Bundler): string =>
 		own.moves(code, file, entries) ? relocateAll(code, file, () => urlOf(file, bundler)) : code;
-	/** A library has no copy. With a chunk of its own it is not in the program's file, so it can go on naming itself. */
-	const separateLibrary = (code: string, id: string, bundler: Bundler): undefined => {
+	/** A library has no copy. Threads load it through an entry that imports it. */
+	const separateLibrary = (code: string, id: string, bundler: Bundler) => {
+		if (!own.moves(code, id, entries)) return undefined;
 		const name = `${basename(id, extname(id))}-functions`;
-		if (own.moves(code, id, entries)) bundler.emitFile({ type: "chunk", id, name });
+		const url = urlPlaceholder(bundler.emitFile({ type: "chunk", id: id + LIBRARY_ENTRY, name }));
+		return { code: relocateAll(code, id, () => url), map: null };
 	};
 	/** Without `esmExternals`, the plugin for CommonJS imports a default export, which the runtime does not have. */
 	const requireRuntime = (code: string, specifier: string) => {
@@ -127,13 +136,15 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 	return {
 		async resolveId(this: unknown, id, importer) {
 			if (outside.test(id)) return isBuild && !isNitro ? { id, external: true } : undefined;
-			if (COPY.test(id)) return id;
+			if (isVirtual(id)) return id;
 			if (importer === undefined || !COPY.test(importer)) return undefined;
 			const found = await (this as Bundler).resolve(id, importer, { skipSelf: true });
 			return found === null || found.external || !isUserFile(found.id) ? (found as never) : copyOf(found.id);
 		},
-		loadInclude: (id) => COPY.test(id),
+		loadInclude: isVirtual,
 		async load(this: unknown, id) {
+			// As an export, the library stays whole even if its package says that it has no side effects.
+			if (!COPY.test(id)) return `export * as library from ${JSON.stringify(id.slice(0, -LIBRARY_ENTRY.length))};`;
 			const bundler = this as Bundler;
 			const file = originalOf(id);
 			await bundler.load({ id: file });
@@ -151,7 +162,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		},
 		transformInclude: (id) => isBuild && (REQUIRED.test(id) || (isAbsolute(id) && mayHoldFunctions(id))),
 		transform(this: unknown, code, id) {
-			if (COPY.test(id)) return undefined;
+			if (isVirtual(id)) return undefined;
 			if (REQUIRED.test(id)) return requireRuntime(code, id.replace(REQUIRED, "$1"));
 			const file = fileOf(id);
 			if (!isUserFile(file)) return separateLibrary(code, id, this as Bundler);
