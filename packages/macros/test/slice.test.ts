@@ -272,6 +272,21 @@ export default main;`,
 		}
 	});
 
+	it.each([
+		["", 'static main = actorOf(Yard, "main");', true],
+		["", 'static { actorOf(this, "main"); }', true],
+		["@expose", "", true],
+		["", 'static size = 1; static main() { return actorOf(Yard, "main"); }', false],
+	])(
+		"keeps @actor with its own module only if the class is used during its definition: %s%s",
+		(other, body, isKept) => {
+			const code = `import { actor, actorOf } from "skein";
+${other} @actor({ id: "my-app/Yard", module: import.meta.url }) class Yard { ${body} }`;
+			const made = transformSource({ file: "/app.js", packageName: "my-app", code, slice: true })!.code;
+			expect(made.includes("@actor")).toBe(isKept);
+		},
+	);
+
 	it("has what registers itself, whether the module was built or not, and a node finds it there", async () => {
 		const code = `import { actor, distributed } from "skein";
 export const f = distributed({ id: "my-app/f", module: import.meta.url }, () => 1);

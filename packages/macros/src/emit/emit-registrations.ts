@@ -3,7 +3,8 @@
  *
  * E1  nothing inserted has a line break, so that every line keeps its number. Generated codecs are imported, or
  *     returned to be written after the user's last line.
- * E2  a decorator of Skein is removed, and its options are evaluated once, after the class.
+ * E2  a decorator of Skein is removed, and its options are evaluated once, after the class. An `@actor` with its
+ *     own module stays if its id is not a literal, or if the class is used while it is defined.
  */
 import type MagicString from "magic-string";
 import { wantsCheckpoints } from "../find/distributed-options.js";

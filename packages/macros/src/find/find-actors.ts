@@ -116,8 +116,10 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 	refuseHiddenId(module, options ?? declared, identity);
 	const local = declared.id!.name;
 	const { start, end } = item.statement;
-	const decorated = decorator &&
-		options && { at: end, local, decorator, callee: calleeOf(decorator.expression), options };
+	const decorated =
+		decorator && options && !isUsedInDefinition(module, declared)
+			? { at: end, local, decorator, callee: calleeOf(decorator.expression), options }
+			: undefined;
 	const found: FoundFunction = {
 		name: local,
 		kind: "actor",
@@ -134,6 +136,14 @@ function actorClass(module: ParsedModule, declared: Class, { item, decorator, op
 	const methods = publicMethods(declared, found, end);
 	// Nothing here can name the methods of a class that registers itself.
 	return identity.module !== undefined ? [{ ...found, methods }] : [found, ...methods];
+}
+
+/** Whether another decorator or a static initializer gets the class. A call after the class would register it too late. */
+function isUsedInDefinition({ code }: ParsedModule, { id, decorators, body }: Class): boolean {
+	const words = body.body
+		.filter((one) => one.type === "StaticBlock" || (one.type !== "MethodDefinition" && one.static))
+		.flatMap(({ start, end }) => code.slice(start, end).split(/[^\p{ID_Continue}$]+/u));
+	return decorators.length > 1 || words.includes("this") || words.includes(id!.name);
 }
 
 /** TypeScript's `private` and `protected` do not exist at run time. */
