@@ -55,7 +55,7 @@ export class FailingRunners<P> {
 		this.#pause(streak);
 	}
 
-	/** Gives the runner no calls for the longest backoff, because it has probably ended. */
+	/** @internal Gives the runner no calls for the longest backoff, because it has probably ended. */
 	avoid(runner: P): void {
 		this.#streaks.set(runner, { failures: 0, until: this.#clock.now() + MAX_BACKOFF_MS });
 		this.any = true;

@@ -57,6 +57,6 @@ it.each(["another node", "its own node"])("a late reply from %s does not settle 
 it("the slot of an overdue call is used again when its link has ended", async () => {
 	const { caller, link, begin, slot } = await start("another node");
 	expect(caller.dispatcher.pending.size).toBe(0);
-	caller.dispatcher.onLinkLost(link, "a", new Error("lost"));
+	caller.dispatcher.onLinkLost(link, new Error("lost"));
 	expect(begin(1).call & SLOT_MASK).toBe(slot);
 });

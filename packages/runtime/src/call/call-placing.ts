@@ -54,7 +54,7 @@ export class CallPlacing {
 		else if (!this.queue.lineUp(call, frame)) this.#placeNow(call, frame, exclude);
 	}
 
-	/** The links to a node that has crashed break one after the other. A call that is sent over the last one would be lost, too. */
+	/** @internal The links to a node that has crashed break one after the other. A call that is sent over the last one would be lost, too. */
 	onLinkLost(node: string, isBroken: boolean): void {
 		if (this.#options.peer(node)?.connection.link === undefined) this.failing.forget(node);
 		else if (isBroken) this.failing.avoid(node);

@@ -186,7 +186,7 @@ export class Dispatcher implements ReplySink {
 	 * that the peer has not read, according to its last message, are placed again, like those that were still waiting
 	 * for the link.
 	 */
-	onLinkLost(link: Link, node: string, cause: Error, callsRead?: number): void {
+	onLinkLost(link: Link, cause: Error, callsRead?: number, node: string = link.peer.node.name): void {
 		this.#placing.onLinkLost(node, callsRead === undefined);
 		this.links.close(link);
 		this.streams.close(link);

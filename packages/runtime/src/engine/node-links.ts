@@ -120,7 +120,7 @@ export class NodeLinks {
 		if (router !== undefined && router.read > 0) this.#remember(router);
 		const cause = new Error(`the link to node ${peer.name} closed`);
 		void link.closed.then(({ error, callsRead }) =>
-			this.#options.caller.dispatcher.onLinkLost(link, peer.name, error ?? cause, callsRead),
+			this.#options.caller.dispatcher.onLinkLost(link, error ?? cause, callsRead, peer.name),
 		);
 	}
 
