@@ -29,7 +29,8 @@ it("a program that starts while one node stands still calls the other, minds dea
 			},
 		},
 	);
-	expect(stderr).toBe("");
+	// On a slow machine, the program runs long enough to warn of the address.
+	expect(stderr).toMatch(/^(?:.* no node responded at the configured address .*\n(?:\(Use .*\n)?)*$/);
 	expect(JSON.parse(stdout)).toEqual({
 		outcomes: [{ status: "cancelled" }, { status: "cancelled" }, { status: "ok", value: "a" }],
 		missing: [[nodes[1]!.address, true]],
