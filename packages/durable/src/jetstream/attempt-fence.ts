@@ -67,6 +67,8 @@ export class AttemptFence {
 
 	/** Stores the record in `failed` again if a later attempt may have taken it for stale. Call it after the end was stored. */
 	async restoreFailure(queue: RunQueue, record: Uint8Array): Promise<void> {
+		// A run fails without beginning if it has crashed too often, and then no later attempt begins either.
+		if (this.token === undefined) return;
 		const { id } = this.#taken;
 		if ((await this.isReplaced(queue)) && (await findIn(queue, "ends", id))?.head.status === "failed")
 			await queue.put("failed", id, record);

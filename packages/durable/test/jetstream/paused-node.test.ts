@@ -176,3 +176,12 @@ it.for(["has taken", "has begun"] as const)(
 		await nats.store.retry(id);
 	},
 );
+
+it("a run that fails without beginning is listed once, so that a concurrent listing finds it", async (context) => {
+	const nats = await openNats(context);
+	await nats.add("order");
+	await (await nats.startNode()).begin();
+	const run = await receive(await nextNode(nats));
+	await OUTCOMES.fail(run);
+	expect((await nats.queue.find("failed", run.id))?.sequence).toBe(1);
+});
