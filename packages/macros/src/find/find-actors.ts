@@ -2,7 +2,7 @@
  * Finds classes whose instances are actors: with `@actor()` or a tag `@actor` before the class, with `actor(Room)` after
  * it, or with `spawnActor(Room)` or `actorOf(Room, key)` anywhere in the module.
  */
-import type { Class, Decorator, Expression, ExpressionStatement, VariableDeclarator } from "oxc-parser";
+import type { CallExpression, Class, Decorator, Expression, ExpressionStatement, VariableDeclarator } from "oxc-parser";
 import { findBinding } from "../scope/find-binding.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import { unwrapExpression } from "../source/syntax-node.js";
@@ -61,22 +61,25 @@ const withIdentity =
 	({ id, init, start }: VariableDeclarator): FoundFunction[] => {
 		const call = init === null ? undefined : unwrapExpression(init);
 		if (call?.type !== "CallExpression" || !isCalled(call.callee, names) || id.type !== "Identifier") return [];
-		const [of, options] = call.arguments;
-		const { literalId, module } = statedIdentity(options);
-		if (module === undefined || of === undefined) return [];
-		const fn = { start: of.start, end: of.end };
-		const registration = { how: "itself", module } as const;
-		const found: FoundFunction = {
-			name: id.name,
-			kind: "actor",
-			explicitId: literalId,
-			start,
-			fn,
-			options: undefined,
-			registration,
-		};
-		return [of.type === "ClassExpression" ? { ...found, methods: publicMethods(of, found, call.end) } : found];
+		return registeredBy(call, id.name, start);
 	};
+
+/** The class in `actor(…, { id, module })`, where it is not that of a class declaration. */
+function registeredBy(call: CallExpression, name: string, start: number): FoundFunction[] {
+	const [of, options] = call.arguments;
+	const { literalId, module } = statedIdentity(options);
+	if (module === undefined || of === undefined) return [];
+	const found: FoundFunction = {
+		name,
+		kind: "actor",
+		explicitId: literalId,
+		start,
+		fn: { start: of.start, end: of.end },
+		options: undefined,
+		registration: { how: "itself", module },
+	};
+	return [of.type === "ClassExpression" ? { ...found, methods: publicMethods(of, found, call.end) } : found];
+}
 
 const calleeOf = (expression: Expression): Expression => {
 	const inner = unwrapExpression(expression);
@@ -98,9 +101,12 @@ function calledWith(
 	const call = unwrapExpression((item.declaration as ExpressionStatement).expression);
 	if (call.type !== "CallExpression" || !isCalled(call.callee, names)) return [];
 	const [first, second] = call.arguments;
-	const declared = first?.type === "Identifier" ? classes.get(first.name) : undefined;
+	if (first?.type !== "Identifier") return [];
+	const declared = classes.get(first.name);
+	// Bundlers write `var Room = class { … }`.
+	if (declared === undefined) return registeredBy(call, first.name, item.statement.start);
 	const options = second === undefined || second.type === "SpreadElement" ? undefined : second;
-	return declared === undefined ? [] : actorClass(module, declared, { item, decorator: undefined, options });
+	return actorClass(module, declared, { item, decorator: undefined, options });
 }
 
 interface Declared {
