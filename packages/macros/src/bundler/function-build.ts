@@ -15,7 +15,7 @@ import { scanSource } from "../scan-source.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
-import { OwnModules, registersClasses, relocateAll } from "./own-module.js";
+import { type BundledProgram, OwnModules, registersClasses, relocateAll } from "./own-module.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
 type BuildOptions = Build["initialOptions"];
@@ -46,7 +46,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 	/** Returns undefined unless the module names itself and moves to the file for threads. */
 	const relocate = (code: string, file: string, build: Build): string | undefined => {
 		const options = secondBuilds.get(build)?.program ?? build.initialOptions;
-		if (ownModules.get(options)?.moves(code, file, searchedEntries(options)) !== true) return undefined;
+		if (ownModules.get(options)?.moves(code, file, programOf(options)) !== true) return undefined;
 		return relocateAll(code, file, () => fileForThreads(file, build));
 	};
 	/** Loads the installed modules that move. The macro does not run for them. */
@@ -156,6 +156,16 @@ function configuredEntries({ entryPoints = [] }: BuildOptions, root: string): st
 	);
 }
 
+const programOf = (options: BuildOptions): BundledProgram => ({
+	entries: searchedEntries(options),
+	rewritesClasses: true,
+	wrapsEntry: fileName(options).endsWith(".mjs"),
+	lacksUrl:
+		fileName(options).endsWith(".cjs") &&
+		!Object.keys(options.define ?? {}).some((one) => one.startsWith("import.meta")),
+	wrapsImports: ["import", "require"],
+});
+
 /** The files from which the program is searched. This finds them only when it is iterated. */
 function* searchedEntries(options: BuildOptions): Iterable<string> {
 	const root = resolve(options.absWorkingDir ?? "");
@@ -175,7 +185,7 @@ function checkStdin(options: BuildOptions): { text: string }[] {
 	if (scanned === undefined) return [];
 	const isPlain =
 		scanned.sendables.length === 0 && scanned.found.every(({ registration }) => registration.how === "itself");
-	if (isPlain && !new OwnModules().moves(code, file, searchedEntries(options))) return [];
+	if (isPlain && !new OwnModules().moves(code, file, programOf(options))) return [];
 	const text =
 		"the text of `stdin` has distributed functions, actors or sendable classes, which threads may not find, because esbuild lets no plugin transform that text; move them to a file, and import it";
 	return [{ text }];

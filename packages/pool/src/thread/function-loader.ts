@@ -161,7 +161,7 @@ function unknown(id: string, module?: string): SkeinError {
 	const where = module === undefined ? "" : ` in ${module}`;
 	return new SkeinError(
 		"SKEIN_FUNCTION_UNKNOWN",
-		`no distributed function "${id}"${where}: it must be declared at the top level of that module, and Skein's source transform (skein run, node --import skein/register, or skein/vitest) must be applied to the module. If a bundler made that file without Skein's plugin, name the file that declares the function: distributed({ id: "${id}", module: \`\${process.cwd()}/jobs.js\` }, fn)`,
+		`no distributed function "${id}"${where}: it must be declared at the top level of that module, and Skein's source transform (skein run, node --import skein/register, or skein/vitest) must be applied to the module. If a bundler made that file with Skein's plugin, remove \`module\` from the options. If it did so without the plugin, name the file that declares the function: distributed({ id: "${id}", module: \`\${process.cwd()}/jobs.js\` }, fn)`,
 		{ details: { id, module } },
 	);
 }

@@ -1,0 +1,101 @@
+/** Tests functions and actors that state their own `module`, in the shapes that bundlers give to their code. */
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { build } from "esbuild";
+import { skein } from "skein/esbuild";
+import { skein as webpackSkein } from "skein/webpack";
+import { expect, it } from "vitest";
+import { type Build, builds } from "./build-with.ts";
+import { createProject, runProgram } from "./bundled-program.ts";
+
+const OPTIONS = '{ id: "my/job", module: import.meta.url }';
+const HALF = "{ of(n) { return n / 2; } }";
+const IMPORTS = 'import { actor, distributed, sendable, spawnActor, spawnFn } from "skein";';
+
+const program = (start: string, call: string): string => `${IMPORTS}
+${start}
+console.log("the program runs");
+${call}.then((result) => { console.log(result); process.exit(); });
+`;
+const withActor = (declaration: string) => ({
+	"src/app.ts": program('import { Half } from "./jobs.ts";', "spawnActor(Half).of(84)"),
+	"src/jobs.ts": `${IMPORTS}\n${declaration}\n`,
+});
+const withFunction = (options: string, before = "") => ({
+	"src/app.ts": program('import { twice } from "./jobs.js";', "spawnFn(twice, 21)"),
+	"src/jobs.js": `${IMPORTS}\n${before}\nexport const twice = distributed(${options}, (n) => n * 2);\n`,
+});
+
+const PROGRAMS = {
+	"a decorated class": withActor(`@actor(${OPTIONS})\nexport class Half ${HALF}`),
+	"a class in a call": withActor(`export const Half = actor(class ${HALF}, ${OPTIONS});`),
+	"a class in a constant": withActor(`export const Half = class ${HALF};\nactor(Half, ${OPTIONS});`),
+	"a function": withFunction(OPTIONS),
+	"a module that is imported on demand": {
+		...withFunction(OPTIONS),
+		"src/app.ts": program("", 'import("./jobs.js").then(({ twice }) => spawnFn(twice, 21))'),
+	},
+	"a CommonJS module": {
+		"src/app.ts": program('import jobs from "./jobs.cjs";', "spawnFn(jobs.twice, 21)"),
+		"src/jobs.cjs": `const { distributed } = require("skein");
+const twice = distributed({ id: "my/job", module: __filename }, (n) => n * 2);
+module.exports = { twice };
+`,
+	},
+	"a variable as `module`, with a sendable class": withFunction(
+		'{ id: "my/job", module }',
+		"const here = import.meta.url, module = here;\nexport class Box {}\nsendable(Box);",
+	),
+};
+
+const unoptimized: Build = async ({ folder }) => {
+	const { default: webpack } = await import("webpack");
+	const compiler = webpack({
+		context: folder,
+		mode: "none",
+		target: "node20",
+		entry: "./src/app.ts",
+		experiments: { outputModule: true },
+		output: { path: join(folder, "dist"), filename: "app.mjs", module: true },
+		plugins: [webpackSkein()],
+	});
+	await promisify(compiler.run.bind(compiler))();
+};
+const bundlers: Readonly<Record<string, Build>> = { ...builds, 'webpack with `mode: "none"`': unoptimized };
+
+const EXPECTED = { stdout: "the program runs\n42\n", stderr: "" };
+
+it.each([
+	["esbuild", "a decorated class", "mjs"],
+	["rolldown", "a decorated class", "mjs"],
+	["esbuild", "a class in a call", "cjs"],
+	["rollup", "a class in a constant", "mjs"],
+	['webpack with `mode: "none"`', "a function", "mjs"],
+	["esbuild", "a module that is imported on demand", "mjs"],
+	["rollup", "a CommonJS module", "mjs"],
+	["vite", "a CommonJS module", "cjs"],
+	["esbuild", "a variable as `module`, with a sendable class", "mjs"],
+] as const)("%s gives threads %s, in app.%s", async (bundler, name, type) => {
+	const folder = createProject(PROGRAMS[name]);
+	await bundlers[bundler]!({ folder, commonjs: type === "cjs" });
+	rmSync(join(folder, "src"), { recursive: true });
+	expect(runProgram(folder, `dist/app.${type}`)).toMatchObject(EXPECTED);
+});
+
+it.each([
+	["webpack", "a function"],
+	["rollup", "a decorated class"],
+] as const)("the program's file of %s runs alone with %s", async (bundler, name) => {
+	const folder = createProject(PROGRAMS[name]);
+	await bundlers[bundler]!({ folder });
+	for (const file of readdirSync(join(folder, "dist"))) if (file !== "app.mjs") rmSync(join(folder, "dist", file));
+	expect(runProgram(folder)).toMatchObject(EXPECTED);
+});
+
+it("esbuild writes one file for a CommonJS entry", async () => {
+	const folder = createProject(PROGRAMS["a CommonJS module"]);
+	const entryPoints = [join(folder, "src/jobs.cjs")];
+	await build({ entryPoints, bundle: true, platform: "node", outdir: join(folder, "dist"), plugins: [skein()] });
+	expect(readdirSync(join(folder, "dist"))).toEqual(["jobs.js"]);
+});
