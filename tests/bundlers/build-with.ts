@@ -29,7 +29,7 @@ const extension = (commonjs: boolean): string => (commonjs ? ".cjs" : ".mjs");
 const format = (commonjs: boolean): "cjs" | "es" => (commonjs ? "cjs" : "es");
 
 /** The types belong to the CommonJS copy of this package. */
-const commonjsModules = commonjsPlugin as unknown as () => Plugin;
+export const commonjsModules = commonjsPlugin as unknown as () => Plugin;
 
 const rollup: Build = async ({ folder, commonjs = false, ...options }) => {
 	const { rollup: run } = await import("rollup");

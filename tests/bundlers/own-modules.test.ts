@@ -3,10 +3,12 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { build } from "esbuild";
+import { type Plugin, rollup } from "rollup";
 import { skein } from "skein/esbuild";
+import { skein as rollupSkein } from "skein/rollup";
 import { skein as webpackSkein } from "skein/webpack";
 import { expect, it } from "vitest";
-import { type Build, builds } from "./build-with.ts";
+import { type Build, builds, commonjsModules } from "./build-with.ts";
 import { createProject, runProgram } from "./bundled-program.ts";
 
 const OPTIONS = '{ id: "my/job", module: import.meta.url }';
@@ -99,3 +101,39 @@ it("esbuild writes one file for a CommonJS entry", async () => {
 	await build({ entryPoints, bundle: true, platform: "node", outdir: join(folder, "dist"), plugins: [skein()] });
 	expect(readdirSync(join(folder, "dist"))).toEqual(["jobs.js"]);
 });
+
+it("rollup moves a function for a sendable class of an entry that it reads later", async () => {
+	const folder = createProject({
+		"src/first.js": `${IMPORTS}\nexport const twice = distributed(${OPTIONS}, (n) => n * 2);\n`,
+		"src/later.js": `${IMPORTS}\nimport "./first.js";\nsendable(class Box {});\n`,
+	});
+	let release: (value: null) => void;
+	const parsed = new Promise<null>((resolve) => {
+		release = resolve;
+	});
+	const order: Plugin = {
+		name: "order",
+		load: (id) => (id.endsWith("later.js") ? parsed : null),
+		moduleParsed: () => release(null),
+	};
+	const input = ["first", "later"].map((name) => join(folder, `src/${name}.js`));
+	const bundle = await rollup({ input, plugins: [rollupSkein(), order], logLevel: "silent" });
+	const { output } = await bundle.generate({});
+	expect(output.flatMap((one) => ("code" in one ? one.code : [])).join()).not.toContain("module: import.meta.url");
+});
+
+it.each(["", `{ id: "my/job", module: __filename }, `])(
+	"threads do not run an entry that Rollup's plugin for CommonJS wraps, with distributed(%sfn)",
+	async (options) => {
+		const folder = createProject({
+			"src/app.cjs": `const { distributed, spawnFn } = require("skein");
+const twice = distributed(${options}(n) => n * 2);
+console.log("the program runs");
+spawnFn(twice, 21).then(console.log);
+`,
+		});
+		const bundle = await rollup({ input: join(folder, "src/app.cjs"), plugins: [rollupSkein(), commonjsModules()] });
+		await bundle.write({ file: join(folder, "dist/app.mjs") });
+		expect(runProgram(folder)).toMatchObject(EXPECTED);
+	},
+);

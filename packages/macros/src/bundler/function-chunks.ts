@@ -6,7 +6,7 @@
  * thread runs the program, whatever imports the entry. Libraries stay whole, and all these files share them.
  */
 import { readFileSync } from "node:fs";
-import { basename, dirname, extname, isAbsolute, resolve } from "node:path";
+import { basename, extname, isAbsolute } from "node:path";
 import { decodeText } from "@skein/kernel";
 import MagicString from "magic-string";
 import type { UnpluginOptions } from "unplugin";
@@ -19,6 +19,7 @@ import { type ServerModules, serveModules, threadEnvironment, type ViteServer } 
 import { type BundledModule, findStartUpCode } from "./bundle-start-up.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, watchPackage } from "./bundler-macro.js";
+import { type InputOptions, inputFiles, isExternal, withFunctionFiles } from "./chunk-options.js";
 import { urlPlaceholder, writeUrls } from "./chunk-urls.js";
 import { mayNameItself, OwnModules, registersClasses, relocateAll } from "./own-module.js";
 
@@ -149,7 +150,15 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			return { ...withFunctionFiles(options), ...(isNitro && { manualChunks: undefined }) } as never;
 		},
 	};
+	const addEntry = (file: string, code: string): void => {
+		entries.add(file);
+		effects.set(file, effectImports(file, code));
+	};
 	return {
+		// The bundler reads entries in any order, and the plugin for CommonJS puts modules of its own in their place.
+		buildStart(options?: InputOptions) {
+			if (isBuild) for (const file of inputFiles(options)) addEntry(file, decodeText(readFileSync(file)));
+		},
 		async resolveId(this: unknown, id, importer) {
 			if (outside.test(id)) return isBuild && !isNitro ? { id, external: true } : undefined;
 			if (isVirtual(id)) return id;
@@ -187,10 +196,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			const bundler = this as Bundler;
 			const module = bundler.getModuleInfo(id);
 			if (module !== null) module.meta.skeinSource = code;
-			if (module?.isEntry === true) {
-				entries.add(file);
-				effects.set(file, effectImports(file, code));
-			}
+			if (module?.isEntry === true) addEntry(file, code);
 			const moved = relocate(code, file, bundler);
 			const made = macro(moved, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
 			if (registersClasses(made?.code ?? "")) withClasses.add(file);
@@ -253,32 +259,4 @@ async function keepEffects(bundler: Bundler, file: string, code: string): Promis
 		if (found === null || found.external || !isUserFile(found.id)) continue;
 		for (const id of [found.id, copyOf(found.id)]) (await bundler.load({ id })).moduleSideEffects = true;
 	}
-}
-
-/** Returns true if the option `external` keeps this import out of the bundle. The bundler then asks no plugin about it. */
-function isExternal(external: unknown, specifier: string): boolean {
-	if (typeof external === "function") return Boolean(external(specifier, resolve("module.js"), false));
-	return [external].flat().some((one) => one instanceof RegExp && specifier.search(one) >= 0);
-}
-
-interface OutputOptions {
-	readonly file?: string;
-	readonly entryFileNames?: unknown;
-	readonly inlineDynamicImports?: boolean;
-	readonly codeSplitting?: unknown;
-}
-
-/**
- * An output that should have been one file now has others next to it. They are in the same directory, and are ES modules or
- * CommonJS like that file.
- */
-function withFunctionFiles({ file, inlineDynamicImports: _, codeSplitting, ...others }: OutputOptions): object {
-	const entryFileNames = file === undefined ? others.entryFileNames : basename(file);
-	const extension = typeof entryFileNames === "string" ? extname(entryFileNames) : "";
-	return {
-		...(extension === "" ? {} : { chunkFileNames: `[name]-[hash]${extension}` }),
-		...others,
-		...(codeSplitting === undefined || codeSplitting === false ? {} : { codeSplitting }),
-		...(file === undefined ? {} : { dir: dirname(file), entryFileNames }),
-	};
 }

@@ -109,7 +109,8 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		...(types === undefined ? {} : withTypes),
 		name: "skein",
 		enforce: "pre",
-		async buildStart() {
+		async buildStart(...given: unknown[]) {
+			(parts.buildStart as ((...given: unknown[]) => void) | undefined)?.(...given);
 			index = createIdIndex();
 			packages.clear();
 			markOf = undefined;
