@@ -365,6 +365,22 @@ if (command === "migrate") rmSync("old");
 		expect(read(folder, "skein-functions.cjs")).toMatch(/skein-arguments:.*migrate\.ts:2/);
 	});
 
+	it("gets the warning of set-up that threads skip", async () => {
+		const folder = createProject({
+			"src/app.ts": 'import "./start.js";\nimport "./jobs.js";\n',
+			"src/start.ts": 'import { rates } from "./rates.js";\nrates.set("EUR", 1);\n',
+			"src/start.js": "",
+			"src/rates.ts": "export const rates = new Map();\n",
+			"src/jobs.ts": `import { distributed } from "skein";
+import { rates } from "./rates.js";
+export const price = distributed(() => rates.get("EUR"));
+`,
+		});
+		using warn = vi.spyOn(console, "warn").mockReturnValue();
+		await packIn(folder, { entry: "./src/app.ts", resolve: { extensionAlias: { ".js": [".ts", ".js"] } } });
+		expect(warn.mock.calls).toEqual([[expect.stringMatching(/start\.ts:2.*runs only on the main thread/s)]]);
+	});
+
 	it("gives threads no functions if webpack prefers the JavaScript", async () => {
 		const folder = createProject(STALE);
 		await packIn(folder, { entry: "./src/app.ts", resolve: { extensions: [".ts", ".js"] } });

@@ -18,6 +18,7 @@ import type { GeneratedTypes } from "../emit/emit-registrations.js";
 import { createIdIndex, type IdIndex } from "../id-index.js";
 import { isRuntimeBuild, isUserFile, nearestPackage, type PackageCache } from "../project/nearest-package.js";
 import { withCompiler } from "../project/with-compiler.js";
+import { createSourceResolver } from "../reach/resolve-import.js";
 import { transformSource } from "../transform-source.js";
 import { createArgumentsMarker } from "./bundled-arguments.js";
 import { type BundlerMacro, type BundlerOptions, fileOf } from "./bundler-macro.js";
@@ -48,7 +49,8 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
 		for (const one of made?.warnings ?? []) console.warn(formatDiagnostic(one, code));
 		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
-		if (markOf === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed);
+		// A bundler may prefer a source to the JavaScript next to it, and otherwise that JavaScript was compiled from it.
+		if (markOf === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed, createSourceResolver());
 		markOf ??= createArgumentsMarker([...entries]);
 		return { ...made, code: made.code + made.codecs + markOf(file) };
 	};

@@ -7,6 +7,7 @@
  */
 import { normalize, relative } from "node:path";
 import { ModuleGraph } from "../reach/module-graph.js";
+import type { ImportResolver } from "../reach/resolve-import.js";
 import { SetUpTargets, type Target } from "../reach/set-up-targets.js";
 import { CodeReader, type UsedCode } from "../reach/used-code.js";
 import { createDependencyTest, isUsed, usedTargets } from "../reach/used-targets.js";
@@ -29,9 +30,12 @@ const IF_ENTRY = /^if\s*\(\s*.*(?:require\.main|module\.parent|import\.meta\.mai
 export const findSkippedSetUp = (entry: string): Diagnostic[] =>
 	runCheck(entry, () => new SetUpCheck(entry).find()) ?? [];
 
-/** @param printed the source locations that other checks of the same build have reported. This adds its own */
-export function warnOfSkippedSetUp(entry: string, printed?: Set<string>): void {
-	const check = new SetUpCheck(entry);
+/**
+ * @param printed the source locations that other checks of the same build have reported. This adds its own
+ * @param resolve by default, imports are resolved as by the loader
+ */
+export function warnOfSkippedSetUp(entry: string, printed?: Set<string>, resolve?: ImportResolver): void {
+	const check = new SetUpCheck(entry, resolve);
 	runCheck(entry, () => check.print(check.find(), printed));
 }
 
@@ -74,9 +78,9 @@ class SetUpCheck {
 	readonly #targets: SetUpTargets;
 	readonly #graph: ModuleGraph;
 
-	constructor(entry: string | undefined) {
+	constructor(entry: string | undefined, resolve?: ImportResolver) {
 		this.#entry = entry;
-		this.#reader = new CodeReader(new Set(entry === undefined ? [] : [entry]));
+		this.#reader = new CodeReader(new Set(entry === undefined ? [] : [entry]), resolve);
 		this.#targets = new SetUpTargets(this.#reader);
 		this.#graph = new ModuleGraph(this.#reader);
 	}

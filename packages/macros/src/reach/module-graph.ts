@@ -7,7 +7,6 @@ import { isTypeScript } from "../project/nearest-package.js";
 import { listedExports } from "../slice/choose-units.js";
 import { importSource } from "../slice/slice-unit.js";
 import { type FoundImport, importsOf } from "./known-functions.js";
-import { createImportResolver } from "./resolve-import.js";
 import { type CodeReader, reexportSource } from "./used-code.js";
 
 interface OwnImport extends FoundImport {
@@ -20,7 +19,6 @@ const STATEMENT =
 
 export class ModuleGraph {
 	readonly #reader: CodeReader;
-	readonly #resolve = createImportResolver();
 	readonly #configs: CompilerOptionsCache = new Map();
 	readonly #imports = new Map<string, readonly OwnImport[]>();
 
@@ -86,7 +84,7 @@ export class ModuleGraph {
 		const imports =
 			this.#imports.get(from) ??
 			importsOf(from, partWithImports(this.#reader.codeOf(from)!)).flatMap((one) => {
-				const file = this.#resolve(one.specifier, from, one.kind);
+				const file = this.#reader.resolve(one.specifier, from, one.kind);
 				return file === undefined || this.#reader.codeOf(file) === undefined ? [] : [{ ...one, file }];
 			});
 		this.#imports.set(from, imports);

@@ -5,7 +5,6 @@ import { findSetUps, type SetUp } from "../slice/set-up.js";
 import { importSource, isInert, type SliceUnit } from "../slice/slice-unit.js";
 import { FILLS } from "../slice/without-arguments.js";
 import { field, isFunction, isSignature, type SyntaxNode } from "../source/syntax-node.js";
-import { createImportResolver } from "./resolve-import.js";
 import { type CodeReader, reexportSource } from "./used-code.js";
 
 /** A declaration of the program, or else `global:NAME`, `node:MODULE` or the name of a package. */
@@ -33,7 +32,6 @@ interface Declared {
 
 export class SetUpTargets {
 	readonly #reader: CodeReader;
-	readonly #resolve = createImportResolver();
 
 	constructor(reader: CodeReader) {
 		this.#reader = reader;
@@ -66,7 +64,7 @@ export class SetUpTargets {
 
 	/** The program's file for an import, if it is one. */
 	#fileOf(source: string, from: string, kind: "import" | "require" = "import"): string | undefined {
-		const file = this.#resolve(source, from, kind);
+		const file = this.#reader.resolve(source, from, kind);
 		return file !== undefined && this.#reader.read(file) !== undefined ? file : undefined;
 	}
 

@@ -36,12 +36,12 @@ export class CodeReader {
 	readonly #modules = new Map<string, ReadModule | undefined>();
 	readonly #sources = new Map<string, string | undefined>();
 	readonly #packages: PackageCache = new Map();
-	readonly #resolve: ImportResolver;
+	readonly resolve: ImportResolver;
 
 	/** @param entries the paths of the files whose statements no thread runs */
 	constructor(entries: ReadonlySet<string>, resolve: ImportResolver = createImportResolver()) {
 		this.#entries = entries;
-		this.#resolve = resolve;
+		this.resolve = resolve;
 	}
 
 	/**
@@ -110,7 +110,7 @@ export class CodeReader {
 		for (const unit of kept) {
 			const source = importSource(unit) ?? reexportSource(unit);
 			const kind = unit.node.type === "VariableDeclarator" ? "require" : "import";
-			const imported = source === undefined ? undefined : this.#resolve(source, file, kind);
+			const imported = source === undefined ? undefined : this.resolve(source, file, kind);
 			const read = imported === undefined ? undefined : this.read(imported);
 			if (read === undefined) continue;
 			const asked = exportedUnits(read.units, importedNames(unit, names));
