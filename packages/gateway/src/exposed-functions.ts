@@ -112,7 +112,7 @@ export function exposedIds(known: readonly string[], expose: readonly string[]):
 export const unknownTypes = (id: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_GATEWAY_TYPES",
-		`the types of ${id} are not known, so the gateway cannot validate its arguments; run \`skein build\`, which writes them to skein.manifest.json${id.includes("#") ? " for public methods, but not for fields that hold functions" : ""}`,
+		`the types of ${id} are not known, so the gateway cannot validate its arguments; run \`skein build\`, which writes them to skein.manifest.json${id.includes("#") ? " for public methods, but not for fields that hold functions, or for a class with its own `id` and `module`, whose source the gateway needs" : ""}`,
 	);
 
 /** @throws SKEIN_GATEWAY_TYPES */
