@@ -1,6 +1,7 @@
 /** Sends several statements to PostgreSQL in one round trip. They are unnamed, so they leave nothing behind in a pooler's connection. */
+import type { Socket } from "node:net";
 import type { PostgresClient } from "@skein/kernel/postgres-pool";
-import type { Upload, UploadWatch } from "./upload-watch.js";
+import type { TransferWatch, Upload } from "./transfer-watch.js";
 import { type Parameter, parserOf, type Scalar } from "./wire-values.js";
 
 export interface Statement {
@@ -20,13 +21,13 @@ const MAX_ROUND_TRIP_BYTES = 128 * 1024;
 export async function sendAll(
 	client: PostgresClient,
 	statements: readonly Statement[],
-	uploads?: UploadWatch,
+	transfers?: TransferWatch,
 ): Promise<Row[][]> {
 	const results: Row[][] = [];
 	let steps: Step[] = [];
 	let bytes = 0;
 	const flush = async (): Promise<void> => {
-		if (steps.length > 0) results.push(...(await roundTrip(client, steps, uploads)));
+		if (steps.length > 0) results.push(...(await roundTrip(client, steps, transfers)));
 		steps = [];
 		bytes = 0;
 	};
@@ -53,7 +54,7 @@ interface Step {
 
 /** What `pg` passes to a custom query, as it does for `pg-cursor`. */
 interface Connection {
-	readonly stream: { cork(): void; uncork(): void };
+	readonly stream: Pick<Socket, "cork" | "uncork" | "on" | "off">;
 	parse(message: { text: string; types: readonly number[] }): void;
 	bind(message: { values: readonly Parameter["value"][] }): void;
 	describe(message: { type: "P" }): void;
@@ -63,28 +64,39 @@ interface Connection {
 	once(event: "bindComplete", listener: () => void): void;
 }
 
-function roundTrip(client: PostgresClient, steps: readonly Step[], uploads: UploadWatch | undefined): Promise<Row[][]> {
+function roundTrip(
+	client: PostgresClient,
+	steps: readonly Step[],
+	transfers: TransferWatch | undefined,
+): Promise<Row[][]> {
 	return new Promise((resolve, reject) => {
 		const results: Row[][] = [];
 		let rows: Row[] = [];
 		let columns: (readonly [name: string, parse: (text: string) => Scalar])[] = [];
 		let upload: Upload | undefined;
+		let heartbeats: Heartbeats | undefined;
 		const query = {
 			// `pg` wraps this function to end its timer, if the address sets `query_timeout`.
 			callback(error?: Error): void {
 				upload?.end(error);
+				heartbeats?.stop();
+				// The next query would take the response to a heartbeat for its own.
+				if (error && heartbeats?.pending) client.connection.stream.destroy();
 				if (error) reject(error);
 				else resolve(results);
 			},
 			submit(connection: Connection): void {
+				// It is submitted again only to receive the response to a heartbeat.
+				if (heartbeats !== undefined) return;
+				if (transfers !== undefined) heartbeats = sendHeartbeats(connection, transfers.beginDownload());
 				connection.stream.cork();
 				for (const { parse, run } of steps) {
 					if (parse) connection.parse({ text: parse.text, types: (parse.parameters ?? []).map(({ type }) => type) });
 					if (run === undefined) continue;
 					connection.bind({ values: (run.parameters ?? []).map(({ value }) => value) });
 					// Only a large statement is parsed in the round trip before. The server confirms its arrival before it runs it.
-					if (parse === undefined && uploads !== undefined) {
-						upload = uploads.begin();
+					if (parse === undefined && transfers !== undefined) {
+						upload = transfers.beginUpload();
 						connection.once("bindComplete", upload.arrived);
 						connection.flush();
 					}
@@ -110,8 +122,43 @@ function roundTrip(client: PostgresClient, steps: readonly Step[], uploads: Uplo
 				rows = [];
 			},
 			handleError: (error: Error): void => query.callback(error),
-			handleReadyForQuery: (): void => query.callback(),
+			handleReadyForQuery(): void {
+				if (heartbeats?.pending) {
+					heartbeats.stop();
+					heartbeats.pending -= 1;
+					client.query(query);
+				} else query.callback();
+			},
 		};
 		client.query(query);
 	});
+}
+
+interface Heartbeats {
+	/** How many responses to them have not arrived. */
+	pending: number;
+	stop(): void;
+}
+
+/**
+ * The server's idle timeout starts when it has written a response, of which megabytes may still be in buffers. Each `Sync` restarts it,
+ * so it ends a transaction only if the node receives nothing, or is frozen.
+ */
+function sendHeartbeats(connection: Connection, isDue: () => boolean): Heartbeats {
+	let isStopped = false;
+	const onData = (): void => {
+		// The listener of `pg` comes first, and these bytes may have ended the round trip.
+		if (isStopped || !isDue()) return;
+		heartbeats.pending += 1;
+		connection.sync();
+	};
+	const heartbeats: Heartbeats = {
+		pending: 0,
+		stop() {
+			isStopped = true;
+			connection.stream.off("data", onData);
+		},
+	};
+	connection.stream.on("data", onData);
+	return heartbeats;
 }

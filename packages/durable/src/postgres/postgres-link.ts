@@ -5,7 +5,7 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
-import { MAX_DOUBT_MS } from "../sql/exchange.js";
+import { isScan, MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
 import { inboxStatements, NOW, takeInbox } from "./inbox.js";
@@ -15,7 +15,7 @@ import { isConflict, isRejected, storeError } from "./postgres-errors.js";
 import { PostgresTransaction } from "./postgres-transaction.js";
 import { inSchema, prepareSchema, type StoreIdentity, schemaOf } from "./schema.js";
 import { beginning, Session } from "./session.js";
-import { UploadWatch } from "./upload-watch.js";
+import { TransferWatch } from "./transfer-watch.js";
 import { parameterOf } from "./wire-values.js";
 
 /** After so many conflicts in a row, the exchange fails as in an outage. */
@@ -50,9 +50,10 @@ class PostgresLink implements SqlLink {
 	readonly #times: StoreTimes;
 	readonly #clock: Clock;
 	readonly #listener: Listener;
-	readonly #uploads: UploadWatch;
+	readonly #transfers: TransferWatch;
 	readonly #beginWrite: readonly Statement[];
 	readonly #beginRead: readonly Statement[];
+	readonly #beginScan: readonly Statement[];
 	readonly #start: Statement;
 	#closed: Promise<void> | undefined;
 
@@ -67,8 +68,9 @@ class PostgresLink implements SqlLink {
 		// Nodes that wait for the locks of a frozen one must get them in time to renew their own leases.
 		const idle = Math.min(times.lease, RESPONSE_TIMEOUT) / 2;
 		this.#beginWrite = beginning("READ COMMITTED", idle);
-		this.#uploads = new UploadWatch(clock, idle);
+		this.#transfers = new TransferWatch(clock, idle);
 		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT);
+		this.#beginScan = beginning("REPEATABLE READ", RESPONSE_TIMEOUT, true);
 		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby,
 			coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0) AS inbox`;
 		this.#start = { text: inSchema(start, this.#schema) };
@@ -84,7 +86,7 @@ class PostgresLink implements SqlLink {
 				if (isConflict(thrown) && conflicts++ < MAX_CONFLICTS) continue;
 				const error = storeError(this.#address, thrown);
 				if (commit.inDoubt === undefined) {
-					if (error.code !== "SKEIN_TRANSPORT_UNREACHABLE" || !this.#uploads.hasCutOff(thrown)) throw error;
+					if (error.code !== "SKEIN_TRANSPORT_UNREACHABLE" || !this.#transfers.hasCutOff(thrown)) throw error;
 					throw new SkeinError(error.code, error.message, { cause: thrown, details: { isSlowUpload: true } });
 				}
 				if (this.#closed !== undefined || this.#clock.now() - commit.inDoubt.since > MAX_DOUBT_MS) {
@@ -97,13 +99,15 @@ class PostgresLink implements SqlLink {
 	}
 
 	async read(requests: readonly Request[]): Promise<readonly Reply[]> {
+		const begin = requests.some(({ operation }) => isScan(operation)) ? this.#beginScan : this.#beginRead;
+		const work = async (session: Session): Promise<readonly Reply[]> => {
+			const { now } = await this.#begin(session);
+			const replies = await runReads(new PostgresTransaction(session, this.#schema, now), now, requests);
+			await session.commit();
+			return replies;
+		};
 		try {
-			return await Session.run(this.#pool, this.#beginRead, async (session) => {
-				const { now } = await this.#begin(session);
-				const replies = await runReads(new PostgresTransaction(session, this.#schema, now), now, requests);
-				await session.commit();
-				return replies;
-			});
+			return await Session.run(this.#pool, begin, work, this.#transfers);
 		} catch (error) {
 			throw storeError(this.#address, error);
 		}
@@ -155,7 +159,7 @@ class PostgresLink implements SqlLink {
 				}
 				return outcome;
 			};
-			const outcome = await Session.run(this.#pool, begin, work, this.#uploads);
+			const outcome = await Session.run(this.#pool, begin, work, this.#transfers);
 			if (outcome !== undefined) return outcome;
 		}
 	}

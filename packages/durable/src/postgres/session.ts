@@ -3,11 +3,11 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
 import { type Row, type Statement, sendAll } from "./pipeline.js";
 import { isConflict } from "./postgres-errors.js";
-import type { UploadWatch } from "./upload-watch.js";
+import type { TransferWatch } from "./transfer-watch.js";
 
 export class Session {
 	readonly #client: PostgresClient;
-	readonly #uploads: UploadWatch | undefined;
+	readonly #transfers: TransferWatch | undefined;
 	#unsent: Statement[] = [];
 	/** The round trip that `#unsent` will be part of. */
 	#next: Promise<Row[][]> | undefined;
@@ -19,9 +19,9 @@ export class Session {
 		this.#fault ??= error;
 	};
 
-	private constructor(client: PostgresClient, uploads: UploadWatch | undefined) {
+	private constructor(client: PostgresClient, transfers: TransferWatch | undefined) {
 		this.#client = client;
-		this.#uploads = uploads;
+		this.#transfers = transfers;
 		client.on("error", this.#noteFault);
 	}
 
@@ -30,10 +30,10 @@ export class Session {
 		pool: PostgresPool,
 		begin: readonly Statement[],
 		work: (session: Session) => Promise<T>,
-		uploads?: UploadWatch,
+		transfers?: TransferWatch,
 	): Promise<T> {
 		const client = await pool.connect();
-		const session = new Session(client, uploads);
+		const session = new Session(client, transfers);
 		let isReusable = false;
 		try {
 			session.defer(...begin);
@@ -68,7 +68,7 @@ export class Session {
 			this.#unsent = [];
 			this.#next = undefined;
 			if (this.#fault !== undefined) throw this.#fault;
-			return sendAll(this.#client, statements, this.#uploads);
+			return sendAll(this.#client, statements, this.#transfers);
 		});
 		this.#last = this.#next;
 		return (await this.#next)[index] as Result[];
@@ -82,16 +82,20 @@ export class Session {
 /**
  * The statements that begin a transaction. Its settings end with it, as a pooler needs.
  * @param idle after how many milliseconds the server ends the transaction of a node that is frozen
+ * @param scans whether its statements may scan a table
  */
-export function beginning(isolation: "READ COMMITTED" | "REPEATABLE READ", idle: number): readonly Statement[] {
-	const isWrite = isolation === "READ COMMITTED";
+export function beginning(
+	isolation: "READ COMMITTED" | "REPEATABLE READ",
+	idle: number,
+	scans = false,
+): readonly Statement[] {
 	const settings = {
 		idle_in_transaction_session_timeout: Math.ceil(idle),
 		// For a node that freezes while the server sends it a large result.
 		tcp_user_timeout: Math.ceil(idle),
-		// This would include the time to send the arguments of a claimed run. Writes scan no tables, so they limit only lock waits.
-		statement_timeout: isWrite ? 0 : RESPONSE_TIMEOUT,
-		lock_timeout: isWrite ? RESPONSE_TIMEOUT : 0,
+		// This includes the time to send a large value. Without a scan, it is enough to limit lock waits.
+		statement_timeout: scans ? RESPONSE_TIMEOUT : 0,
+		lock_timeout: RESPONSE_TIMEOUT,
 		bytea_output: "hex",
 		// The statistics of a queue are always out of date, and every statement has an index.
 		enable_seqscan: "off",

@@ -12,6 +12,9 @@ export interface Request {
 	readonly values: readonly unknown[];
 }
 
+/** Whether a read may take long in a large store. */
+export const isScan = (operation: string): boolean => operation === "list" || operation === "count";
+
 export interface Reply {
 	readonly number: number;
 	readonly value?: unknown;

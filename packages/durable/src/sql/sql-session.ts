@@ -1,7 +1,15 @@
 /** The connection of one process to an SQL store: its writes, its reads, and the change hints that it receives. */
 import { randomUUID } from "node:crypto";
 import { type Clock, errorMessage, isSkeinError, SkeinError, wait } from "@skein/kernel";
-import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink } from "./exchange.js";
+import {
+	type ChangeHints,
+	type Exchange,
+	isScan,
+	type Outcome,
+	type Reply,
+	type Request,
+	type SqlLink,
+} from "./exchange.js";
 import type { READS } from "./reads.js";
 import { RequestBatches } from "./request-batches.js";
 import type { WRITES } from "./run-exchange.js";
@@ -86,7 +94,7 @@ export class SqlSession {
 		...values: Values<(typeof READS)[K]>
 	): Promise<Result<(typeof READS)[K]>> {
 		if (this.#isClosed) return Promise.reject(closed());
-		return (operation === "list" || operation === "count" ? this.#scans : this.#reads).ask(operation, values);
+		return (isScan(operation) ? this.#scans : this.#reads).ask(operation, values);
 	}
 
 	/** Lets the next exchange begin without waiting for more writes, because a run may wait for it in its slot. */

@@ -17,6 +17,8 @@ afterAll(() => server.stop());
 
 /** The whole statement, because `BEGIN … READ COMMITTED` has the word, too. */
 const COMMIT = "\0COMMIT\0";
+/** The message that ends a response. */
+const READY = "Z\0\0\0\x05";
 const UNREACHABLE = { code: "SKEIN_TRANSPORT_UNREACHABLE" };
 let schema: string;
 let address: string;
@@ -148,6 +150,56 @@ it.for([
 	near.write(response.subarray(1));
 	near.pipe(far).pipe(near);
 	expect(await outcome).toMatchObject(expected);
+});
+
+it.for(["succeeds", "is a conflict"] as const)(
+	"each part of a slow response restarts the server's idle timeout, and the exchange ends if the response %s",
+	async (fate) => {
+		const [proxy, sql, clock] = [await proxyOf(address), await openClient(address), createVirtualClock()];
+		const link = await openLink(proxy.uri, 30_000, clock);
+		await sql(`CREATE SEQUENCE ${schema}.tries; CREATE FUNCTION ${schema}.fail() RETURNS trigger LANGUAGE plpgsql
+			AS $$ BEGIN IF nextval('${schema}.tries') = 1 THEN RAISE SQLSTATE '40001'; END IF; RETURN NEW; END $$`);
+		if (fate === "is a conflict")
+			await sql(`CREATE TRIGGER fails BEFORE INSERT ON ${schema}.runs FOR EACH ROW EXECUTE FUNCTION ${schema}.fail()`);
+		const held = proxy.hold("RETURNING seq");
+		const outcome = link.exchange(adding([runOf("a")], 1));
+		const { near, far, message } = await held;
+		const received: Buffer[] = [];
+		far.on("data", (bytes) => received.push(bytes)).write(message);
+		const idle = "SELECT state_change::text FROM pg_stat_activity WHERE client_port = $1 AND state LIKE 'idle in%'";
+		const idleSince = async () => (await sql(idle, [far.localPort]))[0]?.state_change;
+		await vi.waitUntil(() => Buffer.concat(received).includes(READY));
+		const response = Buffer.concat(received.splice(0));
+		near.pipe(far);
+		for (const at of [0, 1]) {
+			const before = await vi.waitUntil(idleSince);
+			clock.advance(RESPONSE_TIMEOUT / 4);
+			near.write(response.subarray(at, at + 1));
+			await expect.poll(idleSince).not.toBe(before);
+		}
+		near.write(response.subarray(2));
+		// A ROLLBACK would now get the responses to the heartbeats.
+		if (fate === "is a conflict") await new Promise((go) => near.once("data", go).once("close", go));
+		near.write(Buffer.concat(received));
+		far.pipe(near);
+		expect((await outcome).claims).toMatchObject([{ id: runOf("a").id }]);
+	},
+);
+
+it("the server does not limit the time to send the journal of a run, but that of a scan", async () => {
+	const proxy = await proxyOf(address);
+	const link = await openLink(proxy.uri);
+	for (const [operation, timeout] of [
+		["history", 0],
+		["count", RESPONSE_TIMEOUT],
+	] as const) {
+		const held = proxy.hold("statement_timeout");
+		const read = link.read([{ number: 0, operation, values: [runOf("a").id] }]).catch(() => undefined);
+		const { near, message } = await held;
+		near.destroy();
+		await read;
+		expect(String(message)).toContain(`'statement_timeout', '${timeout}'`);
+	}
 });
 
 it("the server limits an exchange's wait for a lock, and not the time to send it a large value", async () => {

@@ -1,4 +1,4 @@
-/** Tells a value that is too slow to send from an outage, because both end the connection. */
+/** Times transfers against the server's idle timeout. A slow download needs heartbeats, and a slow upload must not be taken for an outage. */
 import type { Clock } from "@skein/kernel";
 
 export interface Upload {
@@ -8,7 +8,7 @@ export interface Upload {
 	end(error: Error | undefined): void;
 }
 
-export class UploadWatch {
+export class TransferWatch {
 	readonly #clock: Clock;
 	readonly #timeout: number;
 	readonly #cutOff = new WeakSet<object>();
@@ -19,8 +19,19 @@ export class UploadWatch {
 		this.#timeout = timeout;
 	}
 
+	/** Returns a function to call whenever bytes of a response arrive. It says whether a heartbeat is due. */
+	beginDownload(): () => boolean {
+		let last = this.#clock.now();
+		return () => {
+			const now = this.#clock.now();
+			if (now - last < this.#timeout / 4) return false;
+			last = now;
+			return true;
+		};
+	}
+
 	/** A value is slow if it is still in flight after half of the timeout, and until the error. */
-	begin(): Upload {
+	beginUpload(): Upload {
 		const deadline = this.#clock.now() + this.#timeout;
 		let isSlow = false;
 		const timer = this.#clock.schedule(this.#timeout / 2, () => {
