@@ -62,13 +62,14 @@ export class AttemptFence {
 		const { id } = this.#taken;
 		const failed = await queue.find("failed", id);
 		if (failed === undefined || (await queue.find("ends", id)) !== undefined) return;
-		if (await this.isLatest(queue, true)) await queue.remove("failed", failed);
+		// After the lease, it may be the record of a later node that fails the run without beginning it.
+		if ((await this.isLatest(queue, true)) && this.#lease.isValid) await queue.remove("failed", failed);
 	}
 
 	/** Stores the record in `failed` again if a later attempt may have taken it for stale. Call it after the end was stored. */
 	async restoreFailure(queue: RunQueue, record: Uint8Array): Promise<void> {
-		// A run fails without beginning if it has crashed too often, and then no later attempt begins either.
-		if (this.token === undefined) return;
+		// A run that has crashed too often fails without a token, and so always looks replaced.
+		if (this.token === undefined && this.#lease.isValid) return;
 		const { id } = this.#taken;
 		if ((await this.isReplaced(queue)) && (await findIn(queue, "ends", id))?.head.status === "failed")
 			await queue.put("failed", id, record);

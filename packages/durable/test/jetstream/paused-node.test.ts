@@ -1,6 +1,7 @@
 // Tests that a node that was paused does no harm to a run that another node has taken over (T6).
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
+import { RunQueue } from "../../src/jetstream/run-queue.js";
 import type { ClaimedRun } from "../../src/run-store.js";
 import { writeRecord } from "../../src/stored-record.js";
 import { type Begun, HOUR, NOTHING, type OpenNats, openNats, pauseBefore, type TestNode } from "./open-nats.js";
@@ -184,4 +185,38 @@ it("a run that fails without beginning is listed once, so that a concurrent list
 	const run = await receive(await nextNode(nats));
 	await OUTCOMES.fail(run);
 	expect((await nats.queue.find("failed", run.id))?.sequence).toBe(1);
+});
+
+it("a run that fails without beginning can be retried although an earlier attempt continues meanwhile", async (context) => {
+	const nats = await openNats(context);
+	const clock = createVirtualClock();
+	const id = await nats.add("order", { lost: 1 });
+	const earlier = await receive(await nats.startNode({ clock }));
+	const { find } = RunQueue.prototype;
+	let failing: Promise<void> | undefined;
+	const spy = vi.spyOn(RunQueue.prototype, "find").mockImplementation(async function (this: RunQueue, ...args) {
+		if (args[0] === "failed") {
+			spy.mockRestore();
+			clock.stall(HOUR + 1);
+			const run = await receive(await nextNode(nats));
+			await new Promise<void>((proceed) => {
+				pauseBefore("ends", () => Promise.all([proceed(), begun]));
+				failing = OUTCOMES.fail(run);
+			});
+		}
+		return find.apply(this, args);
+	});
+	const begun = earlier.begin();
+	await begun.then(() => failing);
+	await nats.store.retry(id);
+});
+
+it("a run that a paused node fails without beginning can be retried although the next node has begun it", async (context) => {
+	const nats = await openNats(context);
+	const clock = createVirtualClock();
+	const id = await nats.add("order");
+	const run = await receive(await nats.startNode({ clock }));
+	pauseBefore("ends", () => takeOver(nats).then(() => clock.stall(HOUR + 1)));
+	await OUTCOMES.fail(run);
+	await nats.store.retry(id);
 });
