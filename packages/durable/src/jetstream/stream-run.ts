@@ -17,7 +17,7 @@ import type { ClaimedRun, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
 import { AttemptFence, type Try } from "./attempt-fence.js";
 import { largeValues } from "./large-values.js";
-import { findEnd } from "./locate-run.js";
+import { findEnd, findIn } from "./locate-run.js";
 import { type Attempt, countLosses, retainedRun } from "./retained-run.js";
 import { wakeForMissedCancel } from "./run-control.js";
 import { runEnds, wakeRun } from "./run-ends.js";
@@ -140,6 +140,9 @@ export class StreamRun implements ClaimedRun {
 		// Others wait for the slot of a run with a limit.
 		if (this.queueKind === "plain") linger(this.#taken);
 		else this.#taken.done();
+		// A paused node may have ended it as failed, and a retry needs the arguments and the journal.
+		if (!isFirstEnd && ((await use((queue) => findIn(queue, "ends", id)))?.head.status ?? "failed") === "failed")
+			return;
 		if (head.attempts || head.restarts) await use((queue) => runEnds.removeStaleFailure(queue, id));
 		if (remains !== undefined) await use((queue) => runRemains.remove(queue, remains));
 		if (this.#record.head.value !== undefined) await use((queue) => largeValues.remove(queue, this.#record.head));
@@ -188,17 +191,16 @@ export class StreamRun implements ClaimedRun {
 	/** The new record says which entries are void, and the node that takes it removes them. */
 	async restart(head: RunHead, args: Uint8Array): Promise<void> {
 		const { use } = this.#options;
-		const { id } = this;
 		this.#isSettled = true;
 		const record = await use(async (queue) => {
-			const staleUntil = await runRemains.closeJournal(queue, id);
+			const staleUntil = await runRemains.closeJournal(queue, this.id);
 			return largeValues.put(queue, "arguments", { head: { ...head, due: realDate(), staleUntil }, body: args });
 		});
 		let isSent = false;
 		const isStored = await this.#end(async ({ queue, mayStore }) => {
 			if (!(await mayStore)) return false;
 			isSent = true;
-			await queue.put("waits", id, writeRecord(record.head, record.body), { rank: rankOf(head) });
+			await queue.put("waits", this.id, writeRecord(record.head, record.body), { rank: rankOf(head) });
 			return true;
 		});
 		// The server may have a record that it has not acknowledged, and that needs the arguments.

@@ -220,3 +220,18 @@ it("a run that a paused node fails without beginning can be retried although the
 	await OUTCOMES.fail(run);
 	await nats.store.retry(id);
 });
+
+it("a result that comes after a paused node has ended the run as failed leaves its arguments and journal", async (context) => {
+	const nats = await openNats(context);
+	const args = Buffer.alloc(600_000, 1);
+	const id = await nats.add("order", {}, { args });
+	const { run, token } = await (await nats.startNode()).begin();
+	await nats.store.addEntries(id, token, [STEP], 0);
+	pauseBefore("ends", async () => {
+		const next = await takeOver(nats);
+		pauseBefore("failed", () => next.run.complete(NOTHING, true));
+	});
+	await OUTCOMES.fail(run);
+	const history = await nats.store.history(id);
+	expect([history?.args.length, history?.journal.length]).toEqual([args.length, 1]);
+});
