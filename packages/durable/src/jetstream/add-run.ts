@@ -140,8 +140,8 @@ async function addKeyed(queue: RunQueue, run: NewRun, found?: Earlier): Promise<
 	if (leftovers !== undefined) {
 		const there = await locateRun(queue, id, 3);
 		if (there !== undefined && holdsKey(there, run)) return idOfHolder(run, there);
-		if (there !== undefined && !leftovers.includes(there)) return addKeyed(queue, run, found);
-		await leftovers.remove();
+		const isCleared = (there === undefined || leftovers.includes(there)) && (await leftovers.remove());
+		if (!isCleared) return addKeyed(queue, run, found);
 	}
 	const generation = Math.max(realDate(), (first?.head.generation ?? 0) + 1);
 	const head: StreamHead = { ...run.head, generation, ...(leftovers?.hasRun ? { isReused: true } : {}) };

@@ -5,6 +5,7 @@ import { withRequestId } from "../request-ids.js";
 import { CANCEL_SIGNAL, isRunId, type RunHead, rankOf, unknownRun } from "../run-records.js";
 import type { NewSignal } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
+import { failedRuns } from "./failed-runs.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { type BegunHead, retainedRun } from "./retained-run.js";
@@ -111,7 +112,8 @@ async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<
 			await queue.put("begun", id, writeRecord({ node: "" }, NOTHING));
 		queue.tell("cancelled", id);
 		if (isFirst && remains.journal.length > 0) await keepJournal(queue, run, remains);
-	}
+	} else if (records[2] !== undefined && !(await failedRuns.discard(queue, id, records[2])))
+		return cancel(queue, run, isForced);
 	for (const record of records) {
 		if (record === undefined) continue;
 		await queue.remove(record.stream, record);
@@ -183,9 +185,14 @@ async function resume(queue: RunQueue, failed: Located, request: object = {}): P
 	const [open, end] = [last.filter((record) => record !== undefined), await findIn(queue, "ends", id)];
 	if (end === undefined ? open.length > 0 : end.head.status !== "failed") {
 		// A node stores the end after the record in `failed`. A later record is that of a run that has continued.
-		if (end === undefined && open.some(({ since }) => since <= failed.since)) return false;
+		if (end === undefined && !failed.isRetrying && open.some(({ since }) => since <= failed.since)) return false;
 		await queue.remove("failed", failed);
 		return false;
+	}
+	const retrying = await failedRuns.beginRetry(queue, failed);
+	if (retrying === undefined) {
+		const latest = await findIn(queue, "failed", id);
+		return latest !== undefined && resume(queue, latest, request);
 	}
 	await storedJournal.renewWaits(queue, id);
 	for (const record of open) await queue.remove(record.stream, record);
@@ -193,8 +200,8 @@ async function resume(queue: RunQueue, failed: Located, request: object = {}): P
 	await runEnds.removeCopy(queue, id);
 	const { failures, attempts, errors, lost, problem, needsNode, hasOwnKey, claim, woke, due, isParked, ...head } =
 		failed.head;
-	changing.set(request, failed);
+	changing.set(request, retrying);
 	await runSchedule.once(queue, id, { head: { ...head, attempts: 0 }, body });
-	await queue.remove("failed", failed);
+	await queue.remove("failed", retrying);
 	return true;
 }

@@ -26,6 +26,7 @@ import {
 	type PutOptions,
 	type QueueEvent,
 	RANK,
+	RETRYING,
 	STREAMS,
 	type Stored,
 	type StreamName,
@@ -97,12 +98,13 @@ export class RunQueue {
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
 	put(stream: StreamName, id: string, bytes: Uint8Array, options: PutOptions = {}): Promise<number | undefined> {
-		const { due = 0, rank, awaits, sequence, messageId } = options;
+		const { due = 0, rank, awaits, sequence, messageId, isRetrying } = options;
 		const expect = sequence === undefined ? undefined : { lastSubjectSequence: sequence };
 		const conditions = definedOf({ expect, msgID: messageId });
-		if (stream !== "waits") return this.#publish(`skein.${stream}.${id}`, bytes, conditions);
+		if (stream !== "waits" && !isRetrying) return this.#publish(`skein.${stream}.${id}`, bytes, conditions);
 		const about = headers();
-		about.set(DUE, String(due));
+		if (isRetrying) about.set(RETRYING, "1");
+		else about.set(DUE, String(due));
 		if (rank !== undefined) about.set(RANK, rankHeader.write(rank));
 		if (awaits !== undefined) about.set(AWAITS, String(awaits));
 		return this.#publish(`skein.${stream}.${id}`, bytes, { headers: about, ...conditions });
@@ -118,12 +120,13 @@ export class RunQueue {
 		await this.manager.streams.purge(STREAMS[stream], { filter: `skein.${stream}.${id}`, seq: last.sequence + 1 });
 	}
 
-	/** Removes a record if it is still there. */
-	async remove(stream: StreamName, { sequence }: Pick<Stored, "sequence">): Promise<void> {
+	/** Returns false if the record was no longer there. */
+	async remove(stream: StreamName, { sequence }: Pick<Stored, "sequence">): Promise<boolean> {
 		try {
-			await this.manager.streams.deleteMessage(STREAMS[stream], sequence, false);
+			return await this.manager.streams.deleteMessage(STREAMS[stream], sequence, false);
 		} catch (error) {
 			if (!(error instanceof JetStreamApiError && NOT_FOUND.test(error.message))) throw error;
+			return false;
 		}
 	}
 
@@ -256,6 +259,7 @@ export class RunQueue {
 function storedOf({ seq, data, time, header }: StoredMsg): Stored {
 	const awaits = header?.get(AWAITS) ?? "";
 	const stored = { sequence: seq, bytes: data, since: time.toISOString() };
+	if (header?.has(RETRYING)) return { ...stored, isRetrying: true };
 	return awaits === "" ? stored : { ...stored, awaits: awaits === "others" ? awaits : Number(awaits) };
 }
 

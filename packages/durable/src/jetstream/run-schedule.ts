@@ -92,8 +92,7 @@ async function clearKey(queue: RunQueue, id: string): Promise<boolean> {
 	if (leftovers === undefined) return true;
 	const there = await locateRun(queue, id, 3);
 	if (there !== undefined && (isOpen(there) || !leftovers.includes(there))) return false;
-	await leftovers.remove();
-	return true;
+	return leftovers.remove();
 }
 
 /** The id of the previous run, if it is open and the schedule allows no overlap. */

@@ -28,7 +28,7 @@ it("a schedule that gets its next time while it is cancelled is removed", async 
 	const remove = queue.remove.bind(queue);
 	vi.spyOn(queue, "remove").mockImplementationOnce(async (...args) => {
 		await queue.put("waits", id, bytes, { sequence });
-		await remove(...args);
+		return remove(...args);
 	});
 	expect(await store.cancel(id)).toBe(true);
 	expect(await queue.find("waits", id)).toBeUndefined();
