@@ -1,5 +1,6 @@
 // Tests `explore` of `skein/testing` with programs that have a mistake, and with the same programs without it.
-import { readFile } from "node:fs/promises";
+import { pbkdf2 } from "node:crypto";
+import { open, readFile } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { actor, actorOf, actorState, currentTask, distributed, place, spawnFn } from "skein";
@@ -62,6 +63,19 @@ it("waits for a file, and names it when the run fails", async () => {
 	expect(message).toMatch(/^as planned\n/);
 	expect(message).toMatch(/because the program uses a file in explore\.test\.ts:\d+\./);
 });
+
+it("holds simulated time while a file is closed", () =>
+	explore(
+		async () => {
+			const file = await open(import.meta.filename);
+			// Real work that simulated time does not wait for occupies the threads of libuv, so the close takes a while.
+			for (let thread = 0; thread < 4; thread += 1) pbkdf2("", "", 100_000, 32, "sha256", () => undefined);
+			const start = performance.now();
+			await file.close();
+			expect(performance.now() - start).toBeLessThan(10);
+		},
+		{ runs: 1 },
+	));
 
 const chargeWithRetries = distributed({ idempotent: true }, async (): Promise<void> => {
 	const { attempt } = currentTask();

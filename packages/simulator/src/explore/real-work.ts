@@ -3,8 +3,15 @@ import { createHook } from "node:async_hooks";
 import { realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
 
-/** The names that Node gives to requests, in the two forms that it has for them. */
-const REQUESTS = new Set(["FSReqCallback", "FSReqPromise", "GetAddrInfoReqWrap", "TCPConnectWrap", "PipeConnectWrap"]);
+/** The names that Node gives to requests. `CloseReq` closes a `FileHandle`. */
+const REQUESTS = new Set([
+	"FSReqCallback",
+	"FSReqPromise",
+	"CloseReq",
+	"GetAddrInfoReqWrap",
+	"TCPConnectWrap",
+	"PipeConnectWrap",
+]);
 const KINDS: Readonly<Record<string, string>> = {
 	FSREQCALLBACK: "uses a file",
 	FSREQPROMISE: "uses a file",
