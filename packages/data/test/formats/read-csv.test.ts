@@ -128,6 +128,16 @@ describe("CSV as people save it", () => {
 		expect(process.emitWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("`skipRows`"), "SkeinWarning");
 	});
 
+	it.each([
+		['"# made by x, in May"\nname\nAnn\n', 1],
+		['"# made by","x"\n"name","n"\n"Ann","1"\n', 1],
+		['"# of orders",name\n1,Ann\n', 0],
+		['"#tag"\nred\n', 0],
+	])("warns of a quoted # line only if it has several words and no number below it: %j", async (content, warnings) => {
+		await rowsOf(content);
+		expect(process.emitWarning).toHaveBeenCalledTimes(warnings);
+	});
+
 	it.each([5_000, 2 ** 30])("finds the table below 100 kB of comments, in partitions of %i", async (partitionBytes) => {
 		const path = save(`${`# ${"x".repeat(1_000)}\r\n\r\n`.repeat(100)}a;b\r\n1;2\r\n`);
 		expect((await read("csv", path, { partitionBytes })).rows).toEqual([{ a: "1", b: "2" }]);

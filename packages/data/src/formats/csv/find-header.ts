@@ -52,7 +52,11 @@ export const isComment = ({ width, fields }: SampleRow): boolean => width === 1 
  * @param rows the header and the rows below it
  */
 export function judgeHash(rows: readonly SampleRow[], wanted: readonly string[]): "certain" | "likely" | "ambiguous" {
-	if (rows[0]?.hasHash !== true) return "certain";
+	if (rows[0]?.hasHash !== true) {
+		// Writers quote a name to show that it is no comment, but spreadsheets also quote a comment that has a separator.
+		const mayBeComment = /^#.*\s/.test(rows[0]?.fields[0] ?? "") && rows[1]?.fields.some(isNumber) === false;
+		return mayBeComment && wanted.length === 0 ? "likely" : "certain";
+	}
 	const rival = rows.find(({ hasHash }) => !hasHash);
 	if (wanted.length > 0) return rival !== undefined && hasNames(rival, wanted) ? "ambiguous" : "certain";
 	return rival === undefined || (rival === rows[1] && rival.fields.some(isNumber)) ? "likely" : "ambiguous";
