@@ -1,5 +1,7 @@
+import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { readHead } from "../../src/formats/csv/layout.js";
 import { RowParser } from "../../src/formats/csv/row-parser.js";
 import type { ReadCsvOptions } from "../../src/formats/options.js";
 import { read, useScratchFiles } from "./scratch-files.js";
@@ -174,6 +176,12 @@ describe("CSV as people save it", () => {
 			expect.stringContaining('"Scores" is left out'),
 			"SkeinWarning",
 		);
+	});
+
+	it("does not stop warning of titles after many shapes", async () => {
+		for (let shape = 0; shape < 201; shape++)
+			await readHead(Readable.from(`Scores\nplayer,round${shape}\nBob,1\n`)[Symbol.asyncIterator](), {}, "a.csv");
+		expect(process.emitWarning).toHaveBeenCalledTimes(201);
 	});
 
 	it("reads rows of bare separators on request", async () => {

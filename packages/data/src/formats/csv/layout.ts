@@ -143,9 +143,9 @@ function reportGuesses({ title, rows, separator }: Table, { columns = {} }: Read
 	const remedy = "set `skipRows` to the number of lines above the header, or to 0 if there are none";
 	if (verdict === "ambiguous") throw invalid(`${fileName}: "${header}" may be a comment or the header; ${remedy}`);
 	if (verdict === "likely")
-		warnOnce(`# ${header}`, `${fileName}: "${header}" is read as the header, but may be a comment; ${remedy}`);
+		warnOfGuess(`# ${header}`, `${fileName}: "${header}" is read as the header, but may be a comment; ${remedy}`);
 	if (!title.every(isComment))
-		warnOnce(
+		warnOfGuess(
 			`${title.length} ${header}`,
 			`${fileName}: "${textOf(title)}" is left out as a title above the header "${header}"; set \`skipRows\` to confirm or correct this`,
 		);
@@ -153,8 +153,11 @@ function reportGuesses({ title, rows, separator }: Table, { columns = {} }: Read
 
 const reportedShapes = new BoundedMap<string, true>(100);
 
-/** Files of the same shape are reported once in each thread. */
-function warnOnce(shape: string, message: string): void {
+/**
+ * Files of the same shape are reported once in each thread. Unlike `warnOnce`, this never stops after many warnings,
+ * because each may be the only sign of rows that were left out.
+ */
+function warnOfGuess(shape: string, message: string): void {
 	if (reportedShapes.has(shape)) return;
 	reportedShapes.set(shape, true);
 	process.emitWarning(message, "SkeinWarning");
