@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { ACTOR_PROOFS } from "./promises/actors.js";
 import { CALL_PROOFS } from "./promises/calls.js";
 import { DATA_PROOFS } from "./promises/data.js";
+import { DATASET_PROOFS } from "./promises/datasets.js";
 import { DURABLE_PROOFS } from "./promises/durable.js";
 import { EVENT_PROOFS } from "./promises/events.js";
 import { KEYED_ACTOR_PROOFS } from "./promises/keyed-actors.js";
@@ -35,6 +36,7 @@ const PAGES = [
 	{ page: "WORKFLOW-SEMANTICS", promises: /^## Guarantees\n.*?\n## /gms, proofs: DURABLE_PROOFS },
 	{ page: "ACTOR-SEMANTICS", promises: /^\*\*Order of events\..*/gm, proofs: EVENT_PROOFS },
 	{ page: "MAP", promises: /^## Guarantees\n.*?\n## /gms, proofs: MAP_PROOFS },
+	{ page: "DATASETS", promises: /^## Guarantees\n.*?\n## /gms, proofs: DATASET_PROOFS },
 ];
 const PROGRAMS = PAGES.flatMap(({ proofs }) => Object.values(proofs)).filter((proof) => typeof proof === "function");
 
