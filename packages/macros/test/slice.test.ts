@@ -287,6 +287,21 @@ ${other} @actor({ id: "my-app/Yard", module: import.meta.url }) class Yard { ${b
 		},
 	);
 
+	it.each([
+		'var Room = class {};\ndefine(Room, "size", 2);',
+		'var _Room = class {};\ndefine(_Room, "size", 2);\nvar Room = _Room;',
+		"var _Room;\nlet Room = _Room = class {};\n_Room.size = 2;",
+	])("has the static fields that a compiler writes after the class of an actor: %j", (declaration) => {
+		const code = `import { actor, spawnActor } from "skein";
+${declaration}
+console.log("the program");
+actor(Room, { id: "my-app/Room", module: import.meta.url });
+await spawnActor(Room, "the program");`;
+		const made = transformSource({ file: "/app.js", packageName: "my-app", code, slice: true })!.code;
+		expect(made).toContain(declaration);
+		expect(made).not.toContain("the program");
+	});
+
 	it("has what registers itself, whether the module was built or not, and a node finds it there", async () => {
 		const code = `import { actor, distributed } from "skein";
 export const f = distributed({ id: "my-app/f", module: import.meta.url }, () => 1);

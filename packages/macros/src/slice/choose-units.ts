@@ -2,7 +2,7 @@
  * Chooses the parts of a module that its slice keeps.
  *
  * K1  the roots (distributed functions, error classes and calls of `sendable`) are retained, and everything that they
- *     and lifted closures need, directly or indirectly.
+ *     and lifted closures need, directly or indirectly. So are the statements that complete the class of such a root.
  * K2  the program's own work must not run a second time. Statements are retained only if they configure an import that
  *     is needed, or a built-in class (`configuring.ts`).
  * K3  another export is retained only if it costs nothing: it runs no code, and needs no import that the rest does not
@@ -26,7 +26,32 @@ export interface SliceChoice {
 export function neededUnits(units: readonly SliceUnit[], { isRoot, needs }: SliceChoice): Set<SliceUnit> {
 	const declaring = byName(units);
 	const needed = [...needs].flatMap((name) => declarationsOf(name, declaring));
-	return reach([...units.filter(isRoot), ...needed], declaring);
+	const roots = units.filter(isRoot);
+	return reach([...roots, ...roots.flatMap((root) => classParts(root, units, declaring)), ...needed], declaring);
+}
+
+/**
+ * Compilers write static fields and decorators as statements after `var Room = class { … }`. This finds the statements
+ * that use that variable before the root `actor(Room, …)`.
+ */
+function classParts(root: SliceUnit, units: readonly SliceUnit[], declaring: Declaring): SliceUnit[] {
+	if (root.kind !== "statement") return [];
+	const call = field(root.node, "expression") as Expression | undefined;
+	let value: SyntaxNode | undefined = call?.type === "CallExpression" ? call.arguments[0] : undefined;
+	const names = new Set<string>();
+	let start = root.start;
+	// A class that refers to itself has two variables.
+	while (value?.type === "Identifier" || value?.type === "AssignmentExpression") {
+		const name = field(value.type === "Identifier" ? value : (field(value, "left") as SyntaxNode), "name") as string;
+		const declared = declaring.get(name)?.[0];
+		if (declared === undefined || names.has(name)) return [];
+		names.add(name);
+		start = declared.start;
+		value = (field(value, "right") ?? field(declared.node, "init") ?? undefined) as SyntaxNode | undefined;
+	}
+	if (value?.type !== "ClassExpression") return [];
+	const between = units.filter((one) => one.kind === "statement" && start < one.start && one.start < root.start);
+	return between.filter(({ needs }) => [...names].some((name) => needs.has(name)));
 }
 
 export function chooseUnits(units: readonly SliceUnit[], choice: SliceChoice): Set<SliceUnit> {
