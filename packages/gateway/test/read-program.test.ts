@@ -56,6 +56,13 @@ it("reads the methods of a class that registers itself", async () => {
 	expect((await read({ "app/Room": ["say"] }, { "room.ts": source })).types).toHaveProperty(["app/Room#say"]);
 });
 
+it("reads the methods of such a class in a constant", async () => {
+	const source = `import { actor } from "skein";
+export const Room = class { say(text: string) {} };
+actor(Room, { id: "app/Room", module: import.meta.url });`;
+	expect((await read({ "app/Room": ["say"] }, { "room.ts": source })).types).toHaveProperty(["app/Room#say"]);
+});
+
 it("refuses an unknown class, and names the known ones", async () => {
 	await expect(read({ Room: ["say"] })).rejects.toThrow("Its classes are app/Room.");
 });

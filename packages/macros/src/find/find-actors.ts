@@ -65,7 +65,7 @@ const withIdentity =
 	};
 
 /** The class in `actor(…, { id, module })`, where it is not that of a class declaration. */
-function registeredBy(call: CallExpression, name: string, start: number): FoundFunction[] {
+function registeredBy(call: CallExpression, name: string, start: number, value?: Expression): FoundFunction[] {
 	const [of, options] = call.arguments;
 	const { literalId, module } = statedIdentity(options);
 	if (module === undefined || of === undefined) return [];
@@ -78,7 +78,18 @@ function registeredBy(call: CallExpression, name: string, start: number): FoundF
 		options: undefined,
 		registration: { how: "itself", module },
 	};
-	return [of.type === "ClassExpression" ? { ...found, methods: publicMethods(of, found, call.end) } : found];
+	const given = value ?? of;
+	return [given.type === "ClassExpression" ? { ...found, methods: publicMethods(given, found, call.end) } : found];
+}
+
+/** The value of a top-level constant. */
+function constantOf({ program }: ParsedModule, name: string): Expression | undefined {
+	const init = topLevel(program)
+		.flatMap(({ declaration: one }) =>
+			one.type === "VariableDeclaration" && one.kind === "const" ? one.declarations : [],
+		)
+		.find(({ id }) => id.type === "Identifier" && id.name === name)?.init;
+	return init ? unwrapExpression(init) : undefined;
 }
 
 const calleeOf = (expression: Expression): Expression => {
@@ -104,7 +115,8 @@ function calledWith(
 	if (first?.type !== "Identifier") return [];
 	const declared = classes.get(first.name);
 	// Bundlers write `var Room = class { … }`.
-	if (declared === undefined) return registeredBy(call, first.name, item.statement.start);
+	if (declared === undefined)
+		return registeredBy(call, first.name, item.statement.start, constantOf(module, first.name));
 	const options = second === undefined || second.type === "SpreadElement" ? undefined : second;
 	return actorClass(module, declared, { item, decorator: undefined, options });
 }
