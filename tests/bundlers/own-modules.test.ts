@@ -1,17 +1,16 @@
 /** Tests functions and actors that state their own `module`, in the shapes that bundlers give to their code. */
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { build } from "esbuild";
 import { type Plugin, rollup } from "rollup";
 import { skein } from "skein/esbuild";
 import { skein as rollupSkein } from "skein/rollup";
-import { skein as webpackSkein } from "skein/webpack";
-import { expect, it } from "vitest";
-import { type Build, builds, commonjsModules } from "./build-with.ts";
+import { expect, it, vi } from "vitest";
+import { builds, commonjsModules } from "./build-with.ts";
 import { createProject, runProgram } from "./bundled-program.ts";
 
 const OPTIONS = '{ id: "my/job", module: import.meta.url }';
+const CLASS_OPTIONS = OPTIONS.replace("job", "Half");
 const HALF = "{ of(n) { return n / 2; } }";
 const IMPORTS = 'import { actor, distributed, sendable, spawnActor, spawnFn } from "skein";';
 
@@ -33,11 +32,6 @@ const PROGRAMS = {
 	"a decorated class": withActor(`@actor(${OPTIONS})\nexport class Half ${HALF}`),
 	"a class in a call": withActor(`export const Half = actor(class ${HALF}, ${OPTIONS});`),
 	"a class in a constant": withActor(`export const Half = class ${HALF};\nactor(Half, ${OPTIONS});`),
-	"a function": withFunction(OPTIONS),
-	"a module that is imported on demand": {
-		...withFunction(OPTIONS),
-		"src/app.ts": program("", 'import("./jobs.js").then(({ twice }) => spawnFn(twice, 21))'),
-	},
 	"a CommonJS module": {
 		"src/app.ts": program('import jobs from "./jobs.cjs";', "spawnFn(jobs.twice, 21)"),
 		"src/jobs.cjs": `const { distributed } = require("skein");
@@ -45,54 +39,67 @@ const twice = distributed({ id: "my/job", module: __filename }, (n) => n * 2);
 module.exports = { twice };
 `,
 	},
+	"a function next to a class": withFunction(OPTIONS, `export class Half ${HALF}\nactor(Half, ${CLASS_OPTIONS});`),
+	"a function next to an ordinary one": withFunction(OPTIONS, "export const one = distributed(() => 1);"),
+	"a class that uses a library": {
+		...withActor(`import { two } from "two";\n@actor(${OPTIONS})\nexport class Half { of(n) { return n / two; } }`),
+		"node_modules/two/package.json": '{ "type": "module", "main": "index.js" }',
+		"node_modules/two/index.js": "export const two = Math.sqrt(4);",
+	},
 	"a variable as `module`, with a sendable class": withFunction(
 		'{ id: "my/job", module }',
 		"const here = import.meta.url, module = here;\nexport class Box {}\nsendable(Box);",
 	),
 };
 
-const unoptimized: Build = async ({ folder }) => {
-	const { default: webpack } = await import("webpack");
-	const compiler = webpack({
-		context: folder,
-		mode: "none",
-		target: "node20",
-		entry: "./src/app.ts",
-		experiments: { outputModule: true },
-		output: { path: join(folder, "dist"), filename: "app.mjs", module: true },
-		plugins: [webpackSkein()],
-	});
-	await promisify(compiler.run.bind(compiler))();
-};
-const bundlers: Readonly<Record<string, Build>> = { ...builds, 'webpack with `mode: "none"`': unoptimized };
+async function deployAlone(bundler: string, name: keyof typeof PROGRAMS): Promise<string> {
+	const folder = createProject(PROGRAMS[name]);
+	await builds[bundler]!({ folder });
+	for (const file of readdirSync(join(folder, "dist")))
+		if (file !== "app.mjs") rmSync(join(folder, "dist", file), { recursive: true });
+	return folder;
+}
 
 const EXPECTED = { stdout: "the program runs\n42\n", stderr: "" };
 
 it.each([
 	["esbuild", "a decorated class", "mjs"],
-	["rolldown", "a decorated class", "mjs"],
 	["esbuild", "a class in a call", "cjs"],
 	["rollup", "a class in a constant", "mjs"],
-	['webpack with `mode: "none"`', "a function", "mjs"],
-	["esbuild", "a module that is imported on demand", "mjs"],
-	["rollup", "a CommonJS module", "mjs"],
-	["vite", "a CommonJS module", "cjs"],
 	["esbuild", "a variable as `module`, with a sendable class", "mjs"],
 ] as const)("%s gives threads %s, in app.%s", async (bundler, name, type) => {
 	const folder = createProject(PROGRAMS[name]);
-	await bundlers[bundler]!({ folder, commonjs: type === "cjs" });
+	await builds[bundler]!({ folder, commonjs: type === "cjs" });
 	rmSync(join(folder, "src"), { recursive: true });
 	expect(runProgram(folder, `dist/app.${type}`)).toMatchObject(EXPECTED);
 });
 
 it.each([
-	["webpack", "a function"],
-	["rollup", "a decorated class"],
+	["webpack", "a function next to an ordinary one"],
+	["esbuild", "a function next to a class"],
+	["rolldown", "a class that uses a library"],
 ] as const)("the program's file of %s runs alone with %s", async (bundler, name) => {
-	const folder = createProject(PROGRAMS[name]);
-	await bundlers[bundler]!({ folder });
-	for (const file of readdirSync(join(folder, "dist"))) if (file !== "app.mjs") rmSync(join(folder, "dist", file));
-	expect(runProgram(folder)).toMatchObject(EXPECTED);
+	expect(runProgram(await deployAlone(bundler, name))).toMatchObject(EXPECTED);
+});
+
+it.each(["esbuild", "webpack"])("threads run all of a file of %s that another file starts", async (bundler) => {
+	const folder = createProject({
+		"start.js": `import { spawnActor } from "skein";
+import "./dist/app.mjs";
+console.log(await spawnActor(Half).of(84));
+process.exit();
+`,
+		"src/app.ts": `${IMPORTS}
+const rates = new Map();
+rates.set("half", 2);
+@actor(${OPTIONS})
+class Half { of(n) { return n / rates.get("half"); } }
+globalThis.Half = Half;
+`,
+	});
+	using _ = vi.spyOn(console, "warn").mockReturnValue();
+	await builds[bundler]!({ folder });
+	expect(runProgram(folder, "start.js").stdout).toBe("42\n");
 });
 
 it("esbuild writes one file for a CommonJS entry", async () => {
@@ -122,18 +129,15 @@ it("rollup moves a function for a sendable class of an entry that it reads later
 	expect(output.flatMap((one) => ("code" in one ? one.code : [])).join()).not.toContain("module: import.meta.url");
 });
 
-it.each(["", `{ id: "my/job", module: __filename }, `])(
-	"threads do not run an entry that Rollup's plugin for CommonJS wraps, with distributed(%sfn)",
-	async (options) => {
-		const folder = createProject({
-			"src/app.cjs": `const { distributed, spawnFn } = require("skein");
-const twice = distributed(${options}(n) => n * 2);
+it("threads do not run an entry that Rollup's plugin for CommonJS wraps", async () => {
+	const folder = createProject({
+		"src/app.cjs": `const { distributed, spawnFn } = require("skein");
+const twice = distributed((n) => n * 2);
 console.log("the program runs");
 spawnFn(twice, 21).then(console.log);
 `,
-		});
-		const bundle = await rollup({ input: join(folder, "src/app.cjs"), plugins: [rollupSkein(), commonjsModules()] });
-		await bundle.write({ file: join(folder, "dist/app.mjs") });
-		expect(runProgram(folder)).toMatchObject(EXPECTED);
-	},
-);
+	});
+	const bundle = await rollup({ input: join(folder, "src/app.cjs"), plugins: [rollupSkein(), commonjsModules()] });
+	await bundle.write({ file: join(folder, "dist/app.mjs") });
+	expect(runProgram(folder)).toMatchObject(EXPECTED);
+});

@@ -15,7 +15,7 @@ import { scanSource } from "../scan-source.js";
 import type { BundlerMacro } from "./bundler-macro.js";
 import { effectImports, fileOf, tracerMark } from "./bundler-macro.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
-import { type BundledProgram, OwnModules, registersClasses, relocateAll } from "./own-module.js";
+import { OwnModules, registersClasses, relocateAll, relocateExplicit } from "./own-module.js";
 
 type Build = Parameters<EsbuildPlugin["setup"]>[0];
 type BuildOptions = Build["initialOptions"];
@@ -46,7 +46,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 	/** Returns undefined unless the module names itself and moves to the file for threads. */
 	const relocate = (code: string, file: string, build: Build): string | undefined => {
 		const options = secondBuilds.get(build)?.program ?? build.initialOptions;
-		if (ownModules.get(options)?.moves(code, file, programOf(options)) !== true) return undefined;
+		if (ownModules.get(options)?.moves(code, file, searchedEntries(options)) !== true) return undefined;
 		return relocateAll(code, file, () => fileForThreads(file, build));
 	};
 	/** Loads the installed modules that move. The macro does not run for them. */
@@ -76,7 +76,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const entries = secondBuilds.get(build);
 			const isAlone = build.initialOptions.bundle !== true;
 			const moved = relocate(given, file, build);
-			const made = macro(moved ?? given, file, {
+			const code = moved ?? withOwnPath(given, file, build.initialOptions);
+			const made = macro(code, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
 				entries: entries?.files,
@@ -89,7 +90,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			});
 			if (registersClasses(made?.code ?? given)) withClasses.add(file);
 			else withClasses.delete(file);
-			if (made === undefined) return moved && moved + markOf(build.initialOptions);
+			if (made === undefined && moved !== undefined) return moved + markOf(build.initialOptions);
+			if (made === undefined) return code === given ? undefined : code;
 			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
 			made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
 			if (isAlone || !withFunctions.has(file)) return made;
@@ -156,15 +158,12 @@ function configuredEntries({ entryPoints = [] }: BuildOptions, root: string): st
 	);
 }
 
-const programOf = (options: BuildOptions): BundledProgram => ({
-	entries: searchedEntries(options),
-	rewritesClasses: true,
-	wrapsEntry: fileName(options).endsWith(".mjs"),
-	lacksUrl:
-		fileName(options).endsWith(".cjs") &&
-		!Object.keys(options.define ?? {}).some((one) => one.startsWith("import.meta")),
-	wrapsImports: ["import", "require"],
-});
+/** In CommonJS output, `import.meta.url` is undefined, and an actor with that as its `module` would not be registered. */
+function withOwnPath(code: string, file: string, options: BuildOptions): string {
+	const isDefined = Object.keys(options.define ?? {}).some((one) => one.startsWith("import.meta"));
+	if (options.bundle !== true || isDefined || !fileName(options).endsWith(".cjs")) return code;
+	return relocateExplicit(code, file, () => "__filename", "import.meta.url");
+}
 
 /** The files from which the program is searched. This finds them only when it is iterated. */
 function* searchedEntries(options: BuildOptions): Iterable<string> {
@@ -185,7 +184,7 @@ function checkStdin(options: BuildOptions): { text: string }[] {
 	if (scanned === undefined) return [];
 	const isPlain =
 		scanned.sendables.length === 0 && scanned.found.every(({ registration }) => registration.how === "itself");
-	if (isPlain && !new OwnModules().moves(code, file, programOf(options))) return [];
+	if (isPlain && !new OwnModules().moves(code, file, searchedEntries(options))) return [];
 	const text =
 		"the text of `stdin` has distributed functions, actors or sendable classes, which threads may not find, because esbuild lets no plugin transform that text; move them to a file, and import it";
 	return [{ text }];

@@ -25,7 +25,6 @@ import { mayNameItself, OwnModules, registersClasses, relocateAll } from "./own-
 
 /** The part of `this` in a bundler's hook that is used here. */
 interface Bundler {
-	readonly meta: { readonly rolldownVersion?: string };
 	addWatchFile(file: string): void;
 	emitFile(chunk: { readonly type: "chunk"; readonly id: string; readonly name: string }): string;
 	getFileName(reference: string): string;
@@ -91,23 +90,11 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		return urlPlaceholder(bundler.emitFile({ type: "chunk", id: copyOf(file), name }));
 	};
 	let own = new OwnModules();
-	let hasCommonJsPlugin = false;
-	let isScriptOutput = false;
-	const moves = (code: string, file: string, { meta }: Bundler): boolean => {
-		const isRolldown = meta.rolldownVersion !== undefined;
-		return own.moves(code, file, {
-			entries,
-			rewritesClasses: isRolldown,
-			// Only rolldown tells the format before it builds.
-			wrapsEntry: isRolldown ? !isScriptOutput : hasCommonJsPlugin,
-			wrapsImports: isRolldown ? ["require"] : [],
-		});
-	};
 	const relocate = (code: string, file: string, bundler: Bundler): string =>
-		moves(code, file, bundler) ? relocateAll(code, file, () => urlOf(file, bundler)) : code;
+		own.moves(code, file, entries) ? relocateAll(code, file, () => urlOf(file, bundler)) : code;
 	/** A library has no copy. Threads load it through an entry that imports it. */
 	const separateLibrary = (code: string, id: string, bundler: Bundler) => {
-		if (!moves(code, id, bundler)) return undefined;
+		if (!own.moves(code, id, entries)) return undefined;
 		const name = `${basename(id, extname(id))}-functions`;
 		const url = urlPlaceholder(bundler.emitFile({ type: "chunk", id: id + LIBRARY_ENTRY, name }));
 		return { code: relocateAll(code, id, () => url), map: null };
@@ -141,14 +128,11 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 		options({ external, plugins }: { readonly external?: unknown; readonly plugins?: unknown }): undefined {
 			const names = [plugins].flat().map((one) => (one as { name?: string } | undefined)?.name);
 			isNitro = NITRO_PLUGINS.every((name) => names.includes(name));
-			hasCommonJsPlugin = names.includes("commonjs");
 			isAlone = isExternal(external, `./${CODEC_DIRECTORY}/0000000000000000.js`);
 		},
-		outputOptions(options: object) {
-			isScriptOutput = /^(?:cjs|commonjs)$/.test((options as { format?: string }).format ?? "");
-			// Nitro would put its helpers into one chunk with the server, which a thread would then start again.
-			return { ...withFunctionFiles(options), ...(isNitro && { manualChunks: undefined }) } as never;
-		},
+		// Nitro would put its helpers into one chunk with the server, which a thread would then start again.
+		outputOptions: (options: object) =>
+			({ ...withFunctionFiles(options), ...(isNitro && { manualChunks: undefined }) }) as never,
 	};
 	const addEntry = (file: string, code: string): void => {
 		entries.add(file);

@@ -6,18 +6,17 @@
  * what they need.
  */
 import { readFileSync } from "node:fs";
-import { extname, join } from "node:path";
+import { extname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { decodeText } from "@skein/kernel";
 import type { UnpluginBuildContext, UnpluginOptions } from "unplugin";
 import { isTypeScript, isUserFile } from "../project/nearest-package.js";
 import { type KnownFunctions, knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver, createSourceResolver, type ImportResolver } from "../reach/resolve-import.js";
-import { type Compilation, keepInProgram, leadToFunctions, type OutputCompiler } from "./asset-urls.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports, fileOf, watchPackage } from "./bundler-macro.js";
+import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
-import { mayNameItself, relocateAll } from "./own-module.js";
+import { relocateAll, relocateBuilt, relocateExplicit } from "./own-module.js";
 
 /** The part of the compilers' interface that is used here. */
 interface Compiler extends OutputCompiler {
@@ -53,10 +52,18 @@ const NAME = "skein-functions";
 /** Modules that match `outside` stay out of the bundle. */
 export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<UnpluginOptions> {
 	let moduleUrl = "";
-	const program: ProgramFiles = { entries: new Set(), effects: new Set(), modules: new Set() };
+	const program: ProgramFiles = { entries: new Set(), effects: new Set(), modules: new Set(), hasClasses: false };
 	const withFunctions = new Set<string>();
 	// CommonJS has no `import.meta`, also if the output is an ES module.
 	const relocate = (own: string): string => moduleUrl.replace("import.meta.url", own);
+	const relocateOwn = (given: string, file: string): string => {
+		if (program.hasClasses) return relocateAll(given, file, relocate);
+		// An explicit module names the program's file, which some programs deploy alone. But in CommonJS output,
+		// `import.meta.url` would become the path of the source.
+		const code = relocateBuilt(given, file, relocate);
+		if (moduleUrl.includes("import.meta.url")) return code;
+		return relocateExplicit(code, file, relocate, "import.meta.url");
+	};
 	const apply = (compiler: object): void => {
 		warnOfMissedModules(compiler as Compiler, withFunctions);
 		moduleUrl = keepApart(compiler as Compiler, outside, program);
@@ -65,7 +72,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		transformInclude: (id) => program.modules.has(fileOf(id)),
 		transform(this: UnpluginBuildContext, given, id) {
 			const file = fileOf(id);
-			const code = program.modules.has(file) ? relocateAll(given, file, relocate) : given;
+			const code = program.modules.has(file) ? relocateOwn(given, file) : given;
 			const relocated = code === given ? undefined : code;
 			if (!isUserFile(file)) return relocated;
 			const { loaderContext } = (this.getNativeBuildContext?.() ?? {}) as LoaderView;
@@ -99,6 +106,8 @@ interface ProgramFiles {
 	readonly effects: Set<string>;
 	/** The modules of the entry for threads. Some may be installed. */
 	readonly modules: Set<string>;
+	/** Whether one of them calls `sendable`. */
+	hasClasses: boolean;
 }
 
 /**
@@ -114,9 +123,6 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 	const filename = `${NAME}.${isModule ? "mjs" : "cjs"}`;
 	keepLocation(options, isModule);
 	leadToFunctions(compiler, filename);
-	const hasExplicit = (): boolean => [...program.modules].some((file) => mayNameItself(decodeText(readFileSync(file))));
-	// CommonJS output is wrapped in a function.
-	if (isModule) keepInProgram(compiler, filename, hasExplicit);
 	compiler.hooks.afterEmit.tap("skein", (compilation) => {
 		const written = compilation.getAssets().map(({ name }) => join(compiler.outputPath, fileOf(name)));
 		const file = join(compiler.outputPath, filename);
@@ -137,6 +143,7 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 		}
 		const known = reporting(() => knownFunctions(files, resolve));
 		const modules = known === undefined ? [] : modulesOf(known);
+		program.hasClasses = known !== undefined && known.classModules.length > 0;
 		program.modules.clear();
 		for (const file of modules) program.modules.add(file);
 		return modules.length === 0 ? own : { ...own, [NAME]: { import: modules, filename, layer: NAME } };
@@ -222,3 +229,65 @@ const keepOutside =
 			done(undefined, `${isModule ? "module" : "commonjs"} ${request}`);
 		else done();
 	};
+
+/** The part of the compilers' interface that is used here. */
+export interface OutputCompiler {
+	readonly hooks: { readonly thisCompilation: Hook<Compilation>; readonly afterEmit: Hook<Compilation> };
+	readonly webpack: {
+		readonly Compilation: { readonly PROCESS_ASSETS_STAGE_PRE_PROCESS: number };
+		readonly sources: {
+			readonly ReplaceSource: new (source: Source) => ReplaceSource;
+			readonly ConcatSource: new (source: Source, text: string) => Source;
+		};
+	};
+}
+
+interface Hook<Given> {
+	tap(options: string | { readonly name: string; readonly stage: number }, run: (given: Given) => void): void;
+}
+
+interface Compilation {
+	readonly errors: unknown[];
+	readonly warnings: unknown[];
+	readonly hooks: {
+		readonly processAssets: Hook<Readonly<Record<string, Source>>>;
+		readonly finishModules: Hook<Iterable<{ readonly resource?: string; readonly layer?: string | null }>>;
+	};
+	getAssets(): readonly { readonly name: string }[];
+	updateAsset(name: string, source: Source): void;
+}
+
+interface Source {
+	source(): string | Buffer;
+}
+
+interface ReplaceSource extends Source {
+	replace(first: number, last: number, text: string): void;
+}
+
+/**
+ * For webpack and rspack, which can write the program's files into other directories than the file of its functions. It writes the
+ * relative path between them into the emitted code.
+ * @param filename the name of the file with the functions, as the code has it
+ */
+function leadToFunctions({ hooks, webpack }: OutputCompiler, filename: string): void {
+	const stage = webpack.Compilation.PROCESS_ASSETS_STAGE_PRE_PROCESS;
+	hooks.thisCompilation.tap("skein", (compilation) => {
+		compilation.hooks.processAssets.tap({ name: "skein", stage }, (assets) => {
+			for (const [name, asset] of Object.entries(assets)) {
+				const relativePath = posix.relative(posix.dirname(name), filename);
+				const text = name === filename || !/\.[cm]?js(?:\?|$)/.test(name) ? "" : String(asset.source());
+				if (!text.includes(filename)) continue;
+				const replaced = new webpack.sources.ReplaceSource(asset);
+				for (let at = text.indexOf(filename); at >= 0; at = text.indexOf(filename, at + 1)) {
+					replaced.replace(at, at + filename.length - 1, relativePath);
+				}
+				const mark = tracerMark(relativePath, filename.endsWith(".mjs"));
+				compilation.updateAsset(
+					name,
+					new webpack.sources.ConcatSource(relativePath === filename ? asset : replaced, mark),
+				);
+			}
+		});
+	});
+}

@@ -2,17 +2,13 @@
  * Rewrites registrations that name their own module. In a bundle, that would be the program's file, all of which threads
  * would run, or a path on the machine that has built it. Lines keep their numbers.
  */
-import { readFileSync } from "node:fs";
-import { decodeText } from "@skein/kernel";
 import MagicString from "magic-string";
 import { runCheck } from "../diagnose/run-check.js";
 import { topLevel } from "../find/top-level.js";
-import { type FoundImport, importsOf, knownFunctions } from "../reach/known-functions.js";
-import { createImportResolver, type ImportKind } from "../reach/resolve-import.js";
-import { type ScannedSource, scanSource } from "../scan-source.js";
-import type { ParsedModule } from "../source/parse-module.js";
+import { knownFunctions } from "../reach/known-functions.js";
+import { scanSource } from "../scan-source.js";
 import type { Span } from "../source/position.js";
-import { statementStart, unwrapExpression } from "../source/syntax-node.js";
+import { unwrapExpression } from "../source/syntax-node.js";
 import { withClassNames } from "../transform-source.js";
 
 /** Returns source text for the file for threads. `own` is `import.meta.url` or `__filename`. */
@@ -28,82 +24,66 @@ const OWN_LOCATION = /^(?:import\.meta\.(?:url|filename)|__filename|(?:[\w$]+\.)
 export const mayNameItself = (code: string): boolean =>
 	/\bmodule["']?\s*[:,}]/.test(code) && /import\.meta\.(?:url|filename)|__filename/.test(code);
 
-export function relocateAll(given: string, file: string, relocate: Relocate): string {
-	const code = withClassNames(given, file).replace(OWN_MODULE, relocate);
-	const scanned = scan(code, file);
-	if (scanned === undefined) return code;
+/** For a module that `skein build` has written. */
+export const relocateBuilt = (code: string, file: string, relocate: Relocate): string =>
+	withClassNames(code, file).replace(OWN_MODULE, relocate);
+
+/**
+ * For functions and actors whose explicit `module` is their own.
+ * @param only if given, other expressions than this one stay
+ */
+export function relocateExplicit(code: string, file: string, relocate: Relocate, only?: string): string {
 	const text = new MagicString(code);
-	for (const { start, end } of explicitModules(scanned)) {
-		const isShorthand = code.slice(start, end) === "module" && !code.slice(0, start).trimEnd().endsWith(":");
-		const value = relocate(scanned.module.isScript ? "__filename" : "import.meta.url");
-		text.update(start, end, isShorthand ? `module: ${value}` : value);
+	for (const { start, end, own } of explicitModules(code, file)) {
+		const stated = code.slice(start, end);
+		if (only !== undefined && stated !== only) continue;
+		const isShorthand = stated === "module" && !code.slice(0, start).trimEnd().endsWith(":");
+		text.update(start, end, `${isShorthand ? "module: " : ""}${relocate(own)}`);
 	}
 	return text.toString();
 }
 
-const scan = (code: string, file: string): ScannedSource | undefined =>
-	mayNameItself(code)
-		? runCheck(file, () => scanSource({ code, file, packageName: "", leavesStrays: true, always: true }))
-		: undefined;
+export const relocateAll = (code: string, file: string, relocate: Relocate): string =>
+	relocateExplicit(relocateBuilt(code, file, relocate), file, relocate);
 
-/** The values of `module` in the registrations that a slice of this code would keep. */
-export const statedModules = (code: string, file: string): Span[] => modulesIn(scan(code, file));
-
-const modulesIn = (scanned: ScannedSource | undefined): Span[] =>
-	(scanned?.found ?? []).flatMap(({ registration }) => (registration.how === "itself" ? [registration.module] : []));
-
-/** Those that name the module itself, directly or through a top-level constant. */
-function explicitModules(scanned: ScannedSource): Span[] {
-	const { code, program } = scanned.module;
-	const constants = new Set<string>();
-	const isOwn = ({ start, end }: Span): boolean =>
-		OWN_LOCATION.test(code.slice(start, end)) || constants.has(code.slice(start, end));
-	for (const { declaration } of topLevel(program)) {
+/** The values of `module` that name the module itself, directly or through a top-level constant. */
+function explicitModules(code: string, file: string): (Span & { readonly own: string })[] {
+	if (!mayNameItself(code)) return [];
+	const scanned = runCheck(file, () => scanSource({ code, file, packageName: "", leavesStrays: true }));
+	if (scanned === undefined) return [];
+	const constants = new Map<string, string | undefined>();
+	const ownOf = ({ start, end }: Span): string | undefined => {
+		const text = code.slice(start, end);
+		if (!OWN_LOCATION.test(text)) return constants.get(text);
+		return text === "__filename" ? text : "import.meta.url";
+	};
+	for (const { declaration } of topLevel(scanned.module.program)) {
 		if (declaration.type !== "VariableDeclaration" || declaration.kind !== "const") continue;
 		for (const { id, init } of declaration.declarations)
-			if (id.type === "Identifier" && init !== null && isOwn(unwrapExpression(init))) constants.add(id.name);
+			if (id.type === "Identifier" && init !== null) constants.set(id.name, ownOf(unwrapExpression(init)));
 	}
-	return modulesIn(scanned).filter(isOwn);
-}
-
-const namesItself = (scanned: ScannedSource | undefined): scanned is ScannedSource =>
-	scanned !== undefined && (scanned.module.code.search(OWN_MODULE) >= 0 || explicitModules(scanned).length > 0);
-
-/** Whether the span is in a class declaration or in a statement such as `actor(Room, …)`. */
-const dependsOnClass = ({ program }: ParsedModule, { start }: Span): boolean =>
-	topLevel(program).some(
-		({ statement, declaration }) =>
-			/^(?:ClassDeclaration|ExpressionStatement)$/.test(declaration.type) &&
-			statementStart(statement) <= start &&
-			start < statement.end,
-	);
-
-/** What a bundler does to the code of a program. Every bundler wraps an imported CommonJS module in a function. */
-export interface BundledProgram {
-	/** The absolute paths from which the program is searched. */
-	readonly entries: Iterable<string>;
-	/** True if it turns class declarations into variables, which may get their members by later statements. */
-	readonly rewritesClasses: boolean;
-	/** True if it also wraps an entry that is CommonJS. */
-	readonly wrapsEntry: boolean;
-	/** True if `import.meta.url` is undefined in its output. Only a function is then found by the place of its call. */
-	readonly lacksUrl?: boolean;
-	/** The kinds of on-demand imports whose modules it wraps, with all that these import. */
-	readonly wrapsImports: readonly ImportKind[];
+	return scanned.found.flatMap(({ registration }) => {
+		if (registration.how !== "itself") return [];
+		const { start, end } = registration.module;
+		const own = ownOf(registration.module);
+		return own === undefined ? [] : [{ start, end, own }];
+	});
 }
 
 /**
  * Decides for one build where threads load the modules that name themselves. These stay in the program's file, which
- * some programs deploy alone. They move if the program calls `sendable`, or if the slice of that file would lack one of
- * them. Then all of them move, because a thread that loads both files would get classes and functions twice.
+ * some programs deploy alone. They move only if the program calls `sendable`, because a thread that loads both that file
+ * and the file for threads would get each class twice. They do not move where a slice would miss them, because threads
+ * load all of the program's file if another file starts the program, and such programs rely on its statements.
  */
 export class OwnModules {
-	readonly #needsFile = new Map<string, boolean>();
+	readonly #hasClasses = new Map<string, boolean>();
 	readonly #staying = new Set<string>();
 
-	moves(code: string, file: string, program: BundledProgram): boolean {
-		if (!namesItself(scan(code, file))) return false;
-		if ([...program.entries].some((entry) => this.#needsFileForThreads(entry, program))) return true;
+	/** @param entries the absolute paths from which the program is searched for calls of `sendable` */
+	moves(code: string, file: string, entries: Iterable<string>): boolean {
+		if (code.search(OWN_MODULE) < 0 && explicitModules(code, file).length === 0) return false;
+		if ([...entries].some((entry) => this.#leadsToClasses(entry))) return true;
 		this.#staying.add(file);
 		return false;
 	}
@@ -121,39 +101,13 @@ export class OwnModules {
 		}
 	}
 
-	#needsFileForThreads(entry: string, program: BundledProgram): boolean {
-		if (!this.#needsFile.has(entry)) {
-			const needs = runCheck(entry, () => {
-				const { classModules, reached } = knownFunctions([entry]);
-				return classModules.length > 0 || hidesRegistration(entry, reached, program);
-			});
-			this.#needsFile.set(entry, needs === true);
+	#leadsToClasses(entry: string): boolean {
+		if (!this.#hasClasses.has(entry)) {
+			const known = runCheck(entry, () => knownFunctions([entry]));
+			this.#hasClasses.set(entry, known !== undefined && known.classModules.length > 0);
 		}
-		return this.#needsFile.get(entry)!;
+		return this.#hasClasses.get(entry)!;
 	}
-}
-
-/** Whether the bundler takes a registration from the top level, where a slice would find it. */
-function hidesRegistration(entry: string, files: readonly string[], program: BundledProgram): boolean {
-	const sources = new Map(files.map((file) => [file, decodeText(readFileSync(file))]));
-	const resolve = createImportResolver();
-	const importedBy = (file: string, isFollowed: (one: FoundImport) => boolean): string[] =>
-		importsOf(file, sources.get(file) ?? "")
-			.filter(isFollowed)
-			.flatMap(({ specifier, kind }) => resolve(specifier, file, kind) ?? []);
-	const isWrapping = ({ isOnDemand, kind }: FoundImport): boolean => isOnDemand && program.wrapsImports.includes(kind);
-	const wrapped = new Set(files.flatMap((file) => importedBy(file, isWrapping)));
-	for (const file of wrapped) for (const one of importedBy(file, () => true)) wrapped.add(one);
-	return [...sources].some(([file, code]) => {
-		const scanned = scan(code, file);
-		if (!namesItself(scanned)) return false;
-		if (wrapped.has(file)) return true;
-		const { module } = scanned;
-		if (module.isScript) return file !== entry || program.wrapsEntry;
-		const actors = scanned.found.filter(({ kind, registration }) => kind === "actor" && registration.how === "itself");
-		if (program.lacksUrl === true && actors.length > 0 && code.includes("import.meta.")) return true;
-		return program.rewritesClasses && explicitModules(scanned).some((one) => dependsOnClass(module, one));
-	});
 }
 
 /** Whether the macro has registered calls of `sendable` in this code. */
