@@ -129,15 +129,26 @@ it("rollup moves a function for a sendable class of an entry that it reads later
 	expect(output.flatMap((one) => ("code" in one ? one.code : [])).join()).not.toContain("module: import.meta.url");
 });
 
-it("threads do not run an entry that Rollup's plugin for CommonJS wraps", async () => {
+it.each([
+	["do not run it", 'const factor = 2;\nconsole.log("the program runs");\nspawnFn(twice, 21).then(console.log);'],
+	[
+		"run its set-up if it checks `isMainThread`",
+		`let factor;
+factor = 2;
+if (require("node:worker_threads").isMainThread) {
+	console.log("the program runs");
+	spawnFn(twice, 21).then(console.log);
+}`,
+	],
+])("if Rollup's plugin for CommonJS wraps an entry, threads %s", async (_, rest) => {
 	const folder = createProject({
 		"src/app.cjs": `const { distributed, spawnFn } = require("skein");
-const twice = distributed((n) => n * 2);
-console.log("the program runs");
-spawnFn(twice, 21).then(console.log);
+const twice = distributed((n) => n * factor);
+${rest}
 `,
 	});
-	const bundle = await rollup({ input: join(folder, "src/app.cjs"), plugins: [rollupSkein(), commonjsModules()] });
+	const input = join(folder, "src/app.cjs");
+	const bundle = await rollup({ input, external: /^node:/, plugins: [rollupSkein(), commonjsModules()] });
 	await bundle.write({ file: join(folder, "dist/app.mjs") });
 	expect(runProgram(folder)).toMatchObject(EXPECTED);
 });

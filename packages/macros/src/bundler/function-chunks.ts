@@ -59,6 +59,9 @@ const UNSERVED = "?skein=module";
 /** The module that Rollup's plugin for CommonJS puts in place of a `require` of an external module. */
 const REQUIRED = /^\0(.+)\?commonjs-external$/;
 
+/** A CommonJS entry with such a check stays whole in threads, as in 0.3. Its functions may rely on its other statements. */
+const GUARDED = /\bisMainThread\b|\brequire\.main\b/;
+
 const NITRO_PLUGINS = ["node-externals", "import-meta"];
 
 /**
@@ -67,6 +70,8 @@ const NITRO_PLUGINS = ["node-externals", "import-meta"];
  */
 export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Set<string>): Partial<UnpluginOptions> {
 	const entries = new Set<string>();
+	/** The entries, and those that stay whole. */
+	const inputs = new Set<string>();
 	/** For each entry, the files that it imports without using a name from them. */
 	const effects = new Map<string, readonly string[]>();
 	/** Nitro keeps packages external by itself, and copies only those into its output that its own plugin has seen. */
@@ -91,10 +96,10 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 	};
 	let own = new OwnModules();
 	const relocate = (code: string, file: string, bundler: Bundler): string =>
-		own.moves(code, file, entries) ? relocateAll(code, file, () => urlOf(file, bundler)) : code;
+		own.moves(code, file, inputs) ? relocateAll(code, file, () => urlOf(file, bundler)) : code;
 	/** A library has no copy. Threads load it through an entry that imports it. */
 	const separateLibrary = (code: string, id: string, bundler: Bundler) => {
-		if (!own.moves(code, id, entries)) return undefined;
+		if (!own.moves(code, id, inputs)) return undefined;
 		const name = `${basename(id, extname(id))}-functions`;
 		const url = urlPlaceholder(bundler.emitFile({ type: "chunk", id: id + LIBRARY_ENTRY, name }));
 		return { code: relocateAll(code, id, () => url), map: null };
@@ -136,12 +141,17 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 	};
 	const addEntry = (file: string, code: string): void => {
 		entries.add(file);
+		inputs.add(file);
 		effects.set(file, effectImports(file, code));
 	};
 	return {
 		// The bundler reads entries in any order, and the plugin for CommonJS puts modules of its own in their place.
 		buildStart(options?: InputOptions) {
-			if (isBuild) for (const file of inputFiles(options)) addEntry(file, decodeText(readFileSync(file)));
+			for (const file of isBuild ? inputFiles(options) : []) {
+				const code = decodeText(readFileSync(file));
+				if (GUARDED.test(code)) inputs.add(file);
+				else addEntry(file, code);
+			}
 		},
 		async resolveId(this: unknown, id, importer) {
 			if (outside.test(id)) return isBuild && !isNitro ? { id, external: true } : undefined;
