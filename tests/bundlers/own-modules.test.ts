@@ -46,6 +46,13 @@ module.exports = { twice };
 		"node_modules/two/package.json": '{ "type": "module", "main": "index.js" }',
 		"node_modules/two/index.js": "export const two = Math.sqrt(4);",
 	},
+	"a built library": {
+		"src/app.ts": program('import { twice } from "jobs";', "spawnFn(twice, 21)"),
+		"node_modules/jobs/package.json": '{ "type": "module", "main": "index.js", "peerDependencies": { "skein": "*" } }',
+		"node_modules/jobs/index.js": `import { registerFunction } from "skein/register-function";
+export const twice = registerFunction((n) => n * 2, { id: "jobs/twice", module: import.meta.url, line: 1 });
+`,
+	},
 	"a variable as `module`, with a sendable class": withFunction(
 		'{ id: "my/job", module }',
 		"const here = import.meta.url, module = here;\nexport class Box {}\nsendable(Box);",
@@ -80,6 +87,11 @@ it.each([
 	["rolldown", "a class that uses a library"],
 ] as const)("the program's file of %s runs alone with %s", async (bundler, name) => {
 	expect(runProgram(await deployAlone(bundler, name))).toMatchObject(EXPECTED);
+});
+
+it("the program's file of webpack runs alone on a node, with a built library", async () => {
+	const folder = await deployAlone("webpack", "a built library");
+	expect(runProgram(folder, "dist/app.mjs", "--nodes", "1").stdout).toBe(EXPECTED.stdout);
 });
 
 it.each(["esbuild", "webpack"])("threads run all of a file of %s that another file starts", async (bundler) => {

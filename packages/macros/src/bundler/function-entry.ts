@@ -60,7 +60,9 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		if (program.hasClasses) return relocateAll(given, file, relocate);
 		// An explicit module names the program's file, which some programs deploy alone. But in CommonJS output,
 		// `import.meta.url` would become the path of the source.
-		const code = relocateBuilt(given, file, relocate);
+		const code = relocateBuilt(given, file, (own) =>
+			ifDeployed(relocate(own), moduleUrl.includes("import.meta.url") ? own : "__filename"),
+		);
 		if (moduleUrl.includes("import.meta.url")) return code;
 		return relocateExplicit(code, file, relocate, "import.meta.url");
 	};
@@ -99,6 +101,10 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 		rspack: apply,
 	};
 }
+
+/** Source text for `url` if that file is deployed, and otherwise for `own`. */
+const ifDeployed = (url: string, own: string): string =>
+	`[${url}].find((file) => globalThis.process.getBuiltinModule("fs").existsSync(file.startsWith("file:") ? new globalThis.URL(file) : file)) || ${own}`;
 
 interface ProgramFiles {
 	readonly entries: Set<string>;

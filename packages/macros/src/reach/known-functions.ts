@@ -6,7 +6,7 @@
  * Q2  a module that cannot be read is an error if an entry loads it at once. If it may never be loaded, it is only
  *     reported as a problem.
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { decodeText } from "@skein/kernel";
 import { type ParserOptions, parseSync } from "oxc-parser";
@@ -144,10 +144,10 @@ function createScan(packages: PackageCache): (reached: Reached, code: string) =>
 		const found = isUserFile(file) ? (scanned?.functions ?? []) : [];
 		index.record(file, found);
 		const functions = [
-			...registrations(file, code).map(({ place, ...one }) => ({
-				...one,
-				module: place === undefined ? module : new URL(place, url).href,
-			})),
+			...registrations(file, code).map(({ place, hasFallback, ...one }) => {
+				const isHere = place === undefined || (hasFallback === true && !existsSync(new URL(place, url)));
+				return { ...one, module: isHere ? module : new URL(place, url).href };
+			}),
 			...found
 				.filter(({ registration }) => registration.how !== "itself")
 				.map(({ id, fullId, line, options }) => ({

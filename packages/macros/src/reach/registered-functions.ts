@@ -22,6 +22,8 @@ export interface RegisteredInText extends KnownTypes {
 	readonly options: Readonly<Record<string, unknown>>;
 	/** The file that a bundler has created for threads, relative to this file. By default it is this file. */
 	readonly place?: string;
+	/** True if this file stands in for that one where it is not deployed. */
+	readonly hasFallback?: boolean;
 }
 
 /** `registering` has the names under which the module imports `registerFunction`. */
@@ -97,8 +99,21 @@ function registered([fn, info]: readonly Argument[]): RegisteredInText[] {
 	const known = info === undefined ? undefined : (evaluateLiteral(info) as Partial<RegisteredInText> | undefined);
 	if (typeof known?.id !== "string") return [];
 	const place = placeIn(info!);
-	return [{ ...known, id: known.id, options: { ...optionsOf(fn!), ...known.options }, ...(place && { place }) }];
+	const options = { ...optionsOf(fn!), ...known.options };
+	return [{ ...known, id: known.id, options, ...(place && { place, hasFallback: hasFallback(info!) }) }];
 }
+
+function moduleIn(info: SyntaxNode): SyntaxNode | undefined {
+	let value: SyntaxNode | undefined;
+	forEachChild(info, (property) => {
+		const key = field(property, "key");
+		if (isNode(key) && field(key, "name") === "module") value = field(property, "value") as SyntaxNode;
+	});
+	return value;
+}
+
+/** Whether the value of `module` was written by `ifDeployed`. */
+const hasFallback = (info: SyntaxNode): boolean => moduleIn(info)?.type === "LogicalExpression";
 
 /** The name of the file in the value of `module`: `new URL("functions.js", import.meta.url).href`. */
 function placeIn(info: SyntaxNode): string | undefined {
@@ -108,10 +123,8 @@ function placeIn(info: SyntaxNode): string | undefined {
 		if (typeof text === "string" && /\.[cm]?js$/.test(text)) place = text.replace(/^\//, "");
 		else forEachChild(node, visit);
 	};
-	forEachChild(info, (property) => {
-		const key = field(property, "key");
-		if (isNode(key) && field(key, "name") === "module") visit(field(property, "value") as SyntaxNode);
-	});
+	const value = moduleIn(info);
+	if (value !== undefined) visit(value);
 	return place;
 }
 
