@@ -232,9 +232,21 @@ export class RunQueue {
 		}
 	}
 
-	/** Null if it is no longer there. */
+	/** Null if it is no longer there. The client's `getBlob` never returns if the value is removed meanwhile, or the connection ends. */
 	async getValue(kind: ValueKind, name: string): Promise<Uint8Array | null> {
-		return (await this.#values(kind)).getBlob(name);
+		const values = await this.#values(kind);
+		const info = await values.info(name);
+		if (info === null || info.deleted) return null;
+		const subject = `$O.${info.bucket}.C.${info.nuid}`;
+		const bytes = new Uint8Array(info.size);
+		for (let at = 0, seq = 1; at < bytes.length; ) {
+			const chunk = await this.#reader.getMessage(`OBJ_${info.bucket}`, { seq, next_by_subj: subject });
+			// The copy of an end may have been stored again.
+			if (chunk === null) return (await values.info(name))?.nuid === info.nuid ? null : this.getValue(kind, name);
+			bytes.set(chunk.data, at);
+			[at, seq] = [at + chunk.data.length, chunk.seq + 1];
+		}
+		return bytes;
 	}
 
 	async removeValue(kind: ValueKind, name: string): Promise<void> {

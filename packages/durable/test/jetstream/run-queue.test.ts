@@ -1,9 +1,10 @@
 // Tests the streams on a real NATS server.
+import { randomBytes } from "node:crypto";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { replicated } from "@skein/runtime/seam";
 import { createVirtualClock, startNatsServer } from "@skein/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { openJetStream } from "../../src/jetstream/open-jetstream.js";
 import { removeLeftovers } from "../../src/jetstream/queue-sweep.js";
 import { watchSleeping } from "../../src/jetstream/run-consumers.js";
@@ -118,3 +119,23 @@ it("a foreign stream with a subject of the queue is reported", async (context) =
 	await expect(openJetStream(connection, options)).rejects.toThrow("subjects overlap");
 	await connection.close();
 });
+
+it.for(["is removed", "is stored again"] as const)(
+	"the read of a large value ends if it %s meanwhile",
+	async (fate, context) => {
+		const { queue, uri } = await openNats(context);
+		const other = (await openNats(context, { server: uri })).queue;
+		const value = randomBytes(300_000);
+		await other.putValue("arguments", "a", value);
+		const request = queue.connection.request.bind(queue.connection);
+		const spy = vi.spyOn(queue.connection, "request").mockImplementation(async (...args) => {
+			if (`${args[0]} ${args[1]}`.includes("$O.skein-arguments.C.")) {
+				spy.mockRestore();
+				await (fate === "is removed" ? other.removeValue("arguments", "a") : other.putValue("arguments", "a", value));
+			}
+			return request(...args);
+		});
+		const bytes = await queue.getValue("arguments", "a");
+		expect(bytes && value.equals(bytes)).toBe(fate === "is removed" ? null : true);
+	},
+);
