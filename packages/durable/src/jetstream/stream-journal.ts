@@ -83,13 +83,16 @@ export const storedJournal = {
 			const last = entries.at(-1)?.number ?? after;
 			const begun = { group: "attempt", name: token, bytes: NOTHING } as const;
 			const number = await storedJournal.add(queue, run, { ...begun, token }, last);
+			const { kept, again } = after > 0 ? { kept: entries, again: [] } : splitEntries(entries);
 			if (number !== undefined) {
-				const { kept, again } = after > 0 ? { kept: entries, again: [] } : splitEntries(entries);
 				for (const { group, name } of again) if (group === "run") await retryChild?.(awaitedRun({ name }));
 				await storedJournal.remove(queue, again);
 				return [...(await storedJournal.fill(queue, kept)), { ...begun, token, number }];
 			}
-			entries.push(...(await storedJournal.listBare(queue, run, last)));
+			const later = await storedJournal.listBare(queue, run, last);
+			// The run has ended, and its journal was removed.
+			if (later.length === 0) return storedJournal.fill(queue, kept);
+			entries.push(...later);
 		}
 		return entries;
 	},

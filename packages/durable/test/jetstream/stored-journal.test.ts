@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
 import { storedJournal } from "../../src/jetstream/stream-journal.js";
-import { openNats } from "./open-nats.js";
+import { NOTHING, openNats, pauseBefore } from "./open-nats.js";
 
 it("P1 only the latest attempt adds to the journal, and a repeated request adds nothing", async (context) => {
 	const { queue } = await openNats(context);
@@ -21,4 +21,14 @@ it("P1 only the latest attempt adds to the journal, and a repeated request adds 
 	expect(packed).toBeGreaterThan(charged);
 	await storedJournal.remove(queue, [{ number: packed! }]);
 	expect((await storedJournal.list(queue, "order")).map(({ name }) => name)).toEqual(["charge", 2]);
+});
+
+it("an attempt whose run is cancelled while it opens the journal gets what it has read, and stores nothing", async (context) => {
+	const { queue, store, add, startNode } = await openNats(context);
+	const id = await add("order");
+	const { token } = await (await startNode()).begin();
+	await store.addEntries(id, token, [{ group: "step", name: "charge", bytes: NOTHING }], 0);
+	pauseBefore("steps", () => store.cancel(id));
+	expect(await store.openJournal(id, token, false)).toMatchObject([{ name: "charge" }]);
+	expect(await queue.find("steps", id)).toBeUndefined();
 });
