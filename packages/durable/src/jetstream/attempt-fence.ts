@@ -1,5 +1,7 @@
 /** Decides whether the node that has taken a run may still store something for it. */
 import type { RunHead } from "../run-records.js";
+import type { StoredRecord } from "../stored-record.js";
+import { largeValues } from "./large-values.js";
 import { findIn } from "./locate-run.js";
 import { retainedRun } from "./retained-run.js";
 import type { RunQueue } from "./run-queue.js";
@@ -32,6 +34,16 @@ export class AttemptFence {
 		const { id, sequence } = this.#taken;
 		if (this.#claim === undefined) return (await queue.find("runs", id))?.sequence === sequence;
 		return (await findIn(queue, "waits", id))?.head.claim?.by === this.#claim.by;
+	}
+
+	/** Reads large arguments. Undefined if a cancel has removed them, which it does after the record. */
+	readArguments(record: StoredRecord<RunHead>): Promise<Uint8Array | undefined> {
+		return this.#use((queue) =>
+			largeValues.get(queue, "arguments", record).catch(async (error: unknown) => {
+				if (await this.isCurrent(queue)) throw error;
+				return undefined;
+			}),
+		);
 	}
 
 	isReplaced(queue: RunQueue): Promise<boolean> {

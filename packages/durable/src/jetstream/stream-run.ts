@@ -90,8 +90,8 @@ export class StreamRun implements ClaimedRun {
 		const { head, body } = this.#record;
 		let last = this.#fence.isFirst ? 0 : await this.#lastToken();
 		if (last === undefined) return undefined;
-		const args =
-			head.value === undefined ? body : await use((queue) => largeValues.get(queue, "arguments", this.#record));
+		const args = head.value === undefined ? body : await this.#fence.readArguments(this.#record);
+		if (args === undefined) return undefined;
 		const attempt = this.#attempt(args);
 		for (; last !== undefined && lease.isValid; last = await this.#lastToken()) {
 			const token = await use((queue) => queue.put("begun", this.id, retainedRun.begun(attempt), { sequence: last }));

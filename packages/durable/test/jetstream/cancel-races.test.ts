@@ -1,5 +1,6 @@
 // Tests that a cancelled run leaves no record that could run, whatever a node writes during the cancel.
 import { expect, it, vi } from "vitest";
+import { largeValues } from "../../src/jetstream/large-values.js";
 import { runControl } from "../../src/jetstream/run-control.js";
 import { runSchedule } from "../../src/jetstream/run-schedule.js";
 import type { CronRule } from "../../src/run-records.js";
@@ -19,6 +20,17 @@ it.for([
 	pauseBefore(stream, () => store.cancel(id));
 	await end(run);
 	expect([(await store.find(id))?.status, await queue.find(stream, id)]).toEqual(["cancelled", undefined]);
+});
+
+it("a run that is cancelled just before its node reads its large arguments does not begin", async (context) => {
+	const { store, add, startNode } = await openNats(context);
+	const id = await add("order", {}, { args: Buffer.alloc(600_000) });
+	const node = await startNode();
+	node.allow(1);
+	const run = await vi.waitUntil(() => node.runs.shift(), { timeout: 20_000, interval: 5 });
+	const { get } = largeValues;
+	using _ = vi.spyOn(largeValues, "get").mockImplementationOnce((...args) => store.cancel(id).then(() => get(...args)));
+	expect(await run.begin()).toBeUndefined();
 });
 
 it("a schedule that gets its next time while it is cancelled is removed", async (context) => {
