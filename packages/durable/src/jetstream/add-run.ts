@@ -98,6 +98,9 @@ async function findEarlier(queue: RunQueue, { id, head, aliases, reuse }: NewRun
  * one of those gets its result. The note decides between calls that come at once.
  */
 async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier): Promise<string> {
+	// A retry of a failed one would create two open runs.
+	for (const one of earlier.filter(({ stream, head }) => stream === "failed" || head.status === "failed"))
+		if (!(await runControl.dismiss(queue, one))) return addWithKey(queue, run);
 	const { key, function: name } = run.head;
 	let id = note?.run ?? run.id;
 	const isStored = earlier.some((one) => one.id === id);
@@ -107,9 +110,6 @@ async function addNext(queue: RunQueue, run: NewRun, { earlier, note }: Earlier)
 		if (!(await runNotes.put(queue, "latest", run.id, { run: id, generation }, note?.sequence ?? 0)))
 			return addWithKey(queue, run);
 	}
-	// A retry of a failed one would create two open runs.
-	for (const one of earlier)
-		if (one.stream === "failed" || one.head.status === "failed") await runControl.dismiss(queue, one);
 	return addKeyed(queue, { ...run, id });
 }
 

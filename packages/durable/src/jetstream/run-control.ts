@@ -26,8 +26,7 @@ export const runControl = {
 	async cancel(queue: RunQueue, id: string, isForced = false, request: object = {}): Promise<boolean> {
 		const run = await requireRun(queue, id);
 		const hasCancelled = changing.has(request) && run.head.status === "cancelled";
-		if (isOpen(run)) changing.set(request, run);
-		return (await cancel(queue, run, isForced)) || hasCancelled;
+		return (await cancel(queue, run, isForced, request)) || hasCancelled;
 	},
 
 	async wake(queue: RunQueue, id: string): Promise<boolean> {
@@ -39,8 +38,8 @@ export const runControl = {
 		return (await wakeNow(queue, { ...run, head: { ...head, worksAside: true } })) !== undefined;
 	},
 
-	/** Takes a run that has failed off the list of failed ones, and cancels its own children. */
-	dismiss: cancel,
+	/** Takes a run that has failed off the list of failed ones, and cancels its own children. Returns false if it was retried. */
+	dismiss: (queue: RunQueue, run: Located): Promise<boolean> => discard(queue, run, false),
 
 	/** Stores that a run is cancelled. Returns false if it had ended. */
 	end: (queue: RunQueue, id: string, head: RunHead): Promise<boolean> =>
@@ -93,18 +92,32 @@ async function requireRun(queue: RunQueue, id: string): Promise<Located> {
 }
 
 /** For a cancelled run it does everything again, because an outage may have interrupted it. */
-async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<boolean> {
+async function cancel(queue: RunQueue, run: Located, isForced = false, request: object = {}): Promise<boolean> {
 	const { id, head } = run;
+	if (head.status === "completed") return false;
+	if (isOpen(run)) changing.set(request, run);
 	const mayUndo = isOpen(run) && head.onCancel !== undefined && head.cron === undefined && !isForced;
 	if (mayUndo && (await hasBegun(queue, run))) return requestCancel(queue, run);
 	const isFirst = isOpen(run) && (await runControl.end(queue, id, head));
+	if ((await discard(queue, run, isFirst)) || isFirst) return isFirst;
+	// It has ended or was retried meanwhile. The next run with its key is left alone.
+	const now = await locateRun(queue, id, 3);
+	return now !== undefined && now.head.generation === head.generation && cancel(queue, now, isForced, request);
+}
+
+/**
+ * Removes the records of a cancelled or failed run, and cancels its own children. Returns false, and does nothing, if it is neither,
+ * or has failed after `run` was read.
+ * @param isFirst whether the caller has cancelled it
+ */
+async function discard(queue: RunQueue, run: Located, isFirst: boolean): Promise<boolean> {
+	const { id, head } = run;
 	const [remains, ...records] = await Promise.all([
 		runRemains.read(queue, id),
 		...(["runs", "waits", "failed"] as const).map((stream) => findIn(queue, stream, id)),
 	]);
 	const over = await locateRun(queue, id);
-	// It has completed, was resumed, or its key has the next run.
-	if (over === undefined || isOpen(over) || over.head.status === "completed") return isFirst;
+	if (over === undefined || isOpen(over) || over.head.status === "completed") return false;
 	if (over.head.status === "cancelled") {
 		// Nodes do not look for the end of a new run, and an attempt that has begun must store nothing more.
 		const last = await queue.find("begun", id);
@@ -112,8 +125,11 @@ async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<
 			await queue.put("begun", id, writeRecord({ node: "" }, NOTHING));
 		queue.tell("cancelled", id);
 		if (isFirst && remains.journal.length > 0) await keepJournal(queue, run, remains);
-	} else if (records[2] !== undefined && !(await failedRuns.discard(queue, id, records[2])))
-		return cancel(queue, run, isForced);
+	} else {
+		// The records that were read may be those of a retry, and lack the one in `failed`.
+		if (over.sequence !== run.sequence || over.since !== run.since) return false;
+		if (records[2] !== undefined && !(await failedRuns.discard(queue, id, records[2]))) return false;
+	}
 	for (const record of records) {
 		if (record === undefined) continue;
 		await queue.remove(record.stream, record);
@@ -122,11 +138,11 @@ async function cancel(queue: RunQueue, run: Located, isForced = false): Promise<
 	await runEnds.removeIfCancelled(queue, "waits", id);
 	for (const child of await ownChildren(queue, remains)) {
 		const found = await locateRun(queue, child);
-		if (found !== undefined && found.head.status !== "completed") await cancel(queue, found);
+		if (found !== undefined) await cancel(queue, found);
 	}
 	await runRemains.remove(queue, remains);
 	await runEnds.announce(queue, id, head);
-	return isFirst;
+	return true;
 }
 
 /** The record in `begun` expires during a first attempt that outlasts `durable.keep`. */
@@ -153,7 +169,7 @@ async function requestCancel(queue: RunQueue, run: Located): Promise<boolean> {
 	const requestedAt = (await runSignals.list(queue, id, 0)).find(({ name }) => name === CANCEL_SIGNAL)?.at ?? 0;
 	for (const { child, since } of await runLinks.list(queue, id)) {
 		const found = child === undefined || Date.parse(since) > requestedAt ? undefined : await locateRun(queue, child);
-		if (found !== undefined && found.head.status !== "completed") await cancel(queue, found);
+		if (found !== undefined) await cancel(queue, found);
 	}
 	return true;
 }

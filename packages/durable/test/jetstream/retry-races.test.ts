@@ -4,6 +4,8 @@ import { expect, it, onTestFinished, type TestContext, vi } from "vitest";
 import { failedRuns } from "../../src/jetstream/failed-runs.js";
 import { findIn } from "../../src/jetstream/locate-run.js";
 import { RunQueue } from "../../src/jetstream/run-queue.js";
+import { runRemains } from "../../src/jetstream/run-remains.js";
+import type { Stored } from "../../src/jetstream/streams.js";
 import { HOUR, NOTHING, type OpenNats, openNats } from "./open-nats.js";
 
 const LARGE = Buffer.alloc(600_000, 1);
@@ -12,6 +14,7 @@ const cron = { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" } as cons
 const RIVALS = {
 	"a schedule with its key": (nats: OpenNats) => nats.add("order", { cron }),
 	"a new run with its key": (nats: OpenNats) => nats.add("order"),
+	"a call that reuses its key": (nats: OpenNats) => nats.add("order", {}, { reuse: "after-end" }),
 	"a cancel": (nats: OpenNats, id: string) => nats.store.cancel(id),
 };
 const NAMES = Object.keys(RIVALS) as (keyof typeof RIVALS)[];
@@ -47,23 +50,26 @@ function pauseChange(isHeld: (stream: string) => boolean, meanwhile: () => Promi
 	onTestFinished(restore);
 }
 
-async function expectWhole({ store }: OpenNats, id: string): Promise<void> {
+/** The rival must act as if it had come after the retry. */
+async function expectRetryFirst({ store }: OpenNats, id: string, name: string, outcome: unknown): Promise<void> {
+	const isCancel = name === "a cancel";
+	expect(outcome).toBe(isCancel || (name === "a schedule with its key" ? "SKEIN_FUNCTION_OPTIONS" : id));
 	const history = await store.history(id);
-	expect([history?.args.length, history?.journal.length]).toEqual([LARGE.length, 1]);
-	expect(await store.count()).toMatchObject({ waiting: 1, sleeping: 0, failed: 0 });
+	expect(history?.args.length).toBe(LARGE.length);
+	expect(history?.journal).toHaveLength(1);
+	expect(await store.count()).toMatchObject({ waiting: isCancel ? 0 : 1, sleeping: 0, failed: 0 });
 }
 
-it.for(NAMES)("a run that is retried when %s is about to discard it stays whole", async (name, context) => {
+it.for(NAMES)("a retry comes first if %s is only about to discard the run", async (name, context) => {
 	const { nats, id } = await openFailed(context);
 	pauseChange(
 		() => true,
 		() => nats.store.retry(id),
 	);
-	await RIVALS[name](nats, id).catch((error) => expect(error.code).toBe("SKEIN_FUNCTION_OPTIONS"));
-	await expectWhole(nats, id);
+	await expectRetryFirst(nats, id, name, await RIVALS[name](nats, id).catch((error) => error.code));
 });
 
-it.for(NAMES)("a run stays whole if %s comes in the middle of its retry", async (name, context) => {
+it.for(NAMES)("a retry comes first if %s arrives in the middle of it", async (name, context) => {
 	const { nats, id } = await openFailed(context);
 	let rival: Promise<unknown> | undefined;
 	pauseChange(
@@ -72,15 +78,14 @@ it.for(NAMES)("a run stays whole if %s comes in the middle of its retry", async 
 			using finds = vi.spyOn(nats.queue, "find");
 			let isOver = false;
 			rival = RIVALS[name](nats, id)
-				.catch((error) => expect(error.code).toBe("SKEIN_FUNCTION_OPTIONS"))
+				.catch((error) => error.code)
 				.finally(() => (isOver = true));
 			const isPolling = () => finds.mock.calls.slice(-3).filter(([stream]) => stream === "failed").length === 3;
 			await vi.waitUntil(() => isOver || isPolling(), { timeout: 20_000, interval: 5 });
 		},
 	);
 	await nats.store.retry(id);
-	await rival;
-	await expectWhole(nats, id);
+	await expectRetryFirst(nats, id, name, await rival);
 });
 
 it.for(NAMES)("a retry does not revive a run that %s has just discarded", async (name, context) => {
@@ -95,6 +100,41 @@ it.for(NAMES)("a retry does not revive a run that %s has just discarded", async 
 	);
 	await nats.store.retry(id).catch((error) => expect(error.code).toBe("SKEIN_DURABLE_UNKNOWN"));
 	expect(await nats.queue.find("runs", id)).toEqual(record);
+});
+
+it("a cancel that a retry has overtaken returns true if it is repeated", async (context) => {
+	const { nats, id } = await openFailed(context);
+	pauseChange(
+		() => true,
+		() => nats.store.retry(id),
+	);
+	const request = {};
+	await nats.store.cancel(id, false, request);
+	expect(await nats.store.cancel(id, false, request)).toBe(true);
+});
+
+it("a cancel dismisses a run that is retried and fails again while it reads its records", async (context) => {
+	const { nats, id } = await openFailed(context);
+	const node = await nats.startNode();
+	const { read } = runRemains;
+	const { find } = nats.queue;
+	using finds = vi.spyOn(nats.queue, "find");
+	using _ = vi.spyOn(runRemains, "read").mockImplementationOnce(async (queue) => {
+		// The reads of `runs`, `waits` and `failed` follow at once. They see the run between its retry and its next failure.
+		for (let count = 0; count < 3; count += 1)
+			finds.mockImplementationOnce((stream) => records.then((found) => found[stream]));
+		const records = Promise.resolve().then(async (): Promise<Partial<Record<string, Stored>>> => {
+			await nats.store.retry(id);
+			const runs = await find.call(queue, "runs", id);
+			const { run } = await node.begin();
+			await run.fail(run.head, NOTHING).then(() => run.release());
+			return { runs };
+		});
+		await records;
+		return read(queue, id);
+	});
+	expect(await nats.store.cancel(id)).toBe(false);
+	await expect(nats.store.retry(id)).rejects.toMatchObject({ code: "SKEIN_DURABLE_UNKNOWN" });
 });
 
 it("a retry whose process was lost holds the run for no longer than a lease", async (context) => {
