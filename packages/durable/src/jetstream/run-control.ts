@@ -193,15 +193,15 @@ async function finishRetry(queue: RunQueue, record: Located): Promise<void> {
 	else if ((await queue.find("failed", record.id))?.sequence === record.sequence) await resume(queue, record);
 }
 
-/** Lets a failed run continue with all its retries. Returns false if it has not failed yet, or has continued since. */
+/** Lets a failed run continue with all its retries. Returns false if it has not failed yet, or has continued or was discarded since. */
 async function resume(queue: RunQueue, failed: Located, request: object = {}): Promise<boolean> {
 	const { id, body } = failed;
 	// The record of its last attempt may still be there, and would keep the new one out.
 	const last = await Promise.all([findIn(queue, "runs", id), findIn(queue, "waits", id)]);
 	const [open, end] = [last.filter((record) => record !== undefined), await findIn(queue, "ends", id)];
-	if (end === undefined ? open.length > 0 : end.head.status !== "failed") {
+	if (failed.mark === "discard" || (end === undefined ? open.length > 0 : end.head.status !== "failed")) {
 		// A node stores the end after the record in `failed`. A later record is that of a run that has continued.
-		if (end === undefined && !failed.isRetrying && open.some(({ since }) => since <= failed.since)) return false;
+		if (end === undefined && failed.mark === undefined && open.some(({ since }) => since <= failed.since)) return false;
 		await queue.remove("failed", failed);
 		return false;
 	}

@@ -23,10 +23,10 @@ import {
 	DUE,
 	definedOf,
 	type Listed,
+	MARK,
 	type PutOptions,
 	type QueueEvent,
 	RANK,
-	RETRYING,
 	STREAMS,
 	type Stored,
 	type StreamName,
@@ -98,12 +98,12 @@ export class RunQueue {
 	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
 	 */
 	put(stream: StreamName, id: string, bytes: Uint8Array, options: PutOptions = {}): Promise<number | undefined> {
-		const { due = 0, rank, awaits, sequence, messageId, isRetrying } = options;
+		const { due = 0, rank, awaits, sequence, messageId, mark } = options;
 		const expect = sequence === undefined ? undefined : { lastSubjectSequence: sequence };
 		const conditions = definedOf({ expect, msgID: messageId });
-		if (stream !== "waits" && !isRetrying) return this.#publish(`skein.${stream}.${id}`, bytes, conditions);
+		if (stream !== "waits" && mark === undefined) return this.#publish(`skein.${stream}.${id}`, bytes, conditions);
 		const about = headers();
-		if (isRetrying) about.set(RETRYING, "1");
+		if (mark !== undefined) about.set(MARK, mark);
 		else about.set(DUE, String(due));
 		if (rank !== undefined) about.set(RANK, rankHeader.write(rank));
 		if (awaits !== undefined) about.set(AWAITS, String(awaits));
@@ -120,13 +120,12 @@ export class RunQueue {
 		await this.manager.streams.purge(STREAMS[stream], { filter: `skein.${stream}.${id}`, seq: last.sequence + 1 });
 	}
 
-	/** Returns false if the record was no longer there. */
-	async remove(stream: StreamName, { sequence }: Pick<Stored, "sequence">): Promise<boolean> {
+	/** Removes a record if it is still there. A cluster may still accept a concurrent write that expects the record. */
+	async remove(stream: StreamName, { sequence }: Pick<Stored, "sequence">): Promise<void> {
 		try {
-			return await this.manager.streams.deleteMessage(STREAMS[stream], sequence, false);
+			await this.manager.streams.deleteMessage(STREAMS[stream], sequence, false);
 		} catch (error) {
 			if (!(error instanceof JetStreamApiError && NOT_FOUND.test(error.message))) throw error;
-			return false;
 		}
 	}
 
@@ -271,7 +270,7 @@ export class RunQueue {
 function storedOf({ seq, data, time, header }: StoredMsg): Stored {
 	const awaits = header?.get(AWAITS) ?? "";
 	const stored = { sequence: seq, bytes: data, since: time.toISOString() };
-	if (header?.has(RETRYING)) return { ...stored, isRetrying: true };
+	if (header?.has(MARK)) return { ...stored, mark: header.get(MARK) as Stored["mark"] };
 	return awaits === "" ? stored : { ...stored, awaits: awaits === "others" ? awaits : Number(awaits) };
 }
 

@@ -33,8 +33,8 @@ export const MAX_POLL_MS = 10_000;
 export const DUE = "Skein-Due";
 export const RANK = "Skein-Rank";
 export const AWAITS = "Skein-Awaits";
-/** The header of a failed run whose retry is in progress. */
-export const RETRYING = "Skein-Retrying";
+/** The header of a failed run whose retry or removal is in progress. */
+export const MARK = "Skein-Mark";
 
 export const NOTHING: Uint8Array = new Uint8Array();
 
@@ -53,7 +53,7 @@ export interface Stored {
 	readonly since: string;
 	readonly bytes: Uint8Array;
 	readonly awaits?: PutOptions["awaits"];
-	readonly isRetrying?: true;
+	readonly mark?: PutOptions["mark"];
 }
 
 export interface Listed extends Stored {
@@ -78,8 +78,8 @@ export interface PutOptions {
 	 * It is a header, because they would copy a field of the head into their next record.
 	 */
 	readonly awaits?: number | "others" | undefined;
-	/** For a failed run whose retry is in progress. It is a header for the same reason. */
-	readonly isRetrying?: true;
+	/** For a failed run whose retry or removal is in progress. It is a header for the same reason. */
+	readonly mark?: "retry" | "discard" | undefined;
 	/** The number of the record that must be the last one. 0 if there must be none, and absent if it does not matter. */
 	readonly sequence?: number | undefined;
 	/** For two minutes, the server responds to a write with the same id with the number of the first one, and stores nothing. */

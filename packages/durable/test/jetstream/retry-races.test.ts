@@ -1,4 +1,5 @@
 // Tests that a failed run is either retried whole or discarded, if both are asked for at once.
+import { SkeinError } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, onTestFinished, type TestContext, vi } from "vitest";
 import { failedRuns } from "../../src/jetstream/failed-runs.js";
@@ -100,6 +101,26 @@ it.for(NAMES)("a retry does not revive a run that %s has just discarded", async 
 	);
 	await nats.store.retry(id).catch((error) => expect(error.code).toBe("SKEIN_DURABLE_UNKNOWN"));
 	expect(await nats.queue.find("runs", id)).toEqual(record);
+});
+
+// A cluster of servers can accept both the removal of a record and a write that expects it.
+it.for(NAMES)("a retry is refused before %s removes the failed run's record", async (name, context) => {
+	const { nats, id } = await openFailed(context);
+	const { remove } = nats.queue;
+	let refusal: unknown;
+	using _ = vi.spyOn(nats.queue, "remove").mockImplementationOnce(async (...args) => {
+		refusal = await nats.store.retry(id).catch((error) => error.code);
+		return remove.apply(nats.queue, args);
+	});
+	await RIVALS[name](nats, id).catch(String);
+	expect([refusal, await nats.queue.find("failed", id)]).toEqual(["SKEIN_DURABLE_UNKNOWN", undefined]);
+});
+
+it("a failed run can be dismissed on a full server", async (context) => {
+	const { nats, id } = await openFailed(context);
+	using _ = vi.spyOn(nats.queue, "put").mockRejectedValue(new SkeinError("SKEIN_DURABLE_FULL", "full"));
+	await nats.store.cancel(id);
+	expect(await nats.store.find(id)).toBeUndefined();
 });
 
 it("a cancel that a retry has overtaken returns true if it is repeated", async (context) => {

@@ -125,7 +125,9 @@ it("the failure of a run whose retry was interrupted is no longer counted once t
 	const { remove } = queue;
 	using _ = vi
 		.spyOn(queue, "remove")
-		.mockImplementation(async (stream, record) => (stream === "failed" ? true : remove.call(queue, stream, record)));
+		.mockImplementation(async (stream, record) =>
+			stream === "failed" ? undefined : remove.call(queue, stream, record),
+		);
 	await store.retry(id);
 	await node.begin();
 	expect((await store.count()).failed).toBe(0);
