@@ -188,6 +188,13 @@ it("pulls a generator as it is read, and frees its slot when the reader leaves",
 	expect(generator.abort).toHaveBeenCalled();
 });
 
+it("keeps the last slot for a subscription that resumes, although a later one is authorized first", async () => {
+	const { url, authorize } = await serve({ maxSubscriptions: 1 });
+	authorize.mockReturnValueOnce(new Promise(() => undefined));
+	const messages = ['["listen",1,"Room","a","p0"]', '["run-stream",2,"completed",0]'];
+	expect(await Promise.race(messages.map((await dial(url)).ask))).toMatch(/^\["error",2,.*maxSubscriptions/);
+});
+
 it("serves the state and the stream of a run", async () => {
 	const run = (await serve()).client.run("completed");
 	const items = [await run.state()];
@@ -219,7 +226,7 @@ it("sends a DOMException as an error", async () => {
 
 /** Fills the connection with subscriptions that await `authorize`. The function that it returns admits them. */
 async function fillConnection(isCancelled: boolean) {
-	const served = await serve();
+	const served = await serve({ maxSubscriptions: 250 });
 	const decide = served.authorize.getMockImplementation()!;
 	let admit!: () => void;
 	const admitted = new Promise<void>((resolve) => {
@@ -484,7 +491,7 @@ it("repeats a refusal until a client that renews its token has done so, so that 
 });
 
 it("closes a connection after many refusals", async () => {
-	const { ask } = await dial((await serve()).url, '["hello",1,"expired",null]');
+	const { ask } = await dial((await serve({ maxSubscriptions: 125 })).url, '["hello",1,"expired",null]');
 	const listen = (id: number) => ask(`["listen",${id},"Room","a",null]`);
 	for (const _ of [1, 2]) await Promise.all(Array.from({ length: 125 }, (_, id) => listen(id)));
 	expect(await listen(0)).toBe('["closing",251]');

@@ -5,6 +5,7 @@
  * S2  a cancel or a disconnect stops streams, subscriptions and functions. A message to an actor is not taken back.
  * S3  results, items and the events of each subscription take turns on a slow link.
  * S4  a subscription that is too far behind is paused, and resumes with a replay. A client that has no other request is dropped.
+ * S5  subscriptions take their slots in the order of their arrival, so a new one cannot displace one that resumes after a reconnection.
  */
 import { type ClientRequest, STREAM_WINDOW, toWire } from "@skein/client/protocol";
 import { isSkeinError, SkeinError } from "@skein/kernel";
@@ -75,6 +76,7 @@ export class SocketRequests {
 		const fail = (error: unknown): void => this.#fail(request, error);
 		try {
 			checkFields(message);
+			if (message[0] === "listen" || message[0] === "run-stream") this.#subscribe(request);
 			this.slots.start(request, () => this.#serve(request, message, length).catch(fail));
 		} catch (error) {
 			fail(error);
@@ -126,7 +128,6 @@ export class SocketRequests {
 				const run = await session.run(message[2], message[0] === "run-stream" ? (message[4] ?? undefined) : undefined);
 				if (message[0] === "run-state") return this.#respond(request, run.name, () => run.state());
 				return this.#respond(request, run.name, () => {
-					this.#subscribe(request);
 					const reading = new AbortController();
 					request.stop = () => reading.abort();
 					this.#writer.send("stream", request.id, run.generation);
@@ -197,7 +198,7 @@ export class SocketRequests {
 	): Promise<void> {
 		if (request.hasEnded) return;
 		try {
-			if (!request.isSubscription) this.#subscribe(request);
+			this.hasServed = true;
 			let position = after;
 			const listener = grant.listen({
 				after,
@@ -233,7 +234,6 @@ export class SocketRequests {
 				`this connection has ${maxSubscriptions} subscriptions and streams, which is the limit (gateway.maxSubscriptions)`,
 			);
 		this.#subscriptions += 1;
-		this.hasServed = true;
 		request.isSubscription = true;
 	}
 
