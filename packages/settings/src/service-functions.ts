@@ -19,7 +19,7 @@ export const serviceFunctions = {
 			"remind reminders cancel-reminder look-at-reminders look-at-reminder-bucket take-reminder-shards",
 			"open-feed follow-topic unfollow-topic announce-positions read-positions end-feed resume-feed upgrade",
 			"park-subscription end-subscription return-unread announce-parked list-parked take-parked",
-			"append-events take-event-log adopt-event-logs open-event-feed change-event-feed subscribe-events",
+			"append-events take-event-log event-logs-age adopt-event-logs open-event-feed change-event-feed subscribe-events",
 		),
 		"$skein/actors",
 		"$skein/stopSpawned",

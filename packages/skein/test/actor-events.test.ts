@@ -291,25 +291,50 @@ it("the crash of another node is not a gap, and a listener that was cut off catc
 	await expect(listen(cluster, undefined, stopped)).rejects.toMatchObject({ code: "SKEIN_RUNTIME_CLOSED" });
 });
 
-it("the log that a partition has left behind is not continued, so a listener that resumes gets no event twice", async () => {
-	await using cluster = await start(3);
+it.each(["a node that has lost it", "a node that has joined since", "a node whose clock is behind"])(
+	"one log remains after a partition, so a listener that resumes gets no event twice: the actor has moved to %s",
+	async (kind) => {
+		await using cluster = await start(4);
+		const say = async () => (await Promise.all([cluster.room.say(), cluster.advance("1s")]))[0];
+		const addTaints = [{ key: "skein/unschedulable", effect: "NoSchedule" }] as const;
+		const cordonAllBut = async (...spared: string[]) => {
+			for (const other of ["node-1", "node-2", "node-3", "node-4"])
+				if (!spared.includes(other)) await cluster.program.changeNode(other, { addTaints });
+		};
+		if (kind.includes("joined")) await Promise.all([cluster.kill("node-4"), cluster.advance("40s")]);
+		const node = await cluster.room.say(0);
+		if (kind.includes("clock")) cluster.skew(node, "10m");
+		await say();
+		cluster.partition([node]);
+		await cluster.advance("40s");
+		if (kind.includes("joined")) {
+			await Promise.all([cluster.restart("node-4"), cluster.partition([node]), cluster.advance("20s")]);
+			await cordonAllBut(node, "node-4");
+		}
+		await say();
+		cluster.heal();
+		await cluster.advance("2m");
+		const first = await listen(cluster);
+		await cordonAllBut(node);
+		expect(await say()).toBe(node);
+		first.close();
+		await say();
+		expect([first, await listen(cluster, first.position)]).toMatchObject(
+			[[3], [4]].map((values) => ({ values, missed: 0 })),
+		);
+	},
+);
+
+it("a listener goes back to an earlier log if the later one is lost before a partition ends", async () => {
+	await using cluster = await start(5);
+	const seen = await listen(cluster);
 	const say = async () => (await Promise.all([cluster.room.say(), cluster.advance("1s")]))[0];
+	await Promise.all([cluster.partition([await say()]), cluster.advance("40s")]);
 	const node = await say();
-	cluster.partition([node]);
-	await cluster.advance("40s");
+	const later = seen.position;
+	await Promise.all([cluster.kill(node), cluster.heal(), cluster.advance("60s")]);
 	await say();
-	cluster.heal();
-	await cluster.advance("2m");
-	const first = await listen(cluster);
-	const addTaints = [{ key: "skein/unschedulable", effect: "NoSchedule" }] as const;
-	for (const other of ["node-1", "node-2", "node-3"])
-		if (other !== node) await cluster.program.changeNode(other, { addTaints });
-	expect(await say()).toBe(node);
-	first.close();
-	await say();
-	expect([first, await listen(cluster, first.position)]).toMatchObject(
-		[[3], [4]].map((values) => ({ values, missed: 0 })),
-	);
+	expect([seen.values, seen.position < later]).toEqual([[1, 2, 3], true]);
 });
 
 it("a listener that was away learns of a crash that may have taken an activation of its idle actor", async () => {

@@ -29,13 +29,17 @@ export interface FeedChange {
 	readonly hasFlushed: boolean;
 }
 
-/** `moved`: the node has just given the log to another one, which may have been asked too early. */
-export type TakenLog = LogSlice | "moved" | undefined;
+/**
+ * `moved`: the node has just given the log to another one, which may have been asked too early.
+ * `later`: it keeps its log, whose series sorts after that of the caller.
+ */
+export type TakenLog = LogSlice | "moved" | "later" | undefined;
 export type NamedLog = readonly [id: string, slice: LogSlice];
 
 interface HasEvents extends NodeService {
 	readonly events: {
 		readonly logs: {
+			readonly age: number;
 			append(id: string, entries: readonly LogEntry[]): Promise<void> | undefined;
 			give(id: string, before?: string): Promise<TakenLog>;
 			adopt(logs: readonly NamedLog[]): boolean;
@@ -64,6 +68,12 @@ export const appendEvents = distributed(
 export const takeEventLog = distributed(
 	{ id: "skein/actors/take-event-log", ...service },
 	(id: string, before?: string): Promise<TakenLog> => here([id]).logs.give(id, before),
+);
+
+/** For how many milliseconds the node has been able to hold logs. */
+export const eventLogsAge = distributed(
+	{ id: "skein/actors/event-logs-age", ...service },
+	(): number => here([]).logs.age,
 );
 
 /** Responds with false if the node is stopping, too. */

@@ -5,14 +5,14 @@
  * L2  a log stays after its actor has ended, until the actor broadcasts on another node or this one stops.
  * L3  if the log of an actor is not found, a new series starts. So a number in a series never stands for two events.
  * L4  a node that crashes may have had events for which it had not fetched the log. So the logs of actors that may have been there get a gap.
- * L5  a node that was unreachable may return with an earlier series of an actor. That one is ended, because listeners take the latest for current.
+ * L5  a node that was unreachable may appear with another series of an actor. The one that sorts first is ended, because listeners take the last for current.
  */
 import { hash } from "node:crypto";
 import { BoundedMap, realDate, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { NodeNames } from "../identity/node-names.js";
 import { fitsBatch } from "../topics/subscriptions.js";
-import { adoptEventLogs, EVENT_FEED, type NamedLog, type TakenLog, takeEventLog } from "./event-calls.js";
+import { adoptEventLogs, EVENT_FEED, eventLogsAge, type NamedLog, type TakenLog, takeEventLog } from "./event-calls.js";
 import { ENTRY_OVERHEAD, EventLog, LogBudget, type LogEntry, type LogSlice, sizeOf } from "./event-log.js";
 import type { SavedNumbering } from "./saved-numbering.js";
 
@@ -50,6 +50,7 @@ export class HostedLogs {
 	readonly #addedAt = new WeakMap<EventLog, number>();
 	/** When nodes have crashed or become unreachable, by their instances. */
 	readonly #lostAt = new BoundedMap<string, number>(MAX_LOST_NODES);
+	readonly #startedAt: number;
 	#crashedAt = Number.NEGATIVE_INFINITY;
 	#restored: Promise<void> | undefined;
 	#isLast = false;
@@ -61,8 +62,13 @@ export class HostedLogs {
 		this.#runtime = runtime;
 		this.#nodes = new NodeNames(runtime, EVENT_FEED);
 		this.#options = options;
+		this.#startedAt = runtime.clock.now();
 		this.epoch = this.#createSeries();
 		void this.#watchNodes();
+	}
+
+	get age(): number {
+		return this.#runtime.clock.now() - this.#startedAt;
 	}
 
 	/** Resolves when the node has what the last one to stop has left. */
@@ -117,8 +123,9 @@ export class HostedLogs {
 	async give(id: string, before?: string): Promise<TakenLog> {
 		if (!this.has(id)) await Promise.all([this.#transfer, this.#restored]);
 		const series = this.#logs.get(id)?.series;
-		if (series !== undefined) return before === undefined || series < before ? this.#release(id) : undefined;
-		return this.#copies.has(id) ? "moved" : undefined;
+		if (series === undefined) return this.#copies.has(id) ? "moved" : undefined;
+		if (before === undefined || series < before) return this.#release(id);
+		return series > before ? "later" : undefined;
 	}
 
 	adopt(logs: readonly NamedLog[]): boolean {
@@ -152,7 +159,7 @@ export class HostedLogs {
 			const left = this.#runtime.cluster().nodes.flatMap(({ name, state }) => (state === "left" ? [name] : []));
 			const lost = gone.flatMap(([node, name]) => (left.includes(name!) ? [] : [node]));
 			if (lost.length > 0) this.#onCrash(lost);
-			for (const node of known.keys()) if (!before.has(node) && this.#lostAt.has(node)) void this.#onReturn(node);
+			for (const node of known.keys()) if (!before.has(node)) void this.#reconcile(node);
 		}
 		// The shutdown begins. At its end there are no links, and every node seems to be the last.
 		this.#isLast = !this.#nodes.hasOthers;
@@ -166,13 +173,23 @@ export class HostedLogs {
 	}
 
 	/** L5. It asks for one log at a time, and starts over if the node is lost again and returns. */
-	async #onReturn(node: string): Promise<void> {
+	async #reconcile(node: string): Promise<void> {
+		if (!this.#lostAt.has(node)) {
+			if (this.#logs.size === 0) return;
+			// It may have been cut off since before this node started.
+			const askedAt = this.#runtime.clock.now();
+			const age = await this.#nodes.at(node).spawnFn(eventLogsAge).outcome();
+			if (age.status !== "ok") return;
+			this.#lostAt.set(node, askedAt - age.value);
+		}
 		const since = this.#lostAt.get(node)! - DETECTION_SKEW_MS;
 		for (const [id, log] of [...this.#logs]) {
 			if (this.#addedAt.get(log)! < since) continue;
 			const response = await this.#nodes.at(node).spawnFn(takeEventLog, id, log.series).outcome();
 			if (response.status !== "ok") return;
-			if (typeof response.value === "object" && this.has(id)) void this.append(id, [undefined]);
+			if (response.value === "later" && this.#logs.get(id) === log) this.#release(id);
+			else if (typeof response.value !== "object" || !this.has(id)) continue;
+			void this.append(id, [undefined]);
 		}
 		this.#lostAt.delete(node);
 	}
@@ -224,7 +241,7 @@ export class HostedLogs {
 		const ask = async (node: string): Promise<void> => {
 			const response = await this.#nodes.at(node).spawnFn(takeEventLog, id).outcome();
 			if (response.status !== "ok" || response.value === "moved") mayHaveMoved = true;
-			else if (response.value !== undefined) this.#receive(id, response.value);
+			else if (typeof response.value === "object") this.#receive(id, response.value);
 			if (this.has(id)) onFound();
 		};
 		await this.#within(Promise.race([found, Promise.all(this.#others().map(ask))]));
