@@ -72,6 +72,8 @@ async function bundle() {
 			...Object.fromEntries(
 				names.filter((name) => name !== "client").map((name) => [name, built(`skein/dist/${name}.js`)]),
 			),
+			// No entry exports it, and the simulation of events (tests/simulation/promises) needs it under a fixed name.
+			"internal/listen-to-actor": built("actors/dist/events/listen-to-actor.js"),
 			"internal/node-web-socket": built("client/dist/web-socket.js"),
 			"internal/register-bun": built("macros/dist/register-bun.js"),
 			"internal/skein": built("skein/bin/skein.js"),

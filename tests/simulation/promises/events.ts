@@ -1,5 +1,4 @@
 /** The promises of docs/ACTOR-SEMANTICS.md about the events of a keyed actor, for listeners that are fast, are slow, stop and resume. */
-import { readdirSync, readFileSync } from "node:fs";
 import type { Listening, ListenOptions } from "@skein/actors/served";
 import { actor, actorOf, actorState, currentActor, distributed, eventsOf, place, type Runtime } from "skein";
 import type { World } from "skein/testing";
@@ -20,17 +19,11 @@ import { endOf, numbers, type Proofs, pause, until, withoutFaults } from "./note
 const ROOM = { actor: "promises/Room", key: "lobby" };
 const RETAINED_EVENTS = 1_000;
 
-/** What a gateway uses to resume from a position. No entry of the package exports it. */
-async function importListen(): Promise<(runtime: Runtime, options: ListenOptions) => Listening> {
-	const directory = new URL("../../../node_modules/skein/dist/internal/", import.meta.url);
-	for (const file of readdirSync(directory).filter((name) => /^listen-to-actor-.*\.js$/.test(name))) {
-		const url = new URL(file, directory);
-		const [, name] = /^export \{.*\blistenToActor as (\w+)/m.exec(readFileSync(url, "utf8")) ?? [];
-		if (name !== undefined) return (await import(url.href))[name];
-	}
-	throw new Error(`no file in ${directory} exports listenToActor`);
-}
-const listenToActor = await importListen();
+/** What a gateway uses to resume from a position. The package does not export this file, which tools/bundle-package.mjs names. */
+const LISTEN_FILE = new URL("../../../node_modules/skein/dist/internal/listen-to-actor.js", import.meta.url);
+const { listenToActor }: { listenToActor(runtime: Runtime, options: ListenOptions): Listening } = await import(
+	LISTEN_FILE.href
+);
 
 /** What one listener has seen. Events are the numbers from 0, in the order of their broadcasts. */
 class Seen {
@@ -43,6 +36,10 @@ class Seen {
 	gapAt = 0;
 	/** How often it has resumed without knowing of any event. Each time may count as a gap. */
 	blindResumes = 0;
+	/** Reported changes of the series, each of which allows one step back. `eventsOf` shows no series, so there each gap counts. */
+	changes = 0;
+	/** The events that came after later ones, or again, and that no earlier change of the series accounts for. */
+	readonly unexplained: number[] = [];
 
 	constructor(name: string) {
 		this.name = name;
@@ -53,8 +50,12 @@ class Seen {
 		return this.events.at(-1)! >= run.last;
 	}
 
-	add(events: readonly number[], missed: number): void {
-		this.events.push(...events);
+	add(events: readonly number[], missed: number, changes = missed): void {
+		this.changes += changes;
+		for (const event of events) {
+			if (event <= this.events.at(-1)! && --this.changes < 0) this.unexplained.push(event);
+			this.events.push(event);
+		}
 		this.missed += missed;
 		if (missed > 0) this.gapAt = run.sent;
 	}
@@ -130,10 +131,9 @@ async function resume({ cluster, program }: World, nodes: readonly string[]): Pr
 		if (after?.endsWith(".0") === true) seen.blindResumes += 1;
 		const onBatch: ListenOptions["onBatch"] = ({ events, missed, position }) => {
 			if (after === undefined) seen.from = run.sent;
-			seen.add(
-				events.map(({ value }) => value as number),
-				missed,
-			);
+			const isOtherSeries = position.split(".")[0] !== after?.split(".")[0];
+			const values = events.map(({ value }) => value as number);
+			seen.add(values, missed, isOtherSeries && missed > 0 ? 1 : 0);
 			after = position;
 		};
 		const listening = listenToActor(runtime, { ...ROOM, after, onBatch, onError: () => undefined });
@@ -213,10 +213,12 @@ async function expectExactCounts(world: World): Promise<void> {
 
 async function expectGapsReported(world: World): Promise<void> {
 	await listenDuring(world, [stopAndJoin, drain, crashAndJoin]);
-	// The docs name this exception.
+	// The docs name this exception: two series can overlap, and each change between them is a gap.
 	const mayOverlap = world.faults().some(({ kind }) => kind === "partition" || kind === "freeze");
 	for (const seen of run.seen) {
-		if (!mayOverlap || seen.missed === 0) expectOnceAndInOrder(seen);
+		if (!mayOverlap) expectOnceAndInOrder(seen);
+		expect(seen.unexplained, `${seen.name}: late or repeated, without a gap for it`).toEqual([]);
+		if (seen.name !== "resuming") expect(new Set(seen.events).size, `${seen.name}: repeated`).toBe(seen.events.length);
 		expect(
 			lostBy(seen).filter((event) => event >= seen.gapAt),
 			`${seen.name}: lost without a report`,
