@@ -104,6 +104,7 @@ const packed = (folder: string, loader: object, commonjs: boolean) => ({
 	output: {
 		path: join(folder, "dist"),
 		filename: `[name]${extension(commonjs)}`,
+		chunkFilename: `parts/[id].[contenthash]${extension(commonjs)}`,
 		...(commonjs ? {} : { module: true }),
 		devtoolModuleFilenameTemplate: "[absolute-resource-path]",
 	},

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { UnpluginBuildContext } from "unplugin";
 import { nearestPackage } from "../project/nearest-package.js";
-import { importsOf } from "../reach/known-functions.js";
+import { importsOf, TRACED } from "../reach/known-functions.js";
 import { createSourceResolver } from "../reach/resolve-import.js";
 import type { TransformInput, TransformResult } from "../transform-source.js";
 
@@ -28,8 +28,6 @@ export interface BundlerOptions {
 	 */
 	readonly types?: string;
 }
-
-export const TRACED = "__skeinTraced";
 
 /** A statement from which tracers such as `@vercel/nft` learn of a file for threads. `path` is relative to the output that gets it. */
 export function tracerMark(path: string, isModule: boolean): string {

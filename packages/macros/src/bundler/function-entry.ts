@@ -6,7 +6,7 @@
  * what they need.
  */
 import { readFileSync } from "node:fs";
-import { extname, join, posix } from "node:path";
+import { extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { decodeText } from "@skein/kernel";
 import type { UnpluginBuildContext, UnpluginOptions } from "unplugin";
@@ -14,7 +14,8 @@ import { isTypeScript, isUserFile } from "../project/nearest-package.js";
 import { type KnownFunctions, knownFunctions } from "../reach/known-functions.js";
 import { createImportResolver, createSourceResolver, type ImportResolver } from "../reach/resolve-import.js";
 import type { BundlerMacro } from "./bundler-macro.js";
-import { effectImports, fileOf, tracerMark, watchPackage } from "./bundler-macro.js";
+import { effectImports, fileOf, watchPackage } from "./bundler-macro.js";
+import { type Compilation, leadToFunctions, type OutputCompiler } from "./emitted-paths.js";
 import { warnOfOtherBuilds } from "./other-builds.js";
 import { relocateAll, relocateBuilt, relocateExplicit } from "./own-module.js";
 
@@ -235,65 +236,3 @@ const keepOutside =
 			done(undefined, `${isModule ? "module" : "commonjs"} ${request}`);
 		else done();
 	};
-
-/** The part of the compilers' interface that is used here. */
-export interface OutputCompiler {
-	readonly hooks: { readonly thisCompilation: Hook<Compilation>; readonly afterEmit: Hook<Compilation> };
-	readonly webpack: {
-		readonly Compilation: { readonly PROCESS_ASSETS_STAGE_PRE_PROCESS: number };
-		readonly sources: {
-			readonly ReplaceSource: new (source: Source) => ReplaceSource;
-			readonly ConcatSource: new (source: Source, text: string) => Source;
-		};
-	};
-}
-
-interface Hook<Given> {
-	tap(options: string | { readonly name: string; readonly stage: number }, run: (given: Given) => void): void;
-}
-
-interface Compilation {
-	readonly errors: unknown[];
-	readonly warnings: unknown[];
-	readonly hooks: {
-		readonly processAssets: Hook<Readonly<Record<string, Source>>>;
-		readonly finishModules: Hook<Iterable<{ readonly resource?: string; readonly layer?: string | null }>>;
-	};
-	getAssets(): readonly { readonly name: string }[];
-	updateAsset(name: string, source: Source): void;
-}
-
-interface Source {
-	source(): string | Buffer;
-}
-
-interface ReplaceSource extends Source {
-	replace(first: number, last: number, text: string): void;
-}
-
-/**
- * For webpack and rspack, which can write the program's files into other directories than the file of its functions. It writes the
- * relative path between them into the emitted code.
- * @param filename the name of the file with the functions, as the code has it
- */
-function leadToFunctions({ hooks, webpack }: OutputCompiler, filename: string): void {
-	const stage = webpack.Compilation.PROCESS_ASSETS_STAGE_PRE_PROCESS;
-	hooks.thisCompilation.tap("skein", (compilation) => {
-		compilation.hooks.processAssets.tap({ name: "skein", stage }, (assets) => {
-			for (const [name, asset] of Object.entries(assets)) {
-				const relativePath = posix.relative(posix.dirname(name), filename);
-				const text = name === filename || !/\.[cm]?js(?:\?|$)/.test(name) ? "" : String(asset.source());
-				if (!text.includes(filename)) continue;
-				const replaced = new webpack.sources.ReplaceSource(asset);
-				for (let at = text.indexOf(filename); at >= 0; at = text.indexOf(filename, at + 1)) {
-					replaced.replace(at, at + filename.length - 1, relativePath);
-				}
-				const mark = tracerMark(relativePath, filename.endsWith(".mjs"));
-				compilation.updateAsset(
-					name,
-					new webpack.sources.ConcatSource(relativePath === filename ? asset : replaced, mark),
-				);
-			}
-		});
-	});
-}

@@ -1,7 +1,7 @@
 /** For esbuild, webpack and rspack, whose file for threads has the same name in every build. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { TRACED } from "./bundler-macro.js";
+import { TRACED } from "../reach/known-functions.js";
 
 /** Earlier builds of the same program leave files with a hash or the number of a chunk in their names. */
 const GENERATED = /[.-][A-Z2-7]{8}\.|[\da-f]{8}|^\d+\./;

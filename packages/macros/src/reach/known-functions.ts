@@ -165,15 +165,21 @@ function createScan(packages: PackageCache): (reached: Reached, code: string) =>
 	};
 }
 
+/** The global that a bundler's plugin sets in each file of the program that has functions. */
+export const TRACED = "__skeinTraced";
+
+/** A chunk of webpack or rspack may get its imports from another file. */
+const hasMacroOutput = (code: string): boolean => code.includes(DEFAULT_REGISTER_IMPORT) || code.includes(TRACED);
+
 function registrations(file: string, code: string): RegisteredInText[] {
-	const isTransformed = code.includes(DEFAULT_REGISTER_IMPORT);
+	const isTransformed = hasMacroOutput(code);
 	if (!isTransformed && !/\b(?:distributed|actor)\b/.test(code)) return [];
 	const module = parseModule({ file, code });
 	return registeredFunctions(module, isTransformed ? registeringNames(module) : new Set());
 }
 
 function classPlaces(file: string, code: string): (string | undefined)[] {
-	if (!code.includes(DEFAULT_REGISTER_IMPORT) || !code.includes("registerClasses")) return [];
+	if (!hasMacroOutput(code) || !code.includes("registerClasses")) return [];
 	const module = parseModule({ file, code });
 	return registeredClasses(module, registeringNames(module));
 }
