@@ -331,6 +331,15 @@ it("logs that the open files of a renamed one could not follow it", async () => 
 	expect([errors, lines]).toEqual([[], [expect.stringMatching(/^new .* open .*no response/)]]);
 });
 
+it("logs nothing for the rename of a directory with a new file that is still open", async () => {
+	const stat: MountedTree["stat"] = async (path) =>
+		path.includes("/") ? Promise.reject(fileError("ENOENT", path)) : { ...FILE, kind: "folder" };
+	const { ask, write, lines, errors } = mountWith(undefined, { rename: async () => undefined }, stat);
+	await write("log", numberAt(await ask(Op.lookup, withText("old")), 0));
+	await ask(Op.rename, withText("old\0new", 1));
+	expect([errors, lines]).toEqual([[], []]);
+});
+
 it.each([
 	["directory", Op.mkdir, withText("sub", 0)],
 	["link", Op.symlink, withText("sub\0target")],

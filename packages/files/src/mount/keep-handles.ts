@@ -25,22 +25,22 @@ export async function keepHandles(
 ): Promise<void> {
 	const { tree, inodes, warn } = mount;
 	const files = locked.filter(({ seen }) => seen?.kind === "file");
-	const before = new Map<Inode, FileState | undefined>();
+	const before = new Map<Inode, FileState>();
 	await forEachConcurrently(files, CONCURRENCY, async (inode) => {
-		before.set(inode, inodes.handlesOf(inode).length > 0 ? await findState(tree, inode.path) : inode.seen);
+		const state = inodes.handlesOf(inode).length > 0 ? await findState(tree, inode.path) : inode.seen;
+		// The source does not have a new file before its first `close`.
+		if (state !== undefined) before.set(inode, state);
 	});
 	await change();
-	await forEachConcurrently(files, CONCURRENCY, async (inode) => {
+	await forEachConcurrently([...before], CONCURRENCY, async ([inode, previous]) => {
 		// The change has succeeded, even if the source does not respond now. The handles then keep their version.
 		const state = await tree.stat(inode.path).catch(({ message }: Error) => {
 			if (inodes.handlesOf(inode).length > 0)
 				warn(`${inode.path} was changed, but programs that have it open may have to open it again: ${message}`);
 			return undefined;
 		});
-		const previous = before.get(inode);
 		// The kernel has cached the size, and would append there. Without the new version, it must look the file up again.
-		if (state !== undefined && previous?.size === state.size)
-			followVersion(mount, inode, { previousVersion: previous.version, state });
+		if (state?.size === previous.size) followVersion(mount, inode, { previousVersion: previous.version, state });
 	});
 }
 
