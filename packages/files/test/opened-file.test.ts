@@ -191,6 +191,23 @@ describe("an opened file", () => {
 		expect(holders()).toBe(0);
 	});
 
+	it.each([false, true])("cancels its read-ahead when it is closed, but not a read (once: %s)", async (once) => {
+		const stalled: AbortSignal[] = [];
+		const answer = vi.fn(async ({ offset, length }: ReadOrder, { signal }: IdleTimer) =>
+			offset === 0 ? bytesOf(0, length) : new Promise<never>(() => stalled.push(signal)),
+		);
+		const { file } = open({ blocks: 20, answer });
+		const reader = file.stream({ once }).getReader();
+		await reader.read();
+		const next = reader.read();
+		await turn();
+		answer.mockImplementation(async ({ offset, length }) => bytesOf(offset, length));
+		await file.close();
+		await turn();
+		expect(new Set(stalled.map(({ aborted }) => aborted))).toEqual(new Set([true]));
+		expect((await next).value?.subarray(0, 9)).toEqual(bytesOf(BLOCK, 9));
+	});
+
 	it("gives bytes that the caller may change", async () => {
 		const { file } = open({ blocks: 2 });
 		(await file.read(0, 100)).fill(0);

@@ -2,7 +2,7 @@
 import { ReadableStream } from "node:stream/web";
 import { type Clock, callTracing, type FileSource, type FileState, keepAliveUntil } from "@skein/kernel";
 import type { BlockCache } from "../cache/block-cache.js";
-import { fileError, nameBelow } from "../file-error.js";
+import { fileError, isCancelled, nameBelow } from "../file-error.js";
 import { recordUse, withoutSecrets } from "../files-in-use.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { withRetries } from "../with-retries.js";
@@ -57,6 +57,8 @@ export class OpenedFile implements AsyncDisposable {
 	#key: string | undefined;
 	/** The file's name in usage reports. */
 	readonly #name: string;
+	/** Cancels the read-ahead. A read that was waiting for it then fetches its bytes itself. */
+	#prefetching: AbortController | undefined;
 
 	/** Use `openFile` instead. */
 	constructor(options: OpenedFileOptions) {
@@ -137,8 +139,10 @@ export class OpenedFile implements AsyncDisposable {
 		return once ? this.#uncachedChunks(start, last) : this.#cachedChunks(start, last, true);
 	}
 
-	/** Releases what the source holds. Idempotent. */
+	/** Cancels the read-ahead, and releases what the source holds. Idempotent. */
 	close(): Promise<void> {
+		this.#prefetching?.abort();
+		this.#prefetching = undefined;
 		return this.#options.source.close();
 	}
 
@@ -163,7 +167,7 @@ export class OpenedFile implements AsyncDisposable {
 		const { block, isChecked = false } = this.#options;
 		this.#checkOffsets(start);
 		const ahead = new ReadAhead(block);
-		const pending: Promise<Uint8Array>[] = [];
+		const pending: (() => Promise<Uint8Array>)[] = [];
 		// The kernel reads ahead in local files, so more buffers would only take memory.
 		const isLocal = this.#options.source.isHere;
 		const alignment = isChecked ? block : 1;
@@ -172,13 +176,16 @@ export class OpenedFile implements AsyncDisposable {
 			const count = 1 + Math.min(ahead.next(), isLocal ? 1 : MAX_RANGES_AHEAD);
 			while (pending.length < count && next < end) {
 				const length = isChecked ? block : Math.min(isLocal ? block : ahead.range, end - next);
-				const range = this.#timed(next, length, ahead);
+				const at = next;
+				const range = this.#timed(at, length, ahead, this.#prefetchSignal());
 				// The reader gets the error when it reaches this range.
 				range.catch(() => undefined);
-				pending.push(range);
+				pending.push(() =>
+					range.catch((error) => (isCancelled(error) ? this.#timed(at, length, ahead) : Promise.reject(error))),
+				);
 				next += length;
 			}
-			const chunk = (await this.#needed(pending.shift()!)).subarray(offset % alignment).subarray(0, end - offset);
+			const chunk = (await this.#needed(pending.shift()!())).subarray(offset % alignment).subarray(0, end - offset);
 			recordUse(this.#name, "read", chunk.length);
 			offset += chunk.length;
 			yield chunk;
@@ -253,11 +260,11 @@ export class OpenedFile implements AsyncDisposable {
 				keys.push(this.#keyOf(at));
 			// Wait until later reads have moved the window far enough for a whole range.
 			if (keys.length < rangeBlocks && first + keys.length === end && end < blocks) return;
-			const index = first;
+			const [index, signal] = [first, this.#prefetchSignal()];
 			// A later read fetches the block again, and gets the error.
-			if (keys.length <= 1) this.#block(index, ahead).catch(() => undefined);
+			if (keys.length <= 1) this.#block(index, ahead, signal).catch(() => undefined);
 			else
-				cache.getRange(keys, () => this.#timed(index * block, keys.length * block, ahead), {
+				cache.getRange(keys, () => this.#timed(index * block, keys.length * block, ahead, signal), {
 					block,
 					isHere: source.isHere,
 				});
@@ -265,15 +272,23 @@ export class OpenedFile implements AsyncDisposable {
 		}
 	}
 
-	#block(index: number, ahead: ReadAhead): Promise<Uint8Array> {
-		const { block, cache, source } = this.#options;
-		return cache.get(this.#keyOf(index), () => this.#timed(index * block, block, ahead), { isHere: source.isHere });
+	/** The files of a mount are not closed one by one, and a local read ends soon. */
+	#prefetchSignal(): AbortSignal | undefined {
+		if (this.#options.inBackground === true || this.isHere) return this.#options.signal;
+		this.#prefetching ??= new AbortController();
+		return this.#prefetching.signal;
 	}
 
-	async #timed(offset: number, length: number, ahead: ReadAhead): Promise<Uint8Array> {
+	#block(index: number, ahead: ReadAhead, signal?: AbortSignal): Promise<Uint8Array> {
+		const { block, cache, source } = this.#options;
+		const fetch = () => this.#timed(index * block, block, ahead, signal);
+		return cache.get(this.#keyOf(index), fetch, { isHere: source.isHere });
+	}
+
+	async #timed(offset: number, length: number, ahead: ReadAhead, signal = this.#options.signal): Promise<Uint8Array> {
 		const { clock } = this.#options;
 		const start = clock.now();
-		const bytes = await this.#traced(offset, length);
+		const bytes = await this.#traced(offset, length, signal);
 		ahead.recordLatency(clock.now() - start);
 		return bytes;
 	}
@@ -285,21 +300,22 @@ export class OpenedFile implements AsyncDisposable {
 	}
 
 	/** A program's fetches belong to its span. Those of a mount serve other programs, so each starts a trace. */
-	#traced(offset: number, length: number): Promise<Uint8Array> {
+	#traced(offset: number, length: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
 		const { tracer } = callTracing;
 		const { source, path, inBackground = false } = this.#options;
 		const within = inBackground ? undefined : tracer?.current();
-		if (tracer?.around === undefined || (within === undefined && !inBackground)) return this.#fetch(offset, length);
+		const fetch = () => this.#fetch(offset, length, signal);
+		if (tracer?.around === undefined || (within === undefined && !inBackground)) return fetch();
 		// The query of an address may contain a signature.
 		const attributes = {
 			"skein.file": source.nameOf(path).replace(/^(https?:[^?]*)\?.*/s, "$1"),
 			"skein.offset": offset,
 		};
-		return tracer.around({ name: "read file", attributes, within }, () => this.#fetch(offset, length));
+		return tracer.around({ name: "read file", attributes, within }, fetch);
 	}
 
-	async #fetch(offset: number, length: number): Promise<Uint8Array> {
-		const { source, path, address, state, timeout, clock, bandwidth, inBackground = false, signal } = this.#options;
+	async #fetch(offset: number, length: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
+		const { source, path, address, state, timeout, clock, bandwidth, inBackground = false } = this.#options;
 		const limit = { clock, timeout, address, isKnown: true, inBackground, signal };
 		const order = { version: state.version, offset, length: Math.min(length, this.size - offset) };
 		await bandwidth?.take(order.length);
