@@ -4,13 +4,14 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { brotliCompressSync, constants, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { noTimeout } from "@skein/testkit";
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { transientOf } from "../src/file-error.js";
 import { openFile } from "../src/open-file.js";
 import { fileOnServer, WebSource } from "../src/source/web-source.js";
 import { startWebServer } from "./web-server.js";
@@ -32,6 +33,21 @@ it("a mock of fetch gets the requests", async () => {
 	using _ = vi.spyOn(globalThis, "fetch").mockResolvedValue(new Response("mock"));
 	await using file = await openFile(`${server.url}data`);
 	expect([file.size, server.asked]).toEqual([4, []]);
+});
+
+it("a connection reset does not end a download of unknown length, but causes an error that is retried", async () => {
+	let socket: Socket | undefined;
+	await using server = await startWebServer(folder, {
+		ranges: false,
+		answer(request) {
+			socket = request.socket;
+			socket.write("HTTP/1.0 200 OK\r\n\r\nthe first half");
+			return true;
+		},
+	});
+	const source = new WebSource(fileOnServer(server.url), { maxBytes: 100 });
+	const result = await source.stat("", { ...noTimeout, heard: () => socket?.resetAndDestroy() }).catch(transientOf);
+	expect(result).toMatchObject({ retryIn: 0 });
 });
 
 describe.each(["fetch", "node:http"])("with %s", (way) => {

@@ -86,8 +86,10 @@ export async function getRaw(url: string, { headers: given, signal }: WebRequest
 async function getWithNode(url: string, { headers, signal }: WebRequest) {
 	const request = httpFor(url).get(url, { headers, signal });
 	const [body] = (await once(request, "response")) as [IncomingMessage];
-	// From now on, the reader of the body gets the errors.
-	request.on("error", () => undefined);
+	// From now on, the reader of the body gets the errors. Node.js would take a reset for the end of a body without a length.
+	request.on("error", (error: NodeJS.ErrnoException) => {
+		if (error.syscall === "read" && !body.complete) body.destroy(error);
+	});
 	return { status: body.statusCode ?? 500, statusText: body.statusMessage ?? "", fields: body.headers, body };
 }
 
