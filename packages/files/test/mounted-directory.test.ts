@@ -256,6 +256,18 @@ it.each([
 	expect([saved(), rename.mock.calls.length]).toEqual([["newmore"], renames]);
 });
 
+it("removing a new file removes what an unconfirmed attempt has stored, if anything", async () => {
+	const close = () => Promise.reject(fileError("ETIMEDOUT", "no response"));
+	const remove = vi.fn(async (_: string) => undefined).mockRejectedValueOnce(fileError("ENOENT", "lost"));
+	const { ask, write, errors } = mountWith(undefined, { begin: async () => ({ ...DRAFT, close }), remove });
+	for (const name of ["lost", "stored"]) {
+		await ask(Op.fsync, await write(name));
+		await ask(Op.unlink, withText(name));
+	}
+	// Only the two calls of `fsync` fail.
+	expect([remove.mock.calls.map(([path]) => path), errors.length]).toEqual([["lost", "stored"], 2]);
+});
+
 it("a directory is not moved into what its failed rename has left", async () => {
 	const rename = vi.fn().mockRejectedValueOnce(new Error("denied"));
 	const { ask, lines } = mountWith(undefined, { makeFolder: async () => undefined, rename });

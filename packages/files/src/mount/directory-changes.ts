@@ -5,6 +5,7 @@ import type { FileState, FolderEntry } from "@skein/kernel";
 import { fileError } from "../file-error.js";
 import { staysInMount } from "../links.js";
 import { isReplaced } from "../source/local-paths.js";
+import { absentOn } from "../with-source.js";
 import { AttributeChanges, type AttributeChangesOptions } from "./attribute-changes.js";
 import {
 	EMPTY_REPLY,
@@ -154,6 +155,7 @@ export class DirectoryChanges {
 		return this.#withLocks([path], async () => {
 			const copy = await this.#prepareRemoval(path);
 			if (copy === undefined || copy.base !== undefined) await writing.remove(path, kind);
+			else if (copy.mayBeStored) await writing.remove(path, kind).catch(absentOn("ENOENT"));
 			inodes.remove(path);
 			this.files.incomplete.delete(path);
 		});
