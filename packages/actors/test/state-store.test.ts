@@ -1,9 +1,9 @@
 // All stores have to pass these tests.
-import { mkdtemp, open, readdir, rm, writeFile } from "node:fs/promises";
+import { link, mkdtemp, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Bucket } from "@nats-io/kv/internal";
-import { retryWhileOpen, syncDirectory } from "@skein/kernel";
+import { retryWhileOpen, type StateStore, syncDirectory } from "@skein/kernel";
 import { startNatsServer, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openStore } from "../src/state/open-store.js";
@@ -11,6 +11,11 @@ import { openStore } from "../src/state/open-store.js";
 vi.mock("@skein/kernel", async (importOriginal) => {
 	const kernel = await importOriginal<typeof import("@skein/kernel")>();
 	return { ...kernel, syncDirectory: vi.fn(kernel.syncDirectory), retryWhileOpen: vi.fn(kernel.retryWhileOpen) };
+});
+
+vi.mock("node:fs/promises", async (importOriginal) => {
+	const fs = await importOriginal<typeof import("node:fs/promises")>();
+	return { ...fs, link: vi.fn(fs.link) };
 });
 
 const folder = await mkdtemp(join(tmpdir(), "skein-state-"));
@@ -84,6 +89,77 @@ it("a delete reports a conflict if another process saves just before the file is
 	});
 	expect(await store.delete("a", 1)).toBe(false);
 	expect(await store.load("a")).toEqual({ bytes: text("two"), revision: 2 });
+});
+
+describe("F5: a file store whose writer is overtaken", () => {
+	const realLink = vi.mocked(link).getMockImplementation()!;
+	/** Runs the steps just before and after the next save links its file. */
+	function aroundLink(before: () => unknown, after: () => unknown = () => undefined): void {
+		vi.mocked(link).mockImplementationOnce(async (from, to) => {
+			await before();
+			await realLink(from, to).finally(after);
+		});
+	}
+	async function storeWithState(): Promise<StateStore> {
+		const store = await openStore({ store: `file:${await mkdtemp(join(folder, "race"))}`, login: {} });
+		await store.save("a", text("one"), 0);
+		return store;
+	}
+
+	it.for(["save", "delete"])("acknowledges a save that the next %s has already replaced", async (kind) => {
+		const store = await storeWithState();
+		aroundLink(vi.fn(), () => (kind === "save" ? store.save("a", text("three"), 2) : store.delete("a", 2)));
+		expect(await store.save("a", text("two"), 1)).toBe(2);
+		expect((await store.load("a"))?.revision).toBe(kind === "save" ? 3 : undefined);
+	});
+
+	it("never shows the save of a state that was deleted meanwhile", async () => {
+		const store = await storeWithState();
+		const seen: unknown[] = [];
+		aroundLink(
+			async () => seen.push(await store.delete("a", 1)),
+			async () => seen.push(await store.load("a")),
+		);
+		expect(await store.save("a", text("stale"), 1)).toBeUndefined();
+		expect(seen).toEqual([true, undefined]);
+	});
+
+	it("does not hide a new state behind one that starts at a higher revision", async () => {
+		const store = await storeWithState();
+		await store.delete("c", (await store.save("c", text("one"), 0))!);
+		let late: Promise<unknown> | undefined;
+		aroundLink(async () => {
+			await store.delete("a", (await store.save("a", text("two"), 1))!);
+			await new Promise<void>((isAboutToLink) => {
+				aroundLink(
+					() => Promise.all([isAboutToLink(), early]),
+					async () => seen.push((await store.load("b"))?.revision),
+				);
+				late = store.save("b", text("late"), 0);
+			});
+		});
+		const seen: unknown[] = [];
+		const early = store.save("b", text("early"), 0);
+		const winners = [await early, await late].filter((revision) => revision !== undefined);
+		expect(seen).toEqual(winners);
+	});
+
+	it("lets one of two deletes win", async () => {
+		const store = await storeWithState();
+		vi.mocked(retryWhileOpen).mockImplementationOnce(async (remove) => {
+			expect(await store.delete("a", 1)).toBe(true);
+			return remove();
+		});
+		expect(await store.delete("a", 1)).toBe(false);
+	});
+
+	it("reports a conflict if 0.3.0, which ignores claims, has saved twice meanwhile", async () => {
+		const store = await openStore({ store: `file:${folder}/mixed`, login: {} });
+		await store.save("a", text("one"), 0);
+		aroundLink(() => rename(join(folder, "mixed/a/1"), join(folder, "mixed/a/3")));
+		expect(await store.save("a", text("stale"), 1)).toBeUndefined();
+		expect(await readdir(join(folder, "mixed/a"))).toEqual(["3"]);
+	});
 });
 
 it("F4: a revision does not come again after a delete, also in another process", async () => {

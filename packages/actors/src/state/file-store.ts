@@ -1,42 +1,49 @@
 /**
  * Stores states as files. Each name has a directory with one file, whose name is the revision.
  *
- * F1  a state is written to a temporary file, and then linked under its revision, which fails if another process has taken that revision. So a
- *     file is always complete, and one of two writers learns that it has lost.
+ * F1  a state is written to a temporary file, and then linked under its revision. So a file is always complete.
  * F2  the previous revision is removed afterwards. If a killed process has left several, the last one counts.
  * F3  a save or delete resolves only when the file and its name are on the disk.
  * F4  a revision is never reused, or a writer that knew the deleted state would overwrite the new one. So a new state starts above the highest
  *     revision that was deleted in the store, which is the name of an empty file in the directory `.deleted`.
+ * F5  a writer creates a claim, removes all other claims, checks the revision, and then commits in one step that fails without its claim. A save
+ *     links the claim, which is its temporary file. A delete moves the state into the claim, which is a directory. So nobody writes between
+ *     the check and the commit, and nobody waits for a writer that was killed.
  */
 import { randomUUID } from "node:crypto";
-import { link, mkdir, open, readdir, readFile, rm, rmdir, unlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { retryWhileOpen, type StateStore, type StoredState, syncDirectory } from "@skein/kernel";
+import { existsSync } from "node:fs";
+import { link, mkdir, open, readdir, readFile, rename, rm, rmdir, unlink, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import {
+	backoff,
+	keepAliveUntil,
+	realClock,
+	realRandom,
+	retryWhileOpen,
+	type StateStore,
+	type StoredState,
+	syncDirectory,
+	wait,
+	withJitter,
+} from "@skein/kernel";
 
 const DELETED = ".deleted";
+const CLAIM = "claim-";
+/** The delays add up to about 4 s. The limit is for a path that can never be created. */
+const MAX_ATTEMPTS = 20;
+const MAX_DELAY_MS = 500;
 
 const isCode = (error: unknown, ...codes: string[]): boolean =>
 	codes.includes((error as NodeJS.ErrnoException).code ?? "");
+
+/** NFS reports ESTALE for an open file that another machine has removed. */
+const isGone = (error: unknown): boolean => isCode(error, "ENOENT", "ESTALE");
 
 export function openFileStore(root: string): StateStore {
 	return {
 		load: (name) => load(join(root, name)),
 		save: (name, bytes, revision) => save(join(root, name), bytes, revision),
-		async delete(name, revision) {
-			const directory = join(root, name);
-			if (revision > 0) await noteDeleted(join(root, DELETED), revision);
-			const revisions = await revisionsIn(directory);
-			if ((revisions.at(-1) ?? 0) !== revision) return false;
-			if (revision === 0) return true;
-			// The oldest goes first, so that it never becomes the current state again.
-			for (const one of revisions) await removeRevision(directory, one);
-			// Another process may have saved the next revision while this one was still there.
-			if ((await revisionsIn(directory)).length > 0) return false;
-			await syncDirectory(directory);
-			// This fails if another process writes into the directory just now.
-			await rmdir(directory).catch(() => undefined);
-			return true;
-		},
+		delete: (name, revision) => deleteState(join(root, name), revision),
 		async *names() {
 			const entries = await readdir(root, { withFileTypes: true }).catch((error: unknown) => {
 				if (isCode(error, "ENOENT")) return [];
@@ -62,37 +69,86 @@ async function load(directory: string): Promise<StoredState | undefined> {
 }
 
 async function save(directory: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
-	const next = revision === 0 ? await firstRevision(directory) : revision + 1;
-	if (next === undefined) return undefined;
-	const [temporary, target] = [join(directory, `new-${randomUUID()}`), join(directory, String(next))];
-	try {
-		await writeWhole(directory, temporary, bytes);
-		await link(temporary, target);
-	} catch (error) {
-		if (isCode(error, "EEXIST") && (error as NodeJS.ErrnoException).syscall === "link") return undefined;
-		throw error;
-	} finally {
-		// Also after a failed write: on a full disk, the part that was written would keep the remaining space.
-		await retryWhileOpen(() => unlink(temporary)).catch((error: unknown) => {
-			if (!isCode(error, "ENOENT")) throw error;
-		});
-	}
-	const there = await revisionsIn(directory);
-	// A writer that knew an older revision than the last one must not overwrite it.
-	if (there.at(-1) !== next || (revision === 0 ? there.length > 1 : !there.includes(revision))) {
-		await retryWhileOpen(() => unlink(target)).catch(() => undefined);
-		return undefined;
-	}
-	await Promise.all([syncDirectory(directory), revision === 0 && syncDirectory(dirname(directory))]);
-	for (const older of there) if (older < next) await removeRevision(directory, older);
-	return next;
+	const write = (claim: string) => writeWhole(directory, claim, bytes);
+	const saved = await withClaim(directory, revision, write, (claim) => linkNext(claim, revision));
+	if (saved === undefined) return undefined;
+	await Promise.all([syncUnlessDeleted(directory), revision === 0 && syncDirectory(dirname(directory))]);
+	for (const one of saved.older) await removeRevision(directory, one);
+	return saved.next;
 }
 
-/** Resolves with undefined if the state exists, because a higher revision would hide it from readers until the conflict is found. */
-async function firstRevision(directory: string): Promise<number | undefined> {
-	const deleted = (await revisionsIn(join(dirname(directory), DELETED))).at(-1);
-	if (deleted === undefined) return 1;
-	return (await revisionsIn(directory)).length === 0 ? deleted + 1 : undefined;
+/** Resolves with undefined after a conflict with 0.3.0, which ignores claims. */
+async function linkNext(claim: string, revision: number): Promise<{ next: number; older: number[] } | undefined> {
+	const directory = dirname(claim);
+	const next = (revision || ((await revisionsIn(join(dirname(directory), DELETED))).at(-1) ?? 0)) + 1;
+	try {
+		await retryWhileOpen(() => link(claim, join(directory, String(next))));
+	} catch (error) {
+		if (isCode(error, "EEXIST")) return undefined;
+		throw error;
+	}
+	const there = await revisionsIn(directory);
+	const isUndisturbed = there.at(-1) === next && (revision === 0 ? there.length === 1 : there.includes(revision));
+	// A writer that has removed the claim has seen this save, and follows it.
+	if (isUndisturbed || !existsSync(claim)) return { next, older: there.filter((one) => one < next) };
+	await removeRevision(directory, next);
+	return undefined;
+}
+
+async function deleteState(directory: string, revision: number): Promise<boolean> {
+	if (((await revisionsIn(directory)).at(-1) ?? 0) !== revision) return false;
+	if (revision === 0) return true;
+	await noteDeleted(join(dirname(directory), DELETED), revision);
+	const create = (claim: string) => mkdir(claim, { recursive: true });
+	const isDeleted = await withClaim(directory, revision, create, async (claim) => {
+		// The older ones go first, so that they never become the current state again.
+		for (const one of await revisionsIn(directory)) if (one < revision) await removeRevision(directory, one);
+		await retryWhileOpen(() => rename(join(directory, String(revision)), join(claim, "deleted")));
+		return true;
+	});
+	if (isDeleted === undefined) return false;
+	await syncUnlessDeleted(directory);
+	await removeIfEmpty(directory);
+	return true;
+}
+
+/** Calls `commit` if the state has that revision, and starts over if the claim was removed. Resolves with undefined after a conflict. */
+async function withClaim<T>(
+	directory: string,
+	revision: number,
+	create: (claim: string) => Promise<unknown>,
+	commit: (claim: string) => Promise<T>,
+): Promise<T | undefined> {
+	for (let attempt = 1; ; attempt += 1) {
+		const claim = join(directory, CLAIM + randomUUID());
+		try {
+			await create(claim);
+			if (!(await removeOtherClaims(claim, revision))) break;
+			return await commit(claim);
+		} catch (error) {
+			if (!isGone(error) || attempt === MAX_ATTEMPTS) throw error;
+		} finally {
+			// Also after a failed write: on a full disk, the part that was written would keep the remaining space.
+			await remove(claim);
+		}
+		// Writers may have removed each other's claims, and the disk syncs their files together, so they would do it again.
+		await keepAliveUntil(wait(realClock, withJitter(backoff(attempt, 1, MAX_DELAY_MS), realRandom)));
+	}
+	// The claim may have created the directory of a deleted state again.
+	await removeIfEmpty(directory);
+	return undefined;
+}
+
+/** Resolves with true if the state has that revision afterwards. A writer that can no longer commit leaves the others alone. */
+async function removeOtherClaims(claim: string, revision: number): Promise<boolean> {
+	const [directory, own] = [dirname(claim), basename(claim)];
+	const isCurrent = (revisions: readonly number[]): boolean => (revisions.at(-1) ?? 0) === revision;
+	const names = await readdir(directory);
+	if (!isCurrent(revisionsOf(names))) return false;
+	const others = names.filter((name) => name.startsWith(CLAIM) && name !== own);
+	if (others.length === 0 || !names.includes(own)) return true;
+	await Promise.all(others.map((name) => remove(join(directory, name))));
+	return isCurrent(await revisionsIn(directory));
 }
 
 async function noteDeleted(directory: string, revision: number): Promise<void> {
@@ -104,8 +160,20 @@ async function noteDeleted(directory: string, revision: number): Promise<void> {
 	for (const one of earlier) await removeRevision(directory, one);
 }
 
+/** Most paths are files, for which `rm` takes more system calls. */
+const remove = (path: string): Promise<void> =>
+	unlink(path).catch(() => retryWhileOpen(() => rm(path, { force: true, recursive: true })));
+
 const removeRevision = (directory: string, revision: number): Promise<void> =>
-	retryWhileOpen(() => rm(join(directory, String(revision)), { force: true }));
+	remove(join(directory, String(revision)));
+
+const removeIfEmpty = (directory: string): Promise<void> => rmdir(directory).catch(() => undefined);
+
+/** A later delete may have removed the directory already. */
+const syncUnlessDeleted = (directory: string): Promise<void> =>
+	syncDirectory(directory).catch((error: unknown) => {
+		if (!isGone(error)) throw error;
+	});
 
 /** Resolves when the file is on the disk. */
 async function writeWhole(directory: string, path: string, bytes: Uint8Array): Promise<void> {
@@ -133,10 +201,12 @@ async function createDirectory(directory: string): Promise<void> {
 /** Resolves with the revisions in the directory, from the first to the last. */
 async function revisionsIn(directory: string): Promise<number[]> {
 	try {
-		const names = await readdir(directory);
-		return names.flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : [])).sort((a, b) => a - b);
+		return revisionsOf(await readdir(directory));
 	} catch (error) {
-		if (isCode(error, "ENOENT")) return [];
+		if (isGone(error)) return [];
 		throw error;
 	}
 }
+
+const revisionsOf = (names: readonly string[]): number[] =>
+	names.flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : [])).sort((a, b) => a - b);
