@@ -245,7 +245,7 @@ it.for(["Redis", "PostgreSQL", "NATS"])("%s: a save outlasts a block of this thr
 	await store.close();
 });
 
-it("NATS: a request without a response times out", async (context) => {
+it("NATS: a request without a response times out, and the next one uses a new connection", async (context) => {
 	const nats = await startNatsServer();
 	onTestFinished(() => nats.stop());
 	if (nats.missing) context.skip(nats.missing);
@@ -258,6 +258,7 @@ it("NATS: a request without a response times out", async (context) => {
 	await dropped;
 	vi.advanceTimersByTime(5_000).useRealTimers();
 	expect(await failure).toHaveProperty("name", "TimeoutError");
+	expect(await store.load("silent")).toBeUndefined();
 	await store.close();
 });
 

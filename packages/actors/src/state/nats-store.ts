@@ -18,7 +18,7 @@ type Server = Omit<Parameters<typeof connectNats>[0], "timeout">;
 
 export const openNatsStore = (server: Server): StateStore => new NatsStore(server);
 
-/** It connects when it is first used, and again when the connection has ended. */
+/** It connects when it is first used, and again when the connection has ended or gone silent. */
 class NatsStore implements StateStore {
 	readonly #server: Server;
 	#connection: Promise<NatsConnection> | undefined;
@@ -79,7 +79,7 @@ class NatsStore implements StateStore {
 		const since = realClock.now();
 		for (;;) {
 			try {
-				return await request(await this.#open());
+				return await this.#attempt(request);
 			} catch (error) {
 				const mayReturn = this.#info?.cluster !== undefined && isNoResponse(error);
 				if (!mayReturn || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
@@ -88,13 +88,16 @@ class NatsStore implements StateStore {
 		}
 	}
 
-	#open(): Promise<KV> {
+	async #attempt<T>(request: (states: KV) => Promise<T>): Promise<T> {
 		this.#connection ??= this.#connect();
-		this.#bucket ??= this.#connection.then(openBucket).catch((error: unknown) => {
-			this.#bucket = undefined;
-			throw error;
-		});
-		return this.#bucket;
+		this.#bucket ??= this.#connection
+			.then((connection) => closeIfSilent(connection, openBucket(connection)))
+			.catch((error: unknown) => {
+				this.#bucket = undefined;
+				throw error;
+			});
+		const [connection, states] = await Promise.all([this.#connection, this.#bucket]);
+		return closeIfSilent(connection, request(states));
 	}
 
 	async #connect(): Promise<NatsConnection> {
@@ -109,6 +112,15 @@ class NatsStore implements StateStore {
 		this.#info = connection.info;
 		return connection;
 	}
+}
+
+/** The client sends no pings, so it never notices a dead connection. One that delivers other responses is only slow. */
+function closeIfSilent<T>(connection: NatsConnection, response: Promise<T>): Promise<T> {
+	const received = connection.stats().inMsgs;
+	return response.catch(async (error: Error) => {
+		if (error.name === "TimeoutError" && connection.stats().inMsgs === received) await connection.close();
+		throw error;
+	});
 }
 
 /** A bucket that exists keeps the number of replicas that it has. */
