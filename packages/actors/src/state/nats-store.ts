@@ -2,7 +2,7 @@
 import { JetStreamApiError, jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { realClock, SkeinError, type StateStore, wait } from "@skein/kernel";
+import { realClock, SkeinError, type StateStore, wait, waitAtMost } from "@skein/kernel";
 import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
 
 const BUCKET = "skein-state";
@@ -11,6 +11,8 @@ const CONNECT_TIMEOUT = 5_000;
 /** How long a request is retried while a cluster elects a leader, and the delay between attempts. */
 const ELECTION_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 250;
+/** How often the connection is checked while the server pushes names. */
+const PROBE_INTERVAL_MS = 5_000;
 /** The error code of a cluster that has no leader. */
 const NO_LEADER = 10_008;
 
@@ -50,11 +52,12 @@ class NatsStore implements StateStore {
 	async *names(): AsyncIterable<string> {
 		// The client buffers what the server pushes, and the reader may be slow, so all are read at once.
 		yield* await this.#request(async (states) => {
-			const names: string[] = [];
-			for await (const name of await states.keys()) names.push(name);
+			const listed = listNames(states);
+			// The client would wait for ever on a silent connection.
+			while (!(await waitAtMost(realClock, PROBE_INTERVAL_MS, listed))) await this.#attempt(() => states.status());
 			// The client ends the list without an error if the connection is lost. This request then fails.
 			await states.status();
-			return names;
+			return listed;
 		});
 	}
 
@@ -112,6 +115,12 @@ class NatsStore implements StateStore {
 		this.#info = connection.info;
 		return connection;
 	}
+}
+
+async function listNames(states: KV): Promise<string[]> {
+	const names: string[] = [];
+	for await (const name of await states.keys()) names.push(name);
+	return names;
 }
 
 /** The client sends no pings, so it never notices a dead connection. One that delivers other responses is only slow. */
