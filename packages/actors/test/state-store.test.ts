@@ -1,5 +1,6 @@
 // All stores have to pass these tests.
-import { link, mkdtemp, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { link, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Bucket } from "@nats-io/kv/internal";
@@ -15,7 +16,7 @@ vi.mock("@skein/kernel", async (importOriginal) => {
 
 vi.mock("node:fs/promises", async (importOriginal) => {
 	const fs = await importOriginal<typeof import("node:fs/promises")>();
-	return { ...fs, link: vi.fn(fs.link) };
+	return { ...fs, link: vi.fn(fs.link), mkdir: vi.fn(fs.mkdir) };
 });
 
 const folder = await mkdtemp(join(tmpdir(), "skein-state-"));
@@ -58,6 +59,42 @@ it("a write that fails leaves no temporary file behind", async () => {
 	await file.close();
 	await expect(store.save("a", text("two"), 1)).rejects.toThrow("no space left");
 	expect(await readdir(join(folder, "failed/a"))).toEqual(["1"]);
+});
+
+describe("a file store that cannot create a directory", () => {
+	const realMkdir = vi.mocked(mkdir).getMockImplementation()!;
+	async function storeThatFails(code: string): Promise<StateStore> {
+		const store = await openStore({ store: `file:${await mkdtemp(join(folder, code))}`, login: {} });
+		for (const name of ["a", "b"]) await store.save(name, text("one"), 0);
+		await store.delete("b", 1);
+		vi.mocked(mkdir).mockImplementation(async (path, options) => {
+			if (existsSync(path)) return realMkdir(path, options);
+			// With `recursive`, Node.js reports a read-only file system as ENOENT.
+			throw Object.assign(new Error(code), { code: options && code === "EROFS" ? "ENOENT" : code, syscall: "mkdir" });
+		});
+		onTestFinished(() => void vi.mocked(mkdir).mockImplementation(realMkdir));
+		return store;
+	}
+
+	it.for(["ENOSPC", "EDQUOT"])("still deletes a state after %s, which frees space", async (code) => {
+		const store = await storeThatFails(code);
+		expect(await store.delete("a", 1)).toBe(true);
+		expect(await store.load("a")).toBeUndefined();
+	});
+
+	it("reports a read-only file system as such", async () => {
+		const store = await storeThatFails("EROFS");
+		await expect(store.delete("a", 1)).rejects.toHaveProperty("code", "EROFS");
+		await expect(store.save("new", text("one"), 0)).rejects.toHaveProperty("code", "EROFS");
+	});
+
+	it("does not retry if its root cannot be created", async () => {
+		await storeThatFails("EROFS");
+		const store = await openStore({ store: `file:${folder}/impossible`, login: {} });
+		vi.mocked(mkdir).mockClear();
+		await expect(store.save("a", text("one"), 0)).rejects.toHaveProperty("syscall", "mkdir");
+		expect(mkdir).toHaveBeenCalledOnce();
+	});
 });
 
 it("F3: each directory in which a name is added or removed is synced", async () => {

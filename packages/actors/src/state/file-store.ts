@@ -9,6 +9,8 @@
  * F5  a writer creates a claim, removes all other claims, checks the revision, and then commits in one step that fails without its claim. A save
  *     links the claim, which is its temporary file. A delete moves the state into the claim, which is a directory. So nobody writes between
  *     the check and the commit, and nobody waits for a writer that was killed.
+ * F6  a full disk has no space for a directory, so a delete then goes without a claim. If a save races with it, both may report a conflict
+ *     although the state is deleted.
  */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -29,7 +31,7 @@ import {
 
 const DELETED = ".deleted";
 const CLAIM = "claim-";
-/** The delays add up to about 4 s. The limit is for a path that can never be created. */
+/** The delays add up to about 4 s. */
 const MAX_ATTEMPTS = 20;
 const MAX_DELAY_MS = 500;
 
@@ -38,6 +40,10 @@ const isCode = (error: unknown, ...codes: string[]): boolean =>
 
 /** NFS reports ESTALE for an open file that another machine has removed. */
 const isGone = (error: unknown): boolean => isCode(error, "ENOENT", "ESTALE");
+
+function ignoreGone(error: unknown): void {
+	if (!isGone(error)) throw error;
+}
 
 export function openFileStore(root: string): StateStore {
 	return {
@@ -99,17 +105,27 @@ async function deleteState(directory: string, revision: number): Promise<boolean
 	if (((await revisionsIn(directory)).at(-1) ?? 0) !== revision) return false;
 	if (revision === 0) return true;
 	await noteDeleted(join(dirname(directory), DELETED), revision);
-	const create = (claim: string) => mkdir(claim, { recursive: true });
+	const create = (claim: string) => mkdir(claim).catch(ignoreGone);
 	const isDeleted = await withClaim(directory, revision, create, async (claim) => {
 		// The older ones go first, so that they never become the current state again.
 		for (const one of await revisionsIn(directory)) if (one < revision) await removeRevision(directory, one);
 		await retryWhileOpen(() => rename(join(directory, String(revision)), join(claim, "deleted")));
 		return true;
+	}).catch((error: unknown) => {
+		if (!isCode(error, "ENOSPC", "EDQUOT")) throw error;
+		return deleteWithoutClaim(directory, revision);
 	});
-	if (isDeleted === undefined) return false;
+	if (!isDeleted) return false;
 	await syncUnlessDeleted(directory);
 	await removeIfEmpty(directory);
 	return true;
+}
+
+async function deleteWithoutClaim(directory: string, revision: number): Promise<boolean> {
+	const revisions = await revisionsIn(directory);
+	if (revisions.at(-1) !== revision) return false;
+	for (const one of revisions) await removeRevision(directory, one);
+	return (await revisionsIn(directory)).length === 0;
 }
 
 /** Calls `commit` if the state has that revision, and starts over if the claim was removed. Resolves with undefined after a conflict. */
@@ -126,7 +142,9 @@ async function withClaim<T>(
 			if (!(await removeOtherClaims(claim, revision))) break;
 			return await commit(claim);
 		} catch (error) {
-			if (!isGone(error) || attempt === MAX_ATTEMPTS) throw error;
+			// `mkdir` fails this way only if the store's own directory cannot be created.
+			const mayPass = isGone(error) && (error as NodeJS.ErrnoException).syscall !== "mkdir";
+			if (!mayPass || attempt === MAX_ATTEMPTS) throw error;
 		} finally {
 			// Also after a failed write: on a full disk, the part that was written would keep the remaining space.
 			await remove(claim);
@@ -143,7 +161,7 @@ async function withClaim<T>(
 async function removeOtherClaims(claim: string, revision: number): Promise<boolean> {
 	const [directory, own] = [dirname(claim), basename(claim)];
 	const isCurrent = (revisions: readonly number[]): boolean => (revisions.at(-1) ?? 0) === revision;
-	const names = await readdir(directory);
+	const names = await namesIn(directory);
 	if (!isCurrent(revisionsOf(names))) return false;
 	const others = names.filter((name) => name.startsWith(CLAIM) && name !== own);
 	if (others.length === 0 || !names.includes(own)) return true;
@@ -170,10 +188,7 @@ const removeRevision = (directory: string, revision: number): Promise<void> =>
 const removeIfEmpty = (directory: string): Promise<void> => rmdir(directory).catch(() => undefined);
 
 /** A later delete may have removed the directory already. */
-const syncUnlessDeleted = (directory: string): Promise<void> =>
-	syncDirectory(directory).catch((error: unknown) => {
-		if (!isGone(error)) throw error;
-	});
+const syncUnlessDeleted = (directory: string): Promise<void> => syncDirectory(directory).catch(ignoreGone);
 
 /** Resolves when the file is on the disk. */
 async function writeWhole(directory: string, path: string, bytes: Uint8Array): Promise<void> {
@@ -193,20 +208,19 @@ async function writeWhole(directory: string, path: string, bytes: Uint8Array): P
 
 /** Also creates the store's own directory and its parents, and syncs their names. */
 async function createDirectory(directory: string): Promise<void> {
-	const first = (await mkdir(directory, { recursive: true })) ?? directory;
+	const first = (await mkdir(dirname(directory), { recursive: true })) ?? directory;
+	// With `recursive`, Node.js reports a read-only file system as ENOENT.
+	await mkdir(directory).catch((error: unknown) => {
+		if (!isCode(error, "EEXIST")) throw error;
+	});
 	for (let created = dirname(directory); created.length >= first.length; created = dirname(created))
 		await syncDirectory(dirname(created));
 }
 
 /** Resolves with the revisions in the directory, from the first to the last. */
-async function revisionsIn(directory: string): Promise<number[]> {
-	try {
-		return revisionsOf(await readdir(directory));
-	} catch (error) {
-		if (isGone(error)) return [];
-		throw error;
-	}
-}
+const revisionsIn = async (directory: string): Promise<number[]> => revisionsOf(await namesIn(directory));
+
+const namesIn = async (directory: string): Promise<string[]> => (await readdir(directory).catch(ignoreGone)) ?? [];
 
 const revisionsOf = (names: readonly string[]): number[] =>
 	names.flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : [])).sort((a, b) => a - b);
