@@ -13,6 +13,8 @@ const ELECTION_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 250;
 /** How often the connection is checked while the server pushes names. */
 const PROBE_INTERVAL_MS = 5_000;
+/** How long a replaced connection stays open. Each request on it has timed out by then. */
+const CLOSE_DELAY_MS = 10_000;
 /** The error code of a cluster that has no leader. */
 const NO_LEADER = 10_008;
 
@@ -27,6 +29,7 @@ class NatsStore implements StateStore {
 	/** What the last server has reported about itself and the others of its cluster. */
 	#info: NatsConnection["info"];
 	#bucket: Promise<KV> | undefined;
+	readonly #replaced = new Set<NatsConnection>();
 	#isClosed = false;
 
 	constructor(server: Server) {
@@ -63,7 +66,8 @@ class NatsStore implements StateStore {
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		await (await this.#connection?.catch(() => undefined))?.close();
+		const current = await this.#connection?.catch(() => undefined);
+		await Promise.all([current, ...this.#replaced].map((connection) => connection?.close()));
 	}
 
 	#write<T>(write: (states: KV) => Promise<T>): Promise<T | undefined> {
@@ -94,23 +98,42 @@ class NatsStore implements StateStore {
 	async #attempt<T>(request: (states: KV) => Promise<T>): Promise<T> {
 		this.#connection ??= this.#connect();
 		this.#bucket ??= this.#connection
-			.then((connection) => closeIfSilent(connection, openBucket(connection)))
+			.then((connection) => this.#replaceIfSilent(connection, openBucket(connection)))
 			.catch((error: unknown) => {
 				this.#bucket = undefined;
 				throw error;
 			});
 		const [connection, states] = await Promise.all([this.#connection, this.#bucket]);
-		return closeIfSilent(connection, request(states));
+		return this.#replaceIfSilent(connection, request(states));
+	}
+
+	/** The client sends no pings, so it never notices a dead connection. One that delivers other responses is only slow. */
+	#replaceIfSilent<T>(connection: NatsConnection, response: Promise<T>): Promise<T> {
+		const received = connection.stats().inMsgs;
+		return response.catch((error: Error) => {
+			const isSilent = error.name === "TimeoutError" && connection.stats().inMsgs === received;
+			if (isSilent && !connection.isClosed() && !this.#replaced.has(connection)) {
+				this.#replaced.add(connection);
+				this.#forget();
+				// A slow transfer of a large state is silent, too, and the requests after it may still get their responses.
+				realClock.schedule(CLOSE_DELAY_MS, () => void connection.close());
+			}
+			throw error;
+		});
+	}
+
+	#forget(): void {
+		this.#connection = undefined;
+		this.#bucket = undefined;
 	}
 
 	async #connect(): Promise<NatsConnection> {
-		const forget = (): void => {
-			this.#connection = undefined;
-			this.#bucket = undefined;
-		};
 		const also = this.#info?.connect_urls ?? [];
 		const connecting = connectNats({ ...this.#server, also, timeout: CONNECT_TIMEOUT });
-		connecting.then((connection) => connection.closed()).then(forget, forget);
+		connecting.then(
+			(connection) => connection.closed().then(() => this.#replaced.delete(connection) || this.#forget()),
+			() => this.#forget(),
+		);
 		const connection = await connecting;
 		this.#info = connection.info;
 		return connection;
@@ -121,15 +144,6 @@ async function listNames(states: KV): Promise<string[]> {
 	const names: string[] = [];
 	for await (const name of await states.keys()) names.push(name);
 	return names;
-}
-
-/** The client sends no pings, so it never notices a dead connection. One that delivers other responses is only slow. */
-function closeIfSilent<T>(connection: NatsConnection, response: Promise<T>): Promise<T> {
-	const received = connection.stats().inMsgs;
-	return response.catch(async (error: Error) => {
-		if (error.name === "TimeoutError" && connection.stats().inMsgs === received) await connection.close();
-		throw error;
-	});
 }
 
 /** A bucket that exists keeps the number of replicas that it has. */
