@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StateStore } from "@skein/kernel";
 import { expect, it } from "vitest";
 import { exportActors, importActors } from "../src/state/actor-export.js";
@@ -78,6 +79,28 @@ it("a file of version 1 is read, and one that is truncated, damaged or later is 
 	await expect(read(lines.with(1, '{"class":"a/B"'))).rejects.toThrow("line 2 of the export is damaged");
 	await expect(read(lines.slice(1))).rejects.toThrow("line 1 is not the start of a file");
 	await expect(read(lines.with(0, '{"format":"skein-actors","version":2}'))).rejects.toThrow("has version 2");
+});
+
+it("a delete that fails at the reminders has stopped writing, and leaves nothing behind when it is repeated", async () => {
+	const store = await filled();
+	const reminder = { actor: "shop/Account\nbob", method: "audit", number: "2", due: 9, args: encodeState([]) };
+	await remindersIn(store).set(reminder, 2);
+	let writes = 0;
+	const failing: StateStore = {
+		...store,
+		delete: (name, revision) =>
+			name === nameOf(bob) || name === EVENTS ? store.delete(name, revision) : Promise.reject(new Error("refused")),
+		async save(name, bytes, revision) {
+			writes += 1;
+			await nextTurn();
+			writes -= 1;
+			return store.save(name, bytes, revision);
+		},
+	};
+	await expect(deleteActor(failing, bob)).rejects.toThrow("refused");
+	expect.soft(writes).toBe(0);
+	expect(await deleteActor(store, bob)).toBe(true);
+	expect([await showActor(store, bob), await store.load(EVENTS)]).toEqual([undefined, undefined]);
 });
 
 it("a deleted actor leaves no state, events or reminders, and others keep theirs", async () => {

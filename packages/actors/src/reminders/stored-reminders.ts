@@ -95,7 +95,10 @@ export class StoredReminders {
 	/** Removes the actor's reminder with that number, or all of them. */
 	async cancel(actor: string, number?: string): Promise<void> {
 		const isCancelled = (one: StoredReminder): boolean => one.actor === actor && one.number === (number ?? one.number);
-		await Promise.all(pagesOf(actor).map((page) => this.pages.change(page, (all) => without(all, isCancelled))));
+		const changes = pagesOf(actor).map((page) => this.pages.change(page, (all) => without(all, isCancelled)));
+		// A change that continued after the failure of the other could remove a reminder that is set later.
+		await Promise.allSettled(changes);
+		await Promise.all(changes);
 	}
 
 	async list(actor: string): Promise<StoredReminder[]> {

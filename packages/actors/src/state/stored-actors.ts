@@ -58,8 +58,9 @@ export async function deleteActor(store: StateStore, identity: Identity): Promis
 	const reminders = remindersIn(store);
 	const [saved, pending] = await Promise.all([store.load(name), reminders.list(idOf(identity))]);
 	if (saved !== undefined && !(await store.delete(name, saved.revision))) throw inUse(identity);
-	await reminders.cancel(idOf(identity));
+	// These go first, because a repeated delete finds the reminders, but not the names of these records.
 	await deleteRecords(store, saved === undefined ? [] : eventRecordsOf(identity, saved.bytes));
+	await reminders.cancel(idOf(identity));
 	return saved !== undefined || pending.length > 0;
 }
 
