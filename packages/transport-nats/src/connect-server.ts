@@ -22,7 +22,7 @@ import type { NatsAddress } from "@skein/transport";
 import type { NatsOptions } from "./nats-options.js";
 import { hostOf } from "./nats-options.js";
 
-/** In milliseconds. The client's own ping timer must never fire, because the session sends pings itself. */
+/** In milliseconds. The client's own ping timer must never fire, because the connection's owner sends pings itself. */
 const NEVER = 2 ** 31 - 1;
 
 export interface ServerOptions extends NatsOptions {

@@ -1,6 +1,6 @@
 /**
  * Connects a capability to a NATS server, with the same login as nodes. The connection never keeps the process alive,
- * and does not reconnect.
+ * and does not reconnect. It closes if it goes silent.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
 import { realClock, wait } from "@skein/kernel";

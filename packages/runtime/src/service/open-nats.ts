@@ -1,4 +1,5 @@
 /** The part of `connectNats` that opens the connection. It is a separate file because it loads the client for NATS. */
+import type { Socket } from "node:net";
 import { type NatsConnection, type NatsConnectionImpl, RequestOne, TimeoutError } from "@nats-io/transport-node";
 import { isSkeinError, keepAliveUntil, realClock, scheduleResponseTimeout } from "@skein/kernel";
 import { parseAddress } from "@skein/transport";
@@ -20,10 +21,52 @@ export interface NatsConnectOptions {
 export async function openNats({ address, login, also = [], timeout }: NatsConnectOptions): Promise<NatsConnection> {
 	const parsed = parseAddress(address, "nats");
 	try {
-		return withResponseTimeouts(await connectServer({ ...login, address: parsed, also, timeout }));
+		const connection = await connectServer({ ...login, address: parsed, also, timeout });
+		closeWhenSilent(connection);
+		return withResponseTimeouts(connection);
 	} catch (error) {
 		throw isSkeinError(error) ? error : createServerError(`nats://${parsed.servers.join(",")}`, error as Error);
 	}
+}
+
+const PING_INTERVAL_MS = 5_000;
+const PING_TIMEOUT_MS = 10_000;
+/** An upload at this rate, 16 kB/s, does not count as silence. */
+const MIN_BYTES_PER_MS = 16;
+
+/**
+ * Pings the server, and closes the connection if not a byte arrives for the timeout. The client's own pings would count a blocked thread
+ * or a slow transfer as silence. `packages/durable/test/jetstream/silent-connection.test.ts` fails if the client's internal fields change.
+ */
+function closeWhenSilent(connection: NatsConnection): void {
+	const { socket } = (connection as NatsConnectionImpl).protocol.transport as unknown as { readonly socket: Socket };
+	const send = connection.request.bind(connection);
+	/** The size of the largest request since the last ping. */
+	let largest = 0;
+	connection.request = (subject, payload, options) => {
+		largest = Math.max(largest, payload?.length ?? 0);
+		return send(subject, payload, options);
+	};
+	const ping = (): void => {
+		// The ping is sent after earlier messages, and the operating system hides their progress. The server responds to each
+		// request, so an upload is silent for one request at most.
+		awaitBytes(PING_TIMEOUT_MS + largest / MIN_BYTES_PER_MS);
+		largest = 0;
+		const onPong = (): void => {
+			timer.cancel();
+			timer = realClock.schedule(PING_INTERVAL_MS, ping);
+		};
+		connection.flush().then(onPong, () => undefined);
+	};
+	const awaitBytes = (timeout: number): void => {
+		const read = socket.bytesRead;
+		timer = scheduleResponseTimeout(realClock, timeout, () => {
+			if (socket.bytesRead === read) void connection.close();
+			else awaitBytes(timeout);
+		});
+	};
+	let timer = realClock.schedule(PING_INTERVAL_MS, ping);
+	void connection.closed().then(() => timer.cancel());
 }
 
 /** The client's default, in milliseconds. */

@@ -1,0 +1,76 @@
+// Tests the store behind a proxy that stops forwarding on its connections, but accepts new ones.
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { realClock } from "@skein/kernel";
+import { createVirtualClock } from "@skein/testkit";
+import { expect, it, type TestContext, vi } from "vitest";
+import type { StreamStore } from "../../src/jetstream/stream-store.js";
+import { openStore } from "../../src/open-store.js";
+import { HOUR, NEVER, NOTHING, openNats } from "./open-nats.js";
+
+/** The ping interval and the ping timeout. */
+const DETECTION_MS = 15_000;
+
+async function openBehindProxy(context: TestContext) {
+	const direct = await openNats(context);
+	const sockets: Socket[] = [];
+	const proxy = createServer((near) => {
+		const far = connect(Number(new URL(direct.uri).port), "127.0.0.1");
+		for (const socket of [near, far]) sockets.push(socket.on("error", () => undefined));
+		near.pipe(far).pipe(near);
+	});
+	await once(proxy.listen(0, "127.0.0.1"), "listening");
+	const server = `nats://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+	const settings = { server, login: {}, lease: HOUR, keep: HOUR } as Parameters<typeof openStore>[0];
+	const connection = openStore(settings, undefined, createVirtualClock());
+	const clock = createVirtualClock();
+	const schedule = vi.spyOn(realClock, "schedule").mockImplementation((delay, fire) => clock.schedule(delay, fire));
+	context.onTestFinished(async () => {
+		schedule.mockRestore();
+		await connection.close();
+		for (const socket of sockets) socket.destroy();
+		proxy.close();
+	});
+	const { queue } = await connection.use(async (store) => store as StreamStore);
+	const [near, far] = sockets as [Socket, Socket];
+	return { direct, connection, queue, clock, near, far, useRealTime: () => schedule.mockRestore() };
+}
+
+it("requests and waits continue on a new connection if theirs goes silent", async (context) => {
+	const { direct, connection, queue, clock, near, far, useRealTime } = await openBehindProxy(context);
+	const id = await direct.add("order");
+	const waits = [
+		connection.use((store) => store.ended(id, NEVER)),
+		connection.use((store) => store.progress(id, 0, NEVER)),
+		connection.use((store) => store.output(id, 0, 0, NEVER)),
+	];
+	await queue.connection.flush();
+	for (const socket of [near, far]) socket.unpipe();
+	const value = connection.use((store) => (store as StreamStore).queue.putValue("arguments", "value", NOTHING));
+	await direct.store.cancel(id);
+	clock.advance(2 * DETECTION_MS);
+	useRealTime();
+	await Promise.all([...waits, value]);
+	expect(queue.connection.isClosed()).toBe(true);
+});
+
+it("a connection stays open during a slow upload, and during a slow download", async (context) => {
+	const { queue, clock, near, far } = await openBehindProxy(context);
+	near.unpipe();
+	queue.connection.request("unread", new Uint8Array(2 ** 19)).catch(() => undefined);
+	clock.advance(2 * DETECTION_MS);
+	near.pipe(far);
+	await queue.connection.flush();
+
+	const events = queue.connection.subscribe("skein.event")[Symbol.asyncIterator]();
+	await queue.connection.flush();
+	// The response to the ping comes after the other messages.
+	near.unpipe();
+	for (let count = 0; count < 5; count += 1) {
+		clock.advance(DETECTION_MS / 2);
+		far.write("PUB skein.event 0\r\n\r\n");
+		await events.next();
+	}
+	near.pipe(far);
+	await queue.connection.flush();
+});
