@@ -63,6 +63,7 @@ export class WorkRequests {
 	/** The server gives no run to requests whose reply subject has no subscriber. Runs that it has already sent are still delivered. */
 	withdraw(): Promise<void> {
 		this.#silence?.cancel();
+		this.#silence = undefined;
 		if (this.#server.connection.isClosed()) return Promise.resolve();
 		return new Promise((over) => {
 			const end = (): void => {
@@ -75,9 +76,21 @@ export class WorkRequests {
 		});
 	}
 
-	/** A server that has nothing says so. If it does not respond at all, a new connection is needed. */
-	#watch(): Timer {
-		return this.#server.clock.schedule(2 * MAX_POLL_MS, () => void this.#server.connection.close());
+	/**
+	 * A server that has nothing says so. If it responds to pings but not to the requests, a new connection is needed. After the
+	 * first ping the server has the requests, however slow the upload is. After the second, this thread has read their responses.
+	 */
+	#watch(pings = 2): Timer {
+		const { clock, connection } = this.#server;
+		const timer = clock.schedule(MAX_POLL_MS + REQUEST_DELAY_MS, () => {
+			const onPong = (): void => {
+				if (this.#silence !== timer) return;
+				if (pings > 1) this.#silence = this.#watch(pings - 1);
+				else void connection.close();
+			};
+			connection.flush().then(onPong, () => undefined);
+		});
+		return timer;
 	}
 }
 

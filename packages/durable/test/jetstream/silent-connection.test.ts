@@ -4,7 +4,9 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, type TestContext, vi } from "vitest";
+import { WorkRequests } from "../../src/jetstream/run-consumers.js";
 import type { StreamStore } from "../../src/jetstream/stream-store.js";
+import { MAX_POLL_MS } from "../../src/jetstream/streams.js";
 import { openStore } from "../../src/open-store.js";
 import { HOUR, NEVER, NOTHING, openNats } from "./open-nats.js";
 
@@ -73,4 +75,26 @@ it("a connection stays open during a slow upload, and during a slow download", a
 	}
 	near.pipe(far);
 	await queue.connection.flush();
+});
+
+it("a node that waits for runs gives up its connection only after it has read all that the server sent", async (context) => {
+	const clock = createVirtualClock();
+	const { queue, add } = await openNats(context, { clock });
+	await add("order");
+	await new Promise((deliver) => {
+		new WorkRequests(queue, { deliver, expire() {} }).ask();
+		// No socket is read meanwhile, as if the main thread were blocked.
+		clock.advance(6 * MAX_POLL_MS);
+		void queue.closed.then(deliver);
+	});
+	await queue.connection.flush();
+
+	// This server responds to pings, but not to the request.
+	vi.spyOn(queue.connection, "publish").mockImplementationOnce(() => undefined);
+	new WorkRequests(queue, { deliver() {}, expire() {} }).ask();
+	clock.advance(2 * MAX_POLL_MS);
+	await queue.connection.flush();
+	expect(queue.connection.isClosed()).toBe(false);
+	clock.advance(2 * MAX_POLL_MS);
+	await queue.closed;
 });
