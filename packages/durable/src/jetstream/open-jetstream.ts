@@ -17,7 +17,13 @@ const FAILED_RETENTION_MS = 30 * 24 * 3_600_000;
 const LIMITS_RETENTION_MS = 400 * 24 * 3_600_000;
 
 export async function openJetStream(connection: NatsConnection, options: QueueOptions): Promise<RunStore> {
-	return new StreamStore(await openQueue(connection, options));
+	try {
+		return new StreamStore(await openQueue(connection, options));
+	} catch (error) {
+		// The next attempt opens a new connection.
+		await connection.close();
+		throw error;
+	}
 }
 
 /** Creates missing streams. Existing ones stay as they are, so that operators may change them. */

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { realClock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, type TestContext, vi } from "vitest";
+import { openJetStream } from "../../src/jetstream/open-jetstream.js";
 import { WorkRequests } from "../../src/jetstream/run-consumers.js";
 import type { StreamStore } from "../../src/jetstream/stream-store.js";
 import { MAX_POLL_MS } from "../../src/jetstream/streams.js";
@@ -97,4 +98,11 @@ it("a node that waits for runs gives up its connection only after it has read al
 	expect(queue.connection.isClosed()).toBe(false);
 	clock.advance(2 * MAX_POLL_MS);
 	await queue.closed;
+});
+
+it("a connection on which the store cannot be opened is closed", async (context) => {
+	const { queue } = await openNats(context);
+	vi.spyOn(queue.connection, "request").mockRejectedValue(new Error("timeout"));
+	await expect(openJetStream(queue.connection, queue)).rejects.toThrow("timeout");
+	expect(queue.connection.isClosed()).toBe(true);
 });
