@@ -6,7 +6,6 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite, realClock } from "@skein/kernel";
 import { KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
@@ -141,8 +140,6 @@ it("redis 4 is refused before it saves a state that it could not load", async ()
 
 interface ServerProxy {
 	readonly uri: string;
-	/** Delays what the client sends on its last connection, until the returned function is called. */
-	hold(): () => void;
 	/** Lets the open connections drop what they get, and resolves when one has. */
 	silence(): Promise<unknown>;
 	/** Sends new connections to another server. */
@@ -170,11 +167,6 @@ async function proxyOf(uri: string): Promise<ServerProxy> {
 	return {
 		uri: url.href,
 		silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))),
-		hold() {
-			const [near, far] = pairs.at(-1)!;
-			near.unpipe();
-			return () => void near.pipe(far);
-		},
 		respond(text) {
 			for (const [near] of pairs)
 				near
@@ -253,42 +245,24 @@ it.for(["Redis", "PostgreSQL", "NATS"])("%s: a save outlasts a block of this thr
 	await store.close();
 });
 
-it("NATS: a request without a response times out, and the next one uses a new connection", async (context) => {
+it("NATS: a request without a response times out, and the silent connection is replaced", async (context) => {
 	const nats = await startNatsServer();
 	onTestFinished(() => nats.stop());
 	if (nats.missing) context.skip(nats.missing);
 	const proxy = await proxyOf(nats.uri);
+	fakeTimers();
 	const store = await openStore({ store: proxy.uri, login: {} });
 	await store.load("silent");
-	fakeTimers();
 	const dropped = proxy.silence();
 	const failure = store.load("silent").catch((error) => error);
 	await dropped;
-	vi.advanceTimersByTime(5_000).useRealTimers();
+	vi.advanceTimersByTime(5_000);
 	expect(await failure).toHaveProperty("name", "TimeoutError");
-	expect(await store.load("silent")).toBeUndefined();
+	// The ping that is now in flight times out.
+	await vi.advanceTimersByTimeAsync(11_000);
+	vi.useRealTimers();
+	await vi.waitFor(async () => expect(await store.load("silent")).toBeUndefined(), { timeout: 30_000 });
 	await store.close();
-});
-
-it("NATS: a slow upload that times out does not fail the requests after it", async (context) => {
-	const nats = await startNatsServer();
-	onTestFinished(() => nats.stop());
-	if (nats.missing) context.skip(nats.missing);
-	const proxy = await proxyOf(nats.uri);
-	const store = await openStore({ store: proxy.uri, login: {} });
-	onTestFinished(() => store.close());
-	const revision = await store.save("large", Buffer.from("one"), 0);
-	fakeTimers();
-	const release = proxy.hold();
-	const failure = store.save("large", Buffer.from("two"), revision!).catch((error) => error);
-	await nextTurn();
-	vi.advanceTimersByTime(4_000);
-	const next = store.save("small", Buffer.from("one"), 0).catch((error) => error);
-	await nextTurn();
-	vi.advanceTimersByTime(1_000);
-	expect(await failure).toHaveProperty("name", "TimeoutError");
-	release();
-	expect(await next).toBeTypeOf("number");
 });
 
 it("Redis: a save in flight gets its response before the store closes", async (context) => {

@@ -4,7 +4,7 @@ import { link, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Bucket } from "@nats-io/kv/internal";
-import { realClock, retryWhileOpen, type StateStore, syncDirectory } from "@skein/kernel";
+import { retryWhileOpen, type StateStore, syncDirectory } from "@skein/kernel";
 import { startNatsServer, stateStoreConformance } from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openStore } from "../src/state/open-store.js";
@@ -239,32 +239,4 @@ it("the names in NATS are not cut short by a connection that is lost while they 
 	};
 	await expect(list()).rejects.toThrow("closed connection");
 	expect(await list()).toEqual(["a", "b", "c"]);
-});
-
-it("listing the names in NATS fails if the connection goes silent meanwhile", async (context) => {
-	if (nats.missing !== undefined) context.skip(nats.missing);
-	const store = await openStore({ store: nats.uri, login: {}, namespace: "silent" });
-	onTestFinished(() => store.close());
-	await Promise.all(["a", "b"].map((name) => store.save(name, text("one"), 0)));
-	const [decodeKey, schedule] = [vi.spyOn(Bucket.prototype, "decodeKey"), vi.spyOn(realClock, "schedule")];
-	onTestFinished(() => {
-		decodeKey.mockRestore();
-		schedule.mockRestore();
-	});
-	const silent = new Promise<void>((resolve) => {
-		decodeKey.mockImplementationOnce(function (this: Bucket, key) {
-			Reflect.get(this.js, "nc").protocol.processMsg = () => undefined;
-			resolve();
-			return key;
-		});
-	});
-	// From then on, every timer expires at once.
-	schedule.mockImplementation((_, callback) => {
-		const cancel = vi.fn();
-		void silent.then(() => setImmediate(() => cancel.mock.calls.length === 0 && callback()));
-		return { cancel };
-	});
-	await expect(store.names!()[Symbol.asyncIterator]().next()).rejects.toThrow("timeout");
-	schedule.mockRestore();
-	expect(await store.load("a")).toBeDefined();
 });

@@ -2,7 +2,7 @@
 import { JetStreamApiError, jetstream } from "@nats-io/jetstream";
 import { type KV, Kvm } from "@nats-io/kv";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { realClock, SkeinError, type StateStore, wait, waitAtMost } from "@skein/kernel";
+import { realClock, SkeinError, type StateStore, wait } from "@skein/kernel";
 import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
 
 const BUCKET = "skein-state";
@@ -11,10 +11,6 @@ const CONNECT_TIMEOUT = 5_000;
 /** How long a request is retried while a cluster elects a leader, and the delay between attempts. */
 const ELECTION_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 250;
-/** How often the connection is checked while the server pushes names. */
-const PROBE_INTERVAL_MS = 5_000;
-/** How long a replaced connection stays open. Each request on it has timed out by then. */
-const CLOSE_DELAY_MS = 10_000;
 /** The error code of a cluster that has no leader. */
 const NO_LEADER = 10_008;
 
@@ -22,14 +18,13 @@ type Server = Omit<Parameters<typeof connectNats>[0], "timeout">;
 
 export const openNatsStore = (server: Server): StateStore => new NatsStore(server);
 
-/** It connects when it is first used, and again when the connection has ended or gone silent. */
+/** It connects when it is first used, and again when the connection has ended. */
 class NatsStore implements StateStore {
 	readonly #server: Server;
 	#connection: Promise<NatsConnection> | undefined;
 	/** What the last server has reported about itself and the others of its cluster. */
 	#info: NatsConnection["info"];
 	#bucket: Promise<KV> | undefined;
-	readonly #replaced = new Set<NatsConnection>();
 	#isClosed = false;
 
 	constructor(server: Server) {
@@ -55,19 +50,17 @@ class NatsStore implements StateStore {
 	async *names(): AsyncIterable<string> {
 		// The client buffers what the server pushes, and the reader may be slow, so all are read at once.
 		yield* await this.#request(async (states) => {
-			const listed = listNames(states);
-			// The client would wait for ever on a silent connection.
-			while (!(await waitAtMost(realClock, PROBE_INTERVAL_MS, listed))) await this.#attempt(() => states.status());
+			const names: string[] = [];
+			for await (const name of await states.keys()) names.push(name);
 			// The client ends the list without an error if the connection is lost. This request then fails.
 			await states.status();
-			return listed;
+			return names;
 		});
 	}
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		const current = await this.#connection?.catch(() => undefined);
-		await Promise.all([current, ...this.#replaced].map((connection) => connection?.close()));
+		await (await this.#connection?.catch(() => undefined))?.close();
 	}
 
 	#write<T>(write: (states: KV) => Promise<T>): Promise<T | undefined> {
@@ -86,7 +79,7 @@ class NatsStore implements StateStore {
 		const since = realClock.now();
 		for (;;) {
 			try {
-				return await this.#attempt(request);
+				return await request(await this.#open());
 			} catch (error) {
 				const mayReturn = this.#info?.cluster !== undefined && isNoResponse(error);
 				if (!mayReturn || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
@@ -95,55 +88,27 @@ class NatsStore implements StateStore {
 		}
 	}
 
-	async #attempt<T>(request: (states: KV) => Promise<T>): Promise<T> {
+	#open(): Promise<KV> {
 		this.#connection ??= this.#connect();
-		this.#bucket ??= this.#connection
-			.then((connection) => this.#replaceIfSilent(connection, openBucket(connection)))
-			.catch((error: unknown) => {
-				this.#bucket = undefined;
-				throw error;
-			});
-		const [connection, states] = await Promise.all([this.#connection, this.#bucket]);
-		return this.#replaceIfSilent(connection, request(states));
-	}
-
-	/** The client sends no pings, so it never notices a dead connection. One that delivers other responses is only slow. */
-	#replaceIfSilent<T>(connection: NatsConnection, response: Promise<T>): Promise<T> {
-		const received = connection.stats().inMsgs;
-		return response.catch((error: Error) => {
-			const isSilent = error.name === "TimeoutError" && connection.stats().inMsgs === received;
-			if (isSilent && !connection.isClosed() && !this.#replaced.has(connection)) {
-				this.#replaced.add(connection);
-				this.#forget();
-				// A slow transfer of a large state is silent, too, and the requests after it may still get their responses.
-				realClock.schedule(CLOSE_DELAY_MS, () => void connection.close());
-			}
+		this.#bucket ??= this.#connection.then(openBucket).catch((error: unknown) => {
+			this.#bucket = undefined;
 			throw error;
 		});
-	}
-
-	#forget(): void {
-		this.#connection = undefined;
-		this.#bucket = undefined;
+		return this.#bucket;
 	}
 
 	async #connect(): Promise<NatsConnection> {
+		const forget = (): void => {
+			this.#connection = undefined;
+			this.#bucket = undefined;
+		};
 		const also = this.#info?.connect_urls ?? [];
 		const connecting = connectNats({ ...this.#server, also, timeout: CONNECT_TIMEOUT });
-		connecting.then(
-			(connection) => connection.closed().then(() => this.#replaced.delete(connection) || this.#forget()),
-			() => this.#forget(),
-		);
+		connecting.then((connection) => connection.closed()).then(forget, forget);
 		const connection = await connecting;
 		this.#info = connection.info;
 		return connection;
 	}
-}
-
-async function listNames(states: KV): Promise<string[]> {
-	const names: string[] = [];
-	for await (const name of await states.keys()) names.push(name);
-	return names;
 }
 
 /** A bucket that exists keeps the number of replicas that it has. */
