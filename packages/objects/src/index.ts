@@ -1,6 +1,6 @@
 export type { Shared } from "@skein/runtime/seam";
 export { type AllocateOptions, allocate, allocateBy } from "./allocate.js";
-export { keepResult, offerValue, takeResult } from "./keep-result.js";
+export { offerResult, offerValue, takeResult } from "./keep-result.js";
 export { MemoryService } from "./memory-service.js";
 export type { ObjectView } from "./object-address.js";
 export { ObjectService } from "./object-service.js";

@@ -22,6 +22,14 @@ export class Echo {
 }
 actor(Echo);
 
+export class Counter {
+	readonly #state = { n: 0, padding: "" };
+	async next(bytes: number): Promise<{ n: number }> {
+		return Object.assign(this.#state, { n: this.#state.n + 1, padding: "x".repeat(bytes) });
+	}
+}
+actor(Counter);
+
 const range = (length: number): number[] => Array.from({ length }, (_, n) => n);
 
 let runtime: Runtime;
@@ -37,6 +45,17 @@ it("a kept result is copied before the next call can change it, also the first o
 		expect(rows.map(({ n }) => n)).toEqual(range(50));
 	}
 });
+
+it.each([0, 100_000])(
+	"a thread's first kept result of %i bytes is copied before its actor continues",
+	async (bytes) => {
+		await using fresh = await createRuntime({ pool: { threads: 1 } });
+		const counter = fresh.run(() => spawnActor(Counter));
+		await counter.next(0);
+		const rows = await Promise.all(range(10).map(() => counter.next(bytes).keep().value()));
+		expect(rows.map(({ n }) => n - 2)).toEqual(range(10));
+	},
+);
 
 it("a result is copied before the next call can change it, if both have waited for one kept result", async () => {
 	await runtime.spawnMap(fill, range(200), { chunk: 1 });

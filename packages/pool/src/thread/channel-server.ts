@@ -241,7 +241,7 @@ class Server implements ChannelServer {
 				if (posted) this.#postedCalls.delete(at);
 				if (mine) this.#tasks.start(fn, target, frame);
 				if (enteredStores.size > 0) resetEnteredStores();
-				if (kindLoading ?? this.#tasks.kept.loading) this.#waitFor(kindLoading ?? this.#tasks.kept.loading!);
+				if (kindLoading) this.#waitFor(kindLoading);
 				if (mine && fn instanceof SkeinError && fn.code === "SKEIN_FUNCTION_LOAD") {
 					this.#failed = target;
 					this.#loading = true;

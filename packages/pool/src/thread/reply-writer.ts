@@ -162,18 +162,15 @@ function fetchOrHold(result: unknown, { needsAddresses, generated }: ReplyCodec)
  */
 export type ResultKeeper = (task: RunningTask, value: unknown) => Promise<boolean> | false;
 
-let load: (() => Promise<ResultKeeper>) | undefined;
 let keeper: ResultKeeper | undefined;
 
 /**
  * The results of a thread's tasks that stay on the node, because their callers asked for that. A capability stores them.
  *
  * K1  a caller may ask until the task has returned. A later request has no effect, and the caller gets the value.
- *
- * `given` is called with the first result that is to stay here.
  */
-export function provideResultKeeper(given: () => Promise<ResultKeeper>): void {
-	load = given;
+export function provideResultKeeper(given: ResultKeeper): void {
+	keeper = given;
 }
 
 /** Stands for a result that the caller has taken over. */
@@ -183,8 +180,6 @@ export class KeptResults {
 	readonly #calls = new Set<number>();
 	/** Reads the frames that have arrived for tasks in the meantime. */
 	poll: () => void = () => undefined;
-	/** Set while a result waits for the keeper to be imported. No call may start meanwhile, because it could change that result. */
-	loading: Promise<void> | undefined;
 
 	/** Called when the caller has asked for it. */
 	add(call: number): void {
@@ -230,27 +225,12 @@ export class KeptResults {
 	}
 
 	#store(task: RunningTask, result: unknown): Promise<unknown> | undefined {
-		if (load === undefined) return undefined;
-		const reply = (isTaken: boolean): unknown => {
+		if (keeper === undefined) return undefined;
+		const stored = task.enter(() => keeper!(task, result));
+		if (stored === false) return void task.holds(false);
+		return stored.then((isTaken) => {
 			if (!isTaken) task.holds(false);
 			return isTaken ? TAKEN : result;
-		};
-		const store = (): Promise<boolean> | false => task.enter(() => keeper!(task, result));
-		if (keeper !== undefined) {
-			const stored = store();
-			if (stored !== false) return stored.then(reply);
-			task.holds(false);
-			return undefined;
-		}
-		// Its size is not known yet.
-		task.holds(true);
-		const loaded = load().then((given) => {
-			keeper = given;
 		});
-		const done = (): void => {
-			this.loading = undefined;
-		};
-		this.loading = loaded.then(done, done);
-		return loaded.then(store).then(reply);
 	}
 }

@@ -4,6 +4,7 @@ import { mayHaveReminders } from "@skein/actors";
 import { lazyImport } from "@skein/kernel";
 import type { AllocateOptions } from "@skein/objects";
 import { lendOutputFile } from "@skein/objects/output-file";
+import { keepResult } from "@skein/objects/store-result";
 import {
 	addPlaceVerb,
 	explainPlaceVerb,
@@ -104,7 +105,7 @@ provideService({
 provideValueKind("skein.channel", modules.channels);
 provideValueKind("skein.object", modules.objects);
 provideOutputMemory(lendOutputFile);
-provideResultKeeper(async () => (await modules.objects()).keepResult);
+provideResultKeeper((task, value) => keepResult(task, value, modules.objects));
 provideObjectStore(async () => {
 	const { offerValue, storeObject, takeResult } = await modules.objects();
 	return { offer: offerValue, store: storeObject, take: takeResult };
