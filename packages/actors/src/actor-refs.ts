@@ -40,6 +40,7 @@ import { endedAgo, findActor } from "./home-calls.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
 import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
 import { createMethods, REMOTE } from "./method-proxy.js";
+import { isThreadLoss } from "./refusals.js";
 
 const WATCH = {};
 /** Limits how long a lost call waits for the home to report whether the actor had ended. */
@@ -217,8 +218,9 @@ export class RemoteActor implements AddressFinder, Receiver {
 		const isGone = isSkeinError(error, "SKEIN_ACTOR_GONE");
 		const left = isGone ? (error.details.generation as number | undefined) : this.generation;
 		// Further calls may still be returning from there, and no new one may overtake them.
-		if (isGone) this.#busy?.pauseAll(address, () => error);
-		const refused = isGone ? this.reached(address) : undefined;
+		const mayRefuse = isGone || isThreadLoss(error);
+		if (mayRefuse) this.#busy?.pauseAll(address, () => (isGone ? error : actorGone(this.id)));
+		const refused = mayRefuse ? this.reached(address) : undefined;
 		const [found] = await Promise.all([
 			callAt({ node: this.home! }, WATCH, this.by).spawnFn(findActor, this.id, left),
 			refused,

@@ -1,9 +1,15 @@
-/** Tells a node's refusal from its loss. */
-import { isSkeinError, type SkeinError, warnOnce } from "@skein/kernel";
+/** Tells a node's refusal from its loss, and from the loss of one of its threads. */
+import { isSkeinError, JoinError, type SkeinError, warnOnce } from "@skein/kernel";
 
 /** True for an error that a retry would only repeat. All others mean that the node has gone or is stopping. */
 export const isRefusal = (error: unknown): error is SkeinError =>
 	isSkeinError(error) && /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/.test(error.code);
+
+/** True if a call was lost with a thread, but not with its node. Later calls with its key then reach the thread that replaces it. */
+export function isThreadLoss(error: unknown): boolean {
+	const cause = error instanceof JoinError ? error.cause : error;
+	return isSkeinError(cause) && (cause.code === "SKEIN_TASK_LOST" || cause.details.isThreadTerminated === true);
+}
 
 /** For a request whose caller does not learn its outcome. */
 export function warnOfRefusal(what: string, error: unknown): void {

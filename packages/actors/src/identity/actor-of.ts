@@ -8,6 +8,7 @@ import { createRef, RemoteActor, type RemoteOptions } from "../actor-refs.js";
 import { cellsOn } from "../describe-cells.js";
 import type { ActorAddress } from "../home-actor.js";
 import { callLimits } from "../message-limits.js";
+import { isThreadLoss } from "../refusals.js";
 import { streamsOf } from "../stream-methods.js";
 import { ActivationBudget } from "./activation-budget.js";
 import { doubts } from "./doubts.js";
@@ -130,7 +131,7 @@ export class IdentityActor extends RemoteActor {
 
 	override async find(left: CallAddress, error: unknown): Promise<ActorAddress> {
 		const isUnknown = isSkeinError(error, "SKEIN_FUNCTION_UNKNOWN");
-		if (isUnknown || isSkeinError(error, "SKEIN_ACTOR_GONE")) await this.#flush(left, error);
+		if (isUnknown || isSkeinError(error, "SKEIN_ACTOR_GONE") || isThreadLoss(error)) await this.#flush(left, error);
 		let found = isUnknown ? await this.#upgrade(left) : await this.#locate(left, error);
 		const needsMove = found.lacks?.some((method) => this.#methods.includes(method)) === true;
 		if (needsMove && found.node !== this.#stuckOn) found = await this.#upgrade(found);

@@ -1,0 +1,74 @@
+// The order of messages that are in flight when the thread of their actor dies.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { type ActorRef, actor, createRuntime, distributed, spawnActor, tell } from "skein";
+import { expect, it } from "vitest";
+
+const [READY, DYING, SENT, BLOCKED, RESTARTED] = [0, 1, 2, 3, 4];
+
+/** Set in the thread of the sender, where the actor restarts. */
+let onStart: (() => void) | undefined;
+
+function reach(steps: Int32Array, step: number): void {
+	Atomics.store(steps, step, 1);
+	Atomics.notify(steps, step);
+}
+
+@actor({ restart: { limit: 1, within: "1h" } })
+class Notes {
+	readonly #notes: number[] = [];
+	constructor() {
+		onStart?.();
+	}
+	note(note: number): number[] {
+		this.#notes.push(note);
+		return this.#notes;
+	}
+	die(steps: Int32Array, how: "exit" | "kill"): void {
+		reach(steps, DYING);
+		Atomics.wait(steps, SENT, 0);
+		if (how === "exit") process.exit(1);
+		Atomics.wait(steps, RESTARTED, 0);
+	}
+}
+
+/** Keeps the thread that replaces the dead one from refusing a message before the next instance has started. */
+const block = distributed((steps: Int32Array) => {
+	reach(steps, BLOCKED);
+	Atomics.wait(steps, RESTARTED, 0);
+});
+
+const send = distributed(async (notes: ActorRef<Notes>, steps: Int32Array) => {
+	await notes.note(0);
+	onStart = () => setImmediate(reach, steps, RESTARTED);
+	reach(steps, READY);
+	Atomics.wait(steps, DYING, 0);
+	// This one is lost with the thread.
+	tell(notes).note(1);
+	await nextTurn();
+	reach(steps, SENT);
+	Atomics.wait(steps, BLOCKED, 0);
+	// This one reaches the new thread.
+	tell(notes).note(2);
+	await nextTurn();
+	await nextTurn();
+	await notes.note(3);
+	return await notes.note(4);
+});
+
+it.each(["exit", "kill"] as const)(
+	"no message overtakes one that the next thread has yet to refuse: %s",
+	async (how) => {
+		await using runtime = await createRuntime({ pool: { threads: 2 } });
+		const steps = new Int32Array(new SharedArrayBuffer(20));
+		const notes = runtime.run(() => spawnActor(Notes));
+		await notes.note(0);
+		const sent = runtime.spawnFn(send, notes, steps);
+		await Atomics.waitAsync(steps, READY, 0).value;
+		const dying = notes.die(steps, how);
+		await Atomics.waitAsync(steps, SENT, 0).value;
+		if (how === "kill") dying.kill();
+		await dying.outcome();
+		await runtime.spawnFn(block, steps);
+		expect(await sent).toEqual([1, 2, 3, 4]);
+	},
+);
