@@ -203,8 +203,12 @@ export class RemoteActor implements AddressFinder, Receiver {
 		return this.home === undefined ? callHere(this.by) : callAt({ node: this.home }, WATCH, this.by);
 	}
 
-	/** Resolves when all calls that were sent there before have arrived, or have been refused. The address names its receiver, so no direct message overtakes this one. */
-	async reached(address: CallAddress): Promise<void> {
+	/**
+	 * Resolves when all calls that were sent there before have arrived, or have been refused. The address names its receiver, so no direct message overtakes this one.
+	 * @param refusal if given, the other references of this thread locate the actor again with this error
+	 */
+	async reached(address: CallAddress, refusal?: () => unknown): Promise<void> {
+		if (refusal !== undefined) this.busy.pauseAll(address, refusal);
 		await callAt(address, WATCH, this.by).spawnFn(this.entry, ["holds", this.id]).outcome();
 	}
 
@@ -217,13 +221,10 @@ export class RemoteActor implements AddressFinder, Receiver {
 	async find(address: CallAddress, error: unknown): Promise<ActorAddress> {
 		const isGone = isSkeinError(error, "SKEIN_ACTOR_GONE");
 		const left = isGone ? (error.details.generation as number | undefined) : this.generation;
-		// Further calls may still be returning from there, and no new one may overtake them.
-		const mayRefuse = isGone || isThreadLoss(error);
-		if (mayRefuse) this.#busy?.pauseAll(address, () => (isGone ? error : actorGone(this.id)));
-		const refused = mayRefuse ? this.reached(address) : undefined;
-		const [found] = await Promise.all([
+		const [, found] = await Promise.all([
+			// Further calls may still be returning from there, and no new one may overtake them.
+			(isGone || isThreadLoss(error)) && this.reached(address, () => (isGone ? error : actorGone(this.id))),
 			callAt({ node: this.home! }, WATCH, this.by).spawnFn(findActor, this.id, left),
-			refused,
 		]);
 		if (!isGone && found.generation === left) {
 			// The first time, the node of this caller may just have joined, and know the other one by now.

@@ -1,6 +1,6 @@
-// The order of messages that are in flight when the thread of their actor dies.
+// Messages that are in flight when the thread of their actor dies.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type ActorRef, actor, createRuntime, distributed, spawnActor, tell } from "skein";
+import { type ActorRef, actor, actorOf, createRuntime, distributed, spawnActor, tell } from "skein";
 import { expect, it } from "vitest";
 
 const [READY, DYING, SENT, BLOCKED, RESTARTED] = [0, 1, 2, 3, 4];
@@ -23,6 +23,7 @@ class Notes {
 		this.#notes.push(note);
 		return this.#notes;
 	}
+	ignore(_: string): void {}
 	die(steps: Int32Array, how: "exit" | "kill"): void {
 		reach(steps, DYING);
 		Atomics.wait(steps, SENT, 0);
@@ -72,3 +73,18 @@ it.each(["exit", "kill"] as const)(
 		expect(await sent).toEqual([1, 2, 3, 4]);
 	},
 );
+
+it("a call to a keyed actor is retried if it waited for capacity in a thread that was terminated", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	const steps = new Int32Array(new SharedArrayBuffer(20));
+	const [keyed, other] = runtime.run(() => [actorOf(Notes, "a"), spawnActor(Notes)] as const);
+	await Promise.all(runtime.run(() => [keyed.note(0), other.note(0)]));
+	const dying = other.die(steps, "kill");
+	await Atomics.waitAsync(steps, DYING, 0).value;
+	// These fill the ring of the thread.
+	const earlier = Array.from({ length: 40 }, () => other.ignore("x".repeat(10_000)));
+	const call = keyed.note(1);
+	dying.kill();
+	expect(await call).toEqual([1]);
+	await Promise.all([dying.outcome(), ...earlier]);
+});

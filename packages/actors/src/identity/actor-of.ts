@@ -141,14 +141,14 @@ export class IdentityActor extends RemoteActor {
 
 	/** Resolves when the messages in flight have arrived or were refused. */
 	#flush(left: CallAddress, error: unknown): Promise<void> {
-		this.busy.pauseAll(left, () => (crashErrorOf(error) === undefined ? actorGone(this.id) : error));
-		return this.reached(left);
+		return this.reached(left, () => (crashErrorOf(error) === undefined ? actorGone(this.id) : error));
 	}
 
 	async #locate({ node, key }: CallAddress, error: unknown): Promise<FoundActor> {
 		const delay = this.#budget.spend(this.id, error);
 		// After the end of an instance or of its thread, the next one may have the same address.
-		const hasEnded = isSkeinError(error, "SKEIN_ACTOR_GONE") || isSkeinError(error, "SKEIN_TASK_LOST");
+		const hasEnded =
+			isSkeinError(error, "SKEIN_ACTOR_GONE") || isSkeinError(error, "SKEIN_TASK_LOST") || isThreadLoss(error);
 		const isUnreached = (found: FoundActor): boolean => found.node === node && found.key === key && !hasEnded;
 		const found = await (node === NOWHERE.node ? this.#ask(false, delay) : this.#findNext(delay, isUnreached));
 		if (found.isNew === true) this.#budget.countActivation();
