@@ -1,5 +1,6 @@
 // Messages that are in flight when the thread of their actor dies.
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { threadId } from "node:worker_threads";
 import { type ActorRef, actor, actorOf, createRuntime, distributed, spawnActor, tell } from "skein";
 import { expect, it } from "vitest";
 
@@ -24,6 +25,9 @@ class Notes {
 		return this.#notes;
 	}
 	ignore(_: string): void {}
+	thread(): number {
+		return threadId;
+	}
 	die(steps: Int32Array, how: "exit" | "kill"): void {
 		reach(steps, DYING);
 		Atomics.wait(steps, SENT, 0);
@@ -87,4 +91,18 @@ it("a call to a keyed actor is retried if it waited for capacity in a thread tha
 	dying.kill();
 	expect(await call).toEqual([1]);
 	await Promise.all([dying.outcome(), ...earlier]);
+});
+
+it("the thread that replaces a dead one gets actors, if a call was waiting in the dead one", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 2 } });
+	const steps = new Int32Array(new SharedArrayBuffer(20));
+	const [first, second] = runtime.run(() => [spawnActor(Notes), spawnActor(Notes)] as const);
+	const before = [await first.thread(), await second.thread()];
+	const dying = first.die(steps, "exit");
+	await Atomics.waitAsync(steps, DYING, 0).value;
+	const waiting = first.thread();
+	reach(steps, SENT);
+	await dying.outcome();
+	const after = [await waiting, await runtime.run(() => spawnActor(Notes).thread())];
+	expect(after.filter((thread) => !before.includes(thread))).toHaveLength(1);
 });

@@ -198,11 +198,12 @@ export class ChannelSupervisor {
 		if (endedLoading < 0) this.warmUp.check();
 		else this.warmUp.fail(new SkeinError("SKEIN_FUNCTION_LOAD", lost.message, { cause }), endedLoading);
 		const keyed = new Set(calls.table.values().filter((call) => queued.keyed.isIn(channel, call)));
-		queued.keyed.leave(channel);
-		calls.failAll(lost, (call) => keyed.has(call));
-		this.#reclaim(channel, lost);
-		calls.loseAll(channel, lost);
-		owner.onOriginClosed(channel);
+		queued.keyed.lose(channel, () => {
+			calls.failAll(lost, (call) => keyed.has(call));
+			this.#reclaim(channel, lost);
+			calls.loseAll(channel, lost);
+			owner.onOriginClosed(channel);
+		});
 	}
 
 	/**

@@ -24,6 +24,7 @@ export class KeyedCalls {
 	readonly #count: number;
 	readonly #clock: Clock;
 	readonly #channels: () => readonly WorkerChannel[];
+	#isLosing = false;
 
 	/** @param channels those that take new calls */
 	constructor(threads: number, clock: Clock, channels: () => readonly WorkerChannel[]) {
@@ -91,6 +92,20 @@ export class KeyedCalls {
 		for (const shard of this.#shards) if (shard?.channel === channel) shard.channel = undefined;
 	}
 
+	/**
+	 * Like `leave`, for a thread that has exited. Its replacement starts only after `failCalls`, so calls that are made meanwhile wait for
+	 * the next `pump`. They would otherwise bind their shard to the thread of another one for good.
+	 */
+	lose(channel: WorkerChannel, failCalls: () => void): void {
+		this.leave(channel);
+		this.#isLosing = true;
+		try {
+			failCalls();
+		} finally {
+			this.#isLosing = false;
+		}
+	}
+
 	#seat(key: number): Shard {
 		const at = key % this.#count;
 		this.#shards[at] ??= { channel: undefined, queue: new CallQueue() };
@@ -99,6 +114,7 @@ export class KeyedCalls {
 
 	/** The last threads are chosen first, because a pool that is not busy gives other calls to the first ones. */
 	#chooseChannel(key: number): WorkerChannel | undefined {
+		if (this.#isLosing) return undefined;
 		const channels = this.#channels();
 		const usual = channels[channels.length - 1 - ((key % this.#count) % Math.max(1, channels.length))];
 		// The order of the threads changes when one is replaced.
