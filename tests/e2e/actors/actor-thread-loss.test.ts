@@ -1,6 +1,6 @@
 // Messages that are in flight when the thread of their actor dies.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { threadId } from "node:worker_threads";
+import { getEnvironmentData, setEnvironmentData, threadId } from "node:worker_threads";
 import { type ActorRef, actor, actorOf, createRuntime, distributed, spawnActor, tell } from "skein";
 import { expect, it } from "vitest";
 
@@ -36,8 +36,12 @@ class Notes {
 	}
 }
 
-/** Keeps the thread that replaces the dead one from refusing a message before the next instance has started. */
-const block = distributed((steps: Int32Array) => {
+/**
+ * Keeps the thread that replaces the dead one from refusing a message before the next instance has started.
+ * It takes no shared memory as an argument, because such a call could not move away from the blocked sender.
+ */
+const block = distributed(() => {
+	const steps = getEnvironmentData("steps") as Int32Array;
 	reach(steps, BLOCKED);
 	Atomics.wait(steps, RESTARTED, 0);
 });
@@ -63,8 +67,9 @@ const send = distributed(async (notes: ActorRef<Notes>, steps: Int32Array) => {
 it.each(["exit", "kill"] as const)(
 	"no message overtakes one that the next thread has yet to refuse: %s",
 	async (how) => {
-		await using runtime = await createRuntime({ pool: { threads: 2 } });
 		const steps = new Int32Array(new SharedArrayBuffer(20));
+		setEnvironmentData("steps", steps);
+		await using runtime = await createRuntime({ pool: { threads: 2 } });
 		const notes = runtime.run(() => spawnActor(Notes));
 		await notes.note(0);
 		const sent = runtime.spawnFn(send, notes, steps);
@@ -73,7 +78,7 @@ it.each(["exit", "kill"] as const)(
 		await Atomics.waitAsync(steps, SENT, 0).value;
 		if (how === "kill") dying.kill();
 		await dying.outcome();
-		await runtime.spawnFn(block, steps);
+		await runtime.spawnFn(block);
 		expect(await sent).toEqual([1, 2, 3, 4]);
 	},
 );
