@@ -49,7 +49,7 @@ export const runSchedule = {
 			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
 			if (there === undefined && !(await clearKey(queue, id))) continue;
 			const time = hasSameTimes(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
-			const sequence = (there ?? (await queue.find("waits", id)))?.sequence ?? 0;
+			const sequence = there?.sequence ?? 0;
 			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;
 		}
 	},

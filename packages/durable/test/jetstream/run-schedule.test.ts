@@ -1,6 +1,7 @@
 // Tests what a schedule does when it is woken.
-import { expect, it, type TestContext } from "vitest";
+import { expect, it, type TestContext, vi } from "vitest";
 import { findIn } from "../../src/jetstream/locate-run.js";
+import { runRemains } from "../../src/jetstream/run-remains.js";
 import { runSchedule } from "../../src/jetstream/run-schedule.js";
 import { type CronRule, runId } from "../../src/run-records.js";
 import { writeRecord } from "../../src/stored-record.js";
@@ -71,4 +72,17 @@ it("a schedule keeps a time that is due when it is stored with another overlap",
 	await queue.put("waits", id, writeRecord({ ...head, due: newYear(0) }, body), { due: newYear(0) });
 	await add("k", { cron: { ...cron, overlap: "skip" } });
 	expect((await findIn(queue, "waits", id))!.head).toMatchObject({ due: newYear(0), cron: { overlap: "skip" } });
+});
+
+it("a new schedule does not overwrite a delayed run that has just taken its key", async (context) => {
+	const { queue, add } = await openNats(context);
+	const { read } = runRemains;
+	using _ = vi.spyOn(runRemains, "read").mockImplementationOnce(async (...args) => {
+		const remains = await read(...args);
+		await add("k", {}, { delay: HOUR, args: Buffer.from("delayed") });
+		return remains;
+	});
+	const schedule = add("k", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" } });
+	await expect(schedule).rejects.toMatchObject({ code: "SKEIN_FUNCTION_OPTIONS" });
+	expect(Buffer.from((await findIn(queue, "waits", runId("k", "f")))!.body).toString()).toBe("delayed");
 });
