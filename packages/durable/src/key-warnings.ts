@@ -10,7 +10,7 @@ interface Holder {
 }
 
 /** Returns the id of the run or schedule that a call gets instead of a new run. */
-export function reuseHolder({ head, delay }: NewRun, { id, isSchedule, isCancelled }: Holder): string {
+export function reuseHolder({ head, delay }: Omit<NewRun, "args">, { id, isSchedule, isCancelled }: Holder): string {
 	if (isSchedule) warnOfKey(head, "belongs to a schedule, so this call starts no run; give it another key");
 	else if (id === head.parent)
 		warnOfKey(head, "belongs to the calling run itself, so no other run starts; use sleep() and continueAsNew()");

@@ -1,5 +1,6 @@
 /** The table through which transactions of applications store runs. Nodes move its rows to `runs`, oldest first. */
 import type { AddStatement, NewRun } from "../run-store.js";
+import type { InboxRun } from "../sql/database.js";
 import { MAX_VALUE_BYTES, tooLarge } from "../sql/sql-session.js";
 import { OPEN_CALLS, setOpenCalls } from "../user-transaction.js";
 import { channelOf, WORK_NOTICE } from "./listener.js";
@@ -13,6 +14,8 @@ export const NOW = "floor(date_part('epoch', clock_timestamp()) * 1000)::bigint"
 /** The most that one transaction takes, except for a single larger run. */
 const MAX_ROWS = 500;
 const MAX_BYTES = 16 * 1024 * 1024;
+/** Larger arguments are copied by the server, which takes a statement for each run. */
+const MAX_READ_BYTES = 2_048;
 
 /** Returns a function that makes the statement for a run. It gives one row, or none if it is in another database or another transaction than its call. */
 export function inboxStatements(schema: string, { id, database }: StoreIdentity): (run: NewRun) => AddStatement {
@@ -41,31 +44,29 @@ export function inboxStatements(schema: string, { id, database }: StoreIdentity)
 	};
 }
 
-export interface Taken {
-	readonly runs: readonly NewRun[];
+export interface InboxBatch {
+	readonly runs: readonly InboxRun[];
 	/** Whether rows up to `last` may be left. */
 	readonly isFull: boolean;
 }
 
-/** Removes a batch of the rows up to `last`. It waits for a node that is taking them, so that no later statement misses those. */
-export async function takeInbox(session: Session, schema: string, last: number, now: number): Promise<Taken> {
+/** Locks a batch of the rows up to `last`. It waits for a node that is taking them, so that no later statement misses those. */
+export async function lockInbox(session: Session, schema: string, last: number, now: number): Promise<InboxBatch> {
 	const sql = `WITH oldest AS (
-		SELECT seq, octet_length(args) AS size FROM skein.inbox WHERE seq <= $1 ORDER BY seq LIMIT ${MAX_ROWS} FOR UPDATE
-	) DELETE FROM skein.inbox WHERE seq = ANY(ARRAY(
-		SELECT seq FROM (SELECT seq, sum(size) OVER (ORDER BY seq) - size AS before FROM oldest) AS sized
-		WHERE before < ${MAX_BYTES}
-	)) RETURNING seq, since, run, args`;
-	const rows = await session.send<{ seq: number; since: number; run: string; args: Uint8Array }>({
+		SELECT seq, since, run, octet_length(args) AS size, CASE WHEN octet_length(args) <= ${MAX_READ_BYTES} THEN args END AS args
+		FROM skein.inbox WHERE seq <= $1 ORDER BY seq LIMIT ${MAX_ROWS} FOR UPDATE
+	) SELECT * FROM (SELECT *, sum(size) OVER (ORDER BY seq) - size AS before FROM oldest) AS sized
+	WHERE before < ${MAX_BYTES} ORDER BY seq`;
+	const rows = await session.send<{ seq: number; since: number; run: string; size: number; args: Uint8Array | null }>({
 		text: inSchema(sql, schema),
 		parameters: [parameterOf(last)],
 	});
-	const runs = rows
-		.sort((a, b) => a.seq - b.seq)
-		.map(({ since, run, args }): NewRun => {
-			const stored = JSON.parse(run) as Omit<NewRun, "args">;
-			// The delay counts from the call.
-			return { ...stored, args, delay: Math.max(0, stored.delay - Math.max(now - since, 0)), isCommitted: true };
-		});
-	const bytes = rows.reduce((sum, { args }) => sum + args.length, 0);
+	const runs = rows.map(({ seq, since, run, args }): InboxRun => {
+		const stored = JSON.parse(run) as Omit<NewRun, "args">;
+		// The delay counts from the call.
+		const delay = Math.max(0, stored.delay - Math.max(now - since, 0));
+		return { ...stored, seq, args: args ?? { table: "inbox", seq }, delay, isCommitted: true };
+	});
+	const bytes = rows.reduce((sum, { size }) => sum + size, 0);
 	return { runs, isFull: rows.length === MAX_ROWS || bytes >= MAX_BYTES };
 }

@@ -8,7 +8,7 @@ import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTime
 import { isScan, MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
-import { inboxStatements, NOW, takeInbox } from "./inbox.js";
+import { inboxStatements, lockInbox, NOW } from "./inbox.js";
 import { Listener } from "./listener.js";
 import type { Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
@@ -146,7 +146,7 @@ class PostgresLink implements SqlLink {
 					if (++commit.losses > 1) throw error;
 				}
 				last ??= start.inbox;
-				const taken = last === 0 ? undefined : await takeInbox(session, this.#schema, last, start.now);
+				const taken = last === 0 ? undefined : await lockInbox(session, this.#schema, last, start.now);
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
 				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
 				const outcome = await runExchange(transaction, exchange, this.#times);

@@ -1,6 +1,5 @@
 /** Runs the statements of the SQL store on PostgreSQL. A batch of rows is one statement, with an array for each column. */
-import type { NewRun } from "../run-store.js";
-import type { Queries, Transaction, Value } from "../sql/database.js";
+import type { InboxRun, Queries, Transaction, Value } from "../sql/database.js";
 import { TABLES, type Table, type TableName } from "../sql/tables.js";
 import type { Statement } from "./pipeline.js";
 import { inSchema } from "./schema.js";
@@ -16,16 +15,15 @@ const QUEUES_LOCK = 5392019;
 
 export class PostgresTransaction implements Transaction {
 	readonly now: number;
+	readonly inbox: readonly InboxRun[];
 	readonly #session: Session;
 	readonly #schema: string;
-	readonly #inbox: readonly NewRun[];
 
-	/** @param inbox the runs that this transaction has removed from the inbox */
-	constructor(session: Session, schema: string, now: number, inbox: readonly NewRun[] = []) {
+	constructor(session: Session, schema: string, now: number, inbox: readonly InboxRun[] = []) {
 		this.now = now;
 		this.#session = session;
 		this.#schema = schema;
-		this.#inbox = inbox;
+		this.inbox = inbox;
 	}
 
 	async all<Row>(sql: string, ...values: Parameters<Queries["all"]>[1][]): Promise<Row[]> {
@@ -74,10 +72,6 @@ export class PostgresTransaction implements Transaction {
 	async lockQueues(): Promise<void> {
 		const sql = `SELECT pg_advisory_xact_lock(${QUEUES_LOCK}, 'skein.queues'::regclass::oid::int)`;
 		this.#session.defer(this.#statement(sql, []));
-	}
-
-	async takeInbox(): Promise<readonly NewRun[]> {
-		return this.#inbox;
 	}
 
 	#insertion(table: TableName, columns: readonly string[], rows: Rows, rest = ""): Statement {

@@ -2,8 +2,8 @@
 import { NOTHING } from "../journal/stored-journal.js";
 import { reuseHolder, warnOfReplacedRun } from "../key-warnings.js";
 import { keyOfOpenRun, numberedKey, type RunHead, runId } from "../run-records.js";
-import type { NewRun } from "../run-store.js";
 import { cancelRow } from "./control-writes.js";
+import type { AddedRun } from "./database.js";
 import { heldRuns } from "./prune-runs.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { saveSchedule } from "./schedules.js";
@@ -19,14 +19,14 @@ export const earlierIds = (key: string, aliases: readonly string[]): string[] =>
 ];
 
 /** The runs that `addRuns` inspects first. */
-export function idsOf({ id, head, aliases, isDebounced }: NewRun): readonly string[] {
+export function idsOf({ id, head, aliases, isDebounced }: AddedRun): readonly string[] {
 	if (head.hasOwnKey === true) return head.parent === undefined ? [id] : [id, head.parent];
 	const pointers = [head.function, ...aliases].map((name) => pointerId(head.key, name));
 	return isDebounced ? pointers.slice(0, 1) : [id, ...earlierIds(head.key, aliases), ...pointers];
 }
 
 /** Returns for each run the id of the one that now has its key. The rows of `idsOf` must be loaded. */
-export async function addRuns(rows: RunRows, asked: readonly NewRun[], keep: number): Promise<(string | Error)[]> {
+export async function addRuns(rows: RunRows, asked: readonly AddedRun[], keep: number): Promise<(string | Error)[]> {
 	const runs = asked.map((run) => inGeneration(rows, run));
 	await rows.load(runs.flatMap((run) => (run.head.hasOwnKey === true ? [run.id] : latestIds(rows, run))));
 	const ids: (string | Error)[] = [];
@@ -45,7 +45,11 @@ export async function addRuns(rows: RunRows, asked: readonly NewRun[], keep: num
 }
 
 /** A parent's own children end with it, and the runs that it has got by their keys are retained for it. */
-async function linkToParents(rows: RunRows, runs: readonly NewRun[], ids: readonly (string | Error)[]): Promise<void> {
+async function linkToParents(
+	rows: RunRows,
+	runs: readonly AddedRun[],
+	ids: readonly (string | Error)[],
+): Promise<void> {
 	const links = runs.flatMap(({ head: { parent = "", hasOwnKey }, delay }, index) => {
 		const id = ids[index]!;
 		if (parent === "" || typeof id !== "string" || (hasOwnKey === true && delay > 0)) return [];
@@ -61,13 +65,13 @@ async function linkToParents(rows: RunRows, runs: readonly NewRun[], ids: readon
 }
 
 /** The runs that the pointers of the key name. */
-function latestIds(rows: RunRows, { head, aliases }: NewRun): readonly string[] {
+function latestIds(rows: RunRows, { head, aliases }: AddedRun): readonly string[] {
 	const pointers = [head.function, ...aliases].flatMap((name) => rows.get(pointerId(head.key, name)) ?? []);
 	return pointers.flatMap(waitersOf);
 }
 
 /** A new run under a used key makes the same calls as the old one, and must not get that one's children. */
-function inGeneration(rows: RunRows, run: NewRun): NewRun {
+function inGeneration(rows: RunRows, run: AddedRun): AddedRun {
 	const { head } = run;
 	const parent = head.hasOwnKey === true && head.parent !== undefined ? rows.get(head.parent) : undefined;
 	const generation = parent && headOf(parent).generation;
@@ -76,7 +80,7 @@ function inGeneration(rows: RunRows, run: NewRun): NewRun {
 	return { ...run, id: runId(key, head.function), head: { ...head, key } };
 }
 
-function addOwn(rows: RunRows, { id, head, args, delay }: NewRun): string {
+function addOwn(rows: RunRows, { id, head, args, delay }: AddedRun): string {
 	if (rows.get(id) !== undefined) return id;
 	const row = rows.create(id, args);
 	rows.sleep(row, head, rows.now + delay);
@@ -86,7 +90,7 @@ function addOwn(rows: RunRows, { id, head, args, delay }: NewRun): string {
 	return id;
 }
 
-async function addKeyed(rows: RunRows, run: NewRun, keep: number): Promise<string | Error> {
+async function addKeyed(rows: RunRows, run: AddedRun, keep: number): Promise<string | Error> {
 	const { head, delay, aliases } = run;
 	const names = [head.function, ...aliases];
 	const found = [...latestIds(rows, run), run.id, ...earlierIds(head.key, aliases)]
@@ -106,7 +110,7 @@ async function addKeyed(rows: RunRows, run: NewRun, keep: number): Promise<strin
 	return row.id;
 }
 
-async function addSchedule(rows: RunRows, run: NewRun, open: readonly RunRow[]): Promise<string | Error> {
+async function addSchedule(rows: RunRows, run: AddedRun, open: readonly RunRow[]): Promise<string | Error> {
 	const { head, args, isCommitted } = run;
 	let row = open.find((one) => headOf(one).cron !== undefined);
 	if (row === undefined && open.length > 0) {
@@ -117,7 +121,7 @@ async function addSchedule(rows: RunRows, run: NewRun, open: readonly RunRow[]):
 	return saveSchedule(rows, row ?? (await emptyRow(rows, run)), { ...head, cron: head.cron! }, args);
 }
 
-const idOfHolder = (run: NewRun, row: RunRow): string =>
+const idOfHolder = (run: AddedRun, row: RunRow): string =>
 	reuseHolder(run, {
 		id: row.id,
 		isSchedule: headOf(row).cron !== undefined,
@@ -125,13 +129,13 @@ const idOfHolder = (run: NewRun, row: RunRow): string =>
 	});
 
 /** Whether a run that has ended keeps its key from this call. */
-const holdsKey = ({ state }: RunRow, { reuse }: NewRun): boolean =>
+const holdsKey = ({ state }: RunRow, { reuse }: AddedRun): boolean =>
 	reuse === undefined || (reuse === "after-failure" && state === STATE.completed);
 
 const isSameCall = (row: RunRow, { call }: RunHead): boolean => call !== undefined && headOf(row).call === call;
 
 /** No attempt of the earlier run has the token 0, which says that the run has not begun. */
-async function emptyRow(rows: RunRows, { id, args }: NewRun): Promise<RunRow> {
+async function emptyRow(rows: RunRows, { id, args }: AddedRun): Promise<RunRow> {
 	const row = rows.get(id);
 	if (row === undefined) return rows.create(id, args);
 	await rows.items.clear([row.seq]);
@@ -139,7 +143,7 @@ async function emptyRow(rows: RunRows, { id, args }: NewRun): Promise<RunRow> {
 }
 
 /** A row with an id of its own, so that whoever waits for an earlier run of the key gets that one's result. */
-function nextRow(rows: RunRows, { head, args }: NewRun): RunRow {
+function nextRow(rows: RunRows, { head, args }: AddedRun): RunRow {
 	const id = pointerId(head.key, head.function);
 	const pointer = rows.get(id) ?? rows.create(id, NOTHING);
 	const number = Math.max(rows.now, pointer.token + 1);
@@ -148,7 +152,7 @@ function nextRow(rows: RunRows, { head, args }: NewRun): RunRow {
 	return row;
 }
 
-function debounce(rows: RunRows, run: NewRun): string {
+function debounce(rows: RunRows, run: AddedRun): string {
 	const { head, args, delay } = run;
 	const [latest] = latestIds(rows, { ...run, aliases: [] }).map((id) => rows.get(id));
 	if (latest !== undefined && isSameCall(latest, head)) return latest.id;

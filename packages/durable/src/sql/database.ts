@@ -7,6 +7,23 @@ import type { TableName } from "./tables.js";
 
 export type Value = string | number | Uint8Array | null;
 
+/** Names a row that has the arguments of a run. The database copies them, because the link may be too slow to send them in time. */
+export interface ArgsSource {
+	readonly table: "runs" | "inbox";
+	readonly seq: number;
+}
+
+export type RunArgs = Uint8Array | ArgsSource;
+
+export interface AddedRun extends Omit<NewRun, "args"> {
+	readonly args: RunArgs;
+}
+
+export interface InboxRun extends AddedRun {
+	/** Its row in the inbox. */
+	readonly seq: number;
+}
+
 export interface Queries {
 	/** Returns integers as numbers, and bytes as `Uint8Array`. A statement without a result returns no rows. */
 	all<Row>(sql: string, ...values: readonly (Value | readonly string[] | readonly number[])[]): Promise<Row[]>;
@@ -30,6 +47,6 @@ export interface Transaction extends Queries {
 	raiseToken(min: number): Promise<void>;
 	/** Waits until no other transaction has called this. It guards the tables `queues` and `limits`. */
 	lockQueues(): Promise<void>;
-	/** Removes and returns the runs that committed transactions of users have stored, oldest first. Absent for SQLite. */
-	takeInbox?(): Promise<readonly NewRun[]>;
+	/** The runs that users' transactions have committed, and that this one has locked, oldest first. Absent for SQLite. */
+	readonly inbox?: readonly InboxRun[];
 }

@@ -1,12 +1,11 @@
 /** One exchange, inside a transaction of SQLite or PostgreSQL: new runs, other writes in their order, pruning, claims and the lease. */
 import { isSkeinError } from "@skein/kernel";
 import { isRunId } from "../run-records.js";
-import type { NewRun } from "../run-store.js";
 import { addRuns, idsOf } from "./add-runs.js";
 import { ATTEMPT_WRITES, type Attempt } from "./attempt-writes.js";
 import { claimRuns } from "./claim-runs.js";
 import { CONTROL_WRITES } from "./control-writes.js";
-import type { Transaction } from "./database.js";
+import type { AddedRun, Transaction } from "./database.js";
 import type { Exchange, Outcome, Reply, Request, StoreTimes } from "./exchange.js";
 import { pruneRuns } from "./prune-runs.js";
 import { openQueues } from "./ranked-queues.js";
@@ -26,13 +25,15 @@ const REFUSALS: ReadonlySet<string> = new Set([
 export async function runExchange(tx: Transaction, exchange: Exchange, { lease, keep }: StoreTimes): Promise<Outcome> {
 	const { owner, number, requests, demand } = exchange;
 	const rows = new RunRows(tx);
-	const inbox = (await tx.takeInbox?.()) ?? [];
+	const inbox = tx.inbox ?? [];
 	const adds = requests.filter(({ operation }) => operation === "add");
 	const writes = requests.filter(({ operation }) => operation !== "add");
-	const runs = [...inbox, ...adds.map(({ values }) => values[0] as NewRun)];
+	const runs = [...inbox, ...adds.map(({ values }) => values[0] as AddedRun)];
 	await rows.load([...runs.flatMap(idsOf), ...writes.flatMap(targetsOf)]);
 
 	const ids = await addRuns(rows, runs, keep);
+	const taken = inbox.map(({ seq }) => seq);
+	if (taken.length > 0) await rows.write("DELETE FROM skein.inbox WHERE seq IN (?)", taken);
 	await noteFunctions(rows, runs);
 	const replies = adds.map(({ number }, index) => replyOf(number, ids[inbox.length + index]));
 	for (const { number, operation, values } of writes) {
@@ -50,7 +51,7 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 	await openQueues(rows);
 
 	const hasRuns = demand?.hasRuns === true || claimed.claims.length > 0;
-	const hasWritten = rows.hasWritten || hasRuns || inbox.length > 0;
+	const hasWritten = rows.hasWritten || hasRuns;
 	if (hasWritten)
 		await rows.write(
 			`INSERT INTO skein.owners (id, until, seen, exchange) VALUES (?, ?, ?, ?)
@@ -75,7 +76,7 @@ const replyOf = (number: number, value: unknown): Reply =>
 	isSkeinError(value) ? { number, error: { code: value.code, message: value.message } } : { number, value };
 
 /** With the ids of all functions, the runs of a key are found without an index of keys. */
-async function noteFunctions(rows: RunRows, runs: readonly NewRun[]): Promise<void> {
+async function noteFunctions(rows: RunRows, runs: readonly AddedRun[]): Promise<void> {
 	for (const name of [...new Set(runs.map(({ head }) => head.function))].sort())
 		await rows.write("INSERT INTO skein.functions (id) VALUES (?) ON CONFLICT DO NOTHING", name);
 }

@@ -3,7 +3,7 @@
  * exchange needs about as many statements for a thousand runs as for one.
  */
 import { type RunHead, rankOf } from "../run-records.js";
-import type { Transaction, Value } from "./database.js";
+import type { ArgsSource, RunArgs, Transaction, Value } from "./database.js";
 import type { ShortResult } from "./exchange.js";
 import { RunItems } from "./run-items.js";
 import { STATE } from "./tables.js";
@@ -30,7 +30,7 @@ export interface RunRow {
 	waiters: string;
 	head: string;
 	/** The next two are set only while they are to be written. */
-	args?: Uint8Array | undefined;
+	args?: RunArgs | undefined;
 	result?: Uint8Array | null | undefined;
 }
 
@@ -44,6 +44,12 @@ export const headOf = (row: Pick<RunRow, "head">): RunHead => JSON.parse(row.hea
 export const isOpen = ({ state }: Pick<RunRow, "state">): boolean => state <= STATE.sleeping;
 export const waitersOf = ({ waiters }: Pick<RunRow, "waiters">): string[] => (waiters === "" ? [] : waiters.split(" "));
 export const limitKeyOf = (queue: string): string => queue.slice(0, Math.max(0, queue.indexOf(" ")));
+
+const isSource = (value: RunRow[keyof RunRow]): value is ArgsSource =>
+	typeof value === "object" && value !== null && "table" in value;
+const columnValue = (value: RunRow[keyof RunRow]): Value => (isSource(value) ? null : (value ?? null));
+const copyArgs = ({ table }: ArgsSource): string =>
+	`UPDATE skein.runs SET args = (SELECT source.args FROM skein.${table} AS source WHERE source.seq = ?) WHERE seq = ?`;
 
 export class RunRows {
 	readonly tx: Transaction;
@@ -107,7 +113,7 @@ export class RunRows {
 	}
 
 	/** Returns a row that still needs its state. */
-	create(id: string, args: Uint8Array): RunRow {
+	create(id: string, args: RunArgs): RunRow {
 		const { now } = this;
 		const row: RunRow = {
 			seq: 0,
@@ -229,6 +235,7 @@ export class RunRows {
 		}
 		await this.#update(["args"], changed, ({ args }) => args !== undefined);
 		for (const row of dirty) {
+			if (isSource(row.args)) await this.tx.all(copyArgs(row.args), row.args.seq, row.seq);
 			row.args = undefined;
 			row.result = undefined;
 		}
@@ -236,7 +243,7 @@ export class RunRows {
 
 	async #insert(rows: readonly RunRow[]): Promise<void> {
 		if (rows.length === 0) return;
-		const values = rows.map((row) => INSERTED.map((column) => row[column] ?? null));
+		const values = rows.map((row) => INSERTED.map((column) => columnValue(row[column])));
 		const numbers = await this.tx.insertRuns(INSERTED, values);
 		for (const [index, row] of rows.entries()) row.seq = numbers[index]!;
 	}
@@ -249,7 +256,7 @@ export class RunRows {
 		const rows = all.filter(needs);
 		if (rows.length === 0) return;
 		const read = [...columns, "seq" as const];
-		const values = rows.map((row) => read.map((column) => row[column] ?? null));
+		const values = rows.map((row) => read.map((column) => columnValue(row[column])));
 		await this.tx.updateRuns(columns, values);
 	}
 

@@ -5,12 +5,13 @@
 import { errorMessage } from "@skein/kernel";
 import { type CronRule, type RunHead, stillOpen } from "../run-records.js";
 import { hasSameTimes, LATE, nextTime, planTick, runAt, type Tick } from "../schedule-times.js";
+import type { RunArgs } from "./database.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 
 type ScheduleHead = RunHead & { readonly cron: CronRule };
 
 /** Returns the id of the schedule. One that is stored again with the same times keeps its next one. */
-export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, args: Uint8Array): string {
+export function saveSchedule(rows: RunRows, row: RunRow, head: ScheduleHead, args: RunArgs): string {
 	const { cron, last, owed } = isOpen(row) ? headOf(row) : ({} as Partial<RunHead>);
 	const isSame = hasSameTimes(cron, head.cron);
 	const kept = { ...(last === undefined ? {} : { last }), ...(isSame && owed !== undefined ? { owed } : {}) };
@@ -56,9 +57,7 @@ async function blockingRun(rows: RunRows, { cron, last }: RunHead): Promise<RunR
 async function makeRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<RunHead, "last">> {
 	const { cron, last, owed, problem, ...head } = headOf(row);
 	const { id, key } = runAt(row.id, head, at);
-	if ((await rows.find(id)) === undefined) {
-		const [stored] = await rows.tx.all<{ args: Uint8Array }>("SELECT args FROM skein.runs WHERE seq = ?", row.seq);
-		rows.enqueue(rows.create(id, stored!.args), { ...head, key });
-	}
+	if ((await rows.find(id)) === undefined)
+		rows.enqueue(rows.create(id, { table: "runs", seq: row.seq }), { ...head, key });
 	return cron?.overlap === undefined ? {} : { last: id };
 }

@@ -227,6 +227,28 @@ it("a request sees every committed run of a long inbox, and runs keep their orde
 	expect(claims.map(({ id }) => id)).toEqual(runs.slice(0, -1).map(({ id }) => id));
 });
 
+it.for(["a run", "a schedule"])("a node never uploads the large arguments of %s from the inbox", async (kind) => {
+	const proxy = await proxyOf(address);
+	const link = await openLink(proxy.uri);
+	const cron = kind === "a run" ? {} : { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" as const } };
+	const [first, second] = [Buffer.alloc(20_000, "payload 1"), Buffer.alloc(20_000, "payload 2")];
+	for (const args of [first, second]) {
+		const { text, values } = link.addStatement!(runOf("a", { head: { ...runOf("a").head, ...cron }, args }));
+		await sql(text, values);
+	}
+	const uploaded = proxy.hold("payload").then(({ near, far }) => {
+		for (const socket of [near, far]) socket.destroy();
+		return "uploaded";
+	});
+	const claimed = link.exchange(adding([])).then(async () => {
+		await sql(`UPDATE ${schema}.runs SET due = since`);
+		return (await link.exchange(adding([], 2))).claims.map(({ args }) => String(args));
+	});
+	// A key keeps its first run, but its latest schedule.
+	expect(await Promise.race([uploaded, claimed])).toEqual([String(kind === "a run" ? first : second)]);
+	expect(await sql(`SELECT FROM ${schema}.inbox`)).toEqual([]);
+});
+
 it("arguments that no node could read do not reach the inbox", async () => {
 	const link = await openLink(address);
 	expect(() => link.addStatement!(runOf("a", { args: new Uint8Array(250_000_001) }))).toThrow("exceeds");
