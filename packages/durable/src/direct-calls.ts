@@ -2,9 +2,9 @@
  * A program in the main thread asks the service of its own node directly when it stores runs and waits for results. That saves
  * two calls for each run. One ordinary call stays in flight for all of them, so they still keep the process alive and end with the runtime.
  */
+import { InFlight } from "@skein/kernel";
 import { Runtime } from "@skein/runtime";
 import { distributed, findCurrentTask, spawnBlocking } from "@skein/runtime/seam";
-import { InFlight } from "./in-flight.js";
 import type { NewRun, RunEnd } from "./run-store.js";
 
 /** What a program asks of its `DurableService`. */

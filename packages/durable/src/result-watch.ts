@@ -1,6 +1,5 @@
 /** Warns a process that waits for the result, the stream or the progress of a run if the store says that no node will continue that run for now. */
-import { backoff, type Clock, errorMessage, type Timer } from "@skein/kernel";
-import { InFlight } from "./in-flight.js";
+import { backoff, type Clock, errorMessage, InFlight, type Timer } from "@skein/kernel";
 import { runsWith } from "./run-lists.js";
 import type { RunStore, StoreAccess } from "./run-store.js";
 

@@ -1,8 +1,16 @@
 /** The part of a node with threads that claims runs from the store, and gives each a slot and an attempt. */
-import { type Clock, errorMessage, isSkeinError, type Random, type Timer, wait, withJitter } from "@skein/kernel";
+import {
+	type Clock,
+	errorMessage,
+	InFlight,
+	isSkeinError,
+	type Random,
+	type Timer,
+	wait,
+	withJitter,
+} from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { Backlog } from "./backlog.js";
-import { InFlight } from "./in-flight.js";
 import { type AttemptHost, RunAttempt } from "./run-attempt.js";
 import { type ConfiguredFunctions, RunFunctions } from "./run-functions.js";
 import { RunSlots } from "./run-slots.js";

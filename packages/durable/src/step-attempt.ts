@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setMaxListeners } from "node:events";
 import { realClock, SkeinError, warnOnce } from "@skein/kernel";
+import { shortLived } from "./journal/attached.js";
 
 /** The attempt of a step that is running. `currentStep()` returns it. */
 export interface CurrentStep {
@@ -143,7 +144,7 @@ export class StepAttempt implements CurrentStep {
 				this.onEnd?.();
 				settle(outcome);
 			};
-			this.#end = (error) => finish(reject, error);
+			this.#end = shortLived((error) => finish(reject, error));
 			try {
 				if (this.abortedFor !== undefined) throw this.abortedFor;
 				// The `then` of a query may begin its work, which belongs to the step.

@@ -5,6 +5,7 @@
 import {
 	type Clock,
 	errorMessage,
+	InFlight,
 	isSkeinError,
 	nextTurn,
 	type Random,
@@ -12,7 +13,6 @@ import {
 	SkeinError,
 	wait,
 } from "@skein/kernel";
-import { InFlight } from "./in-flight.js";
 import type { RunStore, StoreAccess } from "./run-store.js";
 
 /** Milliseconds. */

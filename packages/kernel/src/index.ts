@@ -201,6 +201,7 @@ export { fullDiskHint } from "./full-disk.js";
 export { findGlobalFlag, globalSlot, setGlobalFlag } from "./global-slots.js";
 export { groupBy } from "./group-by.js";
 export { hashText, mixHash } from "./hash-text.js";
+export { InFlight } from "./in-flight.js";
 export { lazyImport, lazyImports } from "./lazy-import.js";
 export { LinkedQueue, type QueueNode } from "./linked-queue.js";
 export {

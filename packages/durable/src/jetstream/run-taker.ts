@@ -12,13 +12,13 @@ import type { Msg } from "@nats-io/transport-node";
 import {
 	type Clock,
 	createSharedController,
+	InFlight,
 	isSkeinError,
 	type Random,
 	realDate,
 	type Timer,
 	wait,
 } from "@skein/kernel";
-import { InFlight } from "../in-flight.js";
 import type { RunHead } from "../run-records.js";
 import type { Claims, QueueKind, RunConsumer } from "../run-store.js";
 import { readRecord } from "../stored-record.js";

@@ -9,8 +9,7 @@
  * T6  a node that has lost the run takes no fencing token, however long it was paused.
  * T7  a write that is repeated after an outage checks again that its attempt is the latest. For a result, its record must be current.
  */
-import { errorMessage, realDate } from "@skein/kernel";
-import type { InFlight } from "../in-flight.js";
+import { errorMessage, type InFlight, realDate } from "@skein/kernel";
 import type { Parked } from "../journal/run-facts.js";
 import { type RunHead, rankOf } from "../run-records.js";
 import type { ClaimedRun, QueueKind, RunConsumer } from "../run-store.js";

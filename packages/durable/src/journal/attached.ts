@@ -29,3 +29,9 @@ export function createAttached<Key extends object, Value>(): Attached<Key, Value
 		}
 	};
 }
+
+/**
+ * For a callback that each run stores in a property. V8 takes `object.name = () => …` for the definition of a method, and allocates
+ * it in the old generation. From there it would keep its whole run alive until a major collection.
+ */
+export const shortLived = <Callback>(callback: Callback): Callback => callback;

@@ -3,6 +3,7 @@
  * the retries of its steps do not continue (J8 of `RunJournal`), so such a step would never end.
  */
 import { StepAttempt } from "../step-attempt.js";
+import { createAttached } from "./attached.js";
 import type { FollowedPromise } from "./followed-promise.js";
 import { captureTrace, readOrigin } from "./promise-origin.js";
 import { idOf } from "./stored-journal.js";
@@ -16,9 +17,9 @@ interface BlockedWork {
 /** The call of all hooks, the `then` of the language, that of a wait, and the combinator. */
 const FRAMES = 4;
 
-const awaiters = new WeakMap<FollowedPromise, Set<StepAttempt>>();
+const awaiters = createAttached<FollowedPromise, Set<StepAttempt>>();
 /** These also include races and listeners. Undefined stands for code that belongs to no known step. */
-const users = new WeakMap<FollowedPromise, Set<StepAttempt | undefined>>();
+const users = createAttached<FollowedPromise, Set<StepAttempt | undefined>>();
 
 /** Called in `hook` when code that is not the function's own uses one of its promises. A race or a listener blocks no step. */
 export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) => void): void {

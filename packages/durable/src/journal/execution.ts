@@ -9,6 +9,7 @@ import { isSkeinError, type Timer } from "@skein/kernel";
 import { type RunningTask, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import { valueBytes } from "../stored-record.js";
+import { shortLived } from "./attached.js";
 import { isUnusable } from "./attempt-calls.js";
 import type { JournalOptions } from "./journal-options.js";
 import { turn } from "./journal-writer.js";
@@ -185,26 +186,26 @@ export class Execution implements Resident {
 	}
 
 	#watch(task: RunningTask): void {
-		task.ending = (hasFailed, error) => this.#end(hasFailed, error);
-		task.stepSignal = () => {
+		task.ending = shortLived((hasFailed, error) => this.#end(hasFailed, error));
+		task.stepSignal = shortLived(() => {
 			// The function may have kept the task of an earlier call.
 			this.task.isSignalTaken = true;
 			return this.#options.steps().takeSignal();
-		};
-		task.hidesInterruption = () => {
+		});
+		task.hidesInterruption = shortLived(() => {
 			if (this.#options.findStep() === undefined) return this.stopsIfInterrupted();
 			// The step sees the signal through the error of its call, so its result does not count.
 			this.#options.steps().takeSignal();
 			return false;
-		};
-		task.interrupted = () => {
+		});
+		task.interrupted = shortLived(() => {
 			this.#options.steps().abort(task.ownSignal.reason);
 			if (task.aborted) this.lose();
-		};
-		task.ended = () => {
+		});
+		task.ended = shortLived(() => {
 			this.waits.stop();
 			if (task.isSuspended !== true) this.#stopWatching();
-		};
+		});
 	}
 
 	async #open(after = 0): Promise<readonly JournalEntry[]> {

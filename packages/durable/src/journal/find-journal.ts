@@ -2,7 +2,7 @@
 import { platform, SkeinError, type Timer, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { StepAttempt } from "../step-attempt.js";
-import { createAttached } from "./attached.js";
+import { createAttached, shortLived } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
 import { noteUnrecordedCall } from "./run-warnings.js";
@@ -57,12 +57,12 @@ function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unkn
 	};
 	// A timeout would count the waits of a function that is not followed.
 	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
-	task.ended = () => {
+	task.ended = shortLived(() => {
 		timer?.cancel();
 		stallWatch.cancel();
 		stopFollowing();
 		own.close();
-	};
+	});
 	return own.enter(body);
 }
 

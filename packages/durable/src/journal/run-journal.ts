@@ -14,6 +14,7 @@
  */
 import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
+import { shortLived } from "./attached.js";
 import { readOutcome } from "./changed-code.js";
 import type { AskingStep, JournalOptions } from "./journal-options.js";
 import { advance, JournalReplayer, NO_PROGRESS, type Progress } from "./journal-replay.js";
@@ -74,7 +75,7 @@ export class RunJournal {
 			waits: () => this.#wait.stay(),
 			store: (note) => this.store(note),
 		});
-		if (own !== undefined) own.onChange = () => this.#wait.scheduleCheck();
+		if (own !== undefined) own.onChange = shortLived(() => this.#wait.scheduleCheck());
 		if (own !== undefined) own.replayer = this.replayer;
 	}
 

@@ -13,6 +13,7 @@ import { realDate, SkeinError } from "@skein/kernel";
 import { StepAttempt } from "../step-attempt.js";
 import { retryDelayAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
+import { shortLived } from "./attached.js";
 import { findBlocked } from "./blocked-steps.js";
 import type { Execution } from "./execution.js";
 import { cancelledRun } from "./run-facts.js";
@@ -79,7 +80,7 @@ export class RunSteps {
 		this.#execution = execution;
 		this.#options = options;
 		this.#sharesSignal = execution.task.isSignalTaken === true;
-		execution.waits.onCancel = () => this.abort(cancelledRun(execution.run, execution.task.function));
+		execution.waits.onCancel = shortLived(() => this.abort(cancelledRun(execution.run, execution.task.function)));
 	}
 
 	/** The attempt to which the running code belongs. */

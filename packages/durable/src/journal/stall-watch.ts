@@ -10,7 +10,7 @@
  * L4  each move doubles the deadline, so work that is only slow comes to its end.
  */
 import { promiseHooks } from "node:v8";
-import { type Clock, type Timer, waitWatch } from "@skein/kernel";
+import { type Clock, InFlight, type Timer, waitWatch } from "@skein/kernel";
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { watchForOverdueTasks } from "./overdue-watch.js";
 import type { OwnWork } from "./own-work.js";
@@ -60,7 +60,7 @@ export const watchForStall = (task: RunningTask, own: OwnWork, findExecution: Wa
 
 class StallWatch {
 	readonly #clock: Clock;
-	readonly #watched = new Set<Watched>();
+	readonly #watched = new InFlight<Watched>();
 	readonly #silent = new Map<RunningTask | undefined, Watched>();
 	/** The ids of the functions that were evicted. */
 	readonly #evicted = new Set<string>();
@@ -77,7 +77,7 @@ class StallWatch {
 
 	add(run: Omit<Watched, "number">): Timer {
 		const watched = { ...run, number: ++this.#begun };
-		this.#watched.add(watched);
+		this.#watched.set(watched.number, watched);
 		this.#schedule();
 		return { cancel: () => this.#remove(watched) };
 	}
@@ -88,7 +88,7 @@ class StallWatch {
 				evicted: this.#evicted,
 				deadline: () => (this.#mayBeLocked ? DEADLINE_MS : LONG_DEADLINE_MS),
 				progress: () => {
-					const executions = [...this.#watched].flatMap(({ findExecution }) => findExecution() ?? []);
+					const executions = this.#watched.values().flatMap(({ findExecution }) => findExecution() ?? []);
 					return new Map(executions.map(({ task, journal }) => [task, journal.writer.last]));
 				},
 			});
@@ -99,7 +99,7 @@ class StallWatch {
 	}
 
 	#remove(watched: Watched): void {
-		this.#watched.delete(watched);
+		this.#watched.delete(watched.number);
 		this.#endSilence(watched);
 		if (this.#watched.size > 0) return;
 		this.#timer?.cancel();
@@ -114,7 +114,7 @@ class StallWatch {
 	#check(): void {
 		this.#timer = undefined;
 		let oldestAlive = Number.POSITIVE_INFINITY;
-		for (const watched of this.#watched) {
+		for (const watched of this.#watched.values()) {
 			const { silence, own, number } = watched;
 			if (!this.#mayBeStuck(watched)) this.#endSilence(watched);
 			else if (silence === undefined) this.#beginSilence(watched);

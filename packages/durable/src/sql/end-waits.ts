@@ -1,6 +1,5 @@
 /** Waits for the ends of runs. Change hints carry short results, and say which other runs to look up. Those are looked up together. */
-import { nextTurn } from "@skein/kernel";
-import { InFlight } from "../in-flight.js";
+import { InFlight, nextTurn } from "@skein/kernel";
 import { unknownRun } from "../run-records.js";
 import type { RunEnd } from "../run-store.js";
 import type { ChangeHints, ShortResult } from "./exchange.js";

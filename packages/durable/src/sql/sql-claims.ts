@@ -1,8 +1,7 @@
 /**
  * Claims runs for a node. Each exchange asks for as many runs as the node takes, and renews one lease for all that it has.
  */
-import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
-import { InFlight } from "../in-flight.js";
+import { type Clock, InFlight, isSkeinError, type Timer } from "@skein/kernel";
 import type { Claims, QueueKind, RunConsumer, StoreAccess } from "../run-store.js";
 import type { ChangeHints, Exchange, Outcome } from "./exchange.js";
 import { SqlRun } from "./sql-run.js";

@@ -1,6 +1,5 @@
 /** A run that this node has claimed in an SQL store. */
-import { type Clock, isSkeinError, realDate } from "@skein/kernel";
-import type { InFlight } from "../in-flight.js";
+import { type Clock, type InFlight, isSkeinError, realDate } from "@skein/kernel";
 import type { Parked } from "../journal/run-facts.js";
 import type { RunHead } from "../run-records.js";
 import type { ClaimedRun, QueueKind, StoreAccess } from "../run-store.js";

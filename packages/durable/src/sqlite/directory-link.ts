@@ -1,6 +1,7 @@
 /** The way to the store in a directory of this machine, through the thread that has its file. */
 import type { Worker } from "node:worker_threads";
 import {
+	InFlight,
 	realClock,
 	realRandom,
 	reconnectBackoff,
@@ -9,7 +10,6 @@ import {
 	wait,
 	warnOfLostLog,
 } from "@skein/kernel";
-import { InFlight } from "../in-flight.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink } from "../sql/exchange.js";
 import { MAX_DOUBT_MS } from "../sql/exchange.js";
 import { isInDoubt } from "../sql/sql-session.js";

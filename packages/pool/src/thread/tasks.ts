@@ -5,7 +5,6 @@
  * K2  a reply does not wait for a task that may take long (`ReplyHold`).
  * K3  a durable run gets no result that a shutdown may have cut short. Such a call completes as cancelled.
  */
-
 import { genericCodec } from "@skein/codec/typed";
 import {
 	callTakesContents,
@@ -20,6 +19,7 @@ import {
 	frameSections,
 	frameSequence,
 	frameTyped,
+	InFlight,
 	isThenable,
 	readClaim,
 	readDevices,
@@ -60,7 +60,7 @@ export class Tasks {
 	readonly #sender: ReplySender;
 	readonly #hold: ReplyHold;
 	readonly #replies: ReplyWriter;
-	readonly #running: Map<number, RunningTask> | TasksBySlot;
+	readonly #running: InFlight<RunningTask> | TasksBySlot;
 	readonly #invokePlain: typeof invoke;
 	readonly #estimate = new WorkEstimate(UNKNOWN_WORK);
 
@@ -78,7 +78,7 @@ export class Tasks {
 		this.#host = { node, origin, clock, owner, asksAtOnce, isDirect, localValues, send, fail, suspend, countLeft };
 		this.#readsInside = owner !== undefined || rest.isOwnThread === true;
 		this.#streamEnd = { window: streams, clock, send };
-		this.#running = isDirect ? new TasksBySlot() : new Map();
+		this.#running = isDirect ? new TasksBySlot() : new InFlight();
 		this.#invokePlain = createInvoker(isDirect === true && !this.#readsInside);
 		this.#sender = sender;
 		this.#hold = hold;
@@ -180,7 +180,7 @@ export class Tasks {
 	}
 
 	/** The tasks that await something. */
-	readonly open = (): RunningTask[] => [...this.#running.values()];
+	readonly open = (): RunningTask[] => this.#running.values();
 
 	/** The tasks of the function that await something. */
 	of(id: string): MeasuredTasks {

@@ -1,5 +1,5 @@
 /** Finds the calls and gangs of this node's threads by the ids that those threads gave them. */
-import { SkeinError, type UpcallOrigin } from "@skein/kernel";
+import { InFlight, SkeinError, type UpcallOrigin } from "@skein/kernel";
 import { createGang, type Gang, type GangMember } from "../call/gang.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import type { RelayCall } from "../call/relay-call.js";
@@ -9,12 +9,12 @@ import type { RelayCall } from "../call/relay-call.js";
  * thread gave them.
  */
 export class RelayedCalls {
-	readonly #calls = new Map<UpcallOrigin, Map<number, RelayCall>>();
+	readonly #calls = new Map<UpcallOrigin, InFlight<RelayCall>>();
 
 	add(call: RelayCall): void {
 		let calls = this.#calls.get(call.origin);
 		if (calls === undefined) {
-			calls = new Map();
+			calls = new InFlight();
 			this.#calls.set(call.origin, calls);
 		}
 		calls.set(call.originCall, call);
@@ -27,7 +27,7 @@ export class RelayedCalls {
 
 	/** Returns all calls of a thread, as a copy, because calls may end while the caller goes through them. */
 	of(origin: UpcallOrigin): readonly RelayCall[] {
-		return [...(this.#calls.get(origin)?.values() ?? [])];
+		return this.#calls.get(origin)?.values() ?? [];
 	}
 
 	/** Removes a call that has ended. A later call with the same id stays. */
