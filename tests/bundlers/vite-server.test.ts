@@ -51,7 +51,7 @@ async function serve(name: string, hmr = true) {
 	return { server, answer, edit };
 }
 
-it.for([true, false])("a program that vite's development server runs, also after an edit (hmr: %s)", async (hmr) => {
+it.for([true, false])("a program that vite's development server runs, even after an edit (hmr: %s)", async (hmr) => {
 	const { answer, edit } = await serve(`hmr-${hmr}`, hmr);
 	edit("toUpperCase()", 'concat("!")');
 	await vi.waitFor(async () => expect(await answer()).toBe("hello! development in a thread"), 20_000);

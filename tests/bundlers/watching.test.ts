@@ -190,7 +190,7 @@ const compilers = {
 		rspack({ ...packed(made), plugins: [rspackSkein()] }) as unknown as webpack.Compiler,
 };
 
-it.for(["webpack", "rspack"] as const)("%s reports an error of the macro, and goes on watching", async (tool) => {
+it.for(["webpack", "rspack"] as const)("%s reports an error of the macro, and continues watching", async (tool) => {
 	const made = untypedProject({ "src/job.js": jobOf("(((") });
 	const ended = vi.fn();
 	const watching = compilers[tool](made).watch({}, (error, stats) => ended(error, stats?.toString("errors-only")));

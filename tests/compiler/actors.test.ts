@@ -114,7 +114,7 @@ it("a built program holds arguments, results and streams of methods against thei
 	}
 });
 
-it("skein.lock has the methods, and tells of one that no longer fits its callers", async () => {
+it("skein.lock has the methods, and reports one that no longer fits its callers", async () => {
 	expect((await skein("check", "--accept")).code).toBe(0);
 	const lock = readFileSync(join(folder, "skein.lock"), "utf8");
 	for (const id of METHODS) expect(lock).toContain(`function ${id}\n`);

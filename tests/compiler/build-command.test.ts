@@ -191,7 +191,7 @@ console.log(await spawnFn(twice, 21), await spawnFn(thrice, 14));`,
 		expect(existsSync(join(folder, "dist"))).toBe(false);
 	});
 
-	it("that cannot go on leaves what was built before, and says why without a stack of its own", () => {
+	it("that cannot continue leaves what was built before, and says why without a stack of its own", () => {
 		const folder = project();
 		skein(folder, "build");
 		const before = read(folder, "dist/app.js");
@@ -247,7 +247,7 @@ describe("skein check", () => {
 		expect(stderr).toContain("argument 1, .lines[].count: callers pass number, the function takes string");
 	});
 
-	it("tells a broken lock and a missing project from a mistake of its own", () => {
+	it("distinguishes a broken lock and a missing project from an internal error", () => {
 		const folder = project();
 		write(folder, "skein.lock", "skein.lock 1\nfunction a/b\n");
 		const broken = skein(folder, "check");

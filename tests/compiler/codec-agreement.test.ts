@@ -165,7 +165,7 @@ describe("a generated codec and the generic one", () => {
 		);
 	});
 
-	it("agree with what holds the values of a stream against their type, in the place of each", () => {
+	it("agree with the validator of stream values, at each position", () => {
 		const cases = fc.tuple(types, types).chain(([type, given]) => fc.tuple(fc.constant(type), valuesOf(given)));
 		let refused = 0;
 		fc.assert(
@@ -219,7 +219,7 @@ describe("a generated codec and the generic one", () => {
 		expect(typed).toBeGreaterThan(150);
 	});
 
-	it("leave buffers that travel beside a message to the generic one", () => {
+	it("leave buffers that are sent as attachments to the generic one", () => {
 		const takes = parseTypeText("[Float64Array, unknown, string]") as TupleModel;
 		const codec = codecOf(takes);
 		const writer = new ByteWriter();
@@ -307,7 +307,7 @@ describe("what does not fit is refused with its path", () => {
 		);
 	});
 
-	it("leaves the writer where it stood", () => {
+	it("leaves the position of the writer unchanged", () => {
 		const writer = new ByteWriter();
 		writer.position = 11;
 		expect(() => codec.encodeArguments(writer, [1])).toThrow();
@@ -337,14 +337,14 @@ it("generated code of another version of the encoding is refused with what to do
 	expect(() => createFunctionCodec("p/f", factory)).toThrow(/version 99 .* version 2; rebuild it/);
 });
 
-it("generated code of the first encoding, as programs have it that were built earlier, goes on", () => {
+it("generated code of the first encoding, from earlier builds, still works", () => {
 	const source = readFileSync(new URL("fixtures/codec-of-encoding-1.txt", import.meta.url), "utf8");
 	const codec = createFunctionCodec("p/f", new Function(`return ${source}`)() as CodecFactory);
 	expect(throughCodec(codec, [{ name: "Ann", age: 3 }])).toEqual({ typed: true, args: [{ name: "Ann", age: 3 }] });
 });
 
 describe("a generated decoder", () => {
-	it("gives a value that fits, or an error of ours, for any bytes", () => {
+	it("gives a value that fits, or a Skein error, for any bytes", () => {
 		const cases = parameters.chain((takes) => fc.tuple(fc.constant(takes), fc.uint8Array({ maxLength: 200 })));
 		fc.assert(
 			fc.property(cases, ([takes, bytes]) => decodeHostile(codecOf(takes), bytes)),
@@ -352,7 +352,7 @@ describe("a generated decoder", () => {
 		);
 	});
 
-	it("gives a value that fits, or an error of ours, for bytes that were changed, cut or lengthened", () => {
+	it("gives a value that fits, or a Skein error, for bytes that were changed, cut or lengthened", () => {
 		const cases = parameters.chain((takes) =>
 			fc.tuple(
 				fc.constant(takes),

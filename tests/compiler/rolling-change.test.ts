@@ -139,7 +139,7 @@ describe("while a program is rolled out", () => {
 		await server.stop();
 	});
 
-	it("the old version goes on until its last node has drained, and then an error says who has what", async () => {
+	it("the old version works until its last node has drained, and then an error lists the version of each node", async () => {
 		const old = nodes.get("one")!;
 		const ended = once(old, "exit");
 		old.kill("SIGTERM");

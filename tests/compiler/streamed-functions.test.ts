@@ -199,7 +199,7 @@ describe("functions with streams", () => {
 		expect(linesOf(stdout).slice(0, VALUES.length)).toEqual(VALUES);
 	});
 
-	it("have contracts, and what travels alongside their streams is held against its types", async () => {
+	it("have contracts, and what travels alongside their streams is checked against its types", async () => {
 		expect(built.stderr).toBe("");
 		expect(built.stdout).toContain("stream, argument 2: values of 8 bytes\n");
 		const { functions } = JSON.parse(readFileSync(join(folder, "dist/skein.manifest.json"), "utf8"));
@@ -262,7 +262,7 @@ describe("a value of a stream that does not have its type", () => {
 	});
 
 	it.each([false, true])(
-		"does not reach the function from a stranger who sends whatever he likes (with its contract: %s) (W91)",
+		"does not reach the function from a peer that sends arbitrary values (with its contract: %s) (W91)",
 		async (isTyped) => {
 			const frames: unknown[][] = [];
 			const values = [{ n: 0 }, { n: "x" }, { n: 2 }];
@@ -286,7 +286,7 @@ describe("a value of a stream that does not have its type", () => {
 	);
 
 	it.each([false, true])(
-		"and others travel in the encoding of the contract to who has it (%s), else not (W90)",
+		"and others use the encoding of the contract only if the receiver has it (%s) (W90)",
 		async (isTyped) => {
 			const first = await new Promise<Uint8Array>((resolve) => {
 				const link = listenTo(address, (bytes, view, start, end) => {

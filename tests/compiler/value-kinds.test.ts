@@ -29,7 +29,7 @@ registerValueKind<Later>({
 const typeOf = (text: string) => parseTypeText(text)!;
 const takes = (text: string): TupleModel => typeOf(text) as TupleModel;
 
-it("values of a kind travel within what has a form of its own, and are told from others", () => {
+it("values of a kind are sent inside typed encodings, and are distinguished from others", () => {
 	const codec = codecOf(
 		takes('[{ count: number; room: ValueKind<"test.room"> | string }, ...Array<ValueKind<"test.room">>]'),
 	);
@@ -41,7 +41,7 @@ it("values of a kind travel within what has a form of its own, and are told from
 	);
 });
 
-it("what arrives in the place of a value is held against the type when it is there", async () => {
+it("a value that arrives for a stand-in is checked against the type once it is there", async () => {
 	const read = async (text: string): Promise<unknown> => {
 		const args = codecOf(takes(text)).decoded([new Later()]);
 		return completeValue(args, takeLate()!);

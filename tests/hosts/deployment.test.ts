@@ -175,7 +175,7 @@ it("the settings for systemd do not override the stores of the configuration fil
 	expect(read("skein.env")).not.toMatch(/^\w+_STORE=/m);
 });
 
-it("the unit for systemd starts a node that says how it is, and reads its configuration again", async (context) => {
+it("the unit for systemd starts a node that reports its status, and reloads its configuration", async (context) => {
 	if (!canRun) context.skip("needs network namespaces, so root and iproute2");
 	const verified = await runCommand("systemd-analyze", ["verify", deployed("skein.service")]);
 	expect(verified).toMatchObject({ code: 0, stderr: "" });

@@ -230,7 +230,7 @@ console.log(await spawnFn(read));`,
 		expect(await run({ BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0" })).toMatchObject({ code: 0, stderr: "" });
 	});
 
-	it("a file without import and export runs, also if it uses require", async () => {
+	it("a file without import and export runs, even if it uses require", async () => {
 		using project = userProject({
 			"set-up.ts": 'globalThis.separator = require("node:path").sep;',
 			"plain.js": "globalThis.directory = typeof __dirname;",

@@ -99,7 +99,7 @@ describe("deadlocks", () => {
 		);
 	});
 
-	it("two actors that call each other, although a time limit ends it and nobody handles the error", async () => {
+	it("two actors that call each other, although a timeout ends it and nobody handles the error", async () => {
 		const program: Program = (_, isWrong) =>
 			Promise.allSettled([actorOf(Account, "ann").pay("bob"), actorOf(Account, "bob").pay(isWrong ? "ann" : "eve")]);
 		expect(await found("deadlocks", program)).toContain(

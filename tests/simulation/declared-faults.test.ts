@@ -22,7 +22,7 @@ const work = async (name: string): Promise<void> => {
 const plain = distributed(() => work("plain"));
 const idempotent = distributed({ idempotent: true }, () => work("idempotent"));
 
-it("a function that is marked idempotent runs twice, also without retries, and no other does", () =>
+it("a function that is marked idempotent runs twice, even without retries, and no other does", () =>
 	sees(["idempotent"], async (see) => {
 		begun = [];
 		await Promise.allSettled([spawnFn(plain), spawnFn(idempotent)]);

@@ -29,7 +29,7 @@ it("finds a payment that is made twice, and its message repeats the run", async 
 	expect(again.message.split("\n").slice(4)).toEqual(lines.slice(4));
 });
 
-it("finds nothing when the bank knows the payment again", () =>
+it("finds nothing when the bank deduplicates the payment", () =>
 	nobodyPaysTwice(sellOnce, { runs: Number(process.env.SKEIN_TEST_EXPLORE_RUNS ?? 20) }));
 
 /** What the functions below have done. Modules are shared by all nodes and runs. */
@@ -105,7 +105,7 @@ const chargeLater = distributed(async (): Promise<void> => {
 	await bank.charge(0);
 });
 
-it("what ran on a killed node stops there, also when the node starts again", () =>
+it("what ran on a killed node stops there, even when the node starts again", () =>
 	once(async (world) => {
 		log.length = 0;
 		bank = world.service("bank", { charge: async () => undefined });

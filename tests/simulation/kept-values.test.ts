@@ -204,7 +204,7 @@ it("messages to an actor keep their order although an argument was lost after th
 	expect(fills).toBe(2);
 });
 
-it("a message whose argument cannot be computed again fails with the reason, and the actor goes on", async () => {
+it("a message whose argument cannot be computed again fails with the reason, and the actor continues", async () => {
 	await using cluster = createTestCluster();
 	const there = cluster.program.place().onNode("node-1");
 	const [once, unread] = [there.spawnFn(fillOnce, 1).keep(), there.spawnFn(fillOnce, 1).keep()];
@@ -266,7 +266,7 @@ it("a member of a gang fails if its lost argument would need a resource of the k
 	expect(await placer.spawnFn(firstOf, { numbers })).toBe(5);
 });
 
-it("a detached call does not wait for ever for a caller that has ended to replace its argument", async () => {
+it("a detached call does not wait forever for a caller that has ended to replace its argument", async () => {
 	await using cluster = createTestCluster();
 	const caller = cluster.runtimeOf("node-3")!.place();
 	const { numbers } = await keepOne(cluster, caller.onNode("node-1").spawnFn(addUp, 5));

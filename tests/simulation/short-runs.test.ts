@@ -152,7 +152,7 @@ const locked = distributed({ idempotent: true }, async (takesLock: boolean) => {
 	await step("unlock", () => unlock());
 });
 
-it("a run that has lent its slot goes on although all slots wait for its lock", () =>
+it("a run that has lent its slot continues although all slots wait for its lock", () =>
 	afterShortRuns(async (cluster) => {
 		await results(await durable.many(names(40).map(() => [locked, false] as const)));
 		const runs = await durable.many(names(20).map(() => [locked, true] as const));

@@ -505,7 +505,7 @@ it("outside a workflow, an abort ends the backoff of a step", () => {
 });
 
 it.each([undefined, "throw" as const])(
-	"a run with onCancel %s fails at once with an AggregateError whose errors are no array",
+	"a run with onCancel %s fails at once with an AggregateError whose errors are not an array",
 	(onCancel) => {
 		const fail = vi.fn(() => Promise.reject(Object.assign(new AggregateError([]), { errors: "declined" })));
 		return check(fail, async () => {

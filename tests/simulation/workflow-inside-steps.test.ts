@@ -412,7 +412,7 @@ function createLockOfThread(): Lock {
 
 const MINUTE = 60_000;
 
-it("a run that waits in an unknown lock inside a step goes on", () => {
+it("a run that waits in an unknown lock inside a step continues", () => {
 	const lock = createLock();
 	return check(
 		() => sleep("2s").then(() => step("locked", () => lock(() => waitFor("go")))),

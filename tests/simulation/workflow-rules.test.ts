@@ -273,7 +273,7 @@ const yearly = distributed({ idempotent: true }, async (): Promise<number[]> => 
 	return child.result().then(() => years);
 });
 
-it("a run goes on after years, and still gets the result of a child that has ended long ago", () =>
+it("a run continues after years, and still gets the result of a child that has ended long ago", () =>
 	explored(async ({ cluster }) => {
 		const run = await durable().spawnFn(yearly);
 		for (let year = 0; year < 3; year += 1) {

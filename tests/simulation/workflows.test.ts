@@ -26,7 +26,7 @@ const hasty = distributed({ idempotent: true, timeout: "500ms" }, async (): Prom
 	await step("end", () => pause(300));
 });
 
-it("a time limit counts the work of an attempt, and not its sleeps, signals and calls", () =>
+it("a timeout counts the work of an attempt, and not its sleeps, signals and calls", () =>
 	once(async () => {
 		expect(await (await durable().spawnFn(patient)).result()).toBe("in time");
 		await expect((await durable().spawnFn(hasty)).result()).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
@@ -65,7 +65,7 @@ const worksOn = distributed({ idempotent: true, timeout: "5s" }, async (): Promi
 	await pause(10_000);
 });
 
-it("a time limit stands still while a run waits after an outcome, and goes on while it works outside of steps", () =>
+it("a timeout is paused while a run waits after an outcome, and counts while it works outside of steps", () =>
 	once(async () => {
 		const run = await durable().spawnFn(waitsOn);
 		for (const time of [5_000, 60_000]) {
@@ -89,7 +89,7 @@ const nested = distributed({ idempotent: true }, async (): Promise<unknown> => {
 	return [first, (await (await durable().spawnFn(echo, "behind it")).result())[0]];
 });
 
-it("runs whose steps have steps, waits and calls inside go on after them, and do not block these calls", () =>
+it("runs whose steps have steps, waits and calls inside continue after them, and do not block these calls", () =>
 	once(async () => {
 		const runs = await durable.many(Array.from({ length: 20 }, () => [nested] as const));
 		await pause(30_000);
@@ -110,7 +110,7 @@ const cutOff = distributed(
 		}),
 );
 
-it("a step whose node is lost makes the same call again", () =>
+it("a step whose node is lost repeats the same call", () =>
 	once(async ({ cluster }) => {
 		const run = await durable().spawnFn(cutOff);
 		while (ids.length === 0) await pause(100);
@@ -137,7 +137,7 @@ const sell = distributed({ idempotent: true }, async (): Promise<unknown> => {
 	return waitFor("approval");
 });
 
-it("runs with a renamed step stop at once, keep no others waiting, and go on with the earlier code", () =>
+it("runs with a renamed step stop at once, keep no others waiting, and continue with the earlier code", () =>
 	once(async () => {
 		stepName = "charge";
 		const runs = await durable.many(Array.from({ length: 8 }, () => [sell] as const));
@@ -196,7 +196,7 @@ const endless = distributed({ idempotent: true }, async (): Promise<void> => {
 	await new Promise(() => undefined);
 });
 
-it("attempts count on over crashes, and over nodes that stop and give the run back", () =>
+it("the count of attempts survives crashes, and nodes that stop and release the run", () =>
 	once(async ({ cluster }) => {
 		const run = await durable().spawnFn(endless);
 		for (let attempt = 0; attempt < 4; attempt += 1) {
@@ -219,7 +219,7 @@ const tidy = distributed({ idempotent: true }, async (): Promise<void> => {
 	}
 });
 
-it("`finally` around a wait runs once, when the run goes on after it", () =>
+it("`finally` around a wait runs once, when the run continues after it", () =>
 	once(async () => {
 		const run = await durable().spawnFn(tidy);
 		await pause(5_000);

@@ -16,7 +16,7 @@ await (await spawn("another api")).result();
 console.log(await limited.status());
 process.exit(0);`;
 
-it("runs of each kind that 0.3.0 has stored go on where they were, and its drain and rate limits hold", {
+it("runs of each kind that 0.3.0 has stored continue where they were, and its drain and rate limits hold", {
 	timeout,
 }, async () => {
 	using shop = shopProject({ "limited.js": LIMITED });

@@ -81,7 +81,7 @@ describe("a mailbox", () => {
 		expect(await Promise.all(waiting)).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
 	});
 
-	it("leaves out a message whose caller gave up while it waited", async () => {
+	it("skips a message whose caller gave up while it waited", async () => {
 		const log: string[] = [];
 		const { send } = createActor();
 		const first = message(log, "first");
@@ -114,7 +114,7 @@ describe("the end of an actor", () => {
 		]);
 	});
 
-	it("works off what waits when it is asked to", async () => {
+	it("drains its mailbox when it is asked to", async () => {
 		const { send, stop } = createActor();
 		const first = message([], "first");
 		const sent = [send(first.run), send(() => "second")];
@@ -124,7 +124,7 @@ describe("the end of an actor", () => {
 		await stopped;
 	});
 
-	it("does not wait for the rest of a queue that is worked off when somebody stops it", async () => {
+	it("does not finish draining its mailbox when it is stopped", async () => {
 		const log: string[] = [];
 		const { send, stop } = createActor({ [Symbol.dispose]: () => log.push("cleaned up") });
 		const first = message(log, "first");

@@ -140,7 +140,7 @@ describe("a directory", () => {
 	});
 });
 
-it("an owner is the same for all, and a node that comes takes only its share", () => {
+it("all nodes choose the same owner, and a node that joins takes only its share", () => {
 	const ids = Array.from({ length: 9_000 }, (_, at) => `room ${at}`);
 	const three = ids.map(ownersAmong(["a", "b", "c"]));
 	expect(ids.map(ownersAmong(["c", "a", "b"]))).toEqual(three);

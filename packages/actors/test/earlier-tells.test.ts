@@ -44,7 +44,7 @@ it("warns if the owner does not get the report of an actor that ends, and lets t
 	]);
 });
 
-it("warns if a new owner does not get the reports, and lets the handover go on (E2)", async () => {
+it("warns if a new owner does not get the reports, and lets the handover continue (E2)", async () => {
 	expect(await failHandOver({ ownerGoes: false })).toEqual([
 		expect.stringMatching(/^node a could not notify node b .* 2 keyed actors .*: no response\. .* may overtake/),
 	]);

@@ -57,7 +57,7 @@ it("the log of an earlier series that turns up late is a gap, and is not replaye
 	expect(seen).toEqual([1, -1]);
 });
 
-it("a listener learns of a series that came and went while it was away", () => {
+it("a listener learns of a series that came and went while it was disconnected", () => {
 	const { send, listen } = createMirror();
 	listen();
 	send(OLD, 1, 1);

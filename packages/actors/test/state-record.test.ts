@@ -47,7 +47,7 @@ describe("a saved state", () => {
 		expect(write([2])).toBe('{"version":3,"actor":"x","key":"k","versions":[2]}\nabc');
 	});
 
-	it("of a later version, or that is none, is refused", () => {
+	it("of a later version, or of an unknown format, is refused", () => {
 		const identity = { entry: "my-app/Cart", key: "ann" };
 		const text = Buffer.from(writeRecord(identity, { only: encodeState(5), named: new Map() })).toString("latin1");
 		const later = Buffer.from(text.replace('"version":1', '"version":4'), "latin1");

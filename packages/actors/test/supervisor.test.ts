@@ -69,7 +69,7 @@ function createTeam(options: Partial<SupervisorOptions> = {}, restarts: readonly
 }
 
 describe("children", () => {
-	it("start in their order and stop in the opposite one", async () => {
+	it("start in order and stop in reverse", async () => {
 		const { settle, start, team } = createTeam();
 		await start();
 		await team.stop();

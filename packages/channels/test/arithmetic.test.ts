@@ -100,7 +100,7 @@ it("has the checksum of zlib", () => {
 	expect(checksum(most)).toBe(checksumInLoop(most));
 });
 
-it("rounds to the nearest number, and to the even one of two", () => {
+it("rounds to the nearest number, with ties to even", () => {
 	const bytes = new Int8Array(32);
 	const values = [0.5, 1.5, 2.5, -0.5, -1.5, 126.5, 127.5, 1e9, -1e9, Number.NaN, Number.NEGATIVE_INFINITY, -128.5];
 	convert(

@@ -50,7 +50,7 @@ it("a program of version 1 that has the ring gets only what it knows", async () 
 	await expect(asking.receive()).rejects.toMatchObject(refusal);
 });
 
-it("memory of a form that this release does not know is not used", async () => {
+it("memory in a format that this release does not know is not used", async () => {
 	const path = join(tmpdir(), `skein-form-${process.pid}.sock`);
 	const memory = openSync(`${path}.memory`, "w+");
 	truncateSync(`${path}.memory`, SIZE);

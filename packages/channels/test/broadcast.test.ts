@@ -53,7 +53,7 @@ function readersOf(one: Channel<Float64Array>) {
 const numbers = (length: number): number[] => Array.from({ length }, (_, i) => i);
 
 describe.each(Object.keys(ADDRESSES))("over %s", (carrier) => {
-	it("each reader gets each message, and a slow one holds the writer", async () => {
+	it("each reader gets each message, and a slow one blocks the writer", async () => {
 		const one = await open(carrier);
 		const readers = [one, one, await join(one), await join(one)].map(collect);
 		const slow = (async () => {
@@ -85,7 +85,7 @@ describe.each(Object.keys(ADDRESSES))("over %s", (carrier) => {
 		}
 	});
 
-	it("a loop that is left holds the writer no more", async () => {
+	it("a loop that was left no longer blocks the writer", async () => {
 		const one = await open(carrier);
 		await one.send([0]);
 		for await (using _ of one) break;

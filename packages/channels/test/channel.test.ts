@@ -124,7 +124,7 @@ it("a channel that grows takes more slots while messages pile up, and gives them
 	expect(() => channel("memory://other", { of, slots: { min: 1, max: 4 }, whenFull: "drop-oldest" })).toThrow(invalid);
 });
 
-it("those who wait are served in their order, and nobody passes them", async () => {
+it("waiters are served in FIFO order", async () => {
 	const numbers = open(vector("i32", 1), 2);
 	const received = Promise.all([numbers.receive(), numbers.receive(), numbers.receive()]);
 	const sent = [1, 2, 3, 4, 5].map((n) => numbers.send([n]));
@@ -157,7 +157,7 @@ it("a writer that waits for a free slot is woken when the channel closes", async
 	await expect(late).rejects.toMatchObject({ code: "SKEIN_CHANNEL_CLOSED" });
 });
 
-it("a slot that is left without a commit holds up nobody", async () => {
+it("a slot that is left without a commit blocks nothing", async () => {
 	const numbers = open(vector("i32", 1), 2);
 	const received = numbers.receive();
 	{

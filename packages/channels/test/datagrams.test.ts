@@ -88,7 +88,7 @@ it("ignores what is repeated, and counts what is missing", async () => {
 	recorder.close();
 });
 
-it("receives messages in their order, and counts those that were lost", async () => {
+it("receives messages in order, and counts those that were lost", async () => {
 	const numbers = await open(0);
 	const friend = await open(numbers.port);
 	send(friend, 0);

@@ -16,7 +16,7 @@ function flagsAt(address: bigint): readonly string[] {
 	return /^VmFlags: (.*)$/m.exec(part!)![1]!.trim().split(" ");
 }
 
-it.each(["memory", "ipc"])("%s: the system is asked for huge pages only if the program wants them", async (scheme) => {
+it.each(["memory", "ipc"])("%s: huge pages are requested only if the program enables them", async (scheme) => {
 	for (const hugePages of [true, false]) {
 		const address = `${scheme}://${join(tmpdir(), `skein-${process.pid}-${hugePages}`)}`;
 		const numbers = channel(address, { of: vector("f64", 100_000), slots: 8, hugePages });

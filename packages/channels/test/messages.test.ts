@@ -18,7 +18,7 @@ let opened = 0;
 const open = <T, V>(of: MessageType<T, V>) => channel(`memory://message-${++opened}`, { of, slots: 2 });
 const wrong = expect.objectContaining({ code: "SKEIN_CHANNEL_MESSAGE" });
 
-it("numbers of 16 bits are rounded, and their bits lie in memory", async () => {
+it("16-bit numbers are rounded, and stored as their bits", async () => {
 	const halves = open(vector("f16", 6));
 	await halves.send([1, -2, 0.1, 65_504, 1e9, 2 ** -24]);
 	for await (const { data, release } of halves) {
@@ -112,7 +112,7 @@ it("the trace of a message takes nothing from its bytes", async () => {
 	expect(() => channel("memory://traced", { of: bytes(3) })).toThrow('"trace":true');
 });
 
-it("types that make no sense are refused", () => {
+it("invalid types are refused", () => {
 	const invalid = expect.objectContaining({ code: "SKEIN_CHANNEL_INVALID" });
 	expect(() => tensor("f8" as "f16", [1])).toThrow(invalid);
 	expect(() => complex("i8" as "f32", [1])).toThrow(invalid);

@@ -94,32 +94,29 @@ it("what was sent arrives, though the channel is closed at once", async () => {
 	expect(await reading).toBe(50);
 });
 
-it.each(["", "/named"])(
-	"a reader whose connection broke comes back to where it was (tcp://HOST:PORT%s)",
-	async (name) => {
-		const options = { replay: 100 };
-		const host = open(`tcp://127.0.0.1:0${name}`, options);
-		await expect.poll(() => host.address).not.toMatch(/:0(\/|$)/);
-		const proxy = await proxyFor(host.address.replace(name, ""));
-		const sending = (async () => {
-			for (let n = 0; n < 30; n++) await host.send(numbers(n));
-			host.close();
-		})();
-		const received: number[] = [];
-		for (let from = 0; received.length < 30; ) {
-			const there = open(`${proxy.address}${name}`, { ...options, from });
-			expect(there.position).toBe(from);
-			try {
-				for await (const one of there.values()) {
-					received.push(one[0]!);
-					if (received.length === 7) proxy.cut();
-				}
-			} catch (error) {
-				expect(error).toMatchObject({ code: "SKEIN_CHANNEL_LOST" });
+it.each(["", "/named"])("a reader whose connection broke resumes at its position (tcp://HOST:PORT%s)", async (name) => {
+	const options = { replay: 100 };
+	const host = open(`tcp://127.0.0.1:0${name}`, options);
+	await expect.poll(() => host.address).not.toMatch(/:0(\/|$)/);
+	const proxy = await proxyFor(host.address.replace(name, ""));
+	const sending = (async () => {
+		for (let n = 0; n < 30; n++) await host.send(numbers(n));
+		host.close();
+	})();
+	const received: number[] = [];
+	for (let from = 0; received.length < 30; ) {
+		const there = open(`${proxy.address}${name}`, { ...options, from });
+		expect(there.position).toBe(from);
+		try {
+			for await (const one of there.values()) {
+				received.push(one[0]!);
+				if (received.length === 7) proxy.cut();
 			}
-			from = there.position!;
+		} catch (error) {
+			expect(error).toMatchObject({ code: "SKEIN_CHANNEL_LOST" });
 		}
-		expect(received).toEqual(Array.from({ length: 30 }, (_, n) => n));
-		await sending;
-	},
-);
+		from = there.position!;
+	}
+	expect(received).toEqual(Array.from({ length: 30 }, (_, n) => n));
+	await sending;
+});

@@ -61,7 +61,7 @@ it("a slow reader of a channel that drops the oldest gets the newest next", asyn
 	expect([5, 6, 7].map(() => numbers.tryReceive()?.[0])).toEqual([5, 6, 7]);
 });
 
-it("gives up the new message when the slot of the oldest is being written", async () => {
+it("drops the new message when the slot of the oldest is being written", async () => {
 	const numbers = open("drop-oldest", 2);
 	const slot = await numbers.claim();
 	for (const n of [2, 3, 4]) await numbers.send([n]);
@@ -71,7 +71,7 @@ it("gives up the new message when the slot of the oldest is being written", asyn
 	expect([numbers.tryReceive()?.[0], numbers.tryReceive()?.[0], numbers.tryReceive()]).toEqual([1, 2, undefined]);
 });
 
-it("refuses ways that it does not know", () => {
+it("refuses an unknown policy", () => {
 	const invalid = expect.objectContaining({ code: "SKEIN_CHANNEL_INVALID" });
 	expect(() => open("drop" as never)).toThrow(invalid);
 });

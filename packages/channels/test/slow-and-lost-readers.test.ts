@@ -78,7 +78,7 @@ it("a quick reader gets what a slow one cannot read", async () => {
 	await reading;
 });
 
-it("a reader may have more messages as long as they do not wait for it, however long the way is", () => {
+it("a reader may have more messages in flight as long as they do not queue up, whatever the latency", () => {
 	const clock = createVirtualClock();
 	const window = new ReaderWindow(clock, 64);
 	/** Fills the window, and releases the messages one after another. Returns how many there were. */
@@ -112,7 +112,7 @@ it("a writer that is faster than its socket adds no listener for each message", 
 	expect(warnings).not.toHaveBeenCalled();
 });
 
-it("what a program held that ended before it had a connection becomes free", async (context) => {
+it("the slots of a program that ended before it had a connection are freed", async (context) => {
 	const numbers = await open(`ipc://early-${process.pid}`, { slots: 2 });
 	if (numbers.carrier !== "memory") return context.skip("missing koffi: programs cannot share memory without it");
 	const { memory } = numbers.inner!;

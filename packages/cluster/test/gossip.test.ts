@@ -106,7 +106,7 @@ describe("a node with one address", () => {
 });
 
 describe("a node notifies its peers", () => {
-	it("of all others over a new link, and of those who come later, together (G1) (W118)", async () => {
+	it("of all others over a new link, and of later nodes in one batch (G1) (W118)", async () => {
 		const { membership, pass } = setUp();
 		const [a, b, c, program] = [talker("a"), talker("b"), talker("c"), talker("program", { address: "" })];
 		membership.accept(a);
@@ -129,7 +129,7 @@ describe("a node notifies its peers", () => {
 		expect(nodes.map(told)).toEqual([[], []]);
 	});
 
-	it("in messages that a peer takes which takes only short ones (W118)", () => {
+	it("in messages that fit the frame limit of the peer (W118)", () => {
 		const { membership } = setUp();
 		for (let number = 0; number < 100; number += 1) membership.accept(linkTo(`node-${number}`));
 		const link = talker("a", { maxFrame: 4_096 });
@@ -160,7 +160,7 @@ describe("a node that others announce", () => {
 		expect(dialled).toEqual(["memory://b"]);
 	});
 
-	it("and cannot be reached is dialled ever more rarely, not for ever, and the program is warned once (G3) (W122)", async () => {
+	it("and cannot be reached is dialled ever more rarely, not forever, and the program is warned once (G3) (W122)", async () => {
 		const { membership, dialled, unreachable, pass } = setUp({ address: () => "" });
 		membership.accept(talker("a"));
 		tell(membership, "a", member("b"));
@@ -214,7 +214,7 @@ describe("a node that others announce", () => {
 		expect(program.unreachable).toEqual(["memory://b: that address is only reachable from its own machine or server"]);
 	});
 
-	it("is dialled again when its link was lost, also after it was started again, but not when it left (W123)", async () => {
+	it("is dialled again when its link was lost, even after it was started again, but not when it left (W123)", async () => {
 		const { membership, answers, dialled, pass } = setUp({ address: () => "" });
 		const links = [linkTo("b"), linkTo("b", { instance: "b-second" })];
 		answers.set("memory://b", async () => links[dialled.length - 1]!);

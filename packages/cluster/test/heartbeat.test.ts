@@ -32,7 +32,7 @@ const ask = (port: number, instance = "i"): Promise<PeerLiveness> =>
 	probeHeartbeat({ host: HOST, port, instance, clock: realClock });
 
 describe("the heartbeat thread of a node", () => {
-	it("says that it turns while its main loop does, to many who ask at once", async () => {
+	it("reports a running main loop to many concurrent probes", async () => {
 		const port = await beating("i");
 		expect(await Promise.all(Array.from({ length: 50 }, () => ask(port)))).toEqual(new Array(50).fill("turns"));
 	});
@@ -45,7 +45,7 @@ describe("the heartbeat thread of a node", () => {
 		expect(await response).toBeOneOf(["turns", "busy"]);
 	});
 
-	it("does not speak for another start of the node (W68)", async () => {
+	it("does not respond for another instance of the node (W68)", async () => {
 		const port = await beating("earlier");
 		expect(await ask(port, "later")).toBe(undefined);
 	});
@@ -59,7 +59,7 @@ describe("the heartbeat thread of a node", () => {
 });
 
 describe("a responder that is not a heartbeat thread", () => {
-	it("is not believed, whatever it says, and costs no more than the response timeout (W68)", async () => {
+	it("is not trusted, whatever it sends, and costs no more than the response timeout (W68)", async () => {
 		for (const words of [
 			"",
 			"x".repeat(10_000),

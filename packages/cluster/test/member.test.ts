@@ -12,7 +12,7 @@ const peer = (over: Parameters<typeof linkTo>[1] = {}, fits: Fits = () => true):
 };
 
 describe("the functions of a peer", () => {
-	it("have the indexes of its own table, and later ones go on counting (W42)", () => {
+	it("have the indexes of its own table, and later ones continue counting (W42)", () => {
 		const a = peer({ functions: offer("f", "g") });
 		a.receive({ kind: "functions", functions: offer("h") });
 		a.receive({ kind: "functions", functions: offer("i", "j") });
@@ -80,7 +80,7 @@ describe("a function of a peer", () => {
 		expect(a.contractOf("e")).toBe("");
 	});
 
-	it("that calls from here do not fit is not among those that they may go to", () => {
+	it("with an incompatible contract is not a target for calls from this node", () => {
 		let known = false;
 		const a = peer({ functions: [offered] }, (id) => !known || id === "old");
 		expect(a.functions).toEqual(new Set(["f", "old"]));
@@ -123,7 +123,7 @@ describe("the load of a peer", () => {
 });
 
 describe("what is free on a peer", () => {
-	it("is booked ahead until its next report", () => {
+	it("is reserved until its next report", () => {
 		const a = peer({ state: { free: { cpu: 4, gpu: 2 }, running: 0, draining: false } });
 		a.book({ amounts: { gpu: 1, licence: 1 } });
 		expect(a.free).toEqual({ cpu: 4, gpu: 1, licence: -1 });
@@ -149,7 +149,7 @@ describe("the devices of a peer", () => {
 			state: { free: { gpu: 2 }, running: 0, draining: false, gpuFree: [1, 1] },
 		});
 
-	it("are booked ahead by their indexes, until its next report", () => {
+	it("are reserved by their indexes, until its next report", () => {
 		const a = withGpus();
 		a.book({ amounts: { gpu: 1 }, gpus: [7] });
 		expect([a.free.gpu, a.gpuFree]).toEqual([1, [1, 0]]);
@@ -192,7 +192,7 @@ describe("the calls on a peer", () => {
 		expect(a.groups()).toBeUndefined();
 	});
 
-	it("are one group whether this node or the peer writes down what is at its default", () => {
+	it("are one group, whether or not this node or the peer omits default values", () => {
 		const a = peer();
 		a.book({ group: { ...f, priority: 0, labels: { b: "1", a: "2" } } });
 		a.receive({
@@ -202,7 +202,7 @@ describe("the calls on a peer", () => {
 		expect(a.groups()).toHaveLength(1);
 	});
 
-	it("say when one of them keeps others away", () => {
+	it("report when one of them has anti-affinity", () => {
 		const a = peer();
 		expect(a.avoids).toBe(false);
 		a.book({ group: { ...f, avoids: [{ topologyKey: "zone" }] } });

@@ -123,7 +123,7 @@ describe("a node that joins", () => {
 		expect(membership.table().apart).toMatch(/addresses: nats:\/\/host:4222\/a \(/);
 	});
 
-	it("waits for a seed that takes its time, and not for the second attempt", async () => {
+	it("waits for a slow seed, and not for the second attempt", async () => {
 		const { membership, answer } = setUp(["memory://a"]);
 		let answerNow: (link: Link) => void = () => undefined;
 		answer("memory://a", () => new Promise((resolve) => (answerNow = resolve)));
@@ -175,7 +175,7 @@ describe("a peer", () => {
 		expect(membership.find("a")).toBe(peer);
 	});
 
-	it("stays while a link to it stands and is gone with the last (M1)", async () => {
+	it("stays while it has an open link, and is removed with the last (M1)", async () => {
 		const { membership, events, names } = setUp();
 		const [first, second] = [linkTo("a"), linkTo("a")];
 		membership.accept(first);
@@ -318,7 +318,7 @@ describe("a seed", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("whose link ends is dialled again after the shortest backoff, however long it was away before", async () => {
+	it("whose link ends is dialled again after the shortest backoff, however long it was unreachable before", async () => {
 		const { membership, clock, answer, dialled, names } = setUp(["memory://a"]);
 		await membership.join();
 		for (const pause of [75, 150, 300]) {

@@ -61,7 +61,7 @@ describe("of a partition", () => {
 		expect(decide(there, here, rules)).toBe(goneThere);
 	});
 
-	it("the side that got the lease goes on", () => {
+	it("the side that got the lease continues", () => {
 		expect(decide("a", "b c", { strategy: "lease-majority", leaseHeld: true })).toBe("bc");
 		expect(decide("b c", "a", { strategy: "lease-majority", leaseHeld: false })).toBe("bc");
 		expect(decide("b c", "a", { strategy: "lease-majority" })).toBe("bc");
@@ -92,7 +92,7 @@ describe("members that do not reach each other while others do", () => {
 		["a b c", "d e f g", ["bc", "cb"], "abc"],
 		["a b c", "d e f g", ["be", "ef", "fb"], "abcef"],
 		["d e f g", "a b c", ["be", "ef", "fb"], "abcef"],
-	])("end, and the others decide as ever: %s | %s, %j", (here, there, indirect, gone) => {
+	])("end, and the others decide as usual: %s | %s, %j", (here, there, indirect, gone) => {
 		expect(decide(here, there, { strategy: "keep-majority", indirect: pairs(...indirect) })).toBe(gone);
 	});
 
@@ -105,7 +105,7 @@ describe("members that do not reach each other while others do", () => {
 	});
 });
 
-it("at most one side goes on, also when one has seen who came and went and the other has not (S2)", () => {
+it("at most one side survives, even if only one has seen which nodes joined and left (S2)", () => {
 	const member = fc.record({
 		isHere: fc.boolean(),
 		status: fc.constantFrom("up", "up", "up", "joining", "leaving"),

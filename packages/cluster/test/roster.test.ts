@@ -17,7 +17,7 @@ function start(): { readonly roster: Roster; readonly heard: string[] } {
 }
 
 describe("a node", () => {
-	it("that others suspect or take for dead contradicts with a higher incarnation (R1)", () => {
+	it("that others suspect or declare dead refutes that with a higher incarnation (R1)", () => {
 		const { roster, heard } = start();
 		roster.learn(update("a", { status: "suspect", incarnation: 1, from: "b" }), 0);
 		roster.learn(update("a", { status: "dead", incarnation: 7 }), 0);
@@ -39,7 +39,7 @@ describe("a node", () => {
 		expect(roster.size).toBe(1);
 	});
 
-	it("is dead the sooner, the more suspect it (R2)", () => {
+	it("is declared dead sooner if more nodes suspect it (R2)", () => {
 		const end = (confirmations: number): number => {
 			const { roster } = start();
 			for (const one of ["b", "c", "d", "e", "f"]) roster.learn(update(one), 0);
@@ -53,7 +53,7 @@ describe("a node", () => {
 		expect(end(3)).toBe(2_000);
 	});
 
-	it("that stood still first waits for a refutation, but only once for each suspicion (R4)", () => {
+	it("that was stalled first waits for a refutation, but only once for each suspicion (R4)", () => {
 		const { roster } = start();
 		roster.learn(update("b"), 0);
 		roster.suspect("b", 0);

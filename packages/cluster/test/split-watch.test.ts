@@ -254,7 +254,7 @@ describe("with a lease", () => {
 		}
 	};
 
-	it("the side that gets it goes on, and the larger side asks first", async () => {
+	it("the side that gets it continues, and the larger side asks first", async () => {
 		const nodes = new Nodes({ strategy: "lease-majority" }, "abcde");
 		nodes.cut("ab");
 		nodes.pass(PAUSE);
@@ -265,7 +265,7 @@ describe("with a lease", () => {
 		expect(nodes.standings).toBe("a+ b+ c+ d+ e+");
 	});
 
-	it("a side that does not get it does not go on", async () => {
+	it("a side that does not get it does not continue", async () => {
 		const nodes = new Nodes({ strategy: "lease-majority" }, "abcde");
 		nodes.isLeaseGiven = false;
 		nodes.cut("ab");
@@ -295,14 +295,14 @@ describe("without a cut", () => {
 		expect(nodes.standings).toBe("b+ a+");
 	});
 
-	it("a node that has started again is not missed, also if it is met before its loss is noticed", () => {
+	it("a node that has started again is not missed, even if it is met before its loss is noticed", () => {
 		const nodes = new Nodes(majority, "ab");
 		nodes.restart("a");
 		nodes.pass(60_000);
 		expect(nodes.standings).toBe("b+ a+");
 	});
 
-	it("of two each one goes on if only larger clusters have a majority, also when there were three before", () => {
+	it("both of two nodes continue if only larger clusters need a majority, even if there were three before", () => {
 		const nodes = new Nodes({ ...majority, fewest: 3 }, "abc");
 		nodes.cut("a");
 		nodes.pass(2 * PAUSE);
@@ -327,7 +327,7 @@ describe("without a cut", () => {
 	});
 });
 
-it("whatever happens, nobody begins what somebody beyond a cut has not ended (P1)", () => {
+it("no node ever starts what a node across a partition has not stopped (P1)", () => {
 	for (let seed = 1; seed <= 60; seed += 1) {
 		const random = createSeededRandom(seed);
 		const pick = (most: number): number => Math.floor(random.next() * most);

@@ -23,13 +23,13 @@ function createStore(): LeaseStore & { expire(): void } {
 const claim = (own: string | undefined, here: string, lost: string) => ({ own, here: [...here], lost: [...lost] });
 
 describe("of a network partition", () => {
-	it("one side gets the lease, whoever of it asks (E1)", async () => {
+	it("one side gets the lease, whichever of its nodes asks (E1)", async () => {
 		const store = createStore();
 		const asked = [claim("a", "ab", "cde"), claim("c", "cde", "ab"), claim("b", "ab", "cde"), claim("d", "cde", "ab")];
 		expect(await Promise.all(asked.map((one) => takeLease(store, one)))).toEqual([true, false, true, false]);
 	});
 
-	it("a program goes on with the nodes that it reaches", async () => {
+	it("a program continues with the nodes that it reaches", async () => {
 		const store = createStore();
 		expect(await takeLease(store, claim("a", "ab", "cde"))).toBe(true);
 		expect(await takeLease(store, claim(undefined, "ab", "cde"))).toBe(true);
@@ -37,7 +37,7 @@ describe("of a network partition", () => {
 		expect(await takeLease(store, claim(undefined, "", "abcde"))).toBe(false);
 	});
 
-	it("the side that went on is cut again: one part of it gets a new lease (E2)", async () => {
+	it("the surviving side is partitioned again: one part of it gets a new lease (E2)", async () => {
 		const store = createStore();
 		expect(await takeLease(store, claim("a", "abc", "de"))).toBe(true);
 		const again = [claim("c", "c", "ab"), claim("a", "ab", "c"), claim("b", "ab", "c")];
@@ -45,7 +45,7 @@ describe("of a network partition", () => {
 		expect(await takeLease(store, claim("d", "de", "abc"))).toBe(false);
 	});
 
-	it("a record whose time is over decides nothing", async () => {
+	it("an expired record decides nothing", async () => {
 		const store = createStore();
 		expect(await takeLease(store, claim("a", "ab", "c"))).toBe(true);
 		store.expire();

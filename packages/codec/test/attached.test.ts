@@ -42,7 +42,7 @@ function inOneBuffer(attachments: readonly Attachment[]): Uint8Array[] {
 }
 
 describe("a large buffer", () => {
-	it("travels beside its message, copied once", () => {
+	it("is sent as an attachment, copied once", () => {
 		const floats = new Float64Array(ATTACH_FROM / 8).map((_, i) => i / 3);
 		const message = encode({ floats, name: "x" });
 		expect(message.bytes.length).toBeLessThan(40);
@@ -111,7 +111,7 @@ it("memory of WebAssembly is sent if threads share it", () => {
 });
 
 describe("transfer", () => {
-	it("gives the buffer itself, however small, and views over it go on sharing it", () => {
+	it("gives the buffer itself, however small, and views over it continue sharing it", () => {
 		const buffer = new ArrayBuffer(16);
 		const pair = [new Uint8Array(transfer(buffer), 4, 4), new Uint16Array(buffer)] as const;
 		const message = encode(pair);
@@ -185,7 +185,7 @@ describe("shared memory", () => {
 		expect(new Int32Array(shared)[1]).toBe(5);
 	});
 
-	it("is refused where nothing can travel beside the message, and noted in an error", () => {
+	it("is refused where attachments are not supported, and noted in an error", () => {
 		const writer = new ByteWriter();
 		expect(() => encodeValue(writer, new SharedArrayBuffer(8), "value")).toThrow(/SharedArrayBuffer/);
 		writer.attachments = [];

@@ -284,7 +284,7 @@ it("a large value without a cycle that has one object at two depths arrives with
 	expect(copy[2][0][0][0]).not.toBe(copy[1]);
 });
 
-it("a thrown SuppressedError keeps both of its errors, also if they are large or have a function", () => {
+it("a thrown SuppressedError keeps both of its errors, even if they are large or have a function", () => {
 	const failure = (message: string) => Object.assign(new Error(message), { retry() {}, body: "x".repeat(100_000) });
 	const suppress = (error: Error, suppressed: Error): Error =>
 		hide(hide(Object.assign(new Error(), { name: "SuppressedError" }), "error", error), "suppressed", suppressed);

@@ -74,7 +74,7 @@ describe("any sendable value", () => {
 			expect(through(edge) === edge).toBe(true);
 		}
 	});
-	it("keeps numbers at the borders of every integer form", () => {
+	it("keeps numbers at the boundaries of every integer encoding", () => {
 		for (const power of [7, 8, 15, 16, 31, 32, 53]) {
 			for (const number of [2 ** power - 1, 2 ** power, -(2 ** power), -(2 ** power) - 1]) {
 				expect(through(number)).toBe(number);

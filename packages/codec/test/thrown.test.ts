@@ -70,7 +70,7 @@ describe("an error that is thrown", () => {
 			expect(Object.keys(error)).toEqual([]);
 		},
 	);
-	it("keeps its stack as text that is not enumerable", () => {
+	it("keeps its stack as a non-enumerable string", () => {
 		const original = new Error("x");
 		const error = thrownError(original);
 		expect(error.stack).toBe(original.stack);
@@ -313,7 +313,7 @@ describe("anything can be thrown", () => {
 	it("a function arrives as a note", () => {
 		expect(thrown(function stop() {})).toBe("[function stop]");
 	});
-	it("what fails at every touch arrives as a note", () => {
+	it("a value that throws at every access arrives as a note", () => {
 		const { proxy, revoke } = Proxy.revocable(new Error("x"), {});
 		revoke();
 		expect(thrown(proxy)).toBe("[a thrown value that cannot be sent]");

@@ -178,7 +178,7 @@ describe("a value that cannot be sent is named with its path", () => {
 });
 
 describe("a failed encoding", () => {
-	it("leaves the writer where it stood and usable", () => {
+	it("leaves the writer usable, and its position unchanged", () => {
 		writer.reset();
 		encodeValue(writer, { a: 1 }, "value");
 		const before = writer.position;

@@ -124,7 +124,7 @@ const replayed = async (journal: RunJournal): Promise<void> => {
 	while (journal.isReplaying) await turn();
 };
 
-it("O6 a replay reads no stack for the steps that it delivers next, but for the first one that is not stored", async () => {
+it("O6 a replay reads no stack for the steps that it delivers next, except for the first one that is not stored", async () => {
 	const capture = vi.spyOn(Error, "captureStackTrace");
 	onTestFinished(() => capture.mockRestore());
 	const { own, journal } = replay(async (step) => {

@@ -244,7 +244,7 @@ describe("the journal of a run", () => {
 		expect(run.journal).toEqual([]);
 	});
 
-	it("J7 tries a failed step again, and leaves what the function has dealt with", async () => {
+	it("J7 tries a failed step again, and leaves what the function has handled", async () => {
 		const tried: string[] = [];
 		const run = newRun();
 		const flaky: Body = async ({ step }) => {
@@ -264,7 +264,7 @@ describe("the journal of a run", () => {
 		expect(tried).toEqual(["card", "send", "send", "send"]);
 	});
 
-	it("J7 is final when the function has dealt with the error that it ends with", async () => {
+	it("J7 is final when the function has handled the error that it ends with", async () => {
 		const effects: string[] = [];
 		const saga: Body = async ({ step }) => {
 			try {
@@ -283,7 +283,7 @@ describe("the journal of a run", () => {
 		expect(effects).toEqual(["ship", "refund"]);
 	});
 
-	it("J8 ends the steps concurrent with a failure before it is tried again, so that nobody pays twice", async () => {
+	it("J8 ends the steps concurrent with a failure before it is retried, so that nobody pays twice", async () => {
 		const effects: string[] = [];
 		const buy: Body = ({ step }) =>
 			Promise.all([

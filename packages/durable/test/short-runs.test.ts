@@ -14,7 +14,7 @@ it.each([1, 10, 100])(
 	},
 );
 
-it("runs whose commits take a small part of their time are long, also after an outage", () => {
+it("runs whose commits take a small part of their time are long, even after an outage", () => {
 	const runs = after({ workMs: 50, writeMs: 5 });
 	runs.record("job", { workMs: 50, writeMs: 60_000 });
 	expect([runs.isShort("job"), runs.prefetch(4, 0) > 0]).toEqual([false, false]);

@@ -56,7 +56,7 @@ it("an error about the request itself is reported at once", async () => {
 	await expect(server.use(() => Promise.reject(wrong))).rejects.toBe(wrong);
 });
 
-it("whoever stops, or gives up, no longer waits for a server that is away", async () => {
+it("a stop or an abort ends the wait for an unreachable server", async () => {
 	const { server, pass } = start();
 	const stopping = new AbortController();
 	const given = expect(server.use(async () => 1, undefined, stopping.signal)).rejects.toBe(away);

@@ -48,7 +48,7 @@ beforeEach(() => {
 	isBack = false;
 });
 
-it("a file in an archive is ordered only with restore, and once; the error says when to come back", async () => {
+it("an archived file is requested only with restore, and once; the error says when to retry", async () => {
 	await expect(openFile("s3://old/cold")).rejects.toMatchObject({
 		code: "SKEIN_FILES_ARCHIVED",
 		message: expect.stringMatching(/archived \(GLACIER\).*costs money.*`restore: true`/),

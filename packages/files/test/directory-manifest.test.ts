@@ -57,7 +57,7 @@ describe("the manifest of a directory", () => {
 		expect(await readText(`file:${copy}/in/a.txt`, options)).toBe("this is in/a.txt");
 	});
 
-	it("is refused with another signer, and with a path that leads out", async () => {
+	it("is refused with another signer, and with a path that escapes its directory", async () => {
 		const { privateKey } = generateKeyPairSync("ed25519");
 		writeFileSync(join(place, "key"), privateKey.export({ type: "pkcs8", format: "pem" }));
 		const text = await makeManifest(`file:${folder}`, { key: join(place, "key") });

@@ -36,7 +36,7 @@ describe("blocks in the disk cache", () => {
 		expect(statSync(join(stored, readdirSync(stored)[0]!)).mode & 0o777).toBe(0o600);
 	});
 
-	it("are found when a program of form 1 wrote them", async () => {
+	it("are found when they were written in format 1", async () => {
 		// The name is the SHA-256 hash of the key. The file begins with `skbl`, the version, the checksum and the
 		// length.
 		mkdirSync(stored, { mode: 0o700 });
@@ -62,7 +62,7 @@ describe("blocks in the disk cache", () => {
 		}
 	});
 
-	it("are never more than the limit; what was not used for the longest time goes first, also in a later program", async () => {
+	it("stay within the limit; the least recently used are evicted first, even by a later program", async () => {
 		const cache = await DiskCache.open(folder, 4_500);
 		for (const i of [1, 2, 3, 4]) await cache.put(`${i}`, block(i));
 		await cache.find("1");

@@ -92,7 +92,7 @@ describe("a stored manifest", () => {
 		await expect(openFile(data, { manifest })).rejects.toThrow(words);
 	});
 
-	it("is not made with a file that has no key, and no signer is believed without a manifest", async () => {
+	it("is not created from a file that has no key, and no signer is trusted without a manifest", async () => {
 		await expect(makeManifest(data, { key: join(folder, "data") })).rejects.toMatchObject({
 			code: "SKEIN_FILES_INVALID",
 		});

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { fileError } from "../src/file-error.js";
 import { MountMonitor } from "../src/mount/mount-monitor.js";
 
-it("a source is in trouble when nothing succeeds for three seconds, which the log says once, and when it is over", async () => {
+it("a source is unhealthy when nothing succeeds for three seconds, which is logged once, as is its recovery", async () => {
 	const clock = createVirtualClock();
 	const lines: string[] = [];
 	const monitor = new MountMonitor({ folder: "/mnt", clock, log: (line) => lines.push(line) });

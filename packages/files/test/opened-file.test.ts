@@ -83,7 +83,7 @@ describe("an opened file", () => {
 		expect([ranges.length < 10, Math.max(...under) > 0, cache.bytes]).toEqual([true, true, 0]);
 	});
 
-	it("gives any bytes, over the borders of blocks, and fewer at its end", async () => {
+	it("returns any range, across block boundaries, and fewer bytes at its end", async () => {
 		const { file, size } = open({ blocks: 20 });
 		for (const [offset, length] of [
 			[0, 10],
@@ -98,13 +98,13 @@ describe("an opened file", () => {
 		await expect(file.read(-1, 10)).rejects.toMatchObject({ code: "SKEIN_FILES_INVALID" });
 	});
 
-	it("fetches a block once for all who want it", async () => {
+	it("fetches a block once for concurrent readers", async () => {
 		const { file, asked } = open({ blocks: 20 });
 		await Promise.all(Array.from({ length: 100 }, (_, i) => file.read(7 * BLOCK + i, 10)));
 		expect(asked.filter((block) => block === 7)).toEqual([7]);
 	});
 
-	it("fetches ahead for who reads on and on, what is waited for first", async () => {
+	it("reads ahead for a sequential reader, and fetches awaited blocks first", async () => {
 		const { file, asked } = open({ blocks: 20 });
 		for (let offset = 0; offset < 3 * BLOCK; offset += BLOCK) await file.read(offset, BLOCK);
 		await turn();
@@ -132,7 +132,7 @@ describe("an opened file", () => {
 		expect([...held].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThanOrEqual(cache.limit);
 	});
 
-	it("fetches nothing ahead for who reads here and there", async () => {
+	it("does not read ahead for random access", async () => {
 		const { file, asked } = open({ blocks: 20 });
 		for (const block of [3, 11, 5, 17, 0, 9]) await file.read(block * BLOCK, 100);
 		await turn();
@@ -152,7 +152,7 @@ describe("an opened file", () => {
 		expect(asked).toEqual([0, 1, 2, 3, 4, 5]);
 	});
 
-	it("keeps no more bytes than the limit, and those that were used last", async () => {
+	it("caches the most recently used bytes, up to the limit", async () => {
 		const { file, asked, cache } = open({ blocks: 20, limit: 3 * BLOCK });
 		for (const block of [0, 4, 8, 0, 12, 0]) await file.read(block * BLOCK, 1);
 		expect(cache.bytes).toBe(3 * BLOCK);
@@ -261,7 +261,7 @@ describe("an opened file", () => {
 		expect(await file.read(0, 3)).toEqual(bytesOf(0, 3));
 	});
 
-	it("fails with the trouble of its source when that lasts longer than the limit", async () => {
+	it("fails with the error of its source when the outage lasts longer than the limit", async () => {
 		const { file, asked, clock } = open({
 			blocks: 2,
 			answer: async () => {

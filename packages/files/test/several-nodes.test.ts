@@ -40,7 +40,7 @@ const all = names.map((name) => `skein://${name}/data/x`);
 const open = (options: OpenFileOptions = {}, addresses = all) =>
 	program.run(() => openFile(addresses, { block: BLOCK, limit: "64Mi", ...options }));
 
-it("a read goes on while nodes end, as long as one has the file", async () => {
+it("a read continues while nodes end, as long as one has the file", async () => {
 	await using file = await open();
 	const read: Buffer[] = [];
 	for await (const piece of file.stream()) {

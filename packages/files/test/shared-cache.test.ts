@@ -30,7 +30,7 @@ it("a reader that has its share evicts its own blocks, also in a later program, 
 	expect([readdirSync(join(place, "shares", "files-1")).length, await calm.find("rare")]).toEqual([4, block]);
 });
 
-it("a share of form 1 is read", async () => {
+it("a share of format 1 is read", async () => {
 	const kept = await open("form");
 	await kept.put("marked", block);
 	mkdirSync(join(place, "form", "files-1-shares", nameOf("reader")), { recursive: true });
@@ -55,7 +55,7 @@ it("with a key, the directory has no byte of a file as it is", async () => {
 	await expect(openFile(`${server.url}text`, { cacheKey })).rejects.toThrow("set `cache`");
 });
 
-it("an encrypted block of form 1 is read, but not with another key, and not when it was changed", async () => {
+it("an encrypted block of format 1 is read, but not with another key, and not when it was changed", async () => {
 	const blocks = new Map([
 		[
 			"d811a2dc7b25ceeaa28e413e8e416ffac2f07934cedadf8f84ebf9de05b0ba8d",

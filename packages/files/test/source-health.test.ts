@@ -25,7 +25,7 @@ it("after one failure of the source everything fails at once, until it responds 
 	expect([await health.use(answer), asked, clock.pending]).toEqual(["data", 4, 0]);
 });
 
-it("a file that is not there says nothing against its source", async () => {
+it("a missing file does not count as a failure of its source", async () => {
 	const health = new SourceHealth({ clock: createVirtualClock(), probe: async () => undefined });
 	await expect(
 		health.use(async () => {

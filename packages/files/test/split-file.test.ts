@@ -23,7 +23,7 @@ describe("spare blocks", () => {
 		]);
 	});
 
-	it("give back all others, whichever are lost", () => {
+	it("reconstruct all others, whichever are lost", () => {
 		const all = [...data, ...parityBlocks(data, 3)];
 		for (let lost = 0; lost < 64; lost += 1) {
 			const known = [...all.entries()].filter(([number]) => ((lost >> number) & 1) === 0);

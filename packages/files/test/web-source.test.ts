@@ -139,7 +139,7 @@ describe.each(["fetch", "node:http"])("with %s", (way) => {
 		await expect(read).rejects.toMatchObject({ code: "SKEIN_FILES_SOURCE", details: { errno: "EIO", retryIn: 0 } });
 	});
 
-	it("a user and a password in the address are sent, and stand in no error", async () => {
+	it("a user and a password in the address are sent, and appear in no error", async () => {
 		const seen: (string | undefined)[] = [];
 		await using server = await startWebServer(folder, {
 			ranges: true,

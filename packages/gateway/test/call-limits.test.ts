@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { CallLimits } from "../src/http/call-limits.js";
 
 describe("the limits of a gateway", () => {
-	it("let a client make its calls of a second at once, and then one as each is due", () => {
+	it("allow a burst of one second's calls, and then one call per interval", () => {
 		const clock = createVirtualClock();
 		const limits = new CallLimits({ maxCalls: 100, callsPerSecond: 2 }, clock);
 		const isRefused = (client: string): boolean => {

@@ -37,7 +37,7 @@ it("the types of a build are taken as long as no source was edited since", async
 	expect(await typesOf()).toEqual({ parameters: "[string]", result: "number" });
 });
 
-it("a manifest of an earlier build, which does not say them, is passed over", async () => {
+it("a manifest of an earlier build, which lacks them, is ignored", async () => {
 	writeFileSync(join(folder, "skein.manifest.json"), '{ "version": 1, "functions": [{ "id": "my-app/f" }] }');
 	expect(await typesOf()).toEqual({ parameters: "[string]", result: "number" });
 });

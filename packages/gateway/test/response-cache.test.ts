@@ -31,7 +31,7 @@ it("a key has one response, while its call runs and until its time is over", asy
 	expect(await ask("a")).toBe("3");
 });
 
-it("a key that comes with other input is refused, also while its call runs", async () => {
+it("a key that comes with other input is refused, even while its call runs", async () => {
 	const { ask } = open(100 * KIBI);
 	const first = ask("a", { input: "x" });
 	const refusal = { code: "SKEIN_GATEWAY_KEY", retryable: false };

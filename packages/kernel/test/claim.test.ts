@@ -41,7 +41,7 @@ const claims: fc.Arbitrary<CallClaim> = fc.record(
 	{ requiredKeys: [] },
 );
 
-describe("what a call says of itself", () => {
+describe("the claim of a call", () => {
 	it("comes out of its frame as it went in (W5)", () => {
 		fc.assert(
 			fc.property(claims, (claim) => {
@@ -73,7 +73,7 @@ describe("what a call says of itself", () => {
 		expect(encodeClaim({ amounts: { gpu: 1e9 } })!.length).toBeLessThan(100);
 	});
 
-	it("says that others may have to go for it as long as that stands in its frame", () => {
+	it("allows preemption as long as its frame has that flag", () => {
 		const frame = frameOf({ labels: { a: "b" }, priority: 3 });
 		expect(readClaim(frame)).not.toHaveProperty("preempts");
 		writePreempts(frame, true);

@@ -20,7 +20,7 @@ it("a runner that was avoided is forgotten afterwards, even if no call goes ther
 });
 
 describe("a runner on which calls fail", () => {
-	it("is passed over from the second failure on, twice as long after each, until a call works there", () => {
+	it("is avoided from the second failure on, with exponential backoff, until a call succeeds there", () => {
 		const { clock, places, fail } = setUp();
 		fail("a", 1);
 		expect([...places.paused()]).toEqual([]);
@@ -37,7 +37,7 @@ describe("a runner on which calls fail", () => {
 		expect([...places.paused()]).toEqual([]);
 	});
 
-	it("is not passed over when the function fails everywhere", () => {
+	it("is not avoided when the function fails everywhere", () => {
 		const { places, fail } = setUp();
 		places.worked("b", 0);
 		for (let i = 0; i < 10; i += 1) {

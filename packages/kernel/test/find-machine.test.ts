@@ -35,7 +35,7 @@ describe("the cores and the memory of a process", () => {
 		expect(machineWith(files)).toEqual({ cores: Math.min(all.cores, 1.5), memory: 512 * MiB });
 	});
 
-	it("are those of cgroup v1, also where the container sees the path of its group outside", () => {
+	it("are those of cgroup v1, even where the container sees the path of its group outside", () => {
 		const files = {
 			"proc/self/cgroup": "4:memory:/docker/0123\n2:cpu,cpuacct:/docker/0123\n0::/",
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": String(256 * MiB),

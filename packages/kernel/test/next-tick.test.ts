@@ -25,13 +25,13 @@ it.each([
 	expect(after(cron, from)).toEqual([due]);
 });
 
-it("goes by the clocks of the time zone", () => {
+it("follows the local time of the time zone", () => {
 	expect(after("0 9 * * *", "2026-07-01T00:00Z", "Europe/Berlin")).toEqual(["2026-07-01T07:00"]);
 	expect(after("0 9 * * *", "2026-12-01T00:00Z", "Europe/Berlin")).toEqual(["2026-12-01T08:00"]);
 	expect(after("0 9 * * *", "2026-12-18T12:00Z", "Asia/Kolkata")).toEqual(["2026-12-19T03:30"]);
 });
 
-it("has a time that the clocks leave out an hour later (Z1), and one that comes twice once (Z2)", () => {
+it("runs a time that daylight saving skips an hour later (Z1), and a repeated time once (Z2)", () => {
 	expect(after("30 2 * * *", "2026-03-28T12:00Z", "Europe/Berlin", 2)).toEqual([
 		"2026-03-29T01:30",
 		"2026-03-30T00:30",

@@ -97,7 +97,7 @@ it("a size in thousandths of a byte is what it says, with a warning", async () =
 });
 
 describe("the nearest name", () => {
-	it("finds a typing slip and gives up on something else", () => {
+	it("finds a typo, and suggests nothing for an unrelated name", () => {
 		expect(nearestName("transprot", ["transport", "node", "pool"])).toBe("transport");
 		expect(nearestName("zzzzzzzz", ["transport", "node", "pool"])).toBeUndefined();
 	});

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 const GENERATIONS = 2048;
 
 describe("a slot table", () => {
-	it("gives an entry back under the id that it got, until it is deleted", () => {
+	it("returns an entry by its id, until it is deleted", () => {
 		const table = new SlotTable<string>();
 		const id = table.add("a");
 		expect(table.get(id)).toBe("a");
@@ -36,7 +36,7 @@ describe("a slot table", () => {
 		expect(table.get(successor)).toBe("b");
 	});
 
-	it("gives an id again only after its slot was used 2,048 times (S2)", () => {
+	it("reuses an id only after its slot was used 2,048 times (S2)", () => {
 		const table = new SlotTable<string>();
 		const first = table.add("a");
 		table.delete(first);

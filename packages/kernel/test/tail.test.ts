@@ -44,7 +44,7 @@ describe("a frame with attachments", () => {
 		}
 	});
 
-	it("copies them out of a small frame, which is only lent", () => {
+	it("copies them out of a small frame, whose buffer is borrowed", () => {
 		const whole = joined(splitTail(frameWith(new Uint8Array(3), [new ArrayBuffer(8)])));
 		expect((findPayload(frameIn(whole)).attachments as Uint8Array[])[0]!.buffer).not.toBe(whole.buffer);
 	});

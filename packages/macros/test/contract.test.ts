@@ -53,7 +53,7 @@ export const f = distributed((pair: [number, void?], none?: void): Reply<void> =
 		expect(typeText(signature.result)).toBe("{ data?: undefined; ok: boolean }");
 	});
 
-	it("is the one it was: a change here is a change of the wire", () => {
+	it("is stable: changing it changes the wire format", () => {
 		expect(contractOf(signature("[number, { a?: string; b: Array<Date> }]", "string | null")).hash).toBe(
 			"82ac3acab9670b4e",
 		);
@@ -81,7 +81,7 @@ describe("types as strings", () => {
 });
 
 const SAME = undefined;
-describe("a changed function serves those who called the old one", () => {
+describe("a changed function serves the callers of the old one", () => {
 	it.each<[string, [string, string], [string, string], string | undefined]>([
 		["unchanged", ["[number]", "string"], ["[number]", "string"], SAME],
 		["a parameter widened", ["[number]", "null"], ["[number | string]", "null"], SAME],

@@ -32,7 +32,7 @@ describe("a decorator on a plain function", () => {
 		expect(error.message).toContain("const run = distributed(");
 	});
 
-	it("does not take the blame for another mistake", () => {
+	it("is not reported for another mistake", () => {
 		const code = `${HEAD}// Never write @distributed function f() {}\nconst a = ;`;
 		expect(failureOf(code, "SKEIN_MACRO_SYNTAX").message).toMatch(/^\/p\/src\/a\.ts:3:11: /);
 	});

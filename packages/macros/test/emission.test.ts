@@ -104,7 +104,7 @@ export class Images {
 		expect(stdout.match(/evaluated/g)).toHaveLength(1);
 	});
 
-	it("error classes are registered in the order of the source, but for what is none", async () => {
+	it("error classes are registered in source order, and other classes are not", async () => {
 		const { registered } = await run(
 			`${HEAD}class AError extends Error {}
 export class B extends AError {}

@@ -5,7 +5,7 @@ import { createProgram } from "./program-fixture.ts";
 
 const schemaOf = (text: string, options = {}): JsonSchema => jsonSchema(parseTypeText(text)!, options);
 
-it("a schema says how JSON holds what it has no form for", () => {
+it("a schema describes how values without a JSON type are encoded", () => {
 	expect(schemaOf("Map<string, bigint>")).toMatchObject({
 		type: "array",
 		items: { prefixItems: [{ type: "string" }, { type: "string", pattern: "^-?\\d+$" }], minItems: 2, items: false },
@@ -36,7 +36,7 @@ it("a type that refers to itself is found where the schema stands in its documen
 	expect(schemaOf(tree)).toMatchObject({ properties: { children: { items: { $ref: "#" } } } });
 });
 
-it("types are read without a project, and beside a broken one", async () => {
+it("types are read without a project, and next to a broken one", async () => {
 	const code = `import { distributed } from "skein";
 import { type Point } from "./point.js";
 export const far = distributed(async (from: Point, to?: Point | null): Promise<Buffer> => Buffer.of(from.x));`;

@@ -158,7 +158,7 @@ export const long = distributed((text: \`${"x".repeat(400)}\${string}\`) => {});
 	});
 });
 
-describe("functions held against a lock", () => {
+describe("functions checked against a lock", () => {
 	const lock = accepted(EMPTY, fn("a/fib", FIB), fn("a/order", ORDER));
 	const compare = (...functions: ProjectFunction[]) => {
 		const { problems, added, changed } = compareLock(lock, functions);

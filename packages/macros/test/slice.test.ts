@@ -164,7 +164,7 @@ export const f = distributed(() => [Cart.marks, new Cart().marks]);`,
 		expect(exports.called).toEqual([1, 1]);
 	});
 
-	it("keeps methods that the program gives to classes of the language, and no others", async () => {
+	it("keeps methods that the program adds to built-in classes, and no others", async () => {
 		const { exports } = await slice(
 			`${HEAD}class Own {}
 Own.prototype.ran = function () {};

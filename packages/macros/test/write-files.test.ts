@@ -19,7 +19,7 @@ describe("files that are written as a set", () => {
 		expect(readdirSync(program.path("out")).sort()).toEqual(["a", "c.js"]);
 	});
 
-	it("keep the permissions of the files that they replace, also after a rollback", async () => {
+	it("keep the permissions of the files that they replace, even after a rollback", async () => {
 		await using program = createProgram({ "out/cli.js": "a", "out/taken/file": "" });
 		const modeOf = (): number => statSync(program.path("out/cli.js")).mode & 0o777;
 		chmodSync(program.path("out/cli.js"), 0o775);

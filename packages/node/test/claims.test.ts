@@ -69,7 +69,7 @@ describe("a call that asks for GPUs", () => {
 		expect(node.state()).toMatchObject({ free: { gpu: 1 }, gpuFree: [1, 0] });
 	});
 
-	it("is refused when its caller's view was old, and takes nothing then (W69)", () => {
+	it("is refused when its caller's view was stale, and reserves nothing then (W69)", () => {
 		const { submit, node, pool } = setUp();
 		submit(1, { amounts: { gpu: 0.5, cpu: 1 }, gpus: [4] });
 		const refusal = submit(2, { amounts: { gpu: 1, cpu: 1 }, gpus: [4] });
@@ -126,7 +126,7 @@ describe("what a node reports of its calls", () => {
 		expect(groups[0]).toMatchObject({ tenant: tenantOf(50), count: 2 });
 	});
 
-	it("says when one of them keeps others away", () => {
+	it("reports when one of them has anti-affinity", () => {
 		const { submit, node, pool, submittedCall } = setUp();
 		submit(1, { avoids: [{ topologyKey: "zone" }] });
 		expect(node.avoids).toBe(true);
@@ -302,7 +302,7 @@ describe("a call that may preempt others", () => {
 		expect(submit(4, { amounts: { cpu: 1 }, reservation: 9 })).toBeUndefined();
 	});
 
-	it("holds nothing after the threads have refused it at once, also if several have waited", () => {
+	it("holds nothing after the threads have refused it at once, even if several have waited", () => {
 		const { submit, node, pool, submittedCall } = setUp();
 		submit(1, { ...low, amounts: { cpu: 4 } });
 		for (const call of [2, 3]) submit(call, { ...high, amounts: { cpu: 1 } });
@@ -355,7 +355,7 @@ describe("a call that the node stops", () => {
 		expect(node.state()).toMatchObject({ free: { cpu: 3 }, running: 1 });
 	});
 
-	it("says why it was stopped, also when it took the end of its thread", () => {
+	it("reports why it was stopped, even if its thread had to be terminated", () => {
 		const { submit, node, pool, frames, submittedCall } = setUp();
 		submit(1, {});
 		const told: Frame[] = [];
@@ -383,7 +383,7 @@ describe("a reservation for a member of a gang", () => {
 		expect(node.state()).toMatchObject({ free: { gpu: 2, cpu: 4 }, gpuFree: [1, 1], running: 0 });
 	});
 
-	it("is there for the call also when the node drains meanwhile, and counts as a call that runs", () => {
+	it("is there for the call even when the node drains meanwhile, and counts as a call that runs", () => {
 		const { submit, node, sink } = setUp();
 		for (let id = 1; id <= 99; id += 1) expect(node.reserve(sink, id, {})).toBeUndefined();
 		submit(1, {});
@@ -393,7 +393,7 @@ describe("a reservation for a member of a gang", () => {
 		expect(submit(3, {})).toMatchObject({ code: "SKEIN_NODE_DRAINING" });
 	});
 
-	it("is refused as a whole when some of it lacks", () => {
+	it("is refused as a whole when a part of it is unavailable", () => {
 		const { node, sink } = setUp();
 		node.reserve(sink, 1, claim);
 		expect(node.reserve(sink, 2, claim)).toMatchObject({ code: "SKEIN_NODE_OVERLOADED" });

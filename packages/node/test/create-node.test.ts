@@ -269,7 +269,7 @@ describe("aborting", () => {
 		}
 	});
 
-	it("forgets a call that the pool threw back", () => {
+	it("forgets a call that the pool rejected", () => {
 		const { submit, pool, node, sink } = setUp();
 		pool.failure = new Error("no room");
 		expect(() => submit(5)).toThrow("no room");
@@ -316,7 +316,7 @@ describe("aborting", () => {
 	});
 
 	it.each(["abort", "kill", "abandon"] as const)(
-		"by %s takes the calls with it that its task made (N4) (W78)",
+		"by %s also aborts the calls that its task spawned (N4) (W78)",
 		(how) => {
 			const { submit, node, sink, submittedCall } = setUp();
 			submit(1);
@@ -353,7 +353,7 @@ describe("draining", () => {
 		expect(sink.heard).toEqual([{ kind: FrameKind.ok, call: 1 }]);
 	});
 
-	it("gives back what has not begun, and what has begun is not touched (N3)", async () => {
+	it("returns the calls that have not started, and leaves running ones alone (N3)", async () => {
 		const { submit, pool, node, sink, submittedCall } = setUp();
 		for (const call of [1, 2, 3]) submit(call, { cpu: 1 });
 		const [running, ...waiting] = pool.calls();
@@ -367,7 +367,7 @@ describe("draining", () => {
 		expect(submittedCall()).toBeUndefined();
 	});
 
-	it("is over only when the last call has completed, for all who asked", async () => {
+	it("ends for all waiters only when the last call has completed", async () => {
 		const { submit, pool, node, submittedCall } = setUp();
 		submit(1);
 		submit(2);

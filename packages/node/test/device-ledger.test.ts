@@ -9,7 +9,7 @@ const ledgerOf = (...whole: number[]): DeviceLedger =>
 	);
 
 describe("the ledger of a node's devices", () => {
-	it("never gives out more of a device than there is, nor a share of one that was given out whole (G1)", () => {
+	it("never overcommits a device, nor shares one that was allocated whole (G1)", () => {
 		const amount = fc.oneof(
 			fc.integer({ min: 1, max: 3 }),
 			fc.integer({ min: 2, max: 7 }).map((parts) => 1 / parts),
@@ -71,7 +71,7 @@ describe("the ledger of a node's devices", () => {
 		expect(devices.take(1, undefined)).toBe("gpu: need 1 whole, have 0");
 	});
 
-	it("gives a whole to equal parts of it, and no more", () => {
+	it("fits equal shares that add up to one device, and no more", () => {
 		const devices = ledgerOf(1);
 		for (let part = 0; part < 7; part += 1) expect(devices.take(1 / 7, [10])).toEqual([10]);
 		expect(devices.take(1 / 7, [10])).toMatch(/^gpu: device 10 has /);

@@ -84,7 +84,7 @@ describe("the ledgers of a node", () => {
 		expect(ledger.free).toEqual(before);
 	});
 
-	it.each([3, 6, 7, 10, 49])("give a whole to %d equal parts of it, and no more", (parts) => {
+	it.each([3, 6, 7, 10, 49])("fit %d equal shares that add up to the whole, and no more", (parts) => {
 		const ledger = new Ledger({ gpu: 1 });
 		for (let part = 0; part < parts; part += 1) expect(ledger.take({ gpu: 1 / parts })).toBeUndefined();
 		expect(ledger.take({ gpu: 1 / parts })).toMatch(/^gpu: need /);
@@ -118,7 +118,7 @@ describe("the ledgers of a node", () => {
 		expect(ledger.free).toEqual({ cpu: 4 });
 	});
 
-	it("show what is free as a value that stays as it was", () => {
+	it("report the free amounts as an immutable snapshot", () => {
 		const ledger = new Ledger({ cpu: 4 });
 		const before = ledger.free;
 		ledger.take({ cpu: 1 });

@@ -46,7 +46,7 @@ const until = async (isTrue: () => boolean): Promise<void> => {
 const hasLeft = (runtime: Runtime, name: string): Promise<void> => until(() => !sees(runtime, name));
 const sees = (runtime: Runtime, name: string): boolean => runtime.nodes().some((node) => node.name === name);
 
-it("memory of a node that is away is not replaced, and is found again when the node is back", async () => {
+it("memory of a node that is unreachable is not replaced, and is found again when the node is back", async () => {
 	const a = await start("a");
 	const b = await start("b", "a");
 	const memory = await a.place().onNode("b").allocate({ size: 3, persist: "counts" });
@@ -63,7 +63,7 @@ it("memory of a node that is away is not replaced, and is found again when the n
 	expect([...(await memory.read(0, 3))]).toEqual([1, 2, 3]);
 });
 
-it("all who ask for one name at once get the same memory, on a node that others can reach", async () => {
+it("concurrent requests for one name get the same memory, on a node that others can reach", async () => {
 	await start("a");
 	await start("b", "a");
 	// This one has no location for memory, and nobody waits for its response.
@@ -102,7 +102,7 @@ it("freed memory is forgotten by all nodes", async () => {
 	expect((await allocate(a)).node).toBe("a");
 });
 
-it("two nodes with one name are told apart", async () => {
+it("two nodes with one name are distinguished", async () => {
 	const address = (count: number): string => addressOf(`twin-${count}`);
 	for (const count of [1, 2])
 		open.add(

@@ -12,7 +12,7 @@ function createFile(byte: number, size = SIZE): OpenMemoryFile {
 	return file;
 }
 
-it("each reader has the bytes for itself, also after the file was closed", () => {
+it("each reader has the bytes for itself, even after the file was closed", () => {
 	const file = createFile(7);
 	const reader = OpenMemoryFile.open(file.place)!;
 	file.close();
@@ -22,7 +22,7 @@ it("each reader has the bytes for itself, also after the file was closed", () =>
 	expect([one.at(-1), other.at(-1), other.length]).toEqual([1, 7, SIZE]);
 });
 
-it("a file is used again only when nobody has it, and who comes too late does not get the new bytes", () => {
+it("a file is reused only when it has no readers, and a late reader does not get the new bytes", () => {
 	const first = createFile(1);
 	const reader = OpenMemoryFile.open(first.place)!;
 	first.rest();

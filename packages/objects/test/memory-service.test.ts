@@ -7,7 +7,7 @@ import { held, readMemory, writeMemory } from "../src/memory-service.js";
 /** The service runs on the main loop, where the test can see the memory. */
 const createService = (): NodeService => Object.assign(new MemoryService(), { runsOn: "main" as const });
 
-it("freed memory is wiped, also when its program is gone", async () => {
+it("freed memory is wiped, even when its program is gone", async () => {
 	await using node = await createRuntime({
 		transport: "memory://wiped",
 		node: { name: "far" },
@@ -26,7 +26,7 @@ it("freed memory is wiped, also when its program is gone", async () => {
 	expect(held.size).toBe(0);
 });
 
-it("a node asks itself whether an offset is in bounds, and gives nothing to who names memory that it does not hold", async () => {
+it("a node checks the bounds of an offset itself, and refuses requests for memory that it does not hold", async () => {
 	await using node = await createRuntime({ node: { name: "far" }, pool: { threads: 0 }, services: [createService()] });
 	await using memory = await node.place().allocate(100);
 	const [id = ""] = held.keys();

@@ -20,7 +20,7 @@ it("reads what version 1 wrote, and refuses others by name", () => {
 	);
 });
 
-it("has views of large buffers where they lie, whatever stands before them", () => {
+it("has views of large buffers in place, whatever precedes them", () => {
 	const value = { a: new Uint8Array(20_001).fill(1), b: new Float64Array(4000).fill(0.5), c: [new Float64Array(2)] };
 	const memory = packInto(encodeToPack(value, "the value"));
 	const { value: read, copied } = unpackValue(memory);
@@ -34,7 +34,7 @@ it("has views of large buffers where they lie, whatever stands before them", () 
 	expect(copied).toBeLessThan(100);
 });
 
-it("takes away a buffer that is to be moved", () => {
+it("detaches a buffer that is transferred", () => {
 	const numbers = new Float32Array(10_000).fill(2);
 	const memory = packInto(encodeToPack(transfer(numbers), "the value"));
 	expect(numbers.length).toBe(0);

@@ -64,7 +64,7 @@ it("eight nodes that fetch an object at once load none with more than two copies
 	expect(copies.toSorted()).toEqual([2, 2, 2, 2]);
 });
 
-it("a node whose giver goes away gets the rest from the owner", async () => {
+it("a node whose source goes away gets the rest from the owner", async () => {
 	const [owner, a, b, c] = await startNodes("owner", "a", "b", "c");
 	const model = await shareOn(owner!, 7);
 	await Promise.all([readOn(a!, model), readOn(b!, model)]);
@@ -93,7 +93,7 @@ it("a freed object leaves all nodes, and so does one whose owner ends", async ()
 		await expect(readOn(b!, shared)).rejects.toMatchObject({ code: "SKEIN_OBJECT_GONE" });
 });
 
-it("objects of two programs of one name are told apart", async () => {
+it("objects of two programs of one name are distinguished", async () => {
 	const [one, two, reader] = await startNodes("twin", "twin", "twin");
 	const [first, second] = [await shareOn(one!, 1), await shareOn(two!, 2)];
 	expect([await readOn(reader!, first), await readOn(reader!, second)]).toEqual([1, 2]);

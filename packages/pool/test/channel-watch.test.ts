@@ -42,7 +42,7 @@ it("are every five milliseconds at least while calls are in flight, and end with
 	expect(clock.pending).toBe(0);
 });
 
-it("ride on turns, so that no timer wakes a thread that is awake often", () => {
+it("run during other turns, so that no timer wakes a thread that is often awake", () => {
 	const channel = new WorkerChannel();
 	const { clock, watch } = stage([channel]);
 	watch.start();
@@ -91,7 +91,7 @@ it("are over when the pool closes, also for turns that come later", () => {
 	expect(clock.pending).toBe(0);
 });
 
-it("go on as one when what they bring makes calls at once, or wakes this thread again", () => {
+it("continue as one when what they bring makes calls at once, or wakes this thread again", () => {
 	const [channel, idle] = [new WorkerChannel(), new WorkerChannel()];
 	const { clock, moves, watch } = stage([channel, idle]);
 	channel.waiting = 10;
@@ -108,7 +108,7 @@ it("go on as one when what they bring makes calls at once, or wakes this thread 
 	expect(moves, "of a thread that goes on").toEqual([]);
 });
 
-it("move the calls of a stuck thread, also if an earlier one is stuck with a call that cannot move", () => {
+it("move the calls of a stuck thread, even if an earlier one is stuck with a call that cannot move", () => {
 	const [blocked, stuck, idle] = [new WorkerChannel(), new WorkerChannel(), new WorkerChannel()];
 	const { clock, moves, watch } = stage([blocked, stuck, idle]);
 	blocked.waiting = 1;

@@ -67,7 +67,7 @@ it("a receiver that always sleeps is woken for twice as much each time within a 
 	expect(await turn()).toEqual(expected);
 });
 
-it("a call that waits for space can be taken back, and those after it arrive in their order (S4)", () => {
+it("a call that waits for space can be taken back, and those after it arrive in order (S4)", () => {
 	const shared = allocateRing();
 	const reader = new RingReader(openRing(shared));
 	const sender = new FrameSender(new RingWriter(openRing(shared)), { postMessage: () => undefined }, 0);

@@ -162,7 +162,7 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 	});
 });
 
-describe("a function that goes on although its call was settled", () => {
+describe("a function that continues although its call was settled", () => {
 	it("costs a query now and then, and its thread if it blocks that for long", async () => {
 		const { channel, ended, questions, tasks, pass } = stage({ thread: 7, call: 1, left: 11_000 });
 		channel.ring.left = 1;

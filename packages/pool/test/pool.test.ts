@@ -14,12 +14,12 @@ afterEach(async () => {
 });
 
 describe("calls", () => {
-	it("run in a thread and bring their value back", async () => {
+	it("run in a thread and return their value", async () => {
 		const { call } = start(1);
 		expect(await call("add", 1, 2).reply).toMatchObject({ kind: FrameKind.ok, value: 3 });
 	});
 
-	it("bring the error of a task back with its class", async () => {
+	it("return the error of a task with its class", async () => {
 		const { kind, value } = await start(1).call("fail", "too far").reply;
 		expect(kind).toBe(FrameKind.threw);
 		expect(value).toBeInstanceOf(RangeError);

@@ -70,7 +70,7 @@ it.for(["Bun", "Deno"] as const)(
 	},
 );
 
-it("a message that comes after its call has failed goes to no other call, also when the ring has wrapped", () => {
+it("a message that comes after its call has failed goes to no other call, even when the ring has wrapped", () => {
 	const { found, send, takeBatch, deliver } = openChannel();
 	send(2);
 	for (const message of takeBatch().reverse()) deliver(message);

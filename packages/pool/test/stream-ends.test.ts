@@ -96,7 +96,7 @@ function counting(to: number, make: (i: number) => unknown = (i) => i) {
 }
 
 describe("a stream", () => {
-	it("of a fast source stops at the window of values, and goes on when half of them were taken (W86)", async () => {
+	it("of a fast source stops at the window of values, and continues when half of them were taken (W86)", async () => {
 		const source = counting(1_000);
 		const { inbox, asked } = connect(source, { items: 10, bytes: 1_000_000 });
 		await turns();
@@ -202,7 +202,7 @@ describe("a stream", () => {
 		expect(await inbox.next()).toEqual({ done: false, value: 0 });
 	});
 
-	it("serves several takers that wait, in their order, and reports the end to one of them", async () => {
+	it("serves several takers that wait, in order, and reports the end to one of them", async () => {
 		const { inbox } = connect(counting(2), { items: 5, bytes: 1_000 });
 		const taken = await Promise.all([inbox.next(), inbox.next(), inbox.next(), inbox.next()]);
 		expect(taken.map(({ done, value }) => [done, value])).toEqual([
@@ -282,7 +282,7 @@ describe("a stream", () => {
 		await expect(unknown.next()).rejects.toMatchObject({ code: "SKEIN_CODEC_MALFORMED" });
 	});
 
-	it("that its reader leaves stops its source, once, also while that waits for a value", async () => {
+	it("that its reader leaves stops its source, once, even while that waits for a value", async () => {
 		let stops = 0;
 		const stuck = {
 			[Symbol.asyncIterator]: () => {

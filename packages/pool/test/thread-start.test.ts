@@ -26,7 +26,7 @@ describe("a thread", () => {
 		expect((await reply).value).toEqual(["--dry-run"]);
 	});
 
-	it("that dies in a preloaded module is tried again, and at last the calls learn why (H2)", async () => {
+	it("that dies in a preloaded module is retried, and at last the calls learn why (H2)", async () => {
 		vi.stubEnv("NODE_OPTIONS", "--require /nowhere/preload.cjs");
 		onTestFinished(() => void vi.unstubAllEnvs());
 		await using pool = startPool(2);
@@ -61,7 +61,7 @@ describe("a thread", () => {
 			"data:text/javascript,export function openWorkerChannel() { throw new Error('no channel'); }",
 			/could not start a worker thread: no channel/,
 		],
-	])("whose %s is tried again, and at last the calls learn why", async (_what, entry, why) => {
+	])("whose %s is retried, and at last the calls learn why", async (_what, entry, why) => {
 		await using pool = startPool(1, { entry: new URL(entry) });
 		const { kind, value } = await pool.call("add", 1, 2).reply;
 		expect(kind).toBe(FrameKind.refused);

@@ -173,7 +173,7 @@ it("a second loop that follows at once loses nothing", async () => {
 	expect((await text(output)).length).toBe(2 ** 21);
 });
 
-it("concurrent programs open their streams in /dev, also after their input has ended", async () => {
+it("concurrent programs open their streams in /dev, even after their input has ended", async () => {
 	await using runtime = await start();
 	const script = "cat /dev/stdin >/dev/stdout; cat /dev/stdin; echo done >/dev/stderr";
 	const inputs = [..."abcdef"];

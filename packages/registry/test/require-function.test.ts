@@ -37,7 +37,7 @@ describe("asking for a function", () => {
 		expect(requireFunction(fn, "spawnFn")).toMatchObject({ id: "require-test/known", fn });
 	});
 
-	it("fails closed without an id, naming the function, who asked, and three ways to fix it", () => {
+	it("fails closed without an id, naming the function, its caller, and three ways to fix it", () => {
 		const lines = refusal(function resize() {}).message.split("\n");
 		expect(lines[0]).toMatch(/^spawnFn: "resize" has no id, so no other thread could find it\. Three ways to fix it:$/);
 		expect(lines.slice(1)).toEqual([

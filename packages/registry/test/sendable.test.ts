@@ -56,7 +56,7 @@ describe("an instance of a sendable class", () => {
 		expect(sent(prices).get("tea")!.double()).toBe(6);
 		expect(Money.made).toBe(made);
 	});
-	it("may be on a cycle, and beside one", () => {
+	it("may be on a cycle, and next to one", () => {
 		const money = new Money(1);
 		money.owner = { money, secret: new Secret({ pin: [new Money(2)] }) };
 		const back = sent(money);
@@ -131,7 +131,7 @@ describe("an instance of a sendable class", () => {
 	});
 });
 
-describe("instances that were stored beside a cycle before their class had write and read", () => {
+describe("instances that were stored next to a cycle before their class had write and read", () => {
 	class Box {
 		content: unknown;
 		constructor(content: unknown) {

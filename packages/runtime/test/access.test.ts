@@ -112,7 +112,7 @@ describe("what a peer asks over its link", () => {
 		expect(denied({ amounts: { gpu: 2 } })).not.toBe("");
 	});
 
-	it("is refused when it has proved no name, whatever the rules say of all", () => {
+	it("is refused when the peer is unauthenticated, whatever the rules allow to all", () => {
 		expect(() => accessOf(undefined).check({ ...entry, id: "hello" }, undefined)).toThrow(/it is not authenticated/);
 	});
 
@@ -168,7 +168,7 @@ describe("what a peer asks over its link", () => {
 		accessWith({ use: "data" }).check(task, undefined);
 	});
 
-	it("is held against the taints that the node has now", () => {
+	it("is checked against the node's current taints", () => {
 		const access = accessOf("spiffe://acme/web");
 		access.check(entry, undefined);
 		taints = [{ key: "skein/unschedulable", effect: "NoSchedule" }];
@@ -178,7 +178,7 @@ describe("what a peer asks over its link", () => {
 		taints = [];
 	});
 
-	it("is no room for more GPUs than any of its calls may hold", () => {
+	it("cannot reserve more GPUs than any of its calls may hold", () => {
 		const access = accessOf("spiffe://acme/web");
 		expect([access.findGpuProblem(1), accessOf("files").findGpuProblem(1)]).toEqual([undefined, undefined]);
 		expect(accessOf("nobody-else").may("change")).toBe(false);

@@ -4,7 +4,7 @@ import { CallHistory } from "../src/call/call-history.js";
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 
-it("tells from beginnings and ends how many calls waited and ran at any time", () => {
+it("derives from starts and ends how many calls waited and ran at any time", () => {
 	const history = new CallHistory();
 	// Two calls waited for 20 s, ran for 10 s, and one of them failed.
 	history.add({ made: 5 * SECOND, taken: 25 * SECOND }, 35 * SECOND, false, 1);

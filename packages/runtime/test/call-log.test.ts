@@ -3,7 +3,7 @@ import { RecentCalls } from "../src/call/call-log.js";
 import { DurationTally } from "../src/call/call-statistics.js";
 
 describe("the calls that are remembered", () => {
-	it("are the last ones, and all of a burst that has room", () => {
+	it("are the last ones, and all of a burst that fits", () => {
 		const recent = new RecentCalls<number>(4);
 		for (let call = 1; call <= 3; call += 1) if (recent.accepts(0)) recent.add(call);
 		expect(recent.all()).toEqual([1, 2, 3]);
@@ -11,7 +11,7 @@ describe("the calls that are remembered", () => {
 		expect([...recent.all()].sort()).toEqual([3, 4, 5, 6]);
 	});
 
-	it("are some of each second when there are very many, so that they reach back", () => {
+	it("are sampled each second when there are very many, so that they cover a longer time", () => {
 		const recent = new RecentCalls<number>(500);
 		for (let now = 0; now < 60_000; now += 1)
 			for (let call = 0; call < 10; call += 1) if (recent.accepts(now)) recent.add(now);
@@ -22,7 +22,7 @@ describe("the calls that are remembered", () => {
 });
 
 describe("the tally of durations", () => {
-	it("puts each into the narrowest class that holds it", () => {
+	it("puts each into the smallest bucket that holds it", () => {
 		const tally = new DurationTally();
 		for (const milliseconds of [0, 0.25, 0.26, 1, 1.01, 1_048_576, 1_048_577]) tally.add(milliseconds);
 		const { upTo, counts, count, sum } = tally.value;

@@ -77,14 +77,14 @@ describe("the plan of a call", () => {
 		expect(request.resources).toEqual({ gpu });
 	});
 
-	it("has room in every frame for the devices that are chosen for it", () => {
+	it("has space in every frame for the devices that are chosen for it", () => {
 		const { sections } = plan({ gpu: 2 });
 		const resources = encodeSection(SectionTag.resources, Buffer.from('{"gpu":2}'));
 		const devices = encodeSection(SectionTag.devices, new Uint8Array(8).fill(0xff));
 		expect(sections).toEqual(new Uint8Array(Buffer.concat([resources, devices])));
 	});
 
-	it("says of itself what its node is to know, and no more", () => {
+	it("includes in its claim only what its node needs", () => {
 		const selector = { labels: [{ key: "app", operator: "In", values: ["x", "y"] }] } as const;
 		const { claim, booking, looks, request } = plan({
 			idempotent: true,
@@ -236,7 +236,7 @@ describe("overrides that cannot be", () => {
 		expect(plan({}, { idempotent: true, retries: 2 }).retries).toBe(2);
 	});
 
-	it("are refused when nobody knows them, with the nearest name", () => {
+	it("are refused when they are unknown, with the nearest name", () => {
 		expect(() => plan({}, { timout: 5 } as PlanOverrides)).toThrow(
 			/app\/f: unknown option "timout"; did you mean "timeout"/,
 		);

@@ -69,7 +69,7 @@ describe("with a thousand nodes, a view", () => {
 		expect(nodes.filter(({ reads }) => reads > 0)).toEqual([nodes[7], nodes[9]]);
 	});
 
-	it("has the nodes that came, and not those that went", () => {
+	it("has the nodes that joined, and not those that left", () => {
 		const { nodes, view, renew } = many(30);
 		expect(view.view.nodes).toHaveLength(31);
 		nodes.splice(3, 1);

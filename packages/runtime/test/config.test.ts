@@ -171,7 +171,7 @@ describe("a configuration", () => {
 		expect(new Set(names).size).toBe(3);
 	});
 
-	it("keeps several entries in their order", () => {
+	it("keeps several entries in order", () => {
 		expect(resolveConfig({ entry: ["b.ts", "a.ts"] }, "my.json").entry).toEqual(["b.ts", "a.ts"]);
 	});
 
@@ -465,7 +465,7 @@ describe("layers of configuration", () => {
 		expect(merged).toEqual({ entry: ["b"], node: { labels: { zone: "y" } }, discovery: { static: [] } });
 	});
 
-	it("say nothing with undefined, at the top and within a section", () => {
+	it("ignore undefined, at the top and within a section", () => {
 		const silent = { transport: undefined, node: { name: undefined, maxCalls: 2 }, pool: undefined };
 		const merged = mergeConfig(
 			{ transport: "memory://a", node: { name: "a" }, pool: { threads: 1 } },

@@ -139,7 +139,7 @@ describe("a node that is given a NoExecute taint", () => {
 		expect([...answers.values()]).toEqual([FrameKind.ok, FrameKind.ok]);
 	});
 
-	it("is not moved by taints of other effects", () => {
+	it("ignores taints of other effects", () => {
 		const { pool, answers, submit, taint, settle } = setUp();
 		submit(1);
 		pool.start();
@@ -182,7 +182,7 @@ describe("a call that is evicted", () => {
 	});
 });
 
-describe("a change of what a node says of itself", () => {
+describe("a change of a node's description", () => {
 	const before = {
 		name: "a",
 		labels: { zone: "x", disk: "ssd" },
@@ -195,7 +195,7 @@ describe("a change of what a node says of itself", () => {
 	};
 	const none = { addTaints: [], removeTaints: [], setLabels: {}, removeLabels: [] };
 
-	it("sets and takes away labels and taints, a taint by its key and effect", () => {
+	it("adds and removes labels and taints, a taint by its key and effect", () => {
 		const change = {
 			addTaints: [{ key: "k", value: "2", effect: "NoSchedule" as const }],
 			removeTaints: [{ key: "k", effect: "NoExecute" as const }],
@@ -210,7 +210,7 @@ describe("a change of what a node says of itself", () => {
 		expect(changeDescription(before, { ...none, removeTaints: [{ key: "k" }] }).taints).toEqual([]);
 	});
 
-	it("leaves out what no label or taint can be, and is the same when nothing is left", () => {
+	it("ignores invalid labels and taints, and is unchanged when nothing is left", () => {
 		const addTaints = [{ key: "a b", effect: "NoSchedule" as const }];
 		expect(changeDescription(before, { ...none, addTaints, setLabels: { "a b": "c", ok: "not ok" } })).toBe(before);
 	});

@@ -10,7 +10,7 @@ const callOf = (number: number, size = 0): Frame => {
 };
 const numberOf = ({ frame: { view, start } }: { frame: Frame }): number => frameCall(view, start);
 
-it("come out in the order in which they came, but for those that were taken out before", () => {
+it("come out in the order in which they came, except for those that were taken out before", () => {
 	const held = new HeldCalls(100);
 	for (const number of [3, 1, 2, 9]) expect(held.add(callOf(number))).toBe(true);
 	expect([held.size, held.remove(1) !== undefined, held.remove(1), held.find(1)]).toEqual([
@@ -23,7 +23,7 @@ it("come out in the order in which they came, but for those that were taken out 
 	expect([held.shift(), held.size]).toEqual([undefined, 0]);
 });
 
-it("are copies of what was lent", () => {
+it("are copies of the borrowed bytes", () => {
 	const [held, lent] = [new HeldCalls(100), callOf(1, 8)];
 	held.add(lent);
 	lent.bytes.fill(0xdd);

@@ -48,7 +48,7 @@ function open() {
 	};
 }
 
-describe("what changed while a link shook hands", () => {
+describe("what changed during the handshake of a link", () => {
 	it("is sent to a link whose handshake may have begun before it, and not to later ones (W41)", () => {
 		const { introduction, clock, label, run } = open();
 		expect(introduction.sinceHello()).toEqual([]);

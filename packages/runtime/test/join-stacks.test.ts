@@ -44,7 +44,7 @@ describe("an error that came from elsewhere", () => {
 });
 
 describe("spawn sites", () => {
-	it("begin with who spawned, not with what takes the stack", () => {
+	it("begin with the caller, not with the code that captures the stack", () => {
 		const sites = new SpawnSites(clock);
 		function spawn(): { stack?: string } | undefined {
 			return sites.take(spawn);
@@ -67,7 +67,7 @@ describe("spawn sites", () => {
 		expect(taken()).toBe(STACKS_PER_TURN);
 	});
 
-	it("are taken for so many spawns of a window only, though each has a turn of its own", async () => {
+	it("are captured for a limited number of spawns per window, even if each has its own turn", async () => {
 		const sites = new SpawnSites(clock);
 		const taken = async (): Promise<number> => {
 			let count = 0;

@@ -105,7 +105,7 @@ it("takes as many calls as its window, refuses those beyond, and takes further o
 	expect([admitted.at(-1)!.call, refusedOf(answers)]).toEqual([20, [WINDOW, WINDOW + 1, 21]]);
 });
 
-it("holds calls while its replies are not read, within the same window, and takes them in their order then", () => {
+it("holds calls while its replies are not read, within the same window, and takes them in order then", () => {
 	const { admitted, answers, call, abort, answer, stopReading, read } = route();
 	call(0);
 	stopReading();
@@ -175,7 +175,7 @@ it.each([
 			abort(number);
 		},
 	],
-])("ends the link of whoever reads no reply and goes on with %s (W116)", (_, send) => {
+])("closes the link of a peer that reads no reply and keeps sending %s (W116)", (_, send) => {
 	const router = route();
 	for (let number = 0; number < WINDOW; number += 1) router.call(number);
 	router.stopReading();

@@ -45,7 +45,7 @@ function createLink(room: number): { link: Link; sent: [kind: number, call: numb
 const { items, itemsDown, credit, end, ok } = FrameKind;
 
 describe("values of streams on a link", () => {
-	it("wait while it has bytes enough, in their order, and credit passes (W93)", () => {
+	it("wait while it has bytes enough, in order, and credit passes (W93)", () => {
 		const { link, sent, makeRoom } = createLink(2);
 		const streams = new LinkStreams();
 		for (let call = 1; call <= 5; call += 1) streams.send(link, frameOf(items, call));

@@ -14,7 +14,7 @@ describe("an address that others announce", () => {
 		for (const place of far) expect(mayDial(address, place, config()), place).toBe(false);
 	});
 
-	it("and stands on a server is dialled by those who use the server", () => {
+	it("and is on a server is dialled by the nodes that use the server", () => {
 		const seed = "nats://user:password@10.0.0.9:4222";
 		expect(mayDial("nats://10.0.0.9:4222/b", "tcp://10.0.0.1:1", config(seed))).toBe(true);
 		expect(mayDial("nats://10.0.0.8:4222/b", "tcp://10.0.0.1:1", config(seed))).toBe(false);

@@ -71,7 +71,7 @@ describe("pending calls", () => {
 		expect(pending.size).toBe(1);
 	});
 
-	it("hold the process from the first to the last, and an idle runtime does not (K1)", () => {
+	it("keep the process alive from the first to the last, and an idle runtime does not (K1)", () => {
 		const before = holds();
 		const { pending, add } = setUp();
 		expect(holds()).toBe(before);
@@ -87,7 +87,7 @@ describe("pending calls", () => {
 		expect(holds()).toBe(before);
 	});
 
-	it("in the background hold no process, whatever else is pending", () => {
+	it("in the background do not keep the process alive, whatever else is pending", () => {
 		const before = holds();
 		const { pending, add } = setUp();
 		const held = new TestCall(ENTRY, compilePlan(ENTRY, { background: true }));
@@ -102,7 +102,7 @@ describe("pending calls", () => {
 });
 
 describe("deadlines", () => {
-	it("fall due at the end of their time, not before, and once", () => {
+	it("expire at the end of their time, not before, and once", () => {
 		const { clock, expired, add } = setUp();
 		const a = add(50);
 		expect(a.deadline).toBe(1050);
@@ -114,7 +114,7 @@ describe("deadlines", () => {
 		expect(expired).toHaveLength(1);
 	});
 
-	it("fall due each at its own time, in whatever order the calls were made", () => {
+	it("expire each at its own time, in whatever order the calls were made", () => {
 		const { clock, expired, add } = setUp();
 		const [late, soon, middle] = [add(300), add(100), add(200)];
 		clock.advance(1000);
@@ -125,7 +125,7 @@ describe("deadlines", () => {
 		]);
 	});
 
-	it("are looked at every 5 ms at most, and are at most that much late (K3)", () => {
+	it("are checked at most every 5 ms, and are at most that late (K3)", () => {
 		const { clock, expired, delays, add } = setUp();
 		for (let timeout = 10; timeout < 30; timeout += 1) add(timeout);
 		clock.advance(100);
@@ -136,7 +136,7 @@ describe("deadlines", () => {
 		expect(delays).toEqual([10, 5, 5, 5, 5]);
 	});
 
-	it("do not fall due when their time comes for a call that another's end has ended", () => {
+	it("do not expire when their time comes for a call that another's end has ended", () => {
 		const bench: Bench = setUp(({ pending }, over) => {
 			pending.remove(over);
 			pending.remove(second);
@@ -159,7 +159,7 @@ describe("deadlines", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("are not had by a call without a limit", () => {
+	it("do not exist for a call without a timeout", () => {
 		const { clock, expired, add } = setUp();
 		add();
 		expect(clock.pending).toBe(0);
@@ -168,7 +168,7 @@ describe("deadlines", () => {
 		expect(expired).toHaveLength(1);
 	});
 
-	it("do not fall due for a call that has its outcome, and do not hold up the next", () => {
+	it("do not expire for a call that has its outcome, and do not hold up the next", () => {
 		const { pending, clock, expired, add } = setUp();
 		const [answered, other] = [add(50), add(100)];
 		pending.remove(answered);
@@ -176,7 +176,7 @@ describe("deadlines", () => {
 		expect(expired).toEqual([[other, 1100]]);
 	});
 
-	it("fall due once for a call that stays pending because its task has yet to stop", () => {
+	it("expire once for a call that stays pending because its task has yet to stop", () => {
 		const { clock, expired, add } = setUp((_, over) => {
 			over.abortAsked = true;
 		});
@@ -189,7 +189,7 @@ describe("deadlines", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("of a call that is added while another falls due are kept too", () => {
+	it("of a call that is added while another expires are kept too", () => {
 		let next: TestCall | undefined;
 		const { clock, expired } = (() => {
 			const bench = setUp(({ pending, add }, over) => {
@@ -205,7 +205,7 @@ describe("deadlines", () => {
 		expect(expired[1]![0]).toBe(next);
 	});
 
-	it("of the only other call, added while the last falls due, are kept too", () => {
+	it("of the only other call, added while the last expires, are kept too", () => {
 		const bench = setUp(({ pending, add, expired }, over) => {
 			pending.remove(over);
 			if (expired.length === 1) add(30);
@@ -215,7 +215,7 @@ describe("deadlines", () => {
 		expect(bench.expired.map(([, at]) => at)).toEqual([1050, 1080]);
 	});
 
-	it("beyond what a machine's timer can wait for fall due in time all the same", () => {
+	it("beyond what a machine's timer can wait for expire in time all the same", () => {
 		const { pending, clock, expired, add, delays } = setUp();
 		const longest = 2 ** 31 - 1;
 		add(longest + 1000);
@@ -227,7 +227,7 @@ describe("deadlines", () => {
 		expect(pending.size).toBe(0);
 	});
 
-	it("of fractions are not looked at too early: timers count whole milliseconds", () => {
+	it("with fractions are not checked too early: timers count whole milliseconds", () => {
 		const { add, delays } = setUp();
 		add(0.5);
 		expect(delays).toEqual([1]);

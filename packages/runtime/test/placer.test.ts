@@ -28,7 +28,7 @@ function setUp(): { root: Placer; asked: PlanOverrides[]; ask(placer: Placer): P
 }
 
 describe("a placer", () => {
-	it("says all its words together, the last one of a kind", () => {
+	it("combines the options of all its methods, and the last of a kind wins", () => {
 		const { root, ask } = setUp();
 		const placer = root
 			.withNodeSelector({ disk: "ssd" })
@@ -79,7 +79,7 @@ describe("a placer", () => {
 		expect(ask(root.near({ node: undefined }))).toEqual({ spread: "locality" });
 	});
 
-	it("of a cluster throws at the word that the cluster's schema does not have", () => {
+	it("of a cluster throws in the method whose argument the cluster's schema lacks", () => {
 		const cluster = defineCluster({
 			labels: { zone: ["eu-1"] },
 			gpus: ["H200"],
@@ -112,14 +112,14 @@ describe("a placer", () => {
 		).not.toThrow();
 	});
 
-	it("gives the same words the same options, so that a plan is compiled once for them", () => {
+	it("returns the same options for the same method calls, so that their plan is compiled once", () => {
 		const { root, ask } = setUp();
 		const say = (): Placer => root.withTimeout(100).withNodeSelector({ disk: "ssd" });
 		expect(ask(say())).toBe(ask(say()));
 		expect(ask(say())).not.toBe(ask(say().withTimeout(101)));
 	});
 
-	it("tells words apart that are written alike", () => {
+	it("distinguishes arguments that serialize alike", () => {
 		const { root, ask } = setUp();
 		const inputs = [100, "100", Number.NaN, Number.POSITIVE_INFINITY, null, undefined, 100n, "100n"];
 		const options = inputs.map((timeout) => ask(root.withTimeout(timeout as number)));

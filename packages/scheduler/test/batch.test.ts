@@ -62,7 +62,7 @@ describe("a gang", () => {
 		expect(first!.explain().rejections.a).toEqual([{ rule: "gang", message: why, mayChange: false }]);
 		expect(fourth!.explain().summary).toBe("0/2 nodes fit: 2 lack gpu (need 1, have 0)");
 	});
-	it("is refused for good when a member could never have a node", () => {
+	it("is refused permanently when a member could never have a node", () => {
 		const [first] = scheduler.placeAll([one, { resources: { gpu: 3 } }], gpus, { gang: true });
 		expect(first).toMatchObject({
 			ok: false,

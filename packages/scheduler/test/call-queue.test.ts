@@ -11,7 +11,7 @@ const names = (count: number, queue: { next(): { call: Named } | undefined }): s
 	Array.from({ length: count }, () => queue.next()?.call.name ?? "-").join(" ");
 
 describe("waiting calls", () => {
-	it("go by priority, and of equal priority in the order in which they came", () => {
+	it("start by priority, and in FIFO order within one", () => {
 		const queue = createCallQueue<Named>();
 		for (const [name, priority] of [
 			["a", 0],
@@ -24,7 +24,7 @@ describe("waiting calls", () => {
 		}
 		expect(names(6, queue)).toBe("b d a c e -");
 	});
-	it("let a smaller call by when they do not fit now, and say so", () => {
+	it("let a smaller call pass when they do not fit now, and report that", () => {
 		const queue = createCallQueue<Named>();
 		const large = call("large", { priority: 9 });
 		queue.add(large);
@@ -85,7 +85,7 @@ describe("tenants", () => {
 			{ numRuns: 60 },
 		);
 	});
-	it("are not owed the time in which they asked for nothing", () => {
+	it("get no credit for the time in which they were idle", () => {
 		const queue = createCallQueue<Named>();
 		for (let index = 0; index < 100; index += 1) queue.add(call("busy", { tenant: "busy" }));
 		names(50, queue);
@@ -111,7 +111,7 @@ describe("tenants", () => {
 	});
 });
 
-it("a call is passed over by one of lower priority only for a reason that is reported", () => {
+it("a call is overtaken by one of lower priority only for a reason that is reported", () => {
 	const one = fc.record({
 		priority: fc.integer({ min: 0, max: 3 }),
 		tenant: fc.constantFrom("a", "b"),
@@ -197,7 +197,7 @@ it("a turn inspects one call of each request, however many wait", () => {
 	expect(looks).toBe(1_000);
 });
 
-it("an overloaded queue says so with a code that a caller may try again on", () => {
+it("an overloaded queue fails with a retryable code", () => {
 	const queue = createCallQueue({ limit: 1 });
 	queue.add(call("a"));
 	try {

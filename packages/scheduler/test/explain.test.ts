@@ -54,7 +54,7 @@ describe("the summary of a refusal", () => {
 });
 
 describe("the explanation of a placed call", () => {
-	it("names the node, all scores and what the other nodes had against them", () => {
+	it("names the node, all scores, and why the other nodes were rejected", () => {
 		const placement = createScheduler().place(
 			{},
 			view(node("a"), node("b", { running: 4 }), node("c", { draining: true })),

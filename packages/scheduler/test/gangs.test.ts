@@ -81,7 +81,7 @@ describe("a gang", () => {
 			"member 2 of the gang cannot be placed under STRICT_PACK: 1/2 nodes fit: 1 lack cpu (need 5, have 3)",
 		);
 	});
-	it("that even an idle cluster could not hold is refused for good", () => {
+	it("that even an idle cluster could not hold is refused permanently", () => {
 		const [first] = scheduler.placeGroup([cpu(6), cpu(6)], view(...cores(8, 8)), "STRICT_PACK");
 		expect(first).toMatchObject({ ok: false, code: "SKEIN_UNSCHEDULABLE" });
 	});

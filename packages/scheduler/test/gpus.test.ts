@@ -40,7 +40,7 @@ describe("several whole GPUs", () => {
 			gpus: [1, 2],
 		});
 	});
-	it("never include one of which a share is given out", () => {
+	it("never include one of which a share is allocated", () => {
 		expect(given(2, withGpus(devices(3), [1, 0.75, 1]))).toEqual([0, 2]);
 		expect(given(2, withGpus(devices(2), [1, 0.75]))).toBe("0/1 nodes fit: 1 lack gpu (need 2, have 1)");
 	});
@@ -50,7 +50,7 @@ describe("a share of a GPU", () => {
 	it("goes to the fullest shared device with capacity, not to a whole one", () => {
 		expect(given(0.25, withGpus(devices(4), [1, 0.75, 0.25, 0.5]))).toEqual([2]);
 	});
-	it("never goes to a device that was given out whole", () => {
+	it("never goes to a device that was allocated whole", () => {
 		expect(given(0.25, withGpus(devices(2), [0, 1]))).toEqual([1]);
 		expect(given(0.25, withGpus(devices(1), [0]))).toBe("0/1 nodes fit: 1 lack gpu (need 0.25, have 0)");
 	});

@@ -40,7 +40,7 @@ describe("a call of higher priority", () => {
 		);
 		expect(scheduler.preempt(important(1), nodes)).toBeUndefined();
 	});
-	it("does not ask calls to go where it would not fit even so", () => {
+	it("preempts no calls where it would still not fit", () => {
 		const tainted = { ...full("t", calls(0, 4)), taints: [{ key: "k", effect: "NoSchedule" as const }] };
 		expect(scheduler.preempt(important(1), view(tainted, full("small", calls(0, 1))))).toMatchObject({ node: "small" });
 		expect(scheduler.preempt(important(9), view(full("small", calls(0, 1))))).toBeUndefined();
@@ -48,7 +48,7 @@ describe("a call of higher priority", () => {
 			expect(scheduler.preempt(important(1), view({ ...full("n", calls(0, 4)), ...not }))).toBeUndefined();
 		}
 	});
-	it("gets the devices of those that go", () => {
+	it("gets the devices of the preempted calls", () => {
 		const holder = (index: number, priority: number): CallGroup => ({
 			count: 1,
 			priority,
@@ -70,7 +70,7 @@ describe("a call of higher priority", () => {
 		const wanted: PlacementRequest = { priority: 9, resources: { gpu: { count: 1, model: "H200" } } };
 		expect(scheduler.preempt(wanted, view(busy))?.victims.map(({ group }) => group.gpus)).toEqual([[1]]);
 	});
-	it("asks those to go that keep it away", () => {
+	it("preempts the calls whose anti-affinity excludes it", () => {
 		const away: PlacementRequest = {
 			function: "f",
 			priority: 1,

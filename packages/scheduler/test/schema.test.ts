@@ -10,7 +10,7 @@ const cluster = defineCluster({
 type Asked = RequestOf<(typeof cluster)["schema"]>;
 
 describe("a cluster's schema", () => {
-	it("lets by what the cluster has", () => {
+	it("accepts what the cluster has", () => {
 		const asked: Asked = {
 			nodeSelector: { zone: "eu-2", team: "any" },
 			required: { terms: [{ expressions: [{ key: "zone", operator: "In", values: ["eu-1"] }] }] },

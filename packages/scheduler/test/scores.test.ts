@@ -24,7 +24,7 @@ describe("a burst of plain calls", () => {
 			e: 2,
 		});
 	});
-	it("spreads by threads over unequal nodes, also when there are more calls than threads", () => {
+	it("spreads by threads over unequal nodes, even when there are more calls than threads", () => {
 		expect(burst(90, {}, node("a", { threads: 1 }), node("b", { threads: 8 }))).toEqual({ a: 10, b: 80 });
 	});
 	it("goes first where fewer calls run per thread", () => {

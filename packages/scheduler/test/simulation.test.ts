@@ -17,7 +17,7 @@ function createChance(seed: number): () => number {
 const withGpus = (name: string, count: number): NodeView =>
 	node(name, { capacity: { gpu: count, cpu: 64 }, gpus: Array.from({ length: count }, (_, index) => ({ index })) });
 
-describe("schedulers that race for devices with views that lag behind", () => {
+describe("schedulers that race for devices with stale views", () => {
 	it("never run more than there are, finish everything, and leak nothing when one of them dies", () => {
 		const nodes = [4, 2, 2].map((count, index) => new SimulatedNode(withGpus(`n${index}`, count)));
 		const schedulers = [1, 2, 3].map((id) => new SimulatedScheduler(id, nodes));
@@ -117,7 +117,7 @@ describe("schedulers that race for devices with views that lag behind", () => {
 });
 
 describe("gangs that race", () => {
-	it("get all of their nodes or none, and never wait for each other for good", () => {
+	it("get all of their nodes or none, and never deadlock", () => {
 		const nodes = Array.from(
 			{ length: 4 },
 			(_, index) => new SimulatedNode(node(`n${index}`, { capacity: { cpu: 4 } })),

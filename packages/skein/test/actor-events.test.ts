@@ -337,7 +337,7 @@ it("a listener goes back to an earlier log if the later one is lost before a par
 	expect([seen.values, seen.position < later]).toEqual([[1, 2, 3], true]);
 });
 
-it("a listener that was away learns of a crash that may have taken an activation of its idle actor", async () => {
+it("a listener that was disconnected learns of a crash that may have taken an activation of its idle actor", async () => {
 	await using cluster = await start(3);
 	const node = await cluster.room.say();
 	const first = await listen(cluster);
@@ -349,7 +349,7 @@ it("a listener that was away learns of a crash that may have taken an activation
 	expect([second.missed, (await listen(cluster, second.position)).missed]).toEqual([1, 0]);
 });
 
-it("a listener that was away learns of a node that came and went, perhaps with the first log", async () => {
+it("a listener that was disconnected learns of a node that came and went, perhaps with the first log", async () => {
 	await using cluster = await start(2);
 	const crash = () => Promise.all([cluster.kill("node-2"), cluster.advance("40s")]);
 	await crash();
@@ -360,7 +360,7 @@ it("a listener that was away learns of a node that came and went, perhaps with t
 	expect((await listen(cluster, first.position)).missed).toBe(1);
 });
 
-it("a listener that was away learns that the log of its idle actor was evicted", async () => {
+it("a listener that was disconnected learns that the log of its idle actor was evicted", async () => {
 	await using cluster = await start(1);
 	const beforeFirst = await listen(cluster);
 	beforeFirst.close();

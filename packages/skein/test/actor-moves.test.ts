@@ -104,7 +104,7 @@ function watchWarnings(pattern = /saved/): () => unknown[] {
 }
 
 describe("a node that stops", () => {
-	it("saves all changed states, 1,000 at a time, also if it is the last one", async () => {
+	it("saves all changed states, 1,000 at a time, even if it is the last one", async () => {
 		await using cluster = await startCluster(1);
 		await cluster.program.run(() => Promise.all(range(1_050).map((key) => actorOf(List, `${key}`).add(1))));
 		store.saveTime = 1_600;
@@ -118,7 +118,7 @@ describe("a node that stops", () => {
 		expect(store.states.size).toBe(1_051);
 	});
 
-	it("waits for its actors for as long as another node goes on activating them", async () => {
+	it("waits for its actors for as long as another node continues activating them", async () => {
 		await using cluster = await startCluster(2);
 		const hosts = await cluster.program.run(() => Promise.all(range(16).map((key) => actorOf(List, `${key}`).node())));
 		const moving = hosts.filter((host) => host === hosts[0]).length;

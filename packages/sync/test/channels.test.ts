@@ -40,7 +40,7 @@ describe("mpsc", () => {
 		expect([await receiver.receive(), await receiver.receive()]).toEqual([3, 4]);
 	});
 
-	it("ends all who wait for a value when one of them has taken the last", async () => {
+	it("wakes all waiters when one of them has taken the last value", async () => {
 		const [sender, receiver] = mpsc<number>(2);
 		const received = Promise.all([receiver.receive(), receiver.receive(), receiver.receiveMany(2)]);
 		sender.trySend(1);

@@ -31,7 +31,7 @@ const wins = { biased: true };
 const first = async (): Promise<string> => "first";
 
 describe("a branch that loses in the turn in which it is ready", () => {
-	it("gives back permits and locks, also when it has awaited them itself", async () => {
+	it("releases permits and locks, even when it has awaited them itself", async () => {
 		const semaphore = new Semaphore(2);
 		await select({ first, other: (signal) => semaphore.acquireMany(2, { signal }) }, wins);
 		await select({ first, other: async (signal) => await semaphore.acquire({ signal }) }, wins);
@@ -46,7 +46,7 @@ describe("a branch that loses in the turn in which it is ready", () => {
 		lock.tryWrite().release();
 	});
 
-	it("gives back a slot of a channel", async () => {
+	it("releases a slot of a channel", async () => {
 		const [sender] = mpsc<number>(1);
 		await select({ first, other: (signal) => sender.reserve({ signal }) }, wins);
 		await turn();
@@ -217,7 +217,7 @@ describe("locks", () => {
 		expect(semaphore.availablePermits()).toBe(2);
 	});
 
-	it("a closed semaphore refuses who waits and who comes, and takes back what is held", async () => {
+	it("a closed semaphore rejects current and later waiters, and still accepts released permits", async () => {
 		const semaphore = new Semaphore(1);
 		const held = await semaphore.acquire();
 		const waits = semaphore.acquire();
@@ -247,7 +247,7 @@ describe("locks", () => {
 		expect(order).toEqual(["write", "read 1"]);
 	});
 
-	it("a cell whose maker fails is made by the next one", async () => {
+	it("a cell whose initializer fails is initialized by the next one", async () => {
 		const cell = new OnceCell<number>();
 		const fails = cell.getOrInit(() => Promise.reject(new Error("no")));
 		const next = cell.getOrInit(() => 2);
@@ -288,7 +288,7 @@ describe("tasks and time", () => {
 		expect([parent, one, other].map((token) => token.isCancelled())).toEqual([false, true, false]);
 	});
 
-	it("a tracker that was closed while empty has ended, and goes on when it is opened again", async () => {
+	it("a tracker that was closed while empty has ended, and continues when it is opened again", async () => {
 		const tracker = new TaskTracker();
 		tracker.close();
 		await tracker.wait();
@@ -326,7 +326,7 @@ describe("tasks and time", () => {
 	});
 });
 
-describe("while time stands still", () => {
+describe("while time is paused", () => {
 	beforeEach(() => pause());
 	afterEach(() => resume());
 

@@ -54,7 +54,7 @@ describe("Semaphore", () => {
 		expect(() => new Semaphore(-1)).toThrow("-1 is not a valid number of permits");
 	});
 
-	it("refuses all who wait when it is closed", async () => {
+	it("rejects all waiters when it is closed", async () => {
 		const semaphore = new Semaphore(0);
 		const waiting = semaphore.acquire();
 		semaphore.close();
@@ -105,7 +105,7 @@ describe("Mutex and RwLock", () => {
 	});
 });
 
-it("Notify stores one notice, and wakes one or all", async () => {
+it("Notify stores one notification, and wakes one or all", async () => {
 	const notify = new Notify();
 	notify.notifyOne();
 	notify.notifyOne();

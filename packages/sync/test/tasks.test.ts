@@ -146,7 +146,7 @@ describe("JoinSet", () => {
 		expect(set.len()).toBe(0);
 	});
 
-	it("aborts and awaits all when it is disposed; detached tasks go on", async () => {
+	it("aborts and awaits all when it is disposed; detached tasks continue", async () => {
 		const ends: string[] = [];
 		const set = new JoinSet<void>();
 		const work = async (signal: AbortSignal): Promise<void> => {

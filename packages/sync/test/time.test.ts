@@ -8,14 +8,14 @@ import { advance, type Interval, interval, now, pause, resume, sleep, sleepUntil
 beforeEach(() => pause());
 afterEach(() => resume());
 
-describe("time that stands still", () => {
+describe("paused time", () => {
 	it("jumps to the next timer as soon as nothing else is to do", async () => {
 		const start = now();
 		await Promise.all([sleep("1h"), sleep("100d")]);
 		expect(now() - start).toBe(100 * 86_400_000); // More than 2^31 milliseconds
 	});
 
-	it("runs timers of one step in their order, each at its own instant", async () => {
+	it("runs timers of one step in order, each at its own instant", async () => {
 		const start = now();
 		const seen: number[] = [];
 		for (const wait of [30, 10, 20, 10]) void sleep(wait).then(() => seen.push(now() - start));

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { CancellationToken, LocalTask, mpsc, noMatch, oneshot, select, yieldNow } from "./words.js";
 
 describe("CancellationToken", () => {
-	it("wakes all who wait, once", async () => {
+	it("wakes all waiters, once", async () => {
 		const token = new CancellationToken();
 		const waits = Promise.all([token.cancelled(), token.cancelled()]);
 		token.cancel("first");
@@ -25,7 +25,7 @@ describe("CancellationToken", () => {
 		expect([beside.isCancelled(), root.childToken().isCancelled()]).toEqual([true, true]);
 	});
 
-	it("is one thing for all who hold it, and a wait outlives the word for it", async () => {
+	it("has one identity for all holders, and a wait outlives the reference to it", async () => {
 		const token = new CancellationToken();
 		expect([new Set([token, token]).size, new Set([token, token.childToken()]).size]).toEqual([1, 2]);
 		const cancelled = token.childToken().cancelled();

@@ -72,7 +72,7 @@ describe("what is wrong", () => {
 		]);
 	});
 
-	it("is a function of which more than one call in twenty fails, also if it has just begun to", () => {
+	it("is a function of which more than one call in twenty fails, even if it has just begun to", () => {
 		const failure = { task: "1-9", error: "TypeError: x is undefined", since: 30_000 };
 		const just: FunctionState = {
 			...idle,

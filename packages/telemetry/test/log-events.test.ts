@@ -11,7 +11,7 @@ it("the log of a node says which actor did not respond and is restarted", async 
 	expect(await written).toEqual(["warn", "node a replaced an actor: Cart restarts"]);
 });
 
-it("the log of a node has what the node says and warns of, from the level on that is wanted", async () => {
+it("the log of a node has its messages and warnings, from the configured level on", async () => {
 	const lines: string[] = [];
 	const stop = logNodeMessages("a", await openLines("a", "info", (line) => lines.push(line)), true);
 	const own = process.listenerCount("warning");

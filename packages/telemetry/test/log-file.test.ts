@@ -54,7 +54,7 @@ it("rotates a full file, and retains the configured number of earlier ones", asy
 });
 
 it.for([undefined, { size: 2 ** 30, keep: 2 }])(
-	"goes on after a full disk (F1), with rotation %j",
+	"continues after a full disk (F1), with rotation %j",
 	async (rotate, { skip }) => {
 		if (!existsSync("/dev/full")) skip("missing /dev/full");
 		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
@@ -169,7 +169,7 @@ it("takes over a stale lock, and does not rotate the file that another process h
 	expect(read(`${file}.1`)).toBe("full\n");
 });
 
-it("goes on in a file that cannot be rotated (F4)", async () => {
+it("continues in a file that cannot be rotated (F4)", async () => {
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	const file = join(folder(), "skein.log");
 	mkdirSync(`${file}.1`);

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 describe("the virtual clock", () => {
-	it("runs what falls due in the order of time, then of scheduling, each at its own instant", () => {
+	it("runs due timers in the order of time, then of scheduling, each at its own instant", () => {
 		const clock = createVirtualClock(100);
 		const ran: string[] = [];
 		const note = (name: string) => () => void ran.push(`${name}@${clock.now()}`);
@@ -29,7 +29,7 @@ describe("the virtual clock", () => {
 		expect(instants).toEqual([0, 10, 20, 30]);
 	});
 
-	it("runs timers late, in their order, when the process stood still", () => {
+	it("runs timers late, in order, when the process was stalled", () => {
 		const clock = createVirtualClock();
 		const ran: string[] = [];
 		clock.schedule(20, () => void ran.push(`b@${clock.now()}`));
@@ -49,7 +49,7 @@ describe("the virtual clock", () => {
 		expect(ran).toEqual([]);
 	});
 
-	it("runs any number of timers in their order, without those that were cancelled", () => {
+	it("runs any number of timers in order, without those that were cancelled", () => {
 		const timers = fc.array(fc.record({ after: fc.nat(20), isCancelled: fc.boolean() }), { maxLength: 60 });
 		fc.assert(
 			fc.property(timers, (all) => {

@@ -75,7 +75,7 @@ describe("a stream", () => {
 		expect(pair.near.timesAllSent).toBe(1);
 	});
 
-	it("has no more in flight than the window of a peer that does not read, and goes on when it does (W103)", async () => {
+	it("has no more in flight than the window of a peer that does not read, and continues when it does (W103)", async () => {
 		const pair = createStreamPair({ clock: createVirtualClock() });
 		pair.far.stream.pause();
 		const chunk = Buffer.alloc(10_000, 7);
@@ -96,7 +96,7 @@ describe("a stream", () => {
 		expect([pair.near.stream.pending, pair.near.timesAllSent]).toEqual([0, 1]);
 	});
 
-	it("cuts what is longer than a message of the server", async () => {
+	it("splits data that exceeds the server's message size", async () => {
 		const pair = createStreamPair({ clock: createVirtualClock(), longestMessage: 1_000 });
 		const chunks = [lines(0, 300), Buffer.alloc(0), lines(300, 301), lines(301, 2_000)];
 		pair.near.stream.write(chunks);
@@ -204,7 +204,7 @@ describe("a stream", () => {
 		expect(pair.near.closes).toMatchObject([{ message: /acknowledged message 7, which was never sent/ }]);
 	});
 
-	it("holds the process until it is told not to, or is closed", async () => {
+	it("keeps the process alive until it is unreferenced or closed", async () => {
 		const pair = createStreamPair({ clock: createVirtualClock() });
 		expect(pair.near.holds).toEqual([true]);
 		pair.near.stream.hold(false);

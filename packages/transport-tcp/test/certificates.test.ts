@@ -109,7 +109,7 @@ describe("a listener with a certificate reports to a peer, and to its operators,
 	});
 });
 
-describe("who dials refuses a listener, and both sides say why", () => {
+describe("a dialling node refuses a listener, and both sides say why", () => {
 	it.each<[string, { by?: string } & Partial<Issuing>, RegExp, string?]>([
 		["not signed by", { by: "stranger" }, /is not signed by/],
 		["that has expired", { names: ["far"], from: inDays(-3), until: inDays(-1) }, /has expired/],
@@ -139,8 +139,8 @@ async function heard(socket: Socket): Promise<string> {
 	return text;
 }
 
-describe("strangers at a port with certificates", () => {
-	it("get no hello without a certificate, with TLS 1.2, in the open, or with an earlier session", async () => {
+describe("unauthenticated peers at a port with certificates", () => {
+	it("get no hello without a certificate, with TLS 1.2, in plaintext, or with an earlier session", async () => {
 		const files = await issue({ names: ["far"] });
 		const port = Number(new URL(await listen(transportOf(files))).port);
 		const common: ConnectionOptions = { port, host: "127.0.0.1", rejectUnauthorized: false };
@@ -192,7 +192,7 @@ describe("strangers at a port with certificates", () => {
 });
 
 describe("files that change", () => {
-	it("count for new links, while those that stand go on", async () => {
+	it("apply to new links, while open ones continue", async () => {
 		const files = await issue({ names: ["before"] });
 		const address = await listen(transportOf(files));
 		const dialler = transportOf(await issue({}));

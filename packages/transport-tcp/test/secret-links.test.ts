@@ -43,7 +43,7 @@ afterEach(async () => {
 });
 
 describe("a listener with a secret", () => {
-	it("may be reached from other machines, and takes who has the same secret", async () => {
+	it("may be reached from other machines, and accepts peers with the same secret", async () => {
 		const link = await of(` ${SECRET}\n`).dial(address, near);
 		expect([link.peer.node.name, warnings]).toEqual(["far", []]);
 		await link.close();
@@ -153,7 +153,7 @@ describe("a listener with a secret", () => {
 		proxy.close();
 	});
 
-	it("runs nothing of a conversation that was recorded and is sent again", async () => {
+	it("runs nothing of a replayed session", async () => {
 		const recorded: Buffer[] = [];
 		const { between, proxy } = await listenBetween((bytes) => recorded.push(bytes));
 		const link = await of(SECRET).dial(between, near);

@@ -81,8 +81,8 @@ describe("a dial", () => {
 	});
 });
 
-describe("a listener at which as many wait as may", () => {
-	it("turns away who comes, before there is a handshake that could fail (W37)", async () => {
+describe("a listener whose handshake queue is full", () => {
+	it("rejects new peers before a handshake could fail (W37)", async () => {
 		const limits = { maxHandshakes: 3, handshakesPerSecond: 0.001 };
 		const refusals: Error[] = [];
 		const observed = createTcpTransport({ observer: { onRefused: (error) => void refusals.push(error) } });

@@ -55,7 +55,7 @@ it("exists and is not a socket is left alone", async () => {
 	expect(readFileSync(path, "utf8")).toBe("precious");
 });
 
-it("a path that the system cannot take is refused with its length", async () => {
+it("a path that is too long for the operating system is refused with its length", async () => {
 	const path = (length: number) => `/tmp/${"x".repeat(length - 5)}`;
 	const words = /the path has 108 bytes, but a socket path can have at most 107/;
 	await expect(listen(path(108))).rejects.toMatchObject(failure("SKEIN_TRANSPORT_ADDRESS", words));

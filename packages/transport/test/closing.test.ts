@@ -14,7 +14,7 @@ async function endOf(closed: Promise<LinkEnd>): Promise<LinkEnd | "open"> {
 }
 
 describe("closing", () => {
-	it("writes what is queued and a last word, then ends its side and waits for the other", async () => {
+	it("writes what is queued and a closing frame, then ends its side and waits for the other", async () => {
 		const { link, stream } = await createLinked();
 		link.send(callFrame(1), 0, callFrame(1).length);
 		const closed = link.close();
@@ -52,7 +52,7 @@ describe("closing", () => {
 		});
 	});
 
-	it("waits no longer than that for a peer that stood still before, whatever it was sent (W60)", async () => {
+	it("waits no longer than that for a peer that was stalled before, whatever it was sent (W60)", async () => {
 		const { link, stream, clock } = await createLinked({ limits: { pingInterval: 1_000, idleTimeout: 10_000 } });
 		stream.block();
 		clock.advance(1_000);
@@ -115,7 +115,7 @@ describe("closing", () => {
 		});
 	});
 
-	it("of the stream alone, without a last word, is an error: the peer went away (W54)", async () => {
+	it("of the stream alone, without a closing frame, is an error: the peer went away (W54)", async () => {
 		for (const how of ["end", "close"] as const) {
 			const { link, stream } = await createLinked();
 			const cause = new Error("ECONNRESET");

@@ -71,7 +71,7 @@ describe("control messages between nodes", () => {
 		expect(decodeControl(Buffer.from(bytes, "hex"))).toBeUndefined();
 	});
 
-	it("has no more to say of a group than what is not at its default", () => {
+	it("omits the fields of a group that have their default", () => {
 		const calls = [{ count: 1, labels: {}, priority: 0, preemptible: false, amounts: {}, avoids: [] }];
 		const told = decodeControl(
 			encodeControl({ kind: "state", state: { free: {}, running: 1, draining: false, calls } }),
@@ -79,14 +79,14 @@ describe("control messages between nodes", () => {
 		expect(told).toMatchObject({ state: { calls: [{ count: 1 }] } });
 	});
 
-	it("believes no explanation that is longer than one may be (W50)", () => {
+	it("does not trust an explanation that exceeds the length limit (W50)", () => {
 		const told = (length: number): unknown =>
 			decodeControl(encodeControl({ kind: "explained", request: 1, text: "x".repeat(length) }));
 		expect(told(MAX_EXPLANATION)).toMatchObject({ text: "x".repeat(MAX_EXPLANATION) });
 		expect(told(MAX_EXPLANATION + 1)).toEqual({ kind: "explained", request: 1, text: "" });
 	});
 
-	it("holds whatever a call may say of itself, whoever wrote that (W47)", () => {
+	it("holds any claim of a call, whoever wrote it (W47)", () => {
 		const text = fc.oneof(
 			{ weight: 30, arbitrary: fc.string({ minLength: 1, maxLength: 8 }) },
 			{

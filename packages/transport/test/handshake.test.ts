@@ -23,7 +23,7 @@ const reasonOf = (written: Buffer): string => {
 	return written.subarray(HEADER_BYTES).toString("latin1");
 };
 
-describe("strangers", () => {
+describe("unauthenticated peers", () => {
 	it.each([
 		[
 			"an HTTP request",
@@ -60,7 +60,7 @@ describe("strangers", () => {
 		expect(new Error("of others").stack).toMatch(/^ +at /m);
 	});
 
-	it("are told apart by few bytes, also when those come one by one (W32)", async () => {
+	it("are distinguished by few bytes, even when those come one by one (W32)", async () => {
 		const { stream } = await meet(...[..."GET "].map((character) => Buffer.from(character)));
 		expect(stream.isDestroyed).toBe(true);
 	});
@@ -82,7 +82,7 @@ describe("strangers", () => {
 		expect(node.refusals[0]?.message).toMatch(/no complete hello within 1000 ms/);
 	});
 
-	it("that send a hello drop by drop have no more time than others (W33, W116)", async () => {
+	it("that send a hello very slowly get no more time than others (W33, W116)", async () => {
 		const node = createNode("here", { limits: { handshakeTimeout: 1_000 } });
 		const stream = await node.accept();
 		for (const byte of (await greetingOf("there")).subarray(0, 50)) {
@@ -135,7 +135,7 @@ describe("a listener", () => {
 		expect(node.links).toEqual([]);
 	});
 
-	it("that is closed turns away who is still shaking hands", async () => {
+	it("that is closed rejects peers whose handshake is in progress", async () => {
 		const node = createNode("here");
 		const stream = await node.accept();
 		await (await node.listener()).close();
@@ -145,7 +145,7 @@ describe("a listener", () => {
 		expect(node.refusals).toHaveLength(1);
 	});
 
-	it("whose own hello cannot be made turns the peer away and lives on", async () => {
+	it("that cannot create its hello rejects the peer and keeps listening", async () => {
 		const node = createNode("here", { hello: { threads: -1, maxFrame: -5 } as never });
 		const stream = await node.accept();
 		stream.feed(await greetingOf("there"));
@@ -155,7 +155,7 @@ describe("a listener", () => {
 });
 
 describe("a dialler", () => {
-	it("learns why it was turned away", async () => {
+	it("learns why it was rejected", async () => {
 		const { stream } = await meet(await greetingOf("here", { hello: { features: ["time-travel"] } }));
 		const dialler = await createNode("x").dial();
 		dialler.stream.feed(stream.written());
@@ -186,7 +186,7 @@ describe("a dialler", () => {
 		expect(stream.isDestroyed).toBe(true);
 	});
 
-	it("keeps the process alive until hands are shaken, and no longer", async () => {
+	it("keeps the process alive until the handshake is complete, and no longer", async () => {
 		const { stream } = await createNode("here").dial();
 		expect(stream.isHeld).toBe(true);
 		const accepted = await createNode("there").accept();
@@ -207,7 +207,7 @@ describe("a dialler", () => {
 		await expect(link).rejects.toThrow(/offers too many functions/);
 	});
 
-	it("of which too many are in progress drops the oldest, and takes who comes (W34, W116)", async () => {
+	it("of which too many are in progress drops the oldest, and accepts the new peer (W34, W116)", async () => {
 		const here = createNode("here", { limits: { maxHandshakes: 3, handshakesPerSecond: Number.POSITIVE_INFINITY } });
 		const [first, second, third] = [await here.accept(), await here.accept(), await here.accept()];
 		expect([first, second, third].map(({ isDestroyed }) => isDestroyed)).toEqual([false, false, false]);
@@ -221,7 +221,7 @@ describe("a dialler", () => {
 	});
 });
 
-describe("many who come at once", () => {
+describe("many peers that connect at once", () => {
 	const greeting = greetingOf("there");
 
 	/** The streams whose handshake has begun, which means that they respond. */
@@ -256,7 +256,7 @@ describe("many who come at once", () => {
 		expect(await begun(await accept(here, 2))).toEqual([0]);
 	});
 
-	it("are turned away when as many as may wait do (W37)", async () => {
+	it("are rejected when the queue is full (W37)", async () => {
 		const here = createNode("here", { limits: { maxHandshakes: 3, handshakesPerSecond: 2 } });
 		await accept(here, 1);
 		const streams = await accept(here, 4);
@@ -281,7 +281,7 @@ describe("many who come at once", () => {
 		expect(here.clock.pending).toBe(0);
 	});
 
-	it("and are passed over for a second are asked to retry (W36)", async () => {
+	it("and are skipped for a second are asked to retry (W36)", async () => {
 		const here = createNode("here", { limits: { handshakesPerSecond: 5 } });
 		const streams = await accept(here, 9);
 		here.clock.advance(999);

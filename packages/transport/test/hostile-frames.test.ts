@@ -99,7 +99,7 @@ describe("a link", () => {
 		expect(calls).toEqual([0]);
 	});
 
-	it("gives no memory to a length that is only declared (W66)", async () => {
+	it("allocates no memory for a length that is only declared (W66)", async () => {
 		const liars = await Promise.all(Array.from({ length: 20 }, () => createLinked()));
 		const before = process.memoryUsage().arrayBuffers;
 		for (const { stream } of liars) stream.feed(patched(0, 64 * 1024 * 1024), Buffer.alloc(1_000));

@@ -32,7 +32,7 @@ describe("keep-alive", () => {
 		expect(clock.pending).toBe(0);
 	});
 
-	it("is content with any byte that comes (W63)", async () => {
+	it("counts any received byte as a sign of life (W63)", async () => {
 		const { stream, clock } = await createLinked({ limits: { ...limits, frameTimeout: 60_000 } });
 		const trickle = callFrame(1, 100);
 		for (let index = 0; index < 40; index += 1) {
@@ -85,7 +85,7 @@ describe("keep-alive", () => {
 		expect(clock.pending).toBe(1);
 	});
 
-	it("forgives a silence in which this process stood still itself (W64)", async () => {
+	it("does not count a silence during which this process was stalled (W64)", async () => {
 		const node = await createLinked({ limits });
 		node.clock.stall(60_000);
 		expect(node.stream.isDestroyed).toBe(false);
@@ -157,7 +157,7 @@ describe("a peer that does not respond and has a thread that speaks for it", () 
 		expect(heard).toEqual([true, false, true]);
 	});
 
-	it("is gone when the thread is silent, too, for as long as a link may be (W62)", async () => {
+	it("is lost when the heartbeat thread is also silent for the idle timeout (W62)", async () => {
 		const { link, stream, advance } = await createBusy(["busy", "busy", undefined]);
 		await advance(1_500 + 3_400);
 		expect(stream.isDestroyed).toBe(false);
@@ -166,7 +166,7 @@ describe("a peer that does not respond and has a thread that speaks for it", () 
 		expect((await link.closed).error).toMatchObject({ message: 'node "there" sent nothing for 3500 ms' });
 	});
 
-	it("is gone as ever when its thread says that it turns: then it is the link that is broken (W62)", async () => {
+	it("is lost as usual when its heartbeat reports a running main loop, because then the link is broken (W62)", async () => {
 		const { stream, heard, advance } = await createBusy(["turns"]);
 		await advance(3_500);
 		expect([stream.isDestroyed, heard]).toEqual([true, [true]]);
@@ -182,7 +182,7 @@ describe("a peer that does not respond and has a thread that speaks for it", () 
 		expect(heard).toEqual([true, false]);
 	});
 
-	it("is gone at once when nobody is left to speak for it (W62)", async () => {
+	it("is lost at once when its heartbeat thread is gone (W62)", async () => {
 		const { link, stream, advance } = await createBusy(["busy", "gone"]);
 		await advance(1_500);
 		expect(stream.isDestroyed).toBe(true);

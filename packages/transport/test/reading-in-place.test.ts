@@ -45,7 +45,7 @@ function inParts(lane: number, whole: Buffer, size: number): Buffer[] {
 }
 
 describe("a link over a stream that reads in place", () => {
-	it("puts frames of all sizes together, and goes on when they are taken away at once", async () => {
+	it("puts frames of all sizes together, and continues when they are taken away at once", async () => {
 		const sizes = [0, 40_000, MEGABYTE, 1, 3 * MEGABYTE, 100_000, 65_504, 65_536, 0, 131_072, 2 * MEGABYTE];
 		const sent = Buffer.concat(sizes.map((size, call) => callFrame(call, size)));
 		for (const most of [1_000, CHUNK / 2, 219_264, 10 * MEGABYTE]) {

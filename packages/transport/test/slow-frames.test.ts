@@ -53,7 +53,7 @@ describe("a frame", () => {
 		}
 	});
 
-	it("that is long and slow is waited for as long as it goes on (W63)", async () => {
+	it("that is long and slow is waited for as long as it continues (W63)", async () => {
 		const node = await linked();
 		const bytes = callFrame(1, 2 * 1024 * 1024);
 		expect(trickle(node, bytes, 64 * 1024, 32)).toBe(32);
@@ -62,7 +62,7 @@ describe("a frame", () => {
 		expect(node.stream.isDestroyed).toBe(false);
 	});
 
-	it("after the other may each have come in two pieces, however long that goes on", async () => {
+	it("after the other may each have come in two pieces, however long that continues", async () => {
 		const node = await linked();
 		const bytes = callFrame(1, 100);
 		node.stream.feed(bytes.subarray(0, 50));
@@ -73,7 +73,7 @@ describe("a frame", () => {
 		expect(node.stream.isDestroyed).toBe(false);
 	});
 
-	it("has no less time because the network stood still (W63)", async () => {
+	it("has no less time because the network was stalled (W63)", async () => {
 		const node = await linked();
 		const bytes = callFrame(1, 1_000);
 		trickle(node, bytes, 1, 4);
@@ -84,7 +84,7 @@ describe("a frame", () => {
 		expect(node.stream.isDestroyed).toBe(false);
 	});
 
-	it("has no less time because this process stood still or did not read", async () => {
+	it("has no less time because this process was stalled or did not read", async () => {
 		const node = await linked();
 		const bytes = callFrame(1, 1_000);
 		trickle(node, bytes, 1, 4);

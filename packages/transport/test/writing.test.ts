@@ -133,7 +133,7 @@ describe("writing", () => {
 		expect(stream.written().equals(numbered(...sent))).toBe(true);
 	});
 
-	it("uses its buffer again when the stream has taken all", async () => {
+	it("reuses its buffer when the stream has taken all", async () => {
 		const { link, stream } = await createLinked();
 		for (let turn = 0; turn < 200; turn += 1) {
 			send(link, callFrame(1, 1_000));
@@ -142,7 +142,7 @@ describe("writing", () => {
 		expect(new Set(stream.writes.flat().map(({ buffer }) => buffer)).size).toBe(1);
 	});
 
-	it("uses its buffer again when all is sent", async () => {
+	it("reuses its buffer when all is sent", async () => {
 		const { link, stream } = await createLinked();
 		send(link, callFrame(1));
 		await settle();

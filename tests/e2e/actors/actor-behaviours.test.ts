@@ -62,7 +62,7 @@ it("a call that takes too long names its actor, and is not made a second time", 
 	expect(await notebook.seen()).toEqual(["late"]);
 });
 
-it("an unknown message is refused, and the actor goes on", async () => {
+it("an unknown message is refused, and the actor continues", async () => {
 	const notebook = spawn();
 	await expect((notebook as unknown as Record<string, () => Promise<void>>).missing!()).rejects.toMatchObject({
 		code: "SKEIN_ACTOR_METHOD",
@@ -137,7 +137,7 @@ it("a reference to an actor that has ended can be sent, and calls of it say so",
 	expect(await other.note(1)).toBe(1);
 });
 
-it("children of a supervisor go on elsewhere when their node is lost", async () => {
+it("children of a supervisor continue elsewhere when their node is lost", async () => {
 	const children = { a: [Notebook], b: [Notebook], c: [Notebook] } as const;
 	const team = run(() => supervise({ restart: { limit: 10, within: "1h" }, children }));
 	const notebooks = Object.values(team.children);
@@ -149,7 +149,7 @@ it("children of a supervisor go on elsewhere when their node is lost", async () 
 	await stopActor(team);
 });
 
-it("who stops watching receives nothing, and stopping twice is fine", async () => {
+it("a watcher that has stopped receives nothing, and stopping twice is fine", async () => {
 	const notebook = spawn();
 	await notebook.seen();
 	const watch = run(() => watchActor(notebook));

@@ -93,7 +93,7 @@ it("a method that may interleave responds meanwhile, and a message that nobody w
 		expect(await a.heard()).toEqual(["b"]);
 	}));
 
-it("chains that cross end by the time limit of the calls", () =>
+it("chains that cross end by the timeout of the calls", () =>
 	inCluster(async (a, b) => {
 		const crossing = await Promise.allSettled([a.cross(b), b.cross(a)]);
 		for (const { status } of crossing) expect(status).toBe("rejected");

@@ -113,7 +113,7 @@ it("all of that fails at once when it is killed", async () => {
 	for (const call of [next, beside]) await expect(call).rejects.toMatchObject(gone("was killed"));
 });
 
-it("it may stop itself, and work off what waits before", async () => {
+it("it may stop itself, and drain its mailbox first", async () => {
 	for (const drain of [true, false]) {
 		const guest = run(() => spawnActor(Guest));
 		const [leaving, waiting] = [guest.leave(drain), guest.work().outcome()];
@@ -122,7 +122,7 @@ it("it may stop itself, and work off what waits before", async () => {
 	}
 });
 
-it("its timers are quiet while it stops", async () => {
+it("its timers do not fire while it stops", async () => {
 	const print = vi.spyOn(console, "log").mockImplementation(() => undefined);
 	const guest = run(() => spawnActor(Guest));
 	await guest.tick();
@@ -132,7 +132,7 @@ it("its timers are quiet while it stops", async () => {
 	print.mockRestore();
 });
 
-it("a child that stops itself comes back if it is permanent, and stays away if it is transient", async () => {
+it("a child that stops itself is restarted if it is permanent, and not if it is transient", async () => {
 	const team = run(() =>
 		supervise({ children: { a: [Guest, "a"], b: { actor: [Guest, "b"], restart: "transient" } } }),
 	);

@@ -220,7 +220,7 @@ it(
 );
 
 it(
-	"a reentrant method that hangs does not block the key for ever",
+	"a reentrant method that hangs does not block the key forever",
 	inProgram(async () => {
 		const ann = actorOf(Visit, "ann");
 		tell(ann).hang();

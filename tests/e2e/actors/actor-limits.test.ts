@@ -101,7 +101,7 @@ function readReplaced(): ClusterEvent[] {
 	return replaced;
 }
 
-it("an actor by identity restarts from its saved state, and handles the waiting messages in their order", async () => {
+it("an actor by identity restarts from its saved state, and handles the waiting messages in order", async () => {
 	const [cart, same] = run(() => [actorOf(Cart, "ann"), actorOf(Cart, "ann")] as const);
 	await Promise.all([cart.add("pear"), same.note(0)]);
 	const replaced = readReplaced();
@@ -153,7 +153,7 @@ it("an actor that hangs while somebody stops it responds again", async () => {
 	await stopped;
 });
 
-it("an actor that is replaced while its node stops goes on elsewhere, and no state is reported as unsaved", async () => {
+it("an actor that is replaced while its node stops continues elsewhere, and no state is reported as unsaved", async () => {
 	const printed = vi.spyOn(console, "log");
 	onTestFinished(() => printed.mockRestore());
 	const cart = run(() => actorOf(Cart, "ann"));
@@ -179,7 +179,7 @@ it("a spawned actor restarts by its `restart` option, and so does the child of a
 	await stopActor(team);
 });
 
-it("a spawned actor without restart goes on, and a warning names the method", async () => {
+it("a spawned actor without restart continues, and a warning names the method", async () => {
 	const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
 	const plain = run(() => spawnActor(Plain));
 	await plain.note("old");

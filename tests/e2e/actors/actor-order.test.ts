@@ -60,7 +60,7 @@ it("a call with a reference to an actor that starts is not overtaken by later on
 		expect(await notes.notes()).toEqual(seen);
 	}));
 
-it("actors that get each other's references while they start do not wait for ever", () =>
+it("actors that get each other's references while they start do not wait forever", () =>
 	inCluster(async (notes) => {
 		const [a, b] = [spawnActor(Notes), spawnActor(Notes)];
 		await Promise.all([a.note(b), b.note(a), notes.note([a, b]), a.note(1), b.note(1)]);

@@ -25,7 +25,7 @@ it("a program ends when neither it nor its actors have anything to do, and each 
 	expect(serve).toEqual(["1", "served", "ended at 1"]);
 });
 
-it("actors by identity save when their program ends", async () => {
+it("keyed actors save when their program ends", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "skein-end-"));
 	onTestFinished(() => rm(folder, { recursive: true }));
 	process.env.SKEIN_ACTORS_STORE = `file:${folder}`;

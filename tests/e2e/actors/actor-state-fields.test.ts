@@ -133,7 +133,7 @@ it("a change that could not be saved is undone in all states, and the next one c
 		expect(await actorOf(Order, "b").read()).toEqual([["pear", "plum", "fig"], 5]);
 	}));
 
-it("a store that has written although it reported an error is believed", () =>
+it("a write that succeeded counts, although the store reported an error", () =>
 	withStore(async (store) => {
 		const order = actorOf(Order, "a");
 		await order.add("pear", 3);

@@ -56,7 +56,7 @@ it("what is cleared is gone, and the value is the initial one again", async () =
 	expect(await cart.saveTwice("fig")).toEqual(["plum", "fig"]);
 });
 
-it("an actor without an identity has a state that it cannot save", async () => {
+it("an actor without a key has a state that it cannot save", async () => {
 	const cart = one.place().spawnActor(Cart, "spawned");
 	await expect(cart.add("pear")).rejects.toMatchObject({ code: "SKEIN_ACTOR_STATE" });
 	expect(await cart.read()).toEqual(["pear"]);

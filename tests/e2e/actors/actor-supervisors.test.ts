@@ -97,7 +97,7 @@ describe("a supervisor", () => {
 	});
 });
 
-it("the arguments of children are held against their constructors", () => {
+it("the arguments of children are checked against their constructors", () => {
 	const start = (): void => {
 		// @ts-expect-error the argument of a counter must be a number
 		supervise({ children: { a: [Counter, "one"] } });

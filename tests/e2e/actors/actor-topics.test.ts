@@ -91,7 +91,7 @@ it("a subscription outlasts a time without any node", async () => {
 	});
 });
 
-it("who does not read loses the oldest values, learns how many, and gets the next ones", async () => {
+it("a subscriber that does not read loses the oldest values, learns how many, and gets the next ones", async () => {
 	const runtime = await createRuntime({ pool: { threads: 1 } });
 	await runtime.run(async () => {
 		const slow = prices.subscribe();
@@ -106,7 +106,7 @@ it("who does not read loses the oldest values, learns how many, and gets the nex
 	await runtime.shutdown();
 });
 
-it("the actors that live are listed page by page, with the messages that wait", async () => {
+it("active actors are listed page by page, with their queued messages", async () => {
 	const runtime = await createRuntime({ pool: { threads: 2 } });
 	await runtime.run(async () => {
 		const keys = Array.from({ length: 1_100 }, (_, at) => `key ${at}`);

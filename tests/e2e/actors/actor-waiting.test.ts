@@ -20,7 +20,7 @@ describe("on a simulated cluster", () => {
 	const run = <T>(body: () => T): T => cluster.program.run(body);
 	const spawn = (): ActorRef<Clerk> => run(() => spawnActor(Clerk));
 
-	it("a constructor may call who waits for the actor; who then waits for that call gets an error by the time limit", async () => {
+	it("a constructor may call an actor that waits for it; awaiting that call fails at the timeout", async () => {
 		const host = spawn();
 		expect(await host.invite(false)).toBe("good evening");
 		await expect(host.invite(true)).rejects.toThrow(/did not finish within/);
@@ -72,7 +72,7 @@ it("an actor with a full mailbox gets the replies to its calls, and notices of d
 	await Promise.all(waiting);
 });
 
-it("a node that stops lets its actors handle queued messages, but not for ever, and they go on elsewhere", async () => {
+it("a node that stops lets its actors handle queued messages, but not forever, and they continue elsewhere", async () => {
 	const open = (name: string, ...seeds: string[]) =>
 		createRuntime({
 			node: { name },

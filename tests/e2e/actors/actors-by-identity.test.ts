@@ -169,7 +169,7 @@ describe("an actor by identity", () => {
 			expect(log).toEqual(["shy begins"]);
 		}));
 
-	it.each([1, 2])("handles calls in their order, also those that it did not take while it ended (seed %i)", (seed) =>
+	it.each([1, 2])("handles calls in order, also those that it did not take while it ended (seed %i)", (seed) =>
 		inCluster(
 			3,
 			async (cluster) => {

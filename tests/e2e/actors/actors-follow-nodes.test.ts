@@ -59,7 +59,7 @@ async function addWhile(cluster: TestCluster, rounds: number): Promise<void> {
 }
 
 describe("actors with saved states", () => {
-	it.each([1, 2, 3])("move to a node that joins, and lose and double no message (seed %i)", async (seed) => {
+	it.each([1, 2, 3])("move to a node that joins, and lose and duplicate no message (seed %i)", async (seed) => {
 		living.clear();
 		most = 0;
 		await using cluster = createTestCluster({ nodes: 3, seed });
@@ -95,7 +95,7 @@ describe("actors with saved states", () => {
 		[4, 500],
 		[6, 400],
 	])(
-		"go on elsewhere when their node drains, and lose and double no message (seed %i, after %i ms)",
+		"continue elsewhere when their node drains, and lose and duplicate no message (seed %i, after %i ms)",
 		async (seed, after) => {
 			living.clear();
 			most = 0;

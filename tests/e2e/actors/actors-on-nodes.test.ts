@@ -10,7 +10,7 @@ import { CLI, fixture, startNode } from "../../support/start-node.js";
 import { Cart, Kiosk, StuckCart } from "../fixtures/carts.js";
 import { untilAborted } from "../fixtures/functions.js";
 
-it("lives on nodes and not in a program that uses them, and goes on elsewhere with its saved state after kill -9 and `skein drain`", async () => {
+it("lives on nodes and not in a program that uses them, and continues elsewhere with its saved state after kill -9 and `skein drain`", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "skein-carts-"));
 	onTestFinished(() => rm(folder, { recursive: true }));
 	process.env.SKEIN_ACTORS_STORE = `file:${folder}`;
@@ -101,7 +101,7 @@ it("moves with what its new instance has changed, if it is replaced while `skein
 	expect(lossy).toMatchObject({ code: 1, stdout: "", stderr: expect.stringContaining("This dropped 2 queued tells") });
 });
 
-it("settles the calls that had not begun when its thread ended, also if the next thread has the same number", async () => {
+it("settles the calls that had not begun when its thread ended, even if the next thread has the same number", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 }, actors: { store: "memory:stuck" } });
 	const cart = runtime.run(() => actorOf(StuckCart, "ann"));
 	await cart.add("pear");

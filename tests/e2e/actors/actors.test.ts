@@ -39,7 +39,7 @@ describe.each(["on threads of this process", "on a node"])("an actor %s", (where
 	});
 	const spawn = () => runtime.place();
 
-	it("handles one message at a time, in their order, before it has started, too", async () => {
+	it("handles one message at a time, in order, before it has started, too", async () => {
 		const counter = spawn().spawnActor(Counter, 5);
 		const answers = [counter.add(1), ...Array.from({ length: 20 }, () => counter.slowly()), counter.add(10)];
 		expect(await Promise.all(answers)).toEqual([6, ...Array.from({ length: 20 }, (_, i) => 7 + i), 36]);

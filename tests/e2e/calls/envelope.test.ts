@@ -131,7 +131,7 @@ describe("the envelope of a call", () => {
 		expect(await answered).toEqual({ kind: FrameKind.ok, value: "x".repeat(100_000) });
 	});
 
-	it("may come from a peer of 0.1.0 that asked for lines: it gets no reply to that, and goes on (W44)", async () => {
+	it("may come from a peer of 0.1.0 that asked for lines: it gets no reply to that, and continues (W44)", async () => {
 		const asksForLines = Buffer.from("6a00", "hex");
 		const frame = Buffer.concat([Buffer.alloc(HEADER_BYTES), asksForLines]);
 		writeHeader(new DataView(frame.buffer, frame.byteOffset), 0, { kind: FrameKind.control }, asksForLines.length);

@@ -49,7 +49,7 @@ const running = { started: 1, stopped: 0 };
 const stopped = { started: 1, stopped: 1 };
 
 describe("a task that is aborted", () => {
-	it("takes its child and its grandchild on other nodes with it (W78)", async () => {
+	it("also aborts its child and its grandchild on other nodes (W78)", async () => {
 		const handle = on("a").spawnFn(ancestor, { at: ["b", "c"] });
 		await until("c", running);
 		handle.abort();
@@ -57,7 +57,7 @@ describe("a task that is aborted", () => {
 		for (const name of ["a", "b", "c"]) await until(name, stopped);
 	});
 
-	it("takes them with it also while it holds its own thread and sees nothing of it", async () => {
+	it("aborts them even while it blocks its thread and cannot see the signal", async () => {
 		const handle = on("a").spawnFn(ancestor, { at: ["b"], spins: 60_000 });
 		await until("b", running);
 		handle.abort();
@@ -106,7 +106,7 @@ describe("kill -9 of a node in the middle", () => {
 });
 
 describe("a caller that is gone", () => {
-	it("takes with it what it did not detach", async () => {
+	it("aborts the calls that it did not detach", async () => {
 		const other = await createRuntime({
 			node: { name: "other" },
 			pool: { threads: 0 },

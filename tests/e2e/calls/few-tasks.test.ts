@@ -51,7 +51,7 @@ describe("the tasks of a pool with `tasks: 3`", () => {
 	});
 });
 
-describe("tasks for which nobody has set a number", () => {
+describe("tasks without a configured limit", () => {
 	const MIB = 1024 * 1024;
 
 	it("are few in each thread if they hold much memory", async () => {
@@ -64,7 +64,7 @@ describe("tasks for which nobody has set a number", () => {
 		expect(Math.max(...(await Promise.all(calls)))).toBeLessThanOrEqual(24);
 	});
 
-	it("let other functions pass meanwhile, and never stand still", async () => {
+	it("let other functions pass meanwhile, and never stall", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		const calls = Array.from({ length: 10 }, () => runtime.spawnFn(awaitAll, 10, 16 * MIB));
 		expect(await runtime.spawnFn(addQuickly, 1, 2)).toBe(3);
@@ -139,7 +139,7 @@ describe("a thread starts only as many tasks as keep it busy", () => {
 	});
 });
 
-it("a number that is set counts instead of the memory", async () => {
+it("a configured limit takes precedence over the memory limit", async () => {
 	runtime = await createRuntime({ pool: { threads: 1, tasks: 40 } });
 	const idle = await idleDuring(async () => {
 		const calls = Array.from({ length: 40 }, () => runtime.spawnFn(awaitAll, 40, 16 * 1024 * 1024));
@@ -149,9 +149,12 @@ it("a number that is set counts instead of the memory", async () => {
 });
 
 describe("tasks that wait for Skein", () => {
-	it.each([{}, { tasks: 1 }])("do not count, so those that wait for each other go on, with pool %j", async (pool) => {
-		runtime = await createRuntime({ pool: { threads: 1, ...pool } });
-		expect(await runtime.spawnFn(descend, 20)).toBe(20);
-		expect(await Promise.all([runtime.spawnFn(meet, true), runtime.spawnFn(meet, false)])).toEqual(["met", "met"]);
-	});
+	it.each([{}, { tasks: 1 }])(
+		"do not count, so those that wait for each other continue, with pool %j",
+		async (pool) => {
+			runtime = await createRuntime({ pool: { threads: 1, ...pool } });
+			expect(await runtime.spawnFn(descend, 20)).toBe(20);
+			expect(await Promise.all([runtime.spawnFn(meet, true), runtime.spawnFn(meet, false)])).toEqual(["met", "met"]);
+		},
+	);
 });

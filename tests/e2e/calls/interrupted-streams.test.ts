@@ -68,7 +68,7 @@ async function streamAndBreak(runtime: Runtime, breakLink: () => unknown) {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe("a stream both ways whose caller is killed", () => {
+describe("a bidirectional stream whose caller is killed", () => {
 	beforeAll(() => startEcho(`unix://${join(folder, "a")}`));
 	afterAll(async () => {
 		await direct.shutdown();
@@ -94,7 +94,7 @@ describe("a stream both ways whose caller is killed", () => {
 	});
 });
 
-describe("a stream both ways over a network that is cut", () => {
+describe("a bidirectional stream in a network partition", () => {
 	let proxy: Server;
 	const sockets = new Set<Socket>();
 	beforeAll(async () => {

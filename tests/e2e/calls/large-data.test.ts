@@ -120,7 +120,7 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 		}
 	});
 
-	it("small calls go on while a long result comes in", async () => {
+	it("small calls continue while a long result comes in", async () => {
 		const long = cluster.program.spawnFn(floatsOf, 12 * MEGABYTE, true);
 		let small = 0;
 		while (!long.isFinished()) {
@@ -147,7 +147,7 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 	});
 });
 
-it("a result above the limit of the caller fails with its size, and the link goes on", async () => {
+it("a result above the limit of the caller fails with its size, and the link continues", async () => {
 	const cluster = await clusterOf("unix", { limits: { maxFrame: "1Mi" } });
 	const outcome = await cluster.program.spawnFn(bufferOf, 2 * MEGABYTE).outcome();
 	expect(outcome).toMatchObject({ status: "threw", error: { code: "SKEIN_LINK_FRAME" } });

@@ -59,7 +59,7 @@ export function describeLogs(runtime: () => Runtime): void {
 			expect(lines).toEqual(upTo(20).map((i) => `again ${i}\n`));
 		});
 
-		it("that nobody takes are dropped but for the first and the last, and it is said how many (W98)", async () => {
+		it("that nobody takes are dropped except for the first and the last, and it is said how many (W98)", async () => {
 			const handle = logged().spawnFn(sayLines, 10_000);
 			await handle;
 			const entries = await readAll(handle.logs);

@@ -99,7 +99,7 @@ for await (const { index, status, value } of spawnMap(crash, Array.from({ length
 	expect(stdout).toBe("150 lost\n");
 });
 
-it("loses only the item that ends its thread, also while other items are waiting", async () => {
+it("loses only the item that ends its thread, even while other items are waiting", async () => {
 	const { stdout } = await run(`import { setTimeout as sleep } from "node:timers/promises";
 import { createRuntime, distributed } from "skein";
 const crash = distributed({ idempotent: true, retries: 1, tasks: 8 }, async (n: number) => {

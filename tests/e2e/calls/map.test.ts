@@ -417,7 +417,7 @@ describe("errors", () => {
 		expect(results).toEqual(range(99));
 	});
 
-	it("goes on after errors with outcomes(), also if it is called after the first one", async () => {
+	it("continues after errors with outcomes(), even if it is called after the first one", async () => {
 		const map = runtime.spawnMap(failEvery100, range(3_000));
 		await runtime.spawnMap(double, range(3_000));
 		const expected = range(3_000).map((n) =>

@@ -71,7 +71,7 @@ describe.each(TRANSPORTS)("over %s", (transport) => {
 		expect(id).toBe(handle.id);
 	});
 
-	it("rich values survive the way there and back", async () => {
+	it("rich values survive a round trip", async () => {
 		const value = {
 			map: new Map<unknown, unknown>([
 				["k", new Set([1n, 2n])],

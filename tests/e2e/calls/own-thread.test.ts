@@ -61,7 +61,7 @@ describe("calls in the thread of the test", () => {
 		expect(await spawnMap((n) => n * factor, numbers)).toEqual(numbers.map((n) => n * factor));
 	});
 
-	it("go on under fake timers, also with dates", async () => {
+	it("continue under fake timers, also with dates", async () => {
 		vi.useFakeTimers();
 		try {
 			expect(await spawnFn(nested, 2)).toBe(30);

@@ -28,7 +28,7 @@ describe("a key of a node", () => {
 		rmSync(directory, { recursive: true });
 	});
 
-	it("has its calls on one thread, in their order, whatever their size", async () => {
+	it("has its calls on one thread, in order, whatever their size", async () => {
 		const at = here(program, () => callAt({ node: "b", key: 7 }));
 		const ballast = (i: number): Uint8Array => new Uint8Array(i % 97 === 0 ? 200_000 : i % 50);
 		const calls = upTo(1_000).map((i) => at.spawnFn(append, 7, i, ballast(i)));

@@ -58,7 +58,7 @@ describe("in a cluster", () => {
 		expect(await all).toEqual(new Array(8).fill("done"));
 	});
 
-	it("fails the call on time although its task goes on, aborts the task, and does not retry it", async () => {
+	it("fails the call on time although its task continues, aborts the task, and does not retry it", async () => {
 		await cluster.program.run(async () => {
 			const handle = spawnFn(timedWork, 60);
 			await cluster.advance("4900ms");

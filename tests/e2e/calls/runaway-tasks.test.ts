@@ -69,7 +69,7 @@ describe.each(["threads", "two nodes"] as const)("calls on %s that do not end", 
 		}
 	}
 
-	it("give back what they hold if they only wait, and end no thread", async () => {
+	it("release what they hold if they only wait, and end no thread", async () => {
 		const running = Array.from({ length: 8 }, () => program.spawnFn(hang));
 		await program.spawnFn(workedIn);
 		for (const call of running) call.abort();
@@ -90,7 +90,7 @@ describe.each(["threads", "two nodes"] as const)("calls on %s that do not end", 
 		await Promise.all(beside.map((call) => call.outcome()));
 	});
 
-	it("fail at their deadline, and their threads are replaced while other calls go on", async () => {
+	it("fail at their deadline, and their threads are replaced while other calls continue", async () => {
 		await untilAllWork();
 		const pids = [process.pid, ...nodes.map(({ child }) => child.pid!)];
 		const { good, bad, memory } = await mixedLoad(3, pids);

@@ -26,7 +26,7 @@ it("two programs that share a node never get more of a resource than it has, and
 	for (const runtime of [...programs, node]) await runtime.shutdown();
 });
 
-it("free words use the runtime that was entered", async () => {
+it("top-level functions use the runtime that was entered", async () => {
 	const runtime = await createRuntime({ node: { name: "entered" }, pool: { threads: 1 } });
 	const { node } = await runtime.run(async () => {
 		await null;

@@ -13,7 +13,7 @@ const expected = {
 	nested: "here",
 };
 
-it("the words of the scheduler say the same in a program and in a task", async () => {
+it("placement methods mean the same in a program and in a task", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
 	expect(await runtime.run(() => placementWords())).toEqual(expected);
 	expect(await runtime.spawnFn(placementWords)).toEqual(expected);

@@ -69,7 +69,7 @@ describe.each(["threads", "a node"] as const)("on %s", (place) => {
 		await until(() => !programs.some(isRunning));
 	});
 
-	it("a program ends for which the thread waits in the system", async () => {
+	it("a program ends even if the thread waits for it in a system call", async () => {
 		const file = join(folder, place);
 		const call = program.spawnFn(waitInSystem, file.replace(" ", "-"));
 		await until(() => existsSync(file.replace(" ", "-")));
@@ -79,7 +79,7 @@ describe.each(["threads", "a node"] as const)("on %s", (place) => {
 		await until(() => !programs.some(isRunning));
 	});
 
-	it("those of a task that has returned go on, also when its thread is ended", async () => {
+	it("those of a task that has returned continue, even when its thread is ended", async () => {
 		const programs = await program.spawnFn(leavePrograms);
 		left.push(...programs);
 		const other = program.spawnFn(wait);

@@ -67,7 +67,7 @@ it.for<[name: string, how: string, address: () => string, bytes: number]>([
 	["nats", "in frames", () => server.uri, 10_000],
 	["unix", "beside frames", () => `unix://${join(directory, "sender")}`, 64 * 1024],
 ])(
-	"over %s, %s, it is the window of a reader that stands still now and then, and all arrives (W87)",
+	"over %s, %s, it is the window of a reader that is stalled now and then, and all arrives (W87)",
 	{ timeout: 60_000 },
 	async ([name, , address, bytes], { skip }) => {
 		if (name === "nats" && server.missing !== undefined) skip(server.missing);

@@ -244,7 +244,7 @@ describe.each(PLACES)("over %s", (place) => {
 		expect(await runtime.spawnFn(progressOf, 50)).toEqual(upTo(50));
 	});
 
-	it("reports that nobody takes are dropped but for the first and the last, and are read after the end (W97)", async () => {
+	it("reports that nobody takes are dropped except for the first and the last, and are read after the end (W97)", async () => {
 		const handle = runtime.spawnFn(reporting, 10_000);
 		await handle;
 		const done = (await readAll(handle.progress)).values.map((report) => (report as { done: number }).done);
@@ -285,7 +285,7 @@ describe("a stream to a thread of this node", () => {
 		expect(read).toBe(1_000);
 	});
 
-	it("is one of so many of a link: a call beyond them is refused, waits, and runs when one is over (W96)", async () => {
+	it("counts against the stream limit of a link: a further call is refused, waits, and runs when one ends (W96)", async () => {
 		const limits = { maxStreams: 2 };
 		await using node = await createRuntime({
 			transport: "memory://streams",

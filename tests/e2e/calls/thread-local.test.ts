@@ -154,13 +154,13 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		expect([...linesOf("main"), ...linesOf("thread")].join()).toBe("main cache,main pool,thread cache,thread pool");
 	});
 
-	it("also if that takes a node of `skein run` several seconds", async () => {
+	it("even if that takes a node of `skein run` several seconds", async () => {
 		using project = userProject({ "app.js": PROGRAM });
 		const { stdout, stderr } = await project.skein("run", "app.js", "--nodes", "1", "--", "slow");
 		expect({ stdout, stderr }).toEqual({ stdout: expect.stringContaining("thread cache"), stderr: "" });
 	});
 
-	it("also if a node of `skein run` still runs a call", async () => {
+	it("even if a node of `skein run` still runs a call", async () => {
 		using project = userProject({
 			"app.js": `
 				import { currentTask, distributed, spawnFn, threadLocal } from "skein";
@@ -178,7 +178,7 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		expect(stderr).not.toContain("killing a node");
 	});
 
-	it("also if that takes a node of `skein cluster` several seconds, and `stop` prints the warnings", async () => {
+	it("even if that takes a node of `skein cluster` several seconds, and `stop` prints the warnings", async () => {
 		using project = userProject({
 			"jobs.js": `
 				import { setTimeout } from "node:timers/promises";
@@ -194,7 +194,7 @@ describe("when the program ends, values are disposed of, the newest first", () =
 		);
 	});
 
-	it("also after one that fails and one that never finishes, which warnings name", async () => {
+	it("even after one that fails and one that never finishes, which warnings name", async () => {
 		using project = userProject({ "app.js": PROGRAM });
 		const { code, stdout, stderr } = await project.node("app.js", "faults");
 		expect({ code, stdout }).toEqual({ code: 0, stdout: "thread cache\nthread pool\n" });

@@ -43,7 +43,7 @@ describe.each(["ipc://test-PID", "tcp://127.0.0.1:0", "ws://127.0.0.1:0"])("over
 		expect(await listing).toEqual(["item 0", "item 1", "item 2"]);
 	});
 
-	it("two writers and two readers: none torn, doubled, lost or out of order", async () => {
+	it("two writers and two readers: none torn, duplicated, lost or out of order", async () => {
 		const messages = channel(address("shared"), { of: vector("u32", 16) });
 		const tally = { seen: new Int32Array(new SharedArrayBuffer(8 * MESSAGES)), perWriter: MESSAGES };
 		const reading = [runtime.spawnFn(readOnLoop, messages, tally), runtime.spawnFn(readOnLoop, messages, tally)];
@@ -148,7 +148,7 @@ describe("programs that open the same address", () => {
 		numbers.close();
 	});
 
-	it("a closed channel ends for those who come late, and its address is free at once", async () => {
+	it("a closed channel ends for late readers, and its address is free at once", async () => {
 		const address = `ipc://${newPath()}`;
 		const first = channel(address, { of });
 		await first.send([1]);
@@ -179,7 +179,7 @@ describe("programs that open the same address", () => {
 		await counting;
 	});
 
-	it("who has other messages is refused when it opens the channel", async () => {
+	it("a program with another message type is refused when it opens the channel", async () => {
 		const address = `ipc://${newPath()}`;
 		const numbers = channel(address, { of: vector("f32", 1) });
 		await numbers.send([1]);

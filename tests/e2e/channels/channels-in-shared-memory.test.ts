@@ -47,7 +47,7 @@ it("a reader and a writer that block their threads never get the same thread", a
 	await fresh.shutdown();
 });
 
-it("threads that block and event loops share a ring: none torn, doubled, lost or out of order", async () => {
+it("threads that block and event loops share a ring: none torn, duplicated, lost or out of order", async () => {
 	const messages = channel(newAddress(), { of: vector("u32", 16), slots: 8 });
 	const tally = { seen: new Int32Array(new SharedArrayBuffer(8 * MESSAGES)), perWriter: MESSAGES };
 	const reading = [runtime.spawnBlocking(readBlocked, messages, tally), runtime.spawnFn(readOnLoop, messages, tally)];

@@ -25,7 +25,7 @@ it.each<[string, number, Pick<ChannelOptions<Uint32Array>, "slots" | "producers"
 	["two writers and two readers of a channel that grows", 2, { slots: { min: 4, max: 512 } }],
 	["one writer and one reader", 1, { slots: 64, producers: "one", consumers: "one" }],
 ])(
-	"%s, killed at random: no message is torn, doubled or out of order",
+	"%s, killed at random: no message is torn, duplicated or out of order",
 	{ timeout: TIMEOUT_MS },
 	async (name, ends, options) => {
 		const messages = channel(`memory://${name}`, { of, ...options });

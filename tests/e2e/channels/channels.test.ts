@@ -44,7 +44,7 @@ it("the program writes and a blocked thread reads", async () => {
 });
 
 it.each([1, 7, 64])(
-	"two writers and two readers over %i slots: none torn, doubled, lost or out of order",
+	"two writers and two readers over %i slots: none torn, duplicated, lost or out of order",
 	async (slots) => {
 		const perWriter = Number(process.env.SKEIN_TEST_CHANNEL_MESSAGES ?? MESSAGES);
 		const messages = channel(`memory://shared-${slots}`, { of: vector("u32", 16), slots });
@@ -61,17 +61,20 @@ it.each([1, 7, 64])(
 	},
 );
 
-it.each(["drop-newest", "drop-oldest"] as const)("%s: what arrives and what was dropped is all", async (whenFull) => {
-	const numbers = channel(`memory://${whenFull}`, { of: vector("f64", 1), slots: 8, whenFull });
-	const writing = [0, 1].map(() => runtime.spawnFn(countInto, numbers, 0, MESSAGES));
-	void Promise.all(writing).then(() => numbers.close());
-	let received = 0;
-	for await (const frame of numbers) {
-		received += 1;
-		frame.release();
-	}
-	expect(received + numbers.dropped).toBe(2 * MESSAGES);
-});
+it.each(["drop-newest", "drop-oldest"] as const)(
+	"%s: each message is either received or counted as dropped",
+	async (whenFull) => {
+		const numbers = channel(`memory://${whenFull}`, { of: vector("f64", 1), slots: 8, whenFull });
+		const writing = [0, 1].map(() => runtime.spawnFn(countInto, numbers, 0, MESSAGES));
+		void Promise.all(writing).then(() => numbers.close());
+		let received = 0;
+		for await (const frame of numbers) {
+			received += 1;
+			frame.release();
+		}
+		expect(received + numbers.dropped).toBe(2 * MESSAGES);
+	},
+);
 
 it("what a killed thread held is given back", async () => {
 	const numbers = channel("memory://killed", { of: vector("f64", 1), slots: 1 });

@@ -85,7 +85,7 @@ describe.each(["on threads of the program", "on another node"])("ends of channel
 		await runtime.run(() => stopActor(doubler));
 	});
 
-	it("a channel that a function made goes on to another one", async () => {
+	it("a channel that a function created is passed to another one", async () => {
 		expect(await runtime.spawnFn(passOn, 100)).toEqual({ sum: 5_050, count: 100 });
 	});
 

@@ -67,7 +67,7 @@ describe.each([
 			return server.missing === undefined ? server.uri : undefined;
 		},
 	],
-])("over %s a node whose main loop is held up longer than a link may be silent", (_, addressOf) => {
+])("over %s a node whose main loop is held up longer than the idle timeout", (_, addressOf) => {
 	it("is busy in the view, keeps its tasks, takes no calls meanwhile, and is ready again", async ({ skip }) => {
 		const address = await addressOf();
 		if (address === undefined) return skip(server?.missing);
@@ -96,7 +96,7 @@ describe.each([
 	});
 });
 
-describe("a program whose own main loop is held up longer than a link may be silent", () => {
+describe("a program whose own main loop is held up longer than the idle timeout", () => {
 	it("keeps the tasks that it has on other nodes", async () => {
 		await start(`unix://${join(directory, "other")}`);
 		const handle = program.spawnFn(untilStopped);

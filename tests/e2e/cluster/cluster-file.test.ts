@@ -32,7 +32,7 @@ for (const args of [["start", "--nodes", "1"], ["stop"]])
 	expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("1 nodes stopped") });
 });
 
-it("skein cluster restarts its only node, also while it cannot write its file", async () => {
+it("skein cluster restarts its only node, even while it cannot write its file", async () => {
 	using project = userProject({});
 	const findPid = (): number => JSON.parse(project.lines(".skein/cluster.json").join("")).nodes[0].pid;
 	await project.skein("cluster", "start", "--nodes", "1");
@@ -70,7 +70,7 @@ it("the supervisor of skein cluster ends if the start is interrupted", async () 
 	expect(existsSync(join(project.folder, ".skein/cluster.json"))).toBe(false);
 });
 
-it("the supervisor of skein cluster goes on stopping its nodes if it is asked a second time", async () => {
+it("the supervisor of skein cluster continues stopping its nodes if it is asked a second time", async () => {
 	using project = userProject({
 		"jobs.js": `import { readFileSync } from "node:fs";
 import { distributed, threadLocal } from "skein";

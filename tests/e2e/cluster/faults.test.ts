@@ -57,7 +57,7 @@ describe("kill -9 of a node", () => {
 		expect(program!.metrics().pending).toBe(0);
 	});
 
-	it("makes the calls of an idempotent function again elsewhere", async () => {
+	it("retries the calls of an idempotent function elsewhere", async () => {
 		const handles = Array.from({ length: 40 }, () => program!.spawnFn(careful, 300));
 		await nodes[0]!.kill();
 		const values = await Promise.all(handles);

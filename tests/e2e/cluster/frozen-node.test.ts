@@ -35,7 +35,7 @@ async function untilNames(runtime: Runtime, ...names: string[]): Promise<void> {
 
 /** The process of the peer is frozen, but its connections stay open. */
 describe.each(["unix", "tcp", "nats"] as const)("over %s a node that is frozen", (transport) => {
-	it("for longer than a link may be silent loses its calls, and is in again when it goes on", async ({ skip }) => {
+	it("for longer than the idle timeout loses its calls, and rejoins when it resumes", async ({ skip }) => {
 		server = transport === "nats" ? await startNatsServer() : undefined;
 		if (server?.missing !== undefined) skip(server.missing);
 		const address = {

@@ -7,7 +7,7 @@ const whichOfMany = distributed((): string => currentTask().node);
 const numbers: number[] = [];
 const noteNumber = distributed((number: number): void => void numbers.push(number));
 
-it("calls reach nodes to which no link stands, in their order, and so do gangs", async () => {
+it("calls reach nodes without an open link, in order, and so do gangs", async () => {
 	await using cluster = createTestCluster({ nodes: 34 });
 	const { program } = cluster;
 	const names = Array.from({ length: 34 }, (_, index) => `node-${index + 1}`);

@@ -62,7 +62,7 @@ function runs(): Map<string, number> {
 	return counts;
 }
 
-it("who is away from a NATS server for 30 s loses what was in flight, nothing else, and is in again without a restart (W107)", async () => {
+it("a node that cannot reach its NATS server for 30 s loses only the calls in flight, and rejoins without a restart (W107)", async () => {
 	const [ended, silent, cutOff] = [await viaProxy(), await viaProxy(), await viaProxy()];
 	nodes = await Promise.all([
 		startOn("ended", ended.uri),

@@ -56,7 +56,7 @@ it("a busy node keeps its tasks when the server closes its connection, because i
 	expect(await task.outcome()).toEqual({ status: "cancelled" });
 });
 
-it("a node that was killed is missed before its silence is over, although somebody subscribes to all subjects (W191)", async (context) => {
+it("a killed node is declared lost before the idle timeout, although a client subscribes to all subjects (W191)", async (context) => {
 	const { task } = await start(context);
 	other.subscribe(">", { callback: () => undefined });
 	await other.flush();

@@ -57,7 +57,7 @@ const askFrom = (cluster: TestCluster, node: string): Promise<string[]> =>
 const refused = KEYS.map(() => "SKEIN_CLUSTER_SPLIT");
 
 describe("in a network partition", () => {
-	it.each([1, 2])("the majority goes on by default, and no actor lives twice (seed %i)", (seed) =>
+	it.each([1, 2])("the majority continues by default, and no actor lives twice (seed %i)", (seed) =>
 		inCluster({ nodes: 5, seed }, async (cluster) => {
 			const before = await spawnFn(askAll);
 			expect(before.some((node) => /-[12]$/.test(node))).toBe(true);
@@ -74,7 +74,7 @@ describe("in a network partition", () => {
 		}),
 	);
 
-	it("the smaller part refuses calls to actors, runs others, and takes part again", () =>
+	it("the minority side refuses calls to actors, runs others, and rejoins", () =>
 		inCluster({ nodes: 5, seed: 4, split: { strategy: "keep-majority" } }, async (cluster) => {
 			const before = await spawnFn(askAll);
 			cluster.partition(["node-1", "node-2", "program"]);

@@ -81,7 +81,7 @@ async function callThrough(cut: number, isActor = false): Promise<readonly strin
 	return (await Promise.all(ends)).map(({ status }) => status);
 }
 
-it("calls for one node wait until it has reported which of them have begun, and begin there in their order", async () => {
+it("calls for one node wait until it has reported which of them have begun, and begin there in order", async () => {
 	const statuses = await callThrough(20);
 	// Calls that are made while nobody reaches the node fail at once.
 	expect(new Set(statuses.slice(0, 10))).toEqual(new Set(["ok"]));

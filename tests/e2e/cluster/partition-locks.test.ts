@@ -63,7 +63,7 @@ it.each([
 	[2, false],
 	[3, true],
 ])(
-	"the part that goes on gets a lock after its holder beyond the cut has lost it (seed %i, at once: %s)",
+	"the surviving side gets a lock after its holder across the partition has lost it (seed %i, at once: %s)",
 	(seed, atOnce) =>
 		cut({ seed, atOnce, split: { strategy: "keep-majority" } }, async (cluster) => {
 			await advanceUntil(cluster, () => countOf("holds") === 2 * NAMES.length);
@@ -79,7 +79,7 @@ it.each([
 );
 
 it.each([1, 2, 3])(
-	"if both parts go on, a lock is still given away only after its holder has lost it (seed %i)",
+	"if both sides continue, a lock is still granted only after its holder has lost it (seed %i)",
 	async (seed) => {
 		const lostInTime: string[][] = [];
 		for (const atOnce of [false, true]) {

@@ -43,8 +43,8 @@ function createGate(): { readonly file: string; open(): void } {
 	return { file, open: () => writeFileSync(file, "") };
 }
 
-describe("calls that go by what runs", () => {
-	it("lie evenly over zones, each seeing those before it", async () => {
+describe("calls whose placement depends on running calls", () => {
+	it("spread evenly over zones, each seeing those before it", async () => {
 		const spread = { topologyKey: "zone", maxSkew: 1, whenUnsatisfiable: "DoNotSchedule" } as const;
 		const placer = program.place().withTopologySpread(spread);
 		const names = await nodesOf(Array.from({ length: 20 }, () => placer.spawnFn(sleep, 100)));
@@ -89,7 +89,7 @@ describe("calls that go by what runs", () => {
 });
 
 describe("a call for one node", () => {
-	it("runs there and nowhere else, also when a task makes it", async () => {
+	it("runs there and nowhere else, even when a task makes it", async () => {
 		const onB = program.place().onNode("b");
 		const names = await nodesOf(Array.from({ length: 8 }, () => onB.spawnFn(whereAmI)));
 		expect(new Set(names)).toEqual(new Set(["b"]));
@@ -191,7 +191,7 @@ describe("a call that a task made", () => {
 });
 
 describe("a call of higher priority", () => {
-	it("does not stand back behind one that is made when capacity comes free", async () => {
+	it("is not overtaken by one that is spawned when capacity becomes free", async () => {
 		await using node = await createRuntime({ node: { resources: { slots: 1 } }, pool: { threads: 1 } });
 		const one = node.place().withResources({ slots: 1 });
 		const order: string[] = [];
@@ -220,7 +220,7 @@ describe("a call of higher priority", () => {
 		expect(await low).toEqual({ node: "b", attempt: 1 });
 	});
 
-	it("waits for one that did not say that it may be stopped", async () => {
+	it("waits for one that is not preemptible", async () => {
 		const all = program.place().inZone("eu-2").withResources({ slots: 2 });
 		const low = all.withPriority(1).spawnFn(stoppable, 100);
 		await until(() => free("b") === 0);

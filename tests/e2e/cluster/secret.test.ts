@@ -57,7 +57,7 @@ it("the command takes the secret from the environment, and shows it nowhere", as
 	expect(right.stdout + right.stderr + short.stdout + short.stderr).not.toContain("marker-of-a");
 });
 
-it("a node reads a new secret at SIGHUP, and the calls that run there go on", async () => {
+it("a node reads a new secret at SIGHUP, and the calls that run there continue", async () => {
 	const [before, after] = ["the-secret-of-before", "the-secret-of-after"];
 	const folder = mkdtempSync(join(tmpdir(), "skein-secret-"));
 	const config = join(folder, "skein.config.js");

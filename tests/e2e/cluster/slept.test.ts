@@ -17,7 +17,7 @@ it.each([
 	["unix", `unix://${join(directory, "node")}`],
 	["tcp", "tcp://127.0.0.1:0"],
 ])(
-	"a program that stood still until its node gave it up loses no call that it makes then, over %s (W53)",
+	"a program that was stalled until its node gave it up loses no call that it makes then, over %s (W53)",
 	async (_, transport) => {
 		node = await createRuntime({
 			transport,

@@ -13,7 +13,7 @@ afterEach(async () => {
 	rmSync(directory, { recursive: true, force: true });
 });
 
-it("a program that starts while one node stands still calls the other, minds deadlines and aborts, and ends", async () => {
+it("a program that starts while one node is stalled calls the other, minds deadlines and aborts, and ends", async () => {
 	nodes = await Promise.all(["a", "b"].map((name) => startNode(name, `unix://${join(directory, name)}`)));
 	nodes[1]!.child.kill("SIGSTOP");
 	const { code, stdout, stderr } = await runCommand(

@@ -30,14 +30,14 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-it("a node that is told to stop ends although a peer stands still", async () => {
+it("a node that is told to stop ends although a peer is stalled", async () => {
 	const node = await start("a");
 	const peer = await start("b", "--seed", node.address);
 	peer.child.kill("SIGSTOP");
 	expect(await node.stop()).toBe(0);
 });
 
-it("a program that waits for its runtime to shut down ends with code 0, whoever stands still", async () => {
+it("a program that waits for its runtime to shut down ends with code 0, whichever peer is stalled", async () => {
 	const { address, child } = await start("a");
 	child.kill("SIGSTOP");
 	const { code, stdout } = await runCommand(process.execPath, [fixture("stops-early.mjs")], {
@@ -46,7 +46,7 @@ it("a program that waits for its runtime to shut down ends with code 0, whoever 
 	expect({ code, stdout }).toEqual({ code: 0, stdout: "stopped\n" });
 });
 
-it("a node that stands still gets no new calls once it has not responded to two pings", async () => {
+it("a node that is stalled gets no new calls once it has not responded to two pings", async () => {
 	const [a, b] = [await start("a"), await start("b")];
 	program = await createRuntime({
 		node: { name: "program" },

@@ -85,7 +85,7 @@ describe.each(WRONG)("a node whose wall clock is five hours %s", (clock) => {
 		expect(await on(clock).spawnFn(endOfChild, "right", 100)).toBe("SKEIN_TASK_DEADLINE");
 	});
 
-	it("takes no deadline for passed that is far, and leaves a call running that has none", async () => {
+	it("does not expire a distant deadline, and leaves a call running that has none", async () => {
 		const handles = [on(clock, HOUR).spawnFn(untilSignal), on(clock).spawnFn(untilSignal)];
 		for (const handle of handles) for await (const report of handle.progress) if (report === "begun") break;
 		await on(clock).spawnFn(momentsAlong, ["right", clock]);

@@ -254,7 +254,7 @@ describe("writers", () => {
 		expect(read("a.jsonl")).toBe("1\n");
 	});
 
-	it("replace nothing if every row is bad, also when they resume", async () => {
+	it("replace nothing if every row is bad, even when they resume", async () => {
 		writeFileSync(at("a.jsonl"), "bad\n");
 		await fromItems([1]).writeJsonl(at("out/"));
 		const run = () => readJsonl(at("a.jsonl"), { onBadRow: "skip" }).writeJsonl(at("out/"), { resume: true });
@@ -293,7 +293,7 @@ describe("writers", () => {
 		expect(read("in/0.txt")).toBe("first!\n");
 	});
 
-	it("resume the replacement of earlier parts, also after some were renamed", async () => {
+	it("resume the replacement of earlier parts, even after some were renamed", async () => {
 		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
 		await fromItems([..."abcd"]).writeLines(at("out/"));
 		writeFileSync(at("broken"), "");
@@ -318,7 +318,7 @@ describe("writers", () => {
 		await expect(rows.writeCsv(at("out/"), { header: false, resume: true })).rejects.toThrow("to resume");
 	});
 
-	it("refuse parts with conflicting columns or types, also when they resume", async () => {
+	it("refuse parts with conflicting columns or types, even when they resume", async () => {
 		for (const resume of [false, true, true]) {
 			await expect(fromItems([{ a: "9" }, { a: 1 }]).writeParquet(at("p/"), { resume })).rejects.toThrow("in one part");
 			await expect(fromItems([{ a: 1 }, { b: 2 }]).writeCsv(at("c/"), { resume })).rejects.toThrow("different col");

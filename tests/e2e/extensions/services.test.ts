@@ -35,7 +35,7 @@ async function until(isTrue: () => boolean): Promise<void> {
 }
 
 describe("a service", () => {
-	it("responds on the main loop of the node that is asked, also where there are no threads", async () => {
+	it("responds on the main loop of the node that is asked, even where there are no threads", async () => {
 		const onB = program.place().onNode("b");
 		expect(await onB.spawnFn(kept)).toEqual({ node: "b", texts: [], isMainThread: true });
 		expect(await b.spawnFn(kept)).toMatchObject({ node: "b", isMainThread: true });

@@ -103,7 +103,7 @@ it("a message of a channel carries its trace into another program", async () => 
 it.each([
 	["in memory", "1m"],
 	["by a replay", "0s"],
-])("a run that goes on %s stays in the trace of its caller", async (how, idle) => {
+])("a run that continues %s stays in the trace of its caller", async (how, idle) => {
 	const sdk = new URL("../fixtures/tracing-sdk.mjs", import.meta.url).href;
 	const settings = { SKEIN_POOL_THREADS: "1", SKEIN_DURABLE_STORE: "memory:", SKEIN_DURABLE_IDLE: idle };
 	const env = { ...settings, SPANS: join(folder, how), NODE_OPTIONS: `--import ${sdk}` };

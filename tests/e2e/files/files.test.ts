@@ -176,7 +176,7 @@ describe("the command", () => {
 });
 
 describe("a node that", () => {
-	it("stands still lets a read fail with ETIMEDOUT, and one that is gone with EIO, unless another source has the file", async () => {
+	it("stalls lets a read fail with ETIMEDOUT, and one that is gone with EIO, unless another source has the file", async () => {
 		const file = await open("skein://far/data/large", { limit: "1Mi", timeout: "3s" });
 		const copies = ["skein://far/data/large", `file:${join(folder, "large")}`];
 		const both = await open(copies, { limit: "1Mi", block: "64Ki" });

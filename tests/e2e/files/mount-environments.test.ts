@@ -183,7 +183,7 @@ it("the manifests of the CSI driver have the form that Kubernetes wants, and sta
 	expect(await end("SIGTERM")).toBe(0);
 });
 
-it("the CSI driver makes, publishes and takes back a volume", async () => {
+it("the CSI driver creates, publishes and unpublishes a volume", async () => {
 	const [driver, registrar] = manifestOf("DaemonSet").spec.template.spec.containers;
 	const socket = here(registrar.args)[0]!.replace("--csi-address=", "unix://");
 	const end = await start(here(driver.args), beforeNode(driver));

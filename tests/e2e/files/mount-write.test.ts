@@ -355,7 +355,7 @@ it.each([
 	expect(await shell(`cd node/${name}; ${line}; stat -c '%a %u' ../../data/${name}/f`)).toBe(`${after}\n`);
 });
 
-it("a program that was made executable runs, and a store says that it keeps no rights", async () => {
+it("a program that was made executable runs, and a store says that it keeps no permissions", async () => {
 	const line = "echo 'echo runs' > program; chmod +x program; ./program";
 	expect(await shell(`cd node; ${line}`)).toBe("runs\n");
 	expect(await shell(`cd store; ${line}`)).toContain("Permission denied");

@@ -227,7 +227,7 @@ describe("a mounted directory", () => {
 		await mounted.end("SIGTERM");
 	});
 
-	it("with a manifest is read from another copy when its node stands still, and from no damaged one", async () => {
+	it("with a manifest is read from another copy when its node is stalled, and from no damaged one", async () => {
 		const { stdout } = await runCommand(process.execPath, [CLI, "manifest", `file:${data}`]);
 		writeFileSync(join(place, "manifest"), stdout);
 		const manifest = `file:${join(place, "manifest")}`;
@@ -241,7 +241,7 @@ describe("a mounted directory", () => {
 		await mounted.end("SIGTERM");
 	});
 
-	it("fails with ETIMEDOUT when its node stands still, then at once, and works again when the node does", async () => {
+	it("fails with ETIMEDOUT when its node is stalled, then at once, and works again when the node does", async () => {
 		const mounted = await startMount("--timeout", "2s");
 		far.child.kill("SIGSTOP");
 		expect(await shell("cat mounted/large")).toContain("Connection timed out");
@@ -253,7 +253,7 @@ describe("a mounted directory", () => {
 		await mounted.end("SIGTERM");
 	});
 
-	it("has metrics and traces, and is not ready while its node stands still", async () => {
+	it("has metrics and traces, and is not ready while its node is stalled", async () => {
 		const spans = join(place, "spans");
 		const sdk = ["env", `SPANS=${spans}`, process.execPath, "--import", fixture("tracing-sdk.mjs")];
 		const flags = ["--seed", far.address, "--cache", join(place, "watched"), "--health", "127.0.0.1:0"];

@@ -83,7 +83,7 @@ it("a file is opened as it was at an earlier moment", async () => {
 	expect(stdout).toBe("a +b\nnew/\noften\nstays/\n");
 });
 
-it("a moment is refused where there are no versions, and if it is not a date", async () => {
+it("a point in time is refused where there are no versions, and if it is not a date", async () => {
 	await expect(textAt("s3://plain/packed", { at: "2020-12-01" })).rejects.toThrow("versioning is disabled");
 	await expect(textAt(`file:${import.meta.filename}`, { at: "2020-12-01" })).rejects.toThrow(
 		"only object stores keep earlier versions",

@@ -164,7 +164,7 @@ describe("a node", () => {
 		expect([fs.readdirSync(join(place, "fixed")), await textAt("skein://far/fixed/kept")]).toEqual([["kept"], "kept"]);
 	});
 
-	it("keeps the rights of a file and links to it, shows no draft, and removes forgotten ones", async () => {
+	it("keeps the permissions of a file and links to it, shows no draft, and removes abandoned ones", async () => {
 		const folder = join(data, "rights");
 		fs.mkdirSync(folder);
 		fs.writeFileSync(join(folder, "real"), "old", { mode: 0o640 });

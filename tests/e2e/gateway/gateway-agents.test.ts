@@ -133,7 +133,7 @@ describe.each([
 		expect(counted.content).toEqual(["1", "2"].map((text) => ({ type: "text", text })));
 	});
 
-	it("reads what is wrong with its arguments, and can mend them", async () => {
+	it("reads what is wrong with its arguments, and can correct them", async () => {
 		const textOf = async (given: Record<string, unknown>): Promise<unknown> => {
 			const { content, isError } = await agent.callTool({ name: "my-app_later", arguments: given });
 			expect(isError).toBe(true);

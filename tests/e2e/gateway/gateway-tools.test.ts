@@ -111,7 +111,7 @@ describe("with grpcurl", () => {
 		expect(JSON.parse(await add("Functions", { b: 2 }))).toEqual({ result: 2 });
 	});
 
-	it("a long error arrives: its beginning, its end and an id for the rest, or all of it if the client has room", async () => {
+	it("a long error arrives: its beginning, its end and an id for the rest, or all of it if the client's limit allows", async () => {
 		const cut = await call("fail", { length: 20_000 });
 		expect(cut).toMatch(/Code: Unknown\s+Message: first é😀.* characters omitted .*😀 last\n/u);
 		expect(encodeURI(cut).length).toBeLessThan(8_192);
@@ -173,7 +173,7 @@ describe("with grpcurl", () => {
 			.toEqual(["add", "count", "left"].map((name, at) => `spawn my-app/${name} ${parent(`${at + 1}`)}`));
 	});
 
-	it("a strict gateway with limits says them, and notifies those who watch its health when it ends", async () => {
+	it("a strict gateway reports its limits, and notifies health watchers when it ends", async () => {
 		const env = { SKEIN_GATEWAY_CALLS_PER_SECOND: "3", SKEIN_GATEWAY_STRICT_NUMBERS: "true" };
 		await using strict = await startGateway(project.folder, env);
 		expect(await addAsEarlier(strict)).toMatch(/argument 1 \(a\): expected number, got nothing/);

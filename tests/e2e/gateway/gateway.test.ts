@@ -174,7 +174,7 @@ describe("a function behind the gateway", () => {
 		expect(body).toBe('data: 1\n\ndata: 2\n\nevent: end\ndata: "over"\n\n');
 	});
 
-	it("is aborted when who called it goes away", async () => {
+	it("is aborted when its caller disconnects", async () => {
 		const file = join(project.folder, "waits");
 		const leaving = new AbortController();
 		const body = JSON.stringify([file]);

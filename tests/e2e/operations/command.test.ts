@@ -208,7 +208,7 @@ describe("skein node and skein nodes", () => {
 		expect(code).toBe(2);
 	});
 
-	it("refuses to listen beyond this machine unless told that it may", async () => {
+	it("refuses to listen beyond this machine unless that is allowed", async () => {
 		const { stderr, code } = await skein(["node", "--transport", "tcp://0.0.0.0:0"]);
 		expect(stderr).toMatch(/insecure/);
 		expect(code).toBe(2);

@@ -98,7 +98,7 @@ describe("skein label and taint", () => {
 		expect(await where(6)).toEqual(["a", "b"]);
 	});
 
-	it("say what is wrong with their words, and that there is no such node", async () => {
+	it("report invalid arguments, and an unknown node", async () => {
 		expect((await skein("taint", "a", "k=v:Never")).stderr).toMatch(/skein: taint: "k=v:Never" is not a taint/);
 		expect((await skein("taint", "a")).stderr).toMatch(/nothing to change/);
 		expect((await skein("label", "a", "zone")).stderr).toMatch(/"zone" is neither key=value nor key-/);

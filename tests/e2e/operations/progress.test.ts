@@ -134,7 +134,7 @@ await spawnMap(resize, TEN, { progress: true });
 	expect(await app.node("app.js")).toMatchObject({ code: 0, stdout: "", stderr: expect.stringMatching(lines) });
 });
 
-it("goes on when stderr is a full disk, with lines and with a bar", async () => {
+it("continues when stderr is a full disk, with lines and with a bar", async () => {
 	using app = project(`for (const isTTY of [false, true]) {
 	process.stderr.isTTY = isTTY;
 	for (const _ of TEN) await spawnMap(resize, [0, 1], { progress: true });

@@ -89,7 +89,7 @@ describe("skein tasks", () => {
 		for (const look of looks) expect(JSON.parse(look)).toMatchObject({ running: 0, waiting: 0 });
 	});
 
-	it("says what is wrong with its words", async () => {
+	it("reports invalid arguments", async () => {
 		expect((await skein("tasks", "--state", "done")).stderr).toMatch(
 			/--state must be one of waiting, running, .*not "done"/,
 		);

@@ -66,7 +66,7 @@ describe("a program on another node", () => {
 		expect(run.status).toBe("failed");
 	});
 
-	it("is started with the free word, too, and by a task", async () => {
+	it("is started with the top-level function, too, and by a task", async () => {
 		const run = runtime.run(() => spawnProcess("node", ["-p", "6 * 7"]));
 		expect(await text(run.stdout)).toBe("42\n");
 		expect(await run).toEqual({ code: 0, signal: null, status: "completed" });
@@ -188,7 +188,7 @@ describe("a program gets no more than it asked for", () => {
 		expect(share).toBeLessThan(0.3);
 	});
 
-	it("of the memory, by whatever means the node has, also when place() says it", async () => {
+	it("of the memory, by whatever means the node has, even when place() says it", async () => {
 		const take =
 			"const all = []; for (let i = 0; i < 40; i += 1) all.push(Buffer.alloc(1e7, 1)); console.log('has it')";
 		const placed = runtime.place().onNode("b").withResources({ memory: "300Mi" });

@@ -26,7 +26,7 @@ it("a command names the entry of its error below the message", async () => {
 	expect(headingIn(stderr)).toBe("### SKEIN_CONFIG_INVALID");
 });
 
-it("an error that ends a program names its entry, also if it may be tried again", async () => {
+it("an error that ends a program names its entry, even if it may be retried", async () => {
 	const { stderr, code } = await runProgram(`await Promise.reject(new skein.SkeinError("SKEIN_OVERLOADED", "full"));`);
 	expect([stderr, code]).toEqual([expect.stringContaining("SkeinError: full\n"), 1]);
 	expect(headingIn(stderr)).toBe("### SKEIN_OVERLOADED");

@@ -41,13 +41,13 @@ async function use({ child, address }: PrintingNode): Promise<void> {
 	expect(await once(child, "exit")).toEqual([0, null]);
 }
 
-it("a node whose reader of output has ended goes on, with its tasks", async () => {
+it("a node whose reader of output has ended continues, with its tasks", async () => {
 	const node = await startPrinting("pipe");
 	node.child.stdout!.destroy();
 	await use(node);
 });
 
-it("a node whose disk is full goes on, with its tasks", async (context) => {
+it("a node whose disk is full continues, with its tasks", async (context) => {
 	if (!existsSync("/dev/full")) context.skip("missing /dev/full: it is a part of Linux");
 	await use(await startPrinting(openSync("/dev/full", "w")));
 });

@@ -224,7 +224,7 @@ console.log(JSON.stringify({ ...seen, isRaw: seen.isTTY && (await spawnFn(hide))
 	});
 });
 
-it("a thread's output has a descriptor, and goes on after a pipeline has ended or destroyed it", async () => {
+it("a thread's output has a descriptor, and continues after a pipeline has ended or destroyed it", async () => {
 	using project = userProject({
 		"app.js": `import { execFileSync } from "node:child_process";
 import { pipeline } from "node:stream/promises";

@@ -139,7 +139,7 @@ console.log(cache.get("a"), await spawnFn(cached, "a"), await spawnFn(cached, "a
 		expect(stderr).toMatch(/app\.js:3:1: warning SKEIN_MACRO_LEFT_OUT: .*"cache"/);
 	});
 
-	it("may name the TypeScript file of a function, also if a tool such as Next.js has bundled the program", async () => {
+	it("may name the TypeScript file of a function, even if a tool such as Next.js has bundled the program", async () => {
 		using project = userProject({
 			"src/jobs.ts": `import { distributed } from "skein";
 export const twice = distributed({ id: "my-app/twice" }, (n: number): number => n * 2);

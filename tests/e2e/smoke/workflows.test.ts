@@ -46,7 +46,7 @@ afterAll(() => {
 	rmSync(folder, { recursive: true, force: true });
 });
 
-it("the assistant goes on where it was killed, asks before it buys, and thinks nothing twice", async () => {
+it("the assistant resumes where it was killed, asks before it buys, and repeats no model call", async () => {
 	const env = {
 		OPENAI_BASE_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`,
 		SKEIN_DURABLE_STORE: `file:${folder}`,

@@ -33,7 +33,7 @@ it("an actor by identity ends after its idle time, and is activated again", asyn
 	expect(await clock.count()).toBe(0);
 });
 
-it("the time limit of a call that a task has made is over", async () => {
+it("the timeout of a call that a task has made is over", async () => {
 	const code = runtime.spawnFn(codeOfCall);
 	await code.progress.next();
 	await advance("1h");

@@ -53,7 +53,7 @@ it("has the same order of events from the same seed, and another one from anothe
 	expect(await story(8)).not.toEqual(first);
 });
 
-it("loses what ran on a killed node, and makes it again elsewhere where that may be", async () => {
+it("loses what ran on a killed node, and retries it elsewhere if that is allowed", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	const lost = on(cluster, "node-1").spawnFn(forever);
 	const handles = Array.from({ length: 4 }, () => cluster.program.spawnFn(again));
@@ -66,7 +66,7 @@ it("loses what ran on a killed node, and makes it again elsewhere where that may
 	expect(await on(cluster, "node-1").spawnFn(where)).toBe("node-1");
 });
 
-it("notices a partition when the link was silent for its time, and heals", async () => {
+it("detects a partition after the idle timeout, and heals", async () => {
 	await using cluster = createTestCluster({ nodes: 3 });
 	const cut = on(cluster, "node-1").spawnFn(forever);
 	await cluster.advance("1s");
@@ -82,7 +82,7 @@ it("notices a partition when the link was silent for its time, and heals", async
 	expect(names()).toContain("node-1");
 });
 
-it("nodes find each other again after a partition, also when the only address that they were given is dead", async () => {
+it("nodes find each other again after a partition, even when the only address that they were given is dead", async () => {
 	await using cluster = createTestCluster({ nodes: 4 });
 	await cluster.advance("3s");
 	cluster.kill("node-1");
@@ -95,7 +95,7 @@ it("nodes find each other again after a partition, also when the only address th
 	}
 });
 
-it("lets a slow way take its time", async () => {
+it("applies the delay of a slow link", async () => {
 	await using cluster = createTestCluster({ nodes: 2 });
 	await cluster.advance("1s");
 	cluster.delay("program", "node-2", "200ms");

@@ -18,7 +18,7 @@ function blockOf(begin: string): string {
 	return block;
 }
 
-it("finds the mistakes of the shop and of its order, and nothing when they are mended", async () => {
+it("finds the bugs of the shop and of its order, and nothing when they are fixed", async () => {
 	const shop = blockOf("// shop.ts");
 	const order = blockOf("// order.ts");
 	const explored = blockOf("// order.test.ts");

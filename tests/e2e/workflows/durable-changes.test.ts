@@ -25,7 +25,7 @@ process.exit(0);`;
 const sell = (options: string, name: string): string =>
 	`export const sell = distributed({ idempotent: true, ${options} }, async () => [await step("${name}", () => 1), await waitFor("go")]);`;
 
-it("a run says that its function or its step has a new name, and goes on with an alias, under its key", async () => {
+it("a run says that its function or its step has a new name, and continues with an alias, under its key", async () => {
 	using project = userProject({
 		"tell.ts": TELL,
 		"first.ts": program(`${sell('id: "shop/sell"', "charge")}
@@ -102,7 +102,7 @@ for (const fn of [races, forgets, races]) await (await durable().spawnFn(fn)).re
 	]);
 });
 
-it("after one step is tried again, a sleep does not count as over because the error's path has slept", async () => {
+it("after one step is retried, a sleep does not count as over because the error's path has slept", async () => {
 	using project = userProject({
 		"tell.ts": TELL,
 		"main.ts": program(`import { sleep } from "skein/durable";
@@ -126,7 +126,7 @@ console.log(status);`),
 	expect((await project.skein("run", "main.ts")).stdout).toBe("sleeping\n");
 });
 
-it("one step is tried again, although the function has dealt with its error in a later step", async () => {
+it("one step is retried, although the function has handled its error in a later step", async () => {
 	using project = userProject({
 		"tell.ts": TELL,
 		"main.ts": program(`export const send = distributed({ idempotent: true }, async () => {

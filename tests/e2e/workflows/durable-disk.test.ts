@@ -37,7 +37,7 @@ async function mountDisk(): Promise<{ readonly path: string; readonly end: () =>
 	return undefined;
 }
 
-it("no stored call is lost when the server's disk is full, and calls go on when it has space again", async (context) => {
+it("no stored call is lost when the server's disk is full, and calls continue when it has space again", async (context) => {
 	const disk = await mountDisk();
 	if (disk === undefined) return context.skip("missing: the right to mount a disk");
 	context.onTestFinished(disk.end);

@@ -79,7 +79,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(results).toEqual(numbers.map((number) => 2 * number));
 		}));
 
-	it("a run gets signals in their order, also those that came before it waited, and holds no thread meanwhile", () =>
+	it("a run gets signals in order, also those that came before it waited, and holds no thread meanwhile", () =>
 		runtime.run(async () => {
 			const run = await durable().spawnFn(awaitApproval, log);
 			await expect.poll(() => run.status()).toBe("sleeping");
@@ -96,7 +96,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			await expect(waitFor("approval")).rejects.toMatchObject({ code: "SKEIN_DURABLE_OUTSIDE" });
 		}));
 
-	it("a run that still waits after an outcome holds no thread, and one that works outside of a step goes on", () =>
+	it("a run that still waits after an outcome holds no thread, and one that works outside of a step continues", () =>
 		runtime.run(async () => {
 			const shapesOf = <T extends object>(all: T) => Object.keys(all) as (keyof T)[];
 			const working = await durable.many(shapesOf(WORKS).map((shape) => [worksAs, shape, log] as const));
@@ -112,14 +112,14 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			for (const run of waiting) expect(await run.result()).toBe(42);
 		}));
 
-	it("a run that is tried again makes the calls again with whose errors it has failed", () =>
+	it("a retried run repeats the calls whose errors made it fail", () =>
 		runtime.run(async () => {
 			const run = await durable({ retries: 1 }).spawnFn(askFailing, log);
 			expect(await run.result()).toBe("sent");
 			expect(lines()).toEqual(["asks", "fails", "asks", "sends"]);
 		}));
 
-	it("cancelling a run cancels the calls that it has made, but for one with a key of its own", () =>
+	it("cancelling a run cancels the calls that it has made, except for one with a key of its own", () =>
 		runtime.run(async () => {
 			const run = await durable().spawnFn(awaitForever, log);
 			await expect.poll(lines).toHaveLength(3);
@@ -134,14 +134,14 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			await kept!.cancel();
 		}));
 
-	it("money that was given back stays so: the failed step is not tried again, and the run fails at once", () =>
+	it("a refund stays in effect: the failed step is not retried, and the run fails at once", () =>
 		runtime.run(async () => {
 			const run = await durable({ retries: 5 }).spawnFn(refund, log);
 			await expect(run.result()).rejects.toThrow("no stock");
 			expect(lines()).toEqual(["charge", "send", "refund"]);
 		}));
 
-	it("a function that takes longer than its time limit has failed, and counts its attempts", () =>
+	it("a function that takes longer than its timeout has failed, and counts its attempts", () =>
 		runtime.run(async () => {
 			const run = await durable({ retries: 1 }).spawnFn(overtime, log);
 			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_TASK_DEADLINE" });
@@ -156,7 +156,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(results).toEqual(numbers.map((number) => 2 * number));
 		}));
 
-	it("a step can have retries and a time limit of its own", () =>
+	it("a step can have retries and a timeout of its own", () =>
 		runtime.run(async () => {
 			expect(await (await durable().spawnFn(tryStep, log)).result()).toBe("answered");
 			expect(lines()).toEqual(["asked", "asked"]);

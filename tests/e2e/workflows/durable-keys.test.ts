@@ -63,7 +63,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		});
 		afterAll(() => runtime.shutdown());
 
-		it("a run is found by its function and key, also if another function has that key", () =>
+		it("a run is found by its function and key, even if another function has that key", () =>
 			runtime.run(async () => {
 				const found = durableRun(reportAndWait, 7);
 				await expect(found.status()).rejects.toThrow('no workflow run of skein-e2e/reportAndWait with the key "7"');
@@ -115,7 +115,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				expect(listed.toSorted()).toEqual(runs.map(({ id }) => id).sort());
 			}));
 
-		it("a second signal with the same key is ignored, also after the run has taken the first", () =>
+		it("a second signal with the same key is ignored, even after the run has taken the first", () =>
 			runtime.run(async () => {
 				const run = await durable().spawnFn(collect);
 				await run.signal("paid", "first", { key: 1 });

@@ -50,7 +50,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		await store[Symbol.asyncDispose]();
 	});
 
-	it("a sleeping run goes on in its thread without a replay, and the metrics show no failed or internal calls", () =>
+	it("a sleeping run continues in its thread without a replay, and the metrics show no failed or internal calls", () =>
 		runtime.run(async () => {
 			expect([await addUp("warm"), lines()]).toEqual([[3, false, true], ["top"]]);
 			const { functions, ran } = runtime.metrics();
@@ -82,7 +82,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 				]);
 		}));
 
-	it("continueAsNew takes large arguments, gives steps new keys, and goes on with the stream", () =>
+	it("continueAsNew takes large arguments, gives steps new keys, and continues with the stream", () =>
 		runtime.run(async () => {
 			const run = await durable({ key: "big" }).spawnFn(grows, new Uint8Array(1), []);
 			expect(await run.result()).toEqual([2_250_000, 3, "big"]);

@@ -200,35 +200,38 @@ it("when two nodes believe that they have a run, the first end counts", async ()
 it.concurrent.for([
 	["the installed version", findNatsServer],
 	["version 2.11 or later", unpackNatsServer],
-] as const)("three servers of %s keep three copies, and go on when the named one is lost", async ([name, find], t) => {
-	const { expect } = t;
-	const servers = await startNatsCluster(find() ?? t.skip(`missing nats-server of ${name}`));
-	t.onTestFinished(async () => void (await Promise.all(servers.map((one) => one.stop()))));
-	const uris = servers.map(({ uri }) => uri);
-	const connection = await connect({ servers: uris[1]! });
-	// Before the servers know each other, they keep only one copy.
-	const probe = { name: "probe", subjects: ["probe"], num_replicas: 3 };
-	await vi.waitFor(async () => (await jetstreamManager(connection, { timeout: 1_000 })).streams.add(probe), 60_000);
-	const other = await createRuntime({ pool: { threads: 1 }, durable: { server: uris[0]! } });
-	const page = "x".repeat(600_000);
-	const id = await other.run(async () => {
-		const alike = await Promise.all(Array.from({ length: 10 }, () => durable({ key: "k" }).spawnFn(doubleText, "a")));
-		expect(await Promise.all(alike.map((one) => one.result()))).toEqual(alike.map(() => "aa"));
-		const run = await durable({ delay: "1h" }).spawnFn(doubleText, page);
-		const manager = await jetstreamManager(connection);
-		for (const stream of ["skein-runs", "skein-waits", "OBJ_skein-arguments"])
-			expect((await manager.streams.info(stream)).config.num_replicas).toBe(3);
-		await connection.close();
-		// It is the one that the program has named.
-		await servers[0]!.kill();
-		expect(await run.status()).toBe("sleeping");
-		expect(await (await durable().spawnFn(doubleText, page)).result()).toBe(page + page);
-		return run.id;
-	});
-	await other.shutdown();
-	// A program that starts now needs the addresses of the others.
-	const server = `nats://${servers.map(({ port }) => `127.0.0.1:${port}`).join(",")}`;
-	const late = await createRuntime({ pool: { threads: 0 }, durable: { server } });
-	expect(await late.run(() => durableRun(id).status())).toBe("sleeping");
-	await late.shutdown();
-});
+] as const)(
+	"three servers of %s keep three copies, and continue when the named one is lost",
+	async ([name, find], t) => {
+		const { expect } = t;
+		const servers = await startNatsCluster(find() ?? t.skip(`missing nats-server of ${name}`));
+		t.onTestFinished(async () => void (await Promise.all(servers.map((one) => one.stop()))));
+		const uris = servers.map(({ uri }) => uri);
+		const connection = await connect({ servers: uris[1]! });
+		// Before the servers know each other, they keep only one copy.
+		const probe = { name: "probe", subjects: ["probe"], num_replicas: 3 };
+		await vi.waitFor(async () => (await jetstreamManager(connection, { timeout: 1_000 })).streams.add(probe), 60_000);
+		const other = await createRuntime({ pool: { threads: 1 }, durable: { server: uris[0]! } });
+		const page = "x".repeat(600_000);
+		const id = await other.run(async () => {
+			const alike = await Promise.all(Array.from({ length: 10 }, () => durable({ key: "k" }).spawnFn(doubleText, "a")));
+			expect(await Promise.all(alike.map((one) => one.result()))).toEqual(alike.map(() => "aa"));
+			const run = await durable({ delay: "1h" }).spawnFn(doubleText, page);
+			const manager = await jetstreamManager(connection);
+			for (const stream of ["skein-runs", "skein-waits", "OBJ_skein-arguments"])
+				expect((await manager.streams.info(stream)).config.num_replicas).toBe(3);
+			await connection.close();
+			// It is the one that the program has named.
+			await servers[0]!.kill();
+			expect(await run.status()).toBe("sleeping");
+			expect(await (await durable().spawnFn(doubleText, page)).result()).toBe(page + page);
+			return run.id;
+		});
+		await other.shutdown();
+		// A program that starts now needs the addresses of the others.
+		const server = `nats://${servers.map(({ port }) => `127.0.0.1:${port}`).join(",")}`;
+		const late = await createRuntime({ pool: { threads: 0 }, durable: { server } });
+		expect(await late.run(() => durableRun(id).status())).toBe("sleeping");
+		await late.shutdown();
+	},
+);

@@ -88,7 +88,7 @@ if (isMainThread) {
 `,
 };
 
-it("a run is shown again with its errors, in a debugger too, without effects, and changed code is named before it is deployed", async () => {
+it("a run is replayed with its errors, in a debugger too, without effects, and changed code is named before it is deployed", async () => {
 	using project = userProject(FILES);
 	let requests = 0;
 	const server = createServer((_, response) => {

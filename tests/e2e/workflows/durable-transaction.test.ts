@@ -185,7 +185,7 @@ it("a handle and its id stay with the run of their call when the key is used aga
 	});
 });
 
-it("an open transaction holds up nobody who uses its key, and the key still has one run", async () => {
+it("an open transaction blocks no other user of its key, and the key still has one run", async () => {
 	const [first, second] = [await begin(server.uri, "SERIALIZABLE"), await begin(server.uri, "SERIALIZABLE")];
 	const runs = [await store(first, "shared"), await store(second, "shared")];
 	const direct = await runtime.run(() => durable({ key: "shared" }).spawnFn(doubleText, "direct"));
@@ -221,7 +221,7 @@ it("a caller that is killed before its commit stores nothing, and one that commi
 	expect([await resultOf("killed"), await resultOf("kept")]).toEqual([UNKNOWN, "keptkept"]);
 });
 
-it("a transaction in another database is refused, also if that has the tables of `skein durable schema`", async () => {
+it("a transaction in another database is refused, even if that has the tables of `skein durable schema`", async () => {
 	await pool.query("CREATE DATABASE other");
 	const other = await begin(server.uri.replace(/postgres$/, "other"));
 	const refusal = { code: "SKEIN_FUNCTION_OPTIONS", message: expect.stringContaining("another database") };
@@ -233,7 +233,7 @@ it("a transaction in another database is refused, also if that has the tables of
 	expect((await other.query("SELECT FROM skein.inbox")).rowCount).toBe(0);
 });
 
-it("a database of the same name on another server is told apart by its stored id", async () => {
+it("a database of the same name on another server is distinguished by its stored id", async () => {
 	const client = await begin();
 	await client.query("UPDATE skein.settings SET value = 'another' WHERE name = 'id'");
 	await expect(store(client, "lost")).rejects.toThrow("another database");

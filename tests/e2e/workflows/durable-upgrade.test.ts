@@ -18,7 +18,7 @@ interface Message {
 
 const idOf = (key: string): string => createHash("sha256").update(key).digest("hex");
 
-it("runs that wait, sleep, are scheduled or have ended go on after an upgrade, under their ids and their keys", async (context) => {
+it("runs that wait, sleep, are scheduled or have ended continue after an upgrade, under their ids and their keys", async (context) => {
 	const server = await startNatsServer();
 	if (server.missing !== undefined) return context.skip(server.missing);
 	const program = await createRuntime({ pool: { threads: 0 }, durable: { server: server.uri } });

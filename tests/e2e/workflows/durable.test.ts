@@ -87,7 +87,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			},
 		};
 	}
-	it("a durable call is stored, runs once for its key, and has a result for all who ask", () =>
+	it("a durable call is stored, runs once for its key, and has a result for all callers", () =>
 		runtime.run(async () => {
 			const run = await durable({ key: "order-1" }).spawnFn(sendInvoice, log, 1);
 			const same = await durable({ key: "order-1" }).spawnFn(sendInvoice, log, 1);
@@ -127,7 +127,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(lines()).toEqual(["begun"]);
 		}));
 
-	it("a run can be looked at and cancelled by whoever knows its id", () =>
+	it("a run can be inspected and cancelled by its id", () =>
 		runtime.run(async () => {
 			const { id } = await durable().spawnFn(sendSlowly, log, join(folder, "never"));
 			const run = durableRun(id);
@@ -235,7 +235,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(lines()).toEqual(["charge", "the thread ends", "pack", "the door is closed"]);
 		}));
 
-	it("a run sleeps between its steps without a call, and goes on after them", () =>
+	it("a run sleeps between its steps without a call, and continues after them", () =>
 		runtime.run(async () => {
 			const later = await durable().spawnFn(remindLater, log, 24 * 3_600_000);
 			while ((await later.status()) !== "sleeping");
@@ -257,7 +257,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 			expect(lines()).toEqual(["ask", "remind"]);
 		}));
 
-	it("whoever knows the id of a run can read how far it is", () =>
+	it("the progress of a run can be read by its id", () =>
 		runtime.run(async () => {
 			const gate = join(folder, "go on");
 			const { id } = await durable().spawnFn(reportProgress, gate);
@@ -304,7 +304,7 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		expect(Object.keys(counts())).toEqual(["waiting", "running", "sleeping", "failed", "oldestSeconds"]);
 	});
 
-	it("a node that stops finishes its runs, takes no new ones, and gives back what it cannot finish", async () => {
+	it("a node that stops finishes its runs, takes no new ones, and releases what it cannot finish", async () => {
 		await using other = await startOther("1h");
 		const begun = (node: string): number => lines().filter((line) => line === `begun on ${node}`).length;
 		const start = (name: string) =>

@@ -104,7 +104,7 @@ it("two readers that begin at the same time receive the same messages (B5)", () 
 	play(2, [[receive(2)], [receive(2)]], check, { before: [trySend(1), trySend(2)] });
 });
 
-it("a message that somebody reads or has not read is not overwritten, also if the reader comes just then (B1, B3, B4)", () => {
+it("a message that somebody reads or has not read is not overwritten, even if the reader comes just then (B1, B3, B4)", () => {
 	withoutGates();
 	const reads: Act = (ring) => {
 		const slot = ring.take();
@@ -124,7 +124,7 @@ it("a message that somebody reads or has not read is not overwritten, also if th
 	play(1, [[trySend(2, true)], [reads]], isSteady, { before });
 });
 
-it("what a reader gets and what it misses are all messages (B2)", () => {
+it("each message is either received or counted as missed (B2)", () => {
 	withoutGates();
 	const check = ([sent, readers]: Results): void => {
 		const [received] = readers as [unknown];
@@ -145,7 +145,7 @@ it("what a reader gets and what it misses are all messages (B2)", () => {
 	);
 });
 
-it("whoever is killed between two steps holds up nobody (B1, R5)", () => {
+it("a thread that is killed between two steps blocks no other (B1, R5)", () => {
 	const after =
 		(act: Act): Act =>
 		(ring) => {

@@ -87,7 +87,7 @@ const messagesIn = (results: readonly unknown[]): number[] =>
 const withoutGates = (): void => void vi.spyOn(Gate.prototype, "wake").mockReturnValue();
 afterEach(() => vi.restoreAllMocks());
 
-it("one to one, who sleeps is woken, and messages keep their order (G2, R2)", () => {
+it("one to one, a sleeping side is woken, and messages keep their order (G2, R2)", () => {
 	play(
 		1,
 		[
@@ -98,7 +98,7 @@ it("one to one, who sleeps is woken, and messages keep their order (G2, R2)", ()
 	);
 });
 
-it("several writers: each message arrives once and whole, those of one writer in their order (R1, R2)", () => {
+it("several writers: each message arrives once and whole, those of one writer in order (R1, R2)", () => {
 	withoutGates();
 	play(3, [[trySend(1), trySend(2)], [trySend(3)]], ([a, b], ring) => {
 		const all = rest(ring);
@@ -134,7 +134,7 @@ it("a thread that finds a free slot or a message is not blocked by one that is b
 	);
 });
 
-it("a message that is given up for a new one reaches nobody, and no other is lost (R1)", () => {
+it("a message that is dropped for a new one is not delivered, and no other is lost (R1)", () => {
 	withoutGates();
 	const overwrite: Act = (ring) => write(ring, ring.claim(true), 3);
 	play(2, [[trySend(1), trySend(2), overwrite], [tryReceive]], ([sent, received], ring) => {
@@ -209,7 +209,7 @@ it.each([
 	});
 });
 
-it("a ring that grows loses nothing at its end, and gives back what a killed thread held (R4, R5, R7)", () => {
+it("a ring that grows loses nothing at its end, and releases what a killed thread held (R4, R5, R7)", () => {
 	withoutGates();
 	const grows = { fewest: 1, before: [trySend(1)] };
 	const isWhole = ([sent, received]: Results, ring: Ring): void =>
@@ -229,12 +229,12 @@ it("a writer that waits for a ring to grow is woken (G2, R7)", () => {
 	play(2, [[send(3)], [receive, receive]], check, { fewest: 1, before });
 });
 
-it("a slot that was claimed and given back holds up nobody", () => {
+it("a slot that was claimed and released blocks no thread", () => {
 	const giveBack: Act = (ring) => ring.abandon(ring.claim());
 	play(1, [[giveBack, send(1)], [receive]], ([, received]) => expect(received).toEqual([1]));
 });
 
-it("whoever is killed between two steps, what it held is given back, and nobody sleeps for ever (R5)", () => {
+it("the slots of a thread that is killed between two steps are released, and no thread sleeps forever (R5)", () => {
 	const after =
 		(act: Act): Act =>
 		(ring) => {

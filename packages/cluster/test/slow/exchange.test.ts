@@ -13,7 +13,7 @@ async function cluster(nodes: number): Promise<SimulatedNodes> {
 const knows = (all: SimulatedNodes, name: string, other: string): boolean =>
 	all.of(name).membership.find(other) !== undefined;
 
-it("a node that missed who came, left and died learns it, though nobody announces it again (W196)", async () => {
+it("a node that missed which nodes joined, left and died learns it without a new announcement (W196)", async () => {
 	const all = await cluster(60);
 	const { membership } = all.of("node-7");
 	const linked = membership.peers().map(({ name }) => name);
@@ -34,7 +34,7 @@ it("a node that missed who came, left and died learns it, though nobody announce
 	await all.until(() => all.isAgreed(), 120_000);
 });
 
-it("a node that lives, and that one other takes for dead, is known to all again", async () => {
+it("a live node that one other declares dead becomes known to all again", async () => {
 	const all = await cluster(60);
 	const { membership } = all.of("node-7");
 	const far = membership.members().find(({ connection }) => connection.link === undefined)!;

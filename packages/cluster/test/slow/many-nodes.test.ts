@@ -46,7 +46,7 @@ describe("of 60 nodes with one address", () => {
 		for (const name of all.names()) expect(eventsOf(all, name, "node-3")).toEqual(["joined", "left"]);
 	});
 
-	it("none is lost that lost links, and lives (R1) (W126)", async () => {
+	it("no live node is declared lost because it lost links (R1) (W126)", async () => {
 		const all = await cluster(60);
 		await all.pass(120_000);
 		all.part((from, to) => !(from === "node-3" && Number(to.slice(5)) % 2 === 1));
@@ -54,7 +54,7 @@ describe("of 60 nodes with one address", () => {
 		for (const name of all.names()) expect(eventsOf(all, name, "node-3")).not.toContain("lost");
 	});
 
-	it("two parts find each other again, though each took the other for dead (R3)", async () => {
+	it("two sides of a partition reconnect, although each declared the other dead (R3)", async () => {
 		const all = await cluster(60);
 		await all.pass(120_000);
 		const isLeft = (name: string): boolean => Number(name.slice(5)) < 25;

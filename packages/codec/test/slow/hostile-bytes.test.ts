@@ -81,7 +81,7 @@ describe("bytes from anywhere", () => {
 			attempt(decodeError, bytes);
 		}
 	});
-	it("every proper beginning of a message is malformed, whatever follows it in the buffer", () => {
+	it("every proper prefix of a message is malformed, whatever follows it in the buffer", () => {
 		const bytes = valid();
 		for (let end = 0; end < bytes.length; end++) {
 			expect(() => decodeArguments(bytes, 0, end)).toThrow(/unexpected end of input|declared in too few bytes/);
@@ -154,7 +154,7 @@ describe("what no encoder writes", () => {
 		["a buffer", [tags.ARRAY_BUFFER]],
 		["a bigint", [tags.BIGINT, 0]],
 		["the fields of an error", [tags.ERROR, 0, ...text("E"), ...text(""), 0]],
-	])("%s of four thousand million members is refused before anything is made for it", (_name, bytes) => {
+	])("%s of four billion members is refused before anything is allocated for it", (_name, bytes) => {
 		expect([MALFORMED, LIMIT]).toContain(codeOf([...bytes, ...huge, 1, 2, 3]));
 		expect(() => decodeValue(Uint8Array.from([...bytes, 0xff, 0xff, 0x03, 1, 2, 3]), 0, bytes.length + 6)).toThrow(
 			/in too few bytes|unexpected end of input in a value|exceeds a limit/,

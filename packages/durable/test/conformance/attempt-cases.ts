@@ -142,7 +142,7 @@ export function leaseCases(it: Declare): void {
 	}
 
 	it(
-		"a node keeps its runs for longer than the lease, also after it has stopped claiming",
+		"a node keeps its runs for longer than the lease, even after it has stopped claiming",
 		async (world) => {
 			const stopping = await world.node({ slots: 1 });
 			const held = [await world.start(stopping), await world.start(stopping, undefined, { head: QUEUE_KINDS.ranked })];
@@ -180,7 +180,7 @@ export function leaseCases(it: Declare): void {
 }
 
 export function journalCases(it: Declare): void {
-	it("the next attempt gets the entries in their order, with all their fields", async (world) => {
+	it("the next attempt gets the entries in order, with all their fields", async (world) => {
 		const node = await world.node();
 		const first = await world.start(node);
 		const entries = [
@@ -249,7 +249,7 @@ export function journalCases(it: Declare): void {
 		expect(await second.run.isFinal()).toBe(false);
 	});
 
-	it("the history has the arguments, the latest attempt and the journal, also after a cancel", async (world) => {
+	it("the history has the arguments, the latest attempt and the journal, even after a cancel", async (world) => {
 		const node = await world.node();
 		const historyOf = async (id: string) => {
 			const { args, attempt, journal } = (await world.store.history(id))!;

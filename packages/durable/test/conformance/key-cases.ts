@@ -160,7 +160,7 @@ export function keyCases(it: Declare): void {
 		expect(await (await world.expectNext(node, next)).open()).toEqual([]);
 	});
 
-	it("a replay finds the same child, also after a retry, and a reused key makes new children", async (world) => {
+	it("a replay finds the same child, even after a retry, and a reused key makes new children", async (world) => {
 		const node = await world.node();
 		const first = await world.start(node, "k");
 		const child = await world.call(first, 0);

@@ -140,7 +140,7 @@ export function lifetimeCases(it: Declare): void {
 		await expect(streamOf(world, NO_RUN)).rejects.toMatchObject(UNKNOWN);
 	});
 
-	it("a state is the last one that was stored, also after a restart and the end", async (world) => {
+	it("a state is the last one that was stored, even after a restart and the end", async (world) => {
 		const node = await world.node();
 		const first = await world.start(node);
 		const { id } = first;

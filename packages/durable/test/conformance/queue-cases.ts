@@ -17,7 +17,7 @@ async function workOff(node: FakeNode, count: number): Promise<string[]> {
 }
 
 export function queueCases(it: Declare): void {
-	it("runs start in their order, also those of one batch", async (world) => {
+	it("runs start in order, also those of one batch", async (world) => {
 		const keys = [..."qwertzuiop"];
 		for (const key of keys.slice(0, 5)) await world.add(key);
 		await Promise.all(keys.slice(5).map((key) => world.add(undefined, { head: { key } })));
@@ -107,7 +107,7 @@ export function rankCases(it: Declare): void {
 		head: { limit: { key, per: 1_000, ...rule }, priority },
 	});
 
-	it("a higher priority starts first, and equal ones in their order", async (world) => {
+	it("a higher priority starts first, and equal ones in order", async (world) => {
 		const node = await world.node({ slots: 1 });
 		const blocker = await world.start(node, "blocker", { head: { priority: 1 } });
 		const priorities = { a: 1, b: Number.MAX_SAFE_INTEGER, c: 5, d: 1, e: 5 };
@@ -159,7 +159,7 @@ export function rankCases(it: Declare): void {
 	});
 
 	it(
-		"a cancelled run keeps its slot under a limit until its attempt has stopped, also after longer than a lease",
+		"a cancelled run keeps its slot under a limit until its attempt has stopped, even after longer than a lease",
 		async (world) => {
 			const node = await world.node();
 			const cancelled = await world.start(node, "cancelled", limited("customer", { concurrency: 1 }));

@@ -105,7 +105,7 @@ it.each([0, 1])("large arguments are claimed a few at a time, with priority %i",
 	}),
 );
 
-it("runs with and without a limit start in their order if they share the slots", () =>
+it("runs with and without a limit start in order if they share the slots", () =>
 	simulate(async (world, pass) => {
 		const limit = { key: "customer", concurrency: 9, per: 1_000 };
 		const keys = ["plain 1", "limited 1", "limited 2", "plain 2", "limited 3"];

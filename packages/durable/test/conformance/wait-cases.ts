@@ -48,7 +48,7 @@ export function signalCases(it: Declare): void {
 		expect(await received(world, old.id)).toEqual(["paid"]);
 	});
 
-	it("a signal with the name and key of an earlier one is ignored, also after that was taken", async (world) => {
+	it("a signal with the name and key of an earlier one is ignored, even after that was taken", async (world) => {
 		const [attempt, other] = [await world.start(await world.node()), await world.add("other", { delay: HOUR })];
 		const { id } = attempt;
 		await send(world, id, "paid", "first", "p1");

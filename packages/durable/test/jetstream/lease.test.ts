@@ -24,7 +24,7 @@ it("a lease is extended three times in its length until it is released", () => {
 	expect(run.extended).toBe(20);
 });
 
-it("a lease is over when the process stood still for longer, also after it continues", () => {
+it("a lease is over when the process was stalled for longer, even after it continues", () => {
 	const { clock, lease } = hold();
 	clock.advance(3_000);
 	clock.stall(10_000);

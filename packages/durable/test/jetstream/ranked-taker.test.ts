@@ -6,7 +6,7 @@ import type { LimitRule } from "../../src/run-records.js";
 import type { ClaimedRun } from "../../src/run-store.js";
 import { HOUR, NOTHING, openNats } from "./open-nats.js";
 
-it("the greatest priority starts first, and a limit holds for all nodes", async (context) => {
+it("the highest priority starts first, and a limit holds for all nodes", async (context) => {
 	const { add, store, startNode } = await openNats(context);
 	const limit: LimitRule = { key: "one at a time", concurrency: 1, per: 1_000 };
 	const priorities = [1, 9, -3, 5, 0];
@@ -77,7 +77,7 @@ it("a run that a node without its function has had goes only to nodes with it", 
 	expect(without.runs).toEqual([]);
 });
 
-it("so many runs start in a time, and an attempt counts once", async (context) => {
+it("a rate limit bounds the starts in a period, and an attempt counts once", async (context) => {
 	const { queue } = await openNats(context);
 	const limit: LimitRule = { key: "rate", rate: 2, per: HOUR };
 	const enter = (id: string, attempt: number) =>

@@ -13,7 +13,7 @@ const takeAll = (ready: ReadyRuns, now = 0, lowest = Number.NEGATIVE_INFINITY): 
 	return ids;
 };
 
-it("greater priorities go first, and older runs before younger ones", () => {
+it("higher priorities go first, and older runs before newer ones", () => {
 	const ready = new ReadyRuns();
 	for (const one of [run("a", 1, 0, "x"), run("b", 2, 5), run("c", 3, -1), run("d", 4, 5, "x"), run("e", 5, 5)])
 		ready.add(one);
@@ -21,7 +21,7 @@ it("greater priorities go first, and older runs before younger ones", () => {
 	expect([takeAll(ready), ready.isEmpty]).toEqual([["c"], true]);
 });
 
-it("a group whose limit is reached is passed over until its time has come, or until it is freed", () => {
+it("a group whose limit is reached is skipped until its time has come, or until it is freed", () => {
 	const ready = new ReadyRuns();
 	for (const one of [run("a", 1, 9, "x"), run("b", 2, 0, "y")]) ready.add(one);
 	ready.hold("x", 100);
@@ -33,7 +33,7 @@ it("a group whose limit is reached is passed over until its time has come, or un
 	expect(takeAll(ready, 100)).toEqual(["c"]);
 });
 
-it("a run that is put back goes before the others of its line, and one that was replaced is gone", () => {
+it("a requeued run goes before the others of its queue, and one that was replaced is gone", () => {
 	const ready = new ReadyRuns();
 	for (const sequence of [1, 2, 3]) ready.add(run(`run ${sequence}`, sequence, 1));
 	ready.putBack(ready.take(0, 0)!);
@@ -47,7 +47,7 @@ it("a record that is delivered again keeps its place, and a later record of a ru
 	expect(takeAll(ready)).toEqual(["a", "c", "b"]);
 });
 
-it("a locked group is passed over, even if it is freed", () => {
+it("a locked group is skipped, even if it is freed", () => {
 	const ready = new ReadyRuns();
 	for (const one of [run("a", 1, 0, "x"), run("b", 2, 0)]) ready.add(one);
 	for (const group of ["x", ""]) ready.lock(group);

@@ -41,7 +41,7 @@ it("a retry restarts the timeout with which the run has failed, and leaves other
 	expect(await names()).toEqual(["time paid 0", "signal paid 0", "attempt 2"]);
 });
 
-it("one step is tried again although the function has dealt with its error", async (context) => {
+it("one step is retried although the function has handled its error", async (context) => {
 	const { queue, names } = await openFailed(
 		context,
 		{ group: "step", name: "charge", bytes: nothing },
@@ -100,7 +100,7 @@ it("a retry that comes before the end of a failing run is stored is refused, and
 	expect([early, await store.find(id)]).toMatchObject([{ code: "SKEIN_DURABLE_UNKNOWN" }, { status: "waiting" }]);
 });
 
-it("whoever waits for many ends gets that of a new run without asking, also one that came before the wait (E2)", async (context) => {
+it("a caller that awaits many runs gets the end of a new one without polling, even if it came before the wait (E2)", async (context) => {
 	const { queue, store, add } = await openNats(context);
 	for (let count = 0; count <= 100; count += 1)
 		store.ended(runId(`other ${count}`), new AbortController().signal, true).catch(() => undefined);

@@ -140,7 +140,7 @@ it.for([{}, { priority: 1 }])(
 	},
 );
 
-it("the failure of a child stays for its parent after durable.keep, also if the child is dismissed", async (context) => {
+it("the failure of a child stays for its parent after durable.keep, even if the child is dismissed", async (context) => {
 	const nats = await openNats(context);
 	const node = await nats.startNode();
 	const parent = await nats.add("campaign");

@@ -4,7 +4,7 @@ import { CONSUMER, STREAMS } from "../../src/jetstream/streams.js";
 import { runId } from "../../src/run-records.js";
 import { readRecord, writeRecord } from "../../src/stored-record.js";
 
-it("streams, their consumer and the ids of runs are called as in every release", () => {
+it("streams, their consumer and the ids of runs have the same names in every release", () => {
 	const names = [
 		"runs",
 		"waits",

@@ -53,7 +53,7 @@ describe("node --import skein/register", () => {
 		]);
 	});
 
-	it("loads the program's entry in a thread once, as its functions only, also when a circle of imports meets it", async () => {
+	it("loads the program's entry in a thread once, as its functions only, even when a import cycle meets it", async () => {
 		await using program = createProgram(PROGRAM);
 		const { printed } = await program.run("app.ts", withMacro({ args: ["child"] }));
 		expect(printed).toHaveLength(1);

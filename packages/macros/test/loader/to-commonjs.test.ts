@@ -24,7 +24,7 @@ console.log(fs.readFileSync === o.read, typeof path.join, typeof path.default, m
 		);
 	});
 
-	it("see values change, also in a circle of imports", async (context) => {
+	it("see values change, also in an import cycle", async (context) => {
 		context.skip(!("registerHooks" in nodeModule), REQUIRE);
 		const files = {
 			"app.cts": 'import { n, add, late } from "./a.cjs"; add(); console.log(n, late());',

@@ -34,7 +34,7 @@ describe("a project of 60 files, 50 of them with a distributed function", () => 
 		expect(found.find(({ name }) => name === "f7")!.contract.hash).not.toBe(before);
 	});
 
-	it("names a file that vanishes in the middle, and goes on without it", async () => {
+	it("names a file that vanishes in the middle, and continues without it", async () => {
 		await using project = typeProject({
 			"src/a.ts": `import { distributed } from "skein";\nexport const a = distributed((): number => 1);`,
 			"src/b.ts": 'import { a } from "./a.js";\nexport const b = a;',

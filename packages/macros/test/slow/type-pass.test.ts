@@ -159,7 +159,7 @@ export const f = distributed((${parameter}): void => undefined);`;
 		expect(typeText(project.fn("f").contract.signature.result)).toBe(expected);
 	});
 
-	it("tells a parameter that has to be a ReadableStream from one that any async iterable will do for", async () => {
+	it("distinguishes a parameter that must be a ReadableStream from one that accepts any async iterable", async () => {
 		const code = "export const f = distributed((a: ReadableStream<string>, b?: AsyncIterable<string>): void => {});";
 		await using project = typeProject({ "src/app.ts": `${HEAD}${code}` }, WITH_DOM);
 		expect(typeText(project.fn("f").contract.signature.parameters)).toBe(
@@ -181,7 +181,7 @@ export const f = distributed((${parameter}): void => undefined);`;
 		);
 	});
 
-	it("says what is the matter with a project that cannot be read", () => {
+	it("explains why a project cannot be read", () => {
 		const failure = (files: Record<string, string>, config?: object): string => {
 			try {
 				typeProject(files, config);

@@ -164,7 +164,7 @@ describe("with messages delivered in any order between threads that die at any p
 			expect(run.calls.map(({ answers }) => answers.length)).toEqual(run.calls.map(() => 1));
 		}));
 
-	it("every call settles exactly once also when the pool closes in the middle", () =>
+	it("every call settles exactly once even when the pool closes in the middle", () =>
 		fc.assert(
 			fc.asyncProperty(...schedules, async (threads, steps) => {
 				const run = await play(threads, steps, "close");
@@ -212,7 +212,7 @@ describe("with messages delivered in any order between threads that die at any p
 			}
 		}));
 
-	it("what comes of a stream is its beginning, in order, before its one end; all of it when the task returned", () =>
+	it("a stream delivers a prefix, in order, and ends once; it delivers everything if the task returned", () =>
 		holds((run) => {
 			for (const { task, read, ends, answers } of run.calls) {
 				if (task !== "stream") continue;

@@ -216,7 +216,7 @@ describe("the order of configuration", () => {
 		expect(warning.message).toContain("SKEIN_PORT");
 	});
 
-	it("does not excuse a mistake in the file that a flag covers", async () => {
+	it("reports a mistake in the file even if a flag overrides it", async () => {
 		write("skein.config.json", '{ "pool": { "threads": "many" } }');
 		expect(await refusal("SKEIN_CONFIG_INVALID", { flags: { pool: { threads: 1 } } })).toContain("pool.threads");
 	});

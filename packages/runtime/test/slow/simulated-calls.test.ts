@@ -152,7 +152,7 @@ describe.each([
 		}));
 });
 
-describe("a wire that loses, doubles or swaps a frame", () => {
+describe("a network that loses, duplicates or reorders a frame", () => {
 	it("ends its link with an error that says so, on one side at least, and in silence, too (W1)", () =>
 		hold(openWired, async ({ cluster }) => {
 			const { clock, wires } = cluster as WiredCluster;

@@ -23,7 +23,7 @@ function checkDevices({ name, pool, node }: SimulatedNode, amountOf: (number: nu
 	}
 }
 
-describe("programs that race for devices with old views", () => {
+describe("programs that race for devices with stale views", () => {
 	it("never run more than there are, finish everything, and leave nothing behind when one of them dies (W70)", async () => {
 		const chance = createSeededRandom(7);
 		const cluster = new SimulatedCluster(

@@ -116,7 +116,7 @@ describe("gangs that race for capacity", () => {
 		cluster.close();
 	});
 
-	it("retry elsewhere after a refusal, also when no further update arrives", async () => {
+	it("retry elsewhere after a refusal, even when no further update arrives", async () => {
 		const cluster = new SimulatedCluster(["a", "b"], (number) => number, { slots: 4 }, ["p", "q"]);
 		await cluster.join();
 		const gang = cluster.spawnGroup(ID, [1, 2], room, "STRICT_PACK", cluster.programs[1]);

@@ -16,7 +16,7 @@ import { SimulatedPool } from "../simulated-pool.js";
 const CALLS = 2_000;
 const ENTRY = registeredAs("simulated/load");
 
-it("deadlines that fall due one after the other do not each scan all pending calls", () => {
+it("deadlines that expire one after the other do not each scan all pending calls", () => {
 	let looks = 0;
 	class WatchedCall extends OutgoingCall {
 		constructor(timeout: number) {

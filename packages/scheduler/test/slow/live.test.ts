@@ -37,7 +37,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("a cluster that changes", () => {
-	it("is placed on as if every node were looked at, down to the ties", () => {
+	it("gives the same placements as a scan of all nodes, including ties", () => {
 		// Two of the five functions ask for the same as the first one, so the three share what is cached about nodes.
 		const requests = fc
 			.array(request, { minLength: 3, maxLength: 3 })
@@ -118,7 +118,7 @@ describe("a cluster that changes", () => {
 		expect(state.view.nodes.map(({ name, running }) => [name, running])).toEqual([["a", 5000]]);
 	});
 
-	it("is read again by a scheduler that was away for too many changes", () => {
+	it("is read again by a scheduler that has missed too many changes", () => {
 		const state = createClusterState(Array.from({ length: 40 }, (_, index) => node(`n${index}`, { running: 9 })));
 		const scheduler = createScheduler();
 		const wanted: PlacementRequest = Object.freeze({ function: "f" });

@@ -166,7 +166,7 @@ describe("placing in a view that changes", () => {
 });
 
 describe("placing a batch", () => {
-	it("never gives out more than was free, and refuses only what no longer fits", () => {
+	it("never allocates more than was free, and refuses only what no longer fits", () => {
 		fc.assert(
 			fc.property(fc.array(request, { maxLength: 6 }), nodes(4), (wanted, on) => {
 				let left = on;

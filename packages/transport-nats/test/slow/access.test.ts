@@ -35,7 +35,7 @@ async function expectLink(uri: string, options: NatsOptions = {}): Promise<void>
 	await listener.close();
 }
 
-describe("a server that asks who comes", () => {
+describe("a server that requires authentication", () => {
 	it("takes a user and password from the address, which are not disclosed to anybody (W111)", async (context) => {
 		const server = await start(context, { configuration: `authorization { user: "ann", password: "p@ss:w" }` });
 		const withLogin = (login: string) => server.uri.replace("//", `//${login}@`);
@@ -126,7 +126,7 @@ describe("a server that asks who comes", () => {
 	});
 });
 
-describe("a server that lets everybody in", () => {
+describe("a server without authentication", () => {
 	it.each([
 		[
 			"which has users for its own account alone",
@@ -151,7 +151,7 @@ describe("a server that lets everybody in", () => {
 		.flat()
 		.find((address) => address?.family === "IPv4" && !address.internal)?.address;
 
-	it("and is not only of this machine is refused without `insecure` (W112)", async (context) => {
+	it("and is reachable from other machines is refused without `insecure` (W112)", async (context) => {
 		if (outside === undefined) context.skip("this machine has no address beside loopback");
 		const open = await start(context, { host: "0.0.0.0" });
 		const uri = `nats://${outside}:${open.port}`;

@@ -43,7 +43,7 @@ describe("nodes on one server", () => {
 		expect(a.found).toEqual([]);
 	});
 
-	it("find each other again when the server was away (W110)", async () => {
+	it("find each other again when the server was unreachable (W110)", async () => {
 		const [a, b] = [await join("a"), await join("b")];
 		a.found.length = b.found.length = 0;
 		await server.kill();

@@ -29,7 +29,7 @@ async function listen(secret?: string) {
 }
 
 describe("nodes with one secret", () => {
-	it("link, and the server sees nothing of what they say, and cannot say it again (W190)", async () => {
+	it("link, and the server can neither read nor replay their messages (W190)", async () => {
 		const spy = await connect({ servers: server.uri });
 		const seen: { subject: string; data: Uint8Array; reply: string }[] = [];
 		spy.subscribe("skein.>", {

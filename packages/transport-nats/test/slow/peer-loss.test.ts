@@ -58,13 +58,13 @@ async function loseNode(server: NatsServer, idleTimeout: number): Promise<Error 
 const users = (rights: string) =>
 	`authorization { users: [ { user: all, password: p }, { user: node, password: p${rights} } ] }`;
 
-it("a node that was killed is lost long before its silence is over, because the server is asked (W191)", async (context) => {
+it("a killed node is declared lost long before the idle timeout, because the server is asked (W191)", async (context) => {
 	const server = await start(context, users(""));
 	const error = await loseNode(server, 600_000);
 	expect(error).toMatchObject({ cause: { message: "the peer has been disconnected from the server for 3000 ms" } });
 });
 
-it("a node that may not ask the server learns it from the silence (W191)", async (context) => {
+it("a node that may not ask the server learns it from the idle timeout (W191)", async (context) => {
 	const server = await start(context, users(`, permissions: { publish: "skein.>", subscribe: "skein.>" }`));
 	const error = await loseNode(server, 1_000);
 	expect(error).toMatchObject({ message: expect.stringMatching(/silent|1000 ms/) });

@@ -18,7 +18,7 @@ async function findPort(): Promise<number> {
 	return port;
 }
 
-it("a link goes on through a server that joined later, whose certificate is for the name that the user gave", async ({
+it("a link continues through a server that joined later, whose certificate is for the name that the user gave", async ({
 	skip,
 }) => {
 	const folder = mkdtempSync(join(tmpdir(), "skein-cluster-"));

@@ -31,7 +31,7 @@ describe("while somebody listens to all subjects", () => {
 	});
 });
 
-describe("while the server is away", () => {
+describe("while the server is unreachable", () => {
 	it("to listen and to dial fail at once, with the address and what to do about it (W109)", async () => {
 		await server.kill();
 		const transport = createNatsTransport();
@@ -60,7 +60,7 @@ describe("while the server is away", () => {
 		await Promise.all([near.close(), far.close(), again.close()]);
 	});
 
-	it("for longer than a link may be silent, the link ends with a timeout (W106)", async () => {
+	it("for longer than the idle timeout, the link ends with a timeout (W106)", async () => {
 		const { near, far } = await createPair(server.uri, { pingInterval: 100, idleTimeout: 400 });
 		await server.kill();
 		for (const link of [near, far]) expect((await link.closed).error).toMatchObject({ code: "SKEIN_LINK_TIMEOUT" });
@@ -123,7 +123,7 @@ describe("a peer that is killed", () => {
 	let child: ChildProcess | undefined;
 	afterEach(() => child?.kill("SIGKILL"));
 
-	it("is noticed by the next message to it, without waiting for its silence (W105)", async () => {
+	it("is noticed by the next message to it, without waiting for the idle timeout (W105)", async () => {
 		const script = `
 			import { createNatsTransport } from "@skein/transport-nats";
 			import { defaultLinkLimits as limits, PROTOCOL_VERSION } from "@skein/transport";

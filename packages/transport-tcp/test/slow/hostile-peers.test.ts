@@ -52,7 +52,7 @@ const ATTACK = `
 	await Promise.all(Array.from({ length: 16 }, worker));
 `;
 
-describe("strangers that say something almost right", () => {
+describe("unauthenticated peers that send nearly valid bytes", () => {
 	it(`on ${rounds} sockets are all turned away, and a concurrent client is served (W117)`, async () => {
 		pair = await createHealthyPair({ ...(!isThorough && QUICK), ...ALL });
 		const greeting = await recordGreeting();
@@ -98,7 +98,7 @@ const [QUIET, FRAMES] = [300, 300];
 const GROUP = 50;
 
 describe(`${SLOW} slow connections`, () => {
-	it("are closed when their time is up, and nobody who comes meanwhile has to wait (W33)", async () => {
+	it("are closed at their timeout, and delay no peer that connects meanwhile (W33)", async () => {
 		// With shorter limits, a busy machine would let the handshake of a guest time out.
 		pair = await createHealthyPair({});
 		const greeting = await recordGreeting();
