@@ -91,10 +91,10 @@ const watchers: Readonly<Record<string, Watch>> = {
 
 /** A watcher may begin to watch the files only after its first build, so the edit is repeated, with longer and longer delays. */
 async function editUntil(edit: () => void, check: () => unknown): Promise<void> {
-	let looks = 0;
+	let checks = 0;
 	await vi.waitFor(() => {
-		if ([0, 40, 200, 600].includes(looks)) edit();
-		looks += 1;
+		if ([0, 40, 200, 600].includes(checks)) edit();
+		checks += 1;
 		return check();
 	}, 60_000);
 }

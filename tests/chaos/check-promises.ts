@@ -50,11 +50,12 @@ export function checkPromises(events: readonly ChaosEvent[], survivors: readonly
 	const calls = gather(events);
 	for (const call of calls.values()) {
 		const { id } = call.made;
-		const told = JSON.stringify(call);
-		for (const [promise, holds] of Object.entries(PROMISES)) if (!holds(call)) breaches.push(`${promise}: ${told}`);
+		const description = JSON.stringify(call);
+		for (const [promise, holds] of Object.entries(PROMISES))
+			if (!holds(call)) breaches.push(`${promise}: ${description}`);
 		const mustSettle = survivors.some((caller) => id.startsWith(caller));
 		if (call.settled.length > 1 || (mustSettle && call.settled.length === 0))
-			breaches.push(`a handle settles exactly once: ${told}`);
+			breaches.push(`a handle settles exactly once: ${description}`);
 	}
 	for (const event of events) {
 		if (event.event === "finished" && event.pending > 0)

@@ -160,10 +160,10 @@ describe.each([
 });
 
 it("a typed call of 0.2.0 gets the address of a shared value, which is not collected (W261)", async () => {
-	let answer: (payload: Buffer) => void;
+	let respond: (payload: Buffer) => void;
 	const link = await dialStranger(addressOf("dist"), (bytes, start, end) => {
 		const { view } = frameIn(bytes);
-		if (frameKind(view, start) === FrameKind.ok) answer(Buffer.from(bytes.subarray(start + HEADER_BYTES, end)));
+		if (frameKind(view, start) === FrameKind.ok) respond(Buffer.from(bytes.subarray(start + HEADER_BYTES, end)));
 	});
 	let calls = 0;
 	const call = (name: string, flags: number): Promise<Buffer> => {
@@ -174,7 +174,7 @@ it("a typed call of 0.2.0 gets the address of a shared value, which is not colle
 		frame.bytes[5] = flags;
 		link.send(frame.bytes, 0, HEADER_BYTES);
 		return new Promise((resolve) => {
-			answer = resolve;
+			respond = resolve;
 		});
 	};
 	const seenWith = async (flags: number) => ({

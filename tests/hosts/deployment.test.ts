@@ -190,12 +190,12 @@ it("the unit for systemd starts a node that reports its status, and reloads its 
 		manager.kill("SIGKILL");
 		await once(manager, "exit");
 	});
-	const heard: string[] = [];
+	const received: string[] = [];
 	createInterface(manager.stdout).on("line", (line) => {
 		// With this, systemd-notify waits until its message was read.
-		if (line !== "BARRIER=1") heard.push(line);
+		if (line !== "BARRIER=1") received.push(line);
 	});
-	await expect.poll(() => heard, { timeout: 30_000 }).toEqual(["listening"]);
+	await expect.poll(() => received, { timeout: 30_000 }).toEqual(["listening"]);
 
 	const [host] = makeMachines();
 	const written = [...read("skein.env").matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key, value]);
@@ -208,9 +208,9 @@ it("the unit for systemd starts a node that reports its status, and reloads its 
 	});
 	onTestFinished(() => void node.kill("SIGKILL"));
 	const runs = expect.stringMatching(/^READY=1 STATUS=node \S+ runs and listens on tcp:\/\/10\.77\.0\.1:7420$/);
-	const about = (): string[] => heard.filter((line) => line !== "WATCHDOG=1");
+	const about = (): string[] => received.filter((line) => line !== "WATCHDOG=1");
 	await expect.poll(about, { timeout: 60_000 }).toEqual(["listening", runs]);
-	const alive = (): number => heard.length - about().length;
+	const alive = (): number => received.length - about().length;
 	await expect.poll(alive, { timeout: 30_000 }).toBeGreaterThan(1);
 
 	const [kill, ...signal] = unit.get("ExecReload")!.replace("$MAINPID", String(node.pid)).split(" ");

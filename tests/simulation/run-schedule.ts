@@ -70,7 +70,7 @@ export interface ScheduleResult {
 
 export async function runSchedule(seed: number): Promise<ScheduleResult> {
 	const random = createSeededRandom(seed);
-	const pick = (most: number): number => Math.floor(random.next() * most);
+	const pick = (max: number): number => Math.floor(random.next() * max);
 	const names = Array.from({ length: 3 + pick(3) }, (_, at) => `node-${at + 1}`);
 	const some = (): string => names[pick(names.length)]!;
 	history = new History();

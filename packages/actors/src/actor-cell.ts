@@ -26,7 +26,7 @@ import type { IdleWatch } from "./identity/idle-watch.js";
 import { classLimits } from "./message-limits.js";
 import { replaceOrWarn } from "./overdue-message.js";
 import { fenceSender } from "./sender-fences.js";
-import { type ActorMethod, type Birth, Turn } from "./turn.js";
+import { type ActorMethod, type PendingActivation, Turn } from "./turn.js";
 
 export type { ActorMethod };
 
@@ -82,7 +82,7 @@ export class ActorCell {
 	/** The number of its timers that still fire. */
 	timers = 0;
 	/** Set only while the constructor or `onStart` of a keyed actor runs. */
-	birth: Birth | undefined = undefined;
+	birth: PendingActivation | undefined = undefined;
 	/** True until the home knows that the instance has started. */
 	isStarting = false;
 	/** True once a call, a `tell` or a stream has started that the actor has not sent to itself. */
@@ -167,10 +167,10 @@ export class ActorCell {
 
 	/** Runs the method concurrently with other messages, bypassing the mailbox. */
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (this.waitsFor(turn.chain)) return this.#runBeside(turn, method, args);
+		if (this.waitsFor(turn.chain)) return this.#runConcurrently(turn, method, args);
 		if (!this.isOpen) throw this.#missed(turn);
 		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
-		return this.#runBeside(turn, method, args);
+		return this.#runConcurrently(turn, method, args);
 	}
 
 	/** @internal Whether the actor stops, and cannot end before the call with this chain. That call must not go to the next instance. */
@@ -319,7 +319,7 @@ export class ActorCell {
 		return result;
 	}
 
-	#runBeside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
+	#runConcurrently(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		this.#concurrent ??= new ConcurrentTasks();
 		return this.#concurrent.add(turn.task, turn.run(method, args), turn.isStream);
 	}
@@ -352,6 +352,6 @@ export class ActorCell {
 	/** An actor that drains its mailbox handles all of it, except for streams. They would end with it, so their readers get the next one. */
 	#runQueued({ turn, method, args, isConcurrent }: Message<ActorTurn>): unknown {
 		if (isConcurrent !== true) return this.#run(turn, method, args, true);
-		return turn.isStream ? this.beside(turn, method, args) : this.#runBeside(turn, method, args);
+		return turn.isStream ? this.beside(turn, method, args) : this.#runConcurrently(turn, method, args);
 	}
 }

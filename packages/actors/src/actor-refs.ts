@@ -9,7 +9,6 @@ import {
 	type AddressedSpawns,
 	type AddressFinder,
 	type ArgumentsOf,
-	type Arrived,
 	type CallAddress,
 	callAt,
 	callHere,
@@ -17,9 +16,10 @@ import {
 	findCurrentTask,
 	LateAddress,
 	place,
+	type Received,
 	type Receiver,
 	type Streamed,
-	type ThreadOfNode,
+	type ThreadIdentity,
 	type ValueOfKind,
 } from "@skein/runtime/seam";
 import {
@@ -100,7 +100,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 		return this;
 	}
 
-	isIn(thread: ThreadOfNode, key: number | undefined): boolean {
+	isIn(thread: ThreadIdentity, key: number | undefined): boolean {
 		const cell = cellsOn(thread).get(this.id);
 		return cell?.isOpen === true && cell.stay.key === key;
 	}
@@ -319,8 +319,8 @@ type MethodsOf<T> = { [K in keyof T]: K extends string ? (T[K] extends Method ? 
 
 type HandleOf<R> =
 	Awaited<R> extends Streamed<infer Y, infer E>
-		? StreamHandle<Arrived<Y>, Arrived<E>>
-		: JoinHandle<Arrived<Awaited<R>>>;
+		? StreamHandle<Received<Y>, Received<E>>
+		: JoinHandle<Received<Awaited<R>>>;
 
 /**
  * A reference to an actor. Calling one of its methods sends a message and returns a `JoinHandle`, or a `StreamHandle`

@@ -29,7 +29,7 @@ export interface ActorOptions extends LimitOptions {
 }
 
 /** The class decorator that `actor()` returns. It works as a legacy and as a standard decorator. */
-export type ActorDecorator = <C extends ActorClass>(of: C, context?: ClassDecoratorContext) => void;
+export type ActorDecorator = <C extends ActorClass>(actorClass: C, context?: ClassDecoratorContext) => void;
 
 /**
  * Returns a decorator that declares a class as an actor: write `@actor()` or `@actor({ timeout: "2s" })` above the
@@ -41,19 +41,19 @@ export function actor(options?: ActorOptions): ActorDecorator;
  * Declares a class as an actor without a decorator, and returns the class.
  * @example actor(Room, { restart: { limit: 3, within: "5s" } });
  */
-export function actor<C extends ActorClass>(of: C, options?: ActorOptions): C;
+export function actor<C extends ActorClass>(actorClass: C, options?: ActorOptions): C;
 export function actor(first?: ActorClass | ActorOptions, second: ActorOptions = {}): unknown {
 	if (typeof first === "function") return declare(first, second);
 	if (typeof second === "function") {
 		const { name } = second as ActorClass;
 		warnOnce(`actor(options, ${name}) has no effect; write actor(${name}, options)`, "SKEIN_FUNCTION_OPTIONS");
 	}
-	return (of: ActorClass): void => void declare(of, first ?? {});
+	return (actorClass: ActorClass): void => void declare(actorClass, first ?? {});
 }
 
-function declare<C extends ActorClass>(of: C, options: ActorOptions): C {
+function declare<C extends ActorClass>(actorClass: C, options: ActorOptions): C {
 	const { id, module } = options;
-	readLimits(of.name, options);
-	describeActor(of, options);
-	return id === undefined || module === undefined ? of : registerActor(of, { id, module });
+	readLimits(actorClass.name, options);
+	describeActor(actorClass, options);
+	return id === undefined || module === undefined ? actorClass : registerActor(actorClass, { id, module });
 }

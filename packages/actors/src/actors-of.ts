@@ -28,9 +28,11 @@ export interface LivingActor<T> {
  *
  * @example for await (const { key, node, waiting } of actorsOf(Cart)) console.log(key, node, waiting);
  */
-export async function* actorsOf<C extends ActorClass>(of: C): AsyncGenerator<LivingActor<InstanceType<C>>, void> {
-	const { id: entry, entry: fn } = requireActor(of);
-	const options = { entry: fn, streams: streamsOf(of), limits: callLimits(of) };
+export async function* actorsOf<C extends ActorClass>(
+	actorClass: C,
+): AsyncGenerator<LivingActor<InstanceType<C>>, void> {
+	const { id: entry, entry: fn } = requireActor(actorClass);
+	const options = { entry: fn, streams: streamsOf(actorClass), limits: callLimits(actorClass) };
 	for (const node of await callHere().spawnFn(hostsOfActors)) {
 		for (let after = ""; ; ) {
 			const page = await pageAt(node, { entry, after });

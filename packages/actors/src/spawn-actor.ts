@@ -25,11 +25,13 @@ import { childrenOf } from "./supervise.js";
 declare module "@skein/runtime/verbs" {
 	interface PlaceVerbs {
 		/** Like `spawnActor`, on a node that the placer's options allow. */
-		spawnActor<C extends ActorClass>(of: C, ...args: ConstructorParameters<C>): ActorRef<InstanceType<C>>;
+		spawnActor<C extends ActorClass>(actorClass: C, ...args: ConstructorParameters<C>): ActorRef<InstanceType<C>>;
 	}
 }
 
-addPlaceVerb("spawnActor", (placer, of: ActorClass, ...args: never[]) => spawnActorBy(placer, of, args));
+addPlaceVerb("spawnActor", (placer, actorClass: ActorClass, ...args: never[]) =>
+	spawnActorBy(placer, actorClass, args),
+);
 
 /**
  * Starts an actor on a node that the scheduler chooses, and returns its reference immediately. Calls wait until the
@@ -57,18 +59,24 @@ addPlaceVerb("spawnActor", (placer, of: ActorClass, ...args: never[]) => spawnAc
  * await stopActor(counter);
  * ```
  */
-export const spawnActor = <C extends ActorClass>(of: C, ...args: ConstructorParameters<C>): ActorRef<InstanceType<C>> =>
-	spawnActorBy(place(), of, args);
+export const spawnActor = <C extends ActorClass>(
+	actorClass: C,
+	...args: ConstructorParameters<C>
+): ActorRef<InstanceType<C>> => spawnActorBy(place(), actorClass, args);
 
-function spawnActorBy<C extends ActorClass>(where: Placer, of: C, args: readonly unknown[]): ActorRef<InstanceType<C>> {
-	const { id: name, entry, options } = requireActor(of);
+function spawnActorBy<C extends ActorClass>(
+	where: Placer,
+	actorClass: C,
+	args: readonly unknown[],
+): ActorRef<InstanceType<C>> {
+	const { id: name, entry, options } = requireActor(actorClass);
 	const { restart } = options as ActorOptions;
 	const id = nextId();
 	const words = optionsOfPlacer(where);
 	if (words.logs === true) warnOfPlacer(name, "withLogs");
 	if (words.labels !== undefined) warnOfPlacer(name, "withLabels");
-	const limits = withRestarts(callLimits(of, words), restart !== undefined);
-	const remote = new RemoteActor({ id, entry, streams: streamsOf(of), limits, by: where });
+	const limits = withRestarts(callLimits(actorClass, words), restart !== undefined);
+	const remote = new RemoteActor({ id, entry, streams: streamsOf(actorClass), limits, by: where });
 	const thread = Object.keys(words).length === 0 ? findCurrentTask()?.thread : undefined;
 	const request = { id, entry: name, module: findFunction(entry)?.module, words, restart, thread };
 	requestSpawn(where, remote, request, args);

@@ -1,5 +1,5 @@
 /** One message of an actor. The task that runs it refers to this object, so that an error which comes later finds its actor. */
-import type { Heir, RunningTask } from "@skein/runtime/seam";
+import type { RunningTask, TaskOwner } from "@skein/runtime/seam";
 import type { ActorEnd, CallChain } from "./actor-call.js";
 import { runWithin, toPromise } from "./message-limits.js";
 
@@ -9,7 +9,7 @@ let messages = 0;
 export type ActorMethod = (...args: unknown[]) => unknown;
 
 /** A keyed actor that is starting. */
-export interface Birth {
+export interface PendingActivation {
 	/** True if it has stopped itself. */
 	isUnwanted: boolean;
 	readonly isTrial?: true;
@@ -24,13 +24,13 @@ interface TurnOwner<T> {
 	/** @internal */
 	readonly name: string;
 	readonly instance: object;
-	readonly birth: Birth | undefined;
+	readonly birth: PendingActivation | undefined;
 	hasHandledMessage: boolean;
 	end(end: ActorEnd): void;
 	stopping(turn: T): void;
 }
 
-export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements Heir {
+export class Turn<Cell extends TurnOwner<Turn<Cell>>> implements TaskOwner {
 	cell: Cell;
 	readonly task: RunningTask;
 	readonly chain: CallChain | undefined;

@@ -109,9 +109,9 @@ describe("a directory", () => {
 			for (const name of ["a", "b", "c"]) cluster.join(name);
 			for (let round = 0; round < 30; round += 1) {
 				const asked = ids.filter(() => random.next() < 0.5).map((id) => cluster.find(id));
-				const chance = random.next();
-				if (chance < 0.5) cluster.join(`n${round}`);
-				else if (chance < 0.75 && cluster.nodes.size > 2) {
+				const roll = random.next();
+				if (roll < 0.5) cluster.join(`n${round}`);
+				else if (roll < 0.75 && cluster.nodes.size > 2) {
 					await Promise.all(asked);
 					cluster.leave([...cluster.nodes.keys()][Math.floor(random.next() * cluster.nodes.size)]!);
 				}

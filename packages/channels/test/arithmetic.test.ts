@@ -96,8 +96,8 @@ it("has the checksum of zlib", () => {
 		}),
 		runs,
 	);
-	const most = new Uint8Array(MAX_LENGTH * 3).fill(255);
-	expect(checksum(most)).toBe(checksumInLoop(most));
+	const max = new Uint8Array(MAX_LENGTH * 3).fill(255);
+	expect(checksum(max)).toBe(checksumInLoop(max));
 });
 
 it("rounds to the nearest number, with ties to even", () => {

@@ -16,7 +16,7 @@ import type { Member } from "./member.js";
  */
 export type KnownState = "known" | "met" | "silent" | "lost" | "left" | "refused";
 
-export interface Fate {
+export interface Reachability {
 	readonly state: KnownState;
 	/** Why it is not met, in words. */
 	readonly reason?: string;
@@ -24,14 +24,14 @@ export interface Fate {
 	readonly isSelf?: boolean;
 }
 
-export interface KnownNode extends Fate {
+export interface KnownNode extends Reachability {
 	readonly name: string;
 	readonly address: string;
 	/** The milliseconds since it was lost or left. It is absent if it lives. */
 	readonly ago?: number;
 }
 
-export interface KnownAddress extends Fate {
+export interface KnownAddress extends Reachability {
 	readonly uri: string;
 }
 
@@ -66,7 +66,7 @@ export interface TableSources {
 	/** The nodes that live according to others. */
 	readonly roster: { living(): readonly MemberUpdate[] };
 	/** What became of the attempts to reach these nodes. */
-	readonly contacts: { fateOf(update: MemberUpdate): Fate | undefined };
+	readonly contacts: { fateOf(update: MemberUpdate): Reachability | undefined };
 	readonly addresses: () => readonly KnownAddress[];
 	readonly clock: Clock;
 }
@@ -106,7 +106,7 @@ export class TableOfCluster {
 		const apart = this.#findApart(configured);
 		return {
 			nodes: [
-				...living.map((member) => ({ name: member.name, address: member.address, ...fateOfMember(member) })),
+				...living.map((member) => ({ name: member.name, address: member.address, ...reachabilityOfMember(member) })),
 				...unmet.map((update) => ({
 					name: update.name,
 					address: update.address,
@@ -138,7 +138,7 @@ export class TableOfCluster {
 }
 
 /** What the error of a dial says about the address. */
-export function fateOfError(error: unknown): Fate {
+export function reachabilityOfError(error: unknown): Reachability {
 	const reason = errorMessage(error);
 	const refusal = isSkeinError(error) ? error.details.refusal : undefined;
 	// All nodes may have the same list of addresses, so a node may find itself at one of them.
@@ -146,11 +146,11 @@ export function fateOfError(error: unknown): Fate {
 	return { state: refusal === "refused" ? "refused" : "silent", reason };
 }
 
-function fateOfMember({ busy, silent, connection }: Member): Fate {
+function reachabilityOfMember({ busy, silent, connection }: Member): Reachability {
 	if (silent || (busy && connection.link !== undefined)) return { state: "silent", reason: "it is not responding" };
 	return { state: connection.link === undefined ? "known" : "met" };
 }
 
-const UNTRIED: Fate = { state: "known" };
+const UNTRIED: Reachability = { state: "known" };
 
 const isWithinProcess = (address: string): boolean => address.startsWith("memory:");

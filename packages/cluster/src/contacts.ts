@@ -6,7 +6,7 @@
  * G3  The program is warned once about each node that cannot be reached, however often other nodes report it.
  */
 import type { Clock, Link, MemberUpdate, Random, Timer } from "@skein/kernel";
-import type { Fate } from "./cluster-table.js";
+import type { Reachability } from "./cluster-table.js";
 import type { Member } from "./member.js";
 import { Seed } from "./seed.js";
 
@@ -60,7 +60,7 @@ export class Contacts {
 	}
 
 	/** What became of the attempts to reach the node. The result is undefined if there were none. */
-	fateOf(member: MemberUpdate): Fate | undefined {
+	fateOf(member: MemberUpdate): Reachability | undefined {
 		return this.has(member) ? this.#contacts.get(member.address)?.fate : undefined;
 	}
 
@@ -196,7 +196,7 @@ class Contact {
 		return this.#seed?.attempt ?? Promise.resolve();
 	}
 
-	get fate(): Fate {
+	get fate(): Reachability {
 		return this.#seed?.fate ?? { state: "known" };
 	}
 

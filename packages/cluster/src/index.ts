@@ -8,7 +8,7 @@ export {
 	startHeartbeat,
 } from "./heartbeat/heartbeats.js";
 export { isSilence } from "./lost-links.js";
-export { type Booking, type Fits, Member } from "./member.js";
+export { type Fits, Member, type ResourceHold } from "./member.js";
 export type { ClusterEvent, Membership, MembershipOptions } from "./membership-contract.js";
 export {
 	type LeaseClaim,

@@ -23,7 +23,7 @@ import { Connection } from "./connection.js";
 import { GroupLedger } from "./group-ledger.js";
 
 /** What a call holds on a node until it completes, and what other nodes learn about it. */
-export interface Booking {
+export interface ResourceHold {
 	readonly amounts?: ResourceAmounts | undefined;
 	/** The indexes of the chosen devices. */
 	readonly gpus?: readonly number[] | undefined;
@@ -213,7 +213,7 @@ export class Member implements NodeView {
 	}
 
 	/** Counts a call's resources before the node's next report does, so that many calls in a row do not all go to one node. */
-	book({ amounts = {}, gpus, group }: Booking): void {
+	book({ amounts = {}, gpus, group }: ResourceHold): void {
 		const free: Record<string, number> = { ...this.#state.free };
 		for (const [name, amount] of Object.entries(amounts)) free[name] = (free[name] ?? 0) - amount;
 		const gpuFree = this.#gpuFreeWithout(gpus ?? [], Math.min(1, amounts.gpu ?? 0));
@@ -223,7 +223,7 @@ export class Member implements NodeView {
 	}
 
 	/** Forgets a booked call that has ended. The node itself reports the resources that are free again. */
-	unbook({ group }: Booking): void {
+	unbook({ group }: ResourceHold): void {
 		if (group !== undefined) this.#ledger.count(group, -1);
 		this.#touch();
 	}

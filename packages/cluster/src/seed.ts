@@ -2,7 +2,7 @@
  * Keeps a link to one address. It dials, and dials again when the link has ended. The backoff grows with each failure.
  */
 import { type Clock, type Link, type Random, reconnectBackoff, type Timer } from "@skein/kernel";
-import { type Fate, fateOfError } from "./cluster-table.js";
+import { type Reachability, reachabilityOfError } from "./cluster-table.js";
 
 /** The maximum number of milliseconds between two attempts, if the options do not have another one. */
 const MAX_BACKOFF_MS = 5_000;
@@ -53,11 +53,11 @@ export class Seed {
 	}
 
 	/** What is known of the node at the address. */
-	get fate(): Fate {
+	get fate(): Reachability {
 		if (this.connected) return { state: "met" };
 		if (this.isResting) return { state: "known" };
 		if (this.lastError === undefined) return { state: this.#hasStood ? "left" : "known" };
-		const fate = fateOfError(this.lastError);
+		const fate = reachabilityOfError(this.lastError);
 		return this.#hasStood && this.failures === 0 ? { ...fate, state: "lost" } : fate;
 	}
 
@@ -107,9 +107,9 @@ export class Seed {
 	}
 
 	#noteRefusal(error: unknown): void {
-		const { state, reason = "" } = fateOfError(error);
+		const { state, reason = "" } = reachabilityOfError(error);
 		if (state !== "refused") this.#refusals = 0;
-		else if (this.#refusals === 0 || reason !== fateOfError(this.lastError).reason) this.#refusals = 1;
+		else if (this.#refusals === 0 || reason !== reachabilityOfError(this.lastError).reason) this.#refusals = 1;
 		else {
 			this.#refusals += 1;
 			if (this.#refusals === 2) this.#options.onRefused?.(reason);
@@ -170,7 +170,7 @@ export class Network {
 	readonly #options: NetworkOptions;
 	readonly #found = new Map<string, Seed>();
 	/** What became of the last node that was forgotten. */
-	#forgotten: { readonly fate: Fate; readonly at: number } | undefined;
+	#forgotten: { readonly fate: Reachability; readonly at: number } | undefined;
 	#hasResponded = false;
 	#end: (() => void) | undefined;
 	#timer: Timer | undefined;
@@ -186,12 +186,14 @@ export class Network {
 	}
 
 	/** One node is enough. A network or a name that leads to this node alone counts as met. */
-	get fate(): Fate {
-		if (!this.#hasResponded) return this.lastError === undefined ? { state: "known" } : fateOfError(this.lastError);
+	get fate(): Reachability {
+		if (!this.#hasResponded)
+			return this.lastError === undefined ? { state: "known" } : reachabilityOfError(this.lastError);
 		const fates = [...this.#found.values()].map(({ fate }) => fate);
 		const { fate, at } = this.#forgotten ?? { at: Number.NEGATIVE_INFINITY };
 		if (fate !== undefined && this.#options.clock.now() - at < RETENTION_MS) fates.push(fate);
-		const find = (wanted: Fate["state"]): Fate | undefined => fates.find(({ state }) => state === wanted);
+		const find = (wanted: Reachability["state"]): Reachability | undefined =>
+			fates.find(({ state }) => state === wanted);
 		const linked = fates.find(({ state, isSelf }) => state === "met" && isSelf !== true);
 		return linked ?? find("refused") ?? find("met") ?? find("silent") ?? fates[0] ?? { state: "met", isSelf: true };
 	}

@@ -67,7 +67,7 @@ const member = (name: string, instance = `${name}-first`): MemberUpdate => ({
 	address: `memory://${name}`,
 });
 const talker = (name: string, over = {}): FakeLink => linkTo(name, { tellsMembers: true, ...over });
-const told = (link: FakeLink): string[][] =>
+const announced = (link: FakeLink): string[][] =>
 	link.sent.flatMap((one) => (one.kind === "members" ? [one.members.map(({ name }) => name)] : []));
 const tell = (membership: Membership, from: string, ...members: MemberUpdate[]): void =>
 	membership.receive(membership.find(from)!, { kind: "members", members });
@@ -111,11 +111,11 @@ describe("a node notifies its peers", () => {
 		const [a, b, c, program] = [talker("a"), talker("b"), talker("c"), talker("program", { address: "" })];
 		membership.accept(a);
 		await pass(1_000);
-		expect(told(a)).toEqual([[]]);
+		expect(announced(a)).toEqual([[]]);
 		for (const link of [program, b, c]) membership.accept(link);
-		expect([told(program), told(b), told(c)]).toEqual([[["a"]], [["a"]], [["a", "b"]]]);
+		expect([announced(program), announced(b), announced(c)]).toEqual([[["a"]], [["a"]], [["a", "b"]]]);
 		await pass(1_000);
-		expect([told(a), told(program)]).toEqual([
+		expect([announced(a), announced(program)]).toEqual([
 			[[], ["b", "c"]],
 			[["a"], ["b", "c"]],
 		]);
@@ -126,7 +126,7 @@ describe("a node notifies its peers", () => {
 		const nodes = [talker("a"), talker("b")];
 		for (const link of nodes) membership.accept(link);
 		await pass(1_000);
-		expect(nodes.map(told)).toEqual([[], []]);
+		expect(nodes.map(announced)).toEqual([[], []]);
 	});
 
 	it("in messages that fit the frame limit of the peer (W118)", () => {
@@ -134,8 +134,8 @@ describe("a node notifies its peers", () => {
 		for (let number = 0; number < 100; number += 1) membership.accept(linkTo(`node-${number}`));
 		const link = talker("a", { maxFrame: 4_096 });
 		membership.accept(link);
-		expect(told(link).length).toBeGreaterThan(5);
-		expect(told(link).flat()).toHaveLength(100);
+		expect(announced(link).length).toBeGreaterThan(5);
+		expect(announced(link).flat()).toHaveLength(100);
 		for (const message of link.sent) expect(JSON.stringify(message).length).toBeLessThan(2_048);
 	});
 });

@@ -29,7 +29,7 @@ interface Bench {
 	names(): string[];
 }
 
-function setUp(seeds: readonly string[] = [], chance: number | Random = 0.5): Bench {
+function setUp(seeds: readonly string[] = [], random: number | Random = 0.5): Bench {
 	const clock = createVirtualClock(1000);
 	const events: string[] = [];
 	const peersOf = new Map<Link, Member>();
@@ -54,7 +54,7 @@ function setUp(seeds: readonly string[] = [], chance: number | Random = 0.5): Be
 		onChange: (node) =>
 			events.push(`${node === undefined ? "view" : `news of ${node.name}, view`} ${names().join(" ")}`),
 		clock,
-		random: typeof chance === "number" ? { next: () => chance } : chance,
+		random: typeof random === "number" ? { next: () => random } : random,
 	});
 	return { membership, clock, events, peersOf, dialled, answer: (uri, dial) => answers.set(uri, dial), names };
 }
@@ -286,8 +286,8 @@ describe("a seed", () => {
 	it.each([
 		[0, 50],
 		[0.999, 99.95],
-	])("is dialled again after a random delay: %d gives %d ms", async (chance, pause) => {
-		const { membership, clock, dialled } = setUp(["memory://a"], chance);
+	])("is dialled again after a random delay: %d gives %d ms", async (random, pause) => {
+		const { membership, clock, dialled } = setUp(["memory://a"], random);
 		await membership.join();
 		clock.advance(200);
 		expect(dialled[1]![1]).toBeCloseTo(1000 + pause, 9);

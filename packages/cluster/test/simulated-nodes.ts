@@ -265,10 +265,10 @@ export class SimulatedNodes {
 	}
 
 	/** Returns the milliseconds until the condition is true. */
-	async until(isTrue: () => boolean, most: number): Promise<number> {
+	async until(isTrue: () => boolean, max: number): Promise<number> {
 		const begin = this.clock.now();
 		while (!isTrue()) {
-			if (this.clock.now() - begin >= most) throw new Error(`not so after ${most} ms`);
+			if (this.clock.now() - begin >= max) throw new Error(`not so after ${max} ms`);
 			await this.pass(100);
 		}
 		return this.clock.now() - begin;

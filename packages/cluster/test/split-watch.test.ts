@@ -138,8 +138,8 @@ class Nodes {
 		return this.#parts.every((part) => part.includes(one) === part.includes(other));
 	}
 
-	#soon(most: number, action: () => void, least = 0): void {
-		this.clock.schedule(least + this.#random.next() * most, action);
+	#soon(max: number, action: () => void, least = 0): void {
+		this.clock.schedule(least + this.#random.next() * max, action);
 	}
 
 	#meet(): void {
@@ -330,7 +330,7 @@ describe("without a cut", () => {
 it("no node ever starts what a node across a partition has not stopped (P1)", () => {
 	for (let seed = 1; seed <= 60; seed += 1) {
 		const random = createSeededRandom(seed);
-		const pick = (most: number): number => Math.floor(random.next() * most);
+		const pick = (max: number): number => Math.floor(random.next() * max);
 		const names = "abcdefg".slice(0, 2 + pick(6));
 		const strategy = (["keep-majority", "keep-oldest", "down-all"] as const)[pick(3)]!;
 		const nodes = new Nodes({ strategy }, names, seed);

@@ -1,7 +1,7 @@
 /** `durable.list` finds runs by their function and status. */
 import { unknownOptionCheck } from "@skein/kernel";
 import { requireFunction } from "@skein/registry";
-import { type Arrived, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { type Received, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "./durable-calls.js";
 import { idsOf, type KeyedRun, runOf } from "./durable-run.js";
 import { refusal } from "./refusal.js";
@@ -39,7 +39,7 @@ const warnOfFilter = unknownOptionCheck<{ [K in keyof RunFilter]: unknown }>({ f
  */
 export function list<A extends unknown[] = never[], R = unknown>(
 	filter: RunFilter<A, R> = {},
-): AsyncIterable<ListedRun<Arrived<Awaited<R>>>> {
+): AsyncIterable<ListedRun<Received<Awaited<R>>>> {
 	if (typeof filter !== "object" || filter === null)
 		throw refusal("filter", "an object such as { fn, status }", typeof filter, "durable.list()");
 	warnOfFilter(filter, "durable.list()");

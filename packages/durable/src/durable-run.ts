@@ -1,7 +1,7 @@
 /** A stored run. Every program that knows its id or its key can ask for it as long as it is retained. */
 import { unknownOptionCheck } from "@skein/kernel";
 import { type RegisteredFunction, requireFunction } from "@skein/registry";
-import { type Arrived, findCurrentTask, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
+import { findCurrentTask, type Received, type Spawnable, spawnBlocking } from "@skein/runtime/seam";
 import { offerBindingOfMethods } from "./bind-to-run.js";
 import { DirectCalls } from "./direct-calls.js";
 import { durableCalls } from "./durable-calls.js";
@@ -131,7 +131,7 @@ export interface SignalOptions {
 export function durableRun<A extends unknown[], R>(
 	fn: Spawnable<A, R>,
 	key: string | number,
-): KeyedRun<Arrived<Awaited<R>>>;
+): KeyedRun<Received<Awaited<R>>>;
 /**
  * Returns the handle of an existing run by its id. Nothing is sent until one of its methods is called, so an unknown id
  * fails only then, with SKEIN_DURABLE_UNKNOWN.

@@ -8,10 +8,10 @@ import { type RegisteredFunction, requireFunction } from "@skein/registry";
 import { Runtime } from "@skein/runtime";
 import {
 	type ArgumentsOf,
-	type Arrived,
 	fetchInside,
 	findCurrentTask,
-	type GivesValue,
+	type Received,
+	type ReturnsValue,
 	type Spawnable,
 	spawnBlocking,
 } from "@skein/runtime/seam";
@@ -38,9 +38,9 @@ export interface DurableSpawns {
 	 * With `transaction`: SKEIN_FUNCTION_OPTIONS, and the errors of its client
 	 */
 	spawnFn<A extends unknown[], R>(
-		fn: Spawnable<A, R> & GivesValue<R>,
+		fn: Spawnable<A, R> & ReturnsValue<R>,
 		...args: ArgumentsOf<NoInfer<A>>
-	): Promise<DurableRun<Arrived<Awaited<R>>>>;
+	): Promise<DurableRun<Received<Awaited<R>>>>;
 }
 
 /**
@@ -184,7 +184,7 @@ type CheckedCalls<L extends readonly AnyCall[]> = {
 async function many<const L extends readonly AnyCall[]>(
 	calls: L & CheckedCalls<L>,
 	options: Omit<DurableOptions, "key" | "reuse" | "debounce" | "cron" | "timeZone" | "missed" | "overlap"> = {},
-): Promise<{ readonly [I in keyof L]: DurableRun<Arrived<Awaited<ReturnType<L[I][0]>>>> }> {
+): Promise<{ readonly [I in keyof L]: DurableRun<Received<Awaited<ReturnType<L[I][0]>>>> }> {
 	if ("key" in options || "cron" in options)
 		throw refusal(
 			"key or cron",

@@ -75,8 +75,8 @@ export class RetryAfterError extends Error {
 	 */
 	constructor(message: string, after: Duration | Date, options?: ErrorOptions) {
 		super(message, options);
-		const pause = after instanceof Date ? Math.max(0, after.getTime() - realDate()) : after;
-		this.retryAfterMs = parseDuration(pause, "RetryAfterError");
+		const delayMs = after instanceof Date ? Math.max(0, after.getTime() - realDate()) : after;
+		this.retryAfterMs = parseDuration(delayMs, "RetryAfterError");
 		Object.assign(this, { isRetryAfter: true });
 	}
 }
@@ -121,6 +121,6 @@ export function retryDelayAfter(
 	const marks = (typeof error === "object" && error !== null ? error : {}) as Readonly<Record<string, unknown>>;
 	if (failures > retries || marks.isNonRetryable === true) return undefined;
 	const retryAfter = marks.isRetryAfter === true ? Number(marks.retryAfterMs) : Number.NaN;
-	const pause = retryAfter >= 0 ? retryAfter : withJitter(backoff(failures - 1, from, Math.max(from, to)), random);
-	return Math.min(pause, MAX_DELAY_MS);
+	const delayMs = retryAfter >= 0 ? retryAfter : withJitter(backoff(failures - 1, from, Math.max(from, to)), random);
+	return Math.min(delayMs, MAX_DELAY_MS);
 }

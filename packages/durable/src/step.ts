@@ -69,9 +69,9 @@ async function runPlainly(name: string, body: () => unknown, policy: StepPolicy)
 		try {
 			return await new StepAttempt({ ...options, attempt, round: attempt }).run(body);
 		} catch (error) {
-			const pause = retryDelayAfter(error, attempt + 1, policy);
-			if (pause === undefined || outer?.failure !== undefined) throw error;
-			await waitUntil(realDate() + pause, task);
+			const delayMs = retryDelayAfter(error, attempt + 1, policy);
+			if (delayMs === undefined || outer?.failure !== undefined) throw error;
+			await waitUntil(realDate() + delayMs, task);
 			if (task?.aborted === true || outer?.failure !== undefined) throw error;
 		}
 	}

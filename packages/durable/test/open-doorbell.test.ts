@@ -7,12 +7,12 @@ import { openDoorbell } from "../src/sqlite/open-directory.js";
 
 it("whoever has the directory open is notified when another one rings", async () => {
 	const directory = mkdtempSync(join(tmpdir(), "skein-bell-"));
-	let heard = 0;
-	const bells = [openDoorbell(directory, () => (heard += 1)), openDoorbell(directory, () => undefined)] as const;
+	let wakeups = 0;
+	const bells = [openDoorbell(directory, () => (wakeups += 1)), openDoorbell(directory, () => undefined)] as const;
 	onTestFinished(() => {
 		for (const doorbell of bells) doorbell.close();
 		rmSync(directory, { recursive: true });
 	});
 	bells[1].ring();
-	await expect.poll(() => heard).toBeGreaterThan(0);
+	await expect.poll(() => wakeups).toBeGreaterThan(0);
 });

@@ -10,8 +10,8 @@ function keysIn(folder: string): string[] {
 
 const written = (key: string): string => encodeURIComponent(key).replaceAll("%2F", "/").replaceAll("%20", "+");
 
-/** @param most the most entries of one response */
-export function listResponse(folder: string, query: URLSearchParams, most: number): string {
+/** @param max the most entries of one response */
+export function listResponse(folder: string, query: URLSearchParams, max: number): string {
 	const [prefix, after] = [query.get("prefix") ?? "", query.get("continuation-token") ?? ""];
 	const entries = new Map<string, string>();
 	for (const key of keysIn(folder).filter((key) => key.startsWith(prefix))) {
@@ -23,7 +23,7 @@ export function listResponse(folder: string, query: URLSearchParams, most: numbe
 		entries.set(entry, one || `<CommonPrefixes><Prefix>${written(entry)}</Prefix></CommonPrefixes>`);
 	}
 	const left = [...entries].filter(([entry]) => entry > after);
-	const page = left.slice(0, Math.min(most, Number(query.get("max-keys") ?? 1000)));
+	const page = left.slice(0, Math.min(max, Number(query.get("max-keys") ?? 1000)));
 	const next = page.length < left.length ? `<NextContinuationToken>${page.at(-1)?.[0]}</NextContinuationToken>` : "";
 	const text = page.map(([, entry]) => entry).join("");
 	return `<?xml version="1.0"?><ListBucketResult><EncodingType>url</EncodingType>${next}${text}</ListBucketResult>`;

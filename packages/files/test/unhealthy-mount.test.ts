@@ -16,8 +16,8 @@ const FILES = 12;
 const place = mkdtempSync(join(tmpdir(), "skein-trouble-"));
 const sums: string[] = [];
 
-type Trouble = (request: IncomingMessage, response: ServerResponse) => boolean;
-let trouble: Trouble = () => false;
+type Fault = (request: IncomingMessage, response: ServerResponse) => boolean;
+let fault: Fault = () => false;
 let store: WebServer;
 
 beforeAll(async () => {
@@ -31,7 +31,7 @@ beforeAll(async () => {
 	store = await startObjectStore(join(place, "store"), {
 		open: "bucket",
 		page: 100,
-		trouble: (request, response) => trouble(request, response),
+		trouble: (request, response) => fault(request, response),
 	});
 });
 afterAll(async () => {
@@ -64,15 +64,15 @@ it.each(["fetch", "node:http"])(
 	"with %s, a checksum is right while the store responds with 429, 500 and 503, and resets connections",
 	async (way) => {
 		const count = { busy: 0, reset: 0, cut: 0 };
-		const answer = (response: ServerResponse, status: number, headers = {}): true => {
+		const respond = (response: ServerResponse, status: number, headers = {}): true => {
 			count.busy += 1;
 			response.writeHead(status, headers).end("<Error><Code>SlowDown</Code></Error>");
 			return true;
 		};
-		const ways: readonly Trouble[] = [
-			(_, response) => answer(response, 429, { "retry-after": "0" }),
-			(_, response) => answer(response, 500),
-			(_, response) => answer(response, 503),
+		const ways: readonly Fault[] = [
+			(_, response) => respond(response, 429, { "retry-after": "0" }),
+			(_, response) => respond(response, 500),
+			(_, response) => respond(response, 503),
 			(_, response) => {
 				count.reset += 1;
 				response.destroy();
@@ -91,7 +91,7 @@ it.each(["fetch", "node:http"])(
 		// The stat of an empty object takes three requests, which are retried together.
 		// Every fourth request fails, in each way in turn. Each file takes at least two requests, so all ways occur.
 		let requests = 0;
-		trouble = (request, response) => {
+		fault = (request, response) => {
 			requests += 1;
 			return requests % 4 === 0 && ways[(requests / 4) % ways.length]!(request, response);
 		};
@@ -101,7 +101,7 @@ it.each(["fetch", "node:http"])(
 );
 
 it("a program that handles a signal reads on", async () => {
-	trouble = (_, response) => {
+	fault = (_, response) => {
 		const { end } = response;
 		response.end = ((...words: Parameters<typeof end>) => {
 			setTimeout(() => end.apply(response, words), 30);
@@ -126,7 +126,7 @@ it("a program that handles a signal reads on", async () => {
 });
 
 it("the first file of a large directory is opened without a list of the directory", async () => {
-	trouble = () => false;
+	fault = () => false;
 	store.asked.length = 0;
 	expect(await run("wc -c < 11")).toEqual({ output: "30000\nclosed\n", code: 0 });
 	// So it takes as long among a million files.

@@ -76,10 +76,10 @@ const access = () => (key.value === "" ? {} : { authorization: `Bearer ${key.val
 
 async function show() {
 	const response = await fetch("/openapi.json", { headers: access() });
-	const answer = await response.json();
-	const paths = Object.entries(answer.paths ?? {}).filter(([, { post }]) => post);
-	if (response.status === 401 || answer.components?.securitySchemes) key.parentElement.hidden = false;
-	if (!response.ok) state.textContent = answer.detail;
+	const body = await response.json();
+	const paths = Object.entries(body.paths ?? {}).filter(([, { post }]) => post);
+	if (response.status === 401 || body.components?.securitySchemes) key.parentElement.hidden = false;
+	if (!response.ok) state.textContent = body.detail;
 	else if (paths.length === 0)
 		state.textContent = 'None is offered. The configuration names them: gateway: { expose: ["my-app/*"] }';
 	else state.textContent = `${paths.length} exposed. To call one, POST a JSON array of its arguments.`;

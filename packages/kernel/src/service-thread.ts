@@ -38,17 +38,17 @@ type OnLoopState = (loop: "busy" | "turns") => void;
  * For a service thread: returns a function that finds out whether the main thread's event loop is blocked. Concurrent
  * probes share one message, `undefined`, which the main thread must respond to with any message.
  */
-export function createLoopProbe(main: MessagePort): (answer: OnLoopState) => void {
+export function createLoopProbe(main: MessagePort): (respond: OnLoopState) => void {
 	const waiting = new Set<OnLoopState>();
 	main.on("message", () => {
 		for (const settle of waiting) settle("turns");
 	});
-	return (answer) => {
+	return (respond) => {
 		const timeout = realClock.schedule(LOOP_TIMEOUT_MS, () => settle("busy"));
 		const settle: OnLoopState = (loop) => {
 			waiting.delete(settle);
 			timeout.cancel();
-			answer(loop);
+			respond(loop);
 		};
 		waiting.add(settle);
 		if (waiting.size === 1) main.postMessage(undefined);

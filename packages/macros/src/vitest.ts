@@ -11,7 +11,7 @@ export interface SkeinPlugin {
 	readonly name: string;
 	readonly enforce: "pre";
 	/** The type is `object`, so that it fits the configuration of vite as well as that of vitest. */
-	config(given?: object): object;
+	config(config?: object): object;
 	configureServer(server: object): void;
 	transform(code: string, id: string): { code: string; map: object } | undefined;
 }

@@ -59,18 +59,18 @@ export class Neighbours {
 		const isDue = now >= this.#reviewAt;
 		this.#scanAt = now + SCAN_INTERVAL_MS;
 		const [, ...others] = this.#nodes();
-		const strangers = new Set(others.filter(takesWork).map(({ name }) => name));
-		this.#chosen = this.#chosen.filter((name) => strangers.has(name));
+		const candidates = new Set(others.filter(takesWork).map(({ name }) => name));
+		this.#chosen = this.#chosen.filter((name) => candidates.has(name));
 		if (isDue) {
 			this.#interval = Math.min(2 * this.#interval, REVIEW_INTERVAL_MS);
 			this.#reviewAt = now + this.#interval;
 			this.#chosen = this.#chosen.sort((a, b) => this.#timeOf(a) - this.#timeOf(b)).slice(0, NEAR);
 		}
 		for (const name of this.#times.keys()) if (!this.#chosen.includes(name)) this.#times.delete(name);
-		for (const name of this.#chosen) strangers.delete(name);
+		for (const name of this.#chosen) candidates.delete(name);
 		// At a review all are drawn again, so that each node has its chance.
-		this.#known = isDue ? [] : this.#known.filter((name) => strangers.delete(name));
-		const rest = [...strangers];
+		this.#known = isDue ? [] : this.#known.filter((name) => candidates.delete(name));
+		const rest = [...candidates];
 		while (this.#known.length < KNOWN + MAX_NEIGHBOURS - this.#chosen.length && rest.length > 0) {
 			const drawn = Math.floor(this.#random.next() * rest.length);
 			this.#known.push(rest[drawn]!);

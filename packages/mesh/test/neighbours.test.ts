@@ -64,25 +64,25 @@ it("replaces one that does not respond at once, and others when they have left t
 
 it("knows 30 others, and scans the whole cluster only at a choice, or when one of them is missing", () => {
 	const clock = createVirtualClock();
-	let looks = 0;
+	let checks = 0;
 	const all = nodes(500);
 	const neighbours = new Neighbours(createSeededRandom(3), clock, () => {
-		looks += 1;
+		checks += 1;
 		return all;
 	});
 	for (let time = 0; time < 1_000; time += 10) {
 		expect(neighbours.names).toHaveLength(5);
 		clock.advance(10);
 	}
-	expect(looks).toBe(1);
+	expect(checks).toBe(1);
 	const [first] = neighbours.names;
-	expect(looks).toBe(2);
+	expect(checks).toBe(2);
 	neighbours.lose(first!);
 	expect(neighbours.names).toHaveLength(5);
-	expect(looks).toBe(2);
+	expect(checks).toBe(2);
 	clock.advance(500);
 	expect(neighbours.names).toHaveLength(5);
-	expect(looks).toBe(3);
+	expect(checks).toBe(3);
 });
 
 it("when half of 500 nodes die at once, those that are left still reach each other", () => {

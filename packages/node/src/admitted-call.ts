@@ -27,7 +27,7 @@ export interface ReplySink {
 	 * The calls of this sink that the node has admitted and not completed. Absent if the sink keeps track of its
 	 * calls itself.
 	 */
-	readonly admitted?: CallsOfSink<AdmittedCall>;
+	readonly admitted?: CallIndex<AdmittedCall>;
 	/** Written by the node: its reservations for calls of this sink that have not arrived yet, by the ids that the sink gave them. */
 	reserved?: Map<number, CallClaim>;
 	/** The name of the node or program whose calls these are. Absent for this node's own. */
@@ -68,7 +68,7 @@ interface Verdict {
 	unstarted: boolean;
 }
 
-export class AdmittedCall implements PoolCall, CallOfSink<AdmittedCall> {
+export class AdmittedCall implements PoolCall, IndexedCall<AdmittedCall> {
 	id = 0;
 	key: number | undefined = undefined;
 	channel: PoolCallChannel | undefined = undefined;
@@ -204,7 +204,7 @@ function judge({ error, unstarted }: Verdict, frame: Frame): Frame {
 const PAGE_BITS = 10;
 const PAGE = 1 << PAGE_BITS;
 
-interface CallOfSink<C> {
+interface IndexedCall<C> {
 	/** The id that the caller gave the call. */
 	readonly call: number;
 	/** An older call in the same slot. */
@@ -219,7 +219,7 @@ interface CallOfSink<C> {
  * A1  finding a call takes constant time. Whatever ids a caller chooses, they cost at
  *     most 8 MiB of slots.
  */
-export class CallsOfSink<C extends CallOfSink<C>> {
+export class CallIndex<C extends IndexedCall<C>> {
 	readonly #pages: ((C | undefined)[] | undefined)[] = [];
 
 	add(call: C): void {

@@ -12,13 +12,13 @@ import {
 	SkeinError,
 	writeHeader,
 } from "@skein/kernel";
-import { AdmittedCall, CallsOfSink, createNode, type ReplySink } from "@skein/node";
+import { AdmittedCall, CallIndex, createNode, type ReplySink } from "@skein/node";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { FakePool } from "./fake-pool.js";
 
 class FakeSink implements ReplySink {
-	readonly admitted = new CallsOfSink<AdmittedCall>();
+	readonly admitted = new CallIndex<AdmittedCall>();
 	readonly heard: [kind: number, call: number][] = [];
 	reply({ view, start }: Frame): void {
 		this.heard.push([frameKind(view, start), frameCall(view, start)]);
@@ -358,12 +358,12 @@ describe("a call that the node stops", () => {
 	it("reports why it was stopped, even if its thread had to be terminated", () => {
 		const { submit, node, pool, frames, submittedCall } = setUp();
 		submit(1, {});
-		const told: Frame[] = [];
-		const sink = { reply: (frame: Frame) => void told.push(keepFrame(frame)), stream: () => undefined };
+		const sent: Frame[] = [];
+		const sink = { reply: (frame: Frame) => void sent.push(keepFrame(frame)), stream: () => undefined };
 		node.submit(new AdmittedCall(7, undefined, sink, 2), frames[0]!);
 		node.stop(submittedCall(2), new SkeinError("SKEIN_TASK_EVICTED", "the room is needed"));
 		pool.answer(submittedCall(2), FrameKind.lost);
-		const text = Buffer.from(told[0]!.bytes).toString("latin1");
+		const text = Buffer.from(sent[0]!.bytes).toString("latin1");
 		expect(text).toContain("the room is needed");
 		expect(text).toContain("SKEIN_TASK_EVICTED");
 	});

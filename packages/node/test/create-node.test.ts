@@ -9,7 +9,7 @@ import {
 	type PoolCall,
 	type ResourceAmounts,
 } from "@skein/kernel";
-import { AdmittedCall, CallsOfSink, createNode, type Node, type ReplySink } from "@skein/node";
+import { AdmittedCall, CallIndex, createNode, type Node, type ReplySink } from "@skein/node";
 import { createVirtualClock } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { FakePool } from "./fake-pool.js";
@@ -21,7 +21,7 @@ interface Received {
 
 class FakeSink implements ReplySink {
 	readonly heard: Received[] = [];
-	readonly admitted = new CallsOfSink<AdmittedCall>();
+	readonly admitted = new CallIndex<AdmittedCall>();
 	readonly onReply: () => void;
 
 	constructor(onReply: () => void = () => undefined) {

@@ -113,8 +113,8 @@ function noteEnd(): void {
 function watch(): void {
 	isWatching = owned > 0;
 	if (!isWatching) return;
-	const pause = Math.max(GC_INTERVAL_MS, getHeapStatistics().used_heap_size * GC_INTERVAL_MS_PER_BYTE);
-	realClock.schedule(pause, () => {
+	const delayMs = Math.max(GC_INTERVAL_MS, getHeapStatistics().used_heap_size * GC_INTERVAL_MS_PER_BYTE);
+	realClock.schedule(delayMs, () => {
 		if (owned > 0) collectGarbage(GC_TRIGGER_BYTES);
 		watch();
 	});

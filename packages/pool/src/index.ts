@@ -1,6 +1,6 @@
 export { failureFrame } from "@skein/codec";
 export { threadsNeedTime } from "./disposal.js";
-export { createPool, type PoolOfThreads, type PoolOptions } from "./host/create-pool.js";
+export { createPool, type PoolOptions, type WorkerPool } from "./host/create-pool.js";
 export { createLatePool } from "./host/late-pool.js";
 export { createLoopPool } from "./host/loop-pool.js";
 export { copyParsedCommands } from "./host/parsed-commands.js";

@@ -29,7 +29,7 @@ export { outliveOutput, printAtOnce } from "./thread/print-at-once.js";
 export { provideResultKeeper, type ResultKeeper } from "./thread/reply-writer.js";
 export { currentTaskStore, type RunningTask } from "./thread/running-task.js";
 export { type OutputMemory, provideOutputMemory } from "./thread/task-outputs.js";
-export type { CurrentTask, Heir } from "./thread/task-roles.js";
+export type { CurrentTask, TaskOwner } from "./thread/task-roles.js";
 export { type TaskWaits, waitsOf } from "./thread/task-waits.js";
 export type { PlainCall } from "./thread/tasks-options.js";
 export { simulatedValues, type ThreadLocal, threadLocal } from "./thread/thread-local.js";

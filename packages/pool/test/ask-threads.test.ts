@@ -25,8 +25,8 @@ const BLOCK = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)";
 // If the main thread asks by itself, the process of this test ends with a segmentation fault.
 it("asks a blocked thread and no other, while threads start and end", async () => {
 	const [blocked, other] = await Promise.all([startThread(BLOCK), startThread(BLOCK)]);
-	const heard: unknown[] = [];
-	other.on("message", (message) => heard.push(message));
+	const received: unknown[] = [];
+	other.on("message", (message) => received.push(message));
 	let started = 0;
 	const startAndEnd = async (): Promise<void> => {
 		for (; started < 40; started += 1) await once(new Worker("", { eval: true, execArgv: [] }), "exit");
@@ -37,7 +37,7 @@ it("asks a blocked thread and no other, while threads start and end", async () =
 	while (started < 40 || answers.length === 0) answers.push(...(await askThreads([blocked.threadId])).values());
 	await others;
 	expect(answers).toEqual(answers.map(() => ({ thread: blocked.threadId, call: 7 })));
-	expect(heard).toEqual([]);
+	expect(received).toEqual([]);
 });
 
 it("a process that ends during a query prints nothing about a debugger", async () => {

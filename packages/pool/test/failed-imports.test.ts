@@ -14,15 +14,15 @@ describe("a module that fails to load once", () => {
 	it("fails one call, is reloaded by the next, and ends nothing that runs concurrently", async () => {
 		failTimes(1);
 		await using pool = startPool(1);
-		const beside = pool.call("untilAborted");
+		const neighbour = pool.call("untilAborted");
 		const { kind, value } = await pool.call("price", 1).reply;
 		expect(kind).toBe(FrameKind.refused);
 		expect(isSkeinError(value, "SKEIN_FUNCTION_LOAD")).toBe(true);
 		expect((value as Error).message).toMatch(/the price list is not there yet/);
 		expect(await pool.call("price", 2).reply).toMatchObject({ value: 6 });
-		expect(beside.answers).toBe(0);
-		pool.pool.abort(beside);
-		expect(await beside.reply).toMatchObject({ kind: FrameKind.cancelled, answers: 1 });
+		expect(neighbour.answers).toBe(0);
+		pool.pool.abort(neighbour);
+		expect(await neighbour.reply).toMatchObject({ kind: FrameKind.cancelled, answers: 1 });
 		expect(pool.pool.stats().threadsLost).toBe(0);
 	});
 

@@ -24,14 +24,14 @@ async function begun(...calls: TestCall[]): Promise<void> {
 describe("a task that blocks its thread when its grace period is over", () => {
 	it("is ended with the thread, and calls that had not begun run in another one", async () => {
 		const { call, pool } = start(1);
-		const beside = call("hang");
+		const neighbour = call("hang");
 		const bad = call("endlessMatch");
-		await begun(beside, bad);
+		await begun(neighbour, bad);
 		const behind = [call("add", 1, 2), call("add", 3, 4)];
 		pool.abort(bad, 20);
 		expect((await bad.reply).kind).toBe(FrameKind.lost);
 		expect((await Promise.all(behind.map(({ reply }) => reply))).map(({ value }) => value)).toEqual([3, 7]);
-		const { kind, value } = await beside.reply;
+		const { kind, value } = await neighbour.reply;
 		expect(kind).toBe(FrameKind.lost);
 		expect(value).toMatchObject({ code: "SKEIN_TASK_EVICTED" });
 		expect((value as Error).message).toContain("because test/endlessMatch blocked it");

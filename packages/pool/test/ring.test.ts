@@ -217,16 +217,16 @@ describe("frames through a sender", () => {
 	function createEnds(showAt = 4_096): {
 		sender: FrameSender;
 		reader: RingReader;
-		take(most: number): { frame: Buffer; attachments: readonly unknown[] }[];
+		take(max: number): { frame: Buffer; attachments: readonly unknown[] }[];
 	} {
 		const channel = new MessageChannel();
 		channels.push(channel);
 		const { writer, reader } = createRing();
 		const sender = new FrameSender(writer, channel.port1, showAt);
 		const posted = new PostedFrames(channel.port2);
-		const take = (most: number): { frame: Buffer; attachments: readonly unknown[] }[] => {
+		const take = (max: number): { frame: Buffer; attachments: readonly unknown[] }[] => {
 			const taken: { frame: Buffer; attachments: readonly unknown[] }[] = [];
-			for (let i = 0; i < most; i += 1) {
+			for (let i = 0; i < max; i += 1) {
 				const frame = poll(reader);
 				if (frame === undefined) break;
 				if ((ringFlags(frame.view, frame.start) & IN_RING.posted) !== 0) {

@@ -35,7 +35,7 @@ export interface RegisteredActor {
 }
 
 /** Handles one call to an actor of the class, in the actor's thread. */
-export type ActorHost = (of: ActorClass, ...call: unknown[]) => unknown;
+export type ActorHost = (actorClass: ActorClass, ...call: unknown[]) => unknown;
 
 /**
  * Takes a call of which some arguments are still being read, so that it keeps its position among the calls to its actor.
@@ -65,10 +65,10 @@ const table: Table = globalSlot("skein.actors", () => ({
 const classes: WeakMap<AnyFunction, ActorClass> = globalSlot("skein.actor-classes", () => new WeakMap());
 
 /** Creates the function through which one method of an actor class is called. The macro generates this call. */
-export function actorEntry(of: ActorClass): AnyFunction {
+export function actorEntry(actorClass: ActorClass): AnyFunction {
 	const entry: AnyFunction = (...call) => {
 		table.host ??= table.load!();
-		return table.host(of, ...call);
+		return table.host(actorClass, ...call);
 	};
 	table.late.set(entry, (head, whole) => entry(["late", head, whole]));
 	return entry;
@@ -82,10 +82,10 @@ export const findLateEntry = (fn: AnyFunction): LateEntry | undefined => table.l
  * @throws SKEIN_FUNCTION_DUPLICATE, SKEIN_FUNCTION_OPTIONS
  */
 export function registerActor<C extends ActorClass>(
-	of: C,
+	actorClass: C,
 	{ hidden = [], actor, inherited: factories, ...info }: ActorInfo,
 ): C {
-	const entry = actorEntry(of);
+	const entry = actorEntry(actorClass);
 	const inherited = codecsOf(info.id, factories);
 	let last = { method: "", id: "" };
 	const codec = createActorCodec((method) => {
@@ -96,14 +96,14 @@ export function registerActor<C extends ActorClass>(
 		return types && { id, types };
 	});
 	registerFunction(entry, { ...info, codec });
-	if (actor !== undefined) table.options.set(of, actor);
-	const options = table.options.get(of) ?? {};
+	if (actor !== undefined) table.options.set(actorClass, actor);
+	const options = table.options.get(actorClass) ?? {};
 	const { id = info.id } = options as { readonly id?: string };
 	// Threads load the same modules, and would only repeat the warning.
 	if (id !== info.id && isMainThread) warnOfIgnoredId(info.id, id);
-	classes.set(entry, of);
-	table.byClass.set(of, { id: info.id, entry, hidden: new Set(hidden), options, inherited });
-	return of;
+	classes.set(entry, actorClass);
+	table.byClass.set(actorClass, { id: info.id, entry, hidden: new Set(hidden), options, inherited });
+	return actorClass;
 }
 
 /** The id is not applied, because states may be stored under the one that the macro gave. */
@@ -130,10 +130,10 @@ function codecsOf(actor: string, factories: ActorInfo["inherited"]): RegisteredA
 }
 
 /** Records the options of `actor(Class, options)` for a class that the macro names. */
-export function describeActor(of: ActorClass, options: object): void {
-	table.options.set(of, options);
-	const known = table.byClass.get(of);
-	if (known !== undefined) table.byClass.set(of, { ...known, options });
+export function describeActor(actorClass: ActorClass, options: object): void {
+	table.options.set(actorClass, options);
+	const known = table.byClass.get(actorClass);
+	if (known !== undefined) table.byClass.set(actorClass, { ...known, options });
 }
 
 /** Sets the loader of the code that runs actors. The first loader wins, because that code knows the actors of the thread. */
@@ -151,10 +151,10 @@ export function findActorClass(id: string): ActorClass | undefined {
 }
 
 /** @throws SKEIN_FUNCTION_UNREGISTERED */
-export function requireActor(of: ActorClass): RegisteredActor {
-	const known = table.byClass.get(of);
+export function requireActor(actorClass: ActorClass): RegisteredActor {
+	const known = table.byClass.get(actorClass);
 	if (known !== undefined) return known;
-	const name = typeof of === "function" ? of.name || "the class" : String(of);
+	const name = typeof actorClass === "function" ? actorClass.name || "the class" : String(actorClass);
 	throw new SkeinError(
 		"SKEIN_FUNCTION_UNREGISTERED",
 		`${name} is not registered as an actor. Write @actor() above the class or actor(${name}) below it, at the top level of its module, and run the program with Skein's source transform (skein run, node --import skein/register, or skein/vitest). Without the transform, give it an id: actor(${name}, { id: "my-app/${name}", module: import.meta.url }). Jest has no such transform; there and in CommonJS, write module: __filename`,

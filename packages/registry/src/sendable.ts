@@ -63,13 +63,13 @@ const registrations: Registrations = globalSlot("skein.sendable-modules", () => 
  * sendable(Money);
  * sendable(Decimal, { write: (d) => d.toString(), read: (text) => new Decimal(text) });
  */
-export function sendable<T extends object, Data>(of: AnyClass<T>, options?: SendableOptions<T, Data>): void;
+export function sendable<T extends object, Data>(valueClass: AnyClass<T>, options?: SendableOptions<T, Data>): void;
 /** @param sourceName the plugins of bundlers add this, because bundlers rename classes */
-export function sendable(of: AnyClass, options?: SendableOptions<object, unknown>, sourceName?: string): void {
-	if (typeof of !== "function" || typeof (of as AnyClass).prototype !== "object") {
+export function sendable(valueClass: AnyClass, options?: SendableOptions<object, unknown>, sourceName?: string): void {
+	if (typeof valueClass !== "function" || typeof (valueClass as AnyClass).prototype !== "object") {
 		throw new SkeinError("SKEIN_CONFIG_INVALID", "sendable: the first argument is not a class");
 	}
-	const { prototype, name } = of as AnyClass;
+	const { prototype, name } = valueClass as AnyClass;
 	const invalid = (why: string): SkeinError => new SkeinError("SKEIN_CONFIG_INVALID", `sendable(${name}): ${why}`);
 	warnOfOptions(options, `sendable(${name})`);
 	const { id = sourceName ?? name, write, read } = options ?? {};
@@ -80,7 +80,7 @@ export function sendable(of: AnyClass, options?: SendableOptions<object, unknown
 	const file = callerOf(sendable);
 	if (file !== undefined && !registrations.named.has(file)) addClassModule(file);
 	if (options === undefined && classTable.byPrototype.has(prototype)) return;
-	const hidden = custom === undefined ? findHiddenState(of) : undefined;
+	const hidden = custom === undefined ? findHiddenState(valueClass) : undefined;
 	if (hidden !== undefined) {
 		throw invalid(
 			`instances have ${hidden}, which cannot be copied; say what to send: sendable(${name}, { write: (value) => …, read: (data) => … })`,
@@ -88,10 +88,10 @@ export function sendable(of: AnyClass, options?: SendableOptions<object, unknown
 	}
 	// Errors keep their stack and cause in their own encoding, which needs only an id.
 	if (custom === undefined && prototype instanceof Error) {
-		registerErrorClass(options?.id ?? `/${id}`, of as never);
+		registerErrorClass(options?.id ?? `/${id}`, valueClass as never);
 		return;
 	}
-	const entry = { tag: `${CLASS_KIND}${id}`, of, custom };
+	const entry = { tag: `${CLASS_KIND}${id}`, of: valueClass, custom };
 	if (!claimTag(entry.tag, prototype, file)) {
 		throw invalid(`another class has the id "${id}"; give each its own: sendable(${name}, { id: "my-app/${name}" })`);
 	}

@@ -57,15 +57,15 @@ describe("the registry", () => {
 	});
 
 	it("notifies each listener of a new function once, and not after it has unsubscribed", () => {
-		const heard: string[] = [];
-		const forget = onFunctionRegistered(({ id }) => heard.push(id));
+		const received: string[] = [];
+		const forget = onFunctionRegistered(({ id }) => received.push(id));
 		const [first, second] = [freshId(), freshId()];
 		const fn = registerFunction(() => 1, { id: first });
 		registerFunction(fn, { id: first });
-		expect(heard).toEqual([first]);
+		expect(received).toEqual([first]);
 		forget();
 		registerFunction(() => 1, { id: second });
-		expect(heard).toEqual([first]);
+		expect(received).toEqual([first]);
 	});
 
 	it("lets a listener look the function up", () => {

@@ -2,7 +2,7 @@
 import { ValueNotReady, type WaitingCall } from "@skein/codec";
 import { waitWatch } from "@skein/kernel";
 import { currentTaskStore, findCurrentTask } from "@skein/pool/thread";
-import { Address, type LateAddress, type Use } from "./call/address.js";
+import { Address, type AddressCallback, type LateAddress } from "./call/address.js";
 import { LateArguments } from "./call/late-arguments.js";
 import { inTime, LateCall } from "./call/late-call.js";
 import type { SpawnedCall } from "./call/spawned-call.js";
@@ -39,7 +39,7 @@ export class CallStarter {
 	#beginLate(call: SpawnedCall, args: readonly unknown[], to: LateAddress, now: number | undefined): void {
 		const { clock, countTell } = this.#caller;
 		const kept = LateArguments.of(args);
-		const begin: Use = (address) => this.#beginAt(address, call, kept?.read(call.entry) ?? args);
+		const begin: AddressCallback = (address) => this.#beginAt(address, call, kept?.read(call.entry) ?? args);
 		const count = countTell && to.finder?.receiver?.isTell(args[0]) ? countTell : undefined;
 		if (to.finder !== undefined) call.late = new LateCall(call, to, clock, begin, count, now);
 		const { open } = to;
@@ -115,7 +115,7 @@ export class CallStarter {
  * The address may be found in another task. A call that waits for it must be aborted with its own task, and not with that one.
  * @param isPlain true if no argument can make the call wait again. A direct task then needs no async context for it
  */
-function inCurrentTask(use: Use, isPlain: boolean): Use {
+function inCurrentTask(use: AddressCallback, isPlain: boolean): AddressCallback {
 	const task = findCurrentTask();
 	if (task === undefined) return use;
 	return (address) =>

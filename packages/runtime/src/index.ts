@@ -20,7 +20,13 @@ export type { MapHandle, MapOptions, MapOutcome } from "./map/map-types.js";
 export type { ListedMap } from "./map/progress-list.js";
 export type { Placer } from "./place/placer.js";
 export { Runtime } from "./runtime.js";
-export type { CallDetails, FunctionDetails, InsideNode, Symptoms, ThreadsState } from "./runtime-diagnostics.js";
+export type {
+	CallDetails,
+	DiagnosticSnapshot,
+	FunctionDetails,
+	NodeCallState,
+	ThreadsState,
+} from "./runtime-diagnostics.js";
 export type { RuntimeMetrics } from "./runtime-metrics.js";
 export type { LogSettings } from "./service/node-service.js";
 export type { NodeService } from "./service/service.js";

@@ -21,7 +21,7 @@ import { ChildCalls, taskIdOf } from "./call/relay-call.js";
 import type { Engine } from "./engine/create-engine.js";
 import type { ListedMap, MapList } from "./map/progress-list.js";
 
-export interface Symptoms {
+export interface DiagnosticSnapshot {
 	/** The functions that this program or tasks of its node have called: those that wait or fail first, then the busiest. */
 	readonly functions: readonly FunctionState[];
 	readonly threads: ThreadsState;
@@ -54,13 +54,13 @@ export interface CallDetails {
 	readonly arguments?: string;
 	readonly showsArguments: boolean;
 	/** What the call does in this node. */
-	readonly inside?: InsideNode;
+	readonly inside?: NodeCallState;
 	/** How another node, which has the call, finds it: by the first task of the link, and the id of the call there. */
 	readonly sentAs?: readonly [first: string, call: number];
 }
 
 /** What a call does in the node that has it. */
-export interface InsideNode {
+export interface NodeCallState {
 	/** For how many milliseconds it has waited for a thread. Absent if it has one. */
 	readonly queued?: number;
 	/** The calls of its task that have no outcome. */
@@ -89,7 +89,7 @@ export class RuntimeDiagnostics {
 		return this.#maps.list();
 	}
 
-	symptoms(): Symptoms {
+	symptoms(): DiagnosticSnapshot {
 		const { calls, now } = this.#listed;
 		const { log } = this.#engine;
 		const open = groupBy(
@@ -171,7 +171,7 @@ export class RuntimeDiagnostics {
 	}
 
 	/** What this node does with a call of another one. Undefined if it does not have the call. */
-	inside(...sentAs: NonNullable<CallDetails["sentAs"]>): InsideNode | undefined {
+	inside(...sentAs: NonNullable<CallDetails["sentAs"]>): NodeCallState | undefined {
 		const call = this.#engine.findSent(...sentAs);
 		return call && this.#inside(call);
 	}
@@ -196,7 +196,7 @@ export class RuntimeDiagnostics {
 		};
 	}
 
-	#inside({ phase, since, children }: AdmittedCall): InsideNode {
+	#inside({ phase, since, children }: AdmittedCall): NodeCallState {
 		return {
 			...(phase === "queued" && { queued: this.#engine.clock.now() - since }),
 			calls: children instanceof ChildCalls ? this.#view(children.all()) : [],

@@ -32,14 +32,14 @@ import type { JoinHandle } from "./call/task-handle.js";
 import { ClusterEvents } from "./cluster-events.js";
 import type { ResolvedConfig } from "./config/resolved-config.js";
 import { type OpenServers, openServers, type ServiceChecks } from "./control.js";
-import type { Joining } from "./engine/cluster-warnings.js";
+import type { JoinStages } from "./engine/cluster-warnings.js";
 import type { Engine } from "./engine/create-engine.js";
 import { closeEngine } from "./engine/drain-within.js";
 import type { Environment } from "./engine/environment.js";
 import { findTargets } from "./find-targets.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
-import type { AddressedSpawns, GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
-import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
+import type { AddressedSpawns, Placer, ReturnsValue, Spawnable, Streamable } from "./place/placer.js";
+import type { ArgumentsOf, Received } from "./place/stand-in.js";
 import { prepareEngine } from "./prepare-engine.js";
 import { readMetrics } from "./read-metrics.js";
 import { RuntimeCaller } from "./runtime-caller.js";
@@ -94,7 +94,7 @@ export class Runtime implements AsyncDisposable {
 	}
 
 	/** Resolves when calls can be placed. */
-	readonly #opened: Promise<Joining>;
+	readonly #opened: Promise<JoinStages>;
 	readonly #joined: Promise<void>;
 	readonly #caller: RuntimeCaller;
 	readonly #spawner: Spawner;
@@ -109,7 +109,7 @@ export class Runtime implements AsyncDisposable {
 		openTracing();
 		this.#caller = new RuntimeCaller(environment ?? MACHINE);
 		this.#spawner = new Spawner(this.#caller);
-		const start = (): Promise<Joining> => this.#start(config, environment);
+		const start = (): Promise<JoinStages> => this.#start(config, environment);
 		this.#opened = outside(() => environment?.enter?.(start) ?? start());
 		this.#joined = this.#opened.then(({ over }) => over);
 		// A caller learns of a failed start through the handle. `ready` is for code that wants to wait.
@@ -145,17 +145,17 @@ export class Runtime implements AsyncDisposable {
 
 	/** Runs `fn` where the scheduler places it. If an argument cannot be sent, this throws before anything is sent. */
 	spawnFn<A extends unknown[], R>(
-		fn: Spawnable<A, R> & GivesValue<R>,
+		fn: Spawnable<A, R> & ReturnsValue<R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): JoinHandle<Arrived<Awaited<R>>> {
+	): JoinHandle<Received<Awaited<R>>> {
 		return this.#spawner.spawnFn(fn, ...args);
 	}
 
 	/** Runs `fn` on this node's threads, and never elsewhere. */
 	spawnBlocking<A extends unknown[], R>(
-		fn: Spawnable<A, R> & GivesValue<R>,
+		fn: Spawnable<A, R> & ReturnsValue<R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): JoinHandle<Arrived<Awaited<R>>> {
+	): JoinHandle<Received<Awaited<R>>> {
 		return this.#spawner.spawnBlocking(fn, ...args);
 	}
 
@@ -163,12 +163,12 @@ export class Runtime implements AsyncDisposable {
 	spawnStream<A extends unknown[], T, R>(
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): StreamHandle<Arrived<T>, Arrived<R>> {
+	): StreamHandle<Received<T>, Received<R>> {
 		return this.#spawner.spawnStream(fn, ...args);
 	}
 
 	/** Runs `fn` for each item, like the function `spawnMap`. */
-	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>> {
+	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Received<Awaited<R>>> {
 		return this.#spawner.spawnMap(fn, items, options);
 	}
 
@@ -346,7 +346,7 @@ export class Runtime implements AsyncDisposable {
 		return this.shutdown();
 	}
 
-	async #start(config: ResolvedConfig | Promise<ResolvedConfig>, given: Environment | undefined): Promise<Joining> {
+	async #start(config: ResolvedConfig | Promise<ResolvedConfig>, given: Environment | undefined): Promise<JoinStages> {
 		try {
 			useContext((await config).context);
 			this.#servers = await openServers(this, await config);

@@ -16,11 +16,11 @@ export {
 	currentTask,
 	despiteAbort,
 	findCurrentTask,
-	type Heir,
 	type OutputMemory,
 	provideOutputMemory,
 	provideResultKeeper,
 	type RunningTask,
+	type TaskOwner,
 } from "@skein/pool/thread";
 export { distributed } from "@skein/registry";
 export {
@@ -31,7 +31,7 @@ export {
 	warnOfNewStore,
 	warnOfStoreInTest,
 } from "@skein/settings";
-export { type AddressFinder, LateAddress, type Receiver, type ThreadOfNode } from "./call/address.js";
+export { type AddressFinder, LateAddress, type Receiver, type ThreadIdentity } from "./call/address.js";
 export { DurationTally, isInternalFunction } from "./call/call-statistics.js";
 export { warnOfTellsAtExit } from "./call/program-tells.js";
 export { noteDefinition } from "./config/extensions.js";
@@ -62,15 +62,15 @@ export {
 export {
 	type AddressedSpawns,
 	findSpawns,
-	type GivesValue,
 	optionsOfPlacer,
 	type Placer,
 	type PlacerOptions,
+	type ReturnsValue,
 	type Spawnable,
 	type Streamed,
 	withOptions,
 } from "./place/placer.js";
-export type { ArgumentsOf, Arrived, StandIn } from "./place/stand-in.js";
+export type { ArgumentsOf, Received, StandIn } from "./place/stand-in.js";
 export { type MountMetrics, openMounts } from "./runtime-metrics.js";
 export { callAt, callHere } from "./service/call-at.js";
 export { connectNats, replicated, unlessOtherWrote } from "./service/connect-nats.js";

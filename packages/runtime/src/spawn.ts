@@ -6,8 +6,8 @@ import type { Cluster, ClusterSchema } from "@skein/scheduler";
 import type { JoinHandle } from "./call/task-handle.js";
 import { findRunSettings, publishProgramState } from "./config/run-file.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "./map/map-types.js";
-import type { GivesValue, Placer, Spawnable, Streamable } from "./place/placer.js";
-import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
+import type { Placer, ReturnsValue, Spawnable, Streamable } from "./place/placer.js";
+import type { ArgumentsOf, Received } from "./place/stand-in.js";
 import { Runtime, setDefaultRuntime } from "./runtime.js";
 import type { Spawner } from "./spawner.js";
 import type { StreamHandle } from "./stream/stream-handle.js";
@@ -32,17 +32,17 @@ if (findRunSettings() !== undefined) setImmediate(publishProgramState, false);
  * ```
  */
 export function spawnFn<A extends unknown[], R>(
-	fn: Spawnable<A, R> & GivesValue<R>,
+	fn: Spawnable<A, R> & ReturnsValue<R>,
 	...args: NoInfer<ArgumentsOf<A>>
-): JoinHandle<Arrived<Awaited<R>>> {
+): JoinHandle<Received<Awaited<R>>> {
 	return currentSpawner().spawnFn(fn, ...args);
 }
 
 /** Like `spawnFn`, but only on this node's threads. */
 export function spawnBlocking<A extends unknown[], R>(
-	fn: Spawnable<A, R> & GivesValue<R>,
+	fn: Spawnable<A, R> & ReturnsValue<R>,
 	...args: NoInfer<ArgumentsOf<A>>
-): JoinHandle<Arrived<Awaited<R>>> {
+): JoinHandle<Received<Awaited<R>>> {
 	return currentSpawner().spawnBlocking(fn, ...args);
 }
 
@@ -70,7 +70,7 @@ export function spawnBlocking<A extends unknown[], R>(
 export function spawnStream<A extends unknown[], T, R>(
 	fn: Streamable<A, T, R>,
 	...args: NoInfer<ArgumentsOf<A>>
-): StreamHandle<Arrived<T>, Arrived<R>> {
+): StreamHandle<Received<T>, Received<R>> {
 	return currentSpawner().spawnStream(fn, ...args);
 }
 
@@ -101,7 +101,7 @@ export function spawnMap<T, R>(
 	fn: Mappable<T, R>,
 	items: MapInput<T>,
 	options?: MapOptions,
-): MapHandle<T, Arrived<Awaited<R>>> {
+): MapHandle<T, Received<Awaited<R>>> {
 	return currentSpawner().spawnMap(fn, items, options);
 }
 

@@ -30,7 +30,7 @@ import {
 	type Spawns,
 	type Streamable,
 } from "./place/placer.js";
-import type { ArgumentsOf, Arrived } from "./place/stand-in.js";
+import type { ArgumentsOf, Received } from "./place/stand-in.js";
 import { createStreamHandle, type StreamHandle } from "./stream/stream-handle.js";
 import { findArgumentStreams, StreamedCall, type StreamedCallOptions } from "./stream/streamed-call.js";
 
@@ -63,22 +63,25 @@ export class Spawner {
 		this.#plans = new KnownPlans(functions);
 	}
 
-	spawnFn<A extends unknown[], R>(fn: Spawnable<A, R>, ...args: ArgumentsOf<A>): JoinHandle<Arrived<Awaited<R>>> {
+	spawnFn<A extends unknown[], R>(fn: Spawnable<A, R>, ...args: ArgumentsOf<A>): JoinHandle<Received<Awaited<R>>> {
 		return this.#spawn(undefined, fn as AnyFunction, args, "spawnFn");
 	}
 
-	spawnBlocking<A extends unknown[], R>(fn: Spawnable<A, R>, ...args: ArgumentsOf<A>): JoinHandle<Arrived<Awaited<R>>> {
+	spawnBlocking<A extends unknown[], R>(
+		fn: Spawnable<A, R>,
+		...args: ArgumentsOf<A>
+	): JoinHandle<Received<Awaited<R>>> {
 		return this.#spawn(LOCAL, fn as AnyFunction, args, "spawnBlocking");
 	}
 
 	spawnStream<A extends unknown[], T, R>(
 		fn: Streamable<A, T, R>,
 		...args: ArgumentsOf<A>
-	): StreamHandle<Arrived<T>, Arrived<R>> {
+	): StreamHandle<Received<T>, Received<R>> {
 		return this.#stream(undefined, fn as AnyFunction, args, "spawnStream");
 	}
 
-	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>> {
+	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Received<Awaited<R>>> {
 		return startMap(this.#maps, undefined, [fn, items, options]);
 	}
 

@@ -78,9 +78,9 @@ export interface RunLink {
 	/** True if nothing is on its way to the node, and nothing was lost on the way. */
 	readonly isQuiet: boolean;
 	/** Lets this many frames arrive at the node. */
-	to(most: number): void;
+	to(max: number): void;
 	/** Lets this many frames arrive at the program. */
-	fro(most: number): void;
+	fro(max: number): void;
 	cut(): void;
 	/**
 	 * Makes the link do something that no correct link does, in one of a few ways. Returns whether calls may be lost

@@ -11,10 +11,10 @@ beforeEach(() => {
 afterEach(() => void vi.restoreAllMocks());
 
 it("reports each refusal once", () => {
-	const told = new ClusterWarnings(() => ({ nodes: [], addresses: [] }), createVirtualClock());
+	const clusterWarnings = new ClusterWarnings(() => ({ nodes: [], addresses: [] }), createVirtualClock());
 	for (const node of ["tcp://a:1", "a", "a"])
-		told.onEvent({ kind: "refused", node, reason: "it has another `secret`" });
-	told.onEvent({ kind: "lost", node: "a" });
+		clusterWarnings.onEvent({ kind: "refused", node, reason: "it has another `secret`" });
+	clusterWarnings.onEvent({ kind: "lost", node: "a" });
 	expect(warnings).toEqual(["no link to a node: it has another `secret`"]);
 });
 
@@ -37,9 +37,9 @@ it("warns within five seconds about an address that does not respond, and about 
 it("does not warn of an address whose node has responded and then ended", () => {
 	const clock = createVirtualClock();
 	let addresses: KnownAddress[] = [{ uri: "tcp://a:1", state: "met" }];
-	const told = new ClusterWarnings(() => ({ nodes: [], addresses }), clock);
-	told.open();
-	told.onEvent({ kind: "met", node: "a" });
+	const clusterWarnings = new ClusterWarnings(() => ({ nodes: [], addresses }), clock);
+	clusterWarnings.open();
+	clusterWarnings.onEvent({ kind: "met", node: "a" });
 	addresses = [{ uri: "tcp://a:1", state: "silent", reason: "nobody listens there" }];
 	clock.advance(5_000);
 	expect(warnings).toEqual([]);

@@ -64,8 +64,8 @@ export class SimulatedLink implements Link {
 		this.lose();
 	}
 
-	/** Lets up to `most` of the waiting frames arrive. Data frames in a row arrive together, as from a socket. */
-	deliver(most: number): void {
+	/** Lets up to `max` of the waiting frames arrive. Data frames in a row arrive together, as from a socket. */
+	deliver(max: number): void {
 		let run: Uint8Array[] = [];
 		const handOver = (): void => {
 			const bytes = Buffer.concat(run);
@@ -74,7 +74,7 @@ export class SimulatedLink implements Link {
 			if (bytes.length > 0) this.#handlers?.onFrames(bytes, 0, bytes.length);
 			bytes.fill(0xdd);
 		};
-		for (let i = 0; i < most && this.isOpen; i += 1) {
+		for (let i = 0; i < max && this.isOpen; i += 1) {
 			const next = this.#inbox.shift();
 			if (next === undefined) break;
 			if (next === "end") {

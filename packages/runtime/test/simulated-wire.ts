@@ -52,9 +52,9 @@ export class WireEnd implements ByteStream {
 		}
 	}
 
-	/** Lets up to `most` frames arrive here, as one chunk. */
-	arrive(most: number): void {
-		const chunk = Uint8Array.from(Buffer.concat(this.#inbox.splice(0, most)));
+	/** Lets up to `max` frames arrive here, as one chunk. */
+	arrive(max: number): void {
+		const chunk = Uint8Array.from(Buffer.concat(this.#inbox.splice(0, max)));
 		if (chunk.length === 0 || !this.#wire.isOpen) return;
 		this.#handlers?.onData(chunk);
 		chunk.fill(0xdd);

@@ -23,12 +23,12 @@ export class WiredLink extends SimulatedWire implements RunLink {
 		return this.ends[1].isEmpty && !this.#isLossy;
 	}
 
-	to(most: number): void {
-		this.ends[1].arrive(most);
+	to(max: number): void {
+		this.ends[1].arrive(max);
 	}
 
-	fro(most: number): void {
-		this.ends[0].arrive(most);
+	fro(max: number): void {
+		this.ends[0].arrive(max);
 	}
 
 	spoil(how: number): boolean {

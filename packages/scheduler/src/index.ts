@@ -40,9 +40,9 @@ export {
 	type CallQueue,
 	createCallQueue,
 	type NextCall,
-	type PassedOver,
 	type QueuedCall,
 	type QueueOptions,
+	type SkippedCall,
 } from "./tenant/call-queue.js";
 export { quotasOf, type TenantOptions } from "./tenant/fair-share.js";
 export { PriorityQueue } from "./tenant/priority-queue.js";

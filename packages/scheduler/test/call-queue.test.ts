@@ -132,11 +132,11 @@ it("a call is overtaken by one of lower priority only for a reason that is repor
 				const tenants = new Set(passedOver.map(({ call: other }) => other.request.tenant));
 				for (const other of waiting) {
 					if ((other.request.priority ?? 0) <= (taken.request.priority ?? 0)) continue;
-					const told = passedOver.some((reason) => reason.call === other);
+					const isReported = passedOver.some((reason) => reason.call === other);
 					// The other call may be behind the first one of its own tenant. Then only that first one is listed.
-					expect(told || (other.request.tenant !== taken.request.tenant && tenants.has(other.request.tenant))).toBe(
-						true,
-					);
+					expect(
+						isReported || (other.request.tenant !== taken.request.tenant && tenants.has(other.request.tenant)),
+					).toBe(true);
 				}
 			}
 			expect([...waiting].every((left) => !(left as Named & { fits: boolean }).fits)).toBe(true);
@@ -188,13 +188,13 @@ it("a turn inspects one call of each request, however many wait", () => {
 	const queue = createCallQueue<Named>();
 	const [never, fits] = [Object.freeze({ function: "never" }), Object.freeze({ function: "fits" })];
 	for (let index = 0; index < 1_000; index += 1) queue.add({ name: String(index), request: index % 2 ? fits : never });
-	let looks = 0;
+	let checks = 0;
 	const isFits = ({ request }: Named): boolean => {
-		looks += 1;
+		checks += 1;
 		return request === fits;
 	};
 	for (let turn = 0; turn < 500; turn += 1) expect(queue.next(isFits)?.call.name).toBe(String(2 * turn + 1));
-	expect(looks).toBe(1_000);
+	expect(checks).toBe(1_000);
 });
 
 it("an overloaded queue fails with a retryable code", () => {

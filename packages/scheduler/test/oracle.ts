@@ -59,22 +59,22 @@ export function scoreOf(
 	if (gpu !== undefined && gpu.devices > 1) parts.push([3, neighbourhood(request, node)]);
 	if (strategy === "locality" && request.data !== undefined) {
 		const bytes = (one: NodeView): number => request.data![one.name] ?? 0;
-		const most = Math.max(...fitting.map(bytes));
-		parts.push([10, most === 0 ? 0 : Math.floor((100 * bytes(node)) / most)]);
+		const max = Math.max(...fitting.map(bytes));
+		parts.push([10, max === 0 ? 0 : Math.floor((100 * bytes(node)) / max)]);
 	}
 	if (request.copies !== undefined) {
 		const bytes = (one: NodeView): number => request.copies![one.name] ?? 0;
-		const most = Math.max(...fitting.map(bytes));
+		const max = Math.max(...fitting.map(bytes));
 		parts.push([
 			{ spread: 1, pack: 0.2, balanced: 0.5, locality: 0.5 }[strategy],
-			most === 0 ? 0 : Math.floor((100 * bytes(node)) / most),
+			max === 0 ? 0 : Math.floor((100 * bytes(node)) / max),
 		]);
 	}
 	const softTaints = (one: NodeView): number =>
 		one.taints.filter((taint) => taint.effect === "PreferNoSchedule" && !tolerated(taint, request.tolerations ?? []))
 			.length;
-	const most = Math.max(...fitting.map(softTaints));
-	parts.push([3, most === 0 ? 100 : 100 - Math.floor((100 * softTaints(node)) / most)]);
+	const max = Math.max(...fitting.map(softTaints));
+	parts.push([3, max === 0 ? 100 : 100 - Math.floor((100 * softTaints(node)) / max)]);
 	if ((request.preferred ?? []).length > 0) {
 		const liking = (one: NodeView): number =>
 			request.preferred!.filter((term) => termMatches(term, one)).reduce((sum, { weight }) => sum + weight, 0);

@@ -35,11 +35,11 @@ function mostUsed(calls: readonly number[]): number {
 }
 
 it("packing uses within 5 % of what the best arrangement of all calls known beforehand would", () => {
-	const chance = createChance(11);
+	const random = createChance(11);
 	let used = 0;
 	let best = 0;
 	for (let instance = 0; instance < 300; instance += 1) {
-		const calls = Array.from({ length: 6 + Math.floor(chance() * 6) }, () => 1 + Math.floor(chance() * 5));
+		const calls = Array.from({ length: 6 + Math.floor(random() * 6) }, () => 1 + Math.floor(random() * 5));
 		const nodes = Array.from({ length: NODES }, (_, index) =>
 			node(`n${index}`, { capacity: { cpu: CORES }, threads: 64 }),
 		);
@@ -52,14 +52,14 @@ it("packing uses within 5 % of what the best arrangement of all calls known befo
 });
 
 it("shares of GPUs break at most one whole device more than the fewest that can hold them", () => {
-	const chance = createChance(5);
+	const random = createChance(5);
 	const gpus = Array.from({ length: 4 }, (_, index) => ({ index }));
 	let broken = 0;
 	let fewest = 0;
 	for (let instance = 0; instance < 200; instance += 1) {
 		const shares = Array.from(
-			{ length: 4 + Math.floor(chance() * 6) },
-			() => [0.25, 0.5, 0.5, 0.75][Math.floor(chance() * 4)]!,
+			{ length: 4 + Math.floor(random() * 6) },
+			() => [0.25, 0.5, 0.5, 0.75][Math.floor(random() * 4)]!,
 		);
 		const nodes: NodeView[] = ["a", "b", "c"].map((name) =>
 			node(name, { capacity: { gpu: 4 }, gpus, gpuFree: [1, 1, 1, 1] }),

@@ -23,19 +23,19 @@ describe("schedulers that race for devices with stale views", () => {
 		const schedulers = [1, 2, 3].map((id) => new SimulatedScheduler(id, nodes));
 		const wanted: PlacementRequest = Object.freeze({ resources: { gpu: 1 } });
 		for (let id = 0; id < 1000; id += 1) schedulers[id % 3]!.waiting.push({ id, request: wanted });
-		const chance = createChance(7);
+		const random = createChance(7);
 		let finished = 0;
-		let most = 0;
+		let max = 0;
 		for (let turn = 0; turn < 100_000 && schedulers.some(({ waiting }) => waiting.length > 0); turn += 1) {
-			const scheduler = schedulers[Math.floor(chance() * 3)]!;
+			const scheduler = schedulers[Math.floor(random() * 3)]!;
 			scheduler.step(nodes);
 			// Updates arrive late: each scheduler gets one from a node only now and then.
-			if (chance() < 0.3) scheduler.hear(nodes[Math.floor(chance() * 3)]!);
+			if (random() < 0.3) scheduler.hear(nodes[Math.floor(random() * 3)]!);
 			const busy = nodes.reduce((sum, { running }) => sum + running.size, 0);
-			most = Math.max(most, busy);
+			max = Math.max(max, busy);
 			for (const one of nodes) one.check();
-			if (chance() < 0.5) {
-				const at = nodes[Math.floor(chance() * 3)]!;
+			if (random() < 0.5) {
+				const at = nodes[Math.floor(random() * 3)]!;
 				const [call] = at.running.values();
 				if (call !== undefined) {
 					at.running.delete(call.id);
@@ -59,7 +59,7 @@ describe("schedulers that race for devices with stale views", () => {
 		}
 		for (const one of nodes) finished += one.running.size;
 		expect(finished).toBe(1000);
-		expect(most).toBe(8);
+		expect(max).toBe(8);
 		for (const one of nodes) one.running.clear();
 		expect(nodes.map((one) => one.state().gpuFree)).toEqual([
 			[1, 1, 1, 1],
@@ -122,7 +122,7 @@ describe("gangs that race", () => {
 			{ length: 4 },
 			(_, index) => new SimulatedNode(node(`n${index}`, { capacity: { cpu: 4 } })),
 		);
-		const chance = createChance(3);
+		const random = createChance(3);
 		const view = () => ({ nodes: nodes.map((one) => one.state()) });
 		const views = [view(), view(), view()];
 		const left = [40, 40, 40];
@@ -130,9 +130,9 @@ describe("gangs that race", () => {
 		let id = 0;
 		let started = 0;
 		for (let turn = 0; turn < 20_000 && left.some((count) => count > 0); turn += 1) {
-			const who = Math.floor(chance() * 3);
-			if (chance() < 0.2) views[who] = view();
-			if (chance() < 0.4 && held.length > 0) {
+			const who = Math.floor(random() * 3);
+			if (random() < 0.2) views[who] = view();
+			if (random() < 0.4 && held.length > 0) {
 				for (const member of held.shift()!) for (const one of nodes) one.running.delete(member);
 			}
 			if (left[who] === 0) continue;

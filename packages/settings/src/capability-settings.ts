@@ -16,7 +16,7 @@ import {
 	objectTable,
 	resolveDurable,
 } from "./sections.js";
-import { type Values, valuesOf, type Written } from "./setting.js";
+import { type SettingInput, type Values, valuesOf } from "./setting.js";
 
 /** The sources of files that were added to those of Skein. */
 export const fileSources = new SchemeTable<FileSourceKind>({
@@ -66,7 +66,7 @@ export const capabilityTable: Tables = {
 };
 
 /** What a user may write. */
-export interface CapabilityConfig extends Written<Tables> {}
+export interface CapabilityConfig extends SettingInput<Tables> {}
 
 /** What the capabilities get. */
 export interface CapabilitySettings extends Partial<Omit<Values<Tables>, "actors" | "durable">> {

@@ -36,6 +36,7 @@ export {
 	invalid,
 	isSetting,
 	type Setting,
+	type SettingInput,
 	setAt,
 	settingsOf,
 	type Table,
@@ -43,6 +44,5 @@ export {
 	valueAt,
 	valuesOf,
 	variableOf,
-	type Written,
 } from "./setting.js";
 export { findTestStores, refuseDatabaseInTest, warnOfStoreInTest } from "./test-stores.js";

@@ -5,8 +5,8 @@
 import { bothMeanings, type Duration, isRecord, type Labels, parseBytes, parseDuration } from "@skein/kernel";
 import { invalid, type Setting } from "./setting.js";
 
-type Options<Written, Default extends Written | undefined> = Pick<
-	Setting<Written>,
+type Options<Input, Default extends Input | undefined> = Pick<
+	Setting<Input>,
 	"flag" | "variable" | "isSecret" | "anchor"
 > & { readonly default?: Default };
 /** It is undefined if nothing is written and there is no default. */

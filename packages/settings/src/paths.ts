@@ -62,10 +62,10 @@ export const paths = (options: Pick<Setting, "flag"> = {}): Setting<string | rea
 		(all, source, key) => all.map((one) => checkPath(one, source, key)),
 	);
 
-type Offered = string | { readonly folder: string; readonly write?: boolean };
-type Folders = Readonly<Record<string, Offered>>;
+type ServedDirectory = string | { readonly folder: string; readonly write?: boolean };
+type ServedDirectories = Readonly<Record<string, ServedDirectory>>;
 
-const directoryOf = (offered: Offered): string => (typeof offered === "string" ? offered : offered.folder);
+const directoryOf = (offered: ServedDirectory): string => (typeof offered === "string" ? offered : offered.folder);
 
 function isOffered(value: unknown): boolean {
 	if (!isRecord(value)) return typeof value === "string" && value !== "";
@@ -74,7 +74,7 @@ function isOffered(value: unknown): boolean {
 }
 
 /** Paths by names of the user's choice. A variable gives only paths, so it allows no writing. */
-export const folders: Setting<Folders, Folders | undefined> = {
+export const folders: Setting<ServedDirectories, ServedDirectories | undefined> = {
 	read: readPairs,
 	split: textMap().split!,
 	wants: "an object that maps names without a slash to paths; a writable directory is { folder: path, write: true }",

@@ -4,8 +4,8 @@
  */
 import { isRecord, nearestName, SkeinError } from "@skein/kernel";
 
-/** `Written` is what a user may write, and `Value` what the code gets. */
-export interface Setting<Written = unknown, Value = unknown> {
+/** `Input` is what a user may write, and `Value` what the code gets. */
+export interface Setting<Input = unknown, Value = unknown> {
 	/** In words, which values it accepts. */
 	readonly wants: string;
 	/** Whether the value has the right type. Its limits are checked when it is resolved. */
@@ -14,19 +14,19 @@ export interface Setting<Written = unknown, Value = unknown> {
 	 * Parses the value, and checks its limits. The result is undefined if it stands for none.
 	 * @throws SKEIN_CONFIG_INVALID
 	 */
-	resolve(written: Written, source: string, key: string): Value;
+	resolve(written: Input, source: string, key: string): Value;
 	/**
 	 * Parses the string values of a variable or a flag. The result is absent if only code can give the value.
 	 * @throws SKEIN_CONFIG_INVALID
 	 */
-	readonly read?: ((texts: readonly string[], source: string, key: string) => Written) | undefined;
+	readonly read?: ((strings: readonly string[], source: string, key: string) => Input) | undefined;
 	/** Divides the string of a variable into those that are read. The result is absent if it is one. */
 	readonly split?: (text: string) => readonly string[];
 	/** Whether the string of a flag is divided, too, because no item can contain what is between them. */
 	readonly splitsFlags?: boolean;
 	/** Makes paths absolute that are relative to the configuration file. */
-	anchor?(written: Written, anchor: (path: string) => string): Written;
-	readonly default?: Written | undefined;
+	anchor?(written: Input, anchor: (path: string) => string): Input;
+	readonly default?: Input | undefined;
 	/** What the value must be besides its type, such as `1 or more`. */
 	readonly limits?: string;
 	/** The flag of commands that take this setting, and its help. */
@@ -42,7 +42,7 @@ export interface Table {
 }
 
 /** What a user may write for a table. Three levels are written out, because editors then show them without names of ours. */
-export type Written<T> = {
+export type SettingInput<T> = {
 	readonly [K in keyof T]?: T[K] extends Setting<infer W>
 		? W
 		: {
@@ -53,7 +53,7 @@ export type Written<T> = {
 };
 
 type ValueOf<T> = T extends Setting<infer _, infer V> ? V : Values<T>;
-type MayLack<T> =
+type IsOptional<T> =
 	T extends Setting<infer _, infer V>
 		? undefined extends V
 			? true
@@ -63,8 +63,8 @@ type MayLack<T> =
 			: false;
 /** What the code gets for a table: what is written or has a default. A part with none of both is absent. */
 export type Values<T> = {
-	readonly [K in keyof T as MayLack<T[K]> extends true ? never : K]: ValueOf<T[K]>;
-} & { readonly [K in keyof T as MayLack<T[K]> extends true ? K : never]?: Exclude<ValueOf<T[K]>, undefined> };
+	readonly [K in keyof T as IsOptional<T[K]> extends true ? never : K]: ValueOf<T[K]>;
+} & { readonly [K in keyof T as IsOptional<T[K]> extends true ? K : never]?: Exclude<ValueOf<T[K]>, undefined> };
 
 type Path = readonly string[];
 

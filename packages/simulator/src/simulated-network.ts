@@ -99,7 +99,8 @@ export class SimulatedNetwork implements Road {
 
 	carry(from: string, to: Machine, arrive: () => void): void {
 		let latency = MIN_LATENCY_MS + this.#random.next() * (this.#slowest - MIN_LATENCY_MS);
-		for (let pause = RETRANSMIT_MS; this.#loss > 0 && this.#random.next() < this.#loss; pause *= 2) latency += pause;
+		for (let delayMs = RETRANSMIT_MS; this.#loss > 0 && this.#random.next() < this.#loss; delayMs *= 2)
+			latency += delayMs;
 		to.schedule((this.#delays.get(routeKey(from, to.name)) ?? 0) + latency, arrive);
 	}
 

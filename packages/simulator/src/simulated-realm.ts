@@ -26,9 +26,9 @@ class SimulatedTimer {
 	readonly #pause: number;
 	#timer: Timer | undefined;
 
-	constructor(machine: Machine, run: () => void, pause: number, repeats: boolean) {
+	constructor(machine: Machine, run: () => void, delayMs: number, repeats: boolean) {
 		this.#machine = machine;
-		this.#pause = Math.max(1, Number(pause) || 0);
+		this.#pause = Math.max(1, Number(delayMs) || 0);
 		this.#run = () => {
 			if (repeats) this.refresh();
 			run();
@@ -65,10 +65,10 @@ class SimulatedTimer {
 
 const start =
 	(repeats: boolean): Simulated =>
-	(machine, callback: Callback, pause = 0, ...args: unknown[]) => {
+	(machine, callback: Callback, delayMs = 0, ...args: unknown[]) => {
 		// The callback belongs to the task that has set the timer.
 		const resource = new AsyncResource("Timeout");
-		return new SimulatedTimer(machine, () => resource.runInAsyncScope(callback, undefined, ...args), pause, repeats);
+		return new SimulatedTimer(machine, () => resource.runInAsyncScope(callback, undefined, ...args), delayMs, repeats);
 	};
 
 /** The options of both promise-based timers. */
@@ -76,7 +76,7 @@ interface WaitOptions {
 	readonly signal?: AbortSignal;
 }
 
-function sleep<T>(machine: Machine, pause = 1, value?: T, { signal }: WaitOptions = {}): Promise<T | undefined> {
+function sleep<T>(machine: Machine, delayMs = 1, value?: T, { signal }: WaitOptions = {}): Promise<T | undefined> {
 	return new Promise((resolve, reject) => {
 		const stop = (): void => {
 			timer.close();
@@ -86,21 +86,26 @@ function sleep<T>(machine: Machine, pause = 1, value?: T, { signal }: WaitOption
 			signal?.removeEventListener("abort", stop);
 			resolve(value);
 		};
-		const timer = new SimulatedTimer(machine, fire, pause, false);
+		const timer = new SimulatedTimer(machine, fire, delayMs, false);
 		if (signal?.aborted) stop();
 		else signal?.addEventListener("abort", stop, { once: true });
 	});
 }
 
-async function* tick<T>(machine: Machine, pause = 1, value?: T, options?: WaitOptions): AsyncGenerator<T | undefined> {
-	for (;;) yield await sleep(machine, pause, value, options);
+async function* tick<T>(
+	machine: Machine,
+	delayMs = 1,
+	value?: T,
+	options?: WaitOptions,
+): AsyncGenerator<T | undefined> {
+	for (;;) yield await sleep(machine, delayMs, value, options);
 }
 
-function abortAfter(machine: Machine, pause: number): AbortSignal {
+function abortAfter(machine: Machine, delayMs: number): AbortSignal {
 	const controller = new AbortController();
 	const late = (): void =>
 		controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
-	machine.schedule(pause, late);
+	machine.schedule(delayMs, late);
 	return controller.signal;
 }
 
@@ -152,8 +157,8 @@ export function simulateRealm(find: Find): () => void {
 	}
 	swap(timersPromises, "setTimeout", sleep);
 	swap(timersPromises, "setInterval", tick);
-	swap(timersPromises.scheduler, "wait", (machine, pause: number, options?: WaitOptions) =>
-		sleep(machine, pause, undefined, options),
+	swap(timersPromises.scheduler, "wait", (machine, delayMs: number, options?: WaitOptions) =>
+		sleep(machine, delayMs, undefined, options),
 	);
 	swap(AbortSignal, "timeout", abortAfter);
 	swap(performance, "now", (machine) => machine.now());
@@ -163,7 +168,7 @@ export function simulateRealm(find: Find): () => void {
 	});
 	swap(process.hrtime, "bigint", (machine) => BigInt(Math.round(machine.now() * 1e6)));
 	swap(realClock, "now", (machine) => machine.now());
-	swap(realClock, "schedule", (machine, pause: number, callback: () => void) => machine.schedule(pause, callback));
+	swap(realClock, "schedule", (machine, delayMs: number, callback: () => void) => machine.schedule(delayMs, callback));
 	swap(timeSource, "now", (machine) => machine.now());
 	swap(timeSource, "schedule", (machine, at: number, run: () => void) => machine.schedule(at - machine.now(), run));
 	swap(Math, "random", ({ random }) => random.next());

@@ -3,13 +3,13 @@ import { errorMessage, listenForAbort, SkeinError } from "@skein/kernel";
 import {
 	CancellationToken,
 	type EndKind,
-	type GivenEnd,
 	mpsc,
 	type OneshotReceiver,
 	type OneshotSender,
 	oneshot,
 	type Queue,
 	type Receiver,
+	type TransferredEnd,
 	type WatchReceiver,
 	type WatchSender,
 	watch,
@@ -24,7 +24,7 @@ export interface Flows {
 }
 
 /** What stays here of an end that was given away. */
-export function flowsOf({ kind, end }: GivenEnd): Flows {
+export function flowsOf({ kind, end }: TransferredEnd): Flows {
 	switch (kind) {
 		case "sender":
 			return { sink: queueSink(end as Queue<unknown>) };

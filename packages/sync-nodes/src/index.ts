@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { KeepAlive, SkeinError } from "@skein/kernel";
 import { type AddressedSpawns, callAt, type WaitingCall } from "@skein/runtime/seam";
-import type { EndKind, GivenEnd } from "@skein/sync/ends";
+import type { EndKind, TransferredEnd } from "@skein/sync/ends";
 import { firstOf, giveFrom, takeInto } from "./connect.js";
 import type { Side } from "./end-service.js";
 import { EndService, holdPipe } from "./end-service.js";
@@ -30,7 +30,7 @@ export type EndParts = readonly [
  * @throws SKEIN_CODEC_UNSENDABLE if there are none, because the arguments have an end where nobody finds it
  */
 export async function openEnds(
-	given: readonly GivenEnd[],
+	given: readonly TransferredEnd[],
 	call: WaitingCall<AddressedSpawns>,
 ): Promise<readonly EndParts[]> {
 	if (given.length === 0) {
@@ -48,14 +48,14 @@ export async function openEnds(
 }
 
 /** Ends that no function will get. */
-export function closeEnds(given: readonly GivenEnd[]): void {
+export function closeEnds(given: readonly TransferredEnd[]): void {
 	for (const { source, sink } of given.map(flowsOf)) {
 		source?.close();
 		sink?.end();
 	}
 }
 
-async function openEnd(given: GivenEnd, call: WaitingCall<AddressedSpawns>): Promise<EndParts> {
+async function openEnd(given: TransferredEnd, call: WaitingCall<AddressedSpawns>): Promise<EndParts> {
 	const flows = flowsOf(given);
 	const source = flows.source;
 	const sink = flows.sink && keepAliveFor(flows.sink);

@@ -1,5 +1,5 @@
 /** What `@skein/sync-nodes` needs to bring the ends of channels to other threads. */
-export { type EndKind, type GivenEnd, giveEnd } from "./channel/give-end.js";
+export { type EndKind, giveEnd, type TransferredEnd } from "./channel/give-end.js";
 export { mpsc, type Receiver, type Sender } from "./channel/mpsc.js";
 export { type OneshotReceiver, type OneshotSender, oneshot } from "./channel/oneshot.js";
 export type { Queue } from "./channel/queue.js";

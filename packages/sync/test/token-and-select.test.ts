@@ -18,11 +18,11 @@ describe("CancellationToken", () => {
 		const root = new CancellationToken();
 		const inner = root.childToken();
 		const below = inner.childToken().childToken();
-		const beside = root.childToken();
+		const neighbour = root.childToken();
 		inner.cancel();
-		expect([root, inner, below, beside].map((token) => token.isCancelled())).toEqual([false, true, true, false]);
+		expect([root, inner, below, neighbour].map((token) => token.isCancelled())).toEqual([false, true, true, false]);
 		root.cancel();
-		expect([beside.isCancelled(), root.childToken().isCancelled()]).toEqual([true, true]);
+		expect([neighbour.isCancelled(), root.childToken().isCancelled()]).toEqual([true, true]);
 	});
 
 	it("has one identity for all holders, and a wait outlives the reference to it", async () => {

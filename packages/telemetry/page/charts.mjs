@@ -17,11 +17,11 @@ export function chartsOf({ charts, points, kept, at, wide, high, onPoint }) {
 	};
 	const marked = points[at ?? points.length - 1];
 	return charts.map((chart) => {
-		const most = Math.max(1, ...points.flatMap((each) => chart.lines.map((line) => each[line])));
-		const y = (value) => high - 4 - (value / most) * (high - 16);
+		const max = Math.max(1, ...points.flatMap((each) => chart.lines.map((line) => each[line])));
+		const y = (value) => high - 4 - (value / max) * (high - 16);
 		const path = (line) => points.map((each, index) => `${x(index).toFixed(1)} ${y(each[line]).toFixed(1)}`).join("L");
 		const kind = (line, index) => chart.colours?.[line] ?? (index > 0 ? "second" : "");
-		const said = chart.lines.map((line) => `${line} ${marked ? chart.write(marked[line]) : "–"}`).join(", ");
+		const summary = chart.lines.map((line) => `${line} ${marked ? chart.write(marked[line]) : "–"}`).join(", ");
 		return html(
 			"section",
 			{ class: "chart" },
@@ -47,9 +47,9 @@ export function chartsOf({ charts, points, kept, at, wide, high, onPoint }) {
 					onpointermove: point,
 					onpointerleave: () => onPoint(undefined),
 					role: "img",
-					"aria-label": `${chart.title}: ${said}`,
+					"aria-label": `${chart.title}: ${summary}`,
 				},
-				[0, most].map((mark) => [
+				[0, max].map((mark) => [
 					drawing("line", { x1: String(LEFT), x2: String(wide), y1: String(y(mark)), y2: String(y(mark)) }),
 					drawing("text", { x: String(LEFT - 8), y: String(y(mark) + 4), "text-anchor": "end" }, chart.write(mark)),
 				]),

@@ -102,9 +102,9 @@ function drawRate(snapshot) {
 	if (last === undefined || snapshot.at <= last.at) return;
 	rates.push(Math.max(0, ((snapshot[key] - last[key]) / (snapshot.at - last.at)) * 1000));
 	if (rates.length > 60) rates.shift();
-	const most = Math.max(1, ...rates);
+	const max = Math.max(1, ...rates);
 	const points = rates.map(
-		(rate, at) => `${(72 - ((rates.length - 1 - at) / 59) * 72).toFixed(1)} ${(19 - (rate / most) * 18).toFixed(1)}`,
+		(rate, at) => `${(72 - ((rates.length - 1 - at) / 59) * 72).toFixed(1)} ${(19 - (rate / max) * 18).toFixed(1)}`,
 	);
 	show(
 		byId("rate"),

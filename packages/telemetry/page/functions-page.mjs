@@ -22,13 +22,13 @@ export async function openFunctions() {
 	functions = [];
 	show(byId("called"), html("p", { class: "soft" }, "Reading the types of the functions …"));
 	const response = await fetch("/openapi.json").catch(() => undefined);
-	const answer = await response?.json().catch(() => undefined);
+	const body = await response?.json().catch(() => undefined);
 	if (!response?.ok) {
 		functions = undefined;
-		show(byId("called"), html("p", { class: "threw" }, answer?.detail ?? "The node is not responding."));
+		show(byId("called"), html("p", { class: "threw" }, body?.detail ?? "The node is not responding."));
 		return;
 	}
-	functions = Object.entries(answer.paths).map(([path, { post }]) => ({ path, id: post.operationId, ...post }));
+	functions = Object.entries(body.paths).map(([path, { post }]) => ({ path, id: post.operationId, ...post }));
 	show(byId("called"), html("p", { class: "soft" }, functions.length > 0 ? "Select a function." : NONE));
 	drawList();
 	if (functions.length > 0) choose(functions[0]);

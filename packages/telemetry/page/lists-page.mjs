@@ -75,9 +75,9 @@ async function changeRun(words) {
 const runCells = ({ id, key, function: name, status, since, due, failures, error = "", isParked }) => {
 	const mayRetry = status === "failed" || status === "sleeping";
 	const change = (how, more) => async () => {
-		const said = more === undefined ? {} : more();
-		if (said === undefined) return;
-		await changeRun({ id, how, ...said });
+		const fields = more === undefined ? {} : more();
+		if (fields === undefined) return;
+		await changeRun({ id, how, ...fields });
 		await drawList("runs");
 	};
 	const button = (title, how, more) =>

@@ -29,12 +29,12 @@ export async function drawMesh() {
 			? "No job has run yet. Start one here, or with diffuse() from skein/mesh, to see how its pieces spread."
 			: `${whole(total("level"))} job pieces are pending. ${whole(total("done"))} are done, and nodes voted on ${whole(total("voted"))} of them.`;
 	drawFlow(nodes, movesOf(nodes));
-	const most = Math.max(1, ...nodes.map(({ level }) => level));
+	const max = Math.max(1, ...nodes.map(({ level }) => level));
 	keep(
 		byId("levels"),
 		nodes.slice(0, MAX_ROWS),
 		({ name }) => name,
-		(node) => row(node, most),
+		(node) => row(node, max),
 	);
 }
 
@@ -61,7 +61,7 @@ function drawFlow(nodes, moves) {
 			return [name, [CENTRE[0] + RADIUS[0] * Math.cos(angle), CENTRE[1] + RADIUS[1] * Math.sin(angle)]];
 		}),
 	);
-	const most = Math.max(1, ...nodes.map(({ level }) => level));
+	const max = Math.max(1, ...nodes.map(({ level }) => level));
 	const lines = moves
 		.filter(({ from, to }) => places.has(from) && places.has(to))
 		// Those that move something are drawn above the others.
@@ -74,13 +74,13 @@ function drawFlow(nodes, moves) {
 	show(
 		flow,
 		lines,
-		nodes.map((node) => square(node, places.get(node.name), most)),
+		nodes.map((node) => square(node, places.get(node.name), max)),
 	);
 }
 
 /** A square is filled according to the node's work, as on the page "cluster" according to its load. */
-function square({ name, level, energy }, [x, y], most) {
-	const filled = (level / most) * SIDE;
+function square({ name, level, energy }, [x, y], max) {
+	const filled = (level / max) * SIDE;
 	const [left, top] = [x - SIDE / 2, y - SIDE / 2];
 	const text = level > 0 ? `${name}: ${whole(level)}, energy ${whole(energy)}` : name;
 	return [
@@ -94,7 +94,7 @@ function square({ name, level, energy }, [x, y], most) {
 	];
 }
 
-function row({ name, level, energy, done, voted, given: list }, most) {
+function row({ name, level, energy, done, voted, given: list }, max) {
 	const takers = list.map(([to, pieces]) => `${to} ${whole(pieces)}`).join(", ");
 	const number = (value) => html("td", { class: `num${value > 0 ? "" : " soft"}` }, whole(value));
 	return html(
@@ -107,7 +107,7 @@ function row({ name, level, energy, done, voted, given: list }, most) {
 			html(
 				"span",
 				{ class: "done" },
-				html("span", { class: "meter", "--share": `${(level / most) * 100}%` }),
+				html("span", { class: "meter", "--share": `${(level / max) * 100}%` }),
 				whole(level),
 			),
 		),
@@ -123,18 +123,22 @@ async function start(event) {
 	const [path, energy, replicas, button] = event.target.elements;
 	button.disabled = true;
 	show(byId("counted"), html("p", { class: "soft" }, "The job is running …"));
-	const answer = await send("/job", { path: path.value, energy: energy.value, replicas: replicas.value });
+	const response = await send("/job", { path: path.value, energy: energy.value, replicas: replicas.value });
 	button.disabled = false;
-	if (answer.problem !== undefined) {
-		show(byId("counted"), html("p", { class: "threw" }, answer.problem));
+	if (response.problem !== undefined) {
+		show(byId("counted"), html("p", { class: "threw" }, response.problem));
 		return;
 	}
-	const rows = answer.words.map(([word, count]) => [
+	const rows = response.words.map(([word, count]) => [
 		html("span", { class: "cut" }, word),
-		html("span", { class: "meter", "--share": `${(count / answer.words[0][1]) * 100}%` }),
+		html("span", { class: "meter", "--share": `${(count / response.words[0][1]) * 100}%` }),
 		html("span", { class: "num" }, whole(count)),
 	]);
-	show(byId("counted"), html("p", {}, `${whole(answer.count)} distinct words`), html("div", { class: "pairs" }, rows));
+	show(
+		byId("counted"),
+		html("p", {}, `${whole(response.count)} distinct words`),
+		html("div", { class: "pairs" }, rows),
+	);
 }
 
 const field = (title, attributes) => html("label", {}, title, html("input", { class: "field", ...attributes }));

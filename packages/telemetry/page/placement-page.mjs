@@ -21,19 +21,19 @@ let nodes = [];
 let chosen;
 
 export async function drawPlacement() {
-	const asked = question();
+	const asked = query();
 	const response = await fetch(`/placement?${asked}`).catch(() => undefined);
 	// Further typing sends a new request.
-	if (response === undefined || asked !== question()) return;
-	const answer = response.ok ? await response.json() : { summary: await response.text() };
-	const isWrong = answer.nodes === undefined;
+	if (response === undefined || asked !== query()) return;
+	const body = response.ok ? await response.json() : { summary: await response.text() };
+	const isWrong = body.nodes === undefined;
 	byId("fitting").className = isWrong ? "threw" : "";
-	show(byId("fitting"), answer.summary, answer.remedy && html("span", { class: "soft" }, ` ${answer.remedy}`));
-	if (!isWrong) nodes = answer.nodes;
+	show(byId("fitting"), body.summary, body.remedy && html("span", { class: "soft" }, ` ${body.remedy}`));
+	if (!isWrong) nodes = body.nodes;
 	redraw();
 }
 
-const question = () =>
+const query = () =>
 	new URLSearchParams(
 		FIELDS.map(([name]) => [name, byId("asks").elements[name].value]).filter(([, value]) => value),
 	).toString();

@@ -156,8 +156,8 @@ async function drawDay({ function: name, node }) {
 	const charts = isNode ? NODE_CHARTS : dayCharts;
 	const redraw = (point) => {
 		const title = point === undefined ? "Last 24 hours" : `At ${timeOf(points, point)}`;
-		const look = { charts, points, kept: Math.max(2, points.length), at: point, wide: width(), high: 72 };
-		update(byId("its-day"), html("h3", {}, title), chartsOf({ ...look, onPoint: redraw }));
+		const layout = { charts, points, kept: Math.max(2, points.length), at: point, wide: width(), high: 72 };
+		update(byId("its-day"), html("h3", {}, title), chartsOf({ ...layout, onPoint: redraw }));
 	};
 	redraw();
 }

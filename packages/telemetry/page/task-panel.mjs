@@ -27,7 +27,7 @@ export function openTask(next, where, onClose) {
 	if (next === undefined) return;
 	draw();
 	void explain();
-	void look();
+	void refresh();
 	void readLog();
 }
 
@@ -39,7 +39,7 @@ export function followTask(next) {
 	// The reason why a task waits changes with the cluster. The reason why it runs on its node does not change.
 	if (next.state === "waiting" || hasChanged) void explain();
 	// A running task may wait for something inside its node.
-	if (isOpen(next) || hasChanged) void look();
+	if (isOpen(next) || hasChanged) void refresh();
 	// The last lines may come after the end, and a busy node may not have answered.
 	if (next.age - next.waited - next.ran < RECENT_MS || log?.problem !== undefined) void readLog();
 }
@@ -54,8 +54,8 @@ async function ask(path) {
 	asked.add(path);
 	const response = await fetch(path).catch(() => undefined);
 	asked.delete(path);
-	const answer = response?.ok ? await response.json() : { problem: await response?.text() };
-	return chosen?.id === id ? answer : undefined;
+	const body = response?.ok ? await response.json() : { problem: await response?.text() };
+	return chosen?.id === id ? body : undefined;
 }
 
 async function explain() {
@@ -67,7 +67,7 @@ async function explain() {
 }
 
 /** Asks the program that has made the call. */
-async function look() {
+async function refresh() {
 	const seen = await ask(`/call?${new URLSearchParams({ id: chosen.id })}`);
 	if (!seen || seen.problem !== undefined) return;
 	details = seen;
@@ -164,8 +164,8 @@ function whyOf({ summary, remedy, rejections, scores }, one, node) {
 	const [fit, reasons = ""] = summary.split(/: (.*)/s);
 	const ranked = Object.entries(scores).sort(([, first], [, second]) => second - first);
 	const best = Math.max(1, ...ranked.map(([, score]) => score));
-	const item = (name, said) =>
-		html("li", {}, html("span", { class: "soft" }, `${name}: `), said.map(({ message }) => message).join("; "));
+	const item = (name, content) =>
+		html("li", {}, html("span", { class: "soft" }, `${name}: `), content.map(({ message }) => message).join("; "));
 	return [
 		html("h3", {}, one === "waiting" ? "Why it is waiting" : `Why on ${node}`),
 		html("p", {}, html("strong", {}, fit)),

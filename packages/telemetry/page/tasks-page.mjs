@@ -10,7 +10,7 @@ let state;
 let chosen;
 
 /** Reads the filter. `node:a` selects a node, and any other word selects functions that have it in their names. */
-function question() {
+function query() {
 	const words = byId("filter").value.trim().split(/\s+/).filter(Boolean);
 	const node = words.find((word) => word.startsWith("node:"))?.slice(5);
 	const name = words.find((word) => !word.startsWith("node:"));
@@ -20,12 +20,12 @@ function question() {
 
 export async function drawTasks(latest) {
 	snapshot = latest;
-	const asked = question();
+	const asked = query();
 	let list = latest;
 	if (asked !== "") {
 		// The node must search, because the page has only some of the tasks.
 		const response = await fetch(`/tasks?${asked}`).catch(() => undefined);
-		if (!response?.ok || asked !== question()) return;
+		if (!response?.ok || asked !== query()) return;
 		list = await response.json();
 	}
 	tasks = [...list.tasks, ...list.ended].map((task) => withState(task));
@@ -42,7 +42,7 @@ function redraw() {
 	keep(byId("rows"), tasks, ({ id }) => id, row);
 	byId("empty").hidden = tasks.length > 0;
 	byId("empty").textContent =
-		question() === ""
+		query() === ""
 			? "No tasks yet. Each call that this program makes with spawnFn() appears here."
 			: "No tasks match the filter.";
 }

@@ -1,7 +1,7 @@
 /** Sends the same request to several nodes. */
 import { isSkeinError } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
-import { callAt, findCurrentTask, type GivesValue, type Spawnable } from "@skein/runtime/seam";
+import { callAt, findCurrentTask, type ReturnsValue, type Spawnable } from "@skein/runtime/seam";
 
 /** A node that does not respond within this time is left out. */
 const RESPONSE_TIMEOUT_MS = 2_000;
@@ -25,7 +25,7 @@ export interface NodeResponses<T> {
 export async function askEach<A extends unknown[], T>(
 	runtime: Runtime,
 	nodes: readonly { readonly name: string }[],
-	query: Spawnable<A, T> & GivesValue<T>,
+	query: Spawnable<A, T> & ReturnsValue<T>,
 	...args: A
 ): Promise<NodeResponses<Awaited<T>>> {
 	const left = findCurrentTask()?.deadline ?? Number.POSITIVE_INFINITY;

@@ -3,12 +3,12 @@ import { isClusterNode, type NodeView, UNSCHEDULABLE } from "@skein/kernel";
 import {
 	type CallDetails,
 	type ClusterTable,
+	type DiagnosticSnapshot,
 	type FunctionDetails,
-	type InsideNode,
 	type KnownNode,
 	type ListedMap,
+	type NodeCallState,
 	Runtime,
-	type Symptoms,
 } from "@skein/runtime";
 import { distributed } from "@skein/runtime/seam";
 import { askEach } from "./ask-each.js";
@@ -17,7 +17,7 @@ import { dayOf, nodeDayOf } from "./day-metrics.js";
 import { version, versionOfProgram } from "./version.js";
 
 /** What one runtime knows about problems. */
-export interface Report extends Symptoms {
+export interface Report extends DiagnosticSnapshot {
 	/** The other nodes with which something is wrong, and why this one is not in its cluster, if it is not. */
 	readonly cluster: Pick<ClusterTable, "nodes" | "apart"> & {
 		/** The nodes that have shut down gracefully in the last minutes. Releases before 0.3.0 do not name them. */
@@ -46,7 +46,7 @@ interface OwnState {
 const RECENT_MS = 300_000;
 
 const own = { module: import.meta.url, service: "sight" };
-const NOTHING: Symptoms = { functions: [], threads: { threads: 0, queued: [], running: [] }, failures: [] };
+const NOTHING: DiagnosticSnapshot = { functions: [], threads: { threads: 0, queued: [], running: [] }, failures: [] };
 
 export const report = distributed({ id: "$skein/report", ...own }, (): Report => {
 	const runtime = Runtime.current();
@@ -107,5 +107,5 @@ export const stopCalls = distributed(
 
 const inspectInside = distributed(
 	{ id: "$skein/inside", ...own },
-	(first: string, call: number): InsideNode | undefined => Runtime.current().insight?.inside(first, call),
+	(first: string, call: number): NodeCallState | undefined => Runtime.current().insight?.inside(first, call),
 );

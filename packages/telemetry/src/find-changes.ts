@@ -3,7 +3,7 @@
  * what a call does inside its node.
  */
 import { groupBy } from "@skein/kernel";
-import type { InsideNode, TaskView } from "@skein/runtime";
+import type { NodeCallState, TaskView } from "@skein/runtime";
 import type { NodeResponse } from "./ask-each.js";
 import type { Report } from "./diagnostic-queries.js";
 import { describeThreads } from "./find-problems.js";
@@ -74,7 +74,7 @@ function left(reports: Reports): Change[] {
 }
 
 /** Says what a call does in the node that has it, for the dashboard and `skein explain`. */
-export function describeInside(node: string, { queued, calls, threads }: InsideNode): string {
+export function describeInside(node: string, { queued, calls, threads }: NodeCallState): string {
 	if (queued !== undefined)
 		return `It has waited ${describeDuration(queued)} for a thread on ${node}. ${describeThreads(node, threads)}`;
 	if (calls.length === 0) return `It is on a thread of ${node}, and is not waiting for any other call.`;

@@ -57,9 +57,9 @@ it("a file of version 1 is read, and one of a later version stays as it is", () 
 	expect(read.ofNode()).toEqual([{ at: 9, node: [1, 2, 90] }]);
 	const later = '{"format":"skein-figures","version":2}\nsomething\n';
 	writeFileSync(path, later);
-	const figures = new DayMetrics(path, 10);
-	figures.add([state(3)], node, 10);
-	expect(figures.of("my-app/add")).toHaveLength(1);
+	const metrics = new DayMetrics(path, 10);
+	metrics.add([state(3)], node, 10);
+	expect(metrics.of("my-app/add")).toHaveLength(1);
 	expect(readFileSync(path, "utf8")).toBe(later);
 	expect(existsSync(`${path}.new`)).toBe(false);
 });

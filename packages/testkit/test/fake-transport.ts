@@ -34,20 +34,20 @@ export function createFakeTransport(onWrite: () => void): Transport {
 			names += 1;
 			const name = nameOf(uri) || `${names}`;
 			if (doors.has(name)) throw new SkeinError("SKEIN_TRANSPORT_IN_USE", "in use");
-			const door = { setup, onLink };
-			doors.set(name, door);
-			const close = async () => void (doors.get(name) === door && doors.delete(name));
+			const listener = { setup, onLink };
+			doors.set(name, listener);
+			const close = async () => void (doors.get(name) === listener && doors.delete(name));
 			return { address: `fake://${name}`, close };
 		},
 		async dial(uri, setup) {
-			const door = doors.get(nameOf(uri));
-			if (door === undefined) throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "nobody");
-			const [own, peer] = [setup.hello(), door.setup.hello()];
+			const listener = doors.get(nameOf(uri));
+			if (listener === undefined) throw new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", "nobody");
+			const [own, peer] = [setup.hello(), listener.setup.hello()];
 			checkHellos(own, peer);
-			const [near, far] = [new FakeLink(peer, setup, onWrite), new FakeLink(own, door.setup, onWrite)];
+			const [near, far] = [new FakeLink(peer, setup, onWrite), new FakeLink(own, listener.setup, onWrite)];
 			near.other = far;
 			far.other = near;
-			door.onLink(far);
+			listener.onLink(far);
 			return near;
 		},
 	};

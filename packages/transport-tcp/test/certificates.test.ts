@@ -129,7 +129,7 @@ describe("a dialling node refuses a listener, and both sides say why", () => {
 });
 
 /** Waits until the connection has ended, and returns the bytes of Skein's protocol that the stranger could read. */
-async function heard(socket: Socket): Promise<string> {
+async function readAll(socket: Socket): Promise<string> {
 	let text = "";
 	socket.on("data", (bytes: Buffer) => {
 		text += bytes.toString("latin1");
@@ -144,16 +144,16 @@ describe("unauthenticated peers at a port with certificates", () => {
 		const files = await issue({ names: ["far"] });
 		const port = Number(new URL(await listen(transportOf(files))).port);
 		const common: ConnectionOptions = { port, host: "127.0.0.1", rejectUnauthorized: false };
-		expect(await heard(connectTls(common))).toMatch(/this node presented no certificate: set `tls`/);
-		expect(await heard(connectTls({ ...common, maxVersion: "TLSv1.2" }))).toBe("");
+		expect(await readAll(connectTls(common))).toMatch(/this node presented no certificate: set `tls`/);
+		expect(await readAll(connectTls({ ...common, maxVersion: "TLSv1.2" }))).toBe("");
 		const plain = connect(port, "127.0.0.1");
 		plain.write("GET / HTTP/1.1\r\n\r\n");
-		expect(await heard(plain)).not.toMatch(/SKN1/);
+		expect(await readAll(plain)).not.toMatch(/SKN1/);
 		const good = await issueCertificate(authority, { names: ["near"], until: inDays(1) });
 		const first = connectTls({ ...common, ...good });
 		const session = await new Promise<Buffer>((resolve) => first.once("session", resolve));
 		first.destroy();
-		expect(await heard(connectTls({ ...common, ...good, session }))).toMatch(/the TLS session was resumed/);
+		expect(await readAll(connectTls({ ...common, ...good, session }))).toMatch(/the TLS session was resumed/);
 		expect(links).toEqual([]);
 	});
 

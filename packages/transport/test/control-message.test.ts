@@ -73,17 +73,17 @@ describe("control messages between nodes", () => {
 
 	it("omits the fields of a group that have their default", () => {
 		const calls = [{ count: 1, labels: {}, priority: 0, preemptible: false, amounts: {}, avoids: [] }];
-		const told = decodeControl(
+		const decoded = decodeControl(
 			encodeControl({ kind: "state", state: { free: {}, running: 1, draining: false, calls } }),
 		);
-		expect(told).toMatchObject({ state: { calls: [{ count: 1 }] } });
+		expect(decoded).toMatchObject({ state: { calls: [{ count: 1 }] } });
 	});
 
 	it("does not trust an explanation that exceeds the length limit (W50)", () => {
-		const told = (length: number): unknown =>
+		const decoded = (length: number): unknown =>
 			decodeControl(encodeControl({ kind: "explained", request: 1, text: "x".repeat(length) }));
-		expect(told(MAX_EXPLANATION)).toMatchObject({ text: "x".repeat(MAX_EXPLANATION) });
-		expect(told(MAX_EXPLANATION + 1)).toEqual({ kind: "explained", request: 1, text: "" });
+		expect(decoded(MAX_EXPLANATION)).toMatchObject({ text: "x".repeat(MAX_EXPLANATION) });
+		expect(decoded(MAX_EXPLANATION + 1)).toEqual({ kind: "explained", request: 1, text: "" });
 	});
 
 	it("holds any claim of a call, whoever wrote it (W47)", () => {

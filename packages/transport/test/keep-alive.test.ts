@@ -202,21 +202,21 @@ describe("a peer that does not respond and has a thread that speaks for it", () 
 	});
 
 	it("is not busy because of a response that comes after the peer sent data", async () => {
-		let answer = (_answer: PeerLiveness): void => undefined;
+		let respond = (_answer: PeerLiveness): void => undefined;
 		const { link, stream, clock } = await createLinked({
 			limits,
 			askPeer: () =>
 				new Promise((resolve) => {
-					answer = resolve;
+					respond = resolve;
 				}),
 		});
-		const heard: boolean[] = [];
-		link.attach({ onFrames() {}, onControl() {}, onAllSent() {}, onBusy: (busy) => void heard.push(busy) });
+		const received: boolean[] = [];
+		link.attach({ onFrames() {}, onControl() {}, onAllSent() {}, onBusy: (busy) => void received.push(busy) });
 		await settle();
 		clock.advance(1_250);
 		stream.feed(frame(FrameKind.pong));
-		answer("busy");
+		respond("busy");
 		await settle();
-		expect(heard).toEqual([]);
+		expect(received).toEqual([]);
 	});
 });

@@ -81,7 +81,7 @@ describe.each(decoders)("the decoder of $name", ({ samples, decode }) => {
 		const seen = { values: 0, errors: 0 };
 		const before = process.memoryUsage().rss;
 		let bytes: Buffer = Buffer.alloc(0);
-		let most = 0;
+		let max = 0;
 		try {
 			for (let round = 0; round < rounds; round += 1) {
 				bytes = mutator.mutate(samples);
@@ -93,7 +93,7 @@ describe.each(decoders)("the decoder of $name", ({ samples, decode }) => {
 					if (!isSkeinError(error) || !CODES.includes(error.code)) throw error;
 					seen.errors += 1;
 				}
-				most = Math.max(most, performance.now() - started);
+				max = Math.max(max, performance.now() - started);
 			}
 		} catch (error) {
 			throw new Error(`for ${bytes.toString("hex")}`, { cause: error });
@@ -103,7 +103,7 @@ describe.each(decoders)("the decoder of $name", ({ samples, decode }) => {
 		expect(grown).toBeLessThan(MEMORY);
 		if (isThorough) {
 			const memory = `RSS ${(grown / 2 ** 20).toFixed(1)} MiB more`;
-			console.log(`${rounds}: ${seen.values} values, ${seen.errors} errors, ${memory}, slowest ${most.toFixed(1)} ms`);
+			console.log(`${rounds}: ${seen.values} values, ${seen.errors} errors, ${memory}, slowest ${max.toFixed(1)} ms`);
 		}
 	}, 3_600_000);
 });

@@ -119,12 +119,12 @@ const noteAndStop = distributed(async (notes: ActorRef<Telling>): Promise<void> 
 it("a caller that drains an actor has all replies that were asked for before, from any node", async () => {
 	await using cluster = createTestCluster({ nodes: 3, seed: 3 });
 	await cluster.program.run(async () => {
-		const heard = spawnActor(Notes);
-		const notes = spawnActor(Telling, heard);
+		const received = spawnActor(Notes);
+		const notes = spawnActor(Telling, received);
 		const node = await notes.node();
 		const other = ["node-1", "node-2", "node-3"].find((name) => name !== node)!;
 		cluster.delay(node, other, "1s");
 		await cluster.program.place().onNode(other).spawnFn(noteAndStop, notes);
-		expect(await heard.notes()).toEqual(["before"]);
+		expect(await received.notes()).toEqual(["before"]);
 	});
 });

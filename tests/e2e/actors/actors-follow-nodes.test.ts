@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 
 /** How many instances of each cart there are, on all nodes. */
 const living = new Map<string, number>();
-let most = 0;
+let max = 0;
 
 @actor()
 class Cart {
@@ -14,7 +14,7 @@ class Cart {
 	constructor(key: string) {
 		this.key = key;
 		living.set(key, (living.get(key) ?? 0) + 1);
-		most = Math.max(most, living.get(key)!);
+		max = Math.max(max, living.get(key)!);
 	}
 	/** Every second item is only in memory when the actor moves. */
 	async add(item: number): Promise<number> {
@@ -61,7 +61,7 @@ async function addWhile(cluster: TestCluster, rounds: number): Promise<void> {
 describe("actors with saved states", () => {
 	it.each([1, 2, 3])("move to a node that joins, and lose and duplicate no message (seed %i)", async (seed) => {
 		living.clear();
-		most = 0;
+		max = 0;
 		await using cluster = createTestCluster({ nodes: 3, seed });
 		await cluster.program.run(async () => {
 			cluster.kill("node-3");
@@ -83,7 +83,7 @@ describe("actors with saved states", () => {
 			expect((await spread(Visitor))["node-3"]).toBeUndefined();
 			const items = Array.from({ length: 80 }, (_, at) => at + 1);
 			for (const key of KEYS) expect(await actorOf(Cart, key).read()).toEqual(items);
-			expect(most).toBe(1);
+			expect(max).toBe(1);
 			expect(await Promise.all(KEYS.map((key) => actorOf(Visitor, key).visit()))).toEqual(KEYS.map(() => 2));
 		});
 	});
@@ -98,7 +98,7 @@ describe("actors with saved states", () => {
 		"continue elsewhere when their node drains, and lose and duplicate no message (seed %i, after %i ms)",
 		async (seed, after) => {
 			living.clear();
-			most = 0;
+			max = 0;
 			await using cluster = createTestCluster({ nodes: 3, seed });
 			await cluster.program.run(async () => {
 				await cluster.advance(Math.max(0, after - 500));
@@ -110,7 +110,7 @@ describe("actors with saved states", () => {
 				await cluster.advance(Math.min(after, 500));
 				await Promise.all([cluster.runtimeOf("node-1")!.shutdown({ grace: "10s" }), added]);
 				expect((await spread(Cart))["node-1"]).toBeUndefined();
-				expect(most).toBe(1);
+				expect(max).toBe(1);
 			});
 		},
 	);
@@ -154,7 +154,7 @@ it.each([4])(
 	"nodes that call one key before they have met each other do not make two actors (seed %i)",
 	async (seed) => {
 		living.clear();
-		most = 0;
+		max = 0;
 		await using cluster = createTestCluster({ nodes: 3, seed });
 		await cluster.advance(0);
 		const calls = ["node-2", "node-3"].flatMap((node) =>
@@ -162,6 +162,6 @@ it.each([4])(
 		);
 		await cluster.advance("5s");
 		expect((await Promise.all(calls)).toSorted()).toEqual([...KEYS.map(() => 1), ...KEYS.map(() => 2)]);
-		expect(most).toBe(1);
+		expect(max).toBe(1);
 	},
 );

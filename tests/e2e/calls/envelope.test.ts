@@ -35,8 +35,8 @@ const extras: readonly (readonly [string, number, Uint8Array])[] = [
 
 let node: Runtime;
 let link: Link;
-const heard: ControlMessage[] = [];
-let answer: (frame: { kind: number; value: unknown }) => void;
+const received: ControlMessage[] = [];
+let respond: (frame: { kind: number; value: unknown }) => void;
 const folder = mkdtempSync(join(tmpdir(), "skein-envelope-"));
 
 beforeAll(async () => {
@@ -53,8 +53,8 @@ beforeAll(async () => {
 		hello: () => ({ ...hello, maxFrame, address: "" }),
 	});
 	link.attach({
-		onFrames: (bytes, start) => answer(read(bytes, start)),
-		onControl: (message) => heard.push(message),
+		onFrames: (bytes, start) => respond(read(bytes, start)),
+		onControl: (message) => received.push(message),
 		onAllSent() {},
 	});
 });
@@ -90,7 +90,7 @@ function call(
 	const fields = { kind: FrameKind.call, call: 1, target, attempt, sections: extra.length, origin: 1, sequence: 1 };
 	writeHeader(writer.view, 0, fields, writer.position - HEADER_BYTES);
 	return new Promise((resolve) => {
-		answer = resolve;
+		respond = resolve;
 		link.send(writer.bytes, 0, writer.position);
 	});
 }
@@ -124,7 +124,7 @@ describe("the envelope of a call", () => {
 		const offer = { id: expect.any(String), node: "node", of: expect.stringMatching(/textOf \(task 1-1\)/) };
 		expect(await offered).toEqual({ kind: FrameKind.items, value: offer });
 		const answered = new Promise((resolve) => {
-			answer = resolve;
+			respond = resolve;
 		});
 		const decline = creditFrame(TO_CALLEE.credit, 1, KEPT_STREAM, { items: 1, bytes: 0 });
 		link.send(decline.bytes, decline.start, decline.end);
@@ -135,10 +135,10 @@ describe("the envelope of a call", () => {
 		const asksForLines = Buffer.from("6a00", "hex");
 		const frame = Buffer.concat([Buffer.alloc(HEADER_BYTES), asksForLines]);
 		writeHeader(new DataView(frame.buffer, frame.byteOffset), 0, { kind: FrameKind.control }, asksForLines.length);
-		const told = heard.length;
+		const told = received.length;
 		link.send(frame, 0, frame.length);
 		expect(await call([])).toEqual({ kind: FrameKind.ok, value: 42 });
-		for (const { kind } of heard.slice(told)) expect(kind).toBe("state");
+		for (const { kind } of received.slice(told)) expect(kind).toBe("state");
 	});
 
 	it("may have all of them, an attempt, and flags of a later version", async () => {

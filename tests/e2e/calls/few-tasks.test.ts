@@ -37,7 +37,7 @@ describe("the tasks of a function with `tasks: 2`", () => {
 	it("are two in each thread, and let other functions pass", async () => {
 		runtime = await createRuntime({ pool: { threads: 1 } });
 		const ends: string[] = [];
-		const all = many(() => runtime.spawnFn(fewAtOnce)).then((most) => ends.push(`${most} at a time`));
+		const all = many(() => runtime.spawnFn(fewAtOnce)).then((max) => ends.push(`${max} at a time`));
 		await runtime.spawnFn(addQuickly, 1, 2).then(() => ends.push("add"));
 		await all;
 		expect(ends).toEqual(["add", "2 at a time"]);

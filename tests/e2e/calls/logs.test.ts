@@ -7,8 +7,8 @@ it("a task prints where it runs, unless its caller has asked for its logs, and a
 	const { stdout, stderr, code } = await runCommand(process.execPath, [fixture("said.mjs")]);
 	expect([stderr, code]).toEqual(["", 0]);
 	const lines = stdout.trimEnd().split("\n");
-	const heard = lines.filter((line) => line.startsWith("heard"));
-	expect(heard).toEqual(["heard asked 0", "heard asked 1", "heard asked 2", "heard early"]);
+	const received = lines.filter((line) => line.startsWith("heard"));
+	expect(received).toEqual(["heard asked 0", "heard asked 1", "heard asked 2", "heard early"]);
 	const printed = lines.filter((line) => !line.startsWith("heard")).toSorted();
 	expect(printed).toEqual(["late", "log 1", "unasked 0", "unasked 1", "unasked 2"]);
 });

@@ -11,14 +11,14 @@ describe("while a task is in a system call", () => {
 	it.each(["kill", "abort"] as const)("%s() settles every handle of its thread, and later calls run", async (stop) => {
 		await using pipe = makePipe();
 		await using runtime = await createRuntime(ONE_THREAD);
-		const beside = runtime.spawnFn(reportAndHang);
-		await beside.progress.next();
+		const neighbour = runtime.spawnFn(reportAndHang);
+		await neighbour.progress.next();
 		const stuck = runtime.spawnFn(readPipe, pipe.path);
 		await pipe.opened();
 		const queued = runtime.spawnFn(whichThread);
 		stuck[stop]();
 		expect((await stuck.outcome()).status).toBe("cancelled");
-		await expect(beside).rejects.toMatchObject({ code: "SKEIN_TASK_LOST", mayHaveRun: true });
+		await expect(neighbour).rejects.toMatchObject({ code: "SKEIN_TASK_LOST", mayHaveRun: true });
 		expect(await queued).toBeGreaterThan(0);
 		await pipe.release();
 	});
@@ -27,29 +27,29 @@ describe("while a task is in a system call", () => {
 		using warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
 		await using pipe = makePipe();
 		await using runtime = await createRuntime(ONE_THREAD);
-		const beside = runtime.spawnFn(reportAndHang);
-		await beside.progress.next();
+		const neighbour = runtime.spawnFn(reportAndHang);
+		await neighbour.progress.next();
 		const stuck = runtime.spawnFn(readPipeLater, pipe.path);
 		await pipe.opened();
 		stuck.abort();
 		expect((await stuck.outcome()).status).toBe("cancelled");
 		await expect.poll(() => warnings.mock.calls.join()).toMatch(/native code has blocked .* 1 other call waits/);
-		expect(beside.status).toBe("running");
+		expect(neighbour.status).toBe("running");
 		await pipe.release();
 		expect(await runtime.spawnFn(whichThread)).toBeGreaterThan(0);
-		beside.abort();
+		neighbour.abort();
 	});
 
 	it("abort() settles every handle of such a thread with pool.replaceBlocked", async () => {
 		await using pipe = makePipe();
 		await using runtime = await createRuntime({ pool: { threads: 1, replaceBlocked: true } });
-		const beside = runtime.spawnFn(reportAndHang);
-		await beside.progress.next();
+		const neighbour = runtime.spawnFn(reportAndHang);
+		await neighbour.progress.next();
 		const stuck = runtime.spawnFn(readPipeLater, pipe.path);
 		await pipe.opened();
 		stuck.abort();
 		expect((await stuck.outcome()).status).toBe("cancelled");
-		await expect(beside).rejects.toMatchObject({ code: "SKEIN_TASK_LOST", mayHaveRun: true });
+		await expect(neighbour).rejects.toMatchObject({ code: "SKEIN_TASK_LOST", mayHaveRun: true });
 		expect(await runtime.spawnFn(whichThread)).toBeGreaterThan(0);
 		await pipe.release();
 	});

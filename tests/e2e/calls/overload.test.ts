@@ -22,27 +22,27 @@ describe("a caller with a window of 50 calls on a link", () => {
 	});
 
 	it("has no more than that at the callee, and every call completes (W116)", async () => {
-		let most = 0;
+		let max = 0;
 		const handles = Array.from({ length: 550 }, (_, i) => program.spawnFn(later, 1, i));
 		for (const handle of handles) {
-			most = Math.max(most, node.metrics().running);
+			max = Math.max(max, node.metrics().running);
 			expect(await handle).toBe(handles.indexOf(handle));
 		}
-		expect(most).toBeGreaterThan(1);
-		expect(most).toBeLessThanOrEqual(WINDOW);
+		expect(max).toBeGreaterThan(1);
+		expect(max).toBeLessThanOrEqual(WINDOW);
 	});
 
 	it("has no more at a callee that wants fewer than it might send, which refuses none (W116)", async () => {
 		const transport = "memory://narrow";
 		await using narrow = await createRuntime({ transport, pool: { threads: 1 }, limits: { window: 5 } });
 		await using caller = await createRuntime({ pool: { threads: 0 }, discovery: { static: [narrow.address] } });
-		let most = 0;
+		let max = 0;
 		const handles = Array.from({ length: 100 }, (_, i) => caller.spawnFn(later, 1, i));
 		for (const [i, handle] of handles.entries()) {
-			most = Math.max(most, narrow.metrics().running);
+			max = Math.max(max, narrow.metrics().running);
 			expect(await handle).toBe(i);
 		}
-		expect(most).toBe(5);
+		expect(max).toBe(5);
 		expect(caller.metrics()).toMatchObject({ retried: 0 });
 	});
 

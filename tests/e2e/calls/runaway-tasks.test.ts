@@ -80,14 +80,14 @@ describe.each(["threads", "two nodes"] as const)("calls on %s that do not end", 
 	});
 
 	it("cost no idempotent call of their thread, because that is retried", async () => {
-		const beside = Array.from({ length: 2 * THREADS }, () => program.spawnFn(waitOnce));
-		await Promise.all(beside.map(({ progress }) => progress.next()));
+		const neighbour = Array.from({ length: 2 * THREADS }, () => program.spawnFn(waitOnce));
+		await Promise.all(neighbour.map(({ progress }) => progress.next()));
 		// A single one would go to the thread with the fewest tasks, which may have none.
 		const limited = program.place().withTimeout("1s");
 		await Promise.all(Array.from({ length: THREADS }, () => limited.spawnFn(isValid, ENDLESS).outcome()));
-		expect(await Promise.race(beside)).toBe("retried");
-		for (const call of beside) call.abort();
-		await Promise.all(beside.map((call) => call.outcome()));
+		expect(await Promise.race(neighbour)).toBe("retried");
+		for (const call of neighbour) call.abort();
+		await Promise.all(neighbour.map((call) => call.outcome()));
 	});
 
 	it("fail at their deadline, and their threads are replaced while other calls continue", async () => {

@@ -13,15 +13,15 @@ it("two programs that share a node never get more of a resource than it has, and
 	});
 	const config = (name: string) => ({ node: { name }, pool: { threads: 0 }, discovery: { static: [node.address] } });
 	const programs = await Promise.all([createRuntime(config("p")), createRuntime(config("q"))]);
-	let most = 0;
+	let max = 0;
 	const watch = setInterval(() => {
-		most = Math.max(most, 2 - (node.nodes()[0]?.free.slots ?? 2));
+		max = Math.max(max, 2 - (node.nodes()[0]?.free.slots ?? 2));
 	}, 1);
 	const handles = programs.flatMap((program) => Array.from({ length: 20 }, () => program.spawnFn(heavy)));
 	expect(await Promise.all(handles)).toEqual(Array.from({ length: 40 }, () => "shared"));
 	clearInterval(watch);
-	expect(most).toBeGreaterThan(0);
-	expect(most).toBeLessThanOrEqual(2);
+	expect(max).toBeGreaterThan(0);
+	expect(max).toBeLessThanOrEqual(2);
 	expect(node.nodes()[0]?.free.slots).toBe(2);
 	for (const runtime of [...programs, node]) await runtime.shutdown();
 });

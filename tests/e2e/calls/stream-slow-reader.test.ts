@@ -63,18 +63,18 @@ async function take(stream: StreamHandle<Uint8Array, void>, from: number, to: nu
 async function readSlowly(): Promise<number> {
 	const stream = reader.spawnStream(blocksOnWord, BLOCK, BLOCKS);
 	await take(stream, 0, 1);
-	let most = 0;
+	let max = 0;
 	let read = 1;
 	for (; read + inWindow < BLOCKS; read += STEP) {
 		// The producer is as far ahead as it may be whenever the reader takes more.
 		const [made, held] = await whenStill(read + inWindow / 2 - 1);
 		expect(made - read).toBeLessThanOrEqual(inWindow + 1);
-		most = Math.max(most, held);
+		max = Math.max(max, held);
 		await take(stream, read, read + STEP);
 	}
 	await take(stream, read, BLOCKS);
 	expect(await stream.next()).toEqual({ value: undefined, done: true });
-	return most;
+	return max;
 }
 
 it("it is the default window of a reader slower than the producer, and all arrives (W87)", async () => {

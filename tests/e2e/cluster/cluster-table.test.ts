@@ -26,8 +26,8 @@ async function start(name: string, seeds: readonly string[], more: SkeinConfig =
 }
 
 async function ask(runtime: Runtime, path: string): Promise<string> {
-	const answer = await fetch(new URL(path, runtime.dashboard));
-	return `${answer.status} ${await answer.text()}`;
+	const response = await fetch(new URL(path, runtime.dashboard));
+	return `${response.status} ${await response.text()}`;
 }
 
 it("a node is ready when it has met one of its addresses, and stays ready when that one ends", async () => {

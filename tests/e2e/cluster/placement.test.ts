@@ -297,15 +297,15 @@ describe("tenants of one program", () => {
 		await Promise.all(all);
 		const early = order.slice(0, 12);
 		expect(count(early, "big")).toBeGreaterThanOrEqual(8);
-		let most = 0;
+		let max = 0;
 		const watch = setInterval(() => {
-			most = Math.max(most, 3 - shared.nodes()[0]!.free.slots!);
+			max = Math.max(max, 3 - shared.nodes()[0]!.free.slots!);
 		}, 1);
 		const bound = Array.from({ length: 6 }, () => one.withTenant("bound").spawnFn(sleep, 10));
 		await new Promise((turn) => setImmediate(turn));
 		expect(bound[3]!.explain().summary).toMatch(/^tenant "bound" is at its quota: slots 1 of 1; /);
 		await Promise.all(bound);
 		clearInterval(watch);
-		expect(most).toBe(1);
+		expect(max).toBe(1);
 	});
 });

@@ -14,7 +14,7 @@ const MARKS = ["marker-of-a", KEY.toString("hex"), KEY.toString("base64"), KEY.t
 
 /** The output of all processes. */
 let output = "";
-const hear = (text: unknown): void => {
+const receive = (text: unknown): void => {
 	output += typeof text === "string" ? text : inspect(text, { depth: 12, showHidden: true, getters: true });
 };
 let address = "";
@@ -25,7 +25,7 @@ let ended: Promise<unknown>;
 beforeAll(async () => {
 	const warn = process.emitWarning.bind(process);
 	vi.spyOn(process, "emitWarning").mockImplementation((warning, ...rest) => {
-		hear(warning);
+		receive(warning);
 		warn(warning as string, ...(rest as []));
 	});
 	const started = new Promise<void>((resolve, reject) => {
@@ -49,7 +49,7 @@ beforeAll(async () => {
 				address = /listens on (\S+)/.exec(all)?.[1] ?? "";
 				if (address !== "") resolve();
 			},
-		}).then(({ stdout, stderr }) => hear(stdout + stderr));
+		}).then(({ stdout, stderr }) => receive(stdout + stderr));
 	});
 	await started;
 });
@@ -66,28 +66,28 @@ const programOf = (secret?: string) =>
 it("the secret and its key are in no output, error, metric, page or inspected object", async () => {
 	const program = await programOf(SECRET);
 	expect(await program.spawnFn(add, 1, 2)).toBe(3);
-	hear(await program.spawnFn(whereAmI));
-	hear(
+	receive(await program.spawnFn(whereAmI));
+	receive(
 		await program
 			.place()
 			.withResources({ cpu: 100_000 })
 			.spawnFn(add, 1, 2)
 			.catch((error: unknown) => error),
 	);
-	for (const value of [program, program.metrics(), program.nodes(), program.missing(), program.tasks()]) hear(value);
+	for (const value of [program, program.metrics(), program.nodes(), program.missing(), program.tasks()]) receive(value);
 	control = program.dashboard;
 	const page = new URL(control);
 	for (const path of ["/health", "/ready", "/metrics", `${page.pathname}${page.search}`]) {
-		const answer = await fetch(new URL(path, page));
-		hear(await answer.text());
+		const response = await fetch(new URL(path, page));
+		receive(await response.text());
 	}
 	for (const secret of ["marker-of-another-secret", undefined]) {
 		const other = await programOf(secret);
-		hear(await other.spawnFn(add, 1, 2).catch((error: unknown) => error));
+		receive(await other.spawnFn(add, 1, 2).catch((error: unknown) => error));
 		await other.shutdown();
 	}
 	await program.shutdown();
-	await createRuntime({ secret: "marker-of-a" }).catch(hear);
+	await createRuntime({ secret: "marker-of-a" }).catch(receive);
 	stop();
 	await ended;
 	// The output contains something of each kind.

@@ -150,19 +150,19 @@ describe.each([
 	});
 
 	it("receives what a task reports, and each value of a stream, before the result", async () => {
-		const hear = async (tool: string, expected: object[]): Promise<unknown> => {
+		const receive = async (tool: string, expected: object[]): Promise<unknown> => {
 			const gate = `${tool} of ${name}`;
-			const heard: object[] = [];
-			const onprogress = (progress: object): void => void heard.push(progress);
+			const received: object[] = [];
+			const onprogress = (progress: object): void => void received.push(progress);
 			const called = agent.callTool({ name: `my-app_${tool}`, arguments: { gate } }, undefined, { onprogress });
-			await expect.poll(() => heard).toEqual(expected);
+			await expect.poll(() => received).toEqual(expected);
 			writeFileSync(join(project.folder, gate), "");
 			return ((await called).content as { text: string }[]).map(({ text }) => text);
 		};
 		const reports = [{ progress: 1, total: 4 }, { progress: 2, message: "half" }, { progress: 3.5 }];
-		expect(await hear("work", reports)).toEqual(["over"]);
+		expect(await receive("work", reports)).toEqual(["over"]);
 		const values = ["to", "be"].map((message, at) => ({ progress: at + 1, message }));
-		expect(await hear("write", values)).toEqual(["to", "be"]);
+		expect(await receive("write", values)).toEqual(["to", "be"]);
 	});
 
 	it("takes a call back", async () => {

@@ -46,8 +46,8 @@ afterAll(async () => {
 async function call(id: string, key?: string): Promise<[status: number, answer: unknown]> {
 	const headers = key === undefined ? {} : { authorization: `Bearer ${key}` };
 	const response = await fetch(`${origin}/call/${id}`, { method: "POST", headers, body: "[2]" });
-	const answer = (await response.json()) as { code?: string };
-	return [response.status, response.ok ? answer : answer.code];
+	const body = (await response.json()) as { code?: string };
+	return [response.status, response.ok ? body : body.code];
 }
 
 describe("a gateway with keys", () => {

@@ -150,10 +150,10 @@ describe("@skein.function", () => {
 		expect([seconds! > 0, seconds! <= 100]).toEqual([true, true]);
 		const traceparent = `00-${"1".repeat(32)}-${"2".repeat(16)}-01`;
 		const headers = { traceparent, tracestate: "a=b" };
-		const answer = await fetch(`${origin}/call/my-app/askPython`, { method: "POST", headers });
-		const heard = (await answer.json()) as { left: number };
-		expect(heard).toMatchObject(headers);
-		expect(heard.left).toBeLessThanOrEqual(50);
+		const response = await fetch(`${origin}/call/my-app/askPython`, { method: "POST", headers });
+		const received = (await response.json()) as { left: number };
+		expect(received).toMatchObject(headers);
+		expect(received.left).toBeLessThanOrEqual(50);
 		// This goes through a call that a function in Python makes itself. Each step may round up.
 		const further = await fetch(`${origin}/call/my-app/askTwice`, { method: "POST", headers });
 		expect(await further.json()).toMatchObject({ ...headers, left: expect.toSatisfy((left: number) => left < 42) });

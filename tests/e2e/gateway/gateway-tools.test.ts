@@ -185,10 +185,10 @@ describe("with grpcurl", () => {
 		const limits = { "retry-after": "1", ratelimit: '"calls";r=0;t=1', "ratelimit-policy": '"calls";q=3;w=1' };
 		expect(Object.fromEntries(refused.headers)).toMatchObject(limits);
 
-		const heard = new Set<string>();
+		const received = new Set<string>();
 		const watch = async (service: string): Promise<unknown> => {
 			const onOutput = (): void => {
-				if (!heard.has(service) && heard.add(service).size === 3) strict.child.kill();
+				if (!received.has(service) && received.add(service).size === 3) strict.child.kill();
 			};
 			const reply = await grpcurl(["grpc.health.v1.Health/Watch"], ["-d", JSON.stringify({ service })], strict, {
 				onOutput,

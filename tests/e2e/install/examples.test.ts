@@ -90,8 +90,8 @@ it("the shop serves its prices over HTTP, and says what is missing where no comp
 		const command = join(cwd, "node_modules/skein/bin/skein.js");
 		const gateway = fork(command, ["gateway", ...flags], { cwd, silent: true });
 		const [{ ready }] = (await once(gateway, "message")) as [{ ready: string }];
-		const answer = await fetch(`${ready}/call/shop/price`, { method: "POST", body: JSON.stringify(order) });
-		answers.push([answer.status, await answer.json()]);
+		const response = await fetch(`${ready}/call/shop/price`, { method: "POST", body: JSON.stringify(order) });
+		answers.push([response.status, await response.json()]);
 		gateway.kill();
 		await once(gateway, "exit");
 	}

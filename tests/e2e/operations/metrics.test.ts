@@ -98,8 +98,8 @@ it("scrapes a node and reports how often and how long functions ran, and all tha
 		stdio: "inherit",
 	});
 	try {
-		const ask = async (question: string): Promise<unknown> => {
-			const response = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query: question })}`);
+		const ask = async (query: string): Promise<unknown> => {
+			const response = await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query: query })}`);
 			const { data } = (await response.json()) as { data: { result: { value: [number, string] }[] } };
 			return data.result.map(({ value }) => Number(value[1]));
 		};
@@ -108,8 +108,8 @@ it("scrapes a node and reports how often and how long functions ran, and all tha
 			expect(await ask('skein_calls_total{function="skein-e2e/add",outcome="ok"}')).toEqual([2]);
 		}, inTime);
 		expect(await ask('sum(skein_calls_total{outcome="threw"})')).toEqual([1]);
-		for (const question of questions)
-			await vi.waitFor(async () => expect(await ask(question), question).not.toEqual([]), inTime);
+		for (const query of questions)
+			await vi.waitFor(async () => expect(await ask(query), query).not.toEqual([]), inTime);
 		expect(await ask("histogram_quantile(0.99, skein_call_run_seconds_bucket) > 0")).toHaveLength(1);
 	} finally {
 		server.kill();

@@ -84,9 +84,9 @@ describe("skein tasks", () => {
 			{ onOutput: (all, child) => all.split("\n").length > 2 && child.kill("SIGINT") },
 		);
 		expect(code).toBe(0);
-		const looks = stdout.trimEnd().split("\n");
-		expect(looks.length).toBeGreaterThanOrEqual(2);
-		for (const look of looks) expect(JSON.parse(look)).toMatchObject({ running: 0, waiting: 0 });
+		const refreshes = stdout.trimEnd().split("\n");
+		expect(refreshes.length).toBeGreaterThanOrEqual(2);
+		for (const refresh of refreshes) expect(JSON.parse(refresh)).toMatchObject({ running: 0, waiting: 0 });
 	});
 
 	it("reports invalid arguments", async () => {
@@ -201,9 +201,9 @@ describe("skein channels", () => {
 		expect(await program.spawnFn(countInto, numbers, 0, 3)).toBe("a");
 		const growing = channel("memory://growing", { of: vector("f64", 1), slots: { min: 4, max: 64 } });
 		for (let n = 0; n < 10; n++) await growing.send([n]);
-		const heard = channel("memory://heard", { of: vector("f64", 1), consumers: "all" });
-		for (let n = 0; n < 5; n++) await heard.send([n]);
-		await heard.receive();
+		const received = channel("memory://heard", { of: vector("f64", 1), consumers: "all" });
+		for (let n = 0; n < 5; n++) await received.send([n]);
+		await received.receive();
 		await vi.waitFor(
 			async () => {
 				const { stdout, code } = await skein("channels");
@@ -219,7 +219,7 @@ describe("skein channels", () => {
 		expect(seen).toContainEqual(expect.objectContaining({ node: "program", sent: 3, received: 0, waiting: 3 }));
 		numbers.close();
 		growing.close();
-		heard.close();
+		received.close();
 	});
 });
 

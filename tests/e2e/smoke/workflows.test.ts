@@ -26,7 +26,7 @@ function call(id: string, name: string, args: object): object[] {
 	return [{ tool_calls: [first] }, { tool_calls: [{ index: 0, function: { arguments: text.slice(9) } }] }];
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
 	const { messages } = (await json(request)) as { messages: { content: string }[] };
 	asked.push(messages.length);
 	response.setHeader("content-type", "text/event-stream");
@@ -38,7 +38,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
 }
 
 beforeAll(async () => {
-	server = createServer((request, response) => void answer(request, response)).listen(0, "127.0.0.1");
+	server = createServer((request, response) => void respond(request, response)).listen(0, "127.0.0.1");
 	await once(server, "listening");
 });
 afterAll(() => {

@@ -49,11 +49,11 @@ it("no stored call is lost when the server's disk is full, and calls continue wh
 		const before = await durable({ delay: "1s" }).spawnFn(doubleText, "before ");
 		const fill = join(disk.path, "fill");
 		expect(() => writeFileSync(fill, Buffer.alloc(20 * MEGABYTE))).toThrow("ENOSPC");
-		const trouble = once(process, "warning");
+		const warned = once(process, "warning");
 		const text = "x".repeat(MEGABYTE / 10);
 		const calls = Array.from({ length: 10 }, () => durable().spawnFn(doubleText, text));
 		// Some servers refuse the calls, and others no longer respond.
-		await Promise.race([trouble, Promise.all(calls).catch(() => undefined)]);
+		await Promise.race([warned, Promise.all(calls).catch(() => undefined)]);
 		rmSync(fill);
 		await server.kill();
 		await server.restart();

@@ -67,8 +67,8 @@ describe.each(STORES)("with the runs in %s", (kind) => {
 		const opened = await fetch(runtime.dashboard, { redirect: "manual" });
 		const cookie = opened.headers.get("set-cookie")!.split(";")[0]!;
 		const asked = new URLSearchParams({ how: "signal", id, name, value });
-		const answer = await fetch(new URL(`/run?${asked}`, runtime.dashboard), { method: "POST", headers: { cookie } });
-		return [answer.status, await answer.text()];
+		const response = await fetch(new URL(`/run?${asked}`, runtime.dashboard), { method: "POST", headers: { cookie } });
+		return [response.status, await response.text()];
 	}
 
 	it("many runs wait for runs of their own on one thread, and none blocks the others", () =>

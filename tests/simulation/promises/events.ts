@@ -104,15 +104,15 @@ async function talk(): Promise<void> {
 	}
 }
 
-/** It takes up to `delay` milliseconds for each of its first events, and leaves after `most`. */
-const read = distributed(async (name: string, delay: number, most: number): Promise<void> => {
+/** It takes up to `delay` milliseconds for each of its first events, and leaves after `max`. */
+const read = distributed(async (name: string, delay: number, max: number): Promise<void> => {
 	const seen = new Seen(name);
 	const events = eventsOf<number>(actorOf(Room, ROOM.key));
 	await events.ready;
 	seen.from = run.sent;
 	for await (const event of events) {
 		seen.add([event], events.dropped - seen.missed);
-		if (seen.events.length >= most || seen.hasLast) break;
+		if (seen.events.length >= max || seen.hasLast) break;
 		if (delay > 0 && seen.events.length < 100) await pauseUpTo(delay);
 	}
 });

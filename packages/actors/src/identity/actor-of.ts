@@ -48,9 +48,9 @@ export type IdentityClass = ActorClass & (new (key: string) => object);
  * console.log(await actorOf(Cart, "ann").add("tea")); // prints 2
  * ```
  */
-export function actorOf<C extends IdentityClass>(of: C, key: string): ActorRef<InstanceType<C>> {
-	const { id: entry, entry: fn } = requireActor(of);
-	const options = { entry: fn, streams: streamsOf(of), limits: callLimits(of), by: place() };
+export function actorOf<C extends IdentityClass>(actorClass: C, key: string): ActorRef<InstanceType<C>> {
+	const { id: entry, entry: fn } = requireActor(actorClass);
+	const options = { entry: fn, streams: streamsOf(actorClass), limits: callLimits(actorClass), by: place() };
 	return createRef(new IdentityActor({ id: idOf({ entry, key }), ...options }));
 }
 

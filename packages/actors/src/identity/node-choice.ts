@@ -46,8 +46,8 @@ export class NodeChoice {
 	async activate<T>(lookup: ActorLookup, place: (placement: PlacerOptions) => Promise<T>): Promise<T> {
 		const { entry } = identityOf(lookup.id)!;
 		const { clock } = this.#runtime;
-		const hopeless = this.#findLastNodeError(lookup);
-		if (hopeless !== undefined) throw hopeless;
+		const finalError = this.#findLastNodeError(lookup);
+		if (finalError !== undefined) throw finalError;
 		const refusals = new Map<string, unknown>();
 		let outdated = await this.#releases.outdated(entry, lookup.module);
 		let members = this.#refresh();
@@ -95,10 +95,10 @@ export class NodeChoice {
 		const { clock } = this.#runtime;
 		return new Promise((resolve, reject) => {
 			const check = (): void => {
-				const hopeless = this.#findLastNodeError(lookup);
-				if (hopeless === undefined) timer = clock.schedule(RECHECK_MS, check);
+				const finalError = this.#findLastNodeError(lookup);
+				if (finalError === undefined) timer = clock.schedule(RECHECK_MS, check);
 				else {
-					reject(hopeless);
+					reject(finalError);
 					located.abort();
 				}
 			};

@@ -28,11 +28,11 @@ export function warnOfRename({ name, of }: ActorCell, gone: string, empty: reado
 
 /**
  * The only value of a record goes to the first field, because its own is gone. That is right after a rename, and wrong after a removal.
- * @param heir undefined if the state has no name
+ * @param successor undefined if the state has no name
  */
-export function warnOfHeir({ name, of }: ActorCell, gone: string, heir: string | undefined): void {
+export function warnOfReassignedState({ name, of }: ActorCell, gone: string, successor: string | undefined): void {
 	warnOnce(
-		`${name} has no field ${gone}, so ${heir === undefined ? "its unnamed state" : `the field ${heir}`} gets the only saved state, which has that name. If you have renamed the field, this is right, and the next save of each actor drops the old name. If you have removed it, declare ${gone} again, and clear it in onStart`,
+		`${name} has no field ${gone}, so ${successor === undefined ? "its unnamed state" : `the field ${successor}`} gets the only saved state, which has that name. If you have renamed the field, this is right, and the next save of each actor drops the old name. If you have removed it, declare ${gone} again, and clear it in onStart`,
 		"SKEIN_ACTOR_STATE",
 		`heir ${of.name}`,
 	);

@@ -3,7 +3,7 @@ import { SkeinError } from "@skein/kernel";
 import type { ActorCell } from "../actor-cell.js";
 import { identityOf } from "../identity/identity.js";
 import { type CompactBytes, compact } from "./compact-bytes.js";
-import { findValue, knownNames, warnOfHeir, warnOfUnnamed } from "./field-names.js";
+import { findValue, knownNames, warnOfReassignedState, warnOfUnnamed } from "./field-names.js";
 import { unnamedError } from "./state-errors.js";
 import { readRecord, type SavedParts } from "./state-record.js";
 import { type ActorStateOptions, migrateValue, type VersionedValue } from "./state-version.js";
@@ -90,7 +90,7 @@ export class LoadedRecord {
 	checkOwner(names: readonly string[]): void {
 		const { field, only } = this.#parts;
 		if (field === undefined && only !== undefined && names.length > 1) warnOfUnnamed(this.#cell, names[0]!);
-		if (field !== undefined && !names.includes(field)) warnOfHeir(this.#cell, field, names[0]);
+		if (field !== undefined && !names.includes(field)) warnOfReassignedState(this.#cell, field, names[0]);
 	}
 
 	/** Returns the values that have none of these names. */

@@ -26,7 +26,7 @@ export interface KernelSize {
 export interface Gpu extends Disposable {
 	/**
 	 * Loads a kernel from source in PTX. The returned function runs it, and returns when it has finished.
-	 * @param takes the types of its parameters. "data" is the address of numbers in a slot
+	 * @param types the types of its parameters. "data" is the address of numbers in a slot
 	 * @example
 	 * const brighten = gpu.kernel(source, "brighten", ["data", "data", "f32"]);
 	 * brighten({ blocks: 480, threads: 640 }, frame.data, slot.data, 1.5);
@@ -34,7 +34,7 @@ export interface Gpu extends Disposable {
 	kernel<const P extends readonly Parameter[]>(
 		source: string,
 		name: string,
-		takes: P,
+		types: P,
 	): (size: KernelSize, ...values: ParametersOf<P>) => void;
 	/** Unregisters the memory of channels from the device. Its kernels cannot be used afterwards. */
 	close(): void;
@@ -129,13 +129,13 @@ class OpenGpu implements Gpu {
 		context.uses += 1;
 	}
 
-	kernel<const P extends readonly Parameter[]>(source: string, name: string, takes: P) {
+	kernel<const P extends readonly Parameter[]>(source: string, name: string, types: P) {
 		const context = this.#context;
 		const driver = context.enter();
 		const [module, found] = [new BigUint64Array(1), new BigUint64Array(1)];
 		driver.call("loadModule", [module, Buffer.from(`${source}\0`)]);
 		driver.call("findFunction", [found, module[0], name]);
-		const parameters = new Parameters(takes, (memory) => driver.addressOf(memory));
+		const parameters = new Parameters(types, (memory) => driver.addressOf(memory));
 		return ({ blocks, threads }: KernelSize, ...values: ParametersOf<P>): void => {
 			if (this.#isClosed) throw new SkeinError("SKEIN_CHANNEL_GPU", `${name}: the GPU was closed`);
 			checkCount("the number of blocks", blocks);

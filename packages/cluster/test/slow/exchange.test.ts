@@ -24,9 +24,9 @@ it("a node that missed which nodes joined, left and died learns it without a new
 	await all.of(left!).membership.leave();
 	all.kill(left!);
 	all.kill(dead!);
-	const isTold = (name: string): boolean =>
+	const isAnnounced = (name: string): boolean =>
 		knows(all, name, "late") && !knows(all, name, left!) && !knows(all, name, dead!);
-	await all.until(() => all.names().every((name) => ["node-7", "late"].includes(name) || isTold(name)), 20_000);
+	await all.until(() => all.names().every((name) => ["node-7", "late"].includes(name) || isAnnounced(name)), 20_000);
 	// The update has reached all nodes by now.
 	await all.pass(5_000);
 	expect([knows(all, "node-7", left!), knows(all, "node-7", dead!)]).toEqual([true, true]);

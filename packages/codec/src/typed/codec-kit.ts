@@ -112,8 +112,8 @@ function writeTiny(writer: ByteWriter, text: string): boolean {
 	return true;
 }
 
-/** Writes a string that is too long for the string section, and reserves `more` bytes after it. */
-function longText(writer: ByteWriter, text: string, more: number): void {
+/** Writes a string that is too long for the string section, and reserves `extraBytes` bytes after it. */
+function longText(writer: ByteWriter, text: string, extraBytes: number): void {
 	const { length } = text;
 	const wide = WIDE.test(text);
 	writer.ensure(5 + (wide ? length * 2 : length));
@@ -122,16 +122,16 @@ function longText(writer: ByteWriter, text: string, more: number): void {
 	writer.view.setUint32(at + 1, length, true);
 	const written = (wide ? ucs2Write : latin1Write).call(writer.bytes, text, at + 5);
 	writer.position = at + 5 + written;
-	writer.ensure(more);
+	writer.ensure(extraBytes);
 }
 
 const NOT_A_PART = Symbol("a value with attachments or cycles");
 
 /**
- * Writes a value that only the generic codec can encode, and reserves `more` bytes after it. Throws if the value
+ * Writes a value that only the generic codec can encode, and reserves `extraBytes` bytes after it. Throws if the value
  * cannot be sent.
  */
-function anyValue(writer: ByteWriter, value: unknown, more: number): void {
+function anyValue(writer: ByteWriter, value: unknown, extraBytes: number): void {
 	const at = writer.position;
 	writer.ensure(4);
 	writer.position = at + 4;
@@ -142,7 +142,7 @@ function anyValue(writer: ByteWriter, value: unknown, more: number): void {
 	// Attachments and cycles belong to a whole message, so the generic codec has to write all of it.
 	if (graphCount !== graphs || (writer.attachments !== undefined && writer.attachments.length > 0)) throw NOT_A_PART;
 	writer.view.setUint32(at, writer.position - at - 4, true);
-	writer.ensure(more);
+	writer.ensure(extraBytes);
 }
 
 /** Writes the bytes of a typed array, aligned from `start`, and reserves `more` bytes after them. */

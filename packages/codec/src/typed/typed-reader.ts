@@ -112,13 +112,13 @@ export class TypedReader {
 	}
 
 	/**
-	 * Checks a declared count against the bytes after `at`. If members take no bytes (`least` is 0), the limit is
+	 * Checks a declared count against the bytes after `at`. If members take no bytes (`minBytes` is 0), the limit is
 	 * MAX_EMPTY.
 	 */
-	count(at: number, least: number): number {
+	count(at: number, minBytes: number): number {
 		const count = this.view.getUint32(at, true);
-		if (count > (least === 0 ? MAX_EMPTY : maxCollection)) throw limit(`a collection of ${count} members`);
-		if (count * least > this.end - at - 4) this.bad(`${count} members declared in too few bytes`);
+		if (count > (minBytes === 0 ? MAX_EMPTY : maxCollection)) throw limit(`a collection of ${count} members`);
+		if (count * minBytes > this.end - at - 4) this.bad(`${count} members declared in too few bytes`);
 		return count;
 	}
 
@@ -178,11 +178,11 @@ export class TypedReader {
 		return this.#window.substring(from, this.#cursor);
 	}
 
-	#show(least: number): void {
+	#show(minBytes: number): void {
 		const rest = this.#window.substring(this.#cursor);
 		const unit = this.#wide ? 2 : 1;
 		const from = this.#textAt;
-		const to = Math.min(this.#textEnd, from + Math.max(WINDOW, least) * unit);
+		const to = Math.min(this.#textEnd, from + Math.max(WINDOW, minBytes) * unit);
 		const slice = this.#wide ? ucs2Slice : latin1Slice;
 		this.#window = rest + (to > from ? slice.call(this.bytes, from, to) : "");
 		this.#textAt = to;

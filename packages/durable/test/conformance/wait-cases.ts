@@ -82,10 +82,10 @@ export function signalCases(it: Declare): void {
 	it("a running attempt receives a signal from another process", async (world) => {
 		const node = await world.node();
 		const { id } = await world.start(node);
-		const heard = node.store.signals(id, 0, forever());
+		const received = node.store.signals(id, 0, forever());
 		await world.expectIdle(node);
 		await send(world, id, "paid");
-		expect(await heard).toMatchObject([{ name: "paid" }]);
+		expect(await received).toMatchObject([{ name: "paid" }]);
 	});
 
 	it("a signal wakes a parked run, but neither a delayed one nor one that waits for its retry", async (world) => {

@@ -39,13 +39,13 @@ it("a key stays taken after the server's window for duplicates, and is free when
 it("a node learns of sleeping runs again after the server that notified it of them has forgotten it", async (context) => {
 	const clock = createVirtualClock();
 	const { queue } = await openNats(context, { clock });
-	const heard = new Set<string>();
-	const stop = await watchSleeping(queue, ({ id }) => heard.add(id));
+	const received = new Set<string>();
+	const stop = await watchSleeping(queue, ({ id }) => received.add(id));
 	const { consumers } = queue.manager;
 	for await (const { name } of consumers.list("skein-waits")) await consumers.delete("skein-waits", name);
 	await queue.put("waits", "a", new Uint8Array(1), { due: 1 });
 	clock.advance(20_000);
-	await expect.poll(() => [...heard]).toEqual(["a"]);
+	await expect.poll(() => [...received]).toEqual(["a"]);
 	stop();
 });
 
@@ -122,7 +122,7 @@ it("a foreign stream with a subject of the queue is reported", async (context) =
 
 it.for(["is removed", "is stored again"] as const)(
 	"the read of a large value ends if it %s meanwhile",
-	async (fate, context) => {
+	async (outcome, context) => {
 		const { queue, uri } = await openNats(context);
 		const other = (await openNats(context, { server: uri })).queue;
 		const value = randomBytes(300_000);
@@ -131,11 +131,13 @@ it.for(["is removed", "is stored again"] as const)(
 		const spy = vi.spyOn(queue.connection, "request").mockImplementation(async (...args) => {
 			if (`${args[0]} ${args[1]}`.includes("$O.skein-arguments.C.")) {
 				spy.mockRestore();
-				await (fate === "is removed" ? other.removeValue("arguments", "a") : other.putValue("arguments", "a", value));
+				await (outcome === "is removed"
+					? other.removeValue("arguments", "a")
+					: other.putValue("arguments", "a", value));
 			}
 			return request(...args);
 		});
 		const bytes = await queue.getValue("arguments", "a");
-		expect(bytes && value.equals(bytes)).toBe(fate === "is removed" ? null : true);
+		expect(bytes && value.equals(bytes)).toBe(outcome === "is removed" ? null : true);
 	},
 );

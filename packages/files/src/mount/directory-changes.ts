@@ -58,7 +58,7 @@ export class DirectoryChanges {
 		if ((op === Op.lookup || MUTATING_OPS.includes(op)) && inodes.get(inode).isStale)
 			throw fileError("ESTALE", `${inodes.get(inode).path} changed at its source`);
 		const modeAt = (at: number): number | undefined => writing.setMode && body.readUInt32LE(at) & 0o777;
-		const pathAt = (at: number, folder = inode): string => below(inodes.get(folder).path, newName(body, at));
+		const pathAt = (at: number, directory = inode): string => below(inodes.get(directory).path, newName(body, at));
 		const done = (work: Promise<void>): Promise<Uint8Array> => work.then(() => EMPTY_REPLY);
 		// A rename waits for the locks below its path. On S3, a late key would create the old directory again.
 		const inParent = (create: () => Promise<Uint8Array>) => withLock(inodes.get(inode), create);
@@ -106,9 +106,9 @@ export class DirectoryChanges {
 	}
 
 	/** The files that the source does not have yet, or has in an earlier state. */
-	dirtyFilesIn(folder: string): FolderEntry[] {
-		return this.#copiesWithin(folder)
-			.filter(([{ path }, copy]) => copy.isDirty && path === below(folder, posix.basename(path)))
+	dirtyFilesIn(directory: string): FolderEntry[] {
+		return this.#copiesWithin(directory)
+			.filter(([{ path }, copy]) => copy.isDirty && path === below(directory, posix.basename(path)))
 			.map(([{ path }, { state }]) => ({ ...state, name: posix.basename(path) }));
 	}
 

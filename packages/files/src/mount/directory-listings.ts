@@ -21,15 +21,15 @@ export class DirectoryListings {
 		this.#options = options;
 	}
 
-	async open(folder: Inode): Promise<Uint8Array> {
-		return openReply(this.#options.inodes.addHandle(await this.#fetch(folder)));
+	async open(directory: Inode): Promise<Uint8Array> {
+		return openReply(this.#options.inodes.addHandle(await this.#fetch(directory)));
 	}
 
-	async read(folder: Inode, body: Buffer): Promise<Uint8Array> {
+	async read(directory: Inode, body: Buffer): Promise<Uint8Array> {
 		const handle = this.#options.inodes.folders.get(numberAt(body, 0));
-		if (handle === undefined) throw fileError("EIO", `${folder.path} is not open`);
+		if (handle === undefined) throw fileError("EIO", `${directory.path} is not open`);
 		// After `rewinddir`, a program must see the current entries.
-		if (handle.wasRead === true && numberAt(body, 8) === 0) Object.assign(handle, await this.#fetch(folder));
+		if (handle.wasRead === true && numberAt(body, 8) === 0) Object.assign(handle, await this.#fetch(directory));
 		handle.wasRead = true;
 		let remainingBytes = body.readUInt32LE(16);
 		const reply: Buffer[] = [];
@@ -37,7 +37,7 @@ export class DirectoryListings {
 			const { name, ...state } = handle.entries[i - 2] ?? { ...DIRECTORY, name: i === 0 ? "." : ".." };
 			remainingBytes -= direntLength(name);
 			if (remainingBytes < 0) break;
-			const known = i < 2 ? undefined : this.#known(below(folder.path, name), state, handle.sequence);
+			const known = i < 2 ? undefined : this.#known(below(directory.path, name), state, handle.sequence);
 			reply.push(encodeDirent({ name, next: i + 1, known, state }, this.#options.owner));
 		}
 		return Buffer.concat(reply);

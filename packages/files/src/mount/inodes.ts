@@ -207,6 +207,6 @@ export function withLock<T>(inode: Inode, work: () => T | Promise<T>): Promise<T
 	});
 }
 
-export const below = (folder: string, name: string): string => (folder === "" ? name : `${folder}/${name}`);
+export const below = (directory: string, name: string): string => (directory === "" ? name : `${directory}/${name}`);
 
 export const isWithin = (path: string, top: string): boolean => path === top || path.startsWith(`${top}/`);

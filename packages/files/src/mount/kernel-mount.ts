@@ -159,19 +159,19 @@ async function startDeadlineThread(
 }
 
 /** Sends the request that the reader thread waits for. */
-function probe(folder: string): void {
+function probe(mountPoint: string): void {
 	try {
-		statfsSync(folder);
+		statfsSync(mountPoint);
 	} catch {
 		// The thread fails it on purpose, and its state has the result.
 	}
 }
 
 /** Raises the kernel's read-ahead from 128 KiB to 1 MiB, and returns the mount's minor device number. */
-async function raiseReadAhead(folder: string): Promise<number | undefined> {
+async function raiseReadAhead(mountPoint: string): Promise<number | undefined> {
 	let minor: number | undefined;
 	try {
-		const { dev } = await stat(folder);
+		const { dev } = await stat(mountPoint);
 		minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
 		await writeFile(`/sys/class/bdi/0:${minor}/read_ahead_kb`, "1024");
 	} catch {

@@ -10,21 +10,21 @@ import { fileError } from "../file-error.js";
 const FUSE_SUPER_MAGIC = 0x65735546;
 
 /** Checks the mount point, and removes a stale mount that a killed process has left. @throws ENOENT, ENOTDIR, EACCES */
-export async function prepareMountPoint(folder: string): Promise<void> {
+export async function prepareMountPoint(mountPoint: string): Promise<void> {
 	try {
-		const [found, parent] = await Promise.all([stat(folder), stat(dirname(folder))]);
-		if (!found.isDirectory()) throw fileError("ENOTDIR", `${folder} is not a directory`);
-		const isTaken = found.dev !== parent.dev && (await statfs(folder)).type === FUSE_SUPER_MAGIC;
+		const [found, parent] = await Promise.all([stat(mountPoint), stat(dirname(mountPoint))]);
+		if (!found.isDirectory()) throw fileError("ENOTDIR", `${mountPoint} is not a directory`);
+		const isTaken = found.dev !== parent.dev && (await statfs(mountPoint)).type === FUSE_SUPER_MAGIC;
 		if (isTaken)
-			throw fileError("EACCES", `another program has mounted something at ${folder}; unmount it with \`umount\``);
+			throw fileError("EACCES", `another program has mounted something at ${mountPoint}; unmount it with \`umount\``);
 	} catch (error) {
 		const { code } = error as NodeJS.ErrnoException;
 		if (code === "ENOENT")
-			throw fileError("ENOENT", `the mount point ${folder} does not exist; create the directory first`);
+			throw fileError("ENOENT", `the mount point ${mountPoint} does not exist; create the directory first`);
 		if (code !== "ENOTCONN") throw error;
-		const failure = await run(...unmountCommand(folder));
+		const failure = await run(...unmountCommand(mountPoint));
 		if (failure !== undefined)
-			throw fileError("EACCES", `${folder} has a stale mount that cannot be unmounted: ${failure}`);
+			throw fileError("EACCES", `${mountPoint} has a stale mount that cannot be unmounted: ${failure}`);
 	}
 }
 
@@ -47,10 +47,10 @@ const isRoot = (): boolean => process.geteuid?.() === 0;
 const systemProgram = (name: string): string => (existsSync(`/bin/${name}`) ? `/bin/${name}` : name);
 
 /** The command for a lazy unmount, which works while files are open. */
-export const unmountCommand = (folder: string): [command: string, words: string[]] =>
+export const unmountCommand = (mountPoint: string): [command: string, words: string[]] =>
 	isRoot()
-		? [systemProgram("umount"), ["-i", "-c", "-f", "-l", folder]]
-		: [systemProgram("fusermount3"), ["-u", "-z", "--", folder]];
+		? [systemProgram("umount"), ["-i", "-c", "-f", "-l", mountPoint]]
+		: [systemProgram("fusermount3"), ["-u", "-z", "--", mountPoint]];
 
 /** Returns the file descriptor from which the kernel's requests are read. @throws EACCES */
 export async function mountDevice({ name, folder, allowOthers, write }: MountRequest): Promise<number> {
@@ -85,7 +85,7 @@ const [AF_UNIX, SOCK_STREAM, SOCK_CLOEXEC, MSG_DONTWAIT, MSG_CMSG_CLOEXEC, MAP_P
 ];
 
 /** `fusermount3` sends the file descriptor over a Unix socket, which Node cannot receive by itself. */
-async function mountAsUser(folder: string, options: string): Promise<number> {
+async function mountAsUser(mountPoint: string, options: string): Promise<number> {
 	const system = /64/.test(process.arch) ? findSystemCalls() : undefined;
 	const page = system?.map(-1, 4096, MAP_PRIVATE_ANONYMOUS);
 	if (system === undefined || page === undefined)
@@ -95,18 +95,18 @@ async function mountAsUser(folder: string, options: string): Promise<number> {
 		);
 	const sockets = new Int32Array(2);
 	if (system.declare("int socketpair(int, int, int, void *)")(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) !== 0)
-		throw fileError("EIO", `${folder} could not be mounted: this process has too many open files`);
+		throw fileError("EIO", `${mountPoint} could not be mounted: this process has too many open files`);
 	try {
-		const failure = await run("fusermount3", ["-o", options, "--", folder], sockets[1]);
-		if (failure !== undefined) throw fileError("EACCES", `${folder} could not be mounted: ${failure}`);
+		const failure = await run("fusermount3", ["-o", options, "--", mountPoint], sockets[1]);
+		if (failure !== undefined) throw fileError("EACCES", `${mountPoint} could not be mounted: ${failure}`);
 		// The page has a `msghdr`, its one `iovec` at 64, a byte for the message at 96, and the `cmsghdr` at 128.
 		const { memory, start } = page;
 		new BigInt64Array(memory).set([0n, 0n, start + 64n, 1n, start + 128n, 24n, 0n, 0n, start + 96n, 1n]);
 		const got = system.declare("long recvmsg(int, int64_t, int)")(sockets[0], start, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
 		const device = new Int32Array(memory, 128 + 16, 1)[0]!;
 		if (got === 1 && device > 0) return device;
-		await run(...unmountCommand(folder));
-		throw fileError("EIO", `${folder} could not be mounted: fusermount3 did not send the device`);
+		await run(...unmountCommand(mountPoint));
+		throw fileError("EIO", `${mountPoint} could not be mounted: fusermount3 did not send the device`);
 	} finally {
 		for (const socket of sockets) closeSync(socket);
 	}

@@ -72,12 +72,12 @@ export interface Mount extends AsyncDisposable {
  */
 export async function mount(
 	from: string | readonly string[],
-	folder: string,
+	mountPoint: string,
 	options: MountOptions = {},
 ): Promise<Mount> {
 	if (!platform.isLinux)
 		throw fileError("EACCES", `mounts need Linux, and this is ${platform.name}; use openFile or \`skein cp\` instead`);
-	const at = resolve(folder);
+	const at = resolve(mountPoint);
 	const log = (message: string): void => logSafely(`${at}: ${message}`);
 	// Until the mount is established, errors of the source go to the caller instead.
 	const monitor: MountMonitor = new MountMonitor({

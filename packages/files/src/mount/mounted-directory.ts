@@ -167,13 +167,13 @@ export class MountedDirectory {
 		}
 	}
 
-	async #lookup(folder: Inode, name: string): Promise<Uint8Array> {
-		const path = below(folder.path, name);
+	async #lookup(directory: Inode, name: string): Promise<Uint8Array> {
+		const path = below(directory.path, name);
 		const find = () => this.#changes?.files.stateOf(this.#inodes.findAt(path)) ?? this.#options.tree.stat(path);
 		const [first, found] = [this.#inodes.nextSequence(), Promise.resolve(find())];
 		await Promise.allSettled([found]);
-		await this.#changes?.renames.find(folder.number);
-		if (path !== below(folder.path, name)) return this.#lookup(folder, name);
+		await this.#changes?.renames.find(directory.number);
+		if (path !== below(directory.path, name)) return this.#lookup(directory, name);
 		let [sequence, state] = [first, await found];
 		this.#changes?.checkIdentity(path, state, sequence);
 		const known = this.#inodes.findAt(path);

@@ -64,7 +64,7 @@ export interface PoolOptions extends SupervisorOptions {
 	readonly afterReplies?: () => void;
 }
 
-export interface PoolOfThreads extends Pool {
+export interface WorkerPool extends Pool {
 	/** A view of the pool for the calls with this key. They run in one thread, in order (`KeyedCalls`). */
 	of(key: number): Pool;
 	/** @internal The thread that runs the calls of each key below the number of threads. */
@@ -75,14 +75,14 @@ export interface PoolOfThreads extends Pool {
 	abandon(): void;
 }
 
-export function createPool(options: PoolOptions, owner: PoolOwner): PoolOfThreads {
+export function createPool(options: PoolOptions, owner: PoolOwner): WorkerPool {
 	return new ThreadPool(options, owner);
 }
 
 /** The pool caches the result of `of` for keys below this one. */
 const CACHED_KEYS = 256;
 
-class ThreadPool implements PoolOfThreads {
+class ThreadPool implements WorkerPool {
 	readonly #options: PoolOptions;
 	readonly #owner: PoolOwner;
 	readonly #calls: OpenCalls;

@@ -144,7 +144,7 @@ class LoopPool implements PoolOfLoop {
 
 	#start(call: PoolCall, frame: Frame): void {
 		call.phase = "started";
-		call.channel = { send: (beside) => this.#tasks.receive(beside) };
+		call.channel = { send: (message) => this.#tasks.receive(message) };
 		setFrameCall(frame.view, frame.start, call.id);
 		this.#tasks.now = this.#options.clock.now();
 		this.#tasks.start(this.#options.find(call.target), call.target, frame);

@@ -31,7 +31,7 @@ import type { RunTimer } from "./run-timer.js";
 import type { DirectOrigin, TaskHost, TaskIdentity } from "./task-host.js";
 import { createOutput, type OutputMemory } from "./task-outputs.js";
 import type { TaskPrograms } from "./task-programs.js";
-import type { CurrentTask, Heir, OutputType, RunningStreams } from "./task-roles.js";
+import type { CurrentTask, OutputType, RunningStreams, TaskOwner } from "./task-roles.js";
 import { TaskStore } from "./task-store.js";
 import type { TaskWaits, WorkTime } from "./task-waits.js";
 
@@ -89,7 +89,7 @@ export class RunningTask implements CurrentTask {
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
 	amounts: ResourceAmounts = NOTHING;
 	/** Gets errors that the task causes after it has ended. Undefined if nobody wants them. */
-	heir: Heir | undefined = undefined;
+	heir: TaskOwner | undefined = undefined;
 	/** Called when the function has ended, before its call completes. What it throws is the error of the call. */
 	ending: ((hasFailed: boolean, error: unknown) => Promise<void>) | undefined = undefined;
 	/**
@@ -242,13 +242,13 @@ export class RunningTask implements CurrentTask {
 
 	/**
 	 * Runs `body` in a successor, so that its calls have no deadline and are not aborted with this task. They keep the trace and the context.
-	 * @param isAtOnce true if nothing that `body` starts makes calls later, which saves an async context
+	 * @param isSynchronous true if nothing that `body` starts makes calls later, which saves an async context
 	 */
-	detached<T>(body: () => T, isAtOnce = false): T {
+	detached<T>(body: () => T, isSynchronous = false): T {
 		const task = this.successor();
 		task.heir = this.heir;
 		task.trace = this.trace;
-		return isAtOnce ? currentTaskStore.runAtOnce(task, body) : currentTaskStore.run(task, body);
+		return isSynchronous ? currentTaskStore.runAtOnce(task, body) : currentTaskStore.run(task, body);
 	}
 
 	/**

@@ -9,7 +9,7 @@ const { workerData } = require("node:worker_threads") as typeof import("node:wor
 
 /** Node has these two from 22.10 on. They concern only the thread that calls them. */
 const { enableCompileCache, flushCompileCache } = require("node:module") as {
-	enableCompileCache?: (folder: string) => unknown;
+	enableCompileCache?: (directory: string) => unknown;
 	flushCompileCache?: () => void;
 };
 

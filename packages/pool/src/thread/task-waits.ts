@@ -132,13 +132,13 @@ export class WorkTime {
 	#timer: Timer | undefined;
 	#isClosed = false;
 
-	/** @param over called when the attempt has worked for `limit` milliseconds, unless that is 0 */
-	constructor({ clock, runTimer }: Attempt, limit: number, over: () => void) {
+	/** @param onTimeout called when the attempt has worked for `limit` milliseconds, unless that is 0 */
+	constructor({ clock, runTimer }: Attempt, limit: number, onTimeout: () => void) {
 		this.#clock = clock;
 		this.#runTimer = runTimer;
 		this.#end = limit > 0 ? clock.now() + limit : undefined;
-		this.#over = over;
-		if (limit > 0) this.#timer = clock.schedule(limit, over);
+		this.#over = onTimeout;
+		if (limit > 0) this.#timer = clock.schedule(limit, onTimeout);
 	}
 
 	/** Returns a function to call when the attempt resumes. */

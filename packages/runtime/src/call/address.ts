@@ -44,10 +44,10 @@ export class Address implements CallAddress {
  * Receives the address, or the error that explains why there is none. If it cannot use the address yet, it returns a promise, and is
  * called again when that settles.
  */
-export type Use = (address: Address | Error) => PromiseLike<unknown> | undefined;
+export type AddressCallback = (address: Address | Error) => PromiseLike<unknown> | undefined;
 
 /** Identifies the current thread. Simulated nodes share one, and differ in these fields. */
-export interface ThreadOfNode {
+export interface ThreadIdentity {
 	readonly clock: Clock;
 	readonly node: string;
 }
@@ -56,7 +56,7 @@ export interface ThreadOfNode {
 export interface Receiver {
 	readonly id: string;
 	/** Whether it lives in the current thread under that key, and accepts messages. */
-	isIn(thread: ThreadOfNode, key: number | undefined): boolean;
+	isIn(thread: ThreadIdentity, key: number | undefined): boolean;
 	/** Whether the message with this head gets an empty reply as soon as it has arrived. */
 	isTell(head: unknown): boolean;
 	/** Whether the message with this head calls a method, and gets its result. */
@@ -68,14 +68,14 @@ export interface AddressFinder {
 	readonly receiver?: Receiver;
 	/**
 	 * Whether this error of a call means that it did not start, because the receiver has left the address.
-	 * @param hasBegun true if a function ran and threw the error
+	 * @param hasStarted true if a function ran and threw the error
 	 */
-	isLeft(error: unknown, hasBegun: boolean): boolean;
+	isLeft(error: unknown, hasStarted: boolean): boolean;
 	/**
-	 * Resolves with the current address, after a call to `left` failed with `error`. Rejects with `error` if the receiver is
+	 * Resolves with the current address, after a call to `previous` failed with `error`. Rejects with `error` if the receiver is
 	 * still the one that calls do not reach.
 	 */
-	find(left: CallAddress, error: unknown): Promise<CallAddress>;
+	find(previous: CallAddress, error: unknown): Promise<CallAddress>;
 	/** Whether this error of a search means that there will never be an address again. */
 	isOver(error: unknown): boolean;
 	/**
@@ -110,9 +110,9 @@ export class LateAddress {
 	readonly finder: AddressFinder | undefined;
 	#address: Address | Error | undefined;
 	/** While one call waits here, all later ones do, too. */
-	readonly #waiting = new LinkedQueue<Use>();
+	readonly #waiting = new LinkedQueue<AddressCallback>();
 	/** Calls that are retried, with their original sequence numbers. */
-	#again: { readonly sequence: number; readonly use: Use }[] | undefined;
+	#again: { readonly sequence: number; readonly use: AddressCallback }[] | undefined;
 	#onKnown: (() => void)[] | undefined;
 	/** Set while the address is UNMADE. */
 	#makeError: (() => Error) | undefined;
@@ -123,13 +123,13 @@ export class LateAddress {
 	}
 
 	/** Calls `use` at once if the address is known and nobody waits for it. */
-	use(use: Use): void {
+	use(use: AddressCallback): void {
 		this.#waiting.push(use);
 		if (this.#waiting.size === 1) this.#serve();
 	}
 
 	/** Like `use`, for a call that is retried. It comes before all new calls, and in the order of `sequence`. */
-	useAgain(sequence: number, use: Use): void {
+	useAgain(sequence: number, use: AddressCallback): void {
 		if (this.#address === undefined) {
 			this.#again ??= [];
 			this.#again.push({ sequence, use });
@@ -164,22 +164,22 @@ export class LateAddress {
 	}
 
 	/**
-	 * Called when a call for `left` has failed. Returns true if the call must be retried. It then waits until the
+	 * Called when a call for `previous` has failed. Returns true if the call must be retried. It then waits until the
 	 * new address is known.
 	 * @param sequence the id of the call
 	 */
-	isLeft(left: Address, error: unknown, hasBegun: boolean, sequence = 0): boolean {
+	isLeft(previous: Address, error: unknown, hasStarted: boolean, sequence = 0): boolean {
 		const { finder } = this;
-		if (finder?.isLeft(error, hasBegun) !== true) return false;
+		if (finder?.isLeft(error, hasStarted) !== true) return false;
 		const now = this.#address;
-		if (now !== left) return !(left.isUnreached && now instanceof Address && now.last > sequence);
-		left.isUnreached = isSkeinError(error, "SKEIN_UNSCHEDULABLE");
+		if (now !== previous) return !(previous.isUnreached && now instanceof Address && now.last > sequence);
+		previous.isUnreached = isSkeinError(error, "SKEIN_UNSCHEDULABLE");
 		this.#address = undefined;
-		finder.find(left, error).then(
+		finder.find(previous, error).then(
 			(found) => this.settle(found),
 			(failure: Error) => {
 				if (finder.isOver(failure)) this.settle(failure);
-				else this.#keep(left, failure);
+				else this.#keep(previous, failure);
 			},
 		);
 		return true;

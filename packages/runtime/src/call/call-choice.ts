@@ -2,7 +2,7 @@
  * Records on a call, and in its frame, what was chosen besides the node: its devices, and whether it may preempt other calls. Used only
  * for calls whose plan reserves anything.
  */
-import type { Booking } from "@skein/cluster";
+import type { ResourceHold } from "@skein/cluster";
 import {
 	type CallClaim,
 	type Frame,
@@ -61,7 +61,7 @@ export function claimOfCall({ plan, extras }: OutgoingCall, preempts: boolean, a
 }
 
 /** For calls that may be stopped, the booking says which devices each of them holds. */
-function withDevices(booking: Booking | undefined, gpus: readonly number[]): Booking {
+function withDevices(booking: ResourceHold | undefined, gpus: readonly number[]): ResourceHold {
 	const { amounts, group } = booking ?? {};
 	return { amounts, gpus, group: group?.preemptible === true ? { ...group, gpus } : group };
 }

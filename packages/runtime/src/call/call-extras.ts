@@ -1,5 +1,5 @@
 /** Fields that few calls use. All other calls share one record with the defaults, so they pay for only one field. */
-import type { Booking } from "@skein/cluster";
+import type { ResourceHold } from "@skein/cluster";
 import type { CallSpan, Explanation } from "@skein/kernel";
 import type { CallContext } from "@skein/pool/thread";
 import type { Gang } from "./gang.js";
@@ -41,7 +41,7 @@ export class CallExtras<Call> {
 	/** What the caller has in the program's `AsyncLocalStorage` instances. Undefined if it has nothing there. */
 	context: CallContext = undefined;
 	/** What is reserved for the current attempt. Set only if the call's plan reserves anything. */
-	booking: Booking | undefined = undefined;
+	booking: ResourceHold | undefined = undefined;
 	/** The gang, for calls that are placed together. */
 	gang: Gang<Call> | undefined = undefined;
 	/** The last move of the current attempt. */

@@ -15,9 +15,9 @@ import {
 } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import { CallStatistics } from "./call-statistics.js";
-import type { CountedCalls, EndedAs, EndedCall, ShownArguments, ShownBytes } from "./ended-call.js";
+import type { CountedCalls, EndedCall, FinalStatus, RetainedArguments, RetainedBytes } from "./ended-call.js";
 import { joinStacks, placeOf } from "./join-stacks.js";
-import type { CallFailure, Moment, OutgoingCall } from "./outgoing-call.js";
+import type { CallFailure, OutgoingCall, Timestamp } from "./outgoing-call.js";
 import { decodeFailure } from "./pending-calls.js";
 import { RelayCall, taskIdOf } from "./relay-call.js";
 
@@ -25,7 +25,7 @@ import { RelayCall, taskIdOf } from "./relay-call.js";
 const MAX_RETAINED = { ok: 500, others: 200 };
 
 interface Ended extends Pick<OutgoingCall, "entry" | "made" | "entered"> {
-	readonly status: EndedAs;
+	readonly status: FinalStatus;
 	/** Whether the call timed out. */
 	readonly isLate: boolean;
 	readonly at: number;
@@ -35,11 +35,11 @@ export class CallLog {
 	readonly #statistics = new CallStatistics();
 	readonly #clock: Clock;
 	readonly #origin: number;
-	readonly shown: ShownArguments | undefined;
+	readonly shown: RetainedArguments | undefined;
 	readonly #ok = new RecentCalls<EndedCall>(MAX_RETAINED.ok);
 	readonly #others = new RecentCalls<EndedCall>(MAX_RETAINED.others);
 	/** What `moment` returns, or undefined if nobody has asked for it in this turn. */
-	now: Moment | undefined = undefined;
+	now: Timestamp | undefined = undefined;
 	/** The call that ended last, and how many in a row have ended like it in this turn. They are counted together. */
 	#last: Ended | undefined;
 	#alike = 0;
@@ -48,14 +48,14 @@ export class CallLog {
 	 * @param origin the first half of the ids of this runtime's own calls
 	 * @param shown stores the arguments. Absent without `showArguments`
 	 */
-	constructor(clock: Clock, origin: number, shown?: ShownArguments) {
+	constructor(clock: Clock, origin: number, shown?: RetainedArguments) {
 		this.#clock = clock;
 		this.#origin = origin;
 		this.shown = shown;
 	}
 
 	/** The time of the first call in this turn. */
-	get moment(): Moment {
+	get moment(): Timestamp {
 		if (this.now === undefined) {
 			this.now = { at: this.#clock.now() };
 			atTurnEnd(this.#turnEnds);
@@ -113,7 +113,7 @@ export class CallLog {
 		recent.add({ ...first, function: entry.id, status, ...times, ...unknown, error, stack: failure?.stack });
 	}
 
-	#ends(call: OutgoingCall, status: EndedAs, answer: Frame | Error | undefined, isLate = false): void {
+	#ends(call: OutgoingCall, status: FinalStatus, response: Frame | Error | undefined, isLate = false): void {
 		const { at } = this.now ?? this.moment;
 		const last = this.#last;
 		if (
@@ -133,19 +133,19 @@ export class CallLog {
 		// Nearly all calls end here.
 		if (!accepts && call.extras.span === undefined && this.shown === undefined) return;
 		const shown = this.shown?.take(call);
-		const error = isLate ? outOfTime(call, answer) : errorIn(status, answer);
+		const error = isLate ? outOfTime(call, response) : errorIn(status, response);
 		if (call.extras.span !== undefined) call.extras.span.ended(status, error && errorInLine(error));
-		if (accepts) this.#keep(call, status, { answer, error, shown });
+		if (accepts) this.#keep(call, status, { answer: response, error, shown });
 	}
 
 	#keep(
 		call: OutgoingCall,
-		status: EndedAs,
+		status: FinalStatus,
 		{
 			answer,
 			error,
 			shown,
-		}: { answer: Frame | Error | undefined; error: Error | undefined; shown: ShownBytes | undefined },
+		}: { answer: Frame | Error | undefined; error: Error | undefined; shown: RetainedBytes | undefined },
 	): void {
 		const { entry, node, attempt, made, entered, sent } = call;
 		const { at } = this.moment;
@@ -185,7 +185,7 @@ export class CallLog {
 }
 
 /** The error of a task is read from its reply. If it cannot be read, the caller gets the same error about that. */
-function errorIn(status: EndedAs, response: Frame | Error | undefined): Error | undefined {
+function errorIn(status: FinalStatus, response: Frame | Error | undefined): Error | undefined {
 	if (response === undefined || response instanceof Error) return response;
 	if (status !== "threw") return undefined;
 	try {

@@ -10,7 +10,7 @@ import type { LocalCalls } from "./local-calls.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { PendingQueue } from "./pending-queue.js";
 import { placeNested } from "./place-nested.js";
-import { noThreads, type Unplaced } from "./placement-errors.js";
+import { type FailedPlacement, noThreads } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 import { isShared } from "./send-frame.js";
 
@@ -87,7 +87,7 @@ export class CallPlacing {
 	}
 
 	/** A call of higher priority may preempt others if that helps. Otherwise it waits. */
-	#wait(call: OutgoingCall, frame: Frame, placement: Unplaced): void {
+	#wait(call: OutgoingCall, frame: Frame, placement: FailedPlacement): void {
 		const node = this.queue.findNodeToPreempt(call, placement);
 		if (node === undefined) this.queue.wait(call, frame, placement);
 		else {

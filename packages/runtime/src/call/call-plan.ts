@@ -4,7 +4,7 @@
  *
  * The options of `place()` replace those of the runtime's configuration, which replace those of the definition.
  */
-import type { Booking } from "@skein/cluster";
+import type { ResourceHold } from "@skein/cluster";
 import {
 	type CallAffinityTerm,
 	type CallClaim,
@@ -40,7 +40,7 @@ export interface CallPlan {
 	/** The sections in every frame of such a call. */
 	readonly sections: Uint8Array | undefined;
 	/** What is reserved on the chosen node before it responds. Undefined if only the call itself counts. */
-	readonly booking: Booking | undefined;
+	readonly booking: ResourceHold | undefined;
 	/** Whether the choice of the node depends on what runs on nodes. */
 	readonly looks: boolean;
 	/** Whether the call is placed together with others. */
@@ -227,7 +227,7 @@ function claimOf(
 }
 
 /** Undefined for a call that only counts as one more. */
-function bookingOf(request: PlacementRequest, claim: CallClaim | undefined): Booking | undefined {
+function bookingOf(request: PlacementRequest, claim: CallClaim | undefined): ResourceHold | undefined {
 	const { amounts, tolerations: _, stopGrace: _grace, tasks: _tasks, reservation, ...constraints } = claim ?? {};
 	const isGroup = Object.keys(constraints).length > 0 || dependsOnRunningCalls(request);
 	if (amounts === undefined && reservation === undefined && !isGroup) return undefined;

@@ -1,10 +1,10 @@
 /** Cumulative statistics of a dispatcher's calls: their outcomes and durations. Skein's internal calls have only a history. */
 import type { RegisteredFunction } from "@skein/registry";
 import { CallHistory, type CallTimes } from "./call-history.js";
-import type { EndedAs } from "./ended-call.js";
+import type { FinalStatus } from "./ended-call.js";
 
 /** The call statistics of one function. `ok`, `threw`, `cancelled` and `lost` count its calls by outcome. */
-export interface FunctionFigures extends Readonly<Record<EndedAs, number>> {
+export interface FunctionFigures extends Readonly<Record<FinalStatus, number>> {
 	/** The id of the function. */
 	readonly function: string;
 	/** The number of calls in flight. */
@@ -13,7 +13,7 @@ export interface FunctionFigures extends Readonly<Record<EndedAs, number>> {
 	readonly ran?: Durations;
 }
 
-export interface RememberedFunction {
+export interface FunctionHistory {
 	readonly entry: RegisteredFunction;
 	readonly history: CallHistory;
 }
@@ -34,12 +34,12 @@ export class CallStatistics {
 	/** The durations of each function, by the same index. False for an internal one. */
 	readonly #times: (DurationTally | false)[] = [];
 	/** The functions with their histories, by the same index. */
-	readonly #histories: RememberedFunction[] = [];
+	readonly #histories: FunctionHistory[] = [];
 	#remembered = 0;
 	readonly #waited = new DurationTally();
 	readonly #ran = new DurationTally();
 
-	ends(entry: RegisteredFunction, status: EndedAs, calls: number): void {
+	ends(entry: RegisteredFunction, status: FinalStatus, calls: number): void {
 		this.#of(entry)[status] += calls;
 	}
 
@@ -66,7 +66,7 @@ export class CallStatistics {
 	}
 
 	/** The functions of which a call has ended. */
-	get remembered(): readonly RememberedFunction[] {
+	get remembered(): readonly FunctionHistory[] {
 		return this.#histories.filter((known) => known !== undefined);
 	}
 

@@ -13,8 +13,8 @@ export interface DispatcherOptions extends InDoubtCallsOptions {
 	readonly node: Node;
 	readonly scheduler: Scheduler;
 	readonly log: CallLog;
-	/** With `looks`, the view includes what runs on the nodes, which most calls do not need for their placement. */
-	readonly view: (looks: boolean) => ClusterView;
+	/** With `withRunningCalls`, the view includes what runs on the nodes, which most calls do not need for their placement. */
+	readonly view: (withRunningCalls: boolean) => ClusterView;
 	readonly peer: (name: string) => Member | undefined;
 	/** All other nodes, including those without a link. */
 	readonly peers: () => readonly Member[];

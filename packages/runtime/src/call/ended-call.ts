@@ -6,13 +6,13 @@ import { copyBytes, type Frame, findPayload, frameTyped } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
 import type { OutgoingCall } from "./outgoing-call.js";
 
-export type EndedAs = "ok" | "threw" | "cancelled" | "lost";
+export type FinalStatus = "ok" | "threw" | "cancelled" | "lost";
 
 /** The record of a finished call. The times are those of the runtime's clock. */
 export interface EndedCall {
 	readonly id: string;
 	readonly function: string;
-	readonly status: EndedAs;
+	readonly status: FinalStatus;
 	/** Undefined if no node had the call. */
 	readonly node: string | undefined;
 	readonly attempt: number;
@@ -27,14 +27,14 @@ export interface EndedCall {
 	/** Where a failed call threw, on whatever node, and below that the stack of its caller. */
 	readonly stack: string | undefined;
 	/** The bytes of the arguments, if the configuration has `showArguments`. */
-	readonly shown: ShownBytes | undefined;
+	readonly shown: RetainedBytes | undefined;
 }
 
 /** Direct calls of one thread and function, with the same outcome and a similar duration. */
 export interface CountedCalls {
 	/** The index of the function in that thread. */
 	readonly target: number;
-	readonly status: EndedAs;
+	readonly status: FinalStatus;
 	/** Whether they timed out. */
 	readonly isLate: boolean;
 	readonly calls: number;
@@ -50,7 +50,7 @@ const MAX_CALL_BYTES = 4_096;
 /** The maximum length of the formatted arguments. */
 const MAX_TEXT_LENGTH = 8_192;
 
-export interface ShownBytes {
+export interface RetainedBytes {
 	readonly entry: RegisteredFunction;
 	readonly bytes: Uint8Array;
 	/** Whether they are in the encoding of the function's contract. */
@@ -64,8 +64,8 @@ export interface ShownBytes {
  * S1  the arguments of pending calls take at most `MAX_BYTES` together, and those of one call at most `MAX_CALL_BYTES`. Larger ones are
  *     not retained.
  */
-export class ShownArguments {
-	readonly #open = new Map<OutgoingCall, ShownBytes>();
+export class RetainedArguments {
+	readonly #open = new Map<OutgoingCall, RetainedBytes>();
 	#bytes = 0;
 
 	keep(call: OutgoingCall, frame: Frame): void {
@@ -77,12 +77,12 @@ export class ShownArguments {
 		this.#open.set(call, { entry: call.entry, bytes: copyBytes(bytes, start, end), isTyped });
 	}
 
-	get(call: OutgoingCall): ShownBytes | undefined {
+	get(call: OutgoingCall): RetainedBytes | undefined {
 		return this.#open.get(call);
 	}
 
 	/** Called when the call has ended. */
-	take(call: OutgoingCall): ShownBytes | undefined {
+	take(call: OutgoingCall): RetainedBytes | undefined {
 		const kept = this.#open.get(call);
 		if (kept === undefined) return undefined;
 		this.#open.delete(call);
@@ -92,7 +92,7 @@ export class ShownArguments {
 }
 
 /** Formats the arguments as source code. */
-export function writeArguments({ entry, bytes, isTyped }: ShownBytes): string {
+export function writeArguments({ entry, bytes, isTyped }: RetainedBytes): string {
 	const range = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset), start: 0, end: bytes.length };
 	try {
 		const args = decodeForDisplay(() => (isTyped ? entry.codec : genericCodec).decodeArguments(range, isTyped));

@@ -14,7 +14,7 @@ import { claimToReserve, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { Gang as GangOf, Reservation as ReservationOf } from "./gang.js";
 import type { OutgoingCall } from "./outgoing-call.js";
-import { hopeless, overloaded, tookTooLong, type Unplaced } from "./placement-errors.js";
+import { type FailedPlacement, overloaded, permanentFailure, tookTooLong } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 
 type Gang = GangOf<OutgoingCall>;
@@ -129,21 +129,21 @@ export class GangCalls {
 			this.#fail(gang, () => error as Error);
 			return;
 		}
-		const refused = placements.filter((one): one is Unplaced => !one.ok);
+		const refused = placements.filter((one): one is FailedPlacement => !one.ok);
 		if (refused.length > 0) this.#wait(gang, refused);
 		else this.#ask(gang, placements as Extract<Placement, { ok: true }>[]);
 	}
 
-	#wait(gang: Gang, refused: readonly Unplaced[]): void {
+	#wait(gang: Gang, refused: readonly FailedPlacement[]): void {
 		const { missingSeeds, isMeeting, peers, joinTimeout } = this.#options;
 		for (const [at, call] of gang.members.entries()) call.ownExtras().waiting = () => refused[at]!.explain();
-		const isHopeless = refused.some(({ code }) => code === "SKEIN_UNSCHEDULABLE");
-		if (!isHopeless) this.#awaitingNodes.delete(gang);
-		if (!isHopeless || gang.members.some(({ plan }) => plan.waitForNodes)) return;
+		const isUnschedulable = refused.some(({ code }) => code === "SKEIN_UNSCHEDULABLE");
+		if (!isUnschedulable) this.#awaitingNodes.delete(gang);
+		if (!isUnschedulable || gang.members.some(({ plan }) => plan.waitForNodes)) return;
 		this.#awaitingNodes.add(gang);
 		const giveUp = (): void => {
 			if (gang.isOver || !this.#awaitingNodes.has(gang)) return;
-			this.#fail(gang, (call) => hopeless(call, refused[0]!, peers(), missingSeeds()));
+			this.#fail(gang, (call) => permanentFailure(call, refused[0]!, peers(), missingSeeds()));
 		};
 		if ((missingSeeds().length === 0 && !isMeeting()) || joinTimeout === 0) giveUp();
 		else this.#options.clock.schedule(joinTimeout, giveUp);

@@ -1,6 +1,6 @@
 /** Tracks a call whose receiver may not have started yet, may move, and may end. */
 import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
-import type { LateAddress, Use } from "./address.js";
+import type { AddressCallback, LateAddress } from "./address.js";
 import type { CallFailure, Follower } from "./outgoing-call.js";
 import { delayUntil } from "./pending-calls.js";
 import type { SpawnedCall } from "./spawned-call.js";
@@ -18,7 +18,7 @@ export class LateCall implements Follower {
 	readonly #call: SpawnedCall;
 	readonly #to: LateAddress;
 	readonly #clock: Clock;
-	readonly #begin: Use;
+	readonly #begin: AddressCallback;
 	readonly #count: ((change: 1 | -1) => void) | undefined;
 	readonly #made: number;
 	#losses = 0;
@@ -33,7 +33,7 @@ export class LateCall implements Follower {
 		call: SpawnedCall,
 		to: LateAddress,
 		clock: Clock,
-		begin: Use,
+		begin: AddressCallback,
 		count?: (change: 1 | -1) => void,
 		now: number = clock.now(),
 	) {
@@ -61,11 +61,11 @@ export class LateCall implements Follower {
 	}
 
 	/** Retries the call if the receiver has moved to another address, and otherwise returns false. */
-	follows(error: unknown, hasBegun: boolean): boolean {
+	follows(error: unknown, hasStarted: boolean): boolean {
 		const call = this.#call;
-		if (isSkeinError(error, "SKEIN_TASK_LOST") && !hasBegun) this.#losses += 1;
+		if (isSkeinError(error, "SKEIN_TASK_LOST") && !hasStarted) this.#losses += 1;
 		if (this.#losses >= MAX_LOSSES) return false;
-		if (call.to === undefined || !this.#to.isLeft(call.to, error, hasBegun, call.sequence)) return false;
+		if (call.to === undefined || !this.#to.isLeft(call.to, error, hasStarted, call.sequence)) return false;
 		call.retreat();
 		call.to = undefined;
 		this.#to.useAgain(call.sequence, inTime(call, this.#clock, this.#begin));
@@ -101,7 +101,7 @@ export class LateCall implements Follower {
 }
 
 /** Returns `use` for a call that is about to wait for its address. If its plan counts this time, the call ends there at its deadline. */
-export function inTime(call: SpawnedCall, clock: Clock, use: Use): Use {
+export function inTime(call: SpawnedCall, clock: Clock, use: AddressCallback): AddressCallback {
 	if (!call.plan.countsWaiting || call.timeout === 0) return use;
 	const now = clock.now();
 	call.made ??= { at: now };

@@ -54,11 +54,11 @@ export class LinkCalls {
 	}
 
 	/** Sends the call to the node with this name. `waiting` calls wait elsewhere, and count against `maxPending`, too. */
-	send(call: OutgoingCall, made: Frame, name: string, waiting: number): void {
+	send(call: OutgoingCall, encoded: Frame, name: string, waiting: number): void {
 		const peer = this.#options.peer(name);
 		const link = peer?.connection.link;
 		if (peer === undefined || link === undefined) {
-			this.#sendUnlinked(call, made, peer, name, waiting);
+			this.#sendUnlinked(call, encoded, peer, name, waiting);
 			return;
 		}
 		const offer = peer.offer(call.entry.id, call.entry.fullId);
@@ -70,9 +70,9 @@ export class LinkCalls {
 		this.#options.onRemoteCall?.(call.entry, link.peer);
 		if (call.plan.runTimeout !== 0 && link.peer.enforcesRunTimeout !== true) warnOfRunTimeout(call, peer);
 		const window = this.#windowOf(link, peer);
-		let frame = made;
-		if (frameTyped(made.view, made.start) && offer.function.contract !== call.entry.contract) {
-			const other = this.#translate(call, made);
+		let frame = encoded;
+		if (frameTyped(encoded.view, encoded.start) && offer.function.contract !== call.entry.contract) {
+			const other = this.#translate(call, encoded);
 			if (other === undefined) return;
 			frame = other;
 		}

@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { type Explanation, MAX_EXPLANATION } from "@skein/kernel";
 import { unlistedFunctions } from "../service/provided-services.js";
 import type { CallLog } from "./call-log.js";
-import type { EndedAs } from "./ended-call.js";
+import type { FinalStatus } from "./ended-call.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { RelayCall, taskIdOf } from "./relay-call.js";
 
@@ -32,7 +32,7 @@ export interface TaskView {
 /** A call that has ended. */
 export interface EndedTask extends Omit<TaskView, "status"> {
 	/** The outcome of the call. */
-	readonly status: EndedAs;
+	readonly status: FinalStatus;
 	/** The milliseconds for which the node had the call, including the round trip. */
 	readonly ran: number;
 	/** The bytes of the result. */
@@ -65,7 +65,7 @@ export interface TaskFilter {
 	/** The name of the node. */
 	readonly node?: string;
 	/** The status of a call in flight, or the outcome of one that has ended. */
-	readonly status?: TaskView["status"] | EndedAs;
+	readonly status?: TaskView["status"] | FinalStatus;
 	/** The maximum length of each of the two lists. Default: 100. */
 	readonly most?: number;
 }

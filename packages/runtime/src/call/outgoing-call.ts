@@ -39,7 +39,7 @@ export type CallState =
 	| "done";
 
 /** The call as its own methods see it. Others read plain fields, because a getter is one more function for each call. */
-type Own = { -readonly [Field in keyof OutgoingCall]: OutgoingCall[Field] };
+type MutableCall = { -readonly [Field in keyof OutgoingCall]: OutgoingCall[Field] };
 
 const NO_EXTRAS = new CallExtras<OutgoingCall>();
 
@@ -65,9 +65,9 @@ export abstract class OutgoingCall {
 	/** When the call must have ended, by the runtime's clock. 0 if there is no deadline. */
 	deadline = 0;
 	/** The time at which the call was made. Undefined if that was in this turn. */
-	made: Moment | undefined = undefined;
+	made: Timestamp | undefined = undefined;
 	/** The time at which the last node got the call. */
-	readonly entered: Moment | undefined = undefined;
+	readonly entered: Timestamp | undefined = undefined;
 	/** The bytes of the frame and of its attachments. */
 	sent = 0;
 	/** The address of the call. A call with an address is never sent elsewhere, and never sent twice. */
@@ -149,20 +149,20 @@ export abstract class OutgoingCall {
 	}
 
 	/** Returns a record that belongs to this call alone. */
-	ownExtras(this: Own): CallExtras<OutgoingCall> {
+	ownExtras(this: MutableCall): CallExtras<OutgoingCall> {
 		if (this.extras === NO_EXTRAS) this.extras = new CallExtras();
 		return this.extras;
 	}
 
 	/** Starts an attempt on this node. */
-	enterHere(this: Own, node: string, frame: Frame, now: Moment, admitted: AdmittedCall): void {
+	enterHere(this: MutableCall, node: string, frame: Frame, now: Timestamp, admitted: AdmittedCall): void {
 		this.state = "local";
 		this.here = admitted;
 		enter(this, node, frame, now);
 	}
 
 	/** Starts an attempt on another node. The call is queued until `transmit`. */
-	enterLink(this: Own, link: Link, window: PeerWindow<OutgoingCall>, frame: Frame, now: Moment): void {
+	enterLink(this: MutableCall, link: Link, window: PeerWindow<OutgoingCall>, frame: Frame, now: Timestamp): void {
 		this.state = "queued";
 		this.link = link;
 		this.window = window;
@@ -170,23 +170,23 @@ export abstract class OutgoingCall {
 	}
 
 	/** The call waits in this window while its node is dialled. */
-	awaitLink(this: Own, window: PeerWindow<OutgoingCall>): void {
+	awaitLink(this: MutableCall, window: PeerWindow<OutgoingCall>): void {
 		this.state = "dialling";
 		this.window = window;
 	}
 
 	/** Called when it is the call's turn in its window. */
-	transmit(this: Own): void {
+	transmit(this: MutableCall): void {
 		this.state = "remote";
 	}
 
 	/** Called when a worker thread gives the call to its node. */
-	relay(this: Own): void {
+	relay(this: MutableCall): void {
 		this.state = "relayed";
 	}
 
 	/** Called when the attempt has ended. `node` stays, for messages. */
-	leave(this: Own): void {
+	leave(this: MutableCall): void {
 		this.here = undefined;
 		this.link = undefined;
 		this.window = undefined;
@@ -195,12 +195,12 @@ export abstract class OutgoingCall {
 	}
 
 	/** Called after `leave` if the link has ended and nobody knows whether the call has started. */
-	doubt(this: Own): void {
+	doubt(this: MutableCall): void {
 		this.state = "inDoubt";
 	}
 
 	/** Called when the attempt has failed and another one may follow. */
-	retreat(this: Own): void {
+	retreat(this: MutableCall): void {
 		this.state = "pending";
 		this.node = undefined;
 		if (this.entered !== undefined) this.ownExtras().hasReturned = true;
@@ -210,16 +210,16 @@ export abstract class OutgoingCall {
 	}
 
 	/** Counts an attempt that was lost. */
-	nextAttempt(this: Own): void {
+	nextAttempt(this: MutableCall): void {
 		this.attempt += 1;
 	}
 
 	/** Names the node of an earlier attempt again, because the call ends with the loss of that attempt. */
-	lostOn(this: Own, node: string | undefined): void {
+	lostOn(this: MutableCall, node: string | undefined): void {
 		this.node = node;
 	}
 
-	protected finish(this: Own): void {
+	protected finish(this: MutableCall): void {
 		this.state = "done";
 	}
 
@@ -247,7 +247,7 @@ export abstract class OutgoingCall {
 }
 
 /** The frame may have been used here before, and threads write their own ids into it. */
-function enter(call: Own, node: string, frame: Frame, now: Moment): void {
+function enter(call: MutableCall, node: string, frame: Frame, now: Timestamp): void {
 	call.node = node;
 	call.entered = now;
 	if (call.extras !== NO_EXTRAS) {
@@ -268,7 +268,7 @@ export type CallFailure =
 
 /** A call to a late address asks this before it fails. The first two methods return true if it has taken over the call. */
 export interface Follower {
-	follows(error: unknown, hasBegun: boolean): boolean;
+	follows(error: unknown, hasStarted: boolean): boolean;
 	doubts(loss: CallFailure): boolean;
 	made(): void;
 	ended(): void;
@@ -278,7 +278,7 @@ export interface Follower {
  * The time at which something happened to a call. The calls of one turn share one object, because a separate timestamp for
  * each call would cost more than the rest.
  */
-export interface Moment {
+export interface Timestamp {
 	/** The time of the runtime's clock. */
 	readonly at: number;
 }

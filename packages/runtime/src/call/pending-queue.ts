@@ -9,7 +9,7 @@ import type { CallPlan } from "./call-plan.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { OutgoingCall } from "./outgoing-call.js";
 import { placeNested } from "./place-nested.js";
-import { hopeless, tookTooLong, type Unplaced } from "./placement-errors.js";
+import { type FailedPlacement, permanentFailure, tookTooLong } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 
@@ -78,13 +78,13 @@ export class PendingQueue {
 	}
 
 	/** @internal The node on which a call that fits nowhere can preempt calls of lower priority. */
-	findNodeToPreempt({ plan }: OutgoingCall, { code }: Unplaced): string | undefined {
+	findNodeToPreempt({ plan }: OutgoingCall, { code }: FailedPlacement): string | undefined {
 		if (code !== "SKEIN_NODE_OVERLOADED" || plan.claim?.priority === undefined) return undefined;
 		return this.#options.scheduler.preempt(plan.request, this.#options.view(true))?.node;
 	}
 
 	/** Adds a call that no node takes now, with the reasons. */
-	wait(call: OutgoingCall, frame: Frame, placement: Unplaced): void {
+	wait(call: OutgoingCall, frame: Frame, placement: FailedPlacement): void {
 		const awaitsNode = needsOtherNode(call, placement);
 		if (awaitsNode && !this.#mayNodeJoin()) {
 			this.#giveUp(call, placement);
@@ -167,9 +167,9 @@ export class PendingQueue {
 		});
 	}
 
-	#giveUp(call: OutgoingCall, placement: Unplaced): void {
+	#giveUp(call: OutgoingCall, placement: FailedPlacement): void {
 		const { missingSeeds, peers } = this.#options;
-		this.#owner.unplaced(call, hopeless(call, placement, peers(), missingSeeds()));
+		this.#owner.unplaced(call, permanentFailure(call, placement, peers(), missingSeeds()));
 	}
 
 	/** With tenants, a call that no node can run waits for one, because programs rely on that. */
@@ -179,7 +179,7 @@ export class PendingQueue {
 		if (!needsOtherNode(call, refusal) || this.#warned.has(call.plan) || !this.#hasTriedAllNodes()) return false;
 		this.#warned.add(call.plan);
 		const { missingSeeds, peers } = this.#options;
-		const { message, code } = hopeless(call, refusal, peers(), missingSeeds());
+		const { message, code } = permanentFailure(call, refusal, peers(), missingSeeds());
 		const advice =
 			"Because `tenants` is set, the call waits for such a node. Limit that with a timeout, or confirm it with waitForNodes()";
 		warnOnce(`${message}. ${advice}`, code, call.entry.id);
@@ -187,7 +187,7 @@ export class PendingQueue {
 	}
 
 	/** Undefined if a node can take the call now. */
-	#findRefusal(call: OutgoingCall): Unplaced | undefined {
+	#findRefusal(call: OutgoingCall): FailedPlacement | undefined {
 		const { scheduler, view } = this.#options;
 		try {
 			const placement = scheduler.place(call.plan.request, view(call.plan.looks));
@@ -230,5 +230,5 @@ export class PendingQueue {
 }
 
 /** Whether the call fails unless a node joins that can run it. */
-const needsOtherNode = ({ plan }: OutgoingCall, { code }: Unplaced): boolean =>
+const needsOtherNode = ({ plan }: OutgoingCall, { code }: FailedPlacement): boolean =>
 	code === "SKEIN_UNSCHEDULABLE" && !plan.waitForNodes;

@@ -3,7 +3,7 @@ import type { Member } from "@skein/cluster";
 import { isSkeinError, type Placement, SkeinError } from "@skein/kernel";
 import type { OutgoingCall } from "./outgoing-call.js";
 
-export type Unplaced = Extract<Placement, { ok: false }>;
+export type FailedPlacement = Extract<Placement, { ok: false }>;
 
 /** An address that does not respond, with its last error. */
 export interface MissingSeed {
@@ -12,9 +12,9 @@ export interface MissingSeed {
 }
 
 /** Says that no present node could ever take the call. Only nodes that are not connected yet could. */
-export function hopeless(
+export function permanentFailure(
 	call: OutgoingCall,
-	placement: Unplaced,
+	placement: FailedPlacement,
 	peers: readonly Member[],
 	missing: readonly MissingSeed[],
 ): SkeinError {
@@ -59,7 +59,7 @@ export function unreached(id: string, name: string): SkeinError {
 	return new SkeinError("SKEIN_UNSCHEDULABLE", message, { details: { node: name } });
 }
 
-function unschedulable(call: OutgoingCall, placement: Unplaced, missing: readonly MissingSeed[]): SkeinError {
+function unschedulable(call: OutgoingCall, placement: FailedPlacement, missing: readonly MissingSeed[]): SkeinError {
 	const { summary, remedy } = placement.explain();
 	const change = remedy === undefined ? "" : `; ${remedy}`;
 	const details = { reasons: placement.reasons };

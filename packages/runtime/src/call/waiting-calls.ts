@@ -36,8 +36,8 @@ export interface WaitingOptions {
 	readonly turns?: TenantTurns | undefined;
 }
 
-/** Finds the call whose turn it is. `hopeless` has the keys of the requests for which there is no capacity. */
-type NextCall = (hopeless: Set<string>) => Waiting | undefined;
+/** Finds the call whose turn it is. `unplaceable` has the keys of the requests for which there is no capacity. */
+type NextCall = (unplaceable: Set<string>) => Waiting | undefined;
 
 interface Waiting {
 	readonly call: OutgoingCall;
@@ -121,23 +121,23 @@ export class WaitingCalls {
 		this.#waking = false;
 		const changed = this.#changed && [...this.#changed];
 		this.#changed = new Set();
-		const hopeless = new Set<string>();
+		const unplaceable = new Set<string>();
 		const next =
 			this.#options.turns === undefined ? this.#nextByPriority(changed) : this.#nextByTurn(this.#options.turns);
-		for (let waiting = next(hopeless); waiting !== undefined; waiting = next(hopeless)) {
+		for (let waiting = next(unplaceable); waiting !== undefined; waiting = next(unplaceable)) {
 			this.#calls.delete(waiting.call);
 			this.#woken = waiting;
 			this.#options.place(waiting.call);
 			if (this.#woken === waiting) this.#byPriority.delete(waiting, waiting.priority);
-			else hopeless.add(waiting.request);
+			else unplaceable.add(waiting.request);
 			this.#woken = undefined;
 		}
 	}
 
 	/** A change of one node is not enough to choose a tenant, so all waiting calls are considered. */
 	#nextByTurn(turns: TenantTurns): NextCall {
-		return (hopeless) => {
-			const call = turns.next((call) => !hopeless.has(this.#calls.get(call)!.request));
+		return (unplaceable) => {
+			const call = turns.next((call) => !unplaceable.has(this.#calls.get(call)!.request));
 			return call && this.#calls.get(call);
 		};
 	}
@@ -147,11 +147,11 @@ export class WaitingCalls {
 		// placement depends on what runs elsewhere, any change counts.
 		const isHelped = ({ call }: Waiting): boolean =>
 			changed === undefined || call.plan.looks || changed.some((node) => this.#options.mayFit(call.plan.request, node));
-		return (hopeless) => {
+		return (unplaceable) => {
 			for (const waiting of this.#byPriority.firsts()) {
-				if (hopeless.has(waiting.request)) continue;
+				if (unplaceable.has(waiting.request)) continue;
 				if (isHelped(waiting)) return waiting;
-				hopeless.add(waiting.request);
+				unplaceable.add(waiting.request);
 			}
 			return undefined;
 		};

@@ -1,18 +1,18 @@
 /** The configuration as a user writes it, and the function that gives it its type in `skein.config.ts`. */
-import type { CapabilityConfig, Written } from "@skein/settings";
+import type { CapabilityConfig, SettingInput } from "@skein/settings";
 import type { clusterTable, logTable, ownTable } from "./own-settings.js";
 
-type WrittenSplit = NonNullable<Written<typeof clusterTable>["split"]>;
+type SplitInput = NonNullable<SettingInput<typeof clusterTable>["split"]>;
 
 /**
  * The configuration of a runtime: transport, discovery, worker threads, limits and capabilities. Every key is optional.
  * By default, a runtime runs calls on its own worker threads and does not listen. docs/SETTINGS.md lists all settings
  * with their environment variables.
  */
-export interface SkeinConfig extends Written<typeof ownTable>, CapabilityConfig {
+export interface SkeinConfig extends SettingInput<typeof ownTable>, CapabilityConfig {
 	/** The name of the cluster, and its split-brain resolution. */
-	readonly cluster?: Written<typeof clusterTable> & {
-		readonly split?: { readonly strategy: NonNullable<WrittenSplit["strategy"]> };
+	readonly cluster?: SettingInput<typeof clusterTable> & {
+		readonly split?: { readonly strategy: NonNullable<SplitInput["strategy"]> };
 	};
 	/**
 	 * Makes the node retain the `console` output of tasks, for `skein logs` and the dashboard. With `json`, the node prints
@@ -20,7 +20,7 @@ export interface SkeinConfig extends Written<typeof ownTable>, CapabilityConfig 
 	 *
 	 * As an object, it also sets the minimum level and a log file.
 	 */
-	readonly logs?: "text" | "json" | Written<typeof logTable>;
+	readonly logs?: "text" | "json" | SettingInput<typeof logTable>;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Finds out what runs a call that cannot go to just any thread: a service of the node, or the thread for the call's key. */
 import { type Clock, type Pool, type PoolOwner, SkeinError } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";
-import { createLoopPool, createPool, type PoolOfThreads, type PoolOptions } from "@skein/pool";
+import { createLoopPool, createPool, type PoolOptions, type WorkerPool } from "@skein/pool";
 import { listFunctions, type RegisteredFunction } from "@skein/registry";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { ServiceOf } from "../service/node-service.js";
@@ -11,7 +11,7 @@ interface Threads extends PoolOptions {
 	/** The clock of services in this thread. Default: `clock`. */
 	readonly callClock?: Clock;
 	/** The threads of the node. They also run the calls with keys. */
-	readonly pool: PoolOfThreads;
+	readonly pool: WorkerPool;
 }
 type Config = Pick<ResolvedConfig, "node" | "streams" | "services">;
 

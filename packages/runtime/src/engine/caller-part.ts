@@ -10,7 +10,7 @@ import { CallLog } from "../call/call-log.js";
 import type { CallPlan } from "../call/call-plan.js";
 import { Dispatcher } from "../call/dispatcher.js";
 import type { DispatcherOptions } from "../call/dispatcher-options.js";
-import { ShownArguments } from "../call/ended-call.js";
+import { RetainedArguments } from "../call/ended-call.js";
 import type { PlanOverrides } from "../call/merge-options.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { MapList } from "../map/progress-list.js";
@@ -79,7 +79,7 @@ export function createCallerPart(
 		membership()
 			.members()
 			.some(({ avoids }) => avoids);
-	const log = new CallLog(clock, owner.origin, config.showArguments === true ? new ShownArguments() : undefined);
+	const log = new CallLog(clock, owner.origin, config.showArguments === true ? new RetainedArguments() : undefined);
 	const dispatcher = new Dispatcher({
 		node: here.node,
 		scheduler: createScheduler({

@@ -16,7 +16,7 @@ import {
 import { parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { CallerPart } from "./caller-part.js";
-import { ClusterWarnings, type Joining, join } from "./cluster-warnings.js";
+import { ClusterWarnings, type JoinStages, join } from "./cluster-warnings.js";
 import { discoverByName } from "./discover-by-name.js";
 import type { Environment } from "./environment.js";
 import { Heartbeats } from "./heartbeats.js";
@@ -36,7 +36,7 @@ export interface ClusterPart {
 	/** The address at which other nodes dial this one. Empty if it does not listen. */
 	readonly address: string;
 	/** Listens, and begins to dial the configured addresses. */
-	open(): Promise<Joining>;
+	open(): Promise<JoinStages>;
 	close(): Promise<void>;
 }
 

@@ -64,7 +64,7 @@ const POLL_MS = 100;
 const TIME_FOR_OTHERS = 1_000;
 
 /** The stages of joining a cluster. An unresponsive node delays neither calls nor the program indefinitely. */
-export interface Joining {
+export interface JoinStages {
 	/** Calls can be placed: the seeds, and the nodes that they named, were tried once, or had time to respond. */
 	readonly met: Promise<void>;
 	/** Every seed was tried once, or one node is there and the others had their time. */
@@ -82,7 +82,7 @@ export interface JoiningOptions {
 export function join(
 	membership: Pick<Membership, "join" | "peers" | "table">,
 	{ clock, joinTimeout }: JoiningOptions,
-): Joining {
+): JoinStages {
 	const end = clock.now() + joinTimeout;
 	let isTried = false;
 	const tried = membership.join().then(() => {

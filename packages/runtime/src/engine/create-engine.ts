@@ -14,7 +14,7 @@ import type { ServiceChecks } from "../control.js";
 import type { RuntimeMetrics } from "../runtime-metrics.js";
 import { createCallerPart, type EngineOwner } from "./caller-part.js";
 import { createClusterPart } from "./cluster-part.js";
-import type { Joining } from "./cluster-warnings.js";
+import type { JoinStages } from "./cluster-warnings.js";
 import { ControlHandler } from "./control-handler.js";
 import type { DirectReports } from "./direct-reports.js";
 import type { Environment } from "./environment.js";
@@ -40,7 +40,7 @@ export interface Engine {
 	 * Listens, and begins to dial the configured addresses. If this fails, everything that was opened is closed again.
 	 * @throws SKEIN_TRANSPORT_ADDRESS, SKEIN_TRANSPORT_IN_USE, SKEIN_TRANSPORT_INSECURE
 	 */
-	open(): Promise<Joining>;
+	open(): Promise<JoinStages>;
 	readonly direct: Pick<DirectReports, "open" | "completed">;
 	/** Starts the services that have to start with the node. */
 	startServices(): Promise<void>;

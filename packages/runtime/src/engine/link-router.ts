@@ -21,7 +21,7 @@ import {
 	readClaim,
 	SkeinError,
 } from "@skein/kernel";
-import { AdmittedCall, CallsOfSink, type Node, type ReplySink } from "@skein/node";
+import { AdmittedCall, CallIndex, type Node, type ReplySink } from "@skein/node";
 import { failureFrame } from "@skein/pool";
 import type { FunctionTable } from "@skein/registry";
 import type { LinkAccess } from "../access/link-access.js";
@@ -55,7 +55,7 @@ export interface RouterOptions {
 
 export class LinkRouter implements ReplySink {
 	reserved?: NonNullable<ReplySink["reserved"]>;
-	readonly admitted = new CallsOfSink<AdmittedCall>();
+	readonly admitted = new CallIndex<AdmittedCall>();
 	readonly #link: Link;
 	readonly #peer: Member;
 	readonly #options: RouterOptions;

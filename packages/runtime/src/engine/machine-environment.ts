@@ -1,6 +1,6 @@
 /** The environment of a program: sockets, worker threads, and the clock and random numbers of this machine. */
 import { callClock, type PoolOwner, realClock, realRandom, SkeinError } from "@skein/kernel";
-import { createPool, type PoolOfThreads } from "@skein/pool";
+import { createPool, type WorkerPool } from "@skein/pool";
 import { classModules, realmFunctions } from "@skein/registry";
 import {
 	createAddedTransport,
@@ -83,7 +83,7 @@ export function machineEnvironment(config: ResolvedConfig): Environment {
 			return { id: fullId, module: sliced(module, program), classModules: classes };
 		},
 	});
-	let pool: PoolOfThreads;
+	let pool: WorkerPool;
 	return {
 		...time,
 		callClock,

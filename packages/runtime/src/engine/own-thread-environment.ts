@@ -1,6 +1,6 @@
 /** The environment of a node whose calls run in this thread. Its clock, random numbers and network are given. */
 import type { Clock, PoolOwner, Random, Transport } from "@skein/kernel";
-import { createPool, type PoolOfThreads } from "@skein/pool";
+import { createPool, type WorkerPool } from "@skein/pool";
 import { realmFunctions } from "@skein/registry";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import { nameOffered } from "../find-names.js";
@@ -54,7 +54,7 @@ export function ownThreadEnvironment(
 			return { id: fullId, module };
 		},
 	});
-	let pool: PoolOfThreads | undefined;
+	let pool: WorkerPool | undefined;
 	return {
 		clock,
 		random,

@@ -38,7 +38,7 @@ export class StarvedCalls {
 	/** The warnings that were printed. Each pair of functions is named only once. */
 	readonly #warned = new Set<string>();
 
-	constructor(clock: Clock, warn = toEverybody) {
+	constructor(clock: Clock, warn = emitStarvationWarning) {
 		this.#clock = clock;
 		this.#warn = warn;
 	}
@@ -74,5 +74,5 @@ export class StarvedCalls {
 	};
 }
 
-const toEverybody = (message: string): void =>
+const emitStarvationWarning = (message: string): void =>
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_STARVED" });

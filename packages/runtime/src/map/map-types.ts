@@ -1,13 +1,13 @@
 /** What users give to `spawnMap`, and what they get. */
 import type { AbortHandle, TaskStatus } from "../call/task-handle.js";
-import type { GivesValue } from "../place/gives-value.js";
-import type { Arrived } from "../place/stand-in.js";
+import type { ReturnsValue } from "../place/returns-value.js";
+import type { Received } from "../place/stand-in.js";
 
 /** The input of a map: an array, or any other iterable or async iterable except a string. */
 export type MapInput<T> = (Iterable<T> | AsyncIterable<T>) & object;
 
 /** A function that `spawnMap` can call with items of type `T`. Shared values among them arrive as their contents. */
-export type Mappable<T, R> = ((item: NoInfer<Arrived<T>>) => R) & GivesValue<R>;
+export type Mappable<T, R> = ((item: NoInfer<Received<T>>) => R) & ReturnsValue<R>;
 
 /** The options of `spawnMap`: concurrency, chunk size, order and progress. */
 export interface MapOptions {

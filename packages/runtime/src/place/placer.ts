@@ -20,12 +20,12 @@ import { mergeOptions, type PlanOverrides } from "../call/merge-options.js";
 import type { JoinHandle } from "../call/task-handle.js";
 import type { MapHandle, MapInput, MapOptions, Mappable } from "../map/map-types.js";
 import type { StreamHandle } from "../stream/stream-handle.js";
-import type { GivesValue, Streamed } from "./gives-value.js";
-import type { ArgumentsOf, Arrived } from "./stand-in.js";
+import type { ReturnsValue, Streamed } from "./returns-value.js";
+import type { ArgumentsOf, Received } from "./stand-in.js";
 import { stoppedBy } from "./stopped-by.js";
 import type { PlaceVerbs } from "./verbs.js";
 
-export type { GivesValue, Streamed };
+export type { ReturnsValue, Streamed };
 
 /** The object from which all placers inherit. */
 export const verbs: object = {};
@@ -47,7 +47,7 @@ type MemberOf<M> = M extends readonly [infer F extends Spawnable<any[], any>, ..
 	: never;
 type MembersOf<M extends readonly GroupMember[]> = { readonly [I in keyof M]: MemberOf<M[I]> };
 type HandlesOf<M extends readonly GroupMember[]> = {
-	[I in keyof M]: JoinHandle<Arrived<Awaited<ReturnType<M[I][0]>>>>;
+	[I in keyof M]: JoinHandle<Received<Awaited<ReturnType<M[I][0]>>>>;
 };
 
 /** The functions with which a placer spawns. */
@@ -56,12 +56,12 @@ export interface Spawns {
 		overrides: PlanOverrides,
 		fn: Spawnable<A, R>,
 		args: ArgumentsOf<A>,
-	): JoinHandle<Arrived<Awaited<R>>>;
+	): JoinHandle<Received<Awaited<R>>>;
 	stream<A extends unknown[], T, R>(
 		overrides: PlanOverrides,
 		fn: Streamable<A, T, R>,
 		args: ArgumentsOf<A>,
-	): StreamHandle<Arrived<T>, Arrived<R>>;
+	): StreamHandle<Received<T>, Received<R>>;
 	map(overrides: PlanOverrides, fn: unknown, items: unknown, options: unknown): MapHandle<unknown, unknown>;
 	group(
 		overrides: PlanOverrides,
@@ -77,13 +77,13 @@ export type AnyAddress = Address | LateAddress;
 /** The functions that make calls for one node or thread. */
 export interface AddressedSpawns {
 	spawnFn<A extends unknown[], R>(
-		fn: Spawnable<A, R> & GivesValue<R>,
+		fn: Spawnable<A, R> & ReturnsValue<R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): JoinHandle<Arrived<Awaited<R>>>;
+	): JoinHandle<Received<Awaited<R>>>;
 	spawnStream<A extends unknown[], T, R>(
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): StreamHandle<Arrived<T>, Arrived<R>>;
+	): StreamHandle<Received<T>, Received<R>>;
 	/** @internal True if the runtime counts these one-way calls for its shutdown. Otherwise the task that makes them has to. */
 	readonly countsTells?: boolean | undefined;
 	/** @internal Makes a one-way call without a handle. All arguments after the first must be primitives. */
@@ -195,16 +195,16 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 	near(handle: Pick<JoinHandle<unknown>, "node">): Placer<S>;
 	/** Like the function `spawnFn`, with this placer's options. */
 	spawnFn<A extends unknown[], R>(
-		fn: Spawnable<A, R> & GivesValue<R>,
+		fn: Spawnable<A, R> & ReturnsValue<R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): JoinHandle<Arrived<Awaited<R>>>;
+	): JoinHandle<Received<Awaited<R>>>;
 	/** Like the function `spawnStream`, with this placer's options. */
 	spawnStream<A extends unknown[], T, R>(
 		fn: Streamable<A, T, R>,
 		...args: NoInfer<ArgumentsOf<A>>
-	): StreamHandle<Arrived<T>, Arrived<R>>;
+	): StreamHandle<Received<T>, Received<R>>;
 	/** Like the function `spawnMap`. The options of this placer apply to each item, and its signal aborts the map. */
-	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Arrived<Awaited<R>>>;
+	spawnMap<T, R>(fn: Mappable<T, R>, items: MapInput<T>, options?: MapOptions): MapHandle<T, Received<Awaited<R>>>;
 	/**
 	 * Gang scheduling: spawns several calls with this placer's options, which start only when there is capacity for all.
 	 * If one is aborted before they start, the others end, too. The default strategy is `"PACK"`.

@@ -22,7 +22,7 @@ type WithStandIns<T, Depth extends unknown[]> = Depth["length"] extends 4
 	? never
 	: T extends ReadonlyMap<infer Key, infer Value>
 		? ReadonlyMap<Key, Member<Value, Depth>>
-		: T extends Whole
+		: T extends Leaf
 			? never
 			: { [Key in keyof T]: Member<T[Key], Depth> };
 
@@ -30,7 +30,7 @@ type WithStandIns<T, Depth extends unknown[]> = Depth["length"] extends 4
  * What the caller gets of a result of this type. If that has no stand-in, it is the type itself, also in generic code: `Item[]` stays
  * as it is. The `T &` keeps the compiler from deciding this before it has a `T`.
  */
-export type Arrived<T> = T & { readonly [found]: IfStandIn<T, "yes"> } extends { readonly [found]: "no" }
+export type Received<T> = T & { readonly [found]: IfStandIn<T, "yes"> } extends { readonly [found]: "no" }
 	? T
 	: IfStandIn<T, WithoutStandIns<T, []>>;
 
@@ -46,7 +46,7 @@ type FindStandIn<T, Depth extends unknown[]> = 0 extends 1 & T
 		? true
 		: Depth["length"] extends 4
 			? false
-			: T extends Whole | ValueOfKind<string>
+			: T extends Leaf | ValueOfKind<string>
 				? false
 				: T extends ReadonlyMap<unknown, infer Value> | readonly (infer Value)[]
 					? FindStandIn<Value, [...Depth, unknown]>
@@ -58,13 +58,13 @@ type WithoutStandIns<T, Depth extends unknown[]> =
 			? Value
 			: T extends ReadonlyMap<infer Key, infer Value>
 				? Map<Key, WithoutStandIns<Value, [...Depth, unknown]>>
-				: T extends Whole | ValueOfKind<string>
+				: T extends Leaf | ValueOfKind<string>
 					? T
 					: { [Key in keyof T]: WithoutStandIns<T[Key], [...Depth, unknown]> }
 		: T;
 
 /** Nothing inside of these can be a stand-in. */
-type Whole =
+type Leaf =
 	| string
 	| number
 	| bigint

@@ -8,7 +8,7 @@ import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
 import { type ChannelServer, type DirectTasks, encodeJsonFrame } from "@skein/pool/thread";
 import { describeFailure } from "../call/call-log.js";
 import { bucketOf } from "../call/call-statistics.js";
-import type { CountedCalls, EndedAs } from "../call/ended-call.js";
+import type { CountedCalls, FinalStatus } from "../call/ended-call.js";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 import type { PendingCalls } from "../call/pending-calls.js";
 
@@ -29,7 +29,7 @@ type Counting = { -readonly [Field in keyof CountedCalls]: CountedCalls[Field] }
 
 type Hold = Pick<PendingCalls, "hold" | "release">;
 
-const STATUSES: readonly EndedAs[] = ["ok", "threw", "cancelled", "lost"];
+const STATUSES: readonly FinalStatus[] = ["ok", "threw", "cancelled", "lost"];
 
 export class DirectActivity {
 	readonly #server: ChannelServer;
@@ -82,7 +82,7 @@ export class DirectActivity {
 	}
 
 	/** Counts an outcome. Returns the group of the call, which may still need a description of its failure. */
-	count({ entry, sequence }: OutgoingCall, status: EndedAs | "late", milliseconds: number): Counting {
+	count({ entry, sequence }: OutgoingCall, status: FinalStatus | "late", milliseconds: number): Counting {
 		const isLate = status === "late";
 		const kind = status === "ok" ? 0 : isLate ? STATUSES.length : STATUSES.indexOf(status);
 		const key = (entry.index * 8 + kind) * 32 + bucketOf(milliseconds);

@@ -10,14 +10,14 @@ import { textsOf } from "@skein/codec";
 import { type Frame, keepFrame } from "@skein/kernel";
 import type { DirectInbox, RunningTask } from "@skein/pool/thread";
 import { type RegisteredFunction, realmFunctions } from "@skein/registry";
-import type { ThreadOfNode } from "../call/address.js";
+import type { ThreadIdentity } from "../call/address.js";
 import type { OutgoingCall } from "../call/outgoing-call.js";
 import { arePlain, DirectCall, type DirectHost, mayBeDirect } from "./direct-call.js";
 import { RelayedMessages } from "./relayed-messages.js";
 import { RingLink } from "./ring-link.js";
 import type { TaskCall } from "./task-call.js";
 
-export interface MessageHost extends DirectHost, ThreadOfNode {
+export interface MessageHost extends DirectHost, ThreadIdentity {
 	readonly inbox: DirectInbox;
 	/** Returns a frame for a direct path, which is valid until the next one is created. */
 	encode(call: OutgoingCall, args: readonly unknown[]): Frame;

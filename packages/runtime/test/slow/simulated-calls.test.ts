@@ -17,8 +17,8 @@ const NODES = ["a", "b"];
 const linkOf = (link: SimulatedLink): RunLink => ({
 	isOpen: link.isOpen,
 	isQuiet: link.other.isEmpty,
-	to: (most) => link.other.deliver(most),
-	fro: (most) => link.deliver(most),
+	to: (max) => link.other.deliver(max),
+	fro: (max) => link.deliver(max),
 	cut: () => void link.close(new Error("the link was cut")),
 	spoil(how) {
 		if (how % 2 === 0) link.repeat();

@@ -25,7 +25,7 @@ function checkDevices({ name, pool, node }: SimulatedNode, amountOf: (number: nu
 
 describe("programs that race for devices with stale views", () => {
 	it("never run more than there are, finish everything, and leave nothing behind when one of them dies (W70)", async () => {
-		const chance = createSeededRandom(7);
+		const random = createSeededRandom(7);
 		const cluster = new SimulatedCluster(
 			["a", "b", "c"],
 			(number) => number,
@@ -41,21 +41,21 @@ describe("programs that race for devices with stale views", () => {
 		}
 		const [heir, , victim] = programs;
 		const owned = new Set([...calls.keys()].filter((number) => number % 3 === 2));
-		let most = 0;
+		let max = 0;
 		let finished = 0;
 		const isDone = (): boolean => [...calls.values()].every(({ phase }) => phase === "done");
 		for (let step = 0; step < 200_000 && !isDone(); step += 1) {
-			const link = links[chance.integer(links.length)]!;
-			(chance.next() < 0.5 ? link : link.other).deliver(1 + chance.integer(4));
-			const node = nodes[chance.integer(3)]!;
+			const link = links[random.integer(links.length)]!;
+			(random.next() < 0.5 ? link : link.other).deliver(1 + random.integer(4));
+			const node = nodes[random.integer(3)]!;
 			node.pool.start();
-			if (chance.next() < 0.2) node.pool.end(chance.integer(8));
+			if (random.next() < 0.2) node.pool.end(random.integer(8));
 			if (step % 16 === 0) {
 				cluster.clock.advance(5);
 				await turn();
 			}
-			most = Math.max(
-				most,
+			max = Math.max(
+				max,
 				nodes.reduce((sum, { pool }) => sum + pool.admitted.length, 0),
 			);
 			if (step % 8 === 0) for (const one of nodes) checkDevices(one, () => 1);
@@ -71,7 +71,7 @@ describe("programs that race for devices with stale views", () => {
 		}
 		expect(owned.size).toBe(0);
 		expect([...calls.values()].map(({ status }) => status)).toEqual(Array(1_000).fill("ok"));
-		expect(most).toBe(8);
+		expect(max).toBe(8);
 		for (let round = 0; round < 50; round += 1) for (const { pool } of nodes) pool.end(0);
 		expect(nodes.map(({ node }) => [node.running, node.gpuFree])).toEqual([
 			[0, [1, 1, 1, 1]],

@@ -27,24 +27,24 @@ const free = (cluster: SimulatedCluster): unknown[] => cluster.nodes.map(({ node
 
 describe("gangs that race for capacity", () => {
 	it("run as a whole or not at all, all come to their end, and none is left holding anything", async () => {
-		const chance = createSeededRandom(5);
+		const random = createSeededRandom(5);
 		const cluster = new SimulatedCluster(["a", "b", "c"], (number) => number, { slots: 4 }, ["p", "q", "r"]);
 		await cluster.join();
 		const gangs: CountedCall[][] = [];
 		for (let at = 0; at < 60; at += 1) {
 			const members = Array.from({ length: 2 + (at % 3) }, (_, member) => 10 * at + member);
 			const strategy = (["SPREAD", "PACK", "STRICT_SPREAD", "STRICT_PACK"] as const)[
-				chance.integer(at % 3 === 2 ? 2 : 3)
+				random.integer(at % 3 === 2 ? 2 : 3)
 			];
 			gangs.push(cluster.spawnGroup(ID, members, room, strategy, cluster.programs[at % 3]));
 		}
 		const isSent = ({ phase }: CountedCall): boolean => phase !== "pending";
 		for (let step = 0; step < 60_000 && gangs.flat().some(({ phase }) => phase !== "done"); step += 1) {
-			const link = cluster.links[chance.integer(cluster.links.length)]!;
-			(chance.next() < 0.5 ? link : link.other).deliver(1 + chance.integer(4));
-			const { pool, node } = cluster.nodes[chance.integer(3)]!;
+			const link = cluster.links[random.integer(cluster.links.length)]!;
+			(random.next() < 0.5 ? link : link.other).deliver(1 + random.integer(4));
+			const { pool, node } = cluster.nodes[random.integer(3)]!;
 			pool.start();
-			if (chance.next() < 0.3) pool.end(chance.integer(4));
+			if (random.next() < 0.3) pool.end(random.integer(4));
 			expect(node.free.slots).toBeGreaterThanOrEqual(0);
 			if (step % 16 > 0) continue;
 			cluster.clock.advance(5);

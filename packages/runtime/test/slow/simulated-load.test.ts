@@ -1,5 +1,5 @@
 import { type Frame, FrameKind, frameCall, frameKind } from "@skein/kernel";
-import { AdmittedCall, CallsOfSink, createNode } from "@skein/node";
+import { AdmittedCall, CallIndex, createNode } from "@skein/node";
 import { registerFunction } from "@skein/registry";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
@@ -17,13 +17,13 @@ const CALLS = 2_000;
 const ENTRY = registeredAs("simulated/load");
 
 it("deadlines that expire one after the other do not each scan all pending calls", () => {
-	let looks = 0;
+	let checks = 0;
 	class WatchedCall extends OutgoingCall {
 		constructor(timeout: number) {
 			super(ENTRY, compilePlan(ENTRY, { timeout }));
 			Object.defineProperty(this, "abortAsked", {
 				get: () => {
-					looks += 1;
+					checks += 1;
 					return false;
 				},
 			});
@@ -45,7 +45,7 @@ it("deadlines that expire one after the other do not each scan all pending calls
 	const left = pending.size;
 	pending.close();
 	expect(left).toBe(0);
-	expect(looks).toBeLessThanOrEqual(CALLS);
+	expect(checks).toBeLessThanOrEqual(CALLS);
 	// One timer for the first call, and then one every 5 ms.
 	expect(timers).toBeLessThanOrEqual(CALLS / 5 + 2);
 });
@@ -93,7 +93,7 @@ it("aborting many calls of a node does not list all its calls for each", () => {
 		onChange: () => undefined,
 		onLoad: () => undefined,
 	});
-	const sink = { reply: () => undefined, stream: () => undefined, admitted: new CallsOfSink<AdmittedCall>() };
+	const sink = { reply: () => undefined, stream: () => undefined, admitted: new CallIndex<AdmittedCall>() };
 	const frame = encodedCall();
 	for (let call = 0; call < CALLS; call += 1) {
 		node.submit(new AdmittedCall(0, undefined, sink, call), frame);

@@ -76,15 +76,16 @@ export class Refused {
  * first node that could still take the call later.
  */
 function codeOf(plan: Plan, nodes: readonly NodeView[]): RefusalCode {
-	const hope = nodes.some((node) => !isHopeless(plan, node));
+	const hope = nodes.some((node) => !isUnschedulable(plan, node));
 	if (!hope) return "SKEIN_UNSCHEDULABLE";
 	const tally = tallyFor(plan, nodes);
 	if (tally === undefined) return "SKEIN_NODE_OVERLOADED";
-	const may = (node: NodeView): boolean => !isHopeless(plan, node) && !lacksLabel(tally.topology, tally.read(node));
+	const may = (node: NodeView): boolean =>
+		!isUnschedulable(plan, node) && !lacksLabel(tally.topology, tally.read(node));
 	return nodes.some(may) ? "SKEIN_NODE_OVERLOADED" : "SKEIN_UNSCHEDULABLE";
 }
 
-function isHopeless({ rules }: Plan, node: NodeView): boolean {
+function isUnschedulable({ rules }: Plan, node: NodeView): boolean {
 	return rules.some(({ check }) => {
 		if (check.accepts(node)) return false;
 		return check.hopeless?.(node) ?? check.refuse(node).some(({ mayChange }) => !mayChange);

@@ -29,7 +29,7 @@ export interface QueuedCall {
 	readonly request: PlacementRequest;
 }
 
-export interface PassedOver<C> {
+export interface SkippedCall<C> {
 	readonly call: C;
 	/** `"tenant a is at its quota: gpu 2 of 2"`, `"does not fit now"`, `"it is the turn of tenant b"`. */
 	readonly reason: string;
@@ -41,7 +41,7 @@ export interface NextCall<C> {
 	 * The calls that were skipped for this one: for each tenant the calls that cannot run now, and the first of the
 	 * others. Calls with the same request are listed once.
 	 */
-	readonly passedOver: readonly PassedOver<C>[];
+	readonly passedOver: readonly SkippedCall<C>[];
 }
 
 export interface CallQueue<C extends QueuedCall> {
@@ -111,7 +111,7 @@ class TenantQueues<C extends QueuedCall> implements CallQueue<C> {
 
 	next(fits: (call: C) => boolean = () => true): NextCall<C> | undefined {
 		const ready = new Map<string, C>();
-		const passedOver: PassedOver<C>[] = [];
+		const passedOver: SkippedCall<C>[] = [];
 		for (const [tenant, calls] of this.#waiting) {
 			// Calls with the same request fit alike, so one of each is enough.
 			for (const call of calls.firsts()) {

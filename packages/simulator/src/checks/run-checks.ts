@@ -123,14 +123,14 @@ export class RunChecks {
 		// Node reports unhandled rejections at the end of a turn.
 		await wait(outside, 0);
 		for (
-			let waited = 0, pause = 1;
+			let waited = 0, delayMs = 1;
 			calls.unsettled().length > 0;
-			waited += pause, pause = Math.min(2 * pause, 10_000)
+			waited += delayMs, delayMs = Math.min(2 * delayMs, 10_000)
 		) {
 			const [call] = calls.unsettled();
 			if (waited >= SETTLE_TIMEOUT_MS)
 				return `${calls.nameOf(call!)} calls ${calls.calledBy(call!)}, which has not settled ten minutes after the program ended. Abort it, or call detach() on its handle`;
-			await wait(outside, pause);
+			await wait(outside, delayMs);
 		}
 		return undefined;
 	}

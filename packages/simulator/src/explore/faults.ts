@@ -98,9 +98,9 @@ export class Faults implements Harm {
 
 	#tick(random: SeededRandom, times: { readonly pace: number; readonly until: number }, inject: () => void): void {
 		const { cluster } = this.#options;
-		const pause = -Math.log(1 - random.next()) * times.pace;
-		if (cluster.outside.now() + pause > times.until) return;
-		cluster.outside.schedule(pause, () => {
+		const delayMs = -Math.log(1 - random.next()) * times.pace;
+		if (cluster.outside.now() + delayMs > times.until) return;
+		cluster.outside.schedule(delayMs, () => {
 			inject();
 			this.#tick(random, times, inject);
 		});
@@ -217,4 +217,4 @@ export class Faults implements Harm {
 const delayOf = (when: number): number => (when < 0.5 ? 0 : 10 * when ** 8);
 
 /** Small numbers are as likely as large ones, on a logarithmic scale. */
-const between = (random: SeededRandom, least: number, most: number): number => least * (most / least) ** random.next();
+const between = (random: SeededRandom, min: number, max: number): number => min * (max / min) ** random.next();

@@ -43,9 +43,9 @@ interface NodeRow extends Pick<NodeView, "name" | "threads" | "running" | "drain
 	readonly functions: readonly string[];
 }
 
-const describe = (node: NodeView): NodeRow => ({ ...describeLiving(node), state: stateOf(node) });
+const describe = (node: NodeView): NodeRow => ({ ...describeLiveNode(node), state: stateOf(node) });
 
-const describeLiving = ({
+const describeLiveNode = ({
 	name,
 	labels,
 	taints,

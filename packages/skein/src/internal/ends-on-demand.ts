@@ -10,22 +10,22 @@ import type * as SyncNodes from "@skein/sync-nodes";
 const END = Symbol.for("skein.end");
 const load = lazyImport(() => import("@skein/sync-nodes"));
 
-type GivenEnd = Parameters<typeof SyncNodes.closeEnds>[0][number];
+type TransferredEnd = Parameters<typeof SyncNodes.closeEnds>[0][number];
 
 interface End {
-	[END](): GivenEnd;
+	[END](): TransferredEnd;
 }
 
 /** Stands for an end among the arguments that are sent. */
 class SentEnd implements End {
-	readonly given: GivenEnd;
+	readonly given: TransferredEnd;
 	parts: SyncNodes.EndParts | undefined;
 
 	constructor(end: End) {
 		this.given = end[END]();
 	}
 
-	[END](): GivenEnd {
+	[END](): TransferredEnd {
 		return this.given;
 	}
 }

@@ -111,8 +111,8 @@ export class BroadcastReceiver<T> implements Disposable, AsyncIterable<T> {
 	 * @throws SKEIN_SYNC_LAGGED with the exact number in `details.missed`; the next call returns the oldest value that
 	 * is left
 	 */
-	receive(given?: Waiting): Promise<T | undefined> {
-		const waiting = within(given);
+	receive(options?: Waiting): Promise<T | undefined> {
+		const waiting = within(options);
 		const received = this.#receive(waiting);
 		if (waiting?.signal === undefined) return received;
 		const before = this.#next;

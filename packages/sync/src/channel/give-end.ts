@@ -13,7 +13,7 @@ export type EndKind =
 	| "watch-receiver"
 	| "token";
 
-export interface GivenEnd {
+export interface TransferredEnd {
 	readonly kind: EndKind;
 	/** What the function's end is created with. */
 	readonly start?: unknown;

@@ -9,7 +9,7 @@ import { type Duration, SkeinError, type valueKind } from "@skein/kernel";
 import { rememberUndo } from "../task/branch.js";
 import { timeout } from "../time/timers.js";
 import { type Waiting, within } from "../wait-queue.js";
-import { type GivenEnd, giveEnd, givenAway } from "./give-end.js";
+import { giveEnd, givenAway, type TransferredEnd } from "./give-end.js";
 import { closedError, Queue } from "./queue.js";
 
 /** One reserved slot in a queue. The slot is given back if this is disposed without being used. */
@@ -148,7 +148,7 @@ export class Sender<T> implements Disposable {
 	}
 
 	/** Used by Skein to move this end to a task. It closes this sender. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		if (!this.#isOpen) throw givenAway("this sender was already closed or moved to a function; pass a clone()");
 		const queue = this.#queue;
 		// This comes first, so that the receiver sees no end.
@@ -173,8 +173,8 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 	 * The next value. The result is undefined if all senders are closed, or `close()` was called, and everything was
 	 * received.
 	 */
-	receive(given?: Waiting): Promise<T | undefined> {
-		const waiting = within(given);
+	receive(options?: Waiting): Promise<T | undefined> {
+		const waiting = within(options);
 		if (waiting?.signal === undefined) return this.#receive();
 		const taken: { value?: T } = {};
 		return rememberUndo(this.#receive(waiting, taken), waiting.signal, () => {
@@ -208,8 +208,8 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 	}
 
 	/** Returns up to `limit` values. It waits for the first one and adds those that are there already. Empty at the end. */
-	receiveMany(limit: number, given?: Waiting): Promise<T[]> {
-		const waiting = within(given);
+	receiveMany(limit: number, options?: Waiting): Promise<T[]> {
+		const waiting = within(options);
 		const values: T[] = [];
 		const received = this.#receiveMany(limit, values, waiting);
 		if (waiting?.signal === undefined) return received;
@@ -269,7 +269,7 @@ export class Receiver<T> implements Disposable, AsyncIterable<T> {
 	}
 
 	/** Used by Skein to move this end to a task. This receiver is unusable afterwards. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		const queue = this.#queue;
 		if (queue.isOver && queue.failure !== undefined) throw queue.failure;
 		this.#queue = new Queue(1);

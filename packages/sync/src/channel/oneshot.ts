@@ -2,7 +2,7 @@
 import { SkeinError, type valueKind } from "@skein/kernel";
 import { rememberUndo } from "../task/branch.js";
 import { type Waiting, WaitQueue, within } from "../wait-queue.js";
-import { type GivenEnd, giveEnd, givenAway } from "./give-end.js";
+import { giveEnd, givenAway, type TransferredEnd } from "./give-end.js";
 import { closedError } from "./queue.js";
 
 interface Cell<T> {
@@ -62,7 +62,7 @@ export class OneshotSender<T> implements Disposable {
 	}
 
 	/** Used by Skein to move this end to a task. It closes this sender. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		const cell = this.#cell;
 		if (cell.isSent) throw givenAway("this sender was already used, closed or moved to a function");
 		this.#cell = { ...newCell(), isSent: true, isClosed: true };
@@ -86,8 +86,8 @@ export class OneshotReceiver<T> implements Disposable {
 	 * @throws SKEIN_SYNC_CLOSED if the sender was closed without a value, SKEIN_SYNC_INVALID if the value was received
 	 * already
 	 */
-	receive(given?: Waiting): Promise<T> {
-		const waiting = within(given);
+	receive(options?: Waiting): Promise<T> {
+		const waiting = within(options);
 		const received = this.#receive(waiting);
 		if (waiting?.signal === undefined) return received;
 		return rememberUndo(received, waiting.signal, () => {
@@ -143,7 +143,7 @@ export class OneshotReceiver<T> implements Disposable {
 	}
 
 	/** Used by Skein to move this end to a task. It closes this receiver. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		const cell = this.#cell;
 		if (cell.isTaken) throw givenAway("this receiver was already used or moved to a function");
 		this.#cell = { ...newCell(), isClosed: true, isTaken: true };

@@ -5,7 +5,7 @@
 import { SkeinError, type valueKind } from "@skein/kernel";
 import { rememberUndo } from "../task/branch.js";
 import { type Waiting, WaitQueue, within } from "../wait-queue.js";
-import { type GivenEnd, giveEnd } from "./give-end.js";
+import { giveEnd, type TransferredEnd } from "./give-end.js";
 import { closedError } from "./queue.js";
 
 interface Watched<T> {
@@ -106,7 +106,7 @@ export class WatchSender<T> implements Disposable {
 	}
 
 	/** Used by Skein to move this end to a task. It closes this sender. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		const end = this.clone();
 		this.close();
 		return { kind: "watch-sender", start: end.borrow(), end };
@@ -145,8 +145,8 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 	}
 
 	/** Resolves when there is a value that was not seen, and marks it as seen. @throws SKEIN_SYNC_CLOSED if none will come */
-	changed(given?: Waiting): Promise<void> {
-		const waiting = within(given);
+	changed(options?: Waiting): Promise<void> {
+		const waiting = within(options);
 		const changed = this.#changed(waiting);
 		if (waiting?.signal === undefined) return changed;
 		return rememberUndo(changed, waiting.signal, () => this.markChanged());
@@ -213,7 +213,7 @@ export class WatchReceiver<T> implements Disposable, AsyncIterable<T> {
 	}
 
 	/** Used by Skein to pass a copy of this receiver to a task. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		const end = this.clone();
 		return { kind: "watch-receiver", start: end.borrow(), end };
 	}

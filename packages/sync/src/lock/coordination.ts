@@ -12,8 +12,8 @@ export class Notify {
 	#isStored = false;
 
 	/** Resolves with the next notification, or at once if one is stored. */
-	notified(given?: Waiting): Promise<void> {
-		const waiting = within(given);
+	notified(options?: Waiting): Promise<void> {
+		const waiting = within(options);
 		let isMine = false;
 		const notified = this.#next(waiting).then((alone) => {
 			isMine = alone;
@@ -100,14 +100,14 @@ export class OnceCell<T> {
 	}
 
 	/**
-	 * Returns the value, and creates it with `make` if there is none. If several tasks ask at once, only one of them
-	 * creates it. If that fails, the next one tries. A signal ends the wait for another task, and not `make`.
+	 * Returns the value, and creates it with `create` if there is none. If several tasks ask at once, only one of them
+	 * creates it. If that fails, the next one tries. A signal ends the wait for another task, and not `create`.
 	 */
-	async getOrInit(make: () => T | PromiseLike<T>, waiting?: Waiting): Promise<T> {
+	async getOrInit(create: () => T | PromiseLike<T>, waiting?: Waiting): Promise<T> {
 		if (this.#held !== undefined) return this.#held.value;
 		const permit = await this.#turn.acquire(waiting);
 		try {
-			this.#held ??= { value: await make() };
+			this.#held ??= { value: await create() };
 			return this.#held.value;
 		} finally {
 			permit.release();

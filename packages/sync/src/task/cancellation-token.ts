@@ -1,7 +1,7 @@
 /** Signals many tasks to stop. Tokens form a tree: cancelling one also cancels the tokens below it, and no others. */
 import { setMaxListeners } from "node:events";
 import { errorMessage, listenForAbort, type valueKind } from "@skein/kernel";
-import { type GivenEnd, giveEnd } from "../channel/give-end.js";
+import { giveEnd, type TransferredEnd } from "../channel/give-end.js";
 import type { Waiting } from "../wait-queue.js";
 import { LocalTask, type Work } from "./local-task.js";
 
@@ -91,7 +91,7 @@ export class CancellationToken {
 	}
 
 	/** Used by Skein to pass a copy of this token to a task. Cancelling either one cancels the other. */
-	[giveEnd](): GivenEnd {
+	[giveEnd](): TransferredEnd {
 		const { aborted, reason } = this.signal;
 		const why = errorMessage(reason);
 		return { kind: "token", start: aborted ? why : undefined, end: this };

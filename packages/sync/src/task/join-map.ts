@@ -35,8 +35,8 @@ export class JoinMap<K, T> implements AsyncDisposable {
 	 * The key and the outcome of the next task that finishes. The result is undefined if the map is empty. It does not
 	 * reject, because the key would then be lost.
 	 */
-	joinNext(given?: Waiting): Promise<[key: K, end: PromiseSettledResult<T>] | undefined> {
-		const waiting = within(given);
+	joinNext(options?: Waiting): Promise<[key: K, end: PromiseSettledResult<T>] | undefined> {
+		const waiting = within(options);
 		let taken: Finished<K, T> | undefined;
 		const next = this.#next(waiting).then((finished) => {
 			taken = finished;

@@ -44,8 +44,8 @@ export class JoinSet<T> implements AsyncDisposable, AsyncIterable<T> {
 		return this.#next(waiting, (next) => next);
 	}
 
-	#next<R>(given: Waiting | undefined, take: (next: [id: string, value: T] | undefined) => R): Promise<R> {
-		const waiting = within(given);
+	#next<R>(options: Waiting | undefined, take: (next: [id: string, value: T] | undefined) => R): Promise<R> {
+		const waiting = within(options);
 		const taken: { end?: End<T> | undefined } = {};
 		const next = this.#wait(waiting, taken).then(take);
 		if (waiting?.signal === undefined) return next;

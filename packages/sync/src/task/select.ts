@@ -11,14 +11,14 @@ import { LocalTask, type Work } from "./local-task.js";
 export const noMatch: unique symbol = Symbol("noMatch");
 
 type Branches = Readonly<Record<string, Work<unknown>>>;
-type Given<W> = W extends Work<infer T> ? Exclude<Awaited<T>, typeof noMatch> : never;
+type BranchResult<W> = W extends Work<infer T> ? Exclude<Awaited<T>, typeof noMatch> : never;
 /** The branch of `select` that won, and its result. */
 export type Selected<B extends Branches> = {
 	[K in keyof B]: {
 		/** The name of the branch that won. */
 		readonly branch: K;
 		/** Its result. */
-		readonly value: Given<B[K]>;
+		readonly value: BranchResult<B[K]>;
 	};
 }[keyof B];
 
@@ -125,15 +125,15 @@ type Results<W extends readonly Work<unknown>[]> = {
  * Runs all at the same time, and returns their results in the order of the arguments. If some fail, the others still run to their
  * end, and then the first error is thrown.
  */
-export async function join<const W extends readonly Work<unknown>[]>(...works: W): Promise<Results<W>> {
-	const tasks = works.map((work) => new LocalTask(work));
+export async function join<const W extends readonly Work<unknown>[]>(...branches: W): Promise<Results<W>> {
+	const tasks = branches.map((work) => new LocalTask(work));
 	await Promise.all(tasks.map((task) => task.settled()));
 	return (await Promise.all(tasks)) as Results<W>;
 }
 
 /** Like `join`, but the first error aborts the others, and is thrown when they have stopped. */
-export async function tryJoin<const W extends readonly Work<unknown>[]>(...works: W): Promise<Results<W>> {
-	const tasks = works.map((work) => new LocalTask(work));
+export async function tryJoin<const W extends readonly Work<unknown>[]>(...branches: W): Promise<Results<W>> {
+	const tasks = branches.map((work) => new LocalTask(work));
 	try {
 		return (await Promise.all(tasks)) as Results<W>;
 	} catch (error) {

@@ -140,8 +140,8 @@ export class Interval implements AsyncIterable<number> {
 	}
 
 	/** Resolves with the time for which the tick was planned. The first one comes at once. */
-	tick(given?: Waiting): Promise<number> {
-		const waiting = within(given);
+	tick(options?: Waiting): Promise<number> {
+		const waiting = within(options);
 		const tick = this.#waiting.wait(undefined, waiting, () => this.#arm());
 		this.#arm();
 		if (waiting?.signal === undefined) return tick;

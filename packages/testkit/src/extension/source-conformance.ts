@@ -25,7 +25,7 @@ export interface SourceUnderTest {
 /** How `sourceConformance` starts a source, and which features it has. */
 export interface SourceSuiteOptions {
 	/** Serves a local directory through the source. */
-	start(folder: string): Promise<SourceUnderTest>;
+	start(directory: string): Promise<SourceUnderTest>;
 	/** Whether the source has directories. Default true. */
 	readonly hasFolders?: boolean;
 	/** Whether the source has `writing`. Default false. */

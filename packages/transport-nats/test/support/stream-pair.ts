@@ -93,11 +93,11 @@ export function createStreamPair(options: StreamPairOptions): StreamPair {
 	};
 	/** Loses, repeats, delays or shortens the message, or ends the whole connection. */
 	function spoil(message: (typeof bytesInFlight)[number], random: SeededRandom): void {
-		const fate = random.integer(5);
-		if (fate === 1) for (let times = 0; times < 2; times += 1) deliver(message);
-		if (fate === 2) bytesInFlight.splice(random.integer(bytesInFlight.length + 1), 0, message);
-		if (fate === 3) deliver({ ...message, message: message.message.subarray(0, random.integer(24)) });
-		if (fate === 4) {
+		const outcome = random.integer(5);
+		if (outcome === 1) for (let times = 0; times < 2; times += 1) deliver(message);
+		if (outcome === 2) bytesInFlight.splice(random.integer(bytesInFlight.length + 1), 0, message);
+		if (outcome === 3) deliver({ ...message, message: message.message.subarray(0, random.integer(24)) });
+		if (outcome === 4) {
 			pair.disconnect();
 			pair.reconnect();
 		}

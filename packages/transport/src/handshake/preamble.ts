@@ -34,7 +34,7 @@ export function createPreambleCheck(): PreambleCheck {
 			const taken = chunk.subarray(0, PREAMBLE_BYTES - size);
 			seen.set(taken, size);
 			size += taken.length;
-			if (!mayBePreamble(seen, size)) throw createStrangerError(seen.subarray(0, size));
+			if (!mayBePreamble(seen, size)) throw createUnknownProtocolError(seen.subarray(0, size));
 		},
 	};
 }
@@ -52,7 +52,7 @@ function mayBePreamble(bytes: Buffer, size: number): boolean {
 	return MAGIC.every((byte, index) => HEADER_BYTES + index >= size || bytes[HEADER_BYTES + index] === byte);
 }
 
-function createStrangerError(seen: Uint8Array): SkeinError {
+function createUnknownProtocolError(seen: Uint8Array): SkeinError {
 	const magic = seen.subarray(HEADER_BYTES);
 	const shown = describeBytes(magic.length > 0 && seen[KIND_END - 1] === FrameKind.hello ? magic : seen);
 	return new SkeinError("SKEIN_LINK_HANDSHAKE", `the peer does not speak the Skein protocol: it began with ${shown}`, {

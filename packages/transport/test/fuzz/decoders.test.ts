@@ -53,8 +53,8 @@ const decoders: readonly { readonly name: string; readonly samples: readonly Buf
 				});
 				for (let at = 0; at < bytes.length; ) {
 					const room = random.integer(2) === 0 ? undefined : reader.findReadBuffer();
-					const most = Math.min(room?.length ?? bytes.length, 1 + random.integer(random.integer(2) === 0 ? 40 : 400));
-					const chunk = bytes.subarray(at, at + most);
+					const max = Math.min(room?.length ?? bytes.length, 1 + random.integer(random.integer(2) === 0 ? 40 : 400));
+					const chunk = bytes.subarray(at, at + max);
 					room?.set(chunk);
 					reader.push(room?.subarray(0, chunk.length) ?? chunk);
 					at += chunk.length;

@@ -37,9 +37,9 @@ export function createFrameNumbering(greeted: boolean): FrameNumbering {
 					at += 1;
 					if (passed === HEADER_BYTES) length = Math.max(HEADER_BYTES, frameLength(view, 0));
 				} else {
-					const most = Math.min(length - passed, bytes.length - at);
-					passed += most;
-					at += most;
+					const max = Math.min(length - passed, bytes.length - at);
+					passed += max;
+					at += max;
 				}
 				if (passed === length) begin();
 			}

@@ -4,8 +4,8 @@ import type { ByteStream, ByteStreamHandlers } from "@skein/transport";
 export interface WireEnd extends ByteStream {
 	/** The number of bytes on their way to this end. */
 	readonly waiting: number;
-	/** Lets up to `most` bytes arrive here. Returns false if there were none. */
-	arrive(most: number): boolean;
+	/** Lets up to `max` bytes arrive here. Returns false if there were none. */
+	arrive(max: number): boolean;
 }
 
 export interface SimulatedWire {
@@ -57,12 +57,12 @@ class End implements WireEnd {
 		this.tellsAllSent = true;
 	}
 
-	arrive(most: number): boolean {
+	arrive(max: number): boolean {
 		if (this.isClosed || this.isPaused || this.handlers === undefined) return false;
 		const chunk = this.inbox.shift();
 		if (chunk === undefined) return this.receiveEnd();
-		const arrived = Uint8Array.from(chunk.subarray(0, most));
-		if (most < chunk.length) this.inbox.unshift(chunk.subarray(most));
+		const arrived = Uint8Array.from(chunk.subarray(0, max));
+		if (max < chunk.length) this.inbox.unshift(chunk.subarray(max));
 		this.handlers.onData(arrived);
 		// The bytes were valid only until now, so code that still reads them must get wrong ones.
 		arrived.fill(0xdd);

@@ -4,7 +4,7 @@
 export type Streamed<T, R> = AsyncIterable<T, R, never> | IterableIterator<T, R, never>;
 
 /** A function that returns a stream cannot be used with `spawnFn`. */
-export type GivesValue<R> = [Awaited<R>] extends [never]
+export type ReturnsValue<R> = [Awaited<R>] extends [never]
 	? unknown
 	: Awaited<R> extends Streamed<unknown, unknown>
 		? { readonly "a function that gives a stream is called with spawnStream": never }
