@@ -20,7 +20,7 @@ import { NodeVictim } from "./victims.js";
 
 const SEED = Number(process.env.SKEIN_TEST_CHAOS_SEED ?? 7);
 const SECONDS = Number(process.env.SKEIN_TEST_CHAOS_SECONDS ?? 10);
-/** The run goes on until there were so many calls. */
+/** The run continues until there were so many calls. */
 const CALLS = Number(process.env.SKEIN_TEST_CHAOS_CALLS ?? 100);
 /** The milliseconds in which the last runs must end, also on a busy machine. */
 const LAST_RUN_TIMEOUT = 90_000;

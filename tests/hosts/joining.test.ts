@@ -1,5 +1,5 @@
 // Tests how a program finds the nodes of four other machines on a NATS server and on the local network. The machines are network namespaces of this one,
-// without a way out. The tests beside this one join by an address and by a name in DNS.
+// without a way out. The tests next to this one join by an address and by a name in DNS.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

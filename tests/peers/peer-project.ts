@@ -67,7 +67,7 @@ export function peerProject(peers: string, product = join(ROOT, "node_modules/sk
 	const folder = realpathSync(mkdtempSync(join(tmpdir(), "skein-peer-project-")));
 	cpSync(join(import.meta.dirname, "fixtures/programs"), folder, { recursive: true });
 	writeFileSync(join(folder, "package.json"), '{ "name": "my-app", "type": "module" }');
-	// A copy, because a link would find the packages beside its target.
+	// A copy, because a link would find the packages next to its target.
 	cpSync(product, join(folder, "node_modules/skein"), { recursive: true });
 	const link = (from: string, name: string): void => {
 		mkdirSync(dirname(join(folder, "node_modules", name)), { recursive: true });

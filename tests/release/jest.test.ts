@@ -1,4 +1,4 @@
-// Installs the packed product beside Jest, and runs a user's tests there.
+// Installs the packed product next to Jest, and runs a user's tests there.
 import { join } from "node:path";
 import { it } from "vitest";
 import { ROOT, run } from "../support/install-skein.js";

@@ -1,4 +1,4 @@
-// Tests actors by identity in simulated time, while nodes are killed and join in an order that comes from a seed.
+// Tests keyed actors in simulated time, while nodes are killed and join in an order that comes from a seed.
 import { createSeededRandom } from "@skein/testkit";
 import { actor, actorOf, actorState, currentTask } from "skein";
 import { createTestCluster } from "skein/testing";
@@ -8,7 +8,7 @@ const LIMIT = 2_000;
 const GRACE = 1_000;
 /** The simulated milliseconds that the packets and the store may add. */
 const WAY = 100;
-/** Nobody can tell a killed node from one that is cut off. Its actors begin elsewhere when the others have decided that they go on. */
+/** Nobody can tell a killed node from one that is cut off. Its actors begin elsewhere when the others have decided that they continue. */
 const DECISION = 30_000;
 const NODES = ["node-1", "node-2", "node-3", "node-4", "node-5"];
 

@@ -1,5 +1,5 @@
 /**
- * One random schedule: a program makes calls of several kinds while nodes die, stand still and start again, and the network is partitioned, slow,
+ * One random schedule: a program makes calls of several kinds while nodes die, stall and start again, and the network is partitioned, slow,
  * loses packets and repeats some. All of it comes from the seed.
  */
 import { createHash } from "node:crypto";

@@ -110,7 +110,7 @@ async function* exitsOf(
 /** A thread counts as blocked if its event loop does not turn for this long. */
 const BLOCKED_MS = 2_000;
 
-/** Terminates a thread if it is blocked. One that works off a backlog is spared. */
+/** Terminates a thread if it is blocked. One that drains a backlog is spared. */
 export const endThread = distributed(
 	{ id: "skein/actors/end-thread", ...service },
 	async (name: string): Promise<void> => {

@@ -199,7 +199,7 @@ export class ThreadSession implements CellOwner {
 	}
 }
 
-/** The spawned actors that stop for good and have not ended yet. They refuse every call, which ends a method that calls back in a loop. */
+/** The spawned actors that stop permanently and have not ended yet. They refuse every call, which ends a method that calls back in a loop. */
 export const closedCells: WeakSet<ActorCell> = new WeakSet();
 
 export function stopCell(

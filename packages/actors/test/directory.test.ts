@@ -1,4 +1,4 @@
-// Tests the directory of actors by identity, by the numbers of its invariants. The nodes have nothing but their directories.
+// Tests the directory of keyed actors, by the numbers of its invariants. The nodes have nothing but their directories.
 import { createSeededRandom } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
 import { Directory, type Spot } from "../src/identity/directory.js";

@@ -1,4 +1,4 @@
-// Tests that the system is asked for huge pages. Whether it has some free at the moment is its own matter.
+// Tests that the operating system is asked for huge pages. Whether it has some free at the moment is its own matter.
 import { existsSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { channel, vector } from "@skein/channels";
 import koffi from "koffi";
 import { expect, it } from "vitest";
 
-/** What the system knows about the part of the memory of this process that contains an address. */
+/** What the operating system knows about the part of the memory of this process that contains an address. */
 function flagsAt(address: bigint): readonly string[] {
 	const parts = readFileSync("/proc/self/smaps", "utf8").split(/^(?=[0-9a-f]+-[0-9a-f]+ )/m);
 	const part = parts.find((text) => {

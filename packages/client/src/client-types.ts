@@ -30,7 +30,7 @@ export interface Client {
 	call<R = unknown>(id: string, ...args: unknown[]): Promise<R>;
 	/** Calls an exposed generator function. Leaving the loop stops it. */
 	stream<V = unknown>(id: string, ...args: unknown[]): AsyncIterableIterator<V>;
-	/** Disconnects for good. Loops over events end. Calls and streams fail with SKEIN_GATEWAY_DISCONNECTED. */
+	/** Disconnects permanently. Loops over events end. Calls and streams fail with SKEIN_GATEWAY_DISCONNECTED. */
 	close(): void;
 }
 

@@ -3,7 +3,7 @@
  *
  * R1  requests are sent in the order in which they were made.
  * R2  a call is sent again only if the gateway has reported that it did not start.
- * R3  an established subscription is retried until it succeeds or is refused for good.
+ * R3  an established subscription is retried until it succeeds or is refused permanently.
  * R4  a gateway that shuts down keeps only its calls and streams. A call waits for those of its actor there, which may not have started.
  */
 import { type ClientError, disconnected, errorOf, type Problem } from "./client-error.js";

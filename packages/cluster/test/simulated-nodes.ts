@@ -147,7 +147,7 @@ export class SimulatedNodes {
 	pings = 0;
 	/** Whether one node can reach another. */
 	isOpen: (from: string, to: string) => boolean = () => true;
-	/** The nodes that miss all news of others, though their links work. */
+	/** The nodes that miss all updates about others, though their links work. */
 	deaf: readonly string[] = [];
 	readonly #random;
 	readonly #places = new Map<string, Place>();

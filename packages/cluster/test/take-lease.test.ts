@@ -1,4 +1,4 @@
-// Who gets the lease that decides which side of a network partition goes on.
+// Who gets the lease that decides which side of a network partition continues.
 import { type LeaseStore, takeLease } from "@skein/cluster";
 import { describe, expect, it } from "vitest";
 

@@ -1,4 +1,4 @@
-// Proves that work outside of steps is told from waiting (O1 to O3, O6), for each way in which code can make a promise.
+// Proves that work outside of steps is distinguished from waiting (O1 to O3, O6), for each way in which code can make a promise.
 import { EventEmitter, once } from "node:events";
 import { stat } from "node:fs/promises";
 import { createVirtualClock } from "@skein/testkit";

@@ -1,4 +1,4 @@
-// Tests what programs see of a mounted bucket while its store is in trouble, and while they get signals.
+// Tests what programs see of a mounted bucket while its store is failing, and while they get signals.
 import { spawn } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";

@@ -1,7 +1,7 @@
 // Calls the functions of a program from a web page, or from any other program that has `fetch`. Its types are in
 // `client.d.mts`.
 
-/** The error of a failed call. Its properties are those of the gateway's answer: `status`, `code`, `pointer`, `retryable`. */
+/** The error of a failed call. Its properties are those of the gateway's response: `status`, `code`, `pointer`, `retryable`. */
 export class SkeinError extends Error {
 	/** @param {{ detail: string, name?: string }} problem */
 	constructor({ name, ...problem }) {

@@ -27,7 +27,7 @@ interface Moved {
 	readonly followers: Set<(milliseconds: number) => void>;
 }
 
-/** After this many steps the rest of the time is skipped at once, so that timers which repeat quickly do not take for ever. */
+/** After this many steps the rest of the time is skipped at once, so that timers which repeat quickly do not take forever. */
 const MAX_STEPS = 10_000;
 
 const moved: Moved = globalSlot("skein.call-clock", () => ({ skipped: 0, waiting: new Set(), followers: new Set() }));

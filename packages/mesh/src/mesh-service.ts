@@ -144,7 +144,7 @@ async function giveTo(node: string, job: JobFunctions, batch: Batch): Promise<As
 	return callAt({ node }).spawnStream(spreadBatch, job, await packBatch(batch, ask));
 }
 
-/** Does not wait for a slot as pieces do: if it did, two nodes could wait for each other's votes for ever. */
+/** Does not wait for a slot as pieces do: if it did, two nodes could wait for each other's votes forever. */
 const voteHere = distributed(
 	{ id: "skein/mesh/vote", ...origin },
 	async (job: JobFunctions, data: unknown): Promise<unknown> => {

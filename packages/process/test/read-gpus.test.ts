@@ -30,7 +30,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** This runs in a separate process, because the system reads the search path for libraries when a process starts. */
+/** This runs in a separate process, because the operating system reads the search path for libraries when a process starts. */
 async function ask(expression: string, env: NodeJS.ProcessEnv): Promise<unknown> {
 	const module = new URL("../dist/gpu/read-gpus.js", import.meta.url).href;
 	const code = `import(${JSON.stringify(module)}).then(async (gpus) => console.log(JSON.stringify(await gpus.${expression})))`;

@@ -1,5 +1,5 @@
 /**
- * A cluster with several schedulers whose views are out of date, and nodes that admit calls by their own books. It does
+ * A cluster with several schedulers whose views are out of date, and nodes that admit calls by their own resource ledgers. It does
  * what the runtime does, without links and threads. Nothing happens unless a test asks for it.
  */
 import type { NodeView, PlacementRequest } from "@skein/kernel";
@@ -74,7 +74,7 @@ export class SimulatedScheduler {
 		this.#heard = nodes.map((node) => node.state());
 	}
 
-	/** Takes the latest news of one node. */
+	/** Takes the latest update of one node. */
 	hear(node: SimulatedNode): void {
 		const { name } = node.start;
 		this.#heard = this.#heard.filter((one) => one.name !== name);

@@ -90,7 +90,7 @@ export const folders: Setting<ServedDirectories, ServedDirectories | undefined> 
 	resolve(written, source, key) {
 		for (const [name, one] of Object.entries(written)) {
 			const directory = checkPath(directoryOf(one), source, `${key}.${name}`);
-			// Somebody may mount it later, so this is no error.
+			// Somebody may mount it later, so this is not an error.
 			if (!existsSync(directory))
 				warn(`${source}: ${key}.${name}: there is no directory ${directory}${nearestFileHint(directory)}`);
 		}

@@ -67,7 +67,7 @@ export class SimulatedTime implements Clock {
 		});
 	}
 
-	/** Stops the time for good. */
+	/** Stops the time permanently. */
 	stop(): void {
 		this.#isOver = true;
 		for (const { reached } of this.#goals.splice(0)) reached();

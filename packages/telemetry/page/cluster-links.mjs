@@ -1,5 +1,5 @@
 /**
- * Draws lines from the selected node to the nodes that it has a link to, and lists their names beside the map. A node
+ * Draws lines from the selected node to the nodes that it has a link to, and lists their names next to the map. A node
  * is selected while the pointer or the focus is on it.
  */
 import { byId, drawing, show } from "/elements.mjs";
@@ -11,7 +11,7 @@ const MAX_NAMES = 50;
 let nodes = [];
 /** The name of the selected node. */
 let from;
-/** The instances of the nodes that it has a link to. Undefined until it has answered. */
+/** The instances of the nodes that it has a link to. Undefined until it has responded. */
 let linked;
 
 export const isPointedAt = (name) => name === from;

@@ -5,7 +5,7 @@
 import { drawLinks, isPointedAt, pointAt } from "/cluster-links.mjs";
 import { byId, clock, glyph, html, keep, nameOf, show, whole } from "/elements.mjs";
 
-/** With more nodes than this, a node is only a square, and its details appear beside the map. */
+/** With more nodes than this, a node is only a square, and its details appear next to the map. */
 const MAX_DETAILED_NODES = 40;
 const GIB = 2 ** 30;
 

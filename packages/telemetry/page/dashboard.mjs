@@ -1,4 +1,4 @@
-/** Receives the state of the node and updates the page. Shows a notice when the node no longer answers. */
+/** Receives the state of the node and updates the page. Shows a notice when the node no longer responds. */
 import { drawCluster, followNodes, noteReplaced } from "/cluster-page.mjs";
 import { byId, clock, drawing, glyph, html, show, whole } from "/elements.mjs";
 import { countFunctions, openFunctions } from "/functions-page.mjs";

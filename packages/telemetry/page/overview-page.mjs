@@ -10,7 +10,7 @@ import { isOpen, withState } from "/task-row.mjs";
 
 /** The latest report of the nodes. */
 let said;
-/** The call that is open beside the list. It has only its id until some program has reported it. */
+/** The call that is open next to the list. It has only its id until some program has reported it. */
 let chosen;
 let isAsking = false;
 

@@ -162,7 +162,7 @@ async function drawDay({ function: name, node }) {
 	redraw();
 }
 
-/** What the charts have beside their titles. */
+/** What the charts have next to their titles. */
 const width = () => Math.max(240, byId("its-charts").clientWidth - (innerWidth <= 760 ? 0 : 200));
 
 const nothing = ({ function: name }) =>

@@ -40,7 +40,7 @@ export function followTask(next) {
 	if (next.state === "waiting" || hasChanged) void explain();
 	// A running task may wait for something inside its node.
 	if (isOpen(next) || hasChanged) void refresh();
-	// The last lines may come after the end, and a busy node may not have answered.
+	// The last lines may come after the end, and a busy node may not have responded.
 	if (next.age - next.waited - next.ran < RECENT_MS || log?.problem !== undefined) void readLog();
 }
 

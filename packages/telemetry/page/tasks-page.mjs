@@ -1,4 +1,4 @@
-/** Draws the list of tasks. `task-panel.mjs` draws the selected one beside it. */
+/** Draws the list of tasks. `task-panel.mjs` draws the selected one next to it. */
 import { byId, glyph, html, keep, whole } from "/elements.mjs";
 import { followTask, openTask } from "/task-panel.mjs";
 import { rowHead, taskRow, withState } from "/task-row.mjs";

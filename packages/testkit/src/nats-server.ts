@@ -19,7 +19,7 @@ export interface NatsServer {
 	restart(): Promise<void>;
 	/** Stops the process without notifying anybody, or lets it continue. */
 	freeze(on: boolean): void;
-	/** Ends the server for good and removes its directory. Idempotent. */
+	/** Ends the server permanently and removes its directory. Idempotent. */
 	stop(): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import { type ActorRef, actor, tell } from "skein";
 import { createTestCluster } from "skein/testing";
 import { expect, it } from "vitest";
 
-/** Each of two actors goes on when the other one is at work, too. */
+/** Each of two actors continues when the other one is at work, too. */
 class Meeting {
 	#arrived = 0;
 	#begin = (): void => undefined;

@@ -1,4 +1,4 @@
-// A keyed actor that ends during `onStart` fails its callers, who would otherwise activate it again for ever. Uncaught errors need a real thread.
+// A keyed actor that ends during `onStart` fails its callers, who would otherwise activate it again forever. Uncaught errors need a real thread.
 import { actorOf, createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { FalseStart } from "../fixtures/false-starts.js";

@@ -1,4 +1,4 @@
-// Tests actors by identity on a simulated cluster.
+// Tests keyed actors on a simulated cluster.
 import {
 	type ActorRef,
 	actor,

@@ -1,4 +1,4 @@
-// Tests how actors by identity spread when nodes join and leave, in simulated time.
+// Tests how keyed actors spread when nodes join and leave, in simulated time.
 import { actor, actorOf, actorState, actorsOf, currentActor } from "skein";
 import { createTestCluster, type TestCluster } from "skein/testing";
 import { describe, expect, it } from "vitest";

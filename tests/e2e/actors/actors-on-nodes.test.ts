@@ -1,4 +1,4 @@
-// Tests actors by identity on real nodes, which keep their states in files.
+// Tests keyed actors on real nodes, which keep their states in files.
 import type { ChildProcess } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

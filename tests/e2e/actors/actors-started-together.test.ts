@@ -1,4 +1,4 @@
-// Tests actors by identity of programs that start before the nodes which they are to use.
+// Tests keyed actors of programs that start before the nodes which they are to use.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

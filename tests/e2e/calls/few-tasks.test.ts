@@ -1,4 +1,4 @@
-// Tests how many tasks are in flight in one thread, and that none of them stands still.
+// Tests how many tasks are in flight in one thread, and that none of them stalls.
 import { createRuntime, type Runtime } from "skein";
 import { afterEach, describe, expect, it } from "vitest";
 import {

@@ -15,7 +15,7 @@ const kept: unknown[] = [];
 
 describe.each([
 	{ transport: "unix", least: 10 },
-	// With TCP, the system buffers some megabytes, and small replies must wait for them.
+	// With TCP, the operating system buffers some megabytes, and small replies must wait for them.
 	{ transport: "tcp", least: 3 },
 ])("a result of 256 MB over $transport", ({ transport, least }) => {
 	const BYTES = 256 * MEGABYTE;
@@ -53,7 +53,7 @@ describe.each([
 	});
 });
 
-/** Returns bytes, or NaN if the system does not report them. */
+/** Returns bytes, or NaN if the operating system does not report them. */
 function residentOf(pid: number, what: "VmRSS" | "VmHWM"): number {
 	if (!existsSync(`/proc/${pid}/status`)) return Number.NaN;
 	const [, kilobytes] = new RegExp(`${what}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, "utf8")) ?? [];

@@ -1,4 +1,4 @@
-// Tests that a service survives calls that never end: their threads are replaced, and other calls go on.
+// Tests that a service survives calls that never end: their threads are replaced, and other calls continue.
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -108,7 +108,7 @@ describe("skein cluster", () => {
 		]);
 		expect(cluster("chaos", "--kill", "node-4").stderr).toContain("--kill takes a share such as 30%");
 
-		// A program with plain calls goes on while nodes are killed.
+		// A program with plain calls continues while nodes are killed.
 		const nodes = JSON.parse(cluster("status", "--json").stdout) as { address: string }[];
 		const addresses = nodes.map(({ address }) => address);
 		await using program = await createRuntime({ discovery: { static: addresses }, pool: { threads: 0 } });

@@ -1,4 +1,4 @@
-// Tests two cases in which a NATS server gives wrong or no news about a node. It closes the connection of a node that
+// Tests two cases in which a NATS server gives wrong or no information about a node. It closes the connection of a node that
 // does not read. If another client subscribes to all subjects, it no longer reports that a node is gone.
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";

@@ -146,7 +146,7 @@ it("counts activations, saves, reminders and mailboxes", async () => {
 });
 
 /**
- * Returns a port below those that the system gives to connections, so that no connection takes it before the server
+ * Returns a port below those that the operating system gives to connections, so that no connection takes it before the server
  * does.
  */
 async function findPort(): Promise<number> {

@@ -73,7 +73,7 @@ it("threads take the code that earlier threads have compiled, where Node can kee
 			console.log(String(await spawnFn(add, 1, 2)));
 			if (process.argv[2] === "dies") process.kill(process.pid, "SIGKILL");`,
 	});
-	// The directory lies beside the real files of the package, so this project needs a copy of them.
+	// The directory lies next to the real files of the package, so this project needs a copy of them.
 	const [skein, cache] = ["skein", ".cache"].map((name) => join(project.folder, "node_modules", name)) as [
 		string,
 		string,

@@ -53,6 +53,6 @@ for (let key = 0; key < 20; key += 1) await durable({ key: String(key), delay: "
 	// --step is ignored, with a line on standard error.
 	expect.soft(await unread("durable", "cancel", "--status", "sleeping", "--step", "a")).toBe(0);
 	expect.soft((await project.skein("durable", "list", "--json")).stdout).toBe("[]\n");
-	// A command that only prints must not go on forever.
+	// A command that only prints must not continue forever.
 	await unread("actors", "--json", "--watch");
 });

@@ -1,4 +1,4 @@
-// Tests that runs go on which 0.2.0 stored on a NATS server (docs/COMPATIBILITY.md). It wrote the fixture.
+// Tests that runs continue which 0.2.0 stored on a NATS server (docs/COMPATIBILITY.md). It wrote the fixture.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { jetstream } from "@nats-io/jetstream";

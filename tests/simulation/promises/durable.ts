@@ -113,7 +113,7 @@ export const DURABLE_PROOFS: Proofs = {
 			[100, FOR_EVER].map(async (time) => endOf((await durable({ retries: 0 }).spawnFn(workInTime, time)).result())),
 		);
 		expect(slow).toBe("SKEIN_TASK_DEADLINE");
-		// A node that stands still uses up the time.
+		// A node that is stalled uses up the time.
 		if (isCalm(world) || quick !== "SKEIN_TASK_DEADLINE") expect(quick).toBe(1);
 	},
 	"Poison runs": real("threads", "tests/e2e/workflows/durable.test.ts"),

@@ -143,7 +143,7 @@ async function resume({ cluster, program }: World, nodes: readonly string[]): Pr
 	}
 }
 
-/** Resolves when all listeners have a last event. It fails if they keep the room active, or if one waits for ever. */
+/** Resolves when all listeners have a last event. It fails if they keep the room active, or if one waits forever. */
 async function listenDuring(world: World, changes: readonly Change[]): Promise<void> {
 	const last = Number.POSITIVE_INFINITY;
 	run = { sent: 0, last, isOver: false, hasFlooded: false, withdrawn: new Set(), active: new Set(), seen: [] };

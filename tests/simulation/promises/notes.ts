@@ -28,7 +28,7 @@ export interface Stay {
 	readonly call: number;
 	readonly node: string;
 	readonly began: number;
-	/** Undefined while it runs, and for ever if its node was killed. */
+	/** Undefined while it runs, and forever if its node was killed. */
 	ended?: number;
 	isAborted?: boolean;
 }

@@ -24,7 +24,7 @@ describe("of 60 nodes with one address", () => {
 		expect(Math.max(...linksOf(all))).toBeLessThanOrEqual(30);
 		const before = all.sent;
 		await all.pass(60_000);
-		// Only the requests of `Exchange` go on, each without a response. The delay before one is 15 s at least.
+		// Only the requests of `Exchange` continue, each without a response. The delay before one is 15 s at least.
 		expect(all.sent - before).toBeGreaterThan(0);
 		expect(all.sent - before).toBeLessThanOrEqual(60 * 4);
 	});

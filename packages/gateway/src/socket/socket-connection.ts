@@ -33,7 +33,7 @@ interface Upgraded {
 /** Below the idle timeouts of common proxies. */
 const HEARTBEAT_MS = 15_000;
 const MAX_MISSED_HEARTBEATS = 2;
-/** `authorize` is asked only for requests, so without these a stranger could keep a connection, or try tokens on it for ever. */
+/** `authorize` is asked only for requests, so without these an unauthenticated peer could keep a connection, or try tokens on it forever. */
 const MAX_UNSERVED_HEARTBEATS = 4;
 const MAX_REFUSALS = 250;
 /** A client that sends this much between two heartbeats may be uploading its first call. */

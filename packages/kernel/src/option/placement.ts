@@ -10,7 +10,7 @@ export type Labels = Readonly<Record<string, string>>;
 export type Strategy = "spread" | "pack" | "balanced" | "locality";
 
 /**
- * How the members of a gang are spread over nodes, in the words of Ray's placement groups: on few nodes, on many nodes,
+ * How the members of a gang are spread over nodes, in the terms of Ray's placement groups: on few nodes, on many nodes,
  * all on one node, or each on a node of its own. The first two are preferences, the strict ones are rules.
  */
 export type GroupStrategy = "PACK" | "SPREAD" | "STRICT_PACK" | "STRICT_SPREAD";

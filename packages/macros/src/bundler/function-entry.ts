@@ -159,7 +159,7 @@ function keepApart(compiler: Compiler, outside: RegExp, program: ProgramFiles): 
 	return `${isModule ? "import.meta.url" : "__filename"}.replace(/[^\\/\\\\]*$/, ${JSON.stringify(filename)})`;
 }
 
-/** If an entry throws, a watcher stops watching for good. So in watch mode, the error becomes one of the compilation. */
+/** If an entry throws, a watcher stops watching permanently. So in watch mode, the error becomes one of the compilation. */
 function errorReporter(compiler: Compiler): <Result>(run: () => Result) => Result | undefined {
 	let current: Compilation;
 	compiler.hooks.thisCompilation.tap("skein", (compilation) => {

@@ -24,7 +24,7 @@ export function findAssignments(name: string, { scope }: Binding, around: readon
 	return found;
 }
 
-/** The variables that a node assigns. Undefined if it is no assignment. */
+/** The variables that a node assigns. Undefined if it is not an assignment. */
 export function assignedNames(node: SyntaxNode): Set<string> | undefined {
 	switch (node.type) {
 		case "UpdateExpression":

@@ -47,7 +47,7 @@ export function calledBy(statement: SyntaxNode): CalledMember | undefined {
 
 export interface EffectCall {
 	readonly call: CallExpression;
-	/** True behind `void`, too, with which a program says that it does not wait for a promise. */
+	/** True after `void`, too, with which a program says that it does not wait for a promise. */
 	readonly isAwaited: boolean;
 }
 

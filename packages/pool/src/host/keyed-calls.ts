@@ -94,7 +94,7 @@ export class KeyedCalls {
 
 	/**
 	 * Like `leave`, for a thread that has exited. Its replacement starts only after `failCalls`, so calls that are made meanwhile wait for
-	 * the next `pump`. They would otherwise bind their shard to the thread of another one for good.
+	 * the next `pump`. They would otherwise bind their shard to the thread of another one permanently.
 	 */
 	lose(channel: WorkerChannel, failCalls: () => void): void {
 		this.leave(channel);

@@ -88,7 +88,7 @@ function stackLimit(): ResourceLimits {
 }
 
 /**
- * On a large machine, V8 13 doubles a young generation up to 192 MiB as a long job goes on, however little of it
+ * On a large machine, V8 13 doubles a young generation up to 192 MiB as a long job continues, however little of it
  * survives. A pool has one for each core. Elsewhere V8's own limit is lower, and stays.
  */
 function youngGenerationLimit(): ResourceLimits {

@@ -245,7 +245,7 @@ function reopen(file: unknown, flags: unknown): ReopenedFile | undefined {
 
 /** Always returns false, because the call happens. */
 function warnOfLoss(verb: string, file: unknown, during: Import): false {
-	// A timer that removes files, as that of a queue does, is no repetition.
+	// A timer that removes files, as that of a queue does, is not a repetition.
 	const path = during.end === undefined || verb === "overwrites" ? pathOf(file) : undefined;
 	const stats = path === undefined || own.has(path) ? undefined : statIfWritten(path);
 	if (path === undefined || stats === undefined || stats.birthtimeMs > during.startedAt - CLOCK_TICK_MS) return false;

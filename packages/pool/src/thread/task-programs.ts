@@ -11,7 +11,7 @@
  *     applies to a process that is `unref`ed, or whose stdin was written to and is still open.
  * G7  an abort may come before the library's first write. The thread is then replaced at the first write to the killed process.
  *     The compiler of sass-embedded, which is recognised by its flag, is spared instead.
- * G8  another task that writes to a killed process gets a warning. It may wait for a response for ever, so it fails if
+ * G8  another task that writes to a killed process gets a warning. It may wait for a response forever, so it fails if
  *     it has neither ended nor started another process soon afterwards.
  */
 import type { ChildProcess } from "node:child_process";

@@ -50,7 +50,7 @@ export function refuse(plan: Plan, view: ClusterView, nodes: readonly NodeView[]
 	return new Refused(codeOf(plan, nodes), () => explain(plan, view.nodes));
 }
 
-/** The result for a call that no node takes, either for good or for now. The reasons are worked out when they are read. */
+/** The result for a call that no node takes, either permanently or for now. The reasons are worked out when they are read. */
 export class Refused {
 	readonly ok = false;
 	readonly code: RefusalCode;

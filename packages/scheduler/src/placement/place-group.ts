@@ -104,7 +104,7 @@ function holdBack(
 /**
  * Decides the order in which the members of a gang are placed. A member that must be near another one comes after it.
  * Otherwise the member with the fewest suitable nodes comes first.
- * @throws SKEIN_SCHEDULER_INVALID if members wait for each other in a circle
+ * @throws SKEIN_SCHEDULER_INVALID if members wait for each other in a cycle
  */
 function orderMembers(plans: readonly Plan[], nodes: readonly NodeView[]): number[] {
 	const choices = new Map<Plan, number>();
@@ -138,7 +138,7 @@ function canStart(
 	const { selects } = topology.terms[near.terms[0]!]!;
 	if (before.some((other) => selects(plans[other]!.group))) return true;
 	if (nodes.some(({ calls }) => calls?.some(selects))) return true;
-	// If no member can ever meet it, the member is refused with that reason. That is not a circle.
+	// If no member can ever meet it, the member is refused with that reason. That is not a cycle.
 	return !plans.some(({ group }, other) => other !== index && selects(group));
 }
 

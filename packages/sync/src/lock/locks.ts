@@ -172,7 +172,7 @@ export class RwLock<T = undefined> {
 }
 
 /**
- * Says in the words of a lock why it cannot be had now. Its semaphore would speak of permits.
+ * Says in the terms of a lock why it cannot be had now. Its semaphore would speak of permits.
  * @throws SKEIN_SYNC_FULL with `why` if the permits are not free
  */
 function orHeld<T>(take: () => T, why: string): T {

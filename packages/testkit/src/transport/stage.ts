@@ -38,7 +38,7 @@ export interface Stage {
 	/** Two linked nodes, `near` and `far`. */
 	pair(near?: SampleSetup, far?: SampleSetup): Promise<Pair>;
 	recorder(): Recorder;
-	/** Fails with `what` instead of waiting for ever. */
+	/** Fails with `what` instead of waiting forever. */
 	within<T>(what: string, promise: Promise<T>): Promise<T>;
 }
 

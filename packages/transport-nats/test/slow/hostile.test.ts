@@ -23,7 +23,7 @@ it(`a stream that gets ${rounds} mutated messages lives, or ends with an error, 
 	let [ended, delivered] = [0, 0];
 	let pair = createStreamPair({ clock: createVirtualClock() });
 	for (let round = 0; round < rounds; round += 1) {
-		// A leak grows for ever. The memory that the engine needs at the beginning does not count.
+		// A leak grows forever. The memory that the engine needs at the beginning does not count.
 		if (round === Math.floor(rounds / 20)) before = process.memoryUsage().rss;
 		const message = readMessage(mutator.mutate(samples));
 		if (round % 3 === 0) pair.far.stream.write([Buffer.from("x")]);

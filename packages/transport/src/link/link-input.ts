@@ -112,7 +112,7 @@ interface FrameProgress {
 
 /**
  * Checks that frames which have begun make progress. A peer that sends a byte now and then is not silent, and could
- * otherwise leave a frame incomplete for ever. It checks only when it is called, and needs no timer and nothing per
+ * otherwise leave a frame incomplete forever. It checks only when it is called, and needs no timer and nothing per
  * frame.
  *
  * F1  within `timeout`, a frame that has begun must be complete or have grown by MIN_PROGRESS_BYTES.

@@ -19,7 +19,7 @@ import { createSimulatedWire, type SimulatedWire, type WireEnd } from "../suppor
 
 const SEED = 20_261_121;
 const RUNS = 150;
-/** After this long, a closing link gives up a peer that has not answered its last ping. */
+/** After this long, a closing link gives up a peer that has not responded its last ping. */
 const LINGER_MS = 1_000;
 
 type Step =
