@@ -12,7 +12,7 @@ export { actorsOf, type LivingActor } from "./actors-of.js";
 export { type CurrentActor, currentActor } from "./current-actor.js";
 export { type CurrentClient, currentClient } from "./current-client.js";
 export { eventsOf } from "./events/events-of.js";
-export { actorOf, type IdentityClass } from "./identity/actor-of.js";
+export { actorOf, type KeyedActorClass } from "./identity/actor-of.js";
 export { mayHaveReminders } from "./reminders/reminder-record.js";
 export type { RemindArguments, Reminder, ReminderSchedule, RemindMethod } from "./reminders/reminders.js";
 export type { RestartRule } from "./restart-budget.js";

@@ -22,10 +22,10 @@ const NOT_LOCATED = new SkeinError("SKEIN_UNSCHEDULABLE", "the actor has not bee
 const LACKS_METHOD = new SkeinError("SKEIN_FUNCTION_UNKNOWN", "the node of the actor lacks the method");
 
 /** A class of keyed actors. Its constructor gets the key. */
-export type IdentityClass = ActorClass & (new (key: string) => object);
+export type KeyedActorClass = ActorClass & (new (key: string) => object);
 
 /**
- * Returns a reference to a keyed actor, also called an actor by identity or a virtual actor. The cluster has one instance
+ * Returns a reference to a keyed actor, also called a virtual actor. The cluster has one instance
  * for each class and key. The first call activates it and passes the key to its constructor. It is deactivated after its
  * `idleTimeout`, and a later call activates it again.
  *
@@ -48,7 +48,7 @@ export type IdentityClass = ActorClass & (new (key: string) => object);
  * console.log(await actorOf(Cart, "ann").add("tea")); // prints 2
  * ```
  */
-export function actorOf<C extends IdentityClass>(actorClass: C, key: string): ActorRef<InstanceType<C>> {
+export function actorOf<C extends KeyedActorClass>(actorClass: C, key: string): ActorRef<InstanceType<C>> {
 	const { id: entry, entry: fn } = requireActor(actorClass);
 	const options = { entry: fn, streams: streamsOf(actorClass), limits: callLimits(actorClass), by: place() };
 	return createRef(new IdentityActor({ id: idOf({ entry, key }), ...options }));
