@@ -3,11 +3,12 @@
  * beside it. The tests of the examples run there.
  */
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { inject } from "vitest";
+import { cachedDirectory } from "./cached-directory.js";
 import type { CommandOptions, CommandResult } from "./run-command.js";
 import { runCommand } from "./run-command.js";
 
@@ -21,21 +22,19 @@ declare module "vitest" {
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const PACKED = join(ROOT, "node_modules/skein.tgz");
 
-/** Returns the directory. It is installed again only if the package has changed. */
+/** Returns a new directory, because tests write there. The caller removes it. npm runs again only if the package has changed. */
 export async function installOutside(): Promise<string> {
 	const version = createHash("sha256").update(readFileSync(PACKED)).digest("hex").slice(0, 16);
-	const folder = join(tmpdir(), `skein-installed-${version}`);
-	if (!existsSync(folder)) {
-		const work = `${folder}.${process.pid}`;
-		mkdirSync(work);
+	const cached = join(tmpdir(), `skein-package-${version}`);
+	await cachedDirectory(cached, async (work) => {
 		writeFileSync(join(work, "package.json"), '{ "name": "my-app", "type": "module" }');
 		const { code, stderr } = await runCommand("npm", ["install", "--prefer-offline", PACKED, ...needed()], {
 			cwd: work,
 		});
 		if (code !== 0) throw new Error(`the packed skein cannot be installed: ${stderr}`);
-		renameSync(work, folder);
-	}
-	rmSync(join(folder, "examples"), { recursive: true, force: true });
+	});
+	const folder = mkdtempSync(join(tmpdir(), "skein-installed-"));
+	cpSync(cached, folder, { recursive: true, verbatimSymlinks: true });
 	const isSource = (path: string): boolean => !/[\\/](?:node_modules|\.skein)$/.test(path);
 	cpSync(join(ROOT, "examples"), join(folder, "examples"), { recursive: true, filter: isSource });
 	return folder;

@@ -1,6 +1,6 @@
 /** Runs once before all tests. It installs what they need besides the packages from npm, and says so first. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { findNatsServer, installDebianPackages, installFromCondaForge, unpackNatsServer } from "@skein/testkit";
 import type { TestProject } from "vitest/node";
@@ -25,6 +25,8 @@ const PROGRAMS = {
 	"/usr/sbin/pgbouncer": "pgbouncer",
 };
 
+let installed: string | undefined;
+
 export async function setup(project: TestProject): Promise<void> {
 	const missing = Object.entries(PROGRAMS).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
 	if (findNatsServer() === undefined) missing.push("nats-server");
@@ -41,5 +43,11 @@ export async function setup(project: TestProject): Promise<void> {
 	// One of these tests has a network namespace of its own, from which it could not download the server.
 	if (runs("packages/transport-nats/test/slow/")) unpackNatsServer();
 
-	if (runs("tests/e2e/") || runs("tests/upgrade/")) project.provide("installed", await installOutside());
+	if (!runs("tests/e2e/") && !runs("tests/upgrade/")) return;
+	installed = await installOutside();
+	project.provide("installed", installed);
+}
+
+export function teardown(): void {
+	if (installed !== undefined) rmSync(installed, { recursive: true, force: true });
 }

@@ -5,10 +5,11 @@
  * A release is built once, with the packages of its own lock file. The result is cached in the temporary directory of the
  * machine under the name of its commit, where nothing of this repository can be imported by accident.
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { cachedDirectory } from "./cached-directory.js";
 import { runCommand } from "./run-command.js";
 
 export interface Release {
@@ -41,11 +42,11 @@ export async function builtRelease(version = RELEASES.at(-1)?.version): Promise<
 	const release = RELEASES.find((one) => one.version === version);
 	if (release === undefined) throw new Error(`the table of releases in docs/COMPATIBILITY.md has no ${version}`);
 	const folder = join(tmpdir(), `skein-release-${release.commit}`);
-	if (!existsSync(folder)) await build(release, folder);
+	await cachedDirectory(folder, (project, work) => build(release, project, work));
 	return { ...release, folder, tarball: join(folder, "skein.tgz") };
 }
 
-async function build({ version, commit }: Release, folder: string): Promise<void> {
+async function build({ version, commit }: Release, project: string, work: string): Promise<void> {
 	const found = await runCommand("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: ROOT });
 	if (found.code !== 0) {
 		throw new Error(
@@ -53,33 +54,17 @@ async function build({ version, commit }: Release, folder: string): Promise<void
 				"In a shallow clone, run `git fetch --unshallow`.",
 		);
 	}
-	const work = mkdtempSync(`${folder}-`);
 	const source = join(work, "source");
-	const project = join(work, "project");
-	try {
-		for (const one of [source, project]) mkdirSync(one);
-		await run(ROOT, "git", "archive", "--output", join(work, "source.tar"), commit);
-		await run(source, "tar", "-xf", "../source.tar");
-		// The tests and examples of the release are not built, and they need most of the packages.
-		const workspaces = ["--workspace", "packages", "--include-workspace-root"];
-		await run(source, "npm", "ci", "--ignore-scripts", "--prefer-offline", ...workspaces);
-		await run(source, "npm", "run", "build");
-		renameSync(join(source, "node_modules/skein.tgz"), join(project, "skein.tgz"));
-		writeFileSync(join(project, "package.json"), '{ "name": "my-app", "type": "module" }');
-		await run(project, "npm", "install", "--prefer-offline", "--no-audit", "./skein.tgz");
-		moveIntoPlace(project, folder);
-	} finally {
-		rmSync(work, { recursive: true, force: true });
-	}
-}
-
-/** Another test may have built the same release meanwhile. Its directory then stays. */
-function moveIntoPlace(project: string, folder: string): void {
-	try {
-		renameSync(project, folder);
-	} catch (error) {
-		if (!existsSync(folder)) throw error;
-	}
+	mkdirSync(source);
+	await run(ROOT, "git", "archive", "--output", join(work, "source.tar"), commit);
+	await run(source, "tar", "-xf", "../source.tar");
+	// The tests and examples of the release are not built, and they need most of the packages.
+	const workspaces = ["--workspace", "packages", "--include-workspace-root"];
+	await run(source, "npm", "ci", "--ignore-scripts", "--prefer-offline", ...workspaces);
+	await run(source, "npm", "run", "build");
+	renameSync(join(source, "node_modules/skein.tgz"), join(project, "skein.tgz"));
+	writeFileSync(join(project, "package.json"), '{ "name": "my-app", "type": "module" }');
+	await run(project, "npm", "install", "--prefer-offline", "--no-audit", "./skein.tgz");
 }
 
 async function run(cwd: string, command: string, ...args: string[]): Promise<void> {
