@@ -117,6 +117,7 @@ const STREAM_FIELDS = new Set([
 	"value",
 	"status",
 	"isReused",
+	"mayHaveOldChildren",
 	"isCopy",
 	"hasLargeEntries",
 	"staleUntil",

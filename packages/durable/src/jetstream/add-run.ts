@@ -50,8 +50,10 @@ async function store(queue: RunQueue, { id, head, args, delay }: NewRun): Promis
 async function addChild(queue: RunQueue, run: NewRun, parentId: string): Promise<string> {
 	const parent = (await locateRun(queue, parentId))?.head;
 	const key = numberedKey(run.head.key, parent?.generation ?? 0);
-	const child =
-		parent?.generation === undefined ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
+	const keepsId =
+		parent?.generation === undefined ||
+		(parent.mayHaveOldChildren === true && (await locateRun(queue, run.id, 3)) !== undefined);
+	const child = keepsId ? run : { ...run, id: runId(key, run.head.function), head: { ...run.head, key } };
 	const isOwn = run.delay === 0;
 	const [there] = await Promise.all([
 		locateRun(queue, child.id, 1),

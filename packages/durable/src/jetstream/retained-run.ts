@@ -61,6 +61,13 @@ export const retainedRun = {
 		return record === sequence && delivery > deliveries ? undefined : begun.sequence;
 	},
 
+	/** Whether a node of 0.3.0 has begun the latest attempt. */
+	async isFromOldNode(queue: RunQueue, id: string): Promise<boolean> {
+		const begun = await queue.find("begun", id);
+		const head = begun && readRecord<BegunHead>(begun.bytes).head;
+		return head !== undefined && head.node !== "" && head.record === undefined;
+	},
+
 	/**
 	 * Whether another attempt has begun after the one with this fencing token, or the run was cancelled.
 	 * @param mayRun decides if the record has expired, as it does during a long attempt and after the end of the run

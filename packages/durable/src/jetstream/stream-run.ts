@@ -73,13 +73,19 @@ export class StreamRun implements ClaimedRun {
 		this.#fence = new AttemptFence(taken, record.head, options);
 	}
 
-	/** Returns undefined, and removes the record, if the run has ended or sleeps. */
+	/** Returns undefined, and removes the record, if the run has ended or sleeps, or was queued again. */
 	static async open(taken: TakenRun, options: StreamRunOptions): Promise<StreamRun | undefined> {
 		const record = readRecord<StreamHead>(taken.bytes);
 		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
 		const run = new StreamRun(taken, record, losses, options);
 		if (!run.#fence.isFirst && (await run.#isOver())) return undefined;
-		const { staleUntil } = record.head;
+		const { staleUntil, generation, mayHaveOldChildren } = record.head;
+		const mayNeedMark = losses > 0 && generation !== undefined && mayHaveOldChildren !== true;
+		if (mayNeedMark && (await options.use((queue) => retainedRun.isFromOldNode(queue, taken.id)))) {
+			const marked: StreamHead = { ...run.head, mayHaveOldChildren: true };
+			await run.sleep(marked, 0);
+			return undefined;
+		}
 		if (staleUntil !== undefined) await options.use((queue) => runRemains.removeJournal(queue, taken.id, staleUntil));
 		return run;
 	}

@@ -86,8 +86,10 @@ export interface PutOptions {
 	readonly messageId?: string;
 }
 
-/** The head of a run in `runs`, `waits` or `failed`. Each of these fields makes it a record of version 4. */
+/** The head of a run in `runs`, `waits` or `failed`. Each of these fields but the first makes it a record of version 4. */
 export interface StreamHead extends RunHead {
+	/** Set if a node of 0.3.0 has lost an attempt. That may have left children which the journal lacks, under ids without the generation. */
+	readonly mayHaveOldChildren?: true;
 	/** Set if the run has replaced another one with its key. A node of 0.3.0 would give it the children of that one. */
 	readonly isReused?: true;
 	/** Set if its journal has an entry in the object store. */

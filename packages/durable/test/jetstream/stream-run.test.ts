@@ -2,8 +2,9 @@
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import type { RunQueue } from "../../src/jetstream/run-queue.js";
+import { runId } from "../../src/run-records.js";
 import { writeRecord } from "../../src/stored-record.js";
-import { NOTHING, openNats } from "./open-nats.js";
+import { HOUR, NOTHING, openNats } from "./open-nats.js";
 
 /** Takes a run as another node would, and leaves it as if its lease had ended. */
 async function takeAndLeave(queue: RunQueue, meanwhile?: () => Promise<unknown>): Promise<void> {
@@ -30,6 +31,24 @@ it("an attempt that a node of 0.3.0 has begun and lost counts", async (context) 
 	await takeAndLeave(queue, () => queue.put("begun", id, writeRecord({ node: "old" }, NOTHING)));
 	expect((await (await startNode()).begin()).run.head).toMatchObject({ attempts: 1, lost: 1 });
 });
+
+it.for(["0.3.0", "this release"])(
+	"a run gets a child with an id of 0.3.0 only if that release has lost an attempt: lost on %s",
+	async (release, context) => {
+		const { queue, add, startNode } = await openNats(context);
+		const node = await startNode();
+		const parent = await add("order");
+		// Without a parent, it gets the id that 0.3.0 gives to a child.
+		const old = await add("first", { hasOwnKey: true }, { delay: HOUR });
+		if (release === "0.3.0")
+			await takeAndLeave(queue, () => queue.put("begun", parent, writeRecord({ node: "old" }, NOTHING)));
+		await (await node.begin()).run.release();
+		await node.begin();
+		const addChild = (key: string) => add(key, { hasOwnKey: true, parent }, { delay: HOUR });
+		expect((await addChild("first")) === old).toBe(release === "0.3.0");
+		expect(await addChild("second")).not.toBe(runId("second", "f"));
+	},
+);
 
 it("R1 a node takes as many runs as it has slots, and one that it cannot start goes back without an attempt", async (context) => {
 	const { queue, store, add, startNode } = await openNats(context);
