@@ -3,13 +3,20 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite, realClock } from "@skein/kernel";
 import { KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
-import { createVirtualClock, startNatsServer, startPostgres, startRedis, stateStoreConformance } from "@skein/testkit";
+import {
+	createVirtualClock,
+	startNatsServer,
+	startPostgres,
+	startProxy,
+	startRedis,
+	stateStoreConformance,
+} from "@skein/testkit";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 // The store of SQLite has a thread, which loads built code.
 import { openDatabaseStore, openStore } from "../dist/state/open-store.js";
@@ -138,47 +145,7 @@ it("redis 4 is refused before it saves a state that it could not load", async ()
 	await expect(openRedisStore("redis://127.0.0.1:1")).rejects.toThrow("needs version 5 or 6 of the package redis");
 });
 
-interface ServerProxy {
-	readonly uri: string;
-	/** Lets the open connections drop what they get, and resolves when one has. */
-	silence(): Promise<unknown>;
-	/** Sends new connections to another server. */
-	redirect(uri: string): void;
-	/** Lets the open connections respond to the next request with this text. */
-	respond(text: string): void;
-}
-
-async function proxyOf(uri: string): Promise<ServerProxy> {
-	const url = new URL(uri);
-	let port = Number(url.port);
-	const pairs: [Socket, Socket][] = [];
-	const server = createServer((near) => {
-		const far = connect(port, "127.0.0.1");
-		pairs.push([near, far]);
-		for (const socket of [near, far]) socket.on("error", () => undefined);
-		near.pipe(far).pipe(near);
-	});
-	await once(server.listen(0, "127.0.0.1"), "listening");
-	onTestFinished(() => {
-		for (const socket of pairs.flat()) socket.destroy();
-		server.close();
-	});
-	url.port = String((server.address() as AddressInfo).port);
-	return {
-		uri: url.href,
-		silence: () => Promise.race(pairs.map(([near]) => once(near.unpipe().resume(), "data"))),
-		respond(text) {
-			for (const [near] of pairs)
-				near
-					.unpipe()
-					.once("data", () => near.write(text))
-					.resume();
-		},
-		redirect(other) {
-			port = Number(new URL(other).port);
-		},
-	};
-}
+const proxyOf = (uri: string) => startProxy(uri, onTestFinished);
 
 /** Replaces the timers of the clients, and those of the real clock. */
 function fakeTimers(): void {
@@ -348,7 +315,7 @@ it("Redis: a server that evicts keys is named in a warning, and a cluster in an 
 
 	const proxy = await proxyOf(redis.uri);
 	const store = await openRedisStore(proxy.uri);
-	proxy.respond("-MOVED 14842 127.0.0.1:7002\r\n");
+	void proxy.silence().then(({ near }) => near.write("-MOVED 14842 127.0.0.1:7002\r\n"));
 	await expect(store.load("elsewhere")).rejects.toThrow("is a Redis Cluster, which is not supported");
 	await store.close();
 });

@@ -21,6 +21,7 @@ export {
 export { type RealStore, startRealStore } from "./real-store.js";
 export { savedAgain } from "./saved-again.js";
 export { createSeededRandom, type SeededRandom } from "./seeded-random.js";
+export { type ServerProxy, startProxy } from "./server-proxy.js";
 export type {
 	TransportCapabilities,
 	TransportCase,

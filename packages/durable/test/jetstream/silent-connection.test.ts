@@ -1,8 +1,6 @@
 // Tests the store behind a proxy that stops forwarding on its connections, but accepts new ones.
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { realClock } from "@skein/kernel";
-import { createVirtualClock } from "@skein/testkit";
+import { createVirtualClock, startProxy } from "@skein/testkit";
 import { expect, it, type TestContext, vi } from "vitest";
 import { openJetStream } from "../../src/jetstream/open-jetstream.js";
 import { WorkRequests } from "../../src/jetstream/run-consumers.js";
@@ -16,26 +14,17 @@ const DETECTION_MS = 15_000;
 
 async function openBehindProxy(context: TestContext) {
 	const direct = await openNats(context);
-	const sockets: Socket[] = [];
-	const proxy = createServer((near) => {
-		const far = connect(Number(new URL(direct.uri).port), "127.0.0.1");
-		for (const socket of [near, far]) sockets.push(socket.on("error", () => undefined));
-		near.pipe(far).pipe(near);
-	});
-	await once(proxy.listen(0, "127.0.0.1"), "listening");
-	const server = `nats://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-	const settings = { server, login: {}, lease: HOUR, keep: HOUR } as Parameters<typeof openStore>[0];
+	const proxy = await startProxy(direct.uri, context.onTestFinished);
+	const settings = { server: proxy.uri, login: {}, lease: HOUR, keep: HOUR } as Parameters<typeof openStore>[0];
 	const connection = openStore(settings, undefined, createVirtualClock());
 	const clock = createVirtualClock();
 	const schedule = vi.spyOn(realClock, "schedule").mockImplementation((delay, fire) => clock.schedule(delay, fire));
 	context.onTestFinished(async () => {
 		schedule.mockRestore();
 		await connection.close();
-		for (const socket of sockets) socket.destroy();
-		proxy.close();
 	});
 	const { queue } = await connection.use(async (store) => store as StreamStore);
-	const [near, far] = sockets as [Socket, Socket];
+	const { near, far } = proxy.connections[0]!;
 	return { direct, connection, queue, clock, near, far, useRealTime: () => schedule.mockRestore() };
 }
 
@@ -48,7 +37,7 @@ it("requests and waits continue on a new connection if theirs goes silent", asyn
 		connection.use((store) => store.output(id, 0, 0, NEVER)),
 	];
 	await queue.connection.flush();
-	for (const socket of [near, far]) socket.unpipe();
+	for (const socket of [near, far]) socket.pause();
 	const value = connection.use((store) => (store as StreamStore).queue.putValue("arguments", "value", NOTHING));
 	await direct.store.cancel(id);
 	clock.advance(2 * DETECTION_MS);
@@ -59,22 +48,22 @@ it("requests and waits continue on a new connection if theirs goes silent", asyn
 
 it("a connection stays open during a slow upload, and during a slow download", async (context) => {
 	const { queue, clock, near, far } = await openBehindProxy(context);
-	near.unpipe();
+	near.pause();
 	queue.connection.request("unread", new Uint8Array(2 ** 19)).catch(() => undefined);
 	clock.advance(2 * DETECTION_MS);
-	near.pipe(far);
+	near.resume();
 	await queue.connection.flush();
 
 	const events = queue.connection.subscribe("skein.event")[Symbol.asyncIterator]();
 	await queue.connection.flush();
 	// The response to the ping comes after the other messages.
-	near.unpipe();
+	near.pause();
 	for (let count = 0; count < 5; count += 1) {
 		clock.advance(DETECTION_MS / 2);
 		far.write("PUB skein.event 0\r\n\r\n");
 		await events.next();
 	}
-	near.pipe(far);
+	near.resume();
 	await queue.connection.flush();
 });
 

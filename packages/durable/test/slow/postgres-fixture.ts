@@ -1,8 +1,7 @@
 /** What the tests of the PostgreSQL store share: links, a client for looking at the database, and a proxy that breaks connections. */
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { Clock } from "@skein/kernel";
+import { type ServerProxy, startProxy } from "@skein/testkit";
 import { onTestFinished } from "vitest";
 import { openPostgresLink } from "../../src/postgres/postgres-link.js";
 import { runId } from "../../src/run-records.js";
@@ -52,62 +51,4 @@ export async function openClient(address: string): Promise<Sql> {
 export const waitsForLock = async (sql: Sql): Promise<boolean> =>
 	(await sql("SELECT FROM pg_locks WHERE NOT granted")).length > 0;
 
-export interface Held {
-	/** The sockets to the client and to the server. */
-	readonly near: Socket;
-	readonly far: Socket;
-	readonly message: Buffer;
-}
-
-export interface ServerProxy {
-	readonly uri: string;
-	/** How many times a client has sent something. */
-	readonly writes: number;
-	/** Holds back the next message with this text. Nothing more passes on its connection, not even a close. */
-	hold(text: string): Promise<Held>;
-}
-
-export async function proxyOf(uri: string): Promise<ServerProxy> {
-	const url = new URL(uri);
-	const port = Number(url.port);
-	let writes = 0;
-	let trap: { readonly text: string; readonly spring: (held: Held) => void } | undefined;
-	const sockets: Socket[] = [];
-	const server = createServer({ noDelay: true }, (near) => {
-		const far = connect({ port, host: "127.0.0.1", noDelay: true });
-		let isHeld = false;
-		for (const [one, other] of [
-			[near, far],
-			[far, near],
-		] as const) {
-			sockets.push(one);
-			one.on("error", () => undefined).on("close", () => isHeld || other.end());
-		}
-		far.on("data", (message) => isHeld || near.write(message));
-		near.on("data", (message) => {
-			writes += 1;
-			if (trap !== undefined && message.includes(trap.text)) {
-				isHeld = true;
-				trap.spring({ near, far, message });
-				trap = undefined;
-			}
-			if (!isHeld) far.write(message);
-		});
-	});
-	await once(server.listen(0, "127.0.0.1"), "listening");
-	onTestFinished(() => {
-		for (const socket of sockets) socket.destroy();
-		server.close();
-	});
-	url.port = String((server.address() as AddressInfo).port);
-	return {
-		uri: url.href,
-		get writes() {
-			return writes;
-		},
-		hold: (text) =>
-			new Promise((spring) => {
-				trap = { text, spring };
-			}),
-	};
-}
+export const proxyOf = (uri: string): Promise<ServerProxy> => startProxy(uri, onTestFinished);
