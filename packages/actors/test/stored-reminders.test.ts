@@ -159,3 +159,15 @@ it("a schedule keeps its times, and skips those that have passed", () => {
 	expect(nextDue(nine, Date.UTC(2026, 0, 1, 7, 59, 59))).toBe(Date.UTC(2026, 0, 1, 8));
 	expect(nextDue(nine, Date.UTC(2026, 0, 1, 8))).toBe(Date.UTC(2026, 0, 2, 8));
 });
+
+it.each([
+	[1, 2],
+	[2, 1],
+] as const)(
+	"of two reminders that are set at once in versions %i and %i, the later one stays",
+	async (first, second) => {
+		const node = on(openMemoryStore());
+		await Promise.all([node.set(reminder("a"), first), node.set(reminder("b"), second)]);
+		expect((await node.list(ANN)).map(({ number }) => number)).toEqual(["b"]);
+	},
+);

@@ -88,17 +88,23 @@ export class StoredReminders {
 			(owner?.ownsReminder(one.cluster) ?? one.cluster === cluster);
 		const [first, second] = pagesOf(reminder.actor);
 		const [page, other] = version === 1 ? [first, second] : [second, first];
-		await this.pages.change(page, (all) => [...without(all, isReplaced), { ...reminder, cluster }]);
-		await this.pages.change(other, (all) => without(all, isReplaced));
+		// Only what was there before is removed. Otherwise two calls with different versions could remove each other's reminders.
+		const earlier = new Set<string>();
+		await allFinished([
+			this.pages.change(page, (all) => [...without(all, isReplaced), { ...reminder, cluster }]),
+			this.pages.change(other, (all) => {
+				for (const { number } of all.filter(isReplaced)) earlier.add(number);
+				return all;
+			}),
+		]);
+		if (earlier.size > 0)
+			await this.pages.change(other, (all) => without(all, (one) => isReplaced(one) && earlier.has(one.number)));
 	}
 
 	/** Removes the actor's reminder with that number, or all of them. */
 	async cancel(actor: string, number?: string): Promise<void> {
 		const isCancelled = (one: StoredReminder): boolean => one.actor === actor && one.number === (number ?? one.number);
-		const changes = pagesOf(actor).map((page) => this.pages.change(page, (all) => without(all, isCancelled)));
-		// A change that continued after the failure of the other could remove a reminder that is set later.
-		await Promise.allSettled(changes);
-		await Promise.all(changes);
+		await allFinished(pagesOf(actor).map((page) => this.pages.change(page, (all) => without(all, isCancelled))));
 	}
 
 	async list(actor: string): Promise<StoredReminder[]> {
@@ -150,6 +156,12 @@ export class StoredReminders {
 			return { stamp, entries: [...others, [bucket, Math.min(known, due), stamp]] };
 		});
 	}
+}
+
+/** A change that continued after the failure of another could remove a reminder that is set later. */
+async function allFinished(changes: readonly Promise<unknown>[]): Promise<void> {
+	await Promise.allSettled(changes);
+	await Promise.all(changes);
 }
 
 /** The pages of versions 1 and 2 that may have reminders of the actor. */
