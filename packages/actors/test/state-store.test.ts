@@ -117,6 +117,29 @@ it("a revision that a killed writer has left does not come back after a delete",
 	expect(await store.load("a")).toBeUndefined();
 });
 
+it.each(["load", "delete"] as const)("the bytes that a killed delete has left go with the next %s", async (next) => {
+	const store = await openStore({ store: `file:${folder}/killed`, login: {} });
+	const directory = join(folder, "killed", next);
+	await mkdir(join(directory, "claim-1"), { recursive: true });
+	await writeFile(join(directory, "claim-1/deleted"), "one");
+	await store[next](next, 1);
+	expect(existsSync(directory)).toBe(false);
+});
+
+it("NATS: a first save whose response is lost does not undo a later delete", async (context) => {
+	if (nats.missing) context.skip(nats.missing);
+	const store = await openStore({ store: nats.uri, login: {} });
+	onTestFinished(() => store.close());
+	const { _put } = Bucket.prototype;
+	const put = vi.spyOn(Bucket.prototype, "_put").mockImplementation(async function (this: Bucket, ...args) {
+		put.mockRestore();
+		await store.delete("twice", await _put.apply(this, args));
+		throw new Error("timeout");
+	});
+	await expect(store.save("twice", text("one"), 0)).rejects.toThrow("timeout");
+	expect(await store.load("twice")).toBeUndefined();
+});
+
 it("a delete reports a conflict if another process saves just before the file is removed", async () => {
 	const store = await openStore({ store: `file:${folder}/overtaken`, login: {} });
 	await store.save("a", text("one"), 0);

@@ -11,6 +11,7 @@
  *     the check and the commit, and nobody waits for a writer that was killed.
  * F6  a full disk has no space for a directory, so a delete then goes without a claim. If a save races with it, both may report a conflict
  *     although the state is deleted.
+ * F7  a delete that is killed after its commit leaves the state in its claim. The next load, save or delete of the name removes it.
  */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -31,6 +32,8 @@ import {
 
 const DELETED = ".deleted";
 const CLAIM = "claim-";
+/** The name of a deleted state in the claim. */
+const REMAINS = "deleted";
 /** The delays add up to about 4 s. */
 const MAX_ATTEMPTS = 20;
 const MAX_DELAY_MS = 500;
@@ -63,8 +66,8 @@ export function openFileStore(root: string): StateStore {
 
 async function load(directory: string): Promise<StoredState | undefined> {
 	for (;;) {
-		const revision = (await revisionsIn(directory)).at(-1);
-		if (revision === undefined) return undefined;
+		const revision = await currentRevision(directory);
+		if (revision === 0) return undefined;
 		try {
 			return { bytes: await retryWhileOpen(() => readFile(join(directory, String(revision)))), revision };
 		} catch (error) {
@@ -72,6 +75,22 @@ async function load(directory: string): Promise<StoredState | undefined> {
 			if (!isCode(error, "ENOENT")) throw error;
 		}
 	}
+}
+
+/** Resolves with 0 if there is no state, and then does F7. */
+async function currentRevision(directory: string): Promise<number> {
+	const names = await namesIn(directory);
+	const revision = revisionsOf(names).at(-1);
+	if (revision !== undefined) return revision;
+	for (const name of names) {
+		if (!name.startsWith(CLAIM) || !existsSync(join(directory, name, REMAINS))) continue;
+		await remove(join(directory, name)).catch((error: unknown) => {
+			// A reader needs no right to write.
+			if (!isCode(error, "EROFS", "EACCES", "EPERM")) throw error;
+		});
+		await removeIfEmpty(directory);
+	}
+	return 0;
 }
 
 async function save(directory: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
@@ -102,14 +121,14 @@ async function linkNext(claim: string, revision: number): Promise<{ next: number
 }
 
 async function deleteState(directory: string, revision: number): Promise<boolean> {
-	if (((await revisionsIn(directory)).at(-1) ?? 0) !== revision) return false;
+	if ((await currentRevision(directory)) !== revision) return false;
 	if (revision === 0) return true;
 	await noteDeleted(join(dirname(directory), DELETED), revision);
 	const create = (claim: string) => mkdir(claim).catch(ignoreGone);
 	const isDeleted = await withClaim(directory, revision, create, async (claim) => {
 		// The older ones go first, so that they never become the current state again.
 		for (const one of await revisionsIn(directory)) if (one < revision) await removeRevision(directory, one);
-		await retryWhileOpen(() => rename(join(directory, String(revision)), join(claim, "deleted")));
+		await retryWhileOpen(() => rename(join(directory, String(revision)), join(claim, REMAINS)));
 		return true;
 	}).catch((error: unknown) => {
 		if (!isCode(error, "ENOSPC", "EDQUOT")) throw error;

@@ -36,10 +36,17 @@ class NatsStore implements StateStore {
 		return found === null || found.operation !== "PUT" ? undefined : { bytes: found.value, revision: found.revision };
 	}
 
-	save(name: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
-		return this.#write((states) =>
-			revision === 0 ? states.create(name, bytes) : states.update(name, bytes, revision),
-		);
+	/**
+	 * A deleted state leaves a marker with a revision. It must not be read after a write without a response, as the client's `create` does:
+	 * that write may have been stored and deleted, and would be stored again. Writes to a cluster are retried, so there it is read first.
+	 */
+	async save(name: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
+		const put = (previousSeq: number) => this.#write((states) => states.put(name, bytes, { previousSeq }));
+		if (revision !== 0) return put(revision);
+		const saved = this.#info !== undefined && this.#info.cluster === undefined ? await put(0) : undefined;
+		if (saved !== undefined) return saved;
+		const found = await this.#request((states) => states.get(name));
+		return found?.operation === "PUT" ? undefined : put(found?.revision ?? 0);
 	}
 
 	async delete(name: string, revision: number): Promise<boolean> {
