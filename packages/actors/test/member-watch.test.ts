@@ -18,3 +18,28 @@ it("kills the activations that have not stopped in time, and not their successor
 	clock.advance(1_000);
 	expect(killed).toEqual(["slow"]);
 });
+
+it("asks for one check in 5 s when a node has joined in place of one that may still be running", async () => {
+	const clock = createVirtualClock();
+	const durations: number[] = [];
+	const members = ["a"];
+	async function* events() {
+		members.push("c");
+		yield { kind: "joined" };
+		await new Promise(() => undefined);
+	}
+	await new Promise((onChange) => {
+		const doubt = (duration: number) => durations.push(duration);
+		const options = {
+			home: { clock },
+			doubt,
+			onChange,
+			nodes: { members: () => members },
+			partition: { mayBeSplit: true },
+		};
+		new MemberWatch({ events } as unknown as Runtime, options as unknown as MemberWatchOptions);
+	});
+	durations.length = 0;
+	clock.advance(15_000);
+	expect(durations).toEqual([0, 0, 0]);
+});

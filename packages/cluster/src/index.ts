@@ -1,5 +1,6 @@
 export type { ClusterTable, KnownAddress, KnownNode, KnownState } from "./cluster-table.js";
 export { createMembership } from "./create-membership.js";
+export { DetachedNodes } from "./detached-nodes.js";
 export {
 	type Heartbeat,
 	type HeartbeatOptions,

@@ -79,7 +79,7 @@ interface Known {
 const isMissing = (known: Known | undefined): boolean => known?.lostAt !== undefined && known.isOutvoted !== true;
 
 /** A node as the membership sees it. */
-type SeenNode = NodeView & { readonly saidName?: string };
+export type SeenNode = NodeView & { readonly saidName?: string };
 
 export class SplitWatch {
 	standing: Standing = "whole";
@@ -322,7 +322,7 @@ export class SplitWatch {
 }
 
 /** The name that the node has given itself. In this node's view it may have another one. */
-const nameOf = (node: SeenNode): string => node.saidName ?? node.name;
+export const nameOf = (node: SeenNode): string => node.saidName ?? node.name;
 
 function memberOf(node: NodeView): Pick<SplitMember, "name" | "joined" | "roles"> {
 	const { labels, instance = "" } = node;

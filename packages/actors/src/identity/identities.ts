@@ -21,7 +21,7 @@ import {
 	type IdentityHandlers,
 	type Move,
 } from "./identity-calls.js";
-import { DOUBT_MS, MemberWatch } from "./member-watch.js";
+import { MemberWatch } from "./member-watch.js";
 import { isLastNodeError } from "./node-choice.js";
 import { NodeNames, ownersAmong } from "./node-names.js";
 import { missingMethods } from "./outdated-nodes.js";
@@ -69,14 +69,12 @@ export class Identities implements IdentityHandlers {
 	readonly #partition: PartitionGuard;
 	readonly #limit: ActiveLimit | undefined;
 	readonly #claims = new OwnerClaims();
-	readonly #doubt: IdentitiesOptions["doubt"];
 	readonly #memberWatch: MemberWatch;
 	/** The actors that are active or activating here, with the numbers of their threads. */
 	readonly #living = new Map<string, Promise<number>>();
 
 	constructor(runtime: Runtime, options: IdentitiesOptions) {
 		const { home, clock, store, storeCheck, handovers, doubt, onMoved, onTellsLeft, maxActive } = options;
-		this.#doubt = doubt;
 		this.#handovers = handovers;
 		this.#runtime = runtime;
 		this.#store = store;
@@ -250,7 +248,7 @@ export class Identities implements IdentityHandlers {
 			await this.#home.stop(id, true);
 			this.#refuseIfDraining();
 		}
-		if (changes !== this.#memberWatch.changes) this.#doubt(DOUBT_MS, id);
+		this.#memberWatch.onActivated(id, changes);
 		const spot = { host: this.#nodes.self, key: address.key };
 		const hasEnded = this.#home.entryOf(id) === undefined;
 		this.#home.watch(id, ({ reason }) => void this.#ended(id, spot, reason === "lost"));

@@ -1,4 +1,5 @@
 /** Reacts for the keyed actors of a node when other nodes join or leave, or when it is cut off from them. */
+import type { Timer } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import type { PartitionGuard } from "@skein/runtime/seam";
 import type { ActorHome } from "../actor-home.js";
@@ -7,7 +8,9 @@ import type { NodeNames } from "./node-names.js";
 /** How long an actor has to stop when its node is cut off by a network partition. */
 const STOP_GRACE_MS = 1_000;
 /** A node that joins may bring duplicate activations. Within this time the directory has ended one of each pair. */
-export const DOUBT_MS = 5_000;
+const DOUBT_MS = 5_000;
+/** How often the doubt is renewed while a lost node may be running the same actors. */
+const RENEW_MS = 5_000;
 
 export interface MemberWatchOptions {
 	readonly home: ActorHome;
@@ -15,8 +18,8 @@ export interface MemberWatchOptions {
 	readonly partition: PartitionGuard;
 	/** The actors that are active or activating here, with a value of its own for each activation. */
 	readonly living: ReadonlyMap<string, unknown>;
-	/** Makes the actors here check their revisions for this many milliseconds and once after that. */
-	readonly doubt: (duration: number) => void;
+	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
+	readonly doubt: (duration: number, id?: string) => void;
 	/** Called when nodes may have joined or left. */
 	readonly onChange: () => void;
 }
@@ -25,23 +28,46 @@ export class MemberWatch {
 	/** How often the members have changed. */
 	changes = 0;
 	readonly #options: MemberWatchOptions;
+	/** Whether a node has joined since the last one has gone. */
+	#hasGrown = false;
+	#renewal: Timer | undefined;
 
 	constructor(runtime: Runtime, options: MemberWatchOptions) {
 		this.#options = options;
 		void this.#watch(runtime);
 	}
 
+	/** @param changes as it was before the actor's state was loaded */
+	onActivated(id: string, changes: number): void {
+		if (this.#renewal !== undefined) this.#options.doubt(2 * RENEW_MS, id);
+		else if (changes !== this.changes) this.#options.doubt(DOUBT_MS, id);
+	}
+
 	async #watch(runtime: Runtime): Promise<void> {
 		const { nodes, partition, onChange } = this.#options;
 		let members = new Set(nodes.members());
+		this.#renewDoubt();
 		for await (const { kind } of runtime.events()) {
 			const { changes } = this;
 			if (kind !== "replaced" && kind !== "moved") members = this.#compare(members);
+			if (this.#renewal === undefined || changes !== this.changes) this.#renewDoubt();
 			if (partition.isCutOff) this.#endAll();
 			if (kind === "suspected" || kind === "replaced" || kind === "moved") continue;
 			// A node that was cut off becomes a member again by a change of its labels.
 			if (kind !== "changed" || changes !== this.changes) onChange();
 		}
+		this.#renewal?.cancel();
+	}
+
+	/**
+	 * Where both sides of a partition continue, only the store knows what the other side has saved, so each message is checked. A dead
+	 * machine looks the same and never returns. So once another node has joined, one check in each interval must do.
+	 */
+	#renewDoubt(): void {
+		const { home, partition, doubt } = this.#options;
+		this.#renewal?.cancel();
+		this.#renewal = partition.mayBeSplit ? home.clock.schedule(RENEW_MS, () => this.#renewDoubt()) : undefined;
+		if (this.#renewal !== undefined) doubt(this.#hasGrown ? 0 : 2 * RENEW_MS);
 	}
 
 	/** Puts the actors here in doubt if the members have changed. Returns the current members. */
@@ -50,6 +76,7 @@ export class MemberWatch {
 		const hasJoined = members.some((member) => !before.has(member));
 		if (hasJoined || members.length !== before.size) {
 			this.changes += 1;
+			this.#hasGrown = hasJoined;
 			this.#options.doubt(hasJoined ? DOUBT_MS : 0);
 		}
 		return new Set(members);

@@ -93,6 +93,8 @@ export interface NodeView extends NodeDescription, NodeState {
 	readonly functions?: ReadonlySet<string> | undefined;
 	/** The node's side in a network partition. Known only for the local node, and only if `cluster.split` is set. */
 	readonly standing?: Standing | undefined;
+	/** @internal How many lost nodes may continue on the other side of a partition. Known only for the local node. */
+	readonly detached?: number;
 }
 
 /**

@@ -2,7 +2,14 @@
  * The part of an engine that deals with other nodes: which nodes are in the cluster, the links to them, and what this
  * node advertises about itself.
  */
-import { type ClusterEvent, createMembership, isSilence, type Member, type Membership } from "@skein/cluster";
+import {
+	type ClusterEvent,
+	createMembership,
+	DetachedNodes,
+	isSilence,
+	type Member,
+	type Membership,
+} from "@skein/cluster";
 import {
 	BoundedMap,
 	type ControlMessage,
@@ -101,15 +108,19 @@ export function createClusterPart(
 	const warnings = new ClusterWarnings(() => membership.table(), clock);
 	const onEvent = (event: ClusterEvent): void => options.onEvent?.(event);
 	const split = watchSplit(config, { self, clock, onEvent, change: options.change });
+	const detached = new DetachedNodes(() => membership.view.nodes);
+	const noteMember = (kind: ClusterEvent["kind"], member: Member): void => {
+		split?.onEvent(kind, member);
+		self.detached = detached.onEvent(kind, member);
+	};
 	/** How the latest link to each node ends. */
 	const lastLinks = new WeakMap<Member, Link["closed"]>();
 	/** The instances whose last link broke. A peer that has not noticed this yet ignores the hello of the next link. */
 	const broken = new BoundedMap<string, true>(MAX_BROKEN);
 	/** A process that has ended is not on the other side of a network partition. */
 	const noteEnd = async (lost: Member): Promise<void> => {
-		if (split === undefined) return;
 		const { error } = (await lastLinks.get(lost)) ?? {};
-		if (await hasEnded(lost.address, clock, error !== undefined && !isSilence(error))) split.onEvent("left", lost);
+		if (await hasEnded(lost.address, clock, error !== undefined && !isSilence(error))) noteMember("left", lost);
 	};
 	const membership = createMembership({
 		self,
@@ -149,7 +160,7 @@ export function createClusterPart(
 		},
 		onChange: caller.onNodeChange,
 		onEvent(event, member) {
-			if (member !== undefined) split?.onEvent(event.kind, member);
+			if (member !== undefined) noteMember(event.kind, member);
 			if (member !== undefined && event.kind === "lost") void noteEnd(member);
 			warnings.onEvent(event);
 			onEvent(event);

@@ -21,6 +21,11 @@ export class PartitionGuard {
 		return this.#standing === "unsure";
 	}
 
+	/** @internal Whether a lost node may continue, too, as in a cluster of two. */
+	get mayBeSplit(): boolean {
+		return (this.#runtime.nodes()[0]?.detached ?? 0) > 0;
+	}
+
 	/** Resolves when it is decided that this side continues. The other side has by then stopped everything that must be unique. */
 	async over(): Promise<void> {
 		if (this.isUnsure) for await (const _ of this.#runtime.events()) if (!this.isUnsure) break;
