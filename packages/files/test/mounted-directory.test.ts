@@ -12,6 +12,7 @@ import { MountedDirectory } from "../src/mount/mounted-directory.js";
 import { type MountedTree, openTree } from "../src/mount/mounted-tree.js";
 import { Recovery } from "../src/mount/recovery.js";
 import { StoreDraft } from "../src/store/store-draft.js";
+import { WrittenFile } from "../src/write/written-file.js";
 import { startMemoryBucket } from "./memory-bucket.js";
 
 const FILE = { kind: "file", size: 0, modified: 0, version: "1" } as const;
@@ -19,7 +20,12 @@ const FILE = { kind: "file", size: 0, modified: 0, version: "1" } as const;
 const DRAFT = { write: async () => undefined, close: async () => FILE, discard: async () => undefined };
 
 /** `ask` sends a request, by default for the root, and resolves with the body of the reply. */
-function mountWith(list?: MountedTree["list"], writing: object = {}, stat?: MountedTree["stat"]) {
+function mountWith(
+	list?: MountedTree["list"],
+	writing: object = {},
+	stat?: MountedTree["stat"],
+	readUncached?: MountedTree["readUncached"],
+) {
 	const folder = mkdtempSync(join(tmpdir(), "skein-mounted-"));
 	const clock = createVirtualClock();
 	const lines: string[] = [];
@@ -31,6 +37,7 @@ function mountWith(list?: MountedTree["list"], writing: object = {}, stat?: Moun
 	const mounted = new MountedDirectory({
 		tree: {
 			list,
+			readUncached,
 			stat: stat ?? (async () => FILE),
 			writing: { begin: async () => DRAFT, hasLink: async () => false, ...writing },
 		} as unknown as MountedTree,
@@ -266,6 +273,29 @@ it("removing a new file removes what an unconfirmed attempt has stored, if anyth
 	}
 	// Only the two calls of `fsync` fail.
 	expect([remove.mock.calls.map(([path]) => path), errors.length]).toEqual([["lost", "stored"], 2]);
+});
+
+it.each([
+	["replaces what that has stored", undefined, ["log more", []]],
+	["leaves another writer's file of the same size", "LOG", ["LOG", ["log more"]]],
+])("the store after an unconfirmed one %s", async (_, other, expected) => {
+	const source = mkdtempSync(join(tmpdir(), "skein-source-"));
+	onTestFinished(() => rmSync(source, { recursive: true }));
+	const monitor = new MountMonitor({ folder: "/mnt", clock: createVirtualClock(), log: vi.fn() });
+	const tree = await openTree(`file:${source}`, { write: true }, monitor);
+	onTestFinished(tree.close);
+	const { ask, write, saved } = mountWith(undefined, tree.writing, tree.stat, tree.readUncached);
+	using _close = vi.spyOn(WrittenFile.prototype, "close").mockImplementationOnce(async function (this: WrittenFile) {
+		await this.close();
+		throw fileError("ETIMEDOUT", "no response");
+	});
+	const handle = await write("log");
+	await ask(Op.fsync, handle);
+	if (other !== undefined) writeFileSync(join(source, "log"), other);
+	await ask(Op.write, withText(" more", numberAt(handle, 0), 3, 5, 0, 0));
+	await ask(Op.flush, handle);
+	await ask(Op.release, handle);
+	expect([readFileSync(join(source, "log"), "utf8"), saved()]).toEqual(expected);
 });
 
 it("a directory is not moved into what its failed rename has left", async () => {

@@ -3,6 +3,7 @@ import { crc32 } from "node:zlib";
 import type { FileState } from "@skein/kernel";
 import { errnoOf, fileError } from "../file-error.js";
 import { isOfDisk } from "../source/local-paths.js";
+import { absentOn } from "../with-source.js";
 import type { VisibleState } from "./fuse-protocol.js";
 import type { MountedFile, MountedTree } from "./mounted-tree.js";
 import type { Recovery } from "./recovery.js";
@@ -25,8 +26,6 @@ export class WorkingCopy {
 	isDirty = false;
 	/** Why storing has failed since the last change. */
 	failure: Error | undefined;
-	/** Whether a failed attempt may have stored an earlier state of this copy, which `base` does not describe. */
-	mayBeStored = false;
 	/** Grows while an upload advances. Several parts may still be in flight after the last chunk was handed over. */
 	progress = 0;
 	/** The modification time that a program has set since the last change. */
@@ -42,6 +41,8 @@ export class WorkingCopy {
 	#isDropped = false;
 	/** The start of the stored file that this copy is based on. */
 	#basedOn = { length: 0, checksum: 0 };
+	/** What failed attempts may have stored in place of `base`. */
+	#unconfirmed: { length: number; checksum: number }[] = [];
 
 	/** @param inode its path changes when the file is renamed */
 	constructor({ tree, recovery }: { tree: MountedTree; recovery: Recovery }, inode: Place, from: WorkingCopyOptions) {
@@ -50,6 +51,11 @@ export class WorkingCopy {
 		this.#inode = inode;
 		this.base = from.base;
 		this.mode = from.mode;
+	}
+
+	/** Whether a failed attempt may have stored an earlier state of this copy, which `base` does not describe. */
+	get mayBeStored(): boolean {
+		return this.#unconfirmed.length > 0;
 	}
 
 	get state(): VisibleState {
@@ -115,6 +121,42 @@ export class WorkingCopy {
 
 	/** @throws ESTALE if another writer has changed the file, and the errors of the source */
 	async store(): Promise<void> {
+		try {
+			await this.#upload();
+		} catch (error) {
+			if (errnoOf(error) !== "ESTALE" || !this.mayBeStored || !(await this.#confirm())) throw error;
+			await this.#upload();
+		}
+	}
+
+	/** Frees the copy. Handles that are still open get ESTALE. Idempotent. */
+	drop(): void {
+		this.#file?.close();
+		this.#file = undefined;
+		this.isDirty = false;
+		this.#isDropped = true;
+	}
+
+	/** Makes the source's file the base if it has the content of an unconfirmed attempt. Returns whether it has. */
+	async #confirm(): Promise<boolean> {
+		const { path } = this.#inode;
+		const found = await this.#tree.stat(path).catch(absentOn("ENOENT"));
+		const attempts = this.#unconfirmed.filter(({ length }) => length === found?.size);
+		if (found?.kind !== "file" || attempts.length === 0) return false;
+		let checksum = 0;
+		for (let offset = 0; offset < found.size; offset += CHUNK_BYTES) {
+			const length = Math.min(CHUNK_BYTES, found.size - offset);
+			checksum = crc32(await this.#tree.readUncached(path, { version: found.version, offset, length }), checksum);
+			this.progress += 1;
+		}
+		const own = attempts.find((attempt) => attempt.checksum === checksum);
+		if (own === undefined) return false;
+		this.base = found;
+		this.#basedOn = own;
+		return true;
+	}
+
+	async #upload(): Promise<void> {
 		const { size, mode } = this.state;
 		const chunks = this.#file!.chunks();
 		const base = isOfDisk(this.base?.version) ? this.#basedOn : undefined;
@@ -131,25 +173,17 @@ export class WorkingCopy {
 				onProgress();
 			}
 			const stored = await file.close().catch((error) => {
-				this.mayBeStored ||= /^(?:EIO|ETIMEDOUT)$/.test(errnoOf(error) ?? "EIO");
+				if (/^(?:EIO|ETIMEDOUT)$/.test(errnoOf(error) ?? "EIO")) this.#unconfirmed.push({ length: size, checksum });
 				throw error;
 			});
 			this.base = { ...stored, ...(mode !== undefined && { mode }) };
-			this.mayBeStored = false;
+			this.#unconfirmed = [];
 			this.#basedOn = { length: size, checksum };
 			this.isDirty = false;
 			this.recordOrigin();
 		} finally {
 			await file.discard();
 		}
-	}
-
-	/** Frees the copy. Handles that are still open get ESTALE. Idempotent. */
-	drop(): void {
-		this.#file?.close();
-		this.#file = undefined;
-		this.isDirty = false;
-		this.#isDropped = true;
 	}
 
 	/** A write to mapped memory need not change the version of a file on a disk, so the cache may be out of date. */
