@@ -166,7 +166,7 @@ it.each([
 ] as const)(
 	"of two reminders that are set at once in versions %i and %i, the later one stays",
 	async (first, second) => {
-		const node = on(openMemoryStore());
+		const node = on(openMemoryStore(`memory:at-once-${first}`));
 		await Promise.all([node.set(reminder("a"), first), node.set(reminder("b"), second)]);
 		expect((await node.list(ANN)).map(({ number }) => number)).toEqual(["b"]);
 	},

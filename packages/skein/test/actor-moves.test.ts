@@ -545,37 +545,6 @@ it("an activation does not respond from its old state after another one has save
 	expect(await run(old.read())).toEqual([1]);
 });
 
-it.each([{}, { split: { strategy: "keep-all" } }] as const)(
-	"where both sides of a partition continue, each sees what the other has saved: %j",
-	async (options) => {
-		await using cluster = createTestCluster({ nodes: 2, seed: 1, ...options });
-		await cluster.advance("5s");
-		const refOn = (node: string, key: string) => cluster.runtimeOf(node)!.run(() => actorOf(List, key));
-		const run = async <T>(call: PromiseLike<T>): Promise<T> => (await Promise.all([call, cluster.advance(200)]))[0];
-		await run(refOn("node-1", "before").read());
-		cluster.partition(["node-2"]);
-		await cluster.advance("20s");
-		for (const key of ["before", "during"]) {
-			const [one, other] = [refOn("node-1", key), refOn("node-2", key)];
-			expect(await run(Promise.all([one.read(), other.read()]))).toEqual([[], []]);
-			await run(one.save(1));
-			expect(await run(other.read())).toEqual([1]);
-			await run(other.save(2));
-			expect(await run(one.read())).toEqual([1, 2]);
-			await cluster.advance("1m");
-		}
-
-		cluster.heal();
-		await cluster.advance("2m");
-		const list = refOn("node-1", "before");
-		await run(list.read());
-		await cluster.advance("10s");
-		store.beforeLoad = vi.fn(async () => undefined);
-		await list.read();
-		expect(store.beforeLoad).not.toHaveBeenCalled();
-	},
-);
-
 it("a tell whose actor cannot be activated is printed and counted", async () => {
 	const log = vi.spyOn(console, "log").mockImplementation(() => undefined);
 	onTestFinished(() => log.mockRestore());

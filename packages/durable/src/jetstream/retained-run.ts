@@ -6,11 +6,12 @@
  */
 import { realDate } from "@skein/kernel";
 import type { JournalEntry } from "../journal/stored-journal.js";
+import type { ClaimedRun } from "../run-store.js";
 import { readRecord, valueBytes, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
 import type { RunQueue } from "./run-queue.js";
-import { NOTHING } from "./streams.js";
-import type { TakenRun } from "./taken-run.js";
+import { NOTHING, type StreamHead } from "./streams.js";
+import type { TakenRun, UseQueue } from "./taken-run.js";
 
 /** In bytes. */
 const SHORT = 1_024;
@@ -59,13 +60,6 @@ export const retainedRun = {
 		if (begun === undefined) return 0;
 		const { record, delivery = 0 } = readRecord<BegunHead>(begun.bytes).head;
 		return record === sequence && delivery > deliveries ? undefined : begun.sequence;
-	},
-
-	/** Whether a node of 0.3.0 has begun the latest attempt. */
-	async isFromOldNode(queue: RunQueue, id: string): Promise<boolean> {
-		const begun = await queue.find("begun", id);
-		const head = begun && readRecord<BegunHead>(begun.bytes).head;
-		return head !== undefined && head.node !== "" && head.record === undefined;
 	},
 
 	/**
@@ -124,4 +118,15 @@ export async function countLosses(
 	if (record !== undefined) return record === sequence ? times : 0;
 	// A node of 0.3.0 has begun it.
 	return Date.parse(begun.since) >= queuedAt ? deliveries - 1 : 0;
+}
+
+/** Queues a run again with `mayHaveOldChildren` if its lost attempt was on a node of 0.3.0. Returns whether it did. */
+export async function markOldChildren(run: ClaimedRun, use: UseQueue): Promise<boolean> {
+	if (run.head.generation === undefined || "mayHaveOldChildren" in run.head) return false;
+	const begun = await use((queue) => queue.find("begun", run.id));
+	const last = begun && readRecord<BegunHead>(begun.bytes).head;
+	if (last === undefined || last.node === "" || last.record !== undefined) return false;
+	const marked: StreamHead = { ...run.head, mayHaveOldChildren: true };
+	await run.sleep(marked, 0);
+	return true;
 }

@@ -17,7 +17,7 @@ import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js"
 import { AttemptFence, type Try } from "./attempt-fence.js";
 import { largeValues } from "./large-values.js";
 import { findEnd, findIn } from "./locate-run.js";
-import { type Attempt, countLosses, retainedRun } from "./retained-run.js";
+import { type Attempt, countLosses, markOldChildren, retainedRun } from "./retained-run.js";
 import { wakeForMissedCancel } from "./run-control.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { runSignals } from "./run-messages.js";
@@ -79,13 +79,8 @@ export class StreamRun implements ClaimedRun {
 		const losses = taken.deliveries === 1 ? 0 : await options.use((queue) => countLosses(queue, taken));
 		const run = new StreamRun(taken, record, losses, options);
 		if (!run.#fence.isFirst && (await run.#isOver())) return undefined;
-		const { staleUntil, generation, mayHaveOldChildren } = record.head;
-		const mayNeedMark = losses > 0 && generation !== undefined && mayHaveOldChildren !== true;
-		if (mayNeedMark && (await options.use((queue) => retainedRun.isFromOldNode(queue, taken.id)))) {
-			const marked: StreamHead = { ...run.head, mayHaveOldChildren: true };
-			await run.sleep(marked, 0);
-			return undefined;
-		}
+		if (losses > 0 && (await markOldChildren(run, options.use))) return undefined;
+		const { staleUntil } = record.head;
 		if (staleUntil !== undefined) await options.use((queue) => runRemains.removeJournal(queue, taken.id, staleUntil));
 		return run;
 	}
