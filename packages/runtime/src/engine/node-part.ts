@@ -153,6 +153,7 @@ export class SelfView implements NodeView {
 	labels: Labels;
 	taints: readonly Taint[];
 	standing: Standing | undefined;
+	/** @internal */
 	detached = 0;
 	readonly services: readonly string[];
 	readonly #node: Node;
