@@ -4,7 +4,7 @@
  */
 import MagicString from "magic-string";
 import { runCheck } from "../diagnose/run-check.js";
-import { topLevel } from "../find/top-level.js";
+import { topLevelConstants } from "../find/top-level.js";
 import { knownFunctions } from "../reach/known-functions.js";
 import { scanSource } from "../scan-source.js";
 import type { Span } from "../source/position.js";
@@ -57,11 +57,8 @@ function explicitModules(code: string, file: string): (Span & { readonly own: st
 		if (!OWN_LOCATION.test(text)) return constants.get(text);
 		return text === "__filename" ? text : "import.meta.url";
 	};
-	for (const { declaration } of topLevel(scanned.module.program)) {
-		if (declaration.type !== "VariableDeclaration" || declaration.kind !== "const") continue;
-		for (const { id, init } of declaration.declarations)
-			if (id.type === "Identifier" && init !== null) constants.set(id.name, ownOf(unwrapExpression(init)));
-	}
+	for (const { id, init } of topLevelConstants(scanned.module.program))
+		if (id.type === "Identifier") constants.set(id.name, ownOf(unwrapExpression(init)));
 	return scanned.found.flatMap(({ registration }) => {
 		if (registration.how !== "itself") return [];
 		const { start, end } = registration.module;

@@ -9,7 +9,7 @@ import { unwrapExpression } from "../source/syntax-node.js";
 import { refuseHiddenId, statedIdentity } from "./distributed-options.js";
 import type { FoundFunction } from "./found-function.js";
 import { findSpawnCalls, isCalled, type NamesOf } from "./imported-names.js";
-import { declaredClass, memberName, type TopLevel, topLevel } from "./top-level.js";
+import { declaredClass, memberName, type TopLevel, topLevel, topLevelConstants } from "./top-level.js";
 
 const ACTOR_SPAWNERS: ReadonlySet<string> = new Set(["spawnActor", "actorOf"]);
 const ACTOR_SPAWNER = /spawnActor|actorOf/;
@@ -84,11 +84,7 @@ function registeredBy(call: CallExpression, name: string, start: number, value?:
 
 /** The value of a top-level constant. */
 function constantOf({ program }: ParsedModule, name: string): Expression | undefined {
-	const init = topLevel(program)
-		.flatMap(({ declaration: one }) =>
-			one.type === "VariableDeclaration" && one.kind === "const" ? one.declarations : [],
-		)
-		.find(({ id }) => id.type === "Identifier" && id.name === name)?.init;
+	const init = topLevelConstants(program).find(({ id }) => id.type === "Identifier" && id.name === name)?.init;
 	return init ? unwrapExpression(init) : undefined;
 }
 

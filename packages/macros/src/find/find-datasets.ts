@@ -9,6 +9,7 @@ import { forEachFreeReference } from "../scope/free-references.js";
 import type { ParsedModule } from "../source/parse-module.js";
 import { field, forEachChild, isFunction, isNode, type SyntaxNode, unwrapExpression } from "../source/syntax-node.js";
 import { type ImportedNames, importedNames, type SpawnCall } from "./imported-names.js";
+import { topLevelConstants } from "./top-level.js";
 
 export const DATA_ENTRY = "skein/data";
 
@@ -55,20 +56,15 @@ function methodOf(call: CallExpression): { readonly object?: Expression; readonl
 		: {};
 }
 
-function findResults({ body }: Program, runs: readonly number[]): Set<string> {
+function findResults(program: Program, runs: readonly number[]): Set<string> {
 	const results = new Set<string>();
-	for (const statement of body) {
-		const declaration = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
-		if (declaration?.type !== "VariableDeclaration" || declaration.kind !== "const") continue;
-		for (const { id, init } of declaration.declarations) {
-			if (init === null) continue;
-			let isResult = runsAtOnce(init, runs);
-			if (!isFunction(init))
-				forEachFreeReference(init, ({ name, ancestors }) => {
-					isResult ||= results.has(name) && !ancestors.some(isFunction);
-				});
-			if (isResult) patternNames(id, results);
-		}
+	for (const { id, init } of topLevelConstants(program)) {
+		let isResult = runsAtOnce(init, runs);
+		if (!isFunction(init))
+			forEachFreeReference(init, ({ name, ancestors }) => {
+				isResult ||= results.has(name) && !ancestors.some(isFunction);
+			});
+		if (isResult) patternNames(id, results);
 	}
 	return results;
 }

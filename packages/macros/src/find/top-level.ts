@@ -1,5 +1,6 @@
 /** Finds what a module declares at its top level, also in the forms that compilers make of it. */
 import type {
+	BindingPattern,
 	Class,
 	Declaration,
 	ExportDefaultDeclarationKind,
@@ -28,6 +29,15 @@ export function topLevel(program: Program): TopLevel[] {
 		}
 		return { statement, declaration: statement, isDefault: false };
 	});
+}
+
+/** The constants at the top level of a module that have a value, in their order. */
+export function topLevelConstants(program: Program): { readonly id: BindingPattern; readonly init: Expression }[] {
+	return topLevel(program)
+		.flatMap(({ declaration: one }) =>
+			one.type === "VariableDeclaration" && one.kind === "const" ? one.declarations : [],
+		)
+		.flatMap(({ id, init }) => (init === null ? [] : [{ id, init }]));
 }
 
 /**

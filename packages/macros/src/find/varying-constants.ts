@@ -4,7 +4,7 @@ import { patternNames } from "../scope/find-binding.js";
 import { forEachFreeReference } from "../scope/free-references.js";
 import { calledMember } from "../slice/calls.js";
 import { field, forEachChild, isFunction, type SyntaxNode } from "../source/syntax-node.js";
-import { topLevel } from "./top-level.js";
+import { topLevelConstants } from "./top-level.js";
 
 export interface VaryingConstant {
 	/** Where the value comes from, for messages. */
@@ -27,20 +27,17 @@ export function findVaryingConstants(program: Program): ReadonlyMap<string, Vary
 	const cached = cache.get(program);
 	if (cached !== undefined) return cached;
 	const found = new Map<string, VaryingConstant>();
-	for (const { declaration } of topLevel(program)) {
-		if (declaration.type !== "VariableDeclaration" || declaration.kind !== "const") continue;
-		for (const { id, init } of declaration.declarations) {
-			if (init === null || isFunction(init)) continue;
-			let source = sourceIn(init);
-			let isData = makesData(init, found);
-			forEachFreeReference(init, ({ name, ancestors }) => {
-				if (ancestors.some(isFunction)) return;
-				source = worse(source, found.get(name)?.source);
-				isData &&= found.get(name)?.isData !== false;
-			});
-			if (source !== undefined)
-				for (const name of patternNames(id)) found.set(name, { source, isData: isData || source === SPAWNED });
-		}
+	for (const { id, init } of topLevelConstants(program)) {
+		if (isFunction(init)) continue;
+		let source = sourceIn(init);
+		let isData = makesData(init, found);
+		forEachFreeReference(init, ({ name, ancestors }) => {
+			if (ancestors.some(isFunction)) return;
+			source = worse(source, found.get(name)?.source);
+			isData &&= found.get(name)?.isData !== false;
+		});
+		if (source !== undefined)
+			for (const name of patternNames(id)) found.set(name, { source, isData: isData || source === SPAWNED });
 	}
 	cache.set(program, found);
 	return found;
