@@ -7,13 +7,14 @@ import { openMounts, type RuntimeMetrics } from "./runtime-metrics.js";
 export function readMetrics(engine: Engine | undefined, deadLetters: number): RuntimeMetrics {
 	const stats = engine?.stats();
 	const statistics = engine?.log.figures ?? new CallStatistics();
-	const open = engine?.dispatcher.pending.values() ?? [];
+	// A stream in the background is a subscription, such as the one to the exits of a thread's actors.
+	const open = engine?.dispatcher.pending.values().filter((call) => !(call.plan.background && call.hasStreams)) ?? [];
 	const certificateEnds = engine?.certificateEnds();
 	const direct = engine?.direct ?? { open: 0, completed: 0 };
 	return {
 		waiting: open.filter(({ state, isQueued }) => state === "pending" || isQueued).length,
 		...(certificateEnds !== undefined && { certificateEnds }),
-		pending: (engine?.dispatcher.pending.size ?? 0) + direct.open,
+		pending: open.length + direct.open,
 		running: (engine?.node.running ?? 0) + direct.open,
 		completed: (stats?.completed ?? 0) + direct.completed,
 		threads: stats?.threads ?? 0,

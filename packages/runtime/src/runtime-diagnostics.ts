@@ -84,6 +84,11 @@ export class RuntimeDiagnostics {
 		this.#maps = maps;
 	}
 
+	/** @internal Whether a call is open, including those that `metrics().pending` leaves out. */
+	get hasOpenCalls(): boolean {
+		return Boolean(this.#engine.dispatcher.pending.size || this.#engine.direct?.open);
+	}
+
 	/** The maps of this program and of the tasks of its node. */
 	maps(): readonly ListedMap[] {
 		return this.#maps.list();

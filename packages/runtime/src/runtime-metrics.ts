@@ -3,7 +3,7 @@ import type { Durations, FunctionFigures } from "./call/call-statistics.js";
 
 /** A snapshot of a runtime's counters and gauges. `Runtime.metrics()` returns it. */
 export interface RuntimeMetrics {
-	/** Calls of this runtime that have no outcome yet. */
+	/** Calls of this runtime that have no outcome yet. An idle actor is not one. */
 	readonly pending: number;
 	/** The pending calls that no node has accepted yet. */
 	readonly waiting: number;

@@ -260,7 +260,7 @@ export class SimulatedCluster implements TestCluster {
 	}
 
 	#isAwaited(): boolean {
-		return this.#isMoving || this.#options.isExplored === true || this.program.metrics().pending > 0;
+		return this.#isMoving || this.#options.isExplored === true || this.program.insight?.hasOpenCalls === true;
 	}
 
 	#start(name: string, seeds: readonly string[]): Runtime {

@@ -57,6 +57,12 @@ describe("on a simulated cluster", () => {
 	});
 });
 
+it("an idle actor is not a pending call", async () => {
+	await using runtime = await createRuntime({ pool: { threads: 1 } });
+	await runtime.run(() => spawnActor(Clerk).work());
+	expect(runtime.metrics().pending).toBe(0);
+});
+
 it("an actor with a full mailbox gets the replies to its calls, and notices of death", async () => {
 	await using runtime = await createRuntime({ pool: { threads: 1 } });
 	const [clerk, other] = [runtime.place().spawnActor(Clerk), runtime.place().spawnActor(Clerk)];
