@@ -85,6 +85,14 @@ export class FollowedPromise<Owner = unknown> {
 		return reached;
 	}
 
+	/** Whether its outcome is known to reach that promise. */
+	leadsTo(target: FollowedPromise | undefined): boolean {
+		const reached = new Set<FollowedPromise>([this]);
+		// A decided race has no users any more.
+		for (const { users = [] } of reached) for (const user of users) reached.add(user.findTarget());
+		return target !== undefined && reached.has(target);
+	}
+
 	settle(): void {
 		this.isOpen = false;
 		this.users = undefined;

@@ -17,6 +17,7 @@ import { ReceivedSignals } from "./received-signals.js";
 import { cancelledRun, type Parked } from "./run-facts.js";
 import { failure, idOf, type JournalEntry, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
+import { awaitsWait, watchCancel } from "./watch-cancel.js";
 
 /** With more runs open, a signal is compared only with the ends that are known. */
 const MAX_COMPARED = 100;
@@ -173,17 +174,15 @@ export class OpenWaits {
 	/** Returns true if it has stored something. */
 	async #applyCancel(): Promise<boolean> {
 		const { journal, task, own } = this.#execution;
-		const waits = [...(own?.waits ?? [])];
 		// A step that awaits a wait of the function, or a step whose error is held, would never end.
-		const blocked = [...waits.flatMap(findUsers), ...findBlocked(own, journal.notInFlight)];
+		const blocked = [...(own?.waits ?? [])].flatMap(findUsers).concat(findBlocked(own, journal.notInFlight));
 		if (journal.isWorking && blocked.length === 0) {
 			const { last } = journal.writer;
 			if (journal.isStepWaiting) await this.throwCancel(undefined, true);
 			return journal.writer.last > last;
 		}
 		// The cancel has ended the run's children, too. The function may await them, a step or a wait through a promise of its own.
-		const isAwaited = waits.some((wait) => wait.users?.some((user) => user.isWrapped) && !wait.findLostBranch());
-		const isHeld = blocked.length > 0 || isAwaited || this.#held.length > 0 || this.#runs.earliest() < Infinity;
+		const isHeld = blocked.length > 0 || awaitsWait(own) || this.#held.length > 0 || this.#runs.earliest() < Infinity;
 		if (journal.state === "waits" || (isHeld && this.#grace === "over")) {
 			// Such a step may be all that the function awaits, so it must pass the error on.
 			for (const attempt of blocked) if (attempt !== undefined) attempt.hasAbortedCall = true;
@@ -202,6 +201,7 @@ export class OpenWaits {
 			this.isCancelling = true;
 			this.#cancelledAt = at;
 			this.onCancel();
+			watchCancel(this.#execution, this);
 		}
 		this.scheduleCheck();
 	}

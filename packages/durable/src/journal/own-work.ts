@@ -49,7 +49,7 @@ export class OwnWork {
 	readonly #weights = new PromiseWeights();
 	readonly #linked: Followed[] = [];
 	/** The promise of the function itself. */
-	#result: Followed | undefined;
+	result: Followed | undefined;
 	/** The promise whose callback runs now, and the last one that was created in it. */
 	#running: Followed | undefined;
 	#previous: Followed | undefined;
@@ -141,7 +141,7 @@ export class OwnWork {
 	enter<T>(body: () => T): T {
 		this.#hook();
 		const result = ownCode.run(this, body);
-		this.#result = known.get(result as AnyPromise);
+		this.result = known.get(result as AnyPromise);
 		return result;
 	}
 
@@ -251,7 +251,7 @@ export class OwnWork {
 	 * harmless if that is in the next turn. The second is true if no other async function and no race is open (O6).
 	 */
 	#needsTrace(parent: Followed | undefined): boolean {
-		if (this.#isUnknown || this.#result?.isOpen !== true) return true;
+		if (this.#isUnknown || this.result?.isOpen !== true) return true;
 		const isAlone = this.open.size === (this.#running === undefined ? 1 : 2);
 		return !(isAlone && this.replayer?.isNextStep(parent && this.steps.get(parent)));
 	}
@@ -318,7 +318,7 @@ export class OwnWork {
 
 	/** The usual case, for which the stack of the await need not be read. */
 	#awaitsOnlyStep(): boolean {
-		const [result, last] = [this.#result, this.#linked.at(-1)];
+		const [result, last] = [this.result, this.#linked.at(-1)];
 		if (this.open.size !== 2 || !result?.isOpen || !last?.isOpen) return false;
 		return this.steps.has(last.parent as Followed) && result.origin.kind === "async";
 	}

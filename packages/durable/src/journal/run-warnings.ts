@@ -162,6 +162,16 @@ export function warnOfBlockedSteps(
 	);
 }
 
+/** @param open the ids of the function's open waits */
+export function warnOfPendingCancel(task: RunningTask, seconds: number, open: readonly string[]): void {
+	if (open.length === 0) return;
+	warnOfFunction(
+		"cancel",
+		task,
+		`the run ${task.fence!.run} of ${task.function} was cancelled ${seconds} s ago, but its function has not got the error, because it may still be working. Its next step will throw it. If it only awaits ${listSome(open)}, end the run with skein durable cancel --force`,
+	);
+}
+
 const listSome = (items: readonly string[]): string =>
 	items.slice(0, MAX_LISTED).join(", ") + (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : "");
 
