@@ -9,6 +9,7 @@ export { type Mount, type MountOptions, mount } from "./mount/mount.js";
 export { FilesService } from "./offer-files.js";
 export { type OpenFileOptions, openFile, openListedFile } from "./open-file.js";
 export { splitFile } from "./parts/split-file.js";
+export { freeChunk } from "./read/free-chunk.js";
 export type { OpenedFile } from "./read/opened-file.js";
 export {
 	findCompression,

@@ -7,6 +7,7 @@ import { recordUse, withoutSecrets } from "../files-in-use.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { withRetries } from "../with-retries.js";
 import { areAdjacent } from "./adjacent-bytes.js";
+import { markUnshared } from "./free-chunk.js";
 import { type Bandwidth, ReadAhead } from "./read-ahead.js";
 import { type LinesOptions, readLineBatches } from "./read-lines.js";
 
@@ -188,6 +189,7 @@ export class OpenedFile implements AsyncDisposable {
 			const chunk = (await this.#needed(pending.shift()!())).subarray(offset % alignment).subarray(0, end - offset);
 			recordUse(this.#name, "read", chunk.length);
 			offset += chunk.length;
+			if (!isLocal && "hasUnsharedRanges" in this.#options.source) markUnshared(chunk);
 			yield chunk;
 		}
 	}

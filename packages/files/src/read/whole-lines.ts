@@ -2,6 +2,7 @@
 import { isAscii } from "node:buffer";
 import { SkeinError } from "@skein/kernel";
 import { joinBytes } from "./adjacent-bytes.js";
+import { freeChunk } from "./free-chunk.js";
 import type { TextEncoding } from "./text-encoding.js";
 
 export interface LineRange {
@@ -21,7 +22,7 @@ const SLICE_BYTES = 64 * 1024;
 const MAX_CHARACTER_BYTES = 4;
 
 /**
- * Yields the bytes of the lines that begin in the range.
+ * Yields the bytes of the lines that begin in the range. Each piece is valid until the next one is requested.
  * @param chunks unless `start` is 0, they begin one code unit before it, which shows whether a line begins at `start`
  */
 export async function* wholeLines(chunks: AsyncIterable<Uint8Array>, range: LineRange): AsyncGenerator<Buffer> {
@@ -31,7 +32,11 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>, range: Line
 	let isInRange = start === 0;
 	/** The beginning of a line, and a lower bound for its characters. */
 	let [held, heldLength]: [Uint8Array[], number] = [[], -encoding.markBytes];
-	for await (const slice of slices(chunks, encoding)) {
+	const release = (chunk: Uint8Array): void => {
+		held = held.map((part) => (part.buffer === chunk.buffer ? new Uint8Array(part) : part));
+		freeChunk(chunk);
+	};
+	for await (const slice of slices(chunks, encoding, release)) {
 		const from = isInRange ? 0 : afterNextEnding(slice, 0, encoding);
 		const remaining = end - offset;
 		offset += slice.length;
@@ -61,17 +66,25 @@ export const lineTooLong = (name: string, maxLineLength: number): SkeinError =>
 	);
 
 /** Yields the same bytes in small slices, none of which ends inside a code unit or between CR and LF. */
-async function* slices(chunks: AsyncIterable<Uint8Array>, encoding: TextEncoding): AsyncGenerator<Uint8Array> {
+async function* slices(
+	chunks: AsyncIterable<Uint8Array>,
+	encoding: TextEncoding,
+	release: (chunk: Uint8Array) => void,
+): AsyncGenerator<Uint8Array> {
 	const { unitBytes, unitAt } = encoding;
 	let carried: Uint8Array = new Uint8Array();
 	for await (const chunk of chunks) {
-		for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
-			const part = chunk.subarray(at, at + SLICE_BYTES);
-			const slice = carried.length === 0 ? part : Buffer.concat([carried, part]);
-			let length = slice.length - (slice.length % unitBytes);
-			if (length > 0 && unitAt(slice, length - unitBytes) === CR) length -= unitBytes;
-			carried = slice.subarray(length);
-			yield slice.subarray(0, length);
+		try {
+			for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
+				const part = chunk.subarray(at, at + SLICE_BYTES);
+				const slice = carried.length === 0 ? part : Buffer.concat([carried, part]);
+				let length = slice.length - (slice.length % unitBytes);
+				if (length > 0 && unitAt(slice, length - unitBytes) === CR) length -= unitBytes;
+				carried = new Uint8Array(slice.subarray(length));
+				yield slice.subarray(0, length);
+			}
+		} finally {
+			release(chunk);
 		}
 	}
 	yield carried;

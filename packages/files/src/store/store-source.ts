@@ -18,6 +18,8 @@ export interface StoreSourceOptions extends WebSourceOptions {
 }
 
 export class StoreSource implements FileSource {
+	/** Each downloaded range has memory of its own, which the source does not retain. */
+	readonly hasUnsharedRanges = true;
 	readonly writing?: FileWriting;
 	readonly #address: StoreAddress;
 	readonly #options: StoreSourceOptions;

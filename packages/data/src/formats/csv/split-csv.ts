@@ -5,7 +5,7 @@
  * the state at the boundary; one ordinary quoted field is enough for this. Otherwise the scan starts at the previous
  * boundary, whose state is known.
  */
-import { readText } from "@skein/files";
+import { freeChunk, readText } from "@skein/files";
 import type { Split, Splitting } from "../format.js";
 import type { ReadCsvOptions } from "../options.js";
 import { splitText } from "../read-lines.js";
@@ -65,9 +65,10 @@ async function rangeEndsInQuotes(splitting: Splitting<ReadCsvOptions>, range: Cs
 
 /** Many times faster than decoding. A quote contains this byte in every supported encoding. */
 async function hasQuoteByte({ file, signal }: Splitting<object>, { start, end }: Split): Promise<boolean> {
-	for await (const { buffer, byteOffset, length } of file.chunks(start, end, true)) {
+	for await (const chunk of file.chunks(start, end, true)) {
 		signal.throwIfAborted();
-		if (Buffer.from(buffer, byteOffset, length).includes(0x22)) return true;
+		if (Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).includes(0x22)) return true;
+		freeChunk(chunk);
 	}
 	return false;
 }
