@@ -101,3 +101,4 @@ const linked = (first: string, second: string): SkeinError =>
 
 export const isOnDisk = (address: string): boolean => /^(?:file|skein):/i.test(address);
 export const isOnWeb = (address: string): boolean => /^https?:/i.test(address);
+export const isInBucket = (address: string): boolean => /^s3:/i.test(address);

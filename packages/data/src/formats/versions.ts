@@ -1,7 +1,7 @@
 /** Notices that a file has changed since it was listed. After a rotation, for example, its rows are in another file. */
 import { lastingVersion, type Match, type OpenedFile, openListedFile } from "@skein/files";
 import { SkeinError } from "@skein/kernel";
-import { isOnDisk, isOnWeb } from "./addresses.js";
+import { isInBucket, isOnDisk, isOnWeb } from "./addresses.js";
 import type { FileRange, FileVersion } from "./format.js";
 
 export function versionOf(address: string, { size, modified, version }: Match | OpenedFile): FileVersion {
@@ -30,8 +30,6 @@ export async function openUnchanged(
 	await file.close();
 	throw new SkeinError("SKEIN_FILES_CHANGED", `ESTALE: ${message}`, { details: { errno: "ESTALE" } });
 }
-
-const isInBucket = (address: string): boolean => /^s3:/i.test(address);
 
 function isSame({ address, size, modified, version }: FileVersion, current: FileVersion): boolean {
 	if (version !== "" && current.version !== "") return version === current.version;

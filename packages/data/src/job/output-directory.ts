@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { chmod, mkdir, realpath, stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
+	findWriteId,
 	forEachConcurrently,
 	type ListedFile,
 	listFiles,
@@ -14,7 +15,7 @@ import {
 } from "@skein/files";
 import { findPathProblem, isSkeinError, SkeinError, type Timer } from "@skein/kernel";
 import { invalid } from "../check-arguments.js";
-import { INCOMPLETE_MARKER } from "../formats/addresses.js";
+import { INCOMPLETE_MARKER, isInBucket } from "../formats/addresses.js";
 import type { Sink } from "../formats/format.js";
 import type { Job } from "./job.js";
 import { collect } from "./map-in-order.js";
@@ -41,6 +42,8 @@ export class OutputDirectory {
 	readonly #job: Job;
 	readonly #claim = CLAIM_PREFIX + this.id;
 	readonly #givenUp = new AbortController();
+	/** In a bucket, the write ids of the parts that this job has begun to rename, by their new names. */
+	readonly #copies = new Map<string, string>();
 	/** The claims of other jobs in the first listing. */
 	#earlierClaims: readonly string[] | undefined;
 
@@ -87,17 +90,21 @@ export class OutputDirectory {
 	async removeParts(names: readonly string[]): Promise<void> {
 		await this.requireClaim();
 		await this.remove(names);
-		if (names.length > 0 && !(await this.isClaimed())) await this.#failIncomplete();
+		if (names.length === 0 || (await this.isClaimed())) return;
+		await this.write(INCOMPLETE_MARKER);
+		throw this.#conflict();
 	}
 
-	/** Fails if an earlier job has removed one of the parts. Removes those that its copies have added meanwhile. */
+	/** Fails if an earlier job has removed or overwritten one of the parts. Removes those that its copies have added meanwhile. */
 	async markComplete(parts: readonly string[]): Promise<void> {
 		await this.remove([INCOMPLETE_MARKER]);
 		if (!this.hadWriter) return;
 		const found = await this.list();
-		if (!parts.every((name) => found.delete(name))) {
+		const overwritten = await this.#findCopies({ areOwn: false });
+		if (overwritten.length > 0 || !parts.every((name) => found.delete(name))) {
 			await this.requireClaim();
-			await this.#failIncomplete();
+			await this.discard(overwritten);
+			throw this.#conflict();
 		}
 		const added = [...found].filter((name) => PART.test(name));
 		if (added.length === 0) return;
@@ -105,6 +112,18 @@ export class OutputDirectory {
 			if (await this.isClaimed()) await this.write(INCOMPLETE_MARKER);
 			throw error;
 		});
+	}
+
+	/** The parts of this job among the output of a later one. While the marker is there, that job will find them itself. */
+	async findLateCopies(): Promise<string[]> {
+		if (this.#copies.size === 0 || (await this.isClaimed())) return [];
+		return (await this.#find(INCOMPLETE_MARKER)).length > 0 ? [] : this.#findCopies({ areOwn: true });
+	}
+
+	/** Marks the output as incomplete, and removes wrong parts, which a resumed job would keep. The second marker is for W6. */
+	async discard(parts: readonly string[]): Promise<void> {
+		await this.write(INCOMPLETE_MARKER);
+		if (parts.length > 0) await this.remove(parts).then(() => this.write(INCOMPLETE_MARKER));
 	}
 
 	/** Removes what a killed job was writing: the drafts that nobody has changed since this job began. */
@@ -162,18 +181,16 @@ export class OutputDirectory {
 
 	async rename(moves: readonly (readonly [from: string, to: string])[]): Promise<void> {
 		try {
-			await forEachConcurrently(moves, CONCURRENCY, (move) =>
-				this.#request((options) => renameFile(this.address, move, options)),
-			);
+			await forEachConcurrently(moves, CONCURRENCY, async ([from, to]) => {
+				const id = PART.test(to) && isInBucket(this.address) ? await this.#findWriteId(from) : undefined;
+				if (id !== undefined) this.#copies.set(to, id);
+				await this.#request((options) => renameFile(this.address, [from, to], options));
+			});
 		} catch (error) {
 			if (isSkeinError(error, "SKEIN_FILES_MISSING")) await this.requireClaim();
 			throw error;
 		}
-		const part = moves.findLast(([, to]) => PART.test(to))?.[1];
-		if (part === undefined || (await this.isClaimed())) return;
-		throw this.#conflict(
-			`. This job was renaming parts up to ${part} meanwhile; in a bucket, run the other job again if it finished before this error and did not resume this one`,
-		);
+		if (moves.some(([, to]) => PART.test(to))) await this.requireClaim();
 	}
 
 	/** A node on another machine writes a path to its own disk, where the user would not look for it. */
@@ -188,14 +205,23 @@ export class OutputDirectory {
 		);
 	}
 
-	#conflict(detail = ""): SkeinError {
-		const problem = `another job has begun to write to ${this.address}, or the directory was removed${detail}`;
+	#conflict(): SkeinError {
+		const problem = `another job has begun to write to ${this.address}, or the directory was removed`;
 		return new SkeinError("SKEIN_FILES_CONFLICT", `EBUSY: ${problem}`, { details: { errno: "EBUSY" } });
 	}
 
-	async #failIncomplete(): Promise<never> {
-		await this.write(INCOMPLETE_MARKER);
-		throw this.#conflict();
+	/** The renamed parts that this job has written, or those that another has. A part without an id is in neither group. */
+	async #findCopies({ areOwn }: { readonly areOwn: boolean }): Promise<string[]> {
+		const found: string[] = [];
+		await forEachConcurrently([...this.#copies], CONCURRENCY, async ([name, own]) => {
+			const id = await this.#findWriteId(name);
+			if (id !== undefined && (id === own) === areOwn) found.push(name);
+		});
+		return found;
+	}
+
+	#findWriteId(name: string): Promise<string | undefined> {
+		return this.#request((options) => findWriteId(this.address + name, options));
 	}
 
 	/** This job would remove the marker of parts that it does not replace. */

@@ -9,8 +9,8 @@
  * W5  a job takes over from earlier ones as late as it can: with all its parts, or with `resume` with the first.
  * W6  a job can stall between the check of its claim and the removal of parts. So it checks again afterwards, and the
  *     later job checks its parts after it has removed the marker. One of them then restores the marker.
- * W7  in a bucket, a rename is a copy that can end after a takeover. The later job removes such parts in its last listing.
- *     The earlier job only reports them: it cannot tell whether they came in time, or are those of a job that resumed it.
+ * W7  in a bucket, a rename is a copy that can end after a takeover. Stores may ignore conditions on it, so both jobs compare
+ *     write ids: the later one after it has removed the marker, and the earlier one if it finds no marker.
  */
 import { Readable } from "node:stream";
 import { forEachConcurrently } from "@skein/files";
@@ -128,12 +128,28 @@ export class PartWriter {
 	/** Call it when the job has stopped. */
 	async abort(): Promise<void> {
 		const { resume, record } = this.#options;
+		await this.#discardLateCopies();
 		if (resume && this.#begun !== undefined) return;
 		const hidden = [...(await this.#directory.list())].filter((name) => name.endsWith(record.id));
 		await this.#directory.remove(hidden);
 		if (record.replaces || !(await this.#directory.isClaimed())) return;
 		await this.#directory.removeParts([...this.#parts.values()]);
 		await this.#directory.remove([INCOMPLETE_MARKER]);
+	}
+
+	/** W7. The parts belong there if the later job has resumed this one. */
+	async #discardLateCopies(): Promise<void> {
+		const directory = this.#directory;
+		const late = await directory.findLateCopies();
+		if (late.length === 0) return;
+		const hasRecord = (await directory.list()).has(RECORD_NAME);
+		if (hasRecord && JSON.parse(await readWhole(directory.address + RECORD_NAME)).id === this.#options.record.id)
+			return;
+		process.emitWarning(
+			`${this.#job.method}: ${late[0]} of this job arrived in ${directory.address} after another job had finished there, so that output is incomplete; run that job again`,
+			"SkeinWarning",
+		);
+		await directory.discard(late);
 	}
 
 	/** Takes over, and forgets the progress of earlier jobs, beginning with the record that describes it. */
