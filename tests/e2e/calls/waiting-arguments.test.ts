@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { Readable } from "node:stream";
 import { actor, createRuntime, currentTask, distributed, type Runtime, spawnActor } from "skein";
+import { share } from "skein/objects";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 const reused = { n: 0 };
@@ -14,6 +15,20 @@ export const sum = distributed(async (first: number, others: AsyncIterable<numbe
 	return total;
 });
 export const echo = distributed((value: unknown) => value);
+
+type Late = "a Blob" | "a shared value";
+
+const row = { n: 0, bytes: new Uint8Array(1), late: undefined as unknown };
+export const prepareRow = distributed(async (kind: Late) => {
+	row.late = kind === "a Blob" ? new Blob(["a"]) : await share(new Uint8Array(200_000));
+});
+/** The result changes as soon as it was returned, as it would in the next call. */
+export const returnRow = distributed(() => {
+	const set = (n: number) => Object.assign(row, { n }).bytes.fill(n);
+	set(1);
+	queueMicrotask(() => set(2));
+	return row;
+});
 
 export class Echo {
 	echo(value: unknown): unknown {
@@ -64,6 +79,12 @@ it("a result is copied before the next call can change it, if both have waited f
 		const rows = await Promise.all(range(50).map((n) => runtime.spawnFn(fill, n, table)));
 		expect(rows.map(({ n }) => n)).toEqual(range(50));
 	}
+});
+
+it.each<Late>(["a Blob", "a shared value"])("a result with %s is copied before it can change", async (kind) => {
+	await runtime.spawnFn(prepareRow, kind);
+	const { n, bytes } = await runtime.spawnFn(returnRow);
+	expect([n, bytes[0]]).toEqual([1, 1]);
 });
 
 it("a stream can follow an argument that is not ready", async () => {

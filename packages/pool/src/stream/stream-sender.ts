@@ -41,6 +41,8 @@ const LENGTH_BYTES = 4;
 export const sharedInResults: {
 	/** Resolves with a result that has their contents inlined. Undefined if the result has no such values. */
 	fetch?: (result: unknown, check?: StreamValues["check"]) => Promise<unknown> | undefined;
+	/** Copies a result that is encoded later, when another call may have changed it. */
+	copy?: (result: unknown) => unknown;
 	/** For a value that has to go with their addresses. They are not collected until some time after `sent` was called. */
 	hold?: (value: unknown) => { sent(): void };
 } = {};

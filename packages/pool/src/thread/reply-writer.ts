@@ -69,8 +69,9 @@ export class ReplyWriter {
 			const ready = ValueNotReady.in(error)?.ready;
 			if (ready === undefined || typeof ready === "function") this.threw(call, error, microseconds);
 			else {
+				const copy = sharedInResults.copy?.(value) ?? value;
 				// All shared values are awaited together, or the result would be encoded again for each of them.
-				const whole = ready.then(() => (codec.needsAddresses ? undefined : fetchOrHold(value, codec)) ?? value);
+				const whole = ready.then(() => (codec.needsAddresses ? undefined : fetchOrHold(copy, codec)) ?? copy);
 				this.#later(call, whole, codec, microseconds);
 			}
 			return;

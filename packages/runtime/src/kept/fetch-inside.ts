@@ -1,6 +1,8 @@
 /** Finds the shared values inside of a value: to wait for them, or to replace them by their contents if the value may outlive them. */
 import { copyWith, hasCycle, objectsIn } from "@skein/codec";
 import { realClock } from "@skein/kernel";
+import { sharedInResults } from "@skein/pool/thread";
+import { copyExceptReferences } from "./call-arguments.js";
 import { SharedValue } from "./shared-value.js";
 
 /** Resolves with a copy that has the contents inlined. Undefined if the value has no shared values. */
@@ -14,9 +16,10 @@ export function fetchInside<T>(value: T): Promise<T> | undefined {
  * @param check the contract of the result. If a release before 0.3.0 built it, it may take the contents for another
  * option of a union, and refuse them. Then the addresses are sent.
  */
-export function fetchToSend(value: unknown, check?: (value: unknown) => unknown): Promise<unknown> | undefined {
-	const found = findShared(value);
+export function fetchToSend(result: unknown, check?: (value: unknown) => unknown): Promise<unknown> | undefined {
+	const found = findShared(result);
 	if (found.length === 0) return undefined;
+	const value = copyResult(result);
 	return withContents(value, found, (content) => copyWith(content, unshared)).then((whole) => {
 		// Those releases cannot check a value with cycles.
 		if (check === undefined || hasCycle(whole) || check(whole) === undefined || check(value) !== undefined)
@@ -25,6 +28,18 @@ export function fetchToSend(value: unknown, check?: (value: unknown) => unknown)
 		return copyWith(value, (leaf) => (leaf instanceof SharedValue ? leaf.sent().by : leaf));
 	});
 }
+
+/** A result that cannot be copied stays as it is, so that its encoding reports the error with the right path. */
+function copyResult(result: unknown): unknown {
+	try {
+		return copyExceptReferences(result);
+	} catch {
+		return result;
+	}
+}
+
+// Tasks may also run in the main thread.
+sharedInResults.copy = copyResult;
 
 /** In milliseconds. A caller starts to fetch a value as soon as it has the address, and does not say when it is done. */
 const TIME_TO_FETCH = 60_000;
