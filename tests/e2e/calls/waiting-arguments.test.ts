@@ -29,6 +29,15 @@ export const returnRow = distributed(() => {
 	queueMicrotask(() => set(2));
 	return row;
 });
+export const yieldRow = distributed(async function* () {
+	const value = { n: 1, blob: new Blob(["a"]) };
+	// The value changes while its Blob is read.
+	value.blob.arrayBuffer = () => {
+		value.n = 2;
+		return Blob.prototype.arrayBuffer.call(value.blob);
+	};
+	yield value;
+});
 
 export class Echo {
 	echo(value: unknown): unknown {
@@ -85,6 +94,12 @@ it.each<Late>(["a Blob", "a shared value"])("a result with %s is copied before i
 	await runtime.spawnFn(prepareRow, kind);
 	const { n, bytes } = await runtime.spawnFn(returnRow);
 	expect([n, bytes[0]]).toEqual([1, 1]);
+});
+
+it("a value of a stream with a Blob is copied before it can change", async () => {
+	const values: number[] = [];
+	for await (const { n } of runtime.spawnStream(yieldRow)) values.push(n);
+	expect(values).toEqual([1]);
 });
 
 it("a stream can follow an argument that is not ready", async () => {

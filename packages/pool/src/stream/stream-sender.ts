@@ -153,8 +153,11 @@ export class StreamSender {
 	async #give(given: unknown, requestedAt: number): Promise<void> {
 		try {
 			const fetched = this.#route.stream === RESULT_STREAM ? sharedInResults.fetch?.(given) : undefined;
-			const value = fetched === undefined ? given : await fetched;
-			for (let waits = this.#write(value); waits !== undefined; waits = this.#write(value)) await waits;
+			let value = fetched === undefined ? given : await fetched;
+			for (let waits = this.#write(value); waits !== undefined; waits = this.#write(value)) {
+				if (value === given) value = sharedInResults.copy?.(given) ?? given;
+				await waits;
+			}
 		} catch (error) {
 			this.#flush();
 			await this.#return();
