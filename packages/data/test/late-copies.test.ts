@@ -1,7 +1,7 @@
 // Lets a copy of a superseded job end in a bucket after the renames of the job that has taken over (W7).
 import { Readable } from "node:stream";
-import { afterEach, expect, it, vi } from "vitest";
-import { startMemoryBucket } from "../../files/test/memory-bucket.js";
+import { serveMemoryBucket } from "@skein/testkit";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { writeRows } from "../src/formats/write-rows.js";
 import type { Job } from "../src/job/job.js";
 import { OutputDirectory } from "../src/job/output-directory.js";
@@ -32,7 +32,7 @@ async function prepare(row: string, id?: string) {
 
 /** Stops the earlier job when the store has read the source of its copy. */
 async function holdCopy(id?: string) {
-	const bucket = await startMemoryBucket();
+	const bucket = await serveMemoryBucket({ onTestFinished, stubEnv: vi.stubEnv });
 	const { writer } = await prepare("earlier", id);
 	const respond = bucket.respond.bind(bucket);
 	const held = new Promise<{ land(): void; reply(): void }>((resolve) => {
