@@ -59,6 +59,8 @@ export interface WriteCsvOptions {
 	readonly separator?: string;
 	/** Whether the first line names the columns. Default: `true`. */
 	readonly header?: boolean;
+	/** The decimal separator of numbers. Default: `"."`. */
+	readonly decimal?: "." | ",";
 	/** Puts an apostrophe before strings that a spreadsheet would run as formulas. Default: `true`. */
 	readonly escapeFormulas?: boolean;
 }
@@ -177,6 +179,9 @@ const READERS: Record<Source["format"], readonly [caller: string, Rules]> = {
 const WRITERS: Record<Sink["format"], readonly [caller: string, Rules]> = {
 	lines: ["writeLines", {}],
 	jsonl: ["writeJsonl", {}],
-	csv: ["writeCsv", { columns: NAMES, separator: SEPARATOR, header: BOOLEAN, escapeFormulas: BOOLEAN }],
+	csv: [
+		"writeCsv",
+		{ columns: NAMES, separator: SEPARATOR, header: BOOLEAN, decimal: oneOf(".", ","), escapeFormulas: BOOLEAN },
+	],
 	parquet: ["writeParquet", { columns: typesOf("bytes", "json") }],
 };

@@ -15,6 +15,11 @@ it("escapes formulas in CSV, but never numbers or bytes", async () => {
 	expect(await textOf(write("csv", rows.slice(0, 1), { escapeFormulas: false }))).toBe("=a\n=1+1\n");
 });
 
+it("writes decimal commas in numbers, and nowhere else", async () => {
+	const rows = [{ a: -1.125, b: "1.5", c: [0.5] }];
+	expect(await textOf(write("csv", rows, { separator: ";", decimal: "," }))).toBe('a;b;c\n"-1,125";1.5;[0.5]\n');
+});
+
 it("writes the chosen columns of CSV, even without rows or values", async () => {
 	const options = { columns: ["b", "a"], separator: ";" };
 	expect(await textOf(write("csv", [], options))).toBe("b;a\n");

@@ -71,13 +71,23 @@ const written = (...args: Parameters<typeof write>): Promise<string | undefined>
 const TYPES = Object.keys(VALUES);
 
 it.each(TYPES)("reads back each %s from CSV, or refuses it", (type) => {
-	const dialect = fc.record({ separator: fc.constantFrom(...",;\t|"), header: fc.boolean(), isWide: fc.boolean() });
+	const dialect = fc.record({
+		separator: fc.constantFrom(...",;\t|"),
+		decimal: fc.constantFrom(".", ","),
+		header: fc.boolean(),
+		isWide: fc.boolean(),
+	});
 	const isText = ["string", "bytes", "json"].includes(type);
-	const property = fc.asyncProperty(columnOf(type), dialect, async (values, { separator, header, isWide }) => {
+	const property = fc.asyncProperty(columnOf(type), dialect, async (values, { separator, decimal, header, isWide }) => {
 		const rowOf = (column1: unknown) => (isWide ? { column1, column2: "x" } : { column1 });
-		const path = await written("csv", values.map(rowOf), { separator, header, escapeFormulas: type !== "string" });
+		const path = await written("csv", values.map(rowOf), {
+			separator,
+			decimal,
+			header,
+			escapeFormulas: type !== "string",
+		});
 		if (path === undefined) return;
-		const { rows } = await read("csv", path, { header, decimal: ".", columns: { column1: isText ? "string" : type } });
+		const { rows } = await read("csv", path, { header, decimal, columns: { column1: isText ? "string" : type } });
 		const textOf = (value: unknown) => (type === "json" ? JSON.stringify(value) : asJson(value));
 		expect(rows).toEqual(values.map((value) => rowOf(isText ? (value === null ? "" : textOf(value)) : value)));
 	});

@@ -23,7 +23,7 @@ const isFormula = (text: string): boolean => FORMULA.test(text) && !SIGNED_NUMBE
 const NEEDS_QUOTES = /[",;|\p{Cc}]|^[\s#<]|\s$|^$|^sep=/iu;
 
 export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
-	const { separator = ",", header = true, escapeFormulas = true } = options;
+	const { separator = ",", header = true, decimal, escapeFormulas = true } = options;
 	let { columns } = options;
 	let isFirst = true;
 	let inferred: Set<string> | undefined;
@@ -31,7 +31,10 @@ export function createCsvEncoder(options: WriteCsvOptions): CsvEncoder {
 	function textOf(value: unknown, row?: unknown): string | undefined {
 		if (typeof value === "string") return escapeFormulas && isFormula(value) ? `'${value}` : value;
 		if (value === null) return undefined;
-		if (typeof value === "number" || typeof value === "bigint") return Object.is(value, -0) ? "-0" : String(value);
+		if (typeof value === "number" || typeof value === "bigint") {
+			const text = Object.is(value, -0) ? "-0" : String(value);
+			return decimal === "," ? text.replace(".", ",") : text;
+		}
 		// Base64 may begin with "+", but has no characters with which to call a function.
 		if (isBytes(value)) return Buffer.from(value).toString("base64");
 		const json = toJson(value, row);
