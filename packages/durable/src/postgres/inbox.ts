@@ -2,6 +2,7 @@
 import type { AddStatement, NewRun } from "../run-store.js";
 import type { InboxRun } from "../sql/database.js";
 import { MAX_VALUE_BYTES, tooLarge } from "../sql/sql-session.js";
+import { ifSmall } from "../sql/tables.js";
 import { OPEN_CALLS, setOpenCalls } from "../user-transaction.js";
 import { channelOf, WORK_NOTICE } from "./listener.js";
 import { inSchema, type StoreIdentity } from "./schema.js";
@@ -14,6 +15,8 @@ export const NOW = "floor(date_part('epoch', clock_timestamp()) * 1000)::bigint"
 /** The most that one transaction takes, except for a single larger run. */
 const MAX_ROWS = 500;
 const MAX_BYTES = 16 * 1024 * 1024;
+/** The factors by which the limit of rows changes after a transaction has committed, and after one has failed. */
+const [GROWTH, SHRINKAGE] = [1.1, 0.25];
 /** Larger arguments are copied by the server, which takes a statement for each run. */
 const MAX_READ_BYTES = 2_048;
 
@@ -50,11 +53,30 @@ export interface InboxBatch {
 	readonly isFull: boolean;
 }
 
+/** How many rows a batch may have. On a slow link a large one times out, which looks like an outage. */
+export class InboxLimit {
+	rows: number = MAX_ROWS;
+
+	onStored(): void {
+		this.rows = Math.min(MAX_ROWS, Math.ceil(this.rows * GROWTH));
+	}
+
+	onFailed({ runs }: InboxBatch): void {
+		if (runs.length > 0) this.rows = Math.ceil(runs.length * SHRINKAGE);
+	}
+}
+
 /** Locks a batch of the rows up to `last`. It waits for a node that is taking them, so that no later statement misses those. */
-export async function lockInbox(session: Session, schema: string, last: number, now: number): Promise<InboxBatch> {
+export async function lockInbox(
+	session: Session,
+	schema: string,
+	last: number,
+	now: number,
+	maxRows: number,
+): Promise<InboxBatch> {
 	const sql = `WITH oldest AS (
-		SELECT seq, since, run, octet_length(args) AS size, CASE WHEN octet_length(args) <= ${MAX_READ_BYTES} THEN args END AS args
-		FROM skein.inbox WHERE seq <= $1 ORDER BY seq LIMIT ${MAX_ROWS} FOR UPDATE
+		SELECT seq, since, run, octet_length(args) AS size, ${ifSmall("args", MAX_READ_BYTES)} AS args
+		FROM skein.inbox WHERE seq <= $1 ORDER BY seq LIMIT ${maxRows} FOR UPDATE
 	) SELECT * FROM (SELECT *, sum(size) OVER (ORDER BY seq) - size AS before FROM oldest) AS sized
 	WHERE before < ${MAX_BYTES} ORDER BY seq`;
 	const rows = await session.send<{ seq: number; since: number; run: string; size: number; args: Uint8Array | null }>({
@@ -68,5 +90,5 @@ export async function lockInbox(session: Session, schema: string, last: number, 
 		return { ...stored, seq, args: args ?? { table: "inbox", seq }, delay, isCommitted: true };
 	});
 	const bytes = rows.reduce((sum, { size }) => sum + size, 0);
-	return { runs, isFull: rows.length === MAX_ROWS || bytes >= MAX_BYTES };
+	return { runs, isFull: rows.length === maxRows || bytes >= MAX_BYTES };
 }

@@ -8,7 +8,7 @@ import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTime
 import { isScan, MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
-import { inboxStatements, lockInbox, NOW } from "./inbox.js";
+import { type InboxBatch, InboxLimit, inboxStatements, lockInbox, NOW } from "./inbox.js";
 import { Listener } from "./listener.js";
 import type { Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
@@ -55,6 +55,7 @@ class PostgresLink implements SqlLink {
 	readonly #beginRead: readonly Statement[];
 	readonly #beginScan: readonly Statement[];
 	readonly #start: Statement;
+	readonly #inboxLimit = new InboxLimit();
 	#closed: Promise<void> | undefined;
 
 	constructor(pool: PostgresPool, address: string, identity: StoreIdentity, times: StoreTimes, clock: Clock) {
@@ -131,6 +132,7 @@ class PostgresLink implements SqlLink {
 		/** Rows that reach the inbox later are left to the next exchange, so that this one is not put off for ever. */
 		let last: number | undefined;
 		for (;;) {
+			let taken: InboxBatch | undefined;
 			const work = async (session: Session): Promise<Outcome | undefined> => {
 				const start = await this.#begin(session);
 				if (commit.inDoubt !== undefined) {
@@ -146,7 +148,7 @@ class PostgresLink implements SqlLink {
 					if (++commit.losses > 1) throw error;
 				}
 				last ??= start.inbox;
-				const taken = last === 0 ? undefined : await lockInbox(session, this.#schema, last, start.now);
+				if (last !== 0) taken = await lockInbox(session, this.#schema, last, start.now, this.#inboxLimit.rows);
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
 				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
 				const outcome = await runExchange(transaction, exchange, this.#times);
@@ -159,8 +161,14 @@ class PostgresLink implements SqlLink {
 				}
 				return outcome;
 			};
-			const outcome = await Session.run(this.#pool, begin, work, this.#transfers);
-			if (outcome !== undefined) return outcome;
+			try {
+				const outcome = await Session.run(this.#pool, begin, work, this.#transfers);
+				this.#inboxLimit.onStored();
+				if (outcome !== undefined) return outcome;
+			} catch (error) {
+				if (taken !== undefined && !isConflict(error)) this.#inboxLimit.onFailed(taken);
+				throw error;
+			}
 		}
 	}
 

@@ -233,7 +233,7 @@ export class RunRows {
 			await this.#update(columns, rows, ({ result }) => result === undefined);
 			await this.#update([...columns, "result"], rows, ({ result }) => result !== undefined);
 		}
-		await this.#update(["args"], changed, ({ args }) => args !== undefined);
+		await this.#update(["args"], changed, ({ args }) => args !== undefined && !isSource(args));
 		for (const row of dirty) {
 			if (isSource(row.args)) await this.tx.all(copyArgs(row.args), row.args.seq, row.seq);
 			row.args = undefined;

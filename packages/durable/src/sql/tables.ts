@@ -41,7 +41,8 @@ export function signalKeyItem(name: string, key: string): { readonly number: num
 }
 
 /** A column of bytes, or null if it has so many that hundreds of rows would take too long to send. */
-export const ifSmall = (column: string): string => `CASE WHEN length(${column}) <= 16384 THEN ${column} END`;
+export const ifSmall = (column: string, maxBytes = 16_384): string =>
+	`CASE WHEN length(${column}) <= ${maxBytes} THEN ${column} END`;
 
 export type ColumnType = "serial" | "integer" | "text" | "bytes";
 

@@ -267,6 +267,18 @@ it.for([
 	expect(await sql(`SELECT FROM ${schema}.runs`)).toEqual([]);
 });
 
+it("the inbox is stored in smaller batches if large ones break the connection", async () => {
+	const [link, sql] = [await openLink(address), await openClient(address)];
+	const runs = Array.from({ length: 40 }, (_, at) => runOf(`${at}`));
+	for (const { text, values } of runs.map(link.addStatement!)) await sql(text, values);
+	await sql(`CREATE FUNCTION ${schema}.cut() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()) FROM added HAVING count(*) > 15; RETURN NULL; END';
+		CREATE TRIGGER cut AFTER INSERT ON ${schema}.runs REFERENCING NEW TABLE AS added EXECUTE FUNCTION ${schema}.cut()`);
+	await expect(link.exchange(adding([], 100))).rejects.toMatchObject(UNREACHABLE);
+	const { claims } = await link.exchange(adding([], 100));
+	expect(claims.map(({ id }) => id)).toEqual(runs.map(({ id }) => id));
+});
+
 const LEASE = 20_000;
 const LARGE = runOf("b", { args: Buffer.concat([Buffer.alloc(300_000), Buffer.from("middle".repeat(10))]) });
 
