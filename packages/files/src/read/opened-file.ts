@@ -12,7 +12,7 @@ import { type Bandwidth, ReadAhead } from "./read-ahead.js";
 import { type LinesOptions, readLineBatches } from "./read-lines.js";
 
 export interface OpenedFileOptions {
-	readonly source: FileSource;
+	readonly source: FileSource & { readonly hasUnsharedRanges?: boolean };
 	/** The path inside the source. */
 	readonly path: string;
 	readonly address: string;
@@ -189,7 +189,7 @@ export class OpenedFile implements AsyncDisposable {
 			const chunk = (await this.#needed(pending.shift()!())).subarray(offset % alignment).subarray(0, end - offset);
 			recordUse(this.#name, "read", chunk.length);
 			offset += chunk.length;
-			if (!isLocal && "hasUnsharedRanges" in this.#options.source) markUnshared(chunk);
+			if (!isLocal && this.#options.source.hasUnsharedRanges === true) markUnshared(chunk);
 			yield chunk;
 		}
 	}
