@@ -60,7 +60,7 @@ class LoopPool implements PoolOfLoop {
 	/** The ids of O3. */
 	readonly #killed = new Set<number>();
 	readonly #tasks: Tasks;
-	readonly #ready = new Map<PoolCall, Frame>();
+	#ready = new Map<PoolCall, Frame>();
 	readonly #runTimeouts: RunTimeouts;
 	#completed = 0;
 	#isWorking = false;
@@ -140,6 +140,8 @@ class LoopPool implements PoolOfLoop {
 		for (const [call, frame] of [...this.#ready]) {
 			if (this.#ready.delete(call)) this.#start(call, frame);
 		}
+		// An old map would keep its deleted calls alive until a major collection (see `InFlight`).
+		if (this.#ready.size === 0) this.#ready = new Map();
 	}
 
 	#start(call: PoolCall, frame: Frame): void {
