@@ -18,6 +18,7 @@ import type { RunSlots, Slot } from "./run-slots.js";
 import type { ClaimedRun, StoreAccess } from "./run-store.js";
 import type { ShortRuns } from "./short-runs.js";
 import { DEFAULT_POLICY, retryDelayAfter } from "./step-policy.js";
+import { storeReports } from "./store-reports.js";
 import { valueBytes } from "./stored-record.js";
 
 /** After this many milliseconds, a run that no node could run is tried again. */
@@ -144,11 +145,15 @@ export class RunAttempt {
 		// This saves the request for an empty journal.
 		const isNew = this.run.isNew && functions.withJournal.has(id);
 		this.usesJournal = isNew;
+		let reports: Promise<void> | undefined;
 		const fence = {
 			token,
 			attempt: this.#number,
 			run: this.run.id,
 			timeout,
+			onFirstReport: (progress: AsyncIterable<unknown>): void => {
+				reports = storeReports(this.run, progress, this.#host);
+			},
 			...writeFacts(this.run.head, idle, isNew, configured?.timeout),
 		};
 		const { trace } = this.run.head;
@@ -161,10 +166,9 @@ export class RunAttempt {
 			return this.#threw(changedIfUnreadable(error, args), name);
 		}
 		this.#call = call;
-		const reports = this.#storeReports(call);
 		const outcome = await call.outcome();
 		const failure = outcome.status === "ok" ? undefined : await call.catch((error: unknown) => error);
-		await reports;
+		if (reports !== undefined) await reports;
 		this.usesJournal ||= !this.run.isNew || call.node !== name;
 		this.#leaveSlot();
 		try {
@@ -177,30 +181,6 @@ export class RunAttempt {
 			if (!isSkeinError(error) || !/^SKEIN_(?:CODEC_|DURABLE_TOO_LARGE)/.test(error.code)) throw error;
 			await this.#failed(error, call.node ?? name);
 		}
-	}
-
-	/** When reports come faster than they can be stored, only the latest one counts. */
-	async #storeReports({ progress }: JoinHandle<unknown>): Promise<void> {
-		let latest: Uint8Array | undefined;
-		let storing: Promise<void> | undefined;
-		const warn = (error: unknown): void =>
-			this.#host.warn(`could not store the progress of ${this.run.id}: ${errorMessage(error)}`);
-		const storeLatest = async (): Promise<void> => {
-			for (let next = latest; next !== undefined; next = latest) {
-				latest = undefined;
-				await this.run.report(next).catch(warn);
-			}
-			storing = undefined;
-		};
-		try {
-			for await (const report of progress) {
-				latest = valueBytes.ofResult(report);
-				storing ??= storeLatest();
-			}
-		} catch (error) {
-			warn(error);
-		}
-		if (storing !== undefined) await storing;
 	}
 
 	/** Without a node the function never ran. */

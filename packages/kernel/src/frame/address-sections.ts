@@ -52,6 +52,8 @@ export interface Fence {
 	readonly needsFacts?: boolean;
 	/** The origin of the thread that has the run's function in memory. */
 	readonly thread?: number | undefined;
+	/** @internal Stays with the caller, and gets the `progress` of the call. Most runs report nothing, and so need no reader. */
+	readonly onFirstReport?: (progress: AsyncIterable<unknown>) => void;
 }
 
 const BYTES = 12;

@@ -121,7 +121,12 @@ export class SpawnedCall extends OutgoingCall {
 	override onStream(frame: Frame): void {
 		if (frameKind(frame.view, frame.start) !== FrameKind.items) return;
 		if (frameTarget(frame.view, frame.start) === KEPT_STREAM) this.#onKept(readKeptFrame(frame));
-		else readFor(this.#owner.placer, () => this.#openReports().receive(frame));
+		else this.#onReport(frame);
+	}
+
+	#onReport(frame: Frame): void {
+		if (this.#reports === undefined) this.plan.overrides?.fence?.onFirstReport?.(this.progress());
+		readFor(this.#owner.placer, () => this.#openReports().receive(frame));
 	}
 
 	#onKept(message: KeptOffer | string | undefined): void {
