@@ -39,7 +39,7 @@ export const ATTEMPT_WRITES = {
 		rows.stopped(row, token);
 		if (row?.token !== token || row.state > STATE.running) return;
 		rows.end(row, STATE.completed, result);
-		if (result.length <= SHORT) rows.results.push([id, functionId, Buffer.from(result).toString("base64")]);
+		if (result.length <= SHORT) rows.results.push([id, functionId, result]);
 	},
 
 	fail(rows: RunRows, attempt: Attempt, head: RunHead, error: Uint8Array): void {

@@ -19,7 +19,7 @@ export class EndWaits {
 	/** The runs that may have ended since they were last looked up. */
 	readonly #stale = new Set<string>();
 	/** The latest new runs of this process that no hint has named. They are open, and need no lookup. */
-	readonly #fresh = new Set<string>();
+	readonly #fresh = new InFlight<true, string>();
 	#isLooking = false;
 
 	constructor(lookUp: (ids: readonly string[]) => Promise<readonly RunState[]>) {
@@ -28,8 +28,8 @@ export class EndWaits {
 
 	/** Called before a run is stored whose id no other has had. */
 	expect(id: string): void {
-		if (this.#fresh.size >= MAX_FRESH) this.#fresh.clear();
-		this.#fresh.add(id);
+		if (this.#fresh.size >= MAX_FRESH) this.#fresh.takeAll();
+		this.#fresh.set(id, true);
 	}
 
 	/** @param isKnown whether this process has stored the run */
@@ -43,21 +43,21 @@ export class EndWaits {
 				this.#remove(id, [wait]);
 				reject(signal.reason);
 			});
-			if (!isKnown || !this.#fresh.has(id)) this.onChange([id]);
+			if (!isKnown || !this.#fresh.get(id)) this.onChange([id]);
 		});
 	}
 
 	resolve(results: readonly ShortResult[]): void {
-		for (const [id, name, base64] of results) {
+		for (const [id, name, bytes] of results) {
 			const waits = this.#waits.get(id);
 			if (waits === undefined) continue;
-			const end: RunEnd = { status: "completed", function: name, bytes: Buffer.from(base64, "base64") };
+			const end: RunEnd = { status: "completed", function: name, bytes };
 			for (const { resolve } of this.#remove(id, waits)) resolve(end);
 		}
 	}
 
 	onChange(changed: ChangeHints["changed"]): void {
-		if (changed === "all") this.#fresh.clear();
+		if (changed === "all") this.#fresh.takeAll();
 		for (const id of changed === "all" ? this.#waits.keys() : changed) {
 			this.#fresh.delete(id);
 			if (this.#waits.get(id) !== undefined) this.#stale.add(id);

@@ -72,7 +72,7 @@ export interface ChangeHints {
 	readonly results?: readonly ShortResult[];
 }
 
-export type ShortResult = readonly [id: string, name: string, base64: string];
+export type ShortResult = readonly [id: string, name: string, bytes: Uint8Array];
 
 export interface Outcome {
 	readonly replies: readonly Reply[];

@@ -4,7 +4,7 @@ import type { Parked } from "../journal/run-facts.js";
 import type { RunHead } from "../run-records.js";
 import type { ClaimedRun, QueueKind, StoreAccess } from "../run-store.js";
 import type { Attempt } from "./attempt-writes.js";
-import { type Claim, exact } from "./exchange.js";
+import type { Claim } from "./exchange.js";
 import type { SqlSession } from "./sql-session.js";
 
 /** In milliseconds. After this time, a release that the store has refused is repeated. */
@@ -55,7 +55,7 @@ export class SqlRun implements ClaimedRun {
 
 	complete(result: Uint8Array): Promise<void> {
 		return this.#end((session) =>
-			session.keep("complete", [this.#attempt(), exact(result), this.head.function], result.length),
+			session.keep("complete", [this.#attempt(), result, this.head.function], result.length),
 		);
 	}
 

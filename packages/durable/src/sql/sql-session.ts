@@ -1,6 +1,7 @@
 /** The connection of one process to an SQL store: its writes, its reads, and the change hints that it receives. */
 import { randomUUID } from "node:crypto";
 import { type Clock, errorMessage, isSkeinError, SkeinError, wait } from "@skein/kernel";
+import type { NewRun } from "../run-store.js";
 import {
 	type ChangeHints,
 	type Exchange,
@@ -22,7 +23,8 @@ const MAX_LINGER_MS = 60;
 
 type Values<F> = F extends (first: never, ...values: infer V) => unknown ? V : never;
 type Result<F> = F extends (...values: never) => infer R ? Awaited<R> : never;
-type Writes = typeof WRITES & { add(rows: never, run: unknown): string };
+type Writes = typeof WRITES & { add(rows: never, run: NewRun): string };
+export type WriteValues<K extends keyof Writes> = Values<Writes[K]>;
 
 /** The part of a process that claims runs. It takes part in each exchange. */
 export interface Claimer {
@@ -62,7 +64,7 @@ export class SqlSession {
 	}
 
 	/** @param bytes the size of the values, roughly */
-	write<K extends keyof Writes>(operation: K, values: Values<Writes[K]>, bytes = 0): Promise<Result<Writes[K]>> {
+	write<K extends keyof Writes>(operation: K, values: WriteValues<K>, bytes = 0): Promise<Result<Writes[K]>> {
 		if (this.#isClosed) return Promise.reject(closed());
 		if (operation !== "complete" && operation !== "addEntries") this.hurry();
 		else if (this.#endLinger !== undefined && !this.#expectsMore()) this.#endLinger();
@@ -70,7 +72,7 @@ export class SqlSession {
 	}
 
 	/** The same for what an attempt has done, which is too costly to drop. It waits while the disk is full. */
-	async keep<K extends keyof Writes>(operation: K, values: Values<Writes[K]>, bytes = 0): Promise<Result<Writes[K]>> {
+	async keep<K extends keyof Writes>(operation: K, values: WriteValues<K>, bytes = 0): Promise<Result<Writes[K]>> {
 		for (;;) {
 			try {
 				const result = await this.write(operation, values, bytes);

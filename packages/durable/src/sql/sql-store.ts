@@ -63,7 +63,7 @@ export class SqlStore implements Contract.RunStore {
 		const { id, head, args } = run;
 		// After an outage the same run may come again, and may have ended meanwhile.
 		if (head.hasOwnKey === true && head.parent === undefined && !this.#hasFailed.has(head)) this.#ends.expect(id);
-		const added = withCallId(run, (call) => this.#session.write("add", [{ ...call, args: exact(args) }], args.length));
+		const added = withCallId(run, (call) => this.#session.write("add", [call], args.length));
 		return added.catch((error: unknown) => {
 			this.#hasFailed.add(head);
 			this.#ends.onChange([id]);
@@ -160,11 +160,7 @@ export class SqlStore implements Contract.RunStore {
 		entries: readonly NewEntry[],
 		last: number,
 	): Promise<readonly number[] | undefined> {
-		const stored = this.#session.keep(
-			"addEntries",
-			[{ id, token }, entries.map(withExactBytes), last],
-			sizeOf(entries),
-		);
+		const stored = this.#session.keep("addEntries", [{ id, token }, entries, last], sizeOf(entries));
 		return (await stored.catch(unlessInDoubt)) ? entries.map((_, index) => last + 1 + index) : undefined;
 	}
 

@@ -13,7 +13,12 @@ import {
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink } from "../sql/exchange.js";
 import { MAX_DOUBT_MS } from "../sql/exchange.js";
 import { isInDoubt } from "../sql/sql-session.js";
+import { packExchange, unpackOutcome } from "./pack-exchange.js";
+import { unpackHints } from "./pack-hints.js";
 import type { ThreadData, ThreadMessage, ThreadRequest } from "./store-thread.js";
+
+/** Smaller batches spend much time on their commits. Larger ones leave the other threads without work. */
+const BATCH_SIZE = 128;
 
 /** @throws SKEIN_DURABLE_FORMAT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_TRANSPORT_UNREACHABLE */
 export async function openDirectoryLink(options: ThreadData): Promise<SqlLink> {
@@ -41,12 +46,12 @@ class DirectoryLink implements SqlLink {
 
 	constructor(options: ThreadData) {
 		this.#options = options;
-		this.batchSize = options.sync === "full" ? undefined : 64;
+		this.batchSize = options.sync === "full" ? undefined : BATCH_SIZE;
 	}
 
 	async exchange(exchange: Exchange): Promise<Outcome> {
 		try {
-			return await this.#ask<Outcome>({ number: ++this.#count, exchange });
+			return unpackOutcome(await this.#ask({ number: ++this.#count, exchange: packExchange(exchange) }));
 		} catch (error) {
 			const outcome = this.#uncommitted;
 			if (outcome !== undefined && isInDoubt(error) && (await this.#hasCommitted(exchange))) return outcome;
@@ -108,7 +113,7 @@ class DirectoryLink implements SqlLink {
 			fault = error;
 		});
 		worker.on("message", (message: ThreadMessage) => {
-			if ("hints" in message) for (const hints of message.hints) this.#listener(JSON.parse(hints) as ChangeHints);
+			if ("hints" in message) for (const hints of message.hints) this.#listener(unpackHints(hints));
 			else if ("uncommitted" in message) this.#uncommitted = message.uncommitted;
 			else this.#settle(message);
 		});

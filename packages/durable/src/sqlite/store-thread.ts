@@ -4,18 +4,21 @@ import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { fullDiskHint, guardLog, realClock, realDate, receiveRequests } from "@skein/kernel";
 import { CONTROL_WRITES } from "../sql/control-writes.js";
-import type { ChangeHints, Exchange, Outcome, Reply, Request, StoreTimes } from "../sql/exchange.js";
+import type { Exchange, Outcome, Reply, Request, StoreTimes } from "../sql/exchange.js";
+import type { FlatMessage } from "./flat-message.js";
 import { type DatabaseOptions, FILE, flushAhead, openDatabase, openDoorbell } from "./open-directory.js";
+import { packOutcome, unpackExchange } from "./pack-exchange.js";
+import { packHints } from "./pack-hints.js";
 import { SqliteHost, storeError } from "./sqlite-host.js";
 
 export type ThreadData = DatabaseOptions & StoreTimes;
 
 export type ThreadRequest = { readonly number: number } & (
-	| { readonly exchange: Exchange }
+	| { readonly exchange: FlatMessage }
 	| { readonly reads: readonly Request[] }
 );
 
-/** The reply with the number 0 says whether the file could be opened. Hints are in JSON, as they are stored. */
+/** The reply with the number 0 says whether the file could be opened. Hints are packed, as they are stored. */
 export type ThreadMessage = Reply | { readonly hints: readonly string[] } | { readonly uncommitted: Outcome };
 
 /** In milliseconds. A ring of the doorbell can be missed. */
@@ -23,7 +26,7 @@ const POLL_INTERVAL_MS = 1_000;
 /** How many rows the table `news` keeps at least. A process that falls further behind polls all its runs. */
 const RETAINED_HINTS = 256;
 
-const ALL = JSON.stringify({ hasWork: true, changed: "all" } satisfies ChangeHints);
+const ALL = packHints({ hasWork: true, changed: "all" });
 
 interface HintRow {
 	readonly number: number;
@@ -56,7 +59,7 @@ function serve(): void {
 		// These writes must not be repeated, so their outcome must outlive this thread. Other exchanges save the message.
 		if (requests.some(({ operation }) => operation in CONTROL_WRITES)) post({ uncommitted: outcome });
 		if (!hasHints(outcome)) return;
-		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, JSON.stringify(outcome.hints));
+		host.all("INSERT INTO news (origin, body) VALUES (?, ?)", origin, packHints(outcome.hints));
 		if (stored++ % 64 === 0) host.all("DELETE FROM news WHERE number < ?", lastHintNumber() - RETAINED_HINTS);
 	}
 
@@ -91,10 +94,10 @@ function serve(): void {
 		const { number } = request;
 		checkLog();
 		if ("reads" in request) return post({ number, value: await host.read(request.reads) });
-		const outcome = await host.exchange(request.exchange);
+		const outcome = await host.exchange(unpackExchange(request.exchange));
 		if (outcome.hasWritten) checkLog();
 		if (hasHints(outcome)) doorbell.ring();
-		post({ number, value: outcome });
+		post({ number, value: packOutcome(outcome) });
 		countWrites(outcome.replies.length);
 	}
 
