@@ -62,8 +62,23 @@ export class AttemptFence {
 	/** Calls `write` with each try, which must await `mayStore` before it stores the outcome. */
 	storeOutcome(write: (one: Try) => Promise<boolean>): Promise<boolean> {
 		let tries = 0;
-		const mayStore = async (queue: RunQueue) => (await this.isLatest(queue, tries++ > 0)) && this.#lease.isValid;
-		return this.#use((queue) => write({ queue, mayStore: mayStore(queue) }));
+		return this.#use((queue) => write({ queue, mayStore: this.#mayStore(queue, tries++ > 0) }));
+	}
+
+	/** Like `storeOutcome`, but does not repeat a failure that has its end. A retry may remove that at any time, and it must not come back. */
+	storeFailure(write: (one: Try) => Promise<boolean>): Promise<boolean> {
+		let tries = 0;
+		return this.#use(async (queue) => {
+			const isRepeated = tries++ > 0;
+			// A retry removes the run's record before its end, so they are read in the opposite order.
+			const end = isRepeated ? await findIn(queue, "ends", this.#taken.id) : undefined;
+			const mayStore = this.#mayStore(queue, isRepeated);
+			return end?.head.status === "failed" ? mayStore : write({ queue, mayStore });
+		});
+	}
+
+	async #mayStore(queue: RunQueue, isRepeated: boolean): Promise<boolean> {
+		return (await this.isLatest(queue, isRepeated)) && this.#lease.isValid;
 	}
 
 	/**

@@ -151,7 +151,8 @@ export class StreamRun implements ClaimedRun {
 	/** Stores the run twice: in the list of failed runs for people, and as ended for those who wait for it. */
 	async fail(head: RunHead, bytes: Uint8Array): Promise<void> {
 		const { use, lease } = this.#options;
-		const isStored = await this.#end(async (one) => {
+		this.#isSettled = true;
+		const isStored = await this.#fence.storeFailure(async (one) => {
 			const record = await this.#put(one, "failed", head);
 			const isListed = record !== undefined && lease.isValid;
 			if (isListed && (await runEnds.add(one.queue, this.id, head, { status: "failed", bytes })))
@@ -197,7 +198,7 @@ export class StreamRun implements ClaimedRun {
 			return largeValues.put(queue, "arguments", { head: { ...head, due: realDate(), staleUntil }, body: args });
 		});
 		let isSent = false;
-		const isStored = await this.#end(async ({ queue, mayStore }) => {
+		const isStored = await this.#fence.storeOutcome(async ({ queue, mayStore }) => {
 			if (!(await mayStore)) return false;
 			isSent = true;
 			await queue.put("waits", this.id, writeRecord(record.head, record.body), { rank: rankOf(head) });
@@ -253,14 +254,11 @@ export class StreamRun implements ClaimedRun {
 		this.#taken.done();
 	}
 
-	#end(write: (one: Try) => Promise<boolean>): Promise<boolean> {
-		this.#isSettled = true;
-		return this.#fence.storeOutcome(write);
-	}
-
 	/** Even if this try stores nothing, an earlier one may have stored the record. */
 	async #wait(head: RunHead, options: PutOptions): Promise<void> {
-		if (await this.#end(async (one) => (await this.#put(one, "waits", head, options)) !== undefined)) this.#done();
+		this.#isSettled = true;
+		const write = async (one: Try) => (await this.#put(one, "waits", head, options)) !== undefined;
+		if (await this.#fence.storeOutcome(write)) this.#done();
 	}
 
 	/** Returns the record if it was stored. */

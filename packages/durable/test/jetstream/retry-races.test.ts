@@ -169,3 +169,38 @@ it("a retry whose process was lost holds the run for no longer than a lease", as
 	await cancel;
 	expect(await store.find(id)).toBeUndefined();
 });
+
+it.for([
+	["read", {}],
+	["write", {}],
+	["write", { priority: 1 }],
+] as const)(
+	"a retry holds if it comes before the next %s of an end whose reply was lost (%o)",
+	async ([moment, head], context) => {
+		const { store, add, startNode } = await openNats(context);
+		const id = await add("order", head);
+		const { run } = await (await startNode()).begin();
+		const { put, find } = RunQueue.prototype;
+		let isLost = false;
+		let retry: Promise<void> | undefined;
+		const retryAt = (now: string, stream: string) => {
+			if (!isLost || now !== moment || stream !== "ends" || retry !== undefined) return undefined;
+			retry = store.retry(id);
+			return retry;
+		};
+		using _finds = vi.spyOn(RunQueue.prototype, "find").mockImplementation(async function (this: RunQueue, ...args) {
+			await retryAt("read", args[0]);
+			return find.apply(this, args);
+		});
+		using _puts = vi.spyOn(RunQueue.prototype, "put").mockImplementation(async function (this: RunQueue, ...args) {
+			await retryAt("write", args[0]);
+			const sequence = await put.apply(this, args);
+			if (isLost || args[0] !== "ends") return sequence;
+			isLost = true;
+			throw new Error("the connection was closed");
+		});
+		await run.fail(run.head, NOTHING);
+		await (retry ?? store.retry(id));
+		expect([(await store.find(id))?.status, (await store.count()).failed]).toEqual(["waiting", 0]);
+	},
+);
