@@ -5,6 +5,7 @@ import { numberedKey, type RunHead, rankOf, runId } from "../run-records.js";
 import type { NewRun } from "../run-store.js";
 import { writeRecord } from "../stored-record.js";
 import { findLeftovers } from "./key-leftovers.js";
+import { withKeyLock } from "./key-lock.js";
 import { largeValues } from "./large-values.js";
 import { findIn, isOpen, type Located, locateRun } from "./locate-run.js";
 import { runControl } from "./run-control.js";
@@ -12,14 +13,15 @@ import { runEnds } from "./run-ends.js";
 import { runLinks } from "./run-links.js";
 import { type Notes, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
-import { runSchedule } from "./run-schedule.js";
+import { isSameSchedule, runSchedule } from "./run-schedule.js";
 import type { StreamHead } from "./streams.js";
 
 /** Returns the id of the run that now has the key. */
 export async function addRun(queue: RunQueue, run: NewRun): Promise<string> {
 	const { hasOwnKey, parent, cron } = run.head;
 	if (hasOwnKey === true) return parent === undefined ? store(queue, run) : addChild(queue, run, parent);
-	const id = await (run.isDebounced === true ? debounce(queue, run) : addWithKey(queue, run));
+	const call = { add: () => addWithKey(queue, run), find: () => findHolder(queue, run) };
+	const id = await (run.isDebounced === true ? debounce(queue, run) : withKeyLock(queue, run, call));
 	if (parent !== undefined && cron === undefined) await runEnds.retainFor(queue, id, parent);
 	return id;
 }
@@ -28,15 +30,33 @@ async function addWithKey(queue: RunQueue, run: NewRun): Promise<string> {
 	const { id, head, args } = run;
 	const { earlier, note } = await findEarlier(queue, run);
 	if (head.cron === undefined) {
-		const [last] = earlier.toSorted((one, other) => Date.parse(other.since) - Date.parse(one.since));
-		const holder = earlier.find((one) => isOpen(one) || isSameCall(one, head)) ?? last;
-		if (holder !== undefined && holdsKey(holder, run)) return idOfHolder(run, holder);
+		const holder = holderAmong(earlier, run);
+		if (holder !== undefined) return idOfHolder(run, holder);
 		return (run.reuse === undefined ? addKeyed : addNext)(queue, run, { earlier, note });
 	}
 	const schedule = earlier.find(isOpen)?.id ?? id;
 	if ((await findIn(queue, "ends", schedule))?.head.status === "completed") warnOfReplacedRun(head);
 	await runSchedule.repeat(queue, schedule, { head: { ...head, cron: head.cron }, body: args });
 	return schedule;
+}
+
+/** What `addWithKey` would return without storing anything. */
+async function findHolder(queue: RunQueue, run: NewRun): Promise<string | undefined> {
+	const { id, head, args } = run;
+	const [{ earlier }, own] = await Promise.all([findEarlier(queue, run), locateRun(queue, id, 1)]);
+	if (head.cron !== undefined) {
+		const there = [...earlier, own].find(isOpen);
+		return there !== undefined && isSameSchedule(there, { head, body: args }) ? there.id : undefined;
+	}
+	// With `reuse`, `earlier` includes the run with the id itself.
+	const holder = holderAmong(earlier, run) ?? (own && run.reuse === undefined ? holderAmong([own], run) : undefined);
+	return holder && idOfHolder(run, holder);
+}
+
+function holderAmong(runs: readonly Located[], run: NewRun): Located | undefined {
+	const [last] = runs.toSorted((one, other) => Date.parse(other.since) - Date.parse(one.since));
+	const holder = runs.find((one) => isOpen(one) || isSameCall(one, run.head)) ?? last;
+	return holder !== undefined && holdsKey(holder, run) ? holder : undefined;
 }
 
 /** Changes nothing if the queue has a run with this id. */

@@ -5,6 +5,7 @@
 import { JetStreamApiError } from "@nats-io/jetstream";
 import { type Clock, errorMessage, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
 import { readRecord } from "../stored-record.js";
+import { isLockExpired } from "./key-lock.js";
 import { canGoOn, findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { CALLERS } from "./run-links.js";
@@ -113,6 +114,7 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 		if (id.startsWith(COPY)) await runEnds.release(queue, id.slice(COPY.length));
 		const stored = await queue.find("notes", id);
 		if (stored === undefined) continue;
+		if (id.startsWith("lock-") && isLockExpired(queue, stored)) await queue.remove("notes", stored);
 		const owner = readRecord<Partial<Notes["large"]>>(stored.bytes).head.run;
 		const age = realDate() - Date.parse(stored.since);
 		// These would pile up in a run that never ends.

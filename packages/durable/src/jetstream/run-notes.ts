@@ -16,6 +16,8 @@ export interface Notes {
 	readonly large: { readonly run: string };
 	/** By the id of the first run of a key with `reuse` or `debounce`: its latest run. */
 	readonly latest: { readonly run: string; readonly generation: number };
+	/** By the id of the first run of a key: a call of this kind is deciding what becomes of the key. */
+	readonly lock: { readonly kind: "plain" | "reuse" | "cron" };
 	/** The ids of all functions, from which the ids of the runs with a key follow. */
 	readonly functions: { readonly ids: readonly string[] };
 	/** When a node last began a sweep, in milliseconds since 1970. */

@@ -45,10 +45,10 @@ export const runSchedule = {
 			const found = await locateRun(queue, id);
 			const there = isOpen(found) ? found : undefined;
 			if (there !== undefined && there.head.cron === undefined) throw keyOfOpenRun(head);
-			const { due, last, owed, ...known } = there?.head ?? ({} as Partial<RunHead>);
-			if (there !== undefined && isDeepStrictEqual(known, head) && Buffer.compare(there.body, body) === 0) return;
+			const { due, last, owed, cron } = there?.head ?? ({} as Partial<RunHead>);
+			if (there !== undefined && isSameSchedule(there, { head, body })) return;
 			if (there === undefined && !(await clearKey(queue, id))) continue;
-			const time = hasSameTimes(known.cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
+			const time = hasSameTimes(cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
 			const sequence = there?.sequence ?? 0;
 			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;
 		}
@@ -85,6 +85,11 @@ export const runSchedule = {
 		}
 	},
 };
+
+export function isSameSchedule(stored: StoredRecord<RunHead>, { head, body }: StoredRecord<RunHead>): boolean {
+	const { due, last, owed, ...known } = stored.head;
+	return isDeepStrictEqual(known, head) && Buffer.compare(stored.body, body) === 0;
+}
 
 /** Removes what an earlier run, or a cancelled schedule, has left. Returns false if the key has been used meanwhile. */
 async function clearKey(queue: RunQueue, id: string): Promise<boolean> {

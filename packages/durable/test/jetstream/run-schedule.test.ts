@@ -79,7 +79,9 @@ it("a new schedule does not overwrite a delayed run that has just taken its key"
 	const { read } = runRemains;
 	using _ = vi.spyOn(runRemains, "read").mockImplementationOnce(async (...args) => {
 		const remains = await read(...args);
-		await add("k", {}, { delay: HOUR, args: Buffer.from("delayed") });
+		// A program of 0.3.0 takes no lock.
+		const head = { function: "f", key: "k", retries: 0 };
+		await runSchedule.once(queue, runId("k", "f"), { head, body: Buffer.from("delayed"), delay: HOUR });
 		return remains;
 	});
 	const schedule = add("k", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" } });
