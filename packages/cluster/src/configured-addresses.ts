@@ -50,6 +50,15 @@ export class ConfiguredAddresses {
 		}));
 	}
 
+	unreached(): readonly { uri: string; error: unknown }[] {
+		return [
+			...this.#seeds.filter(({ isUnreached }) => isUnreached),
+			...this.#networks.flatMap((one) => one.unreached()),
+		]
+			.filter(({ uri }) => !this.#options.isLinked(uri))
+			.map(({ uri, lastError }) => ({ uri: withoutLogin(uri), error: lastError }));
+	}
+
 	close(): void {
 		for (const one of [...this.#seeds, ...this.#networks]) one.close();
 	}

@@ -140,9 +140,7 @@ class GossipMembership implements Membership {
 	}
 
 	follow(): Set<Member> {
-		const changed = new Set<Member>();
-		this.#table.followers.push(changed);
-		return changed;
+		return this.#table.follow();
 	}
 
 	peers(): readonly Member[] {
@@ -167,6 +165,8 @@ class GossipMembership implements Membership {
 	missing(): readonly { uri: string; error: unknown }[] {
 		return this.#addresses.missing(this.#peers.size === 0);
 	}
+
+	readonly unreached: Membership["unreached"] = () => (this.#left ? [] : this.#addresses.unreached());
 
 	get isMeeting(): boolean {
 		return this.#contacts.isMeeting;

@@ -38,6 +38,13 @@ export class MemberTable {
 		return member?.connection.link === undefined ? undefined : member;
 	}
 
+	/** Returns a set that collects the members which change from now on. */
+	follow(): Set<Member> {
+		const changed = new Set<Member>();
+		this.followers.push(changed);
+		return changed;
+	}
+
 	all(): Member[] {
 		return [...this.#byName.values()];
 	}

@@ -61,6 +61,12 @@ export class Seed {
 		return this.#hasStood && this.failures === 0 ? { ...fate, state: "lost" } : fate;
 	}
 
+	/** Whether no node has responded at the address so far. A refusal is a response. */
+	get isUnreached(): boolean {
+		if (this.#hasStood || this.isResting) return false;
+		return this.lastError === undefined || reachabilityOfError(this.lastError).state === "silent";
+	}
+
 	close(): void {
 		this.#closed = true;
 		this.#timer?.cancel();
@@ -171,6 +177,8 @@ export class Network {
 	readonly #found = new Map<string, Seed>();
 	/** What became of the last node that was forgotten. */
 	#forgotten: { readonly fate: Reachability; readonly at: number } | undefined;
+	/** The last node that was forgotten without having responded. */
+	#unreached: { readonly seed: Seed; readonly at: number } | undefined;
 	#hasResponded = false;
 	#end: (() => void) | undefined;
 	#timer: Timer | undefined;
@@ -196,6 +204,14 @@ export class Network {
 			fates.find(({ state }) => state === wanted);
 		const linked = fates.find(({ state, isSelf }) => state === "met" && isSelf !== true);
 		return linked ?? find("refused") ?? find("met") ?? find("silent") ?? fates[0] ?? { state: "met", isSelf: true };
+	}
+
+	/** The nodes that were found and have never responded, or the network itself if it has not. */
+	unreached(): readonly Pick<Seed, "uri" | "lastError">[] {
+		if (!this.#hasResponded) return [this];
+		const seeds = [...this.#found.values()].filter(({ isUnreached }) => isUnreached);
+		const last = this.#unreached;
+		return last !== undefined && this.#options.clock.now() - last.at < RETENTION_MS ? [...seeds, last.seed] : seeds;
 	}
 
 	close(): void {
@@ -229,6 +245,7 @@ export class Network {
 			attempts: MAX_ATTEMPTS,
 			onGivenUp: () => {
 				this.#forgotten = { fate: seed.fate, at: this.#options.clock.now() };
+				if (seed.isUnreached) this.#unreached = { seed, at: this.#forgotten.at };
 				this.#found.delete(address);
 			},
 		});

@@ -3,7 +3,7 @@ import type { StoredState } from "@skein/kernel";
 import { stateStores } from "@skein/runtime/seam";
 import { expect, it, vi } from "vitest";
 import { actor, actorOf, actorState } from "../src/index.js";
-import { createTestCluster } from "../src/testing.js";
+import { createTestCluster, type TestCluster } from "../src/testing.js";
 
 const states = new Map<string, StoredState>();
 const load = vi.fn(async (name: string) => states.get(name));
@@ -65,3 +65,54 @@ it.each([{}, { split: { strategy: "keep-all" } }] as const)(
 		expect(load).not.toHaveBeenCalled();
 	},
 );
+
+/** Restarts the nodes behind a partition. Each has all others as its seeds. */
+async function startBehindPartition(cluster: TestCluster, nodes: readonly string[]) {
+	states.clear();
+	await cluster.advance("5s");
+	cluster.partition(nodes);
+	for (const node of nodes) cluster.kill(node);
+	for (const node of nodes) cluster.restart(node);
+	await cluster.advance("20s");
+	const run = async <T>(call: PromiseLike<T>): Promise<T> => (await Promise.all([call, cluster.advance(200)]))[0];
+	const refOn = (node: string) => cluster.runtimeOf(node)!.run(() => actorOf(List, "key"));
+	const [old, started] = [refOn("node-1"), refOn("node-2")];
+	const read = () => run(started.read());
+	expect(await read()).toEqual([]);
+	async function loadsOfThreeReads(): Promise<number> {
+		load.mockClear();
+		for (let count = 0; count < 3; count += 1) await read();
+		return load.mock.calls.length;
+	}
+	return { read, saveOnOtherSide: (item: number) => run(old.save(item)), loadsOfThreeReads };
+}
+
+it("a node that starts during a partition sees what the other side has saved, and stops checking when they meet", async () => {
+	await using cluster = createTestCluster({ nodes: 2, seed: 1 });
+	const { read, saveOnOtherSide, loadsOfThreeReads } = await startBehindPartition(cluster, ["node-2"]);
+	await saveOnOtherSide(1);
+	expect(await read()).toEqual([1]);
+	await cluster.advance("1m");
+	await read();
+	await saveOnOtherSide(2);
+	expect(await read()).toEqual([1, 2]);
+
+	cluster.heal();
+	await cluster.advance("1m");
+	await read();
+	await cluster.advance("10s");
+	expect(await loadsOfThreeReads()).toBe(0);
+});
+
+it.each([
+	["has been alone for ten minutes", ["node-2"], "11m"],
+	["has met another node", ["node-2", "node-3"], 0],
+] as const)("a node that has not reached a seed checks once in 5 s if it %s", async (_, side, time) => {
+	await using cluster = createTestCluster({ nodes: side.length + 1, seed: 1, split: { strategy: "keep-all" } });
+	const { read, saveOnOtherSide, loadsOfThreeReads } = await startBehindPartition(cluster, side);
+	await cluster.advance(time);
+	expect(await loadsOfThreeReads()).toBeLessThan(2);
+	await saveOnOtherSide(1);
+	await cluster.advance("5s");
+	expect(await read()).toEqual([1]);
+});

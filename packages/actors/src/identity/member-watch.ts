@@ -9,8 +9,10 @@ import type { NodeNames } from "./node-names.js";
 const STOP_GRACE_MS = 1_000;
 /** A node that joins may bring duplicate activations. Within this time the directory has ended one of each pair. */
 const DOUBT_MS = 5_000;
-/** How often the doubt is renewed while a lost node may be running the same actors. */
+/** How often the doubt is renewed while a lost or unreached node may be running the same actors. */
 const RENEW_MS = 5_000;
+/** How long a node that has reached nobody checks each message. Its seeds may be gone for good. */
+const ALONE_MS = 600_000;
 
 export interface MemberWatchOptions {
 	readonly home: ActorHome;
@@ -31,6 +33,7 @@ export class MemberWatch {
 	/** Whether a node has joined since the last one has gone. */
 	#hasGrown = false;
 	#renewal: Timer | undefined;
+	#firstActivationAt: number | undefined;
 
 	constructor(runtime: Runtime, options: MemberWatchOptions) {
 		this.#options = options;
@@ -39,8 +42,14 @@ export class MemberWatch {
 
 	/** @param changes as it was before the actor's state was loaded */
 	onActivated(id: string, changes: number): void {
-		if (this.#renewal !== undefined) this.#options.doubt(2 * RENEW_MS, id);
-		else if (changes !== this.changes) this.#options.doubt(DOUBT_MS, id);
+		const { home, partition, doubt } = this.#options;
+		if (this.#firstActivationAt === undefined) {
+			this.#firstActivationAt = home.clock.now();
+			// No event reports that a seed does not respond.
+			if (this.#renewal === undefined) this.#renewDoubt();
+		}
+		if (this.#renewal !== undefined && (partition.mayBeSplit || this.#hasStartedAlone)) doubt(2 * RENEW_MS, id);
+		else if (changes !== this.changes) doubt(DOUBT_MS, id);
 	}
 
 	async #watch(runtime: Runtime): Promise<void> {
@@ -66,8 +75,21 @@ export class MemberWatch {
 	#renewDoubt(): void {
 		const { home, partition, doubt } = this.#options;
 		this.#renewal?.cancel();
-		this.#renewal = partition.mayBeSplit ? home.clock.schedule(RENEW_MS, () => this.#renewDoubt()) : undefined;
-		if (this.#renewal !== undefined) doubt(this.#hasGrown ? 0 : 2 * RENEW_MS);
+		this.#renewal = undefined;
+		if (!partition.mayBeSplit && !this.#missesSeed) return;
+		this.#renewal = home.clock.schedule(RENEW_MS, () => this.#renewDoubt());
+		doubt((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_MS : 0);
+	}
+
+	/** A node that has never had a keyed actor has nothing to check. */
+	get #missesSeed(): boolean {
+		return this.#firstActivationAt !== undefined && this.#options.partition.hasUnreachedSeeds;
+	}
+
+	/** Whether an unreached seed is worth a check of each message. Many healthy clusters list a seed that is down. */
+	get #hasStartedAlone(): boolean {
+		const { home, nodes } = this.#options;
+		return this.#missesSeed && home.clock.now() < this.#firstActivationAt! + ALONE_MS && nodes.members().length === 1;
 	}
 
 	/** Puts the actors here in doubt if the members have changed. Returns the current members. */

@@ -28,7 +28,7 @@ import { discoverByName } from "./discover-by-name.js";
 import type { Environment } from "./environment.js";
 import { Heartbeats } from "./heartbeats.js";
 import { fitsIn, Introduction } from "./introduction.js";
-import { hasEnded, mayDial } from "./may-dial.js";
+import { hasEnded, isVacant, mayDial } from "./may-dial.js";
 import { NodeLinks, type NodeLinksOptions } from "./node-links.js";
 import type { NodePart } from "./node-part.js";
 import { watchSplit } from "./watch-split.js";
@@ -168,6 +168,7 @@ export function createClusterPart(
 		clock,
 		random,
 	});
+	self.watchSeeds(() => !membership.unreached().every(isVacant));
 	return {
 		membership,
 		introduction,

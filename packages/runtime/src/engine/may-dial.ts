@@ -5,7 +5,7 @@
  */
 
 import { connect, type NetConnectOpts } from "node:net";
-import type { Clock } from "@skein/kernel";
+import { type Clock, isSkeinError } from "@skein/kernel";
 import { type Address, isLoopback, parseAddress } from "@skein/transport";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 
@@ -88,6 +88,13 @@ export async function hasEnded(uri: string, clock: Clock, wasBrokenOff = false):
 	return false;
 }
 
+/** Whether a failed dial proves that no node runs at the address. As in `hasEnded`, a refusal from another machine does not. */
+export function isVacant({ uri, error }: { readonly uri: string; readonly error: unknown }): boolean {
+	return isSkeinError(error) && meansNoListener(error.details.reason) && findTarget(uri, false) !== undefined;
+}
+
+const meansNoListener = (code: unknown): boolean => code === "ECONNREFUSED" || code === "ENOENT";
+
 function findTarget(uri: string, mayBeRemote: boolean): NetConnectOpts | undefined {
 	if (uri.startsWith("unix:")) return { path: parseAddress(uri, "unix").path };
 	if (!uri.startsWith("tcp:")) return undefined;
@@ -104,7 +111,7 @@ function probe(target: NetConnectOpts, clock: Clock): Promise<"nobody" | "hung u
 		});
 		let result: "nobody" | "hung up" = "hung up";
 		socket.on("error", ({ code }: NodeJS.ErrnoException) => {
-			if (code === "ECONNREFUSED" || code === "ENOENT") result = "nobody";
+			if (meansNoListener(code)) result = "nobody";
 		});
 		socket.on("close", () => {
 			timer.cancel();

@@ -157,6 +157,7 @@ export class SelfView implements NodeView {
 	detached = 0;
 	readonly services: readonly string[];
 	readonly #node: Node;
+	#hasUnreachedSeeds = (): boolean => false;
 
 	constructor(node: Node, services: readonly { readonly name: string }[] = []) {
 		this.services = services.map(({ name }) => name);
@@ -168,6 +169,16 @@ export class SelfView implements NodeView {
 		this.labels = labels;
 		this.taints = taints;
 		this.#node = node;
+	}
+
+	/** @internal */
+	watchSeeds(hasUnreached: () => boolean): void {
+		this.#hasUnreachedSeeds = hasUnreached;
+	}
+
+	/** @internal */
+	get hasUnreachedSeeds(): boolean {
+		return this.#hasUnreachedSeeds();
 	}
 
 	get free(): ResourceAmounts {

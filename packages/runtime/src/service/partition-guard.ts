@@ -26,6 +26,11 @@ export class PartitionGuard {
 		return (this.#runtime.nodes()[0]?.detached ?? 0) > 0;
 	}
 
+	/** @internal Whether this node may have started during a partition, so that it has never seen the other side. */
+	get hasUnreachedSeeds(): boolean {
+		return this.#runtime.nodes()[0]?.hasUnreachedSeeds === true;
+	}
+
 	/** Resolves when it is decided that this side continues. The other side has by then stopped everything that must be unique. */
 	async over(): Promise<void> {
 		if (this.isUnsure) for await (const _ of this.#runtime.events()) if (!this.isUnsure) break;
