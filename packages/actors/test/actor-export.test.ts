@@ -109,3 +109,9 @@ it("a deleted actor leaves no state, events or reminders, and others keep theirs
 	expect([await showActor(store, bob), await store.load(EVENTS)]).toEqual([undefined, undefined]);
 	expect(await showActor(store, ann)).toBeDefined();
 });
+
+it("the only state of an actor is shown with the name of its field", async () => {
+	const store = empty();
+	await store.save(nameOf(bob), writeRecord(bob, { only: encodeState(7), field: "balance", named: new Map() }), 0);
+	expect((await showActor(store, bob))!.states).toEqual([{ field: "balance", version: 1, value: 7 }]);
+});

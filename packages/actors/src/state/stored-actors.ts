@@ -7,7 +7,7 @@ import { findLog } from "./log-record.js";
 import { decodeState, nameOf, readRecord, type SavedParts } from "./state-record.js";
 
 export interface ShownState {
-	/** Absent if the actor has only one state, which is stored without a name. */
+	/** Absent if the actor's only state was stored without a name, as releases up to 0.3.0 did. */
 	readonly field?: string;
 	readonly version: number;
 	readonly value?: unknown;
@@ -28,8 +28,9 @@ export interface ShownActor {
 export async function showActor(store: StateStore, identity: Identity): Promise<ShownActor | undefined> {
 	const [saved, stored] = await Promise.all([store.load(nameOf(identity)), remindersIn(store).list(idOf(identity))]);
 	if (saved === undefined && stored.length === 0) return undefined;
-	const { only, named, versions }: SavedParts = saved ? readRecord(identity, saved.bytes) : { named: new Map() };
-	const parts = only === undefined ? [...named] : [[undefined, only] as const];
+	const record: SavedParts = saved ? readRecord(identity, saved.bytes) : { named: new Map() };
+	const { only, named, versions } = record;
+	const parts = only === undefined ? [...named] : [[record.field, only] as const];
 	const states = parts.map(([field, bytes], at): ShownState => {
 		const value = decodeState(bytes);
 		const log = findLog(value);
