@@ -134,7 +134,7 @@ export function checkOptions(options: DurableOptions): CheckedOptions {
 		retries,
 		delay: timeOf(delay, "delay"),
 		priority,
-		limit: limit && checkedLimit(limit),
+		limit: limit ? checkedLimit(limit) : undefined,
 		rules: checkedRules(options),
 		...checkedKeyRule(options),
 	};

@@ -12,3 +12,7 @@ it("a key that was cut inside a character gets one warning, and a whole one gets
 		expect.stringContaining('the key "ann \\ud83d" contains half of a character'),
 	]);
 });
+
+it.each([false, null, 0, ""])("the limit %j, as in `isBusy && { key }`, means no limit", (limit) => {
+	expect(checkOptions({ limit: limit as never }).limit).toBeUndefined();
+});
