@@ -8,7 +8,7 @@ import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTime
 import { isScan, MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
-import { type InboxBatch, InboxLimit, inboxStatements, lockInbox, NOW } from "./inbox.js";
+import { InboxLimit, inboxStatements, lockInbox, NOW } from "./inbox.js";
 import { Listener } from "./listener.js";
 import type { Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
@@ -132,7 +132,8 @@ class PostgresLink implements SqlLink {
 		/** Rows that reach the inbox later are left to the next exchange, so that this one is not put off for ever. */
 		let last: number | undefined;
 		for (;;) {
-			let taken: InboxBatch | undefined;
+			/** How many rows of the inbox the transaction has, or has asked for. */
+			let rows = 0;
 			const work = async (session: Session): Promise<Outcome | undefined> => {
 				const start = await this.#begin(session);
 				if (commit.inDoubt !== undefined) {
@@ -148,7 +149,9 @@ class PostgresLink implements SqlLink {
 					if (++commit.losses > 1) throw error;
 				}
 				last ??= start.inbox;
-				if (last !== 0) taken = await lockInbox(session, this.#schema, last, start.now, this.#inboxLimit.rows);
+				rows = this.#inboxLimit.rows;
+				const taken = last === 0 ? undefined : await lockInbox(session, this.#schema, last, start.now, rows);
+				rows = taken?.runs.length ?? 0;
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
 				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
 				const outcome = await runExchange(transaction, exchange, this.#times);
@@ -166,7 +169,7 @@ class PostgresLink implements SqlLink {
 				this.#inboxLimit.onStored();
 				if (outcome !== undefined) return outcome;
 			} catch (error) {
-				if (taken !== undefined && !isConflict(error)) this.#inboxLimit.onFailed(taken);
+				if (!isConflict(error)) this.#inboxLimit.onFailed(rows);
 				throw error;
 			}
 		}

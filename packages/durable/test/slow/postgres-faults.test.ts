@@ -269,14 +269,34 @@ it.for([
 
 it("the inbox is stored in smaller batches if large ones break the connection", async () => {
 	const [link, sql] = [await openLink(address), await openClient(address)];
-	const runs = Array.from({ length: 40 }, (_, at) => runOf(`${at}`));
+	const runs = Array.from({ length: 100 }, (_, at) => runOf(`${at}`));
 	for (const { text, values } of runs.map(link.addStatement!)) await sql(text, values);
 	await sql(`CREATE FUNCTION ${schema}.cut() RETURNS trigger LANGUAGE plpgsql
-		AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()) FROM added HAVING count(*) > 15; RETURN NULL; END';
+		AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()) FROM added HAVING count(*) > 40; RETURN NULL; END';
 		CREATE TRIGGER cut AFTER INSERT ON ${schema}.runs REFERENCING NEW TABLE AS added EXECUTE FUNCTION ${schema}.cut()`);
 	await expect(link.exchange(adding([], 100))).rejects.toMatchObject(UNREACHABLE);
 	const { claims } = await link.exchange(adding([], 100));
 	expect(claims.map(({ id }) => id)).toEqual(runs.map(({ id }) => id));
+});
+
+it.for([
+	["the read of a batch", "WITH oldest", 125],
+	["the write of a few rows", "DELETE FROM", 500],
+] as const)("after %s has failed at %s, the next batch of the inbox has up to %i rows", async ([, cutAt, limit]) => {
+	const [proxy, sql] = [await proxyOf(address), await openClient(address)];
+	const link = await openLink(proxy.uri);
+	const { text, values } = link.addStatement!(runOf("a"));
+	await sql(text, values);
+	async function cutExchange(at: string): Promise<string> {
+		const held = proxy.hold(at);
+		const failed = expect(link.exchange(adding([], 1))).rejects.toMatchObject(UNREACHABLE);
+		const { near, far, message } = await held;
+		for (const socket of [near, far]) socket.destroy();
+		await failed;
+		return String(message);
+	}
+	await cutExchange(cutAt);
+	expect(await cutExchange("WITH oldest")).toContain(`LIMIT ${limit} FOR UPDATE`);
 });
 
 const LEASE = 20_000;
