@@ -124,6 +124,7 @@ export class SpawnedCall extends OutgoingCall {
 		else this.#onReport(frame);
 	}
 
+	/** A caller with `onFirstReport` must not read `progress` or `logs` itself. */
 	#onReport(frame: Frame): void {
 		if (this.#reports === undefined) this.plan.overrides?.fence?.onFirstReport?.(this.progress());
 		readFor(this.#owner.placer, () => this.#openReports().receive(frame));
