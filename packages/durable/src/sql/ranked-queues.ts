@@ -4,7 +4,7 @@
  */
 import { type LimitRule, STOPPING_MS } from "../run-records.js";
 import type { ClaimList } from "./claim-list.js";
-import { headOf, limitKeyOf, type RunRows } from "./run-rows.js";
+import { headOf, limitKeyOf, type RunRow, type RunRows } from "./run-rows.js";
 import { STATE } from "./tables.js";
 
 /** In milliseconds. The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
@@ -20,7 +20,7 @@ export interface RankedDemand {
 	readonly most: number;
 	/** Runs with a lower priority stay. */
 	readonly lowest: number;
-	/** Runs without a priority stay if they have waited since a later time than this. */
+	/** Since when the oldest plain run waits, if later runs without a priority must stay. */
 	readonly before: number | null;
 	readonly functions: readonly string[];
 	readonly claims: ClaimList;
@@ -64,7 +64,7 @@ export async function claimRanked(rows: RunRows, demand: RankedDemand): Promise<
 			`state = ${STATE.ranked} AND queue = ? AND priority >= ? ORDER BY priority DESC, due, seq LIMIT ?`,
 			...[queue.name, queues[0]?.priority ?? lowest, left],
 		);
-		const waiting = before === null ? first : first.filter(({ priority, due }) => priority > 0 || due <= before);
+		const waiting = before === null ? first : await aheadOfPlain(rows, first, before);
 		const limit = waiting[0] && headOf(waiting[0]).limit;
 		const { count, due } =
 			limit === undefined ? { count: waiting.length, due: now } : await admit(rows, queue, limit, waiting.length);
@@ -78,6 +78,14 @@ export async function claimRanked(rows: RunRows, demand: RankedDemand): Promise<
 		queues.sort((one, other) => other.priority - one.priority);
 	}
 	return hasChanged;
+}
+
+/** Returns those of the runs that go before the oldest plain one. Within one millisecond, the order of storing decides. */
+async function aheadOfPlain({ tx }: RunRows, runs: readonly RunRow[], time: number): Promise<RunRow[]> {
+	const sql = `SELECT seq FROM skein.runs WHERE state = ${STATE.waiting} AND due = ? ORDER BY seq LIMIT 1`;
+	const [plain] = runs.some(({ due }) => due === time) ? await tx.all<Pick<RunRow, "seq">>(sql, time) : [];
+	const plainSeq = plain?.seq ?? Number.POSITIVE_INFINITY;
+	return runs.filter(({ priority, due, seq }) => priority > 0 || due < time || (due === time && seq < plainSeq));
 }
 
 /** Returns the highest priority in the queue, or undefined if it is empty and was removed. */

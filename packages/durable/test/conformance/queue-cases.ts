@@ -203,8 +203,9 @@ export function rankCases(it: Declare): void {
 	it("later runs with a limit do not starve a plain run if they share the slots", async (world) => {
 		const node = await world.node({ total: 1 });
 		const first = await world.start(node, "first", limited("a", { concurrency: 9 }));
-		await world.add("plain");
-		for (let runs = 0; runs < 5; runs += 1) await world.add(undefined, limited("a", { concurrency: 9 }));
+		// An SQL store gives all runs of one transaction the same time.
+		const addLimited = (): Promise<string> => world.add(undefined, limited("a", { concurrency: 9 }));
+		await Promise.all([world.add("plain"), ...Array.from({ length: 5 }, addLimited)]);
 		await first.complete();
 		expect(await workOff(node, 5)).toContain("plain");
 	});
