@@ -12,7 +12,6 @@ import {
 	type Frame,
 	frameIn,
 	frameLength,
-	InFlight,
 	keepFrame,
 	LARGE_FRAME,
 	SLOT_MASK,
@@ -25,12 +24,12 @@ const CELLS = 512;
 export class RetainedFrames {
 	readonly #shelves: Frame[] = [];
 	/** Frames that are larger than a cell or have attachments. */
-	readonly #large = new InFlight<Frame>();
+	readonly #large = new Map<number, Frame>();
 
 	keep(call: number, frame: Frame): void {
 		const length = frame.end - frame.start;
 		if (length > CELL || frame.attachments !== undefined) {
-			if (this.#large.get(call) === undefined) this.#large.set(call, keepFrame(frame));
+			if (!this.#large.has(call)) this.#large.set(call, keepFrame(frame));
 			return;
 		}
 		const shelf = this.#shelf(call);
