@@ -156,10 +156,14 @@ await spawnFn(order);`,
 
 it("a thread that is blocked when it should write its buffered output is reported as blocked", async () => {
 	using project = userProject({
-		"app.js": `import { distributed, spawnFn } from "skein";
+		"app.js": `import { once } from "node:events";
+import { distributed, spawnFn } from "skein";
 import pino from ${JSON.stringify(createRequire(import.meta.url).resolve("pino"))};
-export const log = distributed((blocked) => {
-	pino(pino.destination({ dest: "short.log", minLength: 4096 })).info("only");
+export const log = distributed(async (blocked) => {
+	const destination = pino.destination({ dest: "short.log", minLength: 4096 });
+	// Opening the file counts as a write in flight, which has a warning of its own.
+	await once(destination, "ready");
+	pino(destination).info("only");
 	setInterval(() => Atomics.compareExchange(blocked, 0, 1, 2) === 1 && Atomics.wait(blocked, 0, 2), 5);
 });
 const blocked = new Int32Array(new SharedArrayBuffer(4));
