@@ -1,7 +1,12 @@
-// Tests that text from a bucket leaves no downloaded ranges to the garbage collector.
-import { afterEach, expect, it, vi } from "vitest";
+// Tests that reading text leaves no ranges to the garbage collector.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { openFile } from "../src/open-file.js";
 import { readText } from "../src/read/read-lines.js";
+import { LocalSource } from "../src/source/local-source.js";
 import { WebSource } from "../src/source/web-source.js";
 import { startMemoryBucket } from "./memory-bucket.js";
 
@@ -11,10 +16,27 @@ const TEXT = `${"a".repeat(2 * BLOCK - 1)}\r\n${"é".repeat(8 * BLOCK)}\n${"shor
 
 afterEach(() => vi.unstubAllEnvs());
 
-it.each([true, false])("ranges are freed once they are read, unless they are cached (once: %s)", async (once) => {
-	await startMemoryBucket({ "log.txt": TEXT });
-	using read = vi.spyOn(WebSource.prototype, "read");
-	await using file = await openFile("s3://bucket/log.txt", { block: BLOCK });
+const SAVE = {
+	async bucket(): Promise<string> {
+		await startMemoryBucket({ "log.txt": TEXT });
+		return "s3://bucket/log.txt";
+	},
+	disk(): string {
+		const directory = mkdtempSync(join(tmpdir(), "skein-free-chunk-"));
+		onTestFinished(() => rmSync(directory, { recursive: true }));
+		writeFileSync(join(directory, "log.txt"), TEXT);
+		return pathToFileURL(join(directory, "log.txt")).href;
+	},
+};
+
+it.each([
+	["bucket", true],
+	["bucket", false],
+	["disk", true],
+	["disk", false],
+] as const)("ranges from a %s are freed once they are read, unless they are cached (once: %s)", async (place, once) => {
+	using read = vi.spyOn((place === "disk" ? LocalSource : WebSource).prototype, "read");
+	await using file = await openFile(await SAVE[place](), { block: BLOCK });
 	let text = "";
 	for await (const part of readText(file, { once })) text += part;
 	expect(text === TEXT).toBe(true);

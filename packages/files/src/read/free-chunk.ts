@@ -1,5 +1,5 @@
 /**
- * Frees downloaded ranges as soon as they are read. They wait in the read-ahead until they are in the old generation, where V8
+ * Frees ranges as soon as they are read. They wait in the read-ahead until they are in the old generation, where V8
  * would let 64 MiB of them pile up in each thread.
  */
 import { MessageChannel, type MessagePort } from "node:worker_threads";

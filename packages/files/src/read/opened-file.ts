@@ -189,7 +189,7 @@ export class OpenedFile implements AsyncDisposable {
 			const chunk = (await this.#needed(pending.shift()!())).subarray(offset % alignment).subarray(0, end - offset);
 			recordUse(this.#name, "read", chunk.length);
 			offset += chunk.length;
-			if (!isLocal && this.#options.source.hasUnsharedRanges === true) markUnshared(chunk);
+			if (this.#options.source.hasUnsharedRanges === true) markUnshared(chunk);
 			yield chunk;
 		}
 	}

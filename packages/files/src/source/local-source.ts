@@ -44,6 +44,7 @@ const MAX_APPEND_MS = 64;
 
 export class LocalSource implements FileSource {
 	readonly isHere = true;
+	readonly hasUnsharedRanges = true;
 	readonly writing: LocalWriting;
 	readonly #directory: string;
 	readonly #address: string;

@@ -27,7 +27,7 @@ export interface WebFile {
 }
 
 export class WebSource implements FileSource {
-	/** Each downloaded range has memory of its own, which the source does not retain. */
+	/** Each range has memory of its own, which the source does not retain. */
 	readonly hasUnsharedRanges = true;
 	/** The encoding that the server named in its response to `stat`. */
 	charset: string | undefined;
