@@ -1,5 +1,6 @@
 /** Reads the rows of a partition, with the reader of its format. */
 import { parseFileAddress } from "@skein/files";
+import { lazyImport } from "@skein/kernel";
 import type { Reader, ReadPartition, Source } from "./format.js";
 import { jsonlReader, linesReader } from "./read-lines.js";
 import { openUnchanged } from "./versions.js";
@@ -24,9 +25,12 @@ export const readPartition: ReadPartition = async function* ({ format, options }
 	}
 };
 
+const csv = lazyImport(() => import("./csv/read-csv.js"));
+const parquet = lazyImport(() => import("./parquet/read-parquet.js"));
+
 /** A thread loads only the parsers that it uses. */
 export async function loadReader(format: Exclude<Source["format"], "files">): Promise<Reader> {
-	if (format === "csv") return (await import("./csv/read-csv.js")).csvReader;
-	if (format === "parquet") return (await import("./parquet/read-parquet.js")).parquetReader;
+	if (format === "csv") return (await csv()).csvReader;
+	if (format === "parquet") return (await parquet()).parquetReader;
 	return format === "jsonl" ? jsonlReader : linesReader;
 }

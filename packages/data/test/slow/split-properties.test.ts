@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { loadText } from "../../src/formats/csv/plain-rows.js";
 import { RowParser } from "../../src/formats/csv/row-parser.js";
+import { endsInQuotes, RowScanner } from "../../src/formats/csv/row-scanner.js";
 import { read, useScratchFiles } from "../formats/scratch-files.js";
 
 vi.mock("../../src/formats/csv/plain-rows.js", { spy: true });
@@ -57,6 +58,16 @@ it.each(["lines", "jsonl", "csv"] as const)(
 		);
 	},
 );
+
+it("skipping the lines without quotes does not change whether a text ends in quotes", () => {
+	const dialect = { separator: ",", quotes: true, trim: false };
+	const property = fc.property(textOf(30), fc.boolean(), (text, beginsInQuotes) => {
+		const scanner = new RowScanner(beginsInQuotes ? `"${text}` : text, dialect);
+		while (scanner.next());
+		expect(endsInQuotes(text, dialect, beginsInQuotes)).toBe(scanner.isOpen);
+	});
+	fc.assert(property, { ...RUNS, numRuns: 5_000 });
+});
 
 it("reads back any strings that were written as CSV, in any split", () => {
 	const table = fc.array(fc.record({ a: textOf(10), b: textOf(4) }), { maxLength: 6 });

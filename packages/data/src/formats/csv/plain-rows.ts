@@ -24,9 +24,11 @@ const SPACE = 0x20;
 const QUOTE = 0x22;
 /** A double holds this many decimal digits exactly. */
 const EXACT_DIGITS = 15;
+/** V8 checks no bounds for an index with this mask. */
+const LAST_INDEX = 0x1ffff;
 
 /** A copy of the current text, followed by a zero. A loop over it finds the end of a short field faster than `indexOf`. */
-const codes = new Uint16Array(128 * 1024);
+const codes = new Uint16Array(LAST_INDEX + 1);
 const bytesOfCodes = Buffer.from(codes.buffer);
 /** Where each field of the current row starts, and where a further one would. */
 const starts = new Int32Array(codes.length + 2);
@@ -41,9 +43,10 @@ export function loadText(text: string): boolean {
 
 /** It also stops at control characters, which saves a comparison for all others. */
 function endOfField(start: number, separator: number): number {
-	let at = start;
-	for (let code = codes[at]!; code !== separator && code > CR; ) code = codes[++at]!;
-	return at;
+	for (let at = start; ; at = (at + 1) | 0) {
+		const code = codes[at & LAST_INDEX]!;
+		if (code === separator || code <= CR) return at;
+	}
 }
 
 /** Returns `start` if spaces precede the quote, or if it is not closed in its line. */

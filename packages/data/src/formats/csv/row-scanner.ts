@@ -57,6 +57,12 @@ export class RowScanner {
 		return true;
 	}
 
+	/** Moves past whole lines before the next quote, each of which is one row. */
+	skipUnquotedLines(): void {
+		const lines = this.#text.slice(this.position, this.#find('"', this.position));
+		this.position += lines.lastIndexOf("\n") + 1 || lines.lastIndexOf("\r") + 1;
+	}
+
 	/** Whether the row has only separators and white space. */
 	get isBlank(): boolean {
 		const first = this.#text.charCodeAt(this.start);
@@ -120,6 +126,7 @@ export function endOfOpenRow(text: string, dialect: Dialect): number | undefined
 export function endsInQuotes(text: string, dialect: Dialect, beginsInQuotes: boolean): boolean {
 	if (!text.includes('"')) return beginsInQuotes;
 	const scanner = new RowScanner(beginsInQuotes ? `"${text}` : text, dialect);
+	do scanner.skipUnquotedLines();
 	while (scanner.next());
 	return scanner.isOpen;
 }
