@@ -24,7 +24,7 @@ export interface Piece {
 /** The runtime retries a call whose input was lost only if its other arguments are below 1 MiB. */
 export const MAX_INLINE_BYTES = 512 * 1024;
 /** A small input is divided, too, because the function may be slow. */
-const WANTED_PARTITIONS = 32;
+export const WANTED_PARTITIONS = 32;
 const MIN_PARTITION_BYTES = 64 * 1024;
 const MAX_PARTITION_BYTES = 16 * 1024 * 1024;
 const MAX_MEASURED_FILES = 1_000;

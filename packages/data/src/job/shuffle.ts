@@ -11,7 +11,7 @@ import type { Cut, OutputBlock, Shuffle } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
 import type { BlockReference } from "./job-blocks.js";
 import { collect, mapInOrder } from "./map-in-order.js";
-import { MAX_INLINE_BYTES, type Piece } from "./pieces.js";
+import { MAX_INLINE_BYTES, type Piece, WANTED_PARTITIONS } from "./pieces.js";
 
 type StoredBlock = OutputBlock<BlockReference>;
 
@@ -19,6 +19,8 @@ type StoredBlock = OutputBlock<BlockReference>;
 const MAX_RANGES = 32;
 /** Samples are inexact, and a range that is a little too large would cost another pass. */
 const FILL = 0.6;
+/** A small block from each partition of a usual input. Merging those takes less time than another pass. */
+const MAX_FEW_GROUPS_BYTES = WANTED_PARTITIONS * SMALL;
 
 export class Shuffler {
 	readonly #job: Job;
@@ -42,7 +44,7 @@ export class Shuffler {
 	async *#ranges(blocks: readonly StoredBlock[]): AsyncGenerator<Piece> {
 		if (blocks.length === 0) return;
 		const load = blocks.reduce((sum, block) => sum + this.#loadOf(block), 0);
-		if (load <= 1) return yield this.#pieceOf(blocks);
+		if (load <= 1 || this.#areFewGroups(blocks)) return yield this.#pieceOf(blocks);
 		const cuts = chooseCuts(blocks, Math.min(MAX_RANGES, Math.ceil(load / FILL)), this.#compare);
 		const bundles = this.#bundle(blocks);
 		if (cuts.length === 0) {
@@ -58,6 +60,12 @@ export class Shuffler {
 		// Splitting merges groups, so they may all fit now.
 		if (this.#shuffle.fold !== undefined && this.#bundle(split).length === 1) return yield this.#pieceOf(split);
 		for (let at = 0; at <= cuts.length; at += 1) yield* this.#ranges(split.filter(({ range }) => range === at));
+	}
+
+	/** Small blocks cannot be lost, so `MAX_INLINE_BYTES` does not apply to a task that has no others. */
+	#areFewGroups(blocks: readonly StoredBlock[]): boolean {
+		const fits = bytesOf(blocks) <= Math.min(this.#job.rangeBytes, MAX_FEW_GROUPS_BYTES);
+		return this.#shuffle.fold !== undefined && fits && blocks.every(({ bytes }) => bytes <= SMALL);
 	}
 
 	async #split(bundle: readonly StoredBlock[], cuts: readonly Cut[]): Promise<readonly StoredBlock[]> {

@@ -135,8 +135,8 @@ function addRows(
 }
 
 function addGroup(groups: Groups, key: unknown, value: unknown): Group {
-	// A substring would retain the whole text that it was cut from. This copies it.
-	const group = new Group(typeof key === "string" ? ` ${key}`.slice(1) : copyKey(key), value);
+	// A substring would retain the whole text that it was cut from. A joined string is a copy, and is quick to compare.
+	const group = new Group(typeof key === "string" ? [key.slice(0, 1), key.slice(1)].join("") : copyKey(key), value);
 	groups.set(identityOf(group.key), group);
 	return group;
 }

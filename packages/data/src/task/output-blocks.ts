@@ -51,13 +51,15 @@ export async function toEntryBlocks(
 		if (keys.length > 0) blocks.push({ ...(await finish(writer)), range, keys: sample(keys, compare) });
 	};
 	for await (const entries of batches) {
-		if (shuffle.fold !== undefined && cuts.length === 0 && entries.every(suitsJson)) {
-			for (let at = 0; at < entries.length; at += BATCH_VALUES) {
-				const { writer, keys } = ranges[0]!;
-				const batch = entries.slice(at, at + BATCH_VALUES);
-				keys.push(...batch.filter((_, index) => index % 2 === 0));
-				writer.addAsJson(batch);
-				if (writer.byteLength >= blockBytes) await flush(0);
+		if (shuffle.fold !== undefined && entries.every(suitsJson)) {
+			for (const [range, part] of splitEntries(entries, cuts, compare).entries()) {
+				for (let at = 0; at < part.length; at += BATCH_VALUES) {
+					const { writer, keys } = ranges[range]!;
+					const batch = part.slice(at, at + BATCH_VALUES);
+					keys.push(...batch.filter((_, index) => index % 2 === 0));
+					writer.addAsJson(batch);
+					if (writer.byteLength >= blockBytes) await flush(range);
+				}
 			}
 			continue;
 		}
@@ -85,6 +87,14 @@ async function keep(block: Block): Promise<string> {
 	return (await openObjectStore()).offer(task, block, (offer) =>
 		task.report({ "skein.block": offer } satisfies OfferReport),
 	);
+}
+
+function splitEntries(entries: unknown[], cuts: readonly Cut[], compare: Compare): unknown[][] {
+	if (cuts.length === 0) return [entries];
+	const parts = Array.from({ length: cuts.length + 1 }, (): unknown[] => []);
+	for (let at = 0; at < entries.length; at += 2)
+		parts[rangeOf(entries[at], cuts, compare)]!.push(entries[at], entries[at + 1]);
+	return parts;
 }
 
 function rangeOf(key: unknown, cuts: readonly Cut[], compare: Compare): number {
