@@ -167,8 +167,9 @@ function listen(requests: Requests, target: [actor: string, key: string], { buff
 			miss(message[2]);
 			// The reader gets its turn first, so a fast one loses nothing of a large burst.
 			for (const value of values) if (inbox.push(value) > buffer && !timer) timer = setTimeout(trim);
+			// Resolving a promise again is slow in Node.js.
+			if (position === null) settle();
 			position = message[1];
-			settle();
 		},
 	});
 	return events;

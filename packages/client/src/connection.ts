@@ -67,7 +67,7 @@ export function openConnection(
 	const receive = ({ data }: { data: unknown }): void => {
 		if (isClosed) return;
 		try {
-			const [prefix] = data as string;
+			const prefix = (data as string)[0];
 			text += prefix === "[" ? data : (data as string).slice(1);
 			const message: GatewayMessage | [] = prefix === "+" ? [] : JSON.parse(text);
 			if (message[0] === "welcome") timeoutMs = 2 * message[1];

@@ -20,11 +20,14 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 	let first = 0;
 	const readers: ((result: IteratorResult<unknown> | Promise<never>) => void)[] = [];
 	let ending: [error?: Error | undefined, value?: unknown] | undefined;
+	const give = (value: unknown): void => {
+		readers.shift()!({ done: false, value });
+		onRead?.();
+	};
 	const flush = (): void => {
 		while (readers.length && values.size) {
-			readers.shift()!({ done: false, value: values.get(first) });
+			give(values.get(first));
 			values.delete(first++);
-			onRead?.();
 		}
 		while (readers.length && ending) {
 			const [error, value] = ending;
@@ -50,8 +53,9 @@ export function createInbox(onReturn: () => void, onRead?: () => void): Inbox {
 	return {
 		iterator,
 		push(value) {
-			values.set(first + values.size, value);
-			flush();
+			// A reader waits only while nothing is buffered.
+			if (readers.length) give(value);
+			else values.set(first + values.size, value);
 			return values.size;
 		},
 		trim(max) {

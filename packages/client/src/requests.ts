@@ -170,6 +170,7 @@ export class Requests {
 	}
 
 	#flush(): void {
+		if (!this.#unsent.size) return;
 		const max = this.#maxMessage;
 		const link = this.#link!;
 		const busy = [...this.#closing].flatMap((link) => [...link.inFlight]);
