@@ -14,6 +14,7 @@ import {
 	wait,
 } from "@skein/kernel";
 import type { RunStore, StoreAccess } from "./run-store.js";
+import { findStoreFault } from "./store-fault.js";
 
 /** Milliseconds. */
 const MAX_DELAY_MS = 1_000;
@@ -55,7 +56,7 @@ export class StoreConnection implements StoreAccess {
 	 * @param timeout for how many milliseconds the server may be unreachable; default: no limit
 	 * @param signal ends the wait for an unreachable server
 	 * @throws the errors of `ask` that are not about the connection, SKEIN_TRANSPORT_UNREACHABLE,
-	 * SKEIN_TRANSPORT_DENIED
+	 * SKEIN_TRANSPORT_DENIED, SKEIN_DURABLE_FORMAT for a programming error
 	 */
 	use<T>(ask: (store: RunStore) => Promise<T>, timeout = Number.POSITIVE_INFINITY, signal?: AbortSignal): Promise<T> {
 		const { clock, random } = this.#options;
@@ -71,7 +72,8 @@ export class StoreConnection implements StoreAccess {
 				if (failures > 0 && clock.now() - since > SILENCE) this.#hasWarned = false;
 				resolve(response);
 			};
-			const fail = (error: unknown): void => {
+			const fail = (thrown: unknown): void => {
+				const error = signal?.aborted ? thrown : (findStoreFault(thrown) ?? thrown);
 				const isFinal = signal?.aborted || !this.#waitsForServer || !isOutage(error);
 				if (isFinal || clock.now() - since > timeout) {
 					this.#asking.delete(key);

@@ -1,6 +1,7 @@
 // Tests requests to the server while it cannot be reached.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
+import { ClosedConnectionError, RequestError, TimeoutError } from "@nats-io/transport-node";
 import { SkeinError } from "@skein/kernel";
 import { createSeededRandom, createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
@@ -86,4 +87,30 @@ it("each outage of a store that stays open is reported once", async () => {
 		await pass(2_000);
 		await Promise.all(asked);
 	}
+});
+
+it.for([TypeError, RangeError, ReferenceError, SyntaxError].map((Kind) => new Kind("wrong")))(
+	"a $name fails its request, and is the cause",
+	async (cause) => {
+		const { server, pass, comeBack } = start();
+		comeBack();
+		const outcome = server
+			.use(vi.fn().mockRejectedValueOnce(cause).mockResolvedValue("retried"))
+			.catch((error) => error);
+		await pass(1_000);
+		const message = expect.stringContaining(`${cause.name}: wrong`);
+		expect(await outcome).toMatchObject({ code: "SKEIN_DURABLE_FORMAT", message, cause });
+	},
+);
+
+it.for([
+	new ClosedConnectionError(),
+	new TimeoutError(),
+	new RequestError("closed", { cause: new TypeError("no socket") }),
+])("a $name of the NATS client is an outage", async (error) => {
+	const { server, pass, comeBack } = start();
+	comeBack();
+	const outcome = server.use(vi.fn().mockRejectedValueOnce(error).mockResolvedValue("retried"));
+	await pass(1_000);
+	expect(await outcome).toBe("retried");
 });

@@ -1,6 +1,7 @@
 /** Says what an error of PostgreSQL or of `pg` means for the workflow store. */
 import { type ErrorCode, errorMessage, isSkeinError, SkeinError, withoutStack } from "@skein/kernel";
 import { storeAt, unreachable } from "@skein/kernel/database-client";
+import { findStoreFault } from "../store-fault.js";
 
 /** A deadlock, or a row that another transaction has inserted first. The transaction is run again. */
 export const isConflict = (error: unknown): boolean => ["40P01", "40001", "23505"].includes(codeOf(error));
@@ -25,7 +26,8 @@ export function storeError(address: string, error: unknown): SkeinError {
 	const reason = errorMessage(error);
 	const isFromServer = error instanceof Error && "severity" in error;
 	const known = KNOWN.find(([codes, pattern]) => codes.test(code) || pattern?.test(reason));
-	if (known === undefined && (!isFromServer || OUTAGES.test(code))) return unreachable(address, error, "durable.store");
+	if (known === undefined && (!isFromServer || OUTAGES.test(code)))
+		return findStoreFault(error) ?? unreachable(address, error, "durable.store");
 	const [, , kind, advice] = known ?? UNEXPECTED;
 	return withoutStack(new SkeinError(kind, `${store} cannot be used: ${reason}; ${advice}`, { cause: error, details }));
 }

@@ -263,3 +263,15 @@ it("the delay of a run in the inbox counts from its call", async () => {
 	expect(next).toBeGreaterThan(500_000);
 	expect(next).toBeLessThanOrEqual(600_000);
 });
+
+it("a damaged record fails reads and writes with its cause, and its run can be claimed after a repair", async () => {
+	const link = await openLink(address);
+	const run = runOf("a");
+	await link.exchange(adding([run]));
+	await sql(`UPDATE ${schema}.runs SET head = '!' || head`);
+	const failure = { code: "SKEIN_DURABLE_FORMAT", cause: expect.any(SyntaxError) };
+	await expect(link.read([{ number: 0, operation: "find", values: [run.id] }])).rejects.toMatchObject(failure);
+	await expect(link.exchange(adding([run]))).rejects.toMatchObject(failure);
+	await sql(`UPDATE ${schema}.runs SET head = substr(head, 2)`);
+	expect((await link.exchange(adding([], 1))).claims).toMatchObject([{ id: run.id }]);
+});
