@@ -34,7 +34,7 @@ export interface DurableSpawns {
 	/**
 	 * Stores a call of `fn`, which must be declared `idempotent`. Resolves with its run as soon as it is stored.
 	 * @throws SKEIN_DURABLE_NOT_IDEMPOTENT, SKEIN_DURABLE_UNCONFIGURED, SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL,
-	 * SKEIN_CODEC_UNSENDABLE, SKEIN_TRANSPORT_UNREACHABLE if the server cannot be reached for a minute.
+	 * SKEIN_DURABLE_KEY_LOCKED, SKEIN_CODEC_UNSENDABLE, SKEIN_TRANSPORT_UNREACHABLE if the server cannot be reached for a minute.
 	 * With `transaction`: SKEIN_FUNCTION_OPTIONS, and the errors of its client
 	 */
 	spawnFn<A extends unknown[], R>(

@@ -19,7 +19,7 @@ export interface RunStore {
 
 	/**
 	 * Stores a run or a schedule, unless its key is taken. Returns the id of the run that now has the key.
-	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL
+	 * @throws SKEIN_DURABLE_TOO_LARGE, SKEIN_DURABLE_FULL, SKEIN_DURABLE_KEY_LOCKED
 	 */
 	add(run: NewRun): Promise<string>;
 	/** The statement that does the same inside a transaction of the user. Absent unless the store is PostgreSQL. */

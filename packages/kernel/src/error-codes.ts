@@ -53,6 +53,7 @@ export const errorCodes = {
 	SKEIN_DURABLE_CHANGED: final("the workflow's code no longer matches the journal of the run"),
 	SKEIN_DURABLE_FORMAT: final("a store of workflows, or a record in it, cannot be read or migrated"),
 	SKEIN_DURABLE_FULL: again("the store for durable calls is full"),
+	SKEIN_DURABLE_KEY_LOCKED: again("a durable call timed out waiting for the lock on its key"),
 	SKEIN_DURABLE_NOT_IDEMPOTENT: final("a durable call needs an idempotent function"),
 	SKEIN_DURABLE_OUTSIDE: final("a workflow operation was used outside a durable run"),
 	SKEIN_DURABLE_REPLAY: final("a durable run attempted a side effect during a read-only replay"),

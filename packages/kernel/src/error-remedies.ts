@@ -58,6 +58,7 @@ export const remedies: Readonly<Record<Exclude<ErrorCode, `SKEIN_MACRO_${string}
 	SKEIN_DURABLE_CHANGED: "Start a node with the previous code to finish this run, or cancel the run.",
 	SKEIN_DURABLE_FORMAT: "The message names the cause. If a later release wrote the record, upgrade this node.",
 	SKEIN_DURABLE_FULL: "Free up space on the disk, or in the server's stream.",
+	SKEIN_DURABLE_KEY_LOCKED: "Retry the call, or make fewer concurrent calls with the same key.",
 	SKEIN_DURABLE_NOT_IDEMPOTENT: "If it is safe to run the function twice, declare it with `idempotent: true`.",
 	SKEIN_DURABLE_OUTSIDE: "Call the function with `durable().spawnFn(…)`.",
 	SKEIN_DURABLE_REPLAY:

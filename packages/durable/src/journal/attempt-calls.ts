@@ -3,14 +3,18 @@ import { isSkeinError, wait } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 
 export const ASK_AGAIN_MS = 1_000;
-const UNAVAILABLE: ReadonlySet<string> = new Set(["SKEIN_DURABLE_FULL", "SKEIN_TRANSPORT_UNREACHABLE"]);
+const UNAVAILABLE: ReadonlySet<string> = new Set([
+	"SKEIN_DURABLE_FULL",
+	"SKEIN_DURABLE_KEY_LOCKED",
+	"SKEIN_TRANSPORT_UNREACHABLE",
+]);
 const UNUSABLE: ReadonlySet<string> = new Set([
 	"SKEIN_CONFIG_INVALID",
 	"SKEIN_DURABLE_FORMAT",
 	"SKEIN_TRANSPORT_DENIED",
 ]);
 
-/** Whether the store cannot be reached or is full. The request is repeated then. */
+/** Whether the store cannot be reached, is full, or has locked the key. The request is repeated then. */
 export const isUnavailable = (error: unknown): boolean => isSkeinError(error) && UNAVAILABLE.has(error.code);
 
 /** Whether the store has refused this node, for example its password. That may last, so it fails the attempt. */

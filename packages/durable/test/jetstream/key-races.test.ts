@@ -4,7 +4,9 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, type TestContext, vi } from "vitest";
 import { addRun } from "../../src/jetstream/add-run.js";
 import { removeRemains } from "../../src/jetstream/queue-sweep.js";
+import { isUnavailable } from "../../src/journal/attempt-calls.js";
 import { runId } from "../../src/run-records.js";
+import { writeRecord } from "../../src/stored-record.js";
 import { HOUR, NEVER, NOTHING, type OpenNats, openNats, pauseBefore } from "./open-nats.js";
 
 const ID = runId("k", "f");
@@ -111,4 +113,38 @@ it("a schedule that exists can be declared again on a full server", async (conte
 	await CALLS.cron(nats);
 	using _ = vi.spyOn(nats.queue, "put").mockRejectedValue(new SkeinError("SKEIN_DURABLE_FULL", "full"));
 	expect(await CALLS.cron(nats)).toBe(ID);
+});
+
+it.for(["plain", "cron", "reuse"] as const)(
+	"a %s call stores nothing if the server has no space for its lock",
+	async (kind, context) => {
+		const nats = await openNats(context);
+		const { queue, store } = nats;
+		const put = queue.put.bind(queue);
+		const full = new SkeinError("SKEIN_DURABLE_FULL", "full");
+		using spy = vi.spyOn(queue, "put");
+		const refuseLocks: typeof put = (...args) => (args[1] === LOCK ? Promise.reject(full) : put(...args));
+		spy.mockImplementation(refuseLocks);
+		await expect(CALLS[kind](nats)).rejects.toBe(full);
+		expect(await store.count()).toMatchObject({ waiting: 0, sleeping: 0 });
+		spy.mockImplementation(put);
+		await CALLS[kind](nats);
+		spy.mockImplementation(refuseLocks);
+		expect(await CALLS[kind](nats)).toBe(ID);
+	},
+);
+
+it("a call fails after two leases in which other calls have always had the lock", async (context) => {
+	const nats = await openNats(context);
+	const passLock = () => nats.queue.put("notes", LOCK, writeRecord({ kind: "plain" }, NOTHING));
+	await passLock();
+	const rival = await startRival(context, nats, "plain");
+	await passLock();
+	expect(await rival.advance(2 * HOUR - 100)).toBe("waits");
+	await passLock();
+	expect(await rival.advance(100)).toBe("SKEIN_DURABLE_KEY_LOCKED");
+});
+
+it("a workflow repeats a call whose key was locked", () => {
+	expect(isUnavailable(new SkeinError("SKEIN_DURABLE_KEY_LOCKED", "locked"))).toBe(true);
 });
