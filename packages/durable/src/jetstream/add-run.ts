@@ -43,13 +43,16 @@ async function addWithKey(queue: RunQueue, run: NewRun): Promise<string> {
 /** What `addWithKey` would return without storing anything. */
 async function findHolder(queue: RunQueue, run: NewRun): Promise<string | undefined> {
 	const { id, head, args } = run;
-	const [{ earlier }, own] = await Promise.all([findEarlier(queue, run), locateRun(queue, id, 1)]);
+	// With `reuse`, `earlier` includes the run with the id itself.
+	const [{ earlier }, own] = await Promise.all([
+		findEarlier(queue, run),
+		run.reuse === undefined ? locateRun(queue, id, 1) : undefined,
+	]);
 	if (head.cron !== undefined) {
 		const there = [...earlier, own].find(isOpen);
 		return there !== undefined && isSameSchedule(there, { head, body: args }) ? there.id : undefined;
 	}
-	// With `reuse`, `earlier` includes the run with the id itself.
-	const holder = holderAmong(earlier, run) ?? (own && run.reuse === undefined ? holderAmong([own], run) : undefined);
+	const holder = holderAmong(earlier, run) ?? (own && holderAmong([own], run));
 	return holder && idOfHolder(run, holder);
 }
 
