@@ -111,7 +111,7 @@ export class SqlClaims implements Claims, Claimer {
 		this.#needed = needed;
 		if (outcome.hasWritten) this.#lastWrite = number;
 		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_PERIOD, keep / 2));
-		const runs = claims.map((claim) => new SqlRun(claim, this.#options, this.#runs));
+		const runs = this.#hold(claims);
 		for (const run of runs) node.take(run);
 		for (const { changed } of hints) this.#check(runs, changed);
 		const now = clock.now();
@@ -132,6 +132,21 @@ export class SqlClaims implements Claims, Claimer {
 		if (!isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE") && !this.#isStopped) node.warn(error);
 		this.#pruneDue = clock.now() + RETRY * 2;
 		if (!this.#isStopped || this.#runs.size > 0) this.#exchangeAfter(RETRY);
+	}
+
+	/** The exchange has committed, so a damaged run must not fail its requests or its other claims. */
+	#hold(claims: Outcome["claims"]): SqlRun[] {
+		const runs: SqlRun[] = [];
+		for (const claim of claims) {
+			try {
+				runs.push(new SqlRun(claim, this.#options, this.#runs));
+			} catch (error) {
+				this.#options.node.warn(
+					`the run ${claim.id} cannot start, because its record is damaged: ${String(error)}; restore or delete its row, and restart this node`,
+				);
+			}
+		}
+		return runs;
 	}
 
 	#endFlight(): readonly ChangeHints[] {
