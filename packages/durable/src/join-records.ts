@@ -119,6 +119,7 @@ const STREAM_FIELDS = new Set([
 	"isReused",
 	"mayHaveOldChildren",
 	"isCopy",
+	"failedRecord",
 	"hasLargeEntries",
 	"staleUntil",
 ]);

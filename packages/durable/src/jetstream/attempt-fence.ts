@@ -6,6 +6,7 @@ import { findIn } from "./locate-run.js";
 import { retainedRun } from "./retained-run.js";
 import type { RunQueue } from "./run-queue.js";
 import type { Lease, TakenRun, UseQueue } from "./taken-run.js";
+import { unlistedFailures } from "./unlisted-failures.js";
 
 export type Try = { readonly queue: RunQueue; readonly mayStore: Promise<boolean> };
 
@@ -84,13 +85,14 @@ export class AttemptFence {
 	/**
 	 * Removes the record in `failed` that an interrupted failure or retry has left. Call it when the attempt has begun. An earlier one may
 	 * still store its end: then the end is seen here, or that attempt sees that it is replaced, and calls `restoreFailure`.
+	 * If its node is lost before that, the sweep lists the run.
 	 */
 	async removeStaleFailure(queue: RunQueue): Promise<void> {
 		const { id } = this.#taken;
 		const failed = await queue.find("failed", id);
 		if (failed === undefined || (await queue.find("ends", id)) !== undefined) return;
 		// After the lease, it may be the record of a later node that fails the run without beginning it.
-		if ((await this.isLatest(queue, true)) && this.#lease.isValid) await queue.remove("failed", failed);
+		if ((await this.isLatest(queue, true)) && this.#lease.isValid) await unlistedFailures.add(queue, id, failed);
 	}
 
 	/** Stores the record in `failed` again if a later attempt may have taken it for stale. Call it after the end was stored. */

@@ -2,7 +2,7 @@
 import { expiredError } from "../join-records.js";
 import { unknownRun } from "../run-records.js";
 import { readRecord, writeRecord } from "../stored-record.js";
-import { noteId } from "./run-notes.js";
+import { noteId, unlistedId } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
 import type { Stored, StreamEnd, StreamHead } from "./streams.js";
 
@@ -14,7 +14,7 @@ export interface Located extends Stored {
 	/** A copy of an end counts as being in `ends`. */
 	readonly stream: RunStream;
 	/** In `ends`, only the fields of `StreamEnd` are there. */
-	readonly head: StreamHead & Partial<Pick<StreamEnd, "status" | "isCopy">>;
+	readonly head: StreamHead & Partial<Pick<StreamEnd, "status" | "isCopy" | "failedRecord">>;
 	readonly body: Uint8Array;
 }
 
@@ -35,6 +35,10 @@ export async function findEnd(queue: RunQueue, id: string): Promise<Stored | und
 	const [end, copy] = await Promise.all([queue.find("ends", id), queue.find("notes", noteId("end", id))]);
 	return end ?? (copy === undefined || (await isBeforeRetry(queue, id, copy)) ? undefined : copy);
 }
+
+/** The note that has the record of a failed run, if it was moved there (`unlisted-failures.ts`). */
+export const findUnlisted = async (queue: RunQueue, end: Located | undefined): Promise<Stored | undefined> =>
+	end?.head.failedRecord === undefined ? undefined : queue.find("notes", unlistedId(end.id, end.head.failedRecord));
 
 /** A node may store the copy of a failure after the run was retried. It then removes the copy, unless it is interrupted. */
 async function isBeforeRetry(queue: RunQueue, id: string, copy: Stored): Promise<boolean> {
@@ -78,6 +82,7 @@ export async function canGoOn(queue: RunQueue, id: string): Promise<boolean> {
 	const run = await locateRun(queue, id, 3);
 	if (run?.stream !== "ends") return run !== undefined;
 	if (run.head.status !== "failed") return false;
+	if (run.head.isCopy !== true && (await findUnlisted(queue, run)) !== undefined) return true;
 	// A retry stores the run before it removes it from `failed`.
 	return (await queue.find("failed", id)) !== undefined || isOpen(await locateRun(queue, id));
 }

@@ -1,6 +1,6 @@
 /**
- * Repairs what a lost node, or a node of 0.3.0, has left undone: it wakes parked runs whose wait is over, and removes what belongs to
- * runs that cannot continue. It replays no run. The nodes take turns.
+ * Repairs what a lost node, or a node of 0.3.0, has left undone: it wakes parked runs whose wait is over, lists failed runs, and
+ * removes what belongs to runs that cannot continue. It replays no run. The nodes take turns.
  */
 import { JetStreamApiError } from "@nats-io/jetstream";
 import { type Clock, errorMessage, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
@@ -16,6 +16,7 @@ import type { RunQueue } from "./run-queue.js";
 import { runRemains } from "./run-remains.js";
 import { type Listed, STREAMS, type StreamName } from "./streams.js";
 import type { UseQueue } from "./taken-run.js";
+import { unlistedFailures } from "./unlisted-failures.js";
 
 /** In milliseconds: how often missed wakes are repaired, and how often remains are removed. */
 const PERIODS = { wakes: 60_000, remains: 24 * 3_600_000 } as const;
@@ -87,6 +88,7 @@ const takeTurn = (queue: RunQueue, sweep: keyof typeof PERIODS): Promise<boolean
 export async function repairWakes(queue: RunQueue, signal: AbortSignal): Promise<void> {
 	for (const note of await idsIn(queue, "notes", signal)) {
 		const [kind, id = ""] = note.split("-");
+		if (kind === "unlisted") await unlistedFailures.restore(queue, id);
 		if (kind === "waiters" && !isOpen(await locateRun(queue, id))) await runEnds.wakeWaiters(queue, id);
 	}
 	for (const id of await idsIn(queue, "signals", signal)) {

@@ -17,6 +17,7 @@ import { ownChildren, type Remains, runRemains } from "./run-remains.js";
 import { runSchedule } from "./run-schedule.js";
 import { storedJournal } from "./stream-journal.js";
 import { NOTHING } from "./streams.js";
+import { unlistedFailures } from "./unlisted-failures.js";
 
 /** The record that a request has begun to change. After an outage the request comes again, and may have had its effect (rule S4). */
 const changing = new WeakMap<object, Located>();
@@ -64,7 +65,7 @@ export const runControl = {
 	async retry(queue: RunQueue, id: string, at = realDate(), request: object = {}): Promise<void> {
 		const earlier = changing.get(request);
 		if (earlier !== undefined) return finishRetry(queue, earlier);
-		const failed = isRunId(id) ? await findIn(queue, "failed", id) : undefined;
+		const failed = isRunId(id) ? await findFailed(queue, id) : undefined;
 		if (failed !== undefined && (await resume(queue, failed, request))) return;
 		const sleeping = isRunId(id) ? await findIn(queue, "waits", id) : undefined;
 		if (sleeping === undefined || sleeping.head.claim !== undefined)
@@ -80,10 +81,18 @@ export const runControl = {
 
 	/** Retries a failed run, if `parent` has started it and is being retried itself. */
 	async retryChild(queue: RunQueue, id: string, parent: string): Promise<void> {
-		const failed = await findIn(queue, "failed", id);
+		const failed = await findFailed(queue, id);
 		if (failed?.head.parent === parent) await resume(queue, failed);
 	},
 };
+
+/** A retry does not wait for the sweep to list the run. */
+async function findFailed(queue: RunQueue, id: string): Promise<Located | undefined> {
+	const failed = await findIn(queue, "failed", id);
+	if (failed !== undefined) return failed;
+	await unlistedFailures.restore(queue, id);
+	return findIn(queue, "failed", id);
+}
 
 async function requireRun(queue: RunQueue, id: string): Promise<Located> {
 	const run = isRunId(id) ? await locateRun(queue, id) : undefined;
@@ -112,6 +121,7 @@ async function cancel(queue: RunQueue, run: Located, isForced = false, request: 
  */
 async function discard(queue: RunQueue, run: Located, isFirst: boolean): Promise<boolean> {
 	const { id, head } = run;
+	await unlistedFailures.discard(queue, run);
 	const [remains, ...records] = await Promise.all([
 		runRemains.read(queue, id),
 		...(["runs", "waits", "failed"] as const).map((stream) => findIn(queue, stream, id)),
@@ -201,8 +211,8 @@ async function resume(queue: RunQueue, failed: Located, request: object = {}): P
 	const [open, end] = [last.filter((record) => record !== undefined), await findIn(queue, "ends", id)];
 	if (failed.mark === "discard" || (end === undefined ? open.length > 0 : end.head.status !== "failed")) {
 		// A node stores the end after the record in `failed`. A later record is that of a run that has continued.
-		if (end === undefined && failed.mark === undefined && open.some(({ since }) => since <= failed.since)) return false;
-		await queue.remove("failed", failed);
+		if (end !== undefined || failed.mark !== undefined) await queue.remove("failed", failed);
+		else if (open.every(({ since }) => since > failed.since)) await unlistedFailures.add(queue, id, failed);
 		return false;
 	}
 	const retrying = await failedRuns.beginRetry(queue, failed);

@@ -16,10 +16,10 @@ export const runEnds = {
 		queue: RunQueue,
 		id: string,
 		head: RunHead,
-		{ status, bytes }: Pick<RunEnd, "status" | "bytes">,
+		{ status, bytes, failedRecord }: Pick<RunEnd, "status" | "bytes"> & Pick<StreamEnd, "failedRecord">,
 	): Promise<boolean> {
 		const { function: name, key, parent, call, generation } = head;
-		const end: StreamEnd = { status, function: name, key, ...definedOf({ parent, call, generation }) };
+		const end: StreamEnd = { status, function: name, key, ...definedOf({ parent, call, generation, failedRecord }) };
 		const record = await largeValues.put(queue, "results", { head: end, body: bytes });
 		return queue.add("ends", id, writeRecord(record.head, record.body));
 	},

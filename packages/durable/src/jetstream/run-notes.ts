@@ -8,6 +8,8 @@ export interface Notes {
 	readonly waiters: { readonly runs: readonly string[] };
 	/** By the id of a run: a copy of its end, as long as its parent or another caller can continue. */
 	readonly end: StreamEnd;
+	/** By `unlistedId`: followed by a record that was in `failed` when its run continued. */
+	readonly unlisted: { readonly run: string };
 	/** By the hash of a signal's key: the number of the signal that counts. */
 	readonly key: { readonly run: string; readonly signal: number };
 	/** By the id of a request: the signal without a key that it has stored was taken and deleted. */
@@ -25,6 +27,9 @@ export interface Notes {
 }
 
 export const noteId = (kind: keyof Notes, id: string): string => `${kind}-${id}`;
+
+/** @param failure the number that the record had in `failed` */
+export const unlistedId = (id: string, failure: number): string => noteId("unlisted", `${id}-${failure}`);
 
 export const runNotes = {
 	async find<Kind extends keyof Notes>(

@@ -155,8 +155,9 @@ export class StreamRun implements ClaimedRun {
 		const isStored = await this.#fence.storeFailure(async (one) => {
 			const record = await this.#put(one, "failed", head);
 			const isListed = record !== undefined && lease.isValid;
-			if (isListed && (await runEnds.add(one.queue, this.id, head, { status: "failed", bytes })))
-				await this.#fence.restoreFailure(one.queue, record);
+			const end = { status: "failed" as const, bytes, ...definedOf({ failedRecord: record?.sequence }) };
+			if (isListed && (await runEnds.add(one.queue, this.id, head, end)))
+				await this.#fence.restoreFailure(one.queue, record.bytes);
 			else await runEnds.removeIfCancelled(one.queue, "failed", this.id);
 			return isListed;
 		});
@@ -267,7 +268,7 @@ export class StreamRun implements ClaimedRun {
 		to: "waits" | "failed",
 		head: RunHead,
 		options?: PutOptions,
-	): Promise<Uint8Array | undefined> {
+	): Promise<{ readonly bytes: Uint8Array; readonly sequence: number } | undefined> {
 		const { id } = this;
 		const { value, isReused } = this.#record.head;
 		const [isAllowed, steps, large] = await Promise.all([
@@ -278,8 +279,7 @@ export class StreamRun implements ClaimedRun {
 		if (!isAllowed) return undefined;
 		const marks = definedOf({ value, isReused, hasJournal: steps && true, hasLargeEntries: large && true });
 		const record = writeRecord({ attempts: head.failures ?? 0, ...head, ...marks }, this.#record.body);
-		await queue.put(to, id, record, options);
-		return record;
+		return { bytes: record, sequence: (await queue.put(to, id, record, options))! };
 	}
 
 	/** Whether the run has ended or sleeps, or its record was replaced. The record is then removed. */

@@ -101,6 +101,8 @@ export interface StreamHead extends RunHead {
 export interface StreamEnd extends EndHead, Pick<RunHead, "parent" | "call" | "generation"> {
 	/** Set in the copy for the parent and other callers, whose value does not expire. */
 	readonly isCopy?: true;
+	/** For a failed run: the number of the record that its node has stored in `failed`. Nodes of 0.3.0 do not set it. */
+	readonly failedRecord?: number;
 }
 
 /** Returns the object without the fields that are undefined. */

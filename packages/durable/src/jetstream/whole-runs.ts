@@ -18,6 +18,7 @@ import { runOutput } from "./run-output.js";
 import type { RunQueue } from "./run-queue.js";
 import { storedJournal } from "./stream-journal.js";
 import { type Listed, STREAMS, type Stored, type ValueKind } from "./streams.js";
+import { unlistedFailures } from "./unlisted-failures.js";
 
 /** In a drained queue, runs move only to later streams of this list. */
 const ORDER = ["failed", "waits", "runs", "ends", "notes"] as const;
@@ -87,6 +88,7 @@ async function runAt(
 	{ id, bytes }: Listed,
 	leases: Leases,
 ): Promise<WholeRun | undefined> {
+	if (stream === "ends" && "failedRecord" in readRecord<object>(bytes).head) await unlistedFailures.restore(queue, id);
 	if (stream !== "notes") return readRun(queue, id, stream, leases);
 	if (id.startsWith(noteId("latest", ""))) return readPointer(queue, readRecord<Latest>(bytes).head);
 	if (!id.startsWith(noteId("end", ""))) return undefined;
