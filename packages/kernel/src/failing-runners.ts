@@ -61,12 +61,6 @@ export class FailingRunners<P> {
 		this.any = true;
 	}
 
-	/** @internal Whether the time that `avoid` has set is still running, and no call has ended there since. */
-	isAvoided(runner: P): boolean {
-		const streak = this.#streaks.get(runner);
-		return streak?.failures === 0 && this.#clock.now() < streak.until;
-	}
-
 	/** Records that a call was sent to the runner. */
 	tries(runner: P): void {
 		const streak = this.#streaks.get(runner);

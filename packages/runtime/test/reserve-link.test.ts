@@ -1,10 +1,7 @@
 // Tests where calls go when the first of two links to a node has broken. After a crash, the second one breaks a moment later.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { NO_BYTES } from "@skein/kernel";
 import { registerFunction } from "@skein/registry";
 import { expect, it, onTestFinished } from "vitest";
-import type { PlanOverrides } from "../src/call/merge-options.js";
-import { withChunk } from "../src/map/chunk-call.js";
 import { SimulatedCluster } from "./simulated-cluster.js";
 import { SimulatedLink } from "./simulated-link.js";
 
@@ -17,18 +14,15 @@ async function breakFirstLink() {
 	await cluster.join();
 	const first = cluster.links.find(({ peer }) => peer.node.name === "a")!;
 	const [here, there] = SimulatedLink.pair(first.other.peer, first.peer);
+	const pings: (() => void)[] = [];
+	Object.assign(here, { ping: (onPong: () => void) => pings.push(onPong) });
 	cluster.program.membership.accept(here);
 	cluster.nodes[0]!.membership.accept(there);
 	first.lose(new Error("reset"));
 	await nextTurn();
 	const nodesOfCalls = () => new Set([1, 2, 3, 4].map((number) => cluster.spawn(ID, number).node));
-	function spawnItem(attempts: number, overrides?: PlanOverrides) {
-		const chunk = { attempts, budget: 1, omitsItem: false, asksThreads: false, captured: NO_BYTES, items: NO_BYTES };
-		return cluster.spawn(ID, 1, { node: "a", ...overrides }, undefined, undefined, (call) =>
-			Object.assign(call, { plan: withChunk(call.plan, chunk) }),
-		);
-	}
-	return { cluster, first, nodesOfCalls, spawnItem };
+	const spawnPinned = () => cluster.spawn(ID, 1, { node: "a" });
+	return { cluster, first, nodesOfCalls, spawnPinned, pong: () => pings[0]!() };
 }
 
 it("calls go to other nodes for a second", async () => {
@@ -38,31 +32,27 @@ it("calls go to other nodes for a second", async () => {
 	expect(nodesOfCalls()).toContain("a");
 });
 
-it("a call that no other node can run uses the second link at once", async () => {
-	const { cluster } = await breakFirstLink();
-	expect(cluster.spawn(ID, 1, { node: "a" })).toMatchObject({ node: "a", state: "remote" });
+it("calls that no other node can run wait until the second link responds, and keep their order", async () => {
+	const { spawnPinned, pong } = await breakFirstLink();
+	const calls = [spawnPinned(), spawnPinned()];
+	expect(calls.map(({ isQueued }) => isQueued)).toEqual([true, true]);
+	pong();
+	expect([...calls, spawnPinned()].map(({ sentAs }) => sentAs)).toEqual([1, 2, 3]);
 });
 
-it("so does a map item in its first attempt, with a short timeout, or when the pending queue is full", async () => {
-	const { spawnItem } = await breakFirstLink();
-	expect(spawnItem(0).state).toBe("remote");
-	expect(spawnItem(1, { timeout: 100 }).state).toBe("remote");
-	for (let count = 0; count < 1_000; count += 1) spawnItem(1);
-	expect(spawnItem(1).state).toBe("remote");
-});
-
-it.each([
-	[{}, 1_000],
-	[{ timeout: 2_000 }, 200],
-	[{ pendingTimeout: 2_000 }, 200],
-])("the retry of a pinned map item with %j waits for %i ms, even if another link breaks", async (overrides, delay) => {
-	const { cluster, first, spawnItem } = await breakFirstLink();
-	const call = spawnItem(1, overrides);
-	cluster.clock.advance(delay / 2);
+it("they wait for at most a second, even if another link breaks", async () => {
+	const { cluster, first, spawnPinned } = await breakFirstLink();
+	const call = spawnPinned();
+	cluster.clock.advance(999);
 	cluster.program.dispatcher.onLinkLost(first, new Error("reset"));
-	await nextTurn();
-	expect(call.phase).toBe("pending");
-	cluster.clock.advance(delay / 2);
-	await nextTurn();
+	expect(call.isQueued).toBe(true);
+	cluster.clock.advance(1);
 	expect(call).toMatchObject({ node: "a", state: "remote" });
+});
+
+it("a full pending queue fails only the calls that exceed the window of the second link", async () => {
+	const { cluster, spawnPinned } = await breakFirstLink();
+	for (let count = 0; count < 1_000; count += 1) cluster.spawn(ID, 1, { node: "c", waitForNodes: true });
+	for (let count = 0; count < 50; count += 1) expect(spawnPinned().isQueued).toBe(true);
+	await expect(spawnPinned().handle).rejects.toMatchObject({ code: "SKEIN_OVERLOADED" });
 });

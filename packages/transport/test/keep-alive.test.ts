@@ -1,5 +1,5 @@
 import { FrameKind, type PeerLiveness } from "@skein/kernel";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { FakeStream } from "./support/fake-stream.js";
 import { callFrame, createLinked, frame, settle } from "./support/node.js";
 
@@ -54,6 +54,18 @@ describe("keep-alive", () => {
 		clock.advance(1);
 		await settle();
 		expect(kinds(stream)).toEqual([FrameKind.ping]);
+	});
+
+	it("pings on request, and reports only the next pong", async () => {
+		const { link, stream } = await createLinked({ limits });
+		const onPong = vi.fn();
+		link.ping!(onPong);
+		stream.feed(callFrame(1, 100));
+		await settle();
+		expect(kinds(stream)).toEqual([FrameKind.ping]);
+		expect(onPong).not.toHaveBeenCalled();
+		stream.feed(frame(FrameKind.pong), frame(FrameKind.pong));
+		expect(onPong).toHaveBeenCalledOnce();
 	});
 
 	it("responds to a ping", async () => {

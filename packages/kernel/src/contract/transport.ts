@@ -151,6 +151,8 @@ export interface Link {
 	 * link, except that a state which is too long is sent without its list of running calls. It never throws.
 	 */
 	control(message: ControlMessage): void;
+	/** @internal Sends a ping. The next pong calls the latest `onPong`, once. A peer whose output is congested sends none. */
+	ping?(onPong: () => void): void;
 	/** Called once. Frames that arrived earlier are delivered first, in order, in the next microtask. */
 	attach(handlers: LinkHandlers): void;
 	/**

@@ -7,9 +7,8 @@ import { excluding, recordChoice } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
 import type { GangCalls } from "./gang-calls.js";
 import type { LocalCalls } from "./local-calls.js";
-import { mapRetryDelay } from "./map-retry-delay.js";
 import type { OutgoingCall } from "./outgoing-call.js";
-import { PendingQueue, RETRY_DELAY_MS } from "./pending-queue.js";
+import { PendingQueue } from "./pending-queue.js";
 import { placeNested } from "./place-nested.js";
 import { type FailedPlacement, noThreads } from "./placement-errors.js";
 import type { RetainedFrames } from "./retained-frames.js";
@@ -70,19 +69,11 @@ export class CallPlacing {
 			if (exclude.length === 0) this.#wait(call, frame, placement);
 			else if (placement.code === "SKEIN_NODE_OVERLOADED" && this.failing.names().length > 0)
 				this.queue.defer(call, frame);
-			else if (this.#awaitsSecondLink(call, frame, exclude)) this.queue.defer(call, frame);
 			else this.#placeNow(call, frame, []);
 			return;
 		}
 		if (call.plan.booking !== undefined) recordChoice(call, frame, placement.gpus);
 		this.#owner.send(call, frame, placement.node, false);
-	}
-
-	/** Whether a call that only the excluded nodes can take waits to see if they have crashed. A full queue would fail it. */
-	#awaitsSecondLink(call: OutgoingCall, frame: Frame, exclude: readonly string[]): boolean {
-		const { clock, maxPending } = this.#options;
-		if (this.queue.size >= maxPending || !exclude.some((node) => this.failing.isAvoided(node))) return false;
-		return mapRetryDelay(call, frame, clock.now()) >= RETRY_DELAY_MS;
 	}
 
 	#ask(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {

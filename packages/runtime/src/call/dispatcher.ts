@@ -189,6 +189,7 @@ export class Dispatcher implements ReplySink {
 	onLinkLost(link: Link, cause: Error, callsRead?: number, node: string = link.peer.node.name): void {
 		this.#placing.onLinkLost(node, callsRead === undefined);
 		this.links.close(link);
+		if (callsRead === undefined) this.links.probe(node);
 		this.streams.close(link);
 		this.gangs.onLinkLost(link);
 		this.pending.onLinkLost(link);
@@ -271,9 +272,7 @@ export class Dispatcher implements ReplySink {
 			prepareRetry(call, error, mayHaveRun);
 			this.retried += 1;
 			this.#placing.place(call, frame, [from]);
-			return;
-		}
-		if (call.abortAsked) this.#fail(call, { kind: "cancelled", deadline: false });
+		} else if (call.abortAsked) this.#fail(call, { kind: "cancelled", deadline: false });
 		else this.#fail(call, { kind: "lost", mayHaveRun: mayHaveRun || call.extras.mayHaveRun, error });
 	}
 

@@ -23,6 +23,9 @@ import { firstTask, inGenericEncoding, sendFrame, stampRemaining } from "./send-
 
 type Window = PeerWindow<OutgoingCall>;
 
+/** A healthy peer may skip a pong, so calls do not wait for it longer than this. */
+const PROBE_TIMEOUT_MS = 1_000;
+
 export interface LinkCallsOwner {
 	/** Called when the call could not be sent. It does not belong to its link any more. */
 	failed(call: OutgoingCall, error: Error): void;
@@ -77,7 +80,7 @@ export class LinkCalls {
 			frame = other;
 		}
 		const all = waiting + this.queued;
-		if (!window.isOpen && all >= this.#options.maxPending) {
+		if (!window.isOpen && all >= this.#options.maxPending && !window.opensAfterProbe) {
 			this.#owner.failed(call, overloaded(all));
 			return;
 		}
@@ -140,7 +143,27 @@ export class LinkCalls {
 	close(link: Link): void {
 		const window = this.#windows.get(link);
 		if (window !== undefined) window.isFull = true;
+		window?.probe?.cancel();
 		this.#windows.delete(link);
+	}
+
+	/**
+	 * @internal Called when a link to the node has broken. After a crash, its other link breaks a moment later, and a call that was sent
+	 * there would lose an attempt. So calls wait in the window of that link until it responds to a ping.
+	 */
+	probe(node: string): void {
+		const peer = this.#options.peer(node);
+		const link = peer?.connection.link;
+		if (peer === undefined || link?.ping === undefined) return;
+		const window = this.#windowOf(link, peer);
+		if (window.probe !== undefined) return;
+		const open = (): void => {
+			window.probe?.cancel();
+			window.probe = undefined;
+			this.#pump(link);
+		};
+		window.probe = this.#options.clock.schedule(PROBE_TIMEOUT_MS, open);
+		link.ping(open);
 	}
 
 	#sendUnlinked(call: OutgoingCall, frame: Frame, peer: Member | undefined, name: string, waiting: number): void {

@@ -1,10 +1,11 @@
 /**
  * The flow control window of a link: it limits the calls in flight, and queues the others.
  *
- * V1  at most `limit` calls are in flight, and none is added while the link is above its high-water mark.
+ * V1  at most `limit` calls are in flight, and none is added while the link is above its high-water mark or is probed.
  * V2  queued calls are sent by priority, and in FIFO order within a priority. Cancelled calls are skipped.
  */
 import type { Member } from "@skein/cluster";
+import type { Timer } from "@skein/kernel";
 
 /** A list is compacted when this many entries at its front are finished, and they are at least half of it. */
 const COMPACT_AT = 1_024;
@@ -30,6 +31,8 @@ class LinkWindow<C extends WindowedCall> {
 	waiting = 0;
 	/** True while the link is above its high-water mark. */
 	isFull = false;
+	/** @internal Set while the link must show that its peer is alive. The timer limits that wait. */
+	probe: Timer | undefined = undefined;
 	/** The number of calls that were sent and not completed. */
 	inFlight = 0;
 	readonly #limit: number;
@@ -43,6 +46,11 @@ class LinkWindow<C extends WindowedCall> {
 	/** Whether a call can be sent now without overtaking another one. */
 	get isOpen(): boolean {
 		return this.waiting === 0 && this.#hasCapacity;
+	}
+
+	/** @internal Whether one more call would wait only for the probe. */
+	get opensAfterProbe(): boolean {
+		return this.probe !== undefined && !this.isFull && this.inFlight + this.waiting < this.#limit;
 	}
 
 	/** Called when a call is being sent. */
@@ -74,7 +82,7 @@ class LinkWindow<C extends WindowedCall> {
 	}
 
 	get #hasCapacity(): boolean {
-		return this.inFlight < this.#limit && !this.isFull;
+		return this.inFlight < this.#limit && !this.isFull && this.probe === undefined;
 	}
 
 	/** Called when no call waits: all remaining entries are cancelled. */

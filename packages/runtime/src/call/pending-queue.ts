@@ -16,7 +16,7 @@ import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 /** After this many refusals in a row, a call waits for a change of the view instead of being placed at once. */
 const REFUSALS_IN_A_ROW = 3;
 /** How many milliseconds such a call waits if the view does not change. The same is true for a call whose node has just left. */
-export const RETRY_DELAY_MS = 20;
+const RETRY_DELAY_MS = 20;
 
 export interface PendingQueueOwner {
 	/** Called when it is the call's turn. The call was removed, and must be added again if it still fits nowhere. */

@@ -34,6 +34,9 @@ export interface KeepAlive {
 	readonly unanswered: number;
 	/** This is called when bytes have arrived. */
 	noteReceived(): void;
+	/** Sends an extra ping. The next pong calls the latest `onPong`, once. */
+	ping(onPong: () => void): void;
+	notePong(): void;
 	suspend(): void;
 	resume(): void;
 	stop(): void;
@@ -56,6 +59,7 @@ class Watch implements KeepAlive {
 	private due = 0;
 	private timer: Timer | undefined;
 	private stopped = false;
+	private onPong: (() => void) | undefined;
 	private readonly onTimer = (): void => this.check();
 
 	constructor(options: KeepAliveOptions) {
@@ -68,6 +72,17 @@ class Watch implements KeepAlive {
 		this.lastReceivedAt = this.options.clock.now();
 		this.unanswered = 0;
 		if (this.isBusy) this.setBusy(false);
+	}
+
+	ping(onPong: () => void): void {
+		this.onPong = onPong;
+		this.options.onPing();
+	}
+
+	notePong(): void {
+		const { onPong } = this;
+		this.onPong = undefined;
+		onPong?.();
 	}
 
 	suspend(): void {

@@ -151,6 +151,10 @@ class StreamLink implements Link {
 		} else this.fail(createTooLongError(frame.length, this.peer.maxFrame));
 	}
 
+	ping(onPong: () => void): void {
+		if (this.phase === "open") this.keepAlive.ping(onPong);
+	}
+
 	attach(handlers: LinkHandlers): void {
 		queueMicrotask(() => this.guard(() => this.deliverHeld(handlers)));
 	}
@@ -183,9 +187,8 @@ class StreamLink implements Link {
 	private onLinkFrame(kind: number, payload: Uint8Array): void {
 		if (kind === FrameKind.control) this.onControl(decodeControl(payload));
 		else if (kind === FrameKind.ping) this.respondToPing();
-		else if (kind !== FrameKind.pong) {
-			throw new SkeinError("SKEIN_LINK_FRAME", "a second handshake on an open link", { details: { kind } });
-		}
+		else if (kind === FrameKind.pong) this.keepAlive.notePong();
+		else throw new SkeinError("SKEIN_LINK_FRAME", "a second handshake on an open link", { details: { kind } });
 	}
 
 	private onPart(frame: Uint8Array | undefined): void {
