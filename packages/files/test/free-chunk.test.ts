@@ -40,6 +40,6 @@ it.each([
 	let text = "";
 	for await (const part of readText(file, { once })) text += part;
 	expect(text === TEXT).toBe(true);
-	const [_head, ...ranges] = await Promise.all(read.mock.results.map(({ value }) => value));
+	const ranges = await Promise.all(read.mock.results.map(({ value }) => value));
 	expect(new Set(ranges.map(({ length }) => length === 0))).toEqual(new Set([once]));
 });

@@ -6,7 +6,7 @@ import type { Sink } from "../formats/format.js";
 import { createSink } from "../formats/options.js";
 import { writeRows } from "../formats/write-rows.js";
 import type { Plan, UserFunction } from "../plan.js";
-import { BlockWriter, copierOf, readBlocks } from "../task/blocks.js";
+import { BlockWriter, InitialValue, readBlocks } from "../task/blocks.js";
 import type { Block, Fold, OutputBlock } from "../task/task.js";
 import { type DatasetRunOptions, Job } from "./job.js";
 import type { BlockReference } from "./job-blocks.js";
@@ -82,7 +82,7 @@ export async function reduce(plan: Plan, given: Fold<UserFunction>, options: Dat
 			{ ...job.limits, ahead: MAX_UNMERGED },
 		))
 			if (summary.rows > 0 && values.push(value) > MAX_UNMERGED) values = [await merge(values)];
-		return values.length === 0 ? copierOf(fold.initial)() : merge(values);
+		return values.length === 0 ? new InitialValue(fold.initial).copy() : merge(values);
 	});
 }
 

@@ -97,11 +97,19 @@ export function encode(value: unknown, what: string): Uint8Array {
 	return writer.bytes.subarray(0, writer.position);
 }
 
-/** Returns a function that creates copies of the value, so that a reducer may change its accumulator. */
-export function copierOf(value: unknown): () => unknown {
-	if (typeof value !== "object" || value === null) return () => value;
-	const bytes = encode(value, "the initial value of reduce");
-	return () => decode(bytes);
+/** A reducer may change its accumulator, so each gets a copy. With a closure for each task, V8 would compile the loop again. */
+export class InitialValue {
+	readonly #value: unknown;
+	readonly #bytes: Uint8Array | undefined;
+
+	constructor(value: unknown) {
+		this.#value = value;
+		if (typeof value === "object" && value !== null) this.#bytes = encode(value, "the initial value of reduce");
+	}
+
+	copy(): unknown {
+		return this.#bytes === undefined ? this.#value : decode(this.#bytes);
+	}
 }
 
 /** Nothing keeps what a reference stands for alive while it is in a block. */

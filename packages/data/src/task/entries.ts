@@ -4,7 +4,7 @@
  */
 import { isThenable } from "@skein/kernel";
 import type { AnyFunction } from "@skein/registry";
-import { BATCH_VALUES, copierOf } from "./blocks.js";
+import { BATCH_VALUES, InitialValue } from "./blocks.js";
 import { copyKey, identityOf, mutablePartsOf, orderOf } from "./keys.js";
 import { bind } from "./load-functions.js";
 import { checkpointAt, mapRemaining, throwIfAborted } from "./steps.js";
@@ -41,7 +41,7 @@ export async function* toEntries(batches: Batches, { key, fold }: Shuffle): Asyn
 		for await (const rows of batches) yield interleave(await keysOf(rows, keyOf), rows);
 		return;
 	}
-	const initial = copierOf(fold === "count" ? 0 : fold.initial);
+	const initial = new InitialValue(fold === "count" ? 0 : fold.initial);
 	const add = fold === "count" ? (count: unknown) => (count as number) + 1 : bind(fold.add);
 	const groups: Groups = new Map();
 	let combined = 0;
@@ -117,7 +117,7 @@ function drain(groups: Groups): unknown[] {
 function addRows(
 	batch: KeyedBatch,
 	groups: Groups,
-	{ keyOf, initial, add }: Record<"keyOf" | "initial" | "add", AnyFunction>,
+	{ keyOf, initial, add }: { keyOf: AnyFunction; initial: InitialValue; add: AnyFunction },
 ): Promise<unknown> | undefined {
 	const { rows, keys, end } = batch;
 	while (batch.next < end) {
@@ -126,7 +126,7 @@ function addRows(
 			keys[batch.next] = key;
 			return awaitKeys(rows, keyOf, keys);
 		}
-		const group = groups.get(identityOf(key)) ?? addGroup(groups, key, initial());
+		const group = groups.get(identityOf(key)) ?? addGroup(groups, key, initial.copy());
 		group.value = add(group.value, rows[batch.next++]);
 		if (isThenable(group.value)) return awaitValue(group);
 		checkpointAt(batch.next);

@@ -4,7 +4,7 @@ import { findCurrentTask } from "@skein/runtime/seam";
 import type { Columns } from "../formats/format.js";
 import { readPartition } from "../formats/read-partition.js";
 import { writeRows } from "../formats/write-rows.js";
-import { copierOf, readBlocks } from "./blocks.js";
+import { InitialValue, readBlocks } from "./blocks.js";
 import { mergeEntries, toEntries, toSortedRows } from "./entries.js";
 import { bind, loadFunctions } from "./load-functions.js";
 import { toEntryBlocks, toRowBlocks } from "./output-blocks.js";
@@ -93,7 +93,7 @@ async function makeOutput(
 
 async function reduce(batches: Batches, fold: Fold): Promise<unknown> {
 	const add = bind(fold.add);
-	let value = copierOf(fold.initial)();
+	let value = new InitialValue(fold.initial).copy();
 	for await (const rows of batches) {
 		for (const row of rows) {
 			checkpoint();

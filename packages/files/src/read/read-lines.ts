@@ -6,6 +6,7 @@
  */
 import { fileError } from "../file-error.js";
 import { type Compression, compressionOf, decompress } from "./decompress.js";
+import { freeChunk } from "./free-chunk.js";
 import { detectEncoding, type TextEncoding } from "./text-encoding.js";
 import { lineTooLong, wholeLines } from "./whole-lines.js";
 
@@ -162,7 +163,10 @@ async function headOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
 		length += chunk.length;
 		if (length >= HEAD_BYTES) break;
 	}
-	return Buffer.concat(parts, Math.min(length, HEAD_BYTES));
+	const head = Buffer.concat(parts, Math.min(length, HEAD_BYTES));
+	// When a thread first frees a buffer, V8 discards the optimised code that uses typed arrays. A parser has none yet.
+	for (const part of parts) freeChunk(part);
+	return head;
 }
 
 /** Returns the lines without their endings. */
