@@ -103,6 +103,3 @@ export async function tryOffers<T>(
 	}
 	throw refusal;
 }
-
-/** An import would cost each program several milliseconds, because it also reads all root certificates. */
-export const loadTls = (): typeof import("node:tls") => process.getBuiltinModule("node:tls");
