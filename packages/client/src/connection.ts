@@ -64,12 +64,11 @@ export function openConnection(
 			close(error);
 		}
 	};
-	const receive = ({ data }: { data: unknown }): void => {
+	const receive = ({ data }: { data: string }): void => {
 		if (isClosed) return;
 		try {
-			const prefix = (data as string)[0];
-			text += prefix === "[" ? data : (data as string).slice(1);
-			const message: GatewayMessage | [] = prefix === "+" ? [] : JSON.parse(text);
+			text += data[0] === "[" ? data : data.slice(1);
+			const message: GatewayMessage | [] = data[0] === "+" ? [] : JSON.parse(text);
 			if (message[0] === "welcome") timeoutMs = 2 * message[1];
 			// On a slow link, the `ping` waits behind other data.
 			if (message[0] === "ping" || (timeoutMs && sincePongMs > timeoutMs / 2)) {
@@ -89,7 +88,7 @@ export function openConnection(
 		if (isClosed) return;
 		socket = new Socket(url);
 		socket.onopen = authenticate;
-		socket.onmessage = receive;
+		socket.onmessage = receive as never;
 		socket.onerror = ({ error }) => close(error);
 		socket.onclose = () => close();
 	};

@@ -170,13 +170,15 @@ export class Requests {
 	}
 
 	#flush(): void {
-		if (!this.#unsent.size) return;
 		const max = this.#maxMessage;
 		const link = this.#link!;
-		const busy = [...this.#closing].flatMap((link) => [...link.inFlight]);
 		for (const entry of this.#unsent) {
 			if (!max || link.inFlight.size >= MAX_IN_FLIGHT) return;
-			if (entry.target && busy.some(({ target }) => target === entry.target)) continue;
+			if (
+				entry.target &&
+				[...this.#closing].some((link) => [...link.inFlight].some(({ target }) => target === entry.target))
+			)
+				continue;
 			let text: string;
 			try {
 				text = JSON.stringify(entry.message(link.lastId + 1));
