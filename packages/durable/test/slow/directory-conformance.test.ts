@@ -33,7 +33,8 @@ function loseReply(onLoss?: () => void): void {
 			return EventEmitter.prototype.emit.call(this, event, ...values);
 		emit.mockRestore();
 		onLoss?.();
-		void this.terminate();
+		// The thread throws on this. `terminate` could interrupt a poll, and libsql would abort the process.
+		this.postMessage(null);
 		return true;
 	});
 }
