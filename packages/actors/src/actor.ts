@@ -18,8 +18,9 @@ export interface ActorOptions extends LimitOptions {
 	readonly idleTimeout?: Duration;
 	/**
 	 * After a node has joined or gone, or a save has failed, a keyed actor compares its revision with the store. If the store does not
-	 * respond, the actor warns and responds from memory, which may be outdated. With `false`, its calls fail with
-	 * SKEIN_ACTOR_STATE_UNCONFIRMED until the store responds. `tell`s still run. Default: true.
+	 * respond, the actor warns and responds from memory, which may be outdated. With `false`, it also compares whenever its last
+	 * comparison is 5 s old, and its calls fail with SKEIN_ACTOR_STATE_UNCONFIRMED until the store responds. `tell`s still run.
+	 * Default: true.
 	 */
 	readonly staleReads?: boolean;
 	/** The id of the class. Needed, together with `module`, only if the macro does not process the class's file. */

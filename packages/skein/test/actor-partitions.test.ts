@@ -34,6 +34,10 @@ class List {
 
 actor(List, { id: "partitions/List", module: import.meta.url });
 
+class StrictList extends List {}
+
+actor(StrictList, { id: "partitions/StrictList", module: import.meta.url, staleReads: false });
+
 it.each([{}, { split: { strategy: "keep-all" } }] as const)(
 	"where both sides of a partition continue, each sees what the other has saved: %j",
 	async (options) => {
@@ -115,4 +119,31 @@ it.each([
 	await saveOnOtherSide(1);
 	await cluster.advance("5s");
 	expect(await read()).toEqual([1]);
+});
+
+it("with staleReads: false, the surviving side sees within 5 s what a node that has restarted on the losing side saves", async () => {
+	states.clear();
+	await using cluster = createTestCluster({ nodes: 3, seed: 1 });
+	await cluster.advance("5s");
+	cluster.partition(["node-3"]);
+	await cluster.advance("1m");
+	cluster.kill("node-3");
+	cluster.restart("node-3");
+	await cluster.advance("20s");
+	const run = async <T>(call: PromiseLike<T>): Promise<T> => (await Promise.all([call, cluster.advance(200)]))[0];
+	const refOn = (node: string) => cluster.runtimeOf(node)!.run(() => actorOf(StrictList, "key"));
+	const [surviving, restarted] = [refOn("node-1"), refOn("node-3")];
+	expect(await run(surviving.read())).toEqual([]);
+	await run(restarted.save(1));
+	await cluster.advance("5s");
+	expect(await run(surviving.read())).toEqual([1]);
+
+	// A comparison that finds no difference expires, too, and saves the next ones until then.
+	await cluster.advance("1m");
+	load.mockClear();
+	for (let count = 0; count < 3; count += 1) await run(surviving.read());
+	expect(load).toHaveBeenCalledOnce();
+	await run(restarted.save(2));
+	await cluster.advance("5s");
+	expect(await run(surviving.read())).toEqual([1, 2]);
 });

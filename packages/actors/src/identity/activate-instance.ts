@@ -7,7 +7,9 @@ import type { Predecessor } from "../actor-call.js";
 import type { ActorCell } from "../actor-cell.js";
 import { withStored } from "../state/saved-fields.js";
 import type { Refusal } from "../state/store-refusals.js";
+import { doubts, expireConfirmation } from "./doubts.js";
 import { IdleWatch } from "./idle-watch.js";
+import { allowsStaleReads } from "./revision-check.js";
 import { holdMessages } from "./sent-tells.js";
 
 /** The message for which an actor was activated is still in flight, so the actor does not count as idle for this long. */
@@ -36,6 +38,7 @@ export function activateInstance(
 		throw new SkeinError("SKEIN_ACTOR_GONE", `${cell.name} "${key}" stopped itself in its constructor`);
 	const task = findCurrentTask()!;
 	if (hasMaxActive === true) cell.lastUsed = task.clock.now() + FIRST_MESSAGE_MS;
+	if (!allowsStaleReads(of) && !doubts.has(cell)) expireConfirmation(cell, task.clock.now());
 	if (timeout > 0) cell.idle = new IdleWatch(cell, timeout, task);
 	return instance;
 }

@@ -11,7 +11,7 @@ import { callLimits } from "../message-limits.js";
 import { isThreadLoss } from "../refusals.js";
 import { streamsOf } from "../stream-methods.js";
 import { ActivationBudget } from "./activation-budget.js";
-import { doubts } from "./doubts.js";
+import { findDoubt } from "./doubts.js";
 import { crashErrorOf } from "./early-crashes.js";
 import { identityOf, idOf } from "./identity.js";
 import { type FoundActor, findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
@@ -208,7 +208,7 @@ export class IdentityActor extends RemoteActor {
 	#findNeighbour(): ActorAddress | undefined {
 		const task = findCurrentTask();
 		const cell = task?.thread === undefined ? undefined : cellsOn(task).get(this.id);
-		if (cell === undefined || !cell.isOpen || !cell.hasHandledMessage || doubts.has(cell)) return undefined;
+		if (cell === undefined || !cell.isOpen || !cell.hasHandledMessage || findDoubt(cell, task!.clock)) return undefined;
 		// The oldest reference is the one that may have begun its lookup before the actor was here.
 		const [oldest] = this.busy.all?.values() ?? [];
 		if (oldest !== undefined && oldest.address.open === undefined) return undefined;

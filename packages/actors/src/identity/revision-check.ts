@@ -1,6 +1,7 @@
 /**
  * Prevents an activation from responding from an outdated state when another one may have existed concurrently, as after a network partition.
  * While it is in doubt, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
+ * For a class with `staleReads: false`, a confirmation also expires.
  * If the store does not respond, the doubt stays. The message then starts with a warning, or fails if the class has `staleReads: false`.
  */
 import { type Clock, errorMessage, SkeinError, waitAtMost } from "@skein/kernel";
@@ -11,7 +12,7 @@ import type { ActorMethod, ActorTurn } from "../actor-cell.js";
 import { describeActor } from "../cell-errors.js";
 import { runWithin, toPromise } from "../message-limits.js";
 import { fieldsOf } from "../state/saved-fields.js";
-import { type Doubt, doubts } from "./doubts.js";
+import { type Doubt, doubts, expireConfirmation, findDoubt } from "./doubts.js";
 
 const WARNING_INTERVAL_MS = 60_000;
 /** When this thread has last warned of a class. By the clocks of the nodes, because simulated nodes share a thread. */
@@ -19,7 +20,7 @@ const warnedAt = new WeakMap<Clock, Map<ActorClass, number>>();
 
 /** Returns the method for a message that arrives now. If the state is outdated, the activation ends and the caller finds the next one. */
 export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMethod {
-	const known = doubts.get(turn.cell);
+	const known = findDoubt(turn.cell, turn.task.clock);
 	return known === undefined ? method : withCheck(turn, method, known);
 }
 
@@ -47,7 +48,7 @@ async function compare({ cell, task }: ActorTurn, limit: number): Promise<boolea
 async function check(turn: ActorTurn, known: Doubt, limit: number): Promise<void> {
 	const { cell } = turn;
 	const task = findCurrentTask()!;
-	const [{ arrived }, isLast] = [known, task.clock.now() >= known.until];
+	const [{ arrived }, startedAt] = [known, task.clock.now()];
 	const isCurrent = await compare(turn, limit);
 	if (isCurrent === false) {
 		void cell.stop(false, task);
@@ -56,13 +57,18 @@ async function check(turn: ActorTurn, known: Doubt, limit: number): Promise<void
 	if (isCurrent === undefined || (isCurrent !== true && task.aborted)) return;
 	if (isCurrent !== true) return onUnconfirmed(turn, isCurrent.error);
 	known.checked = Math.max(known.checked, arrived);
-	if (isLast && doubts.get(cell) === known) doubts.delete(cell);
+	if (startedAt < known.until || doubts.get(cell) !== known) return;
+	if (allowsStaleReads(cell.of)) doubts.delete(cell);
+	else expireConfirmation(cell, startedAt);
 }
+
+export const allowsStaleReads = (of: ActorClass): boolean =>
+	Boolean((requireActor(of).options as ActorOptions).staleReads ?? true);
 
 function onUnconfirmed({ cell, task: { clock }, isTell }: ActorTurn, error: unknown): void {
 	const code = "SKEIN_ACTOR_STATE_UNCONFIRMED";
 	const what = `${describeActor(cell)} has a state that may be outdated, and the store did not confirm its revision (${errorMessage(error)})`;
-	const { staleReads = true } = requireActor(cell.of).options as ActorOptions;
+	const staleReads = allowsStaleReads(cell.of);
 	// Nobody could retry a tell. It has no response, and the store refuses a save from an outdated state.
 	if (!staleReads && !isTell)
 		throw new SkeinError(code, `${what}. The method has not run; call it again when the store is back`, {
