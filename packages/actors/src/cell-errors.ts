@@ -1,6 +1,6 @@
 /** The errors and log lines that describe what happened to an actor in its thread. */
 import { ByteWriter, decodeError, defaultCodecLimits, encodeError } from "@skein/codec";
-import { errorMessage, SkeinError } from "@skein/kernel";
+import { errorMessage, SkeinError, warnOnce } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorEnd } from "./actor-call.js";
 import { identityOf } from "./identity/identity.js";
@@ -33,6 +33,12 @@ export function logCrash(actor: Ended, task: RunningTask): void {
 /** Warns that code of an actor runs for too long. */
 export function warnOfDelay(task: RunningTask, message: string): void {
 	task.enter(() => process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_DEADLINE" }));
+}
+
+/** The changes are not saved, because programs rely on a state being stored only when its actor says so or moves. */
+export function warnOfUnsavedIdle(actor: Named): void {
+	const message = `${describeActor(actor)} has reached its idleTimeout, and its unsaved changes are lost; use update(), or call save() in the method or in the disposer`;
+	warnOnce(message, "SKEIN_ACTOR_STATE_UNSAVED", actor.name);
 }
 
 /** Leaves room for the values that contain the error. */

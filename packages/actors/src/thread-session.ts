@@ -14,7 +14,7 @@ import {
 	type Vacated,
 } from "./actor-call.js";
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
-import { logCrash, sendableEnd } from "./cell-errors.js";
+import { logCrash, sendableEnd, warnOfUnsavedIdle } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
 import { doubt } from "./identity/doubts.js";
 import { recordEnd } from "./identity/early-crashes.js";
@@ -72,6 +72,7 @@ export class ThreadSession implements CellOwner {
 		// An actor that stops has reported them itself. This report is not awaited, but it leaves before the exit does.
 		if (end.reason !== "stopped") void reportSentTells(cell, this.#task);
 		if (this.#isLeaving && this.#evacuation === undefined && hasUnsavedState(cell)) this.#discarded += 1;
+		else if (cell.idle?.hasExpired === true && hasUnsavedState(cell)) warnOfUnsavedIdle(cell);
 		this.#exits.push(this.#exitOf(cell, end, next, leaves));
 		if (this.#exits.length === 1) this.#wake();
 	}

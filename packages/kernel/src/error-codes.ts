@@ -21,7 +21,7 @@ export const errorCodes = {
 	SKEIN_ACTOR_STATE_CONFLICT: again("another activation of the actor saved its state first"),
 	SKEIN_ACTOR_STATE_FORMAT: final("this release cannot read the saved state"),
 	SKEIN_ACTOR_STATE_UNCONFIRMED: again("the state of an actor may be outdated, and the store did not respond"),
-	SKEIN_ACTOR_STATE_UNSAVED: final("a node stopped before the changed states of its actors were saved"),
+	SKEIN_ACTOR_STATE_UNSAVED: final("an actor or its node stopped before a changed state was saved"),
 	SKEIN_CHANNEL_BLOCKING: final("a blocking method was called on the main thread"),
 	SKEIN_CHANNEL_CLOSED: final("a message was sent to a closed channel"),
 	SKEIN_CHANNEL_FULL: again("the channel is full, and is configured to fail when full"),

@@ -25,6 +25,8 @@ const queues = new WeakMap<object, Map<object, CheckQueue>>();
 export class IdleWatch {
 	/** The time of the next check. */
 	due = 0;
+	/** @internal True once the timeout has stopped the actor. */
+	hasExpired = false;
 	readonly #cell: WatchedActor;
 	readonly #queue: CheckQueue;
 	/** The context of the activation, in which the disposer runs. */
@@ -68,6 +70,7 @@ export class IdleWatch {
 		else {
 			const task = this.#queue.task.successor();
 			task.context = this.#context;
+			this.hasExpired = true;
 			void this.#cell.stop(false, task);
 		}
 	}
