@@ -11,7 +11,8 @@ import { subscribeEvents } from "./event-calls.js";
  * resolved arrive in order and at most once, also when the actor moves or is deactivated. Listening does not activate the
  * actor or keep it active.
  *
- * `dropped` counts missed events. After a crash their number is unknown, and it rises by at least 1.
+ * `dropped` counts missed events. After a crash their number is unknown, and it rises by at least 1. It also rises if a network
+ * partition or a frozen node has left two activations of the key, whose events can arrive out of order or twice.
  *
  * @typeParam E the type of the events, which is not checked
  * @throws SKEIN_ACTOR_EVENTS for an actor from `spawnActor`
