@@ -1,7 +1,7 @@
 // Tests what becomes of tasks that do not stop, and of the others in their threads.
 import { FrameKind, type PoolCall } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { type OverdueChannel, OverdueTasks } from "../src/host/overdue-tasks.js";
 import type { BlockingTask } from "../src/thread/blocking-task.js";
 import { startPool, type TestCall, type TestPool } from "./fixtures/start-pool.js";
@@ -77,7 +77,7 @@ describe("a task that only waits for something", () => {
 class WorkerChannel implements OverdueChannel {
 	readonly worker = { threadId: 7 };
 	closed = false;
-	readonly ring = { heartbeat: 0, left: 0 };
+	readonly ring = { heartbeat: 0, left: 0, watchAfter: 0 };
 	isBlocked = false;
 	nudges = 0;
 
@@ -160,6 +160,22 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 		await pass(30);
 		expect(ended).toEqual([]);
 	});
+});
+
+it.each([
+	["warns once if native code holds it for 30 s", undefined, 1],
+	["does not warn while it calculates", { thread: 7 }, 0],
+] as const)("a thread with direct calls %s, and is not ended (O6)", async (_, task, count) => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	const { channel, ended, tasks, pass } = stage(task);
+	channel.ring.watchAfter = 1_000;
+	channel.isBlocked = true;
+	tasks.watch();
+	await pass(29);
+	expect(warn).not.toHaveBeenCalled();
+	await pass(60);
+	const warning = [expect.stringContaining("for 30 s"), { type: "SkeinWarning", code: "SKEIN_TASK_STARVED" }];
+	expect([warn.mock.calls, ended]).toEqual([Array(count).fill(warning), []]);
 });
 
 describe("a function that continues although its call was settled", () => {

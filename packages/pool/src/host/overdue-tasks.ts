@@ -13,6 +13,7 @@
  *     period, so that its other calls settle. That is not the default, because the native call may belong to a healthy task.
  *     Without it, a warning says why those calls wait.
  * O6  only the thread knows the deadlines of its direct calls. It is asked once it has been blocked for the shortest of their timeouts.
+ *     If native code keeps it from responding for long, a warning says so, because nobody can tell whether a call is overdue.
  * O7  an abandoned task may enter native code after its call has completed. If no other task runs in that thread, and
  *     calls wait there, the thread is ended after the same time as for a loop.
  */
@@ -34,6 +35,8 @@ const CHECK_INTERVAL_MS = 100;
 const MAX_DELAY_MS = 2_000;
 /** A task whose call has settled before its function had ended may block its thread for this many milliseconds. */
 const ABANDONED_GRACE_MS = 10_000;
+/** Native code may block a thread with direct calls for this many milliseconds without a warning. It is their default timeout. */
+const DIRECT_STALL_MS = 30_000;
 
 /** O5 applies after this many consecutive queries without a response. On a loaded machine, a single one may time out. */
 const MIN_MISSED_PROBES = 2;
@@ -201,7 +204,9 @@ export class OverdueTasks<L extends OverdueChannel> {
 			if (isAbandoned || (task?.isOverdue ?? overdueAt <= now)) this.#owner.end(channel, undefined);
 			else if (isEnough || (isHeld && this.#owner.replaceBlocked === true)) this.#owner.end(channel, blocks);
 			else {
-				if (isHeld) warnOfStall(stall, begun.length - overdue.length);
+				if (isHeld) warnOfStall(stall, describeHeld(begun.length - overdue.length));
+				else if (channel.ring.watchAfter && this.#isUnresponsive(channel, DIRECT_STALL_MS))
+					warnOfStall(stall, DIRECT_STALL);
 				for (const call of overdue) this.#owner.release(call);
 			}
 		}
@@ -209,18 +214,19 @@ export class OverdueTasks<L extends OverdueChannel> {
 
 	/** O5. */
 	#isHeldByNativeCode(channel: L, overdue: readonly PoolCall[]): boolean {
-		const { since, missedProbes } = this.#stallOf(channel);
-		if (missedProbes < MIN_MISSED_PROBES) return false;
-		const blockedMs = this.#clock.now() - since;
-		return overdue.some((call) => blockedMs >= this.#stopping.get(call)!.grace);
+		return overdue.some((call) => this.#isUnresponsive(channel, this.#stopping.get(call)!.grace));
 	}
 
 	/** O7. */
 	#isHeldByAbandonedTask(channel: L): boolean {
 		const { left, watchAfter = 0 } = channel.ring;
+		return this.#isUnresponsive(channel, ABANDONED_GRACE_MS) && left > 0 && watchAfter === 0;
+	}
+
+	/** Whether the thread has been blocked for so many milliseconds, and cannot say by what. */
+	#isUnresponsive(channel: L, milliseconds: number): boolean {
 		const { since, missedProbes } = this.#stallOf(channel);
-		const isStalled = missedProbes >= MIN_MISSED_PROBES && this.#clock.now() - since >= ABANDONED_GRACE_MS;
-		return isStalled && left > 0 && watchAfter === 0;
+		return missedProbes >= MIN_MISSED_PROBES && this.#clock.now() - since >= milliseconds;
 	}
 
 	#stallOf(channel: L): Stall {
@@ -233,11 +239,13 @@ export class OverdueTasks<L extends OverdueChannel> {
 	}
 }
 
-function warnOfStall(stall: Stall, waiting: number): void {
+const describeHeld = (waiting: number): string =>
+	`native code has blocked a worker thread for the whole grace period of an aborted task, and ${waiting} other ${waiting === 1 ? "call waits" : "calls wait"} there until it returns. The code may belong to any of these tasks. Set pool.replaceBlocked to replace such a thread, so that its calls settle`;
+
+const DIRECT_STALL = `native code has blocked a worker thread for ${DIRECT_STALL_MS / 1_000} s, and the actors and calls of that thread wait until it returns. Use an asynchronous API, or move the native call into a distributed function`;
+
+function warnOfStall(stall: Stall, message: string): void {
 	if (stall.isReported === true) return;
 	stall.isReported = true;
-	process.emitWarning(
-		`native code has blocked a worker thread for the whole grace period of an aborted task, and ${waiting} other ${waiting === 1 ? "call waits" : "calls wait"} there until it returns. The code may belong to any of these tasks. Set pool.replaceBlocked to replace such a thread, so that its calls settle`,
-		{ type: "SkeinWarning", code: "SKEIN_TASK_STARVED" },
-	);
+	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_TASK_STARVED" });
 }
