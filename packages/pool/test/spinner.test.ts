@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { platform } from "@skein/kernel";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { allocateRing, openRing, WORD } from "../src/ring/ring-memory.js";
 import { RingReader } from "../src/ring/ring-reader.js";
@@ -45,7 +46,9 @@ it.each([
 	["one core", 1, 1, "max", false],
 	["a quota, even of all cores", 2, 2, "200000", false],
 	["a sandbox that reports no load", 2, 0, "max", false],
-])("whether cores are free: %s", (_, cores, runnable, quota, expected) => {
+	["another system than Linux", 2, 2, "max", false],
+])("whether cores are free: %s", (what, cores, runnable, quota, expected) => {
+	using _ = vi.spyOn(platform, "isLinux", "get").mockReturnValue(!what.includes("Linux"));
 	const root = `${mkdtempSync(`${tmpdir()}/skein-spin-`)}/`;
 	onTestFinished(() => rmSync(root, { recursive: true }));
 	for (const path of ["proc/self", "sys/fs/cgroup"]) mkdirSync(root + path, { recursive: true });

@@ -7,7 +7,7 @@
  */
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { hasCpuQuota } from "@skein/kernel";
+import { hasCpuQuota, platform } from "@skein/kernel";
 
 /** A series has this many replies, each at most so long after the one before. */
 const [MIN_SERIES, MAX_GAP_MS] = [32, 1];
@@ -73,7 +73,7 @@ function checkMachine(): boolean {
  * @param root the directory that has `proc` and `sys`, with a slash at its end
  */
 export function createCoreCheck(root: string, cores: number): () => boolean {
-	if (cores < 2 || hasCpuQuota(root)) return () => false;
+	if (!platform.isLinux || cores < 2 || hasCpuQuota(root)) return () => false;
 	return () => {
 		try {
 			// Some sandboxes always report 0.
