@@ -95,6 +95,31 @@ it("reads from a web server, and writes to and reads from a bucket and a node's 
 		expect(readFileSync(join(directory, "served/notes.csv"), "utf8")).toBe(csv);
 	}));
 
+it("writes the first parts of a directory before it has split all of its input", (context) =>
+	runtime.run(async () => {
+		// Without quotes, each boundary needs the whole partition before it.
+		const rows = 32_768;
+		const csv = Buffer.from(`note\n${`${"x".repeat(1_023)}\n`.repeat(rows)}`);
+		const output = join(directory, "early/");
+		const firstPart = vi.waitUntil(() => existsSync(`${output}part-000000.jsonl`), { timeout: 100_000 });
+		let held = 0;
+		const web = createServer(async ({ headers }, response) => {
+			const [from = 0, to = 0] = headers.range!.match(/\d+/g)!.map(Number);
+			if (from > csv.length * 0.75) {
+				held += 1;
+				await Promise.allSettled([firstPart]);
+			}
+			const range = `bytes ${from}-${Math.min(to, csv.length - 1)}/${csv.length}`;
+			response.writeHead(206, { etag: '"1"', "content-range": range }).end(csv.subarray(from, to + 1));
+		}).listen(0, "127.0.0.1");
+		context.onTestFinished(() => web.close().closeAllConnections());
+		await once(web, "listening");
+		const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;
+		await Promise.all([firstPart, readCsv(url, { partitionSize: 2 ** 22 }).writeJsonl(output)]);
+		expect(held).toBeGreaterThan(0);
+		expect(await readJsonl(output).count()).toBe(rows);
+	}));
+
 it("keeps the rows of a directory that it reads and writes under two addresses", () =>
 	runtime.run(async () => {
 		await fromItems([{ key: 1 }, { key: 2 }]).writeJsonl(`${directory}/served/own/`);

@@ -12,6 +12,7 @@ import type { Plan } from "../plan.js";
 import { BlockWriter } from "../task/blocks.js";
 import type { Input } from "../task/task.js";
 import type { BlockReference } from "./job-blocks.js";
+import { collect } from "./map-in-order.js";
 
 /** A partition that is ready to be processed. */
 export interface Piece {
@@ -31,8 +32,21 @@ const MAX_MEASURED_FILES = 1_000;
 const TICK = Symbol("tick");
 const TICK_MS = 100;
 
-export async function* filePieces(source: Source, plan: Plan, signal: AbortSignal): AsyncGenerator<Piece> {
-	const listing = filesOf(source, signal);
+/** Resolves when all files are listed. They are still split while the pieces are read. */
+export async function listedFilePieces(source: Source, plan: Plan, signal: AbortSignal): Promise<AsyncIterable<Piece>> {
+	const files = await collect(filesOf(source, signal));
+	async function* listing(): AsyncGenerator<Match> {
+		yield* files;
+	}
+	return filePieces(source, plan, signal, listing());
+}
+
+export async function* filePieces(
+	source: Source,
+	plan: Plan,
+	signal: AbortSignal,
+	listing: AsyncGenerator<Match> = filesOf(source, signal),
+): AsyncGenerator<Piece> {
 	const measured: Match[] = [];
 	async function* files(): AsyncGenerator<Match> {
 		yield* measured;

@@ -4,7 +4,7 @@ import type { Output, Step, TaskResult } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
 import type { BlockReference } from "./job-blocks.js";
 import { collect, type Limits, mapInOrder } from "./map-in-order.js";
-import { filePieces, itemPieces, type Piece } from "./pieces.js";
+import { filePieces, itemPieces, listedFilePieces, type Piece } from "./pieces.js";
 import { Shuffler } from "./shuffle.js";
 
 /** Files are listed this far ahead of the tasks, so that the remaining time is known early. */
@@ -15,6 +15,8 @@ export interface PipelineOptions {
 	readonly ending?: string;
 	/** True if the reader will probably stop early, so that nothing is listed ahead. */
 	readonly isLazy?: boolean;
+	/** True if the files must be listed before the pipeline opens. Those before a shuffle are, in any case. */
+	readonly listsFirst?: boolean;
 	/** Called with each partition of the files or items. */
 	readonly onInput?: ((piece: Piece) => Promise<void>) | undefined;
 }
@@ -55,9 +57,10 @@ export async function openPipeline(job: Job, plan: Plan, options: PipelineOption
 	return pipeline;
 }
 
-async function piecesOf(job: Job, plan: Plan, { onInput, ending }: PipelineOptions): Promise<AsyncIterable<Piece>> {
+async function piecesOf(job: Job, plan: Plan, options: PipelineOptions): Promise<AsyncIterable<Piece>> {
 	const { origin } = plan;
-	if ("source" in origin) return filePieces(origin.source, plan, job.signal);
+	const { onInput, ending, listsFirst } = options;
+	if ("source" in origin) return (listsFirst ? listedFilePieces : filePieces)(origin.source, plan, job.signal);
 	if ("items" in origin)
 		return itemPieces(origin.items, plan, ending === undefined && job.isPartial ? job.clock : undefined);
 	const { key, fold, descending } = origin.shuffle;

@@ -63,9 +63,10 @@ async function prepare(
 		if (replaces) await refuseOverlap(job.method, piece, (address) => directory.owns(address));
 		if (resume) hash.update(encode(piece.identity, "the input"));
 	};
-	const pipeline = await openPipeline(job, plan, { ending: job.method, onInput });
 	// A listing that is still in progress could find the new parts.
-	const listed = resume || "source" in origin ? await pipeline.list() : undefined;
+	const pipeline = await openPipeline(job, plan, { ending: job.method, onInput, listsFirst: true });
+	// Splitting may read much of the input, so only a job that must compare its partitions waits for that.
+	const listed = resume ? await pipeline.list() : undefined;
 	if ("of" in origin) for (const piece of listed ?? []) await onInput(piece);
 	const inputs = hash.digest("hex");
 	if (stored === undefined)
