@@ -9,6 +9,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { npmCommand } from "./npm-command.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const VERSIONS = ["20", "22", "24", "26"];
@@ -64,7 +65,7 @@ process.exitCode = failed === 0 ? 0 : 1;
 function npm(/** @type {string} */ directory, ...names) {
 	mkdirSync(join(work, directory));
 	const args = ["install", "--no-save", "--ignore-scripts", "--prefix", join(work, directory), ...names];
-	execFileSync("npm", args, { stdio: ["ignore", "ignore", "inherit"] });
+	execFileSync(...npmCommand(...args), { stdio: ["ignore", "ignore", "inherit"] });
 }
 
 /** @param {readonly string[]} command */
