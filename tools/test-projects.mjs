@@ -24,6 +24,11 @@ const SHARED = {
 	"packages-runtime": "packages/runtime/test/*.test.ts",
 	"packages-core": "packages/{durable,kernel,macros,pool,transport}/test/*.test.ts",
 };
+/** Tests of the main packages that start many threads or servers. `npm test` has no time for them. */
+const STARTS = [
+	"packages/pool/test/{ask-threads,failed-imports,thread-start}.test.ts",
+	"packages/actors/test/database-stores.test.ts",
+];
 /** Node 20 has its SQLite from `libsql`. The end-to-end tests of workflows use that of Node 24. */
 const LIBSQL = "packages/durable/test/slow/directory-conformance.test.ts";
 /** Tests of the further parts, of simulated clusters and of networks. `npm test` proves these only end to end, to save time. */
@@ -80,16 +85,23 @@ const BY_DIRECTORY = [
 		...UNIT,
 		name: "packages",
 		include: ["packages/*/test/**/*.test.ts"],
-		exclude: [SLOW, ISOLATED, LOADER, ...Object.values(SHARED), ...FURTHER],
+		exclude: [SLOW, ISOLATED, LOADER, ...Object.values(SHARED), ...STARTS, ...FURTHER],
 	},
-	...Object.entries(SHARED).map(([name, files]) => ({ ...UNIT, name, include: [files], shared: true })),
+	...Object.entries(SHARED).map(([name, files]) => ({
+		...UNIT,
+		name,
+		include: [files],
+		exclude: STARTS,
+		shared: true,
+	})),
+	{ name: "packages-starts", include: STARTS, node: "own" },
 	{ ...UNIT, name: "packages-isolated", include: [ISOLATED], node: "both" },
 	{ name: "packages-further", include: FURTHER, exclude: [SLOW], last: true },
 	{ name: "packages-loader", include: [LOADER], node: "both" },
 	{ name: "explore-twice", include: [EXPLORE_TWICE], node: "own" },
 	{ name: "packages-slow", include: [SLOW], exclude: [LIBSQL] },
 	{ name: "packages-libsql", include: [LIBSQL], node: "own" },
-	{ ...under("house"), exclude: [SLOW_HOUSE], quick: true, node: "own" },
+	{ ...under("house"), exclude: [SLOW_HOUSE], node: "own" },
 	{ name: "house-slow", include: [SLOW_HOUSE] },
 	{ ...under("e2e/smoke"), quick: true, node: "own" },
 	{ ...under("e2e/actors"), last: true },

@@ -12,6 +12,8 @@ import { projectFlags } from "./test-projects.mjs";
 const root = fileURLToPath(new URL("..", import.meta.url));
 const workspace = relative(root, process.cwd()).replaceAll(sep, "/");
 const isPackage = workspace.startsWith("packages/");
+/** The projects that `npm test` leaves out, but that are quick enough for one workspace. */
+const ALSO_AFFECTED = ["packages-further", "packages-loader", "packages-starts", "house"];
 
 /** Each returns the command lines of a task, as arguments of `node`. @type {Record<string, () => string[][]>} */
 const tasks = {
@@ -30,7 +32,7 @@ const tasks = {
 			"tools/test.mjs",
 			"--tests-only",
 			"--passWithNoTests",
-			...projectFlags(({ quick, name }) => quick || ["packages-further", "packages-loader"].includes(name)),
+			...projectFlags(({ quick, name }) => quick || ALSO_AFFECTED.includes(name)),
 			`${workspace}/`,
 		],
 	],
