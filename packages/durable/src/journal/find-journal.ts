@@ -5,6 +5,7 @@ import { StepAttempt } from "../step-attempt.js";
 import { createAttached, shortLived } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { takeResident } from "./residents.js";
+import { readFacts } from "./run-facts.js";
 import { noteUnrecordedCall } from "./run-warnings.js";
 import { watchForStall } from "./stall-watch.js";
 import { TaskJournal } from "./task-journal.js";
@@ -32,20 +33,23 @@ waitWatch.attempt = (attempt, body) => {
 	const resumed = resident?.resume(task);
 	if (resumed !== undefined) return resumed;
 	resident?.evict();
-	const known = usesJournal.get(task.function);
-	const result = known === false ? body() : follow(task, body, known === undefined);
+	const getsCancel = readFacts(task.fence!).onCancel !== undefined;
+	const result = usesJournal.get(task.function) === false && !getsCancel ? body() : follow(task, body, getsCancel);
 	// Only a promise has an end at which the journal can finish its work.
 	return journals.get(task) !== undefined ? Promise.resolve(result) : result;
 };
 
-/** The function may begin work of its own before it uses its journal. */
-function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unknown {
+/**
+ * The function may begin work of its own before it uses its journal.
+ * @param getsCancel whether a cancel is thrown in it. Then it is followed even as a plain job (O7 of `OwnWork`)
+ */
+function follow(task: RunningTask, body: () => unknown, getsCancel: boolean): unknown {
 	if (platform.isBun)
 		throw new SkeinError(
 			"SKEIN_CONFIG_INVALID",
 			"workflows need promise hooks, which Bun lacks; run them with Node.js",
 		);
-	const own = new OwnWork();
+	const own = new OwnWork({ hasLimit: !getsCancel });
 	ownWorks.set(task, own);
 	const stallWatch = watchForStall(task, own, () => journals.get(task)?.execution);
 	stallWatches.set(task, stallWatch);
@@ -53,8 +57,9 @@ function follow(task: RunningTask, body: () => unknown, mayBeJob: boolean): unkn
 		if (usesJournal.get(task.function) === true) return;
 		usesJournal.set(task.function, false);
 		stallWatch.cancel();
-		own.giveUp();
+		if (!getsCancel) own.giveUp();
 	};
+	const mayBeJob = usesJournal.get(task.function) !== true;
 	// A timeout would count the waits of a function that is not followed.
 	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
 	task.ended = shortLived(() => {

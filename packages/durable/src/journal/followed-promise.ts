@@ -28,6 +28,8 @@ export class FollowedPromise<Owner = unknown> {
 	previous: FollowedPromise | undefined;
 	/** The one in whose callback it was created. */
 	running: FollowedPromise | undefined;
+	/** The last promise without a parent that was created before it in the same callback, and was open then. */
+	#around: FollowedPromise | undefined;
 	#trace: object | undefined;
 	#origin: Origin | undefined;
 	#target: FollowedPromise | undefined;
@@ -53,7 +55,8 @@ export class FollowedPromise<Owner = unknown> {
 		if (!this.isOpen) return;
 		if (user === undefined) this.isNeeded = true;
 		else if (this.users === undefined) this.users = [user];
-		else this.users.push(user);
+		// V8 names the promise of an async function as the parent of each plain value that it awaits, and settles that at once.
+		else this.users[this.users.length - (this.users.at(-1)!.isOpen ? 0 : 1)] = user;
 		this.onUse?.();
 	}
 
@@ -65,8 +68,8 @@ export class FollowedPromise<Owner = unknown> {
 
 	/** Whether it may be inside a `new Promise` that is still pending. */
 	get isWrapped(): boolean {
-		for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous)
-			if (earlier.isOpen && !earlier.hasParent && earlier.origin.kind === "plain") return true;
+		for (let earlier = this.#around; earlier !== undefined; earlier = earlier.#around)
+			if (earlier.isOpen && earlier.origin.kind === "plain") return true;
 		return false;
 	}
 
@@ -102,6 +105,9 @@ export class FollowedPromise<Owner = unknown> {
 		this.parent = parent;
 		this.previous = previous;
 		this.running = running;
+		let around = previous;
+		while (around !== undefined && (around.hasParent || !around.isOpen)) around = around.#around;
+		this.#around = around;
 	}
 
 	/** Lets go of earlier promises. The targets of all that were created so far must have been found. */

@@ -9,6 +9,7 @@
  * O4  the hooks slow down every promise of the thread. So they are off while no function can continue without its journal.
  * O5  while a wait for a signal is open or has an unseen signal, each use of it is seen: also in steps, and after `giveUp`.
  * O6  a replay reads no stacks while the function itself awaits one stored step after the other. Nothing depends on them.
+ * O7  a function that may get the error of a cancel is followed without a limit, because its promises decide where that goes.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
@@ -17,14 +18,13 @@ import { createAttached } from "./attached.js";
 import { noteUseInStep } from "./blocked-steps.js";
 import { FollowedPromise } from "./followed-promise.js";
 import type { JournalReplayer } from "./journal-replay.js";
+import { PromiseLinks } from "./promise-links.js";
 import { captureTrace, isOfLimiter, NO_TRACE } from "./promise-origin.js";
 import { PromiseWeights } from "./promise-weights.js";
 
 /** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
 const FOLLOWED = 2_000;
 const FOLLOWED_FOR_EACH = 100;
-/** Each promise refers to earlier ones. After so many, these links are resolved, so that a long run does not retain them all. */
-const MAX_LINKED = 200;
 
 type AnyPromise = Promise<unknown>;
 type Followed = FollowedPromise<OwnWork>;
@@ -47,7 +47,7 @@ export class OwnWork {
 	/** The open promises that the function has created. */
 	readonly open: Set<Followed> = new Set();
 	readonly #weights = new PromiseWeights();
-	readonly #linked: Followed[] = [];
+	readonly #links = new PromiseLinks();
 	/** The promise of the function itself. */
 	result: Followed | undefined;
 	/** The promise whose callback runs now, and the last one that was created in it. */
@@ -55,7 +55,7 @@ export class OwnWork {
 	#previous: Followed | undefined;
 	#newWaits: Set<Followed> | undefined;
 	#awaitsNewWait = false;
-	#left = FOLLOWED;
+	#left: number;
 	/** The open steps, with their names. */
 	readonly steps: Map<Followed, string> = new Map();
 	/** The results of callbacks that a limiter has called for another run. */
@@ -68,6 +68,10 @@ export class OwnWork {
 	#isClosed = false;
 	#isHooked = false;
 	#isCheckScheduled = false;
+
+	constructor({ hasLimit = true } = {}) {
+		this.#left = hasLimit ? FOLLOWED : Number.POSITIVE_INFINITY;
+	}
 
 	/**
 	 * Runs what belongs to the journal and not to the function.
@@ -260,6 +264,8 @@ export class OwnWork {
 	#begin(made: Followed | undefined): void {
 		this.#running = made !== undefined && this.open.has(made) ? made : undefined;
 		this.#previous = undefined;
+		// A loop of awaits may never let the turn end.
+		if (this.#left === Number.POSITIVE_INFINITY) this.#links.trim();
 		if (this.#running !== undefined) this.#weights.set(this.#running, 1);
 	}
 
@@ -282,7 +288,7 @@ export class OwnWork {
 		this.open.add(made);
 		// Nothing shows when a parent that is not followed is settled.
 		if (!this.#isUnknown) this.#weights.add(made, made.hasParent && parent === undefined ? 1 : 0);
-		this.#linked.push(made);
+		this.#links.add(made);
 		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
 		if (made.hasParent && running?.isOpen) {
 			made.follower = running;
@@ -308,17 +314,14 @@ export class OwnWork {
 		this.#isCheckScheduled = false;
 		this.#previous = undefined;
 		if (this.#isClosed) return;
-		if (this.#linked.length > MAX_LINKED) {
-			for (const made of this.#linked) made.findTarget();
-			for (const made of this.#linked.splice(0)) made.unlink();
-		}
+		this.#links.trim();
 		if (this.#isUnknown || (this.#watched?.size && this.steps.size > 0)) return;
 		if (this.#awaitsOnlyStep() || !this.isWorking) this.#unhook();
 	};
 
 	/** The usual case, for which the stack of the await need not be read. */
 	#awaitsOnlyStep(): boolean {
-		const [result, last] = [this.result, this.#linked.at(-1)];
+		const [result, last] = [this.result, this.#links.last];
 		if (this.open.size !== 2 || !result?.isOpen || !last?.isOpen) return false;
 		return this.steps.has(last.parent as Followed) && result.origin.kind === "async";
 	}

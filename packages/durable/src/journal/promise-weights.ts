@@ -2,10 +2,14 @@
 import type { FollowedPromise } from "./followed-promise.js";
 import { weightOf } from "./promise-origin.js";
 
+/** After so many promises, those that are settled are dropped, in case nobody reads the sum. */
+const MAX_UNREAD = 10_000;
+
 export class PromiseWeights {
 	#sum = 0;
 	/** Those whose origins may not be part of the sum yet. */
-	readonly #unread: FollowedPromise[] = [];
+	#unread: FollowedPromise[] = [];
+	#added = 0;
 
 	get sum(): number {
 		for (const made of this.#unread.splice(0))
@@ -15,6 +19,7 @@ export class PromiseWeights {
 
 	/** @param weight what it weighs apart from its origin */
 	add(made: FollowedPromise, weight: number): void {
+		if (++this.#added % MAX_UNREAD === 0) this.#unread = this.#unread.filter(({ isWeighed }) => !isWeighed);
 		this.#unread.push(made);
 		made.weight = weight;
 		this.#sum += weight;
