@@ -117,9 +117,11 @@ export class RunWarnings {
 				`${task.function} calls ${called} outside of a step, so each replay repeats that call; move it into a step`,
 			);
 		this.#outcomes = (this.#outcomes ?? journal.entries!.filter((entry) => !isNote(entry)).length) + 1;
-		if (this.#outcomes === LONG_JOURNAL)
-			warn(
-				`the journal of the run ${run} of ${task.function} has ${LONG_JOURNAL} events, and each replay reads them all; restart it with continueAsNew()`,
+		// An earlier release may have stored more without a warning.
+		if (this.#outcomes >= LONG_JOURNAL)
+			this.#once(
+				"long",
+				`the journal of the run ${run} of ${task.function} has ${this.#outcomes} events, and each replay reads them all; restart it with continueAsNew()`,
 			);
 	}
 
