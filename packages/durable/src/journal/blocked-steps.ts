@@ -20,17 +20,23 @@ const FRAMES = 4;
 const awaiters = createAttached<FollowedPromise, Set<StepAttempt>>();
 /** These also include races and listeners. Undefined stands for code that belongs to no known step. */
 const users = createAttached<FollowedPromise, Set<StepAttempt | undefined>>();
+/** All of them but races. */
+const readers = createAttached<FollowedPromise, Set<StepAttempt | undefined>>();
 
 /** Called in `hook` when code that is not the function's own uses one of its promises. A race or a listener blocks no step. */
 export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) => void): void {
 	if (!used.isOpen) return;
 	const attempt = StepAttempt.find();
 	users.set(used, (users.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
-	if (attempt === undefined) return;
-	const { kind } = readOrigin(captureTrace(hook, FRAMES), true);
+	const kind = attempt && readOrigin(captureTrace(hook, FRAMES), true).kind;
+	if (kind !== "race") readers.set(used, (readers.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
 	if (kind === "async" || kind === "all")
-		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt));
+		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt!));
 }
+
+/** Whether steps have used it, and those in flight have only raced it. */
+export const isOnlyRacedInSteps = (promise: FollowedPromise): boolean =>
+	users.get(promise) !== undefined && [...(readers.get(promise) ?? [])].every((attempt) => attempt?.isOver);
 
 /** The attempts that have used it in any way, and may still be in flight. */
 export const findUsers = (promise: FollowedPromise): (StepAttempt | undefined)[] =>

@@ -1,5 +1,5 @@
 /** A promise of a run's function, and where its outcome goes. Most are settled before anybody asks, so stacks are read late. */
-import { hasSameMaker, type Origin, readOrigin } from "./promise-origin.js";
+import { hasSameMaker, isOfNode, type Origin, readOrigin } from "./promise-origin.js";
 
 export class FollowedPromise<Owner = unknown> {
 	readonly owner: Owner;
@@ -22,6 +22,8 @@ export class FollowedPromise<Owner = unknown> {
 	onUse: (() => void) | undefined;
 	/** Set while it has a signal that the code has not seen. Called when it is used. */
 	onSeen: (() => void) | undefined;
+	/** In a step: the promises from before it was followed that the same callback has awaited or raced after creating this one. */
+	enclosing: FollowedPromise[] | undefined;
 	/** The next three serve `findTarget`. */
 	parent: FollowedPromise | undefined;
 	/** The one that was created before it in the same callback. */
@@ -71,6 +73,16 @@ export class FollowedPromise<Owner = unknown> {
 		for (let earlier = this.#around; earlier !== undefined; earlier = earlier.#around)
 			if (earlier.isOpen && earlier.origin.kind === "plain") return true;
 		return false;
+	}
+
+	/** The promises that its callback may settle in a way that the hooks do not show. */
+	guessWrappers(): readonly FollowedPromise[] {
+		const { kind } = this.origin;
+		const wrappers = [...((kind === "adopt" ? this.parent : this)?.enclosing ?? [])];
+		if (this.hasParent && kind !== "plain") return wrappers;
+		for (let earlier = this.#around; earlier !== undefined; earlier = earlier.#around)
+			if (earlier.origin.kind === "plain" && !isOfNode(earlier.origin)) wrappers.push(earlier);
+		return wrappers;
 	}
 
 	get isInDecidedRace(): boolean {

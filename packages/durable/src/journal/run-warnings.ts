@@ -59,6 +59,15 @@ export class RunWarnings {
 		);
 	}
 
+	/** It has the kind of `lostBranchTakes`, which may have reported the same signal. */
+	mayLoseSignal(signal: string): void {
+		const { task, run } = this.#execution;
+		this.#once(
+			"lost",
+			`the run ${run} of ${task.function} may have lost a signal ${JSON.stringify(signal)}, because a waitFor() has taken it whose result no code seems to have read; if that wait has lost a race, await its promise again instead of a new waitFor(), or pass waitFor() itself to Promise.race`,
+		);
+	}
+
 	seesSignalTwice(signal: string): void {
 		const { task, run } = this.#execution;
 		this.#once(

@@ -10,6 +10,7 @@ import type { OpenTimer } from "./open-waits.js";
 import type { RunWarnings } from "./run-warnings.js";
 import { awaitedSignal, failure, type JournalEntry, NOTHING } from "./stored-journal.js";
 import type { StoredTimes } from "./stored-times.js";
+import { UnreadSignals } from "./unread-signals.js";
 import type { WaitUse } from "./wait-use.js";
 
 interface Wait {
@@ -35,7 +36,7 @@ type Taken = Wait & { readonly value: unknown };
 /** The same for a wait in all attempts of its step. */
 const withoutRetry = (name: string | number): string => String(name).replace(/ \(retry [\d.]+\)$/, "");
 
-const isUnread = ({ use }: Wait): boolean => use.isIgnored;
+const isUnread = ({ use }: Pick<Wait, "use">): boolean => use.isIgnored;
 
 export class SignalWaits {
 	readonly #execution: Execution;
@@ -52,6 +53,7 @@ export class SignalWaits {
 	#hasRestored = false;
 	#asked = 0;
 	#unread: readonly Taken[] = [];
+	readonly #maybeLost = new UnreadSignals((signal) => this.#warnings.mayLoseSignal(signal));
 	/** The outcomes that were still being stored when the function ended. */
 	readonly #late: JournalEntry[] = [];
 
@@ -70,6 +72,7 @@ export class SignalWaits {
 	async requeueUnread(keyOf: (wait: string) => string): Promise<void> {
 		const execution = this.#execution;
 		this.#restoreUnseen();
+		this.#maybeLost.report((wait) => !isUnread(wait));
 		const unseen = [...execution.waits.signals.unseen].map(([signal, { wait, bytes }]) => ({
 			signal,
 			name: wait,
@@ -86,6 +89,7 @@ export class SignalWaits {
 	/** Called before the outcome of a step is stored. A replay will skip the step, and would not know what that has not seen. */
 	noteUnseenOfSteps(): undefined {
 		const { journal, waits } = this.#execution;
+		this.#maybeLost.report(({ attempt }) => attempt?.isOver === true);
 		for (const wait of this.#unseenInSteps) {
 			if (!wait.attempt!.isOver) continue;
 			this.#unseenInSteps.delete(wait);
@@ -148,7 +152,10 @@ export class SignalWaits {
 		let wasTaken = false;
 		// A step that runs again may have got it from its own note.
 		forget();
-		if (!use.missesSignal(() => (wasTaken ? this.#warnings.seesSignalTwice(signal) : forget()))) return;
+		if (!use.missesSignal(() => (wasTaken ? this.#warnings.seesSignalTwice(signal) : forget()))) {
+			this.#maybeLost.add(wait);
+			return;
+		}
 		// The stored entries say where it has gone, also if a step has taken it that the replay skips.
 		const stored = wait.isOpened === true ? undefined : this.#findLastStored().get(signal);
 		if (stored !== undefined && stored.name !== name) {
@@ -196,8 +203,11 @@ export class SignalWaits {
 
 	#open(wait: Asked, taken?: (bytes: Uint8Array) => void): void {
 		const { signal, name, order, time, use, attempt } = wait;
-		const { waits } = this.#execution;
+		const { journal, waits } = this.#execution;
 		wait.isOpened = true;
+		// Without a new outcome, an earlier attempt has come this far, and has known better what the steps have read.
+		if (journal.progress.token === Number.POSITIVE_INFINITY || attempt !== undefined)
+			this.#maybeLost.report((earlier) => earlier.signal === signal);
 		this.#restoreUnseen();
 		if (attempt !== undefined && attempt.attempt > 0 && this.#wasResolved(withoutRetry(name)))
 			this.#warnings.waitsAgain(attempt.name, signal);

@@ -5,8 +5,12 @@
  * U2  what is not known counts as needed. So does a wait that the function polls, and one after which other code runs.
  * U3  a step that races a lost wait again gets a queued signal at once. It may be polling for the last time.
  * U4  a wait may get a signal that only reaches decided races. A newer wait for that name takes it, unless the code uses the old one first.
+ * U5  some races can only be guessed: those of `new Promise`, of a helper in a step, and of a step with a wait of its function. A guess
+ *     never decides which wait gets a signal. It only leads to a warning (`UnreadSignals`).
  */
 import { nextTurn } from "@skein/kernel";
+import type { StepAttempt } from "../step-attempt.js";
+import { findUsers, isOnlyRacedInSteps } from "./blocked-steps.js";
 import type { FollowedPromise } from "./followed-promise.js";
 import { OwnWork } from "./own-work.js";
 import { OWN_THEN } from "./promise-origin.js";
@@ -71,14 +75,22 @@ export class WaitUse {
 	missesSignal(seen: () => void): boolean {
 		const reached = this.#isChained ? this.#wait!.findLostBranch({ allowsPolls: true }) : undefined;
 		if (reached === undefined || !this.#hasNoEffect(reached)) return false;
-		const onSeen = (): void => {
-			for (const promise of reached) promise.onSeen = undefined;
-			this.release();
-			seen();
-		};
-		for (const promise of reached) promise.onSeen = onSeen;
-		this.#hasUnseenSignal = true;
+		this.#watchForUse(reached, seen);
 		return true;
+	}
+
+	/** Like `missesSignal`, but it guesses (U5). */
+	mayMissSignal(seen: () => void): boolean {
+		const reached = this.#wait && guessUnawaited(this.#wait);
+		// A guess must not keep the use of another wait's unseen signal from being noticed.
+		if (reached === undefined || [...reached].some(({ onSeen }) => onSeen !== undefined)) return false;
+		this.#watchForUse(reached, seen);
+		return true;
+	}
+
+	/** The steps in flight that have used this wait of their function. */
+	findRacers(): readonly StepAttempt[] {
+		return this.#wait === undefined ? [] : findUsers(this.#wait).filter((attempt) => attempt !== undefined);
 	}
 
 	/** Lets the hooks end that watch for the use of its unseen signal. */
@@ -107,6 +119,16 @@ export class WaitUse {
 		return true;
 	}
 
+	#watchForUse(reached: ReadonlySet<FollowedPromise>, seen: () => void): void {
+		const onSeen = (): void => {
+			for (const promise of reached) if (promise.onSeen === onSeen) promise.onSeen = undefined;
+			this.release();
+			seen();
+		};
+		for (const promise of reached) promise.onSeen = onSeen;
+		this.#hasUnseenSignal = true;
+	}
+
 	#hasNoEffect(reached: ReadonlySet<FollowedPromise>): boolean {
 		return [...reached].every((promise) => this.#pure.has(promise) || ["all", "race"].includes(promise.origin.kind));
 	}
@@ -116,4 +138,19 @@ export class WaitUse {
 		promise.isPolled ||= promise.users?.at(-1)?.isInDecidedRace === true;
 		OwnWork.outside(this.onChange);
 	}
+}
+
+/** The promises that the outcome of the wait reaches, if no code seems to await any of them. */
+function guessUnawaited(wait: FollowedPromise): ReadonlySet<FollowedPromise> | undefined {
+	const reached = new Set([wait]);
+	for (const promise of reached) {
+		if (promise.isNeeded && !isOnlyRacedInSteps(promise)) return undefined;
+		const users = promise.users?.filter(({ isOpen }) => isOpen) ?? [];
+		for (const user of users) if (!user.isInDecidedRace) reached.add(user.findTarget());
+		if (users.length > 0 || promise.isNeeded || promise === wait) continue;
+		const wrappers = promise.guessWrappers();
+		if (wrappers.length === 0) return undefined;
+		for (const wrapper of wrappers) if (wrapper.isOpen) reached.add(wrapper);
+	}
+	return reached;
 }
