@@ -30,8 +30,12 @@ export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) =>
 	users.set(used, (users.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
 	const kind = attempt && readOrigin(captureTrace(hook, FRAMES), true).kind;
 	if (kind !== "race") readers.set(used, (readers.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
-	if (kind === "async" || kind === "all")
-		awaiters.set(used, (awaiters.get(used) ?? new Set<StepAttempt>()).add(attempt!));
+	if (kind === "async" || kind === "all") noteAwaitInStep(used, attempt!);
+}
+
+/** Also called with the promise that the body of a step has returned. */
+export function noteAwaitInStep(awaited: FollowedPromise | undefined, attempt: StepAttempt): void {
+	if (awaited?.isOpen) awaiters.set(awaited, (awaiters.get(awaited) ?? new Set<StepAttempt>()).add(attempt));
 }
 
 /** Whether steps have used it, and those in flight have only raced it. */

@@ -37,6 +37,8 @@ let stopHooks = (): void => undefined;
 
 waitWatch.durableWaits = () => ownCode.getStore()?.waits;
 
+export const findFollowed = (value: unknown): FollowedPromise | undefined => known.get(value);
+
 export class OwnWork {
 	/** Called when the values of the getters below may have changed. */
 	onChange = (): void => undefined;
@@ -294,8 +296,7 @@ export class OwnWork {
 			made.follower = running;
 			this.#weights.set(running, 0);
 		}
-		this.#left -= 1;
-		if (this.#left < 0) this.giveUp();
+		if (--this.#left < 0) this.giveUp();
 		this.#hook();
 		this.onChange();
 	}

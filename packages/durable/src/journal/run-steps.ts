@@ -14,10 +14,11 @@ import { StepAttempt } from "../step-attempt.js";
 import { retryDelayAfter, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
 import { shortLived } from "./attached.js";
-import { findBlocked } from "./blocked-steps.js";
+import { findBlocked, noteAwaitInStep } from "./blocked-steps.js";
 import type { Execution } from "./execution.js";
+import { findFollowed } from "./own-work.js";
 import { cancelledRun } from "./run-facts.js";
-import { warnOfBlockedSteps } from "./run-warnings.js";
+import { warnOfBlockedSteps, warnOfOverdueSteps } from "./run-warnings.js";
 import { StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
@@ -26,6 +27,8 @@ import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 const BLOCKED_CHECK_MS = 1_000;
 /** After so many checks, the steps that are still in flight get a warning. */
 const WARN_AFTER_CHECKS = 30;
+/** After so many, they are abandoned if a wait has stopped that they may await. Nothing distinguishes them from slow ones. */
+const ABANDON_AFTER_CHECKS = 30 * 60;
 
 /** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
@@ -147,8 +150,12 @@ export class RunSteps {
 	abandonBlocked(checks = 0): undefined {
 		const { own, task, journal } = this.#execution;
 		if (task.isOver || !journal.isWorking) return;
-		for (const attempt of findBlocked(own, journal.notInFlight)) attempt.abandon();
-		if (checks >= WARN_AFTER_CHECKS && !task.aborted) warnOfBlockedSteps(task, this.#attempts, journal.notInFlight);
+		const stopped = journal.notInFlight;
+		for (const attempt of findBlocked(own, stopped)) attempt.abandon();
+		const minutes = (ABANDON_AFTER_CHECKS * BLOCKED_CHECK_MS) / 60_000;
+		if (checks >= WARN_AFTER_CHECKS && !task.aborted) warnOfBlockedSteps(task, this.#attempts, { stopped, minutes });
+		if (checks === ABANDON_AFTER_CHECKS) warnOfOverdueSteps(task, this.#attempts, { stopped, minutes });
+		if (checks >= ABANDON_AFTER_CHECKS && stopped.length > 0) for (const attempt of this.#attempts) attempt.abandon();
 		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked(checks + 1));
 	}
 
@@ -275,7 +282,12 @@ export class RunSteps {
 		const { around } = stepWatch;
 		this.#attempts.add(attempt);
 		this.#execution.own?.watchStep();
-		return attempt.run(around === undefined ? body : () => around(name, body, retries), () =>
+		const begin = (): unknown => {
+			const result = body();
+			noteAwaitInStep(findFollowed(result), attempt);
+			return result;
+		};
+		return attempt.run(around === undefined ? begin : () => around(name, begin, retries), () =>
 			this.#attempts.delete(attempt),
 		);
 	}

@@ -151,27 +151,41 @@ export function warnOfOverdueTask(task: RunningTask, minutes: number, evicted: R
 		task.fence === undefined
 			? `a call of ${task.function} has not ended`
 			: `the run ${task.fence.run} of ${task.function} has not finished a step`;
-	warnOfFunction(
-		"overdue",
-		task,
+	warn(
 		`${what} for ${minutes} minutes. If it waits for a lock or a limiter, a sleeping run of ${[...evicted].join(" or ")} that was evicted from this thread may still hold that, and will never free it; in that case restart the node, and take the lock inside a step of that workflow`,
 	);
 }
 
-/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param stopped the ids of the requests that have stopped */
-export function warnOfBlockedSteps(
-	task: RunningTask,
-	steps: ReadonlySet<{ readonly name: string }>,
-	stopped: readonly string[],
-): void {
+type Steps = ReadonlySet<{ readonly name: string }>;
+
+interface Blockage {
+	/** The ids of the requests that have stopped. */
+	readonly stopped: readonly string[];
+	/** How long after the end of the function the steps are aborted. */
+	readonly minutes: number;
+}
+
+export function warnOfBlockedSteps(task: RunningTask, steps: Steps, { stopped, minutes }: Blockage): void {
 	if (steps.size === 0 || stopped.length === 0) return;
-	const names = [...steps].map(({ name }) => `the step ${JSON.stringify(name)}`);
 	warnOfFunction(
 		"blocked",
 		task,
-		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSome(names)}. These waits of the function have stopped: ${listSome(stopped)}. A step that awaits one of them ends only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
+		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSteps(steps)}. These waits of the function have stopped: ${listSome(stopped)}. A step that awaits one of them cannot end, so the steps are aborted ${minutes} minutes after the failure; await such promises before the step`,
 	);
 }
+
+/** Each run is reported, because it either loses work or stays open. */
+export function warnOfOverdueSteps(task: RunningTask, steps: Steps, { stopped, minutes }: Blockage): void {
+	if (steps.size === 0) return;
+	const run = `the run ${task.fence!.run} of ${task.function}`;
+	warn(
+		stopped.length > 0
+			? `${run} aborts ${listSteps(steps)}, because its function has ended ${minutes} minutes ago, and these waits of it have stopped: ${listSome(stopped)}; await such promises before the step`
+			: `the function of ${run} has ended ${minutes} minutes ago, but the run still waits for ${listSteps(steps)}. A step that awaits a promise which only the function would settle never ends; in that case end the run with skein durable cancel --force`,
+	);
+}
+
+const listSteps = (steps: Steps): string => listSome([...steps].map(({ name }) => `the step ${JSON.stringify(name)}`));
 
 /** @param open the ids of the function's open waits */
 export function warnOfPendingCancel(task: RunningTask, seconds: number, open: readonly string[]): void {

@@ -1,0 +1,58 @@
+// Tests that a step which awaits something of its failed function does not keep the run open in silence. The time is simulated.
+import { setTimeout as pause } from "node:timers/promises";
+import { distributed } from "skein";
+import { durable, sleep, step, waitFor } from "skein/durable";
+import { explore } from "skein/testing";
+import { expect, it } from "vitest";
+
+const MINUTE = 60_000;
+
+let prepare: () => () => unknown;
+const workflow = distributed({ idempotent: true }, async () =>
+	Promise.all([step("ship", prepare()), step("mail", () => pause(100).then(() => Promise.reject(new Error("503"))))]),
+);
+
+/** @param code runs in the function, and returns the body of the step */
+const check = (code: typeof prepare, after: number, status: string, warning?: RegExp): Promise<void> =>
+	explore(
+		async () => {
+			const warnings: string[] = [];
+			prepare = code;
+			// The simulator has replaced it, and restores it.
+			process.emitWarning = (message) => void warnings.push(String(message));
+			const run = await durable({ retries: 0 }).spawnFn(workflow);
+			await pause(after);
+			expect([await run.status(), warnings.at(-1)]).toEqual([status, warning && expect.stringMatching(warning)]);
+			await run.cancel();
+		},
+		{ faults: false, runs: 1, nodes: 1 },
+	);
+
+it("a step that returns a wait of its failed function is aborted at once", () =>
+	check(
+		() => {
+			const approval = waitFor("approval");
+			return () => approval;
+		},
+		5_000,
+		"failed",
+	));
+
+it("a step that awaits such waits in a way that Skein cannot see is aborted after 30 minutes", () =>
+	check(
+		() => {
+			const waits = [waitFor("approval"), sleep("10s")];
+			return () => pause(10).then(() => Promise.race(waits));
+		},
+		31 * MINUTE,
+		"failed",
+		/aborts the step "ship".*30 minutes/,
+	));
+
+it("without a stopped wait, a step is only reported then, because it may be slow", () =>
+	check(
+		() => () => new Promise(() => undefined),
+		31 * MINUTE,
+		"running",
+		/30 minutes.*still waits for the step "ship"/,
+	));
