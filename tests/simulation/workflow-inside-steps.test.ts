@@ -465,3 +465,20 @@ it("L3 a run that waits for the lock of a live run is not moved after five minut
 		{ cache: "cold" },
 	);
 });
+
+it("a step that needs the lock of an evicted function is reported again when its time has doubled", () => {
+	let lock = createLock();
+	return check(
+		async () => {
+			if (log.push("begin") > 1) return step("locked", () => lock(async () => 1));
+			lock = createLock();
+			return lock(() => waitFor("go"));
+		},
+		async () => {
+			await pause(5_000).then(() => durable().spawnFn(workflow));
+			await pause(12 * MINUTE);
+			expect(warnings.match(/(?<=has not finished a step for )\d+/g)).toEqual(["5", "10"]);
+		},
+		{ cache: "cold" },
+	);
+});

@@ -18,22 +18,30 @@ export interface OverdueWatchOptions {
 	progress(): ReadonlyMap<RunningTask, number>;
 }
 
-/** Called at the first eviction. The watch lasts as long as the thread, because the lock does. */
-export function watchForOverdueTasks(clock: Clock, options: OverdueWatchOptions): void {
+/**
+ * Called at the first eviction. In a worker thread the watch lasts as long as the thread, because the lock does. The main thread knows
+ * only its runs, and a timer would slow down simulated years. So there it returns a check, which is called while there are runs.
+ */
+export function watchForOverdueTasks(clock: Clock, options: OverdueWatchOptions): (() => void) | undefined {
 	const { openTasks } = waitWatch;
-	if (openTasks === undefined) return;
 	const seen = new WeakMap<RunningTask, { readonly progress: number; readonly since: number }>();
+	/** By function: the longest time that was reported. A task that is only slow must not use up the warning of one that hangs. */
+	const reported = new Map<string, number>();
 	const check = (): void => {
 		const [now, runs] = [clock.now(), options.progress()];
-		for (const task of openTasks() as RunningTask[]) {
+		for (const task of (openTasks?.() as RunningTask[] | undefined) ?? runs.keys()) {
 			// Streams are meant to stay open, such as the one that hosts a thread's actors.
-			if (task.streams !== undefined) continue;
+			if (task.streams !== undefined || task.isOver) continue;
 			const [last, progress] = [seen.get(task), runs.get(task) ?? 0];
 			if (last?.progress !== progress) seen.set(task, { progress, since: now });
-			else if (now - last.since >= options.deadline())
+			else if (now - last.since >= Math.max(options.deadline(), 2 * (reported.get(task.function) ?? 0))) {
+				reported.set(task.function, now - last.since);
 				warnOfOverdueTask(task, Math.floor((now - last.since) / 60_000), options.evicted);
+			}
 		}
-		clock.schedule(CHECK_MS, check);
+		if (openTasks !== undefined) clock.schedule(CHECK_MS, check);
 	};
+	if (openTasks === undefined) return check;
 	clock.schedule(CHECK_MS, check);
+	return undefined;
 }

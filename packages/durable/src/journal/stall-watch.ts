@@ -70,6 +70,7 @@ class StallWatch {
 	#begun = 0;
 	#timer: Timer | undefined;
 	#stopHook: (() => void) | undefined;
+	#checkOverdue: (() => void) | undefined;
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -84,7 +85,7 @@ class StallWatch {
 
 	noteEviction(id: string, own: OwnWork | undefined): void {
 		if (this.#evicted.size === 0)
-			watchForOverdueTasks(this.#clock, {
+			this.#checkOverdue = watchForOverdueTasks(this.#clock, {
 				evicted: this.#evicted,
 				deadline: () => (this.#mayBeLocked ? DEADLINE_MS : LONG_DEADLINE_MS),
 				progress: () => {
@@ -131,6 +132,7 @@ class StallWatch {
 		// The node must know this before it places the runs again.
 		if (overdue.length > 0) waitWatch.replaceThread?.();
 		for (const watched of overdue) move(watched);
+		this.#checkOverdue?.();
 		this.#schedule();
 	}
 
