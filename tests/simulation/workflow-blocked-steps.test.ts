@@ -1,7 +1,7 @@
 // Tests that a step which awaits something of its failed function does not keep the run open in silence. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
 import { distributed } from "skein";
-import { durable, sleep, step, waitFor } from "skein/durable";
+import { currentStep, durable, step, waitFor } from "skein/durable";
 import { explore } from "skein/testing";
 import { expect, it } from "vitest";
 
@@ -38,21 +38,25 @@ it("a step that returns a wait of its failed function is aborted at once", () =>
 		"failed",
 	));
 
-it("a step that awaits such waits in a way that Skein cannot see is aborted after 30 minutes", () =>
-	check(
+it("a slow step of a failed function is not aborted, although a wait has stopped", async () => {
+	let results: string[] = [];
+	await check(
 		() => {
-			const waits = [waitFor("approval"), sleep("10s")];
-			return () => pause(10).then(() => Promise.race(waits));
+			results = [];
+			void waitFor("note").catch(String);
+			return async () => results.push(await pause(31 * MINUTE, "shipped", { signal: currentStep().signal }));
 		},
-		31 * MINUTE,
+		32 * MINUTE,
 		"failed",
-		/aborts the step "ship".*30 minutes/,
-	));
+		/30 minutes.*still waits for the step "ship".*stopped: signal "note 0".*timeout/,
+	);
+	expect(results).toEqual(["shipped"]);
+});
 
-it("without a stopped wait, a step is only reported then, because it may be slow", () =>
+it("without a stopped wait, a step that stays in flight is reported after 30 minutes, too", () =>
 	check(
 		() => () => new Promise(() => undefined),
 		31 * MINUTE,
 		"running",
-		/30 minutes.*still waits for the step "ship"/,
+		/30 minutes.*still waits for the step "ship".*timeout/,
 	));

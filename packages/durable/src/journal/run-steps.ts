@@ -27,8 +27,8 @@ import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 const BLOCKED_CHECK_MS = 1_000;
 /** After so many checks, the steps that are still in flight get a warning. */
 const WARN_AFTER_CHECKS = 30;
-/** After so many, they are abandoned if a wait has stopped that they may await. Nothing distinguishes them from slow ones. */
-const ABANDON_AFTER_CHECKS = 30 * 60;
+/** After so many, each such run is reported. Its steps are not aborted, because nothing distinguishes them from slow ones. */
+const OVERDUE_AFTER_CHECKS = 30 * 60;
 
 /** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
 type Progress = readonly [failures: number, round: number, due?: number];
@@ -152,10 +152,9 @@ export class RunSteps {
 		if (task.isOver || !journal.isWorking) return;
 		const stopped = journal.notInFlight;
 		for (const attempt of findBlocked(own, stopped)) attempt.abandon();
-		const minutes = (ABANDON_AFTER_CHECKS * BLOCKED_CHECK_MS) / 60_000;
-		if (checks >= WARN_AFTER_CHECKS && !task.aborted) warnOfBlockedSteps(task, this.#attempts, { stopped, minutes });
-		if (checks === ABANDON_AFTER_CHECKS) warnOfOverdueSteps(task, this.#attempts, { stopped, minutes });
-		if (checks >= ABANDON_AFTER_CHECKS && stopped.length > 0) for (const attempt of this.#attempts) attempt.abandon();
+		if (checks >= WARN_AFTER_CHECKS && !task.aborted) warnOfBlockedSteps(task, this.#attempts, stopped);
+		if (checks === OVERDUE_AFTER_CHECKS)
+			warnOfOverdueSteps(task, this.#attempts, { stopped, minutes: (checks * BLOCKED_CHECK_MS) / 60_000 });
 		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked(checks + 1));
 	}
 

@@ -161,27 +161,26 @@ type Steps = ReadonlySet<{ readonly name: string }>;
 interface Blockage {
 	/** The ids of the requests that have stopped. */
 	readonly stopped: readonly string[];
-	/** How long after the end of the function the steps are aborted. */
+	/** How long ago the function has ended. */
 	readonly minutes: number;
 }
 
-export function warnOfBlockedSteps(task: RunningTask, steps: Steps, { stopped, minutes }: Blockage): void {
+/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param stopped see `Blockage` */
+export function warnOfBlockedSteps(task: RunningTask, steps: Steps, stopped: readonly string[]): void {
 	if (steps.size === 0 || stopped.length === 0) return;
 	warnOfFunction(
 		"blocked",
 		task,
-		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSteps(steps)}. These waits of the function have stopped: ${listSome(stopped)}. A step that awaits one of them cannot end, so the steps are aborted ${minutes} minutes after the failure; await such promises before the step`,
+		`the function of the run ${task.fence!.run} of ${task.function} has failed, but the run still waits for ${listSteps(steps)}. These waits of the function have stopped: ${listSome(stopped)}. A step that awaits one of them ends only at its timeout; in that case end the run with skein durable cancel --force, and await such promises before the step`,
 	);
 }
 
-/** Each run is reported, because it either loses work or stays open. */
+/** Each run is reported, because it may stay open for ever. */
 export function warnOfOverdueSteps(task: RunningTask, steps: Steps, { stopped, minutes }: Blockage): void {
 	if (steps.size === 0) return;
-	const run = `the run ${task.fence!.run} of ${task.function}`;
+	const waits = stopped.length === 0 ? "" : ` These waits of the function have stopped: ${listSome(stopped)}.`;
 	warn(
-		stopped.length > 0
-			? `${run} aborts ${listSteps(steps)}, because its function has ended ${minutes} minutes ago, and these waits of it have stopped: ${listSome(stopped)}; await such promises before the step`
-			: `the function of ${run} has ended ${minutes} minutes ago, but the run still waits for ${listSteps(steps)}. A step that awaits a promise which only the function would settle never ends; in that case end the run with skein durable cancel --force`,
+		`the function of the run ${task.fence!.run} of ${task.function} ended ${minutes} minutes ago, but the run still waits for ${listSteps(steps)}.${waits} A step that awaits a promise which only the function would settle ends only at its timeout; in that case end the run with skein durable cancel --force, and give the step the option timeout`,
 	);
 }
 
