@@ -52,6 +52,15 @@ const readHere = distributed({ idempotent: true, retries: 9 }, async (): Promise
 	return text.slice(0, 2);
 });
 
+it("warns of a failure that only its first run has", async () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	let runs = 0;
+	await explore(() => expect(++runs, "the cache is empty").toBeGreaterThan(1), { runs: 1 });
+	expect(warn.mock.calls).toEqual([
+		[expect.stringMatching(/run 1 failed, but passed when it was repeated.*the cache is empty/s), expect.anything()],
+	]);
+});
+
 it("waits for a file, and names it when the run fails", async () => {
 	const program = async (): Promise<void> => {
 		const begin = Date.now();

@@ -1,4 +1,5 @@
 /** Adds to the error of a failed run how to repeat it, and what happened in it. */
+import { errorMessage } from "@skein/kernel";
 
 export interface FailureFacts {
 	/** The first one has the number 1. */
@@ -30,6 +31,10 @@ export function describeFailure(thrown: unknown, run: FailureFacts): Error {
 		return new Error(message, { cause: thrown });
 	}
 }
+
+/** The warning for a failure that does not count, because loading a module may have caused it. */
+export const describeExcuse = (run: number, thrown: unknown): string =>
+	`explore: run ${run} failed, but passed when it was repeated, so it counts as passed. Either a module was loaded in it, which takes real time, or a module keeps state between runs and hides a real failure. Import modules before explore(), and create the state inside the explored function. The error was: ${errorMessage(thrown)}`;
 
 function textOf({ run, runs, seed, hasFaults, story, isRepeatable, realWork }: FailureFacts): string {
 	const which = runs === undefined ? "This run failed" : `Run ${run} of ${runs.toLocaleString("en")} failed`;

@@ -7,7 +7,7 @@ import { CHECKS, type Checks, mistake } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
 import { releaseAtTimeout } from "../release-at-timeout.js";
 import { simulateRealm } from "../simulated-realm.js";
-import { describeFailure } from "./describe-failure.js";
+import { describeExcuse, describeFailure } from "./describe-failure.js";
 import { createRealWorkWatch, noteRealWork } from "./real-work.js";
 import { type Explored, endOf, kindOf, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";
@@ -77,6 +77,7 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		speak();
 		restore();
 	});
+	const excused: string[] = [];
 	try {
 		const random = createSeededRandom(seed);
 		const given = process.env.SKEIN_TEST_SEED;
@@ -89,10 +90,12 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		for (const [index, next] of [NO_FAULTS, ...seeds].entries()) {
 			const { started } = lazyImports;
 			let result = await run(next);
+			const first = result;
 			// An import takes real time, so this was not the run that the seed gives from now on.
 			if (lazyImports.started > started && (next !== NO_FAULTS || result.failure !== undefined))
 				result = await run(next);
 			if (result.failure === undefined) {
+				if (first.failure !== undefined) excused.push(describeExcuse(index + 1, first.failure.error));
 				const kept = await memory?.after(index + 1, () => run(next));
 				if (kept === undefined) continue;
 				throw mistake("memory", kept);
@@ -101,7 +104,10 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 			const again = [await run(next), await run(next)];
 			realWork.stop();
 			// Modules that are loaded in the first run take real time.
-			if (next === NO_FAULTS && again.every(({ failure }) => failure === undefined)) continue;
+			if (next === NO_FAULTS && again.every(({ failure }) => failure === undefined)) {
+				excused.push(describeExcuse(1, result.failure.error));
+				continue;
+			}
 			const isRepeatable = again.every((other) => endOf(other) === endOf(result));
 			const failed = { seed: next, result };
 			const least = isRepeatable ? await shrinkRun(failed, run) : failed;
@@ -117,6 +123,8 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 		}
 	} finally {
 		release();
+		// A run may have replaced `emitWarning`, which is restored now.
+		for (const message of excused) process.emitWarning(message, { type: "SkeinWarning" });
 	}
 }
 
