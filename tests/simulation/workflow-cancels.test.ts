@@ -62,6 +62,16 @@ it.each<[string, (waits: Waits) => Promise<unknown>]>([
 it("the loser of a race does not use up the error of a cancel", () =>
 	checkCancel(() => Promise.race([waitFor("note"), sleep(100)]).then(() => pause(6_000)), ["release"]));
 
+it("a listener that is the first promise of a callback does not use up the error of a cancel", () =>
+	checkCancel(
+		() =>
+			step("begin", () => 1).then(() => {
+				void sleep("1h").catch(String);
+				return step("pack", () => 1).then(() => pause(6_000));
+			}),
+		["release"],
+	));
+
 async function createPromises(): Promise<void> {
 	for (let count = 0; count < 3_000; count += 1) await count;
 }

@@ -51,7 +51,9 @@ export function readOrigin(trace: { readonly stack?: unknown }, hasParent: boole
 	if (builtIn === 0) return { kind: "async", site };
 	const maker = sites[hasParent ? 1 : 0];
 	const combinator = maker === site ? undefined : COMBINATORS.get(maker?.getFunctionName());
-	const isOfEngine = hasParent && (site === undefined || site.getFileName()?.startsWith("node:") === true);
+	// These call `then`, so the trace may end before the code that has called them.
+	const isCutOff = ["catch", "finally"].includes(maker?.getFunctionName() ?? "");
+	const isOfEngine = hasParent && (site === undefined ? !isCutOff : site.getFileName()?.startsWith("node:") === true);
 	return { kind: combinator ?? (isOfEngine ? "adopt" : "plain"), site };
 }
 
