@@ -38,7 +38,7 @@ const checkCancel = (code: typeof body, logged: readonly unknown[], fn = order):
 			const run = await durable({ onCancel: "throw" }).spawnFn(fn);
 			await pause(3_000).then(() => run.cancel());
 			await pause(35_000);
-			// `explore` would excuse a failure of only its first run, in which the thread does not know the function yet.
+			// `explore` would only warn of a failure of only its first run, in which the thread does not know the function yet.
 			expect.soft(log).toEqual(logged);
 			if ((await run.status()) !== "cancelled") await run.signal("approval");
 			await expect(run.result()).rejects.toMatchObject({ code: "SKEIN_DURABLE_CANCELLED" });
@@ -104,3 +104,80 @@ it("a cancel that has reached no wait after 30 s causes a warning", () =>
 		void waitFor("note").catch(String);
 		return sleep(100).then(() => pause(60_000));
 	}, [expect.stringMatching(/has not got the error.*note.*--force/)]));
+
+const note = (name: string): Promise<unknown> => step(name, () => log.push(name));
+
+/** The listener is the latest wait, so the run is suspended during the work. */
+function listenAndWork(onError: () => unknown = String): Promise<unknown> {
+	void waitFor("note").catch(onError);
+	return pause(6_000);
+}
+
+/** Nothing shows that the result follows from the wait. */
+function defer(wait: () => Promise<unknown>, passOn = (settle: () => void): unknown => settle()): Promise<unknown> {
+	let start = (): void => undefined;
+	const deferred = new Promise((resolve, reject) => {
+		start = () => void wait().then(resolve, (error) => passOn(() => reject(error)));
+	});
+	void pause(10).then(start);
+	return deferred;
+}
+
+const approval = (): Promise<unknown> => waitFor("approval");
+
+const UNCONFIRMED: [string, () => Promise<unknown>, string[]][] = [
+	["a listener does not use it up", listenAndWork, ["release"]],
+	["the next wait gets it after a listener", () => listenAndWork().then(approval), ["release"]],
+	["a second listener does not use it up", () => listenAndWork().then(() => listenAndWork()), ["release"]],
+	[
+		"a listener undoes its work in steps",
+		() => listenAndWork(() => note("undo").then(() => sleep(100).then(() => pause(100).then(() => note("more"))))),
+		["undo", "more", "release"],
+	],
+	["a deferred promise passes it on", () => defer(approval), ["release"]],
+	["a timer passes it on", () => defer(approval, (settle) => setTimeout(settle, 100)), ["release"]],
+	[
+		"a job that has handled it lets the function continue",
+		() => defer(() => approval().catch(() => note("undo"))),
+		["undo", "charge", "release"],
+	],
+	[
+		"a concurrent branch continues once the function has got it",
+		async () => {
+			const branch = pause(6_000).then(() => note("branch").catch(String));
+			await defer(approval).finally(() => branch);
+		},
+		["branch", "release"],
+	],
+];
+
+/** Cancels after 3 s. With `replays`, the function is replayed soon afterwards. */
+const checkSteps = (code: typeof body, logged: readonly string[], replays = false): Promise<void> =>
+	explore(
+		async ({ cluster }) => {
+			[log, body] = [[], code];
+			const run = await durable({ onCancel: "throw" }).spawnFn(order);
+			await run.signal("paid", "paid");
+			await pause(3_000).then(() => run.cancel());
+			if (replays) await pause(1_500).then(() => cluster.deploy());
+			await pause(40_000);
+			const status = logged.includes("charge") ? "completed" : "cancelled";
+			expect.soft([log, await run.status()]).toEqual([logged, status]);
+		},
+		{ faults: false, runs: 1, nodes: 1, workflows: { cache: replays ? "cold" : "warm" } },
+	);
+
+it.each(UNCONFIRMED)("T1 T2 the error of a cancel in a run that is suspended during its work: %s", (_, code, logged) =>
+	checkSteps(code, logged),
+);
+
+it.each(UNCONFIRMED.filter(([name]) => /^a listener|concurrent/.test(name)))(
+	"T3 also in a replay: %s",
+	(_, code, logged) => checkSteps(code, logged, true),
+);
+
+it.each([false, true])(
+	"a signal from before a cancel arrives although a listener has got the error (replay: %s)",
+	(replays) =>
+		checkSteps(() => listenAndWork().then(async () => log.push(await waitFor("paid"))), ["paid", "release"], replays),
+);

@@ -22,6 +22,7 @@ import { RunJournal } from "./run-journal.js";
 import { noteEviction } from "./stall-watch.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type JournalEntry, leaveNothingOpen, type NewEntry, success } from "./stored-journal.js";
+import { guardRequest } from "./unconfirmed-cancel.js";
 
 export interface ExecutionOptions extends Required<Pick<JournalOptions, "own" | "findStep" | "describe" | "stored">> {
 	/** Called when the function has ended, and before its journal does. */
@@ -89,6 +90,7 @@ export class Execution implements Resident {
 			lose: () => this.lose(),
 			fail: (error) => this.fail(error),
 			wake: () => this.#wake(),
+			guard: this.facts.onCancel && ((named, start) => guardRequest(this, named, start)),
 			replay: stepWatch.replay,
 		});
 		this.waits = new OpenWaits(this);

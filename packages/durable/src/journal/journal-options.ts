@@ -3,7 +3,7 @@ import type { WriterOptions } from "./journal-writer.js";
 import type { OwnWork } from "./own-work.js";
 import type { WaitOptions } from "./run-wait.js";
 import type { JournalReplay } from "./step-watch.js";
-import type { JournalEntry } from "./stored-journal.js";
+import type { JournalEntry, Named } from "./stored-journal.js";
 
 export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> {
 	readonly open: () => Promise<readonly JournalEntry[]>;
@@ -23,6 +23,8 @@ export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> 
 	readonly own?: OwnWork | undefined;
 	/** The attempt of the step to which the calling code belongs. */
 	readonly findStep?: () => AskingStep | undefined;
+	/** Called in place of `start`, for a request from outside of steps. */
+	readonly guard?: ((named: Named, start: () => void) => void) | undefined;
 	/** Set if the run is only shown again. */
 	readonly replay?: JournalReplay | undefined;
 }

@@ -14,8 +14,9 @@ import { AwaitedRuns } from "./awaited-runs.js";
 import { findBlocked, findUsers } from "./blocked-steps.js";
 import { turn } from "./journal-writer.js";
 import { ReceivedSignals } from "./received-signals.js";
-import { cancelledRun, type Parked } from "./run-facts.js";
-import { failure, idOf, type JournalEntry, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
+import type { Parked } from "./run-facts.js";
+import { idOf, type JournalEntry, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
+import { cancelOutcome, followCancel, followStoredCancel } from "./unconfirmed-cancel.js";
 import type { WaitHost } from "./wait-host.js";
 import { awaitsWait, watchCancel } from "./watch-cancel.js";
 
@@ -75,7 +76,7 @@ export class OpenWaits {
 			if (signal !== undefined) this.signals.skip(signal);
 			this.#hasThrown ||= isCancel === true;
 		}
-		if (!this.#expectsCancel) return;
+		if (!this.#expectsCancel && !followStoredCancel(this.#execution, entries)) return;
 		await this.#peek([], true);
 		this.signals.listen();
 	}
@@ -154,7 +155,7 @@ export class OpenWaits {
 		first?: Named,
 		isInner = first !== undefined && this.#execution.journal.isInner(first),
 	): Promise<void> {
-		const { journal, run, task } = this.#execution;
+		const { journal } = this.#execution;
 		const isMeant = (named: Named): boolean => !isInner || journal.isInner(named);
 		const timers = [...this.#postponed.splice(0), ...this.#timers.splice(0)];
 		this.#timers.push(...timers.filter((timer) => !isMeant(timer)));
@@ -166,7 +167,7 @@ export class OpenWaits {
 			...this.#runs.takeAll(isMeant),
 		];
 		if (!isInner) [this.isCancelling, this.#hasThrown] = [false, true];
-		const outcome = { ...failure(cancelledRun(run, task.function)), ...(!isInner && { isCancel: true as const }) };
+		const outcome = cancelOutcome(this.#execution, isInner);
 		const entries = new Map(open.map(({ group, name }) => [idOf({ group, name }), { group, name, ...outcome }]));
 		await Promise.all([...entries.values()].map((entry) => journal.store(entry)));
 	}
@@ -186,6 +187,7 @@ export class OpenWaits {
 		if (journal.state === "waits" || (isHeld && this.#grace === "over")) {
 			// Such a step may be all that the function awaits, so it must pass the error on.
 			for (const attempt of blocked) if (attempt !== undefined) attempt.hasAbortedCall = true;
+			if (!journal.isWorking) followCancel(this.#execution);
 			return this.throwCancel().then(() => true);
 		}
 		if (isHeld)
@@ -198,8 +200,7 @@ export class OpenWaits {
 
 	#onSignal({ name, at }: Signal): void {
 		if (name === CANCEL_SIGNAL && this.#expectsCancel) {
-			this.isCancelling = true;
-			this.#cancelledAt = at;
+			[this.isCancelling, this.#cancelledAt] = [true, at];
 			this.onCancel();
 			watchCancel(this.#execution, this);
 		}
@@ -275,13 +276,12 @@ export class OpenWaits {
 	}
 
 	#takeSignal(): Promise<void> | undefined {
-		const { journal } = this.#execution;
-		if (!journal.isLive || this.#earliest() !== "signal") return undefined;
+		if (!this.#execution.journal.isLive || this.#earliest() !== "signal") return undefined;
 		for (const timer of this.#postponed.splice(0)) this.addTimer(timer);
 		const entry = this.signals.take();
 		const timeout = this.#timers.findLastIndex(({ group, name }) => group === "signal" && name === entry.name);
 		if (timeout >= 0) this.#timers.splice(timeout, 1);
-		return journal.store(entry);
+		return this.#execution.journal.store(entry);
 	}
 
 	/** Timers with the same time are stored together. */

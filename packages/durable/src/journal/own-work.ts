@@ -16,6 +16,7 @@ import { promiseHooks } from "node:v8";
 import { isSkeinError, nextTurn, waitWatch } from "@skein/kernel";
 import { createAttached } from "./attached.js";
 import { noteUseInStep } from "./blocked-steps.js";
+import type { CancelTrail } from "./cancel-trail.js";
 import { FollowedPromise } from "./followed-promise.js";
 import type { JournalReplayer } from "./journal-replay.js";
 import { PromiseLinks } from "./promise-links.js";
@@ -44,6 +45,8 @@ export class OwnWork {
 	onChange = (): void => undefined;
 	/** Says whether a replay is about to deliver the outcome of a step. */
 	replayer: Pick<JournalReplayer, "isNextStep"> | undefined;
+	/** Set while it is not known whether the function has got the error of a cancel that its waits have got. */
+	trail: CancelTrail | undefined;
 	/** The open sleeps, and waits for signals and runs. */
 	readonly waits: Set<Followed> = new Set();
 	/** The open promises that the function has created. */
@@ -85,7 +88,7 @@ export class OwnWork {
 		if (work === undefined) return body();
 		const made = new FollowedPromise(work);
 		const result: Promise<T> = ownCode.run(undefined, () =>
-			body().then(
+			(work.trail?.ask(body) ?? body()).then(
 				(value) => {
 					work.release(made);
 					return value;
@@ -165,12 +168,6 @@ export class OwnWork {
 		return this.#calls > 0 && this.isWorking;
 	}
 
-	/** The name of an open step that the function is known not to have awaited. */
-	findIgnoredStep(): string | undefined {
-		if (!this.#isUnknown) for (const [{ isUsed }, name] of this.steps) if (!isUsed) return name;
-		return undefined;
-	}
-
 	/** Whether the function is known to have a job in a queue or a limiter. */
 	get isInLimiter(): boolean {
 		return this.#jobs.some(({ isOpen }) => isOpen) || [...this.open].some(({ origin }) => isOfLimiter(origin));
@@ -199,7 +196,7 @@ export class OwnWork {
 	/** From now on, the function counts as working. */
 	giveUp(): void {
 		this.#isUnknown = true;
-		this.#running = this.#previous = undefined;
+		this.#running = this.#previous = this.trail = undefined;
 		if (!this.#watched?.size) this.#unhook();
 	}
 
@@ -228,6 +225,7 @@ export class OwnWork {
 			known.set(promise, made);
 			used?.use(used.owner === work ? made : undefined);
 			work.#add(made, used?.owner === work ? used : undefined);
+			work.trail?.add(made, parent);
 		},
 		before(promise: AnyPromise): void {
 			const made = known.get(promise);
@@ -239,6 +237,7 @@ export class OwnWork {
 		},
 		settled(promise: AnyPromise): void {
 			const made = known.get(promise);
+			made?.owner.trail?.settle(made, promise);
 			if (made !== undefined) made.owner.#settle(made);
 		},
 	};
@@ -266,6 +265,7 @@ export class OwnWork {
 	#begin(made: Followed | undefined): void {
 		this.#running = made !== undefined && this.open.has(made) ? made : undefined;
 		this.#previous = undefined;
+		this.trail?.begin(made);
 		// A loop of awaits may never let the turn end.
 		if (this.#left === Number.POSITIVE_INFINITY) this.#links.trim();
 		if (this.#running !== undefined) this.#weights.set(this.#running, 1);
@@ -333,8 +333,7 @@ export class OwnWork {
 			this.open.clear();
 			this.#jobs = [];
 		}
-		if (!this.#isHooked) return;
+		if (this.#isHooked && --followed === 0) stopHooks();
 		this.#isHooked = false;
-		if (--followed === 0) stopHooks();
 	}
 }

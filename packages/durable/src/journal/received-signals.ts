@@ -98,6 +98,11 @@ export class ReceivedSignals {
 		return (this.#queued.get(name)?.[0]?.at ?? Number.POSITIVE_INFINITY) <= time;
 	}
 
+	/** Whether signals of both names are queued, and one of the first had come before the other. */
+	precedes(name: string, other: string): boolean {
+		return this.hasCome(name, this.#queued.get(other)?.[0]?.at ?? Number.NEGATIVE_INFINITY);
+	}
+
 	/** Whether a signal is queued for this wait, and for no other open one. */
 	isOnlyFor(wait: string): boolean {
 		const served = [...this.#queued.keys()].flatMap((queued) => this.#waits.get(queued) ?? []);

@@ -136,9 +136,10 @@ export class RunJournal {
 	ask(group: EntryGroup, name: string | number, start: () => void, scope?: string): Promise<unknown> {
 		if (this.#cancelled !== undefined) return Promise.reject(this.#cancelled);
 		const id = idOf({ group, name });
-		const { replay } = this.#options;
-		const begin = replay === undefined ? start : () => replay.asks(id);
+		const { replay, guard } = this.#options;
 		const step = this.#options.findStep?.();
+		const guarded = guard === undefined || step !== undefined ? start : () => guard({ group, name }, start);
+		const begin = replay === undefined ? guarded : () => replay.asks(id);
 		this.errors.asks(id, group !== "send" && !this.isOver);
 		if (step !== undefined) {
 			this.#inner.add(id);

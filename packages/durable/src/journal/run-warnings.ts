@@ -35,7 +35,7 @@ export class RunWarnings {
 	/** Called when the function has returned. The loser of a race was awaited. */
 	returned(): void {
 		const { own, task, run } = this.#execution;
-		const name = own?.findIgnoredStep();
+		const name = own?.isFollowed ? [...own.steps].find(([{ isUsed }]) => !isUsed)?.[1] : undefined;
 		if (name === undefined) return;
 		this.#once(
 			"ignored",

@@ -57,6 +57,8 @@ export interface NewEntry {
 	readonly hash?: string;
 	/** Set for the errors by which the function has learned that its run is to be cancelled. */
 	readonly isCancel?: true;
+	/** Set if such an error may only have reached a listener. */
+	readonly isUnconfirmed?: true;
 }
 
 export type Named = Pick<NewEntry, "group" | "name">;
