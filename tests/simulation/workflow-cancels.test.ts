@@ -181,3 +181,23 @@ it.each([false, true])(
 	(replays) =>
 		checkSteps(() => listenAndWork().then(async () => log.push(await waitFor("paid"))), ["paid", "release"], replays),
 );
+
+const replayedOrder = distributed({ idempotent: true }, async () => {
+	await step("reserve", () => 1);
+	await step("pack", () => 1);
+	await sleep("2s");
+	void new Promise(() => undefined);
+	const waits = [sleep(100), approval()];
+	for (const wait of waits) await wait;
+});
+
+it("O7 a cancel reaches the second of two waits after a replay of steps", () =>
+	explore(
+		async () => {
+			const run = await durable({ onCancel: "throw" }).spawnFn(replayedOrder);
+			await pause(5_000).then(() => run.cancel());
+			await pause(5_000);
+			expect(await run.status()).toBe("cancelled");
+		},
+		{ faults: false, runs: 1, workflows: { cache: "cold" } },
+	));

@@ -9,7 +9,7 @@
  * O4  the hooks slow down every promise of the thread. So they are off while no function can continue without its journal.
  * O5  while a wait for a signal is open or has an unseen signal, each use of it is seen: also in steps, and after `giveUp`.
  * O6  a replay reads no stacks while the function itself awaits one stored step after the other. Nothing depends on them.
- * O7  a function that may get the error of a cancel is followed without a limit, because its promises decide where that goes.
+ * O7  a function that may get the error of a cancel is followed without a limit and without O6, because its promises decide where that goes.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promiseHooks } from "node:v8";
@@ -256,7 +256,7 @@ export class OwnWork {
 	 * harmless if that is in the next turn. The second is true if no other async function and no race is open (O6).
 	 */
 	#needsTrace(parent: Followed | undefined): boolean {
-		if (this.#isUnknown || this.result?.isOpen !== true) return true;
+		if (this.#isUnknown || this.#left === Number.POSITIVE_INFINITY || this.result?.isOpen !== true) return true;
 		const isAlone = this.open.size === (this.#running === undefined ? 1 : 2);
 		return !(isAlone && this.replayer?.isNextStep(parent && this.steps.get(parent)));
 	}
