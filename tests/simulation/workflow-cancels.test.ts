@@ -1,7 +1,7 @@
 // Tests where the error of a cancel goes while the function seems to work outside of steps. The time is simulated.
 import { setTimeout as pause } from "node:timers/promises";
 import { distributed } from "skein";
-import { durable, sleep, step, waitFor } from "skein/durable";
+import { currentRun, durable, sleep, step, waitFor } from "skein/durable";
 import { explore } from "skein/testing";
 import { expect, it } from "vitest";
 
@@ -181,6 +181,36 @@ it.each([false, true])(
 	(replays) =>
 		checkSteps(() => listenAndWork().then(async () => log.push(await waitFor("paid"))), ["paid", "release"], replays),
 );
+
+/** Like p-queue, it calls a job from the code of the one before, and so in the async context of another run. */
+function createQueue(): (job: () => Promise<unknown>) => Promise<unknown> {
+	const jobs: (() => Promise<void>)[] = [];
+	return (job) =>
+		new Promise((resolve, reject) => {
+			const run = async (): Promise<void> => {
+				try {
+					resolve(await job());
+				} catch (error) {
+					reject(error);
+				}
+				jobs.shift();
+				void jobs[0]?.();
+			};
+			if (jobs.push(run) === 1) void run();
+		});
+}
+
+let enqueue = createQueue();
+const holder = distributed({ idempotent: true }, async () => enqueue(() => step("hold", () => pause(2_000))));
+
+it("a cancel reaches a wait in a queue that another run has used before", () =>
+	checkSteps(async () => {
+		const run = currentRun();
+		enqueue = createQueue();
+		await durable().spawnFn(holder);
+		await run.step("let it begin", () => pause(500));
+		await enqueue(() => run.waitFor("approval"));
+	}, ["release"]));
 
 const replayedOrder = distributed({ idempotent: true }, async () => {
 	await step("reserve", () => 1);

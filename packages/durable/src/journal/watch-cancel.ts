@@ -1,6 +1,6 @@
 /**
  * Follows a cancel with `onCancel: "throw"` that the function has not got yet. Its error goes to the open waits only if the function
- * awaits one of them. A listener would use it up, and later steps would run.
+ * may await one of them. Otherwise its next step gets it.
  */
 import type { FollowedPromise } from "./followed-promise.js";
 import type { OwnWork } from "./own-work.js";
@@ -25,9 +25,10 @@ export function watchCancel(execution: WaitHost, waits: CancelledWaits, elapsedM
 	task.clock.schedule(CHECK_MS, () => watchCancel(execution, waits, elapsedMs + CHECK_MS));
 }
 
-/** Whether the function awaits an open wait, or may do so through a promise of its own. */
+/** Whether the function awaits an open wait, or may do so through a promise of its own or a queue. */
 export const awaitsWait = (own: OwnWork | undefined): boolean =>
-	own !== undefined && [...own.waits].some((wait) => isWrapped(wait) || (own.isFollowed && wait.leadsTo(own.result)));
+	own !== undefined &&
+	[...own.waits].some((wait) => isWrapped(wait) || own.isInLimiter || (own.isFollowed && wait.leadsTo(own.result)));
 
 const isWrapped = (wait: FollowedPromise): boolean =>
 	wait.users?.some((user) => user.isWrapped) === true && !wait.findLostBranch();
