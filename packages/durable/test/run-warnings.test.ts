@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import type { Execution } from "../src/journal/execution.js";
-import { RunWarnings } from "../src/journal/run-warnings.js";
+import { RunWarnings, warnOfOverdueSteps } from "../src/journal/run-warnings.js";
 
 /** Returns the warnings of an attempt that finds `replayed` outcomes in its journal, and stores `added` more. */
 function warningsOf(name: string, replayed: number, added: number): unknown[] {
@@ -25,4 +25,13 @@ it("a journal that an earlier release has left with more events causes that warn
 		[expect.stringMatching(/run 7f of old has 30001 events.*continueAsNew\(\)/)],
 		[],
 	]);
+});
+
+it("an overdue step of a lost attempt causes no advice to cancel its run, which may continue elsewhere", () => {
+	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+	for (const aborted of [true, false]) {
+		const task = { aborted, function: "ship", fence: { run: aborted ? "lost" : "failed" } };
+		warnOfOverdueSteps(task as Execution["task"], new Set([{ name: "pack" }]), { stopped: [], minutes: 30 });
+	}
+	expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringMatching(/run failed of ship.*--force/)]);
 });

@@ -175,9 +175,9 @@ export function warnOfBlockedSteps(task: RunningTask, steps: Steps, stopped: rea
 	);
 }
 
-/** Each run is reported, because it may stay open for ever. */
+/** Each run is reported, because it may stay open for ever. That of a lost attempt may continue elsewhere. */
 export function warnOfOverdueSteps(task: RunningTask, steps: Steps, { stopped, minutes }: Blockage): void {
-	if (steps.size === 0) return;
+	if (steps.size === 0 || task.aborted) return;
 	const waits = stopped.length === 0 ? "" : ` These waits of the function have stopped: ${listSome(stopped)}.`;
 	warn(
 		`the function of the run ${task.fence!.run} of ${task.function} ended ${minutes} minutes ago, but the run still waits for ${listSteps(steps)}.${waits} A step that awaits a promise which only the function would settle ends only at its timeout; in that case end the run with skein durable cancel --force, and give the step the option timeout`,
