@@ -1,5 +1,8 @@
 /** The table through which transactions of applications store runs. Nodes move its rows to `runs`, oldest first. */
+import type { Clock } from "@skein/kernel";
+import { isRunId } from "../run-records.js";
 import type { AddStatement, NewRun } from "../run-store.js";
+import { InboxFault, isHead, RECHECK_MS } from "../sql/damaged-rows.js";
 import type { InboxRun } from "../sql/database.js";
 import { MAX_VALUE_BYTES, tooLarge } from "../sql/sql-session.js";
 import { ifSmall } from "../sql/tables.js";
@@ -68,17 +71,56 @@ export class InboxLimit {
 	}
 }
 
-/** Locks a batch of the rows up to `last`. It waits for a node that is taking them, so that no later statement misses those. */
+/** The rows that this process could not store. They stay in the inbox, and are tried again later. */
+export class SkippedRows {
+	readonly #schema: string;
+	readonly #clock: Clock;
+	/** By the `seq` of a row: when it is tried again. */
+	readonly #due = new Map<number, number>();
+
+	constructor(schema: string, clock: Clock) {
+		this.#schema = schema;
+		this.#clock = clock;
+	}
+
+	add({ seq, message }: InboxFault): void {
+		this.#due.set(seq, this.#clock.now() + RECHECK_MS);
+		process.emitWarning(
+			`workflows: the row ${seq} of ${this.#schema}.inbox, or the run that has its key, is damaged (${message}); the call is skipped until you restore or delete the damaged row`,
+			{ type: "SkeinWarning" },
+		);
+	}
+
+	/** Called between exchanges, so that each of them runs out of rows to skip. */
+	expire(): void {
+		for (const [seq, due] of this.#due) if (due <= this.#clock.now()) this.#due.delete(seq);
+	}
+
+	get all(): readonly number[] {
+		return [...this.#due.keys()];
+	}
+}
+
+export interface InboxQuery {
+	readonly last: number;
+	readonly now: number;
+	readonly maxRows: number;
+	readonly skipped: readonly number[];
+}
+
+/**
+ * Locks a batch of the rows up to `last`. It waits for a node that is taking them, so that no later statement misses those.
+ * @throws InboxFault
+ */
 export async function lockInbox(
 	session: Session,
 	schema: string,
-	last: number,
-	now: number,
-	maxRows: number,
+	{ last, now, maxRows, skipped }: InboxQuery,
 ): Promise<InboxBatch> {
+	const unskipped = skipped.length === 0 ? "" : `AND seq NOT IN (${skipped.join(", ")})`;
 	const sql = `WITH oldest AS (
 		SELECT seq, since, run, octet_length(args) AS size, ${ifSmall("args", MAX_READ_BYTES)} AS args
-		FROM skein.inbox WHERE seq <= $1 ORDER BY seq LIMIT ${maxRows} FOR UPDATE
+		FROM skein.inbox WHERE seq <= $1 ${unskipped} ORDER BY seq LIMIT ${maxRows} FOR UPDATE
 	) SELECT * FROM (SELECT *, sum(size) OVER (ORDER BY seq) - size AS before FROM oldest) AS sized
 	WHERE before < ${MAX_BYTES} ORDER BY seq`;
 	const rows = await session.send<{ seq: number; since: number; run: string; size: number; args: Uint8Array | null }>({
@@ -86,11 +128,21 @@ export async function lockInbox(
 		parameters: [parameterOf(last)],
 	});
 	const runs = rows.map(({ seq, since, run, args }): InboxRun => {
-		const stored = JSON.parse(run) as Omit<NewRun, "args">;
+		const stored = parseRun(seq, run);
 		// The delay counts from the call.
 		const delay = Math.max(0, stored.delay - Math.max(now - since, 0));
 		return { ...stored, seq, args: args ?? { table: "inbox", seq }, delay, isCommitted: true };
 	});
 	const bytes = rows.reduce((sum, { size }) => sum + size, 0);
 	return { runs, isFull: rows.length === maxRows || bytes >= MAX_BYTES };
+}
+
+function parseRun(seq: number, text: string): Omit<NewRun, "args"> {
+	try {
+		const run = JSON.parse(text) as Omit<NewRun, "args">;
+		if (isRunId(run.id) && isHead(run.head) && Array.isArray(run.aliases) && run.delay >= 0) return run;
+		throw new TypeError("it is not a durable call");
+	} catch (error) {
+		throw new InboxFault(seq, error);
+	}
 }

@@ -4,11 +4,12 @@ import { type Clock, realClock, realRandom, reconnectBackoff, SkeinError, wait }
 import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
+import { InboxFault } from "../sql/damaged-rows.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
 import { isScan, MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
 import { runExchange } from "../sql/run-exchange.js";
-import { InboxLimit, inboxStatements, lockInbox, NOW } from "./inbox.js";
+import { InboxLimit, inboxStatements, lockInbox, NOW, SkippedRows } from "./inbox.js";
 import { Listener } from "./listener.js";
 import type { Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
@@ -56,6 +57,7 @@ class PostgresLink implements SqlLink {
 	readonly #beginScan: readonly Statement[];
 	readonly #start: Statement;
 	readonly #inboxLimit = new InboxLimit();
+	readonly #skipped: SkippedRows;
 	#closed: Promise<void> | undefined;
 
 	constructor(pool: PostgresPool, address: string, identity: StoreIdentity, times: StoreTimes, clock: Clock) {
@@ -65,6 +67,7 @@ class PostgresLink implements SqlLink {
 		this.#times = times;
 		this.#clock = clock;
 		this.#listener = new Listener(pool, this.#schema, clock);
+		this.#skipped = new SkippedRows(this.#schema, clock);
 		this.addStatement = inboxStatements(this.#schema, identity);
 		// Nodes that wait for the locks of a frozen one must get them in time to renew their own leases.
 		const idle = Math.min(times.lease, RESPONSE_TIMEOUT) / 2;
@@ -80,6 +83,7 @@ class PostgresLink implements SqlLink {
 	async exchange(exchange: Exchange): Promise<Outcome> {
 		const commit: Commit = { losses: 0 };
 		let conflicts = 0;
+		this.#skipped.expire();
 		for (let failures = 0; ; ) {
 			try {
 				return await this.#tryExchange(exchange, commit);
@@ -150,7 +154,8 @@ class PostgresLink implements SqlLink {
 				}
 				last ??= start.inbox;
 				rows = this.#inboxLimit.rows;
-				const taken = last === 0 ? undefined : await lockInbox(session, this.#schema, last, start.now, rows);
+				const query = { last, now: start.now, maxRows: rows, skipped: this.#skipped.all };
+				const taken = last === 0 ? undefined : await lockInbox(session, this.#schema, query);
 				rows = taken?.runs.length ?? 0;
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
 				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
@@ -169,6 +174,10 @@ class PostgresLink implements SqlLink {
 				this.#inboxLimit.onStored();
 				if (outcome !== undefined) return outcome;
 			} catch (error) {
+				if (error instanceof InboxFault) {
+					this.#skipped.add(error);
+					continue;
+				}
 				if (!isConflict(error)) this.#inboxLimit.onFailed(rows);
 				throw error;
 			}

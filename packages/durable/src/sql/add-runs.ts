@@ -2,7 +2,9 @@
 import { NOTHING } from "../journal/stored-journal.js";
 import { reuseHolder, warnOfReplacedRun } from "../key-warnings.js";
 import { keyOfOpenRun, numberedKey, type RunHead, runId } from "../run-records.js";
+import { findStoreFault } from "../store-fault.js";
 import { cancelRow } from "./control-writes.js";
+import { InboxFault } from "./damaged-rows.js";
 import type { AddedRun } from "./database.js";
 import { heldRuns } from "./prune-runs.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
@@ -31,8 +33,13 @@ export async function addRuns(rows: RunRows, asked: readonly AddedRun[], keep: n
 	await rows.load(runs.flatMap((run) => (run.head.hasOwnKey === true ? [run.id] : latestIds(rows, run))));
 	const ids: (string | Error)[] = [];
 	for (const run of runs) {
-		if (run.head.hasOwnKey === true) ids.push(addOwn(rows, run));
-		else ids.push(run.isDebounced ? debounce(rows, run) : await addKeyed(rows, run, keep));
+		try {
+			if (run.head.hasOwnKey === true) ids.push(addOwn(rows, run));
+			else ids.push(run.isDebounced ? debounce(rows, run) : await addKeyed(rows, run, keep));
+		} catch (error) {
+			// A request fails alone, but every exchange would take this row again.
+			throw "seq" in run && findStoreFault(error) ? new InboxFault(run.seq as number, error) : error;
+		}
 	}
 	for (const [index, { head, receipt }] of runs.entries()) {
 		const id = ids[index];

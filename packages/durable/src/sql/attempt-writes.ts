@@ -52,10 +52,12 @@ export const ATTEMPT_WRITES = {
 	giveBack(rows: RunRows, attempt: Attempt, isNew: boolean): void {
 		const row = ending(rows, attempt);
 		if (row === undefined) return;
-		const { home, ...head } = headOf(row);
-		rows.enqueue(row, head, row.due);
 		// No code has seen the token, and 0 says that the run has not begun.
 		if (isNew) row.token = 0;
+		const stored = rows.headOrSkip(row);
+		if (stored === undefined) return;
+		const { home, ...head } = stored;
+		rows.enqueue(row, head, row.due);
 	},
 
 	async sleep(rows: RunRows, attempt: Attempt, head: RunHead, delay: number): Promise<void> {

@@ -2,7 +2,7 @@
 import { ClaimList } from "./claim-list.js";
 import type { Demand, Outcome } from "./exchange.js";
 import { claimRanked, openQueues } from "./ranked-queues.js";
-import { headOf, type RunRow, type RunRows } from "./run-rows.js";
+import type { RunRow, RunRows } from "./run-rows.js";
 import { tick } from "./schedules.js";
 import { STATE } from "./tables.js";
 
@@ -109,7 +109,8 @@ async function wakeDue(rows: RunRows): Promise<number> {
 		rows.now,
 	);
 	for (const row of due) {
-		const head = headOf(row);
+		const head = rows.headOrSkip(row);
+		if (head === undefined) continue;
 		if (head.cron === undefined) rows.enqueue(row, head, row.due);
 		else await tick(rows, row);
 	}
@@ -143,7 +144,8 @@ async function freeOwn(rows: RunRows, owner: string): Promise<void> {
 /** The runs keep their places in the queue, so they are claimed first. */
 async function requeue(rows: RunRows, lost: readonly RunRow[]): Promise<void> {
 	for (const row of lost) {
-		const head = headOf(row);
+		const head = rows.headOrSkip(row);
+		if (head === undefined) continue;
 		const attempts = (head.attempts ?? head.failures ?? 0) + 1;
 		rows.enqueue(row, { ...head, attempts, lost: (head.lost ?? 0) + 1 }, row.due);
 	}

@@ -1,5 +1,5 @@
 /** Waits for the ends of runs. Change hints carry short results, and say which other runs to look up. Those are looked up together. */
-import { InFlight, nextTurn } from "@skein/kernel";
+import { InFlight, isSkeinError, nextTurn } from "@skein/kernel";
 import { unknownRun } from "../run-records.js";
 import type { RunEnd } from "../run-store.js";
 import type { ChangeHints, ShortResult } from "./exchange.js";
@@ -75,19 +75,28 @@ export class EndWaits {
 		while (this.#stale.size > 0) {
 			const ids: string[] = [];
 			for (const id of this.#stale) if (this.#stale.delete(id) && ids.push(id) === MAX_LOOKUPS) break;
-			// Whoever begins to wait after this may have retried the run meanwhile, and needs a lookup of its own.
-			const asked = new Map(ids.map((id) => [id, this.#waits.get(id) ?? []]));
-			try {
-				for (const { id, end } of await this.#lookUp(ids)) {
-					if (end !== undefined) for (const { resolve } of this.#remove(id, asked.get(id)!)) resolve(end);
-					asked.delete(id);
-				}
-				for (const [id, waits] of asked) for (const { reject } of this.#remove(id, waits)) reject(unknownRun(id));
-			} catch (error) {
-				for (const [id, waits] of asked) for (const { reject } of this.#remove(id, waits)) reject(error);
-			}
+			await this.#settle(ids);
 		}
 		this.#isLooking = false;
+	}
+
+	async #settle(ids: readonly string[]): Promise<void> {
+		// Whoever begins to wait after this may have retried the run meanwhile, and needs a lookup of its own.
+		const asked = new Map(ids.map((id) => [id, this.#waits.get(id) ?? []]));
+		try {
+			for (const { id, end } of await this.#lookUp(ids)) {
+				if (end !== undefined) for (const { resolve } of this.#remove(id, asked.get(id)!)) resolve(end);
+				asked.delete(id);
+			}
+			for (const [id, waits] of asked) for (const { reject } of this.#remove(id, waits)) reject(unknownRun(id));
+		} catch (error) {
+			// One damaged run may be the cause, and the others must not fail with it.
+			if (ids.length > 1 && isSkeinError(error, "SKEIN_DURABLE_FORMAT")) {
+				await this.#settle(ids.slice(0, ids.length >> 1));
+				return this.#settle(ids.slice(ids.length >> 1));
+			}
+			for (const [id, waits] of asked) for (const { reject } of this.#remove(id, waits)) reject(error);
+		}
 	}
 
 	/** Returns `waits`. */

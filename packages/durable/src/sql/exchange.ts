@@ -87,6 +87,8 @@ export interface Outcome {
 	readonly needed: readonly string[];
 	/** Whether the lease of another node has ended, and its runs are not freed yet. */
 	readonly hasLapsedLease?: boolean;
+	/** Warnings about the damaged rows that were skipped. */
+	readonly problems?: readonly string[];
 	/** Whether there is more to prune. */
 	readonly hasExpired: boolean;
 }

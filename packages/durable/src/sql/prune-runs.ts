@@ -1,5 +1,7 @@
 /** Removes runs whose retention is over, with all that belongs to them, in batches that hold up no exchange for long. */
-import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
+import type { RunHead } from "../run-records.js";
+import { damagedRun, parseObject } from "./damaged-rows.js";
+import { isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
 const BATCH = 500;
@@ -38,13 +40,16 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	return false;
 }
 
-/** Those of the runs that another one still needs. */
+/** Those of the runs that another one still needs, or may need because they are damaged. */
 export async function heldRuns(rows: RunRows, ended: readonly RunRow[]): Promise<ReadonlySet<RunRow>> {
 	const callers = await rows.items.links(
 		ended.map(({ seq }) => seq),
 		ITEM.caller,
 	);
-	const holdersOf = (row: RunRow): readonly string[] => [...namedBy(row), ...callers.get(row.seq)!];
+	const named = new Map(ended.map((row) => [row, namedBy(row)]));
+	const damaged = ended.filter((row) => named.get(row) === undefined);
+	for (const { id } of damaged) rows.problems.push(damagedRun(id));
+	const holdersOf = (row: RunRow): readonly string[] => [...(named.get(row) ?? []), ...callers.get(row.seq)!];
 	const holders = await rows.tx.all<Pick<RunRow, "id" | "state">>("SELECT id, state FROM skein.runs WHERE id IN (?)", [
 		...new Set(ended.flatMap(holdersOf)),
 	]);
@@ -54,11 +59,11 @@ export async function heldRuns(rows: RunRows, ended: readonly RunRow[]): Promise
 			const holder = states.get(id);
 			return holder !== undefined && (row.state === STATE.pointer || isOpen(holder) || holder.state === STATE.failed);
 		});
-	return new Set(ended.filter(isHeld));
+	return new Set([...damaged, ...ended.filter(isHeld)]);
 }
 
-/** The runs that may still ask for the result of this one. For a pointer, it is the run that it names. */
-function namedBy(row: RunRow): readonly string[] {
-	const { parent } = headOf(row);
-	return parent === undefined ? waitersOf(row) : [parent, ...waitersOf(row)];
+/** The runs that may still ask for the result of this one. For a pointer, it is the run that it names. Undefined if it is damaged. */
+function namedBy(row: RunRow): readonly string[] | undefined {
+	const head = parseObject(row.head) as Partial<RunHead> | undefined;
+	return head && (head.parent === undefined ? waitersOf(row) : [head.parent, ...waitersOf(row)]);
 }

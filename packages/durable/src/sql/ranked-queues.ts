@@ -4,7 +4,8 @@
  */
 import { type LimitRule, STOPPING_MS } from "../run-records.js";
 import type { ClaimList } from "./claim-list.js";
-import { headOf, limitKeyOf, type RunRow, type RunRows } from "./run-rows.js";
+import { parseStarts } from "./damaged-rows.js";
+import { limitKeyOf, type RunRow, type RunRows } from "./run-rows.js";
 import { STATE } from "./tables.js";
 
 /** In milliseconds. The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
@@ -65,7 +66,14 @@ export async function claimRanked(rows: RunRows, demand: RankedDemand): Promise<
 			...[queue.name, queues[0]?.priority ?? lowest, left],
 		);
 		const waiting = before === null ? first : await aheadOfPlain(rows, first, before);
-		const limit = waiting[0] && headOf(waiting[0]).limit;
+		const head = waiting[0] && rows.headOrSkip(waiting[0]);
+		if (waiting.length > 0 && head === undefined) {
+			await rows.flush();
+			// The queue stays due, so the next exchange reads it again.
+			hasChanged = true;
+			continue;
+		}
+		const limit = head?.limit;
 		const { count, due } =
 			limit === undefined ? { count: waiting.length, due: now } : await admit(rows, queue, limit, waiting.length);
 		await claims.start(waiting.slice(0, count));
@@ -101,7 +109,7 @@ async function saveQueue(rows: RunRows, { name }: Queue, due: number): Promise<n
 async function admit(
 	rows: RunRows,
 	{ limit_key: key }: Queue,
-	{ concurrency, rate, per }: LimitRule,
+	{ key: name, concurrency, rate, per }: LimitRule,
 	wanted: number,
 ): Promise<{ readonly count: number; readonly due: number }> {
 	const { tx, now } = rows;
@@ -117,10 +125,13 @@ async function admit(
 	let count = Math.min(wanted, freeSlots);
 	if (rate !== undefined) {
 		const [stored] = await tx.all<{ starts: string }>("SELECT starts FROM skein.limits WHERE limit_key = ?", key);
-		const starts = (JSON.parse(stored?.starts ?? "[]") as number[]).filter((at) => at >= now - per);
+		const known = parseStarts(stored?.starts ?? "[]");
+		if (known === undefined)
+			rows.problems.push(`the rate limit ${JSON.stringify(name)} is damaged, so its runs wait for one period`);
+		const starts = known?.filter((at) => at >= now - per) ?? Array.from({ length: rate }, () => now);
 		count = Math.max(0, Math.min(count, rate - starts.length));
 		starts.push(...Array.from({ length: count }, () => now));
-		if (count > 0)
+		if (count > 0 || known === undefined)
 			await rows.write(
 				`INSERT INTO skein.limits (limit_key, expires, starts) VALUES (?, ?, ?)
 				ON CONFLICT (limit_key) DO UPDATE SET expires = excluded.expires, starts = excluded.starts`,

@@ -61,6 +61,7 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 	return {
 		replies,
 		...claimed,
+		...(rows.problems.length > 0 ? { problems: rows.problems } : {}),
 		hasExpired,
 		hasWritten,
 		hints: { hasWork: rows.hasWork, changed: [...rows.changed], results: rows.results },

@@ -3,6 +3,7 @@
  * exchange needs about as many statements for a thousand runs as for one.
  */
 import { type RunHead, rankOf } from "../run-records.js";
+import { damagedRun, parseHead, RECHECK_MS } from "./damaged-rows.js";
 import type { ArgsSource, RunArgs, Transaction, Value } from "./database.js";
 import type { ShortResult } from "./exchange.js";
 import { RunItems } from "./run-items.js";
@@ -62,6 +63,8 @@ export class RunRows {
 	readonly filledQueues = new Map<string, number>();
 	/** The keys of the limits under which a run has stopped running. */
 	readonly freedLimits = new Set<string>();
+	/** Warnings about the damaged rows that were skipped. */
+	readonly problems: string[] = [];
 	hasWork = false;
 	#hasWritten = false;
 	/** Null if there is no such run. */
@@ -141,6 +144,16 @@ export class RunRows {
 		this.#dirty.set(row, true);
 	}
 
+	/** The head of an open run. If that is damaged, the run sleeps until it is read again, and nothing else of it changes. */
+	headOrSkip(row: RunRow): RunHead | undefined {
+		const head = parseHead(row.head);
+		if (head !== undefined) return head;
+		this.#move(row, STATE.sleeping, this.now + RECHECK_MS);
+		this.problems.push(damagedRun(row.id));
+		this.hasWork = true;
+		return undefined;
+	}
+
 	/** Lets the run wait for a node. @param due its place in the queue */
 	enqueue(row: RunRow, { isParked, ...head }: RunHead, due = this.now): void {
 		const rank = rankOf(head);
@@ -202,9 +215,9 @@ export class RunRows {
 	/** Lets a run continue that waits for something, or a schedule that waits for its last run. Others stay as they are. */
 	wake(row: RunRow | undefined): void {
 		if (row?.state !== STATE.sleeping) return;
-		const head = headOf(row);
+		const head = this.headOrSkip(row);
 		// A schedule that is overdue stays so, because that is how it learns of an outage.
-		if (head.isParked === true || head.owed !== undefined) this.sleep(row, head, Math.min(row.due, this.now));
+		if (head?.isParked === true || head?.owed !== undefined) this.sleep(row, head, Math.min(row.due, this.now));
 	}
 
 	/** Runs a statement that changes something other than `runs`. */

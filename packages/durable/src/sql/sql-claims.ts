@@ -3,6 +3,7 @@
  */
 import { type Clock, InFlight, isSkeinError, type Timer } from "@skein/kernel";
 import type { Claims, QueueKind, RunConsumer, StoreAccess } from "../run-store.js";
+import { parseHead } from "./damaged-rows.js";
 import type { ChangeHints, Exchange, Outcome } from "./exchange.js";
 import { SqlRun } from "./sql-run.js";
 import type { Claimer, SqlSession } from "./sql-session.js";
@@ -111,6 +112,7 @@ export class SqlClaims implements Claims, Claimer {
 		this.#needed = needed;
 		if (outcome.hasWritten) this.#lastWrite = number;
 		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_PERIOD, keep / 2));
+		for (const problem of outcome.problems ?? []) node.warn(problem);
 		const runs = this.#hold(claims);
 		for (const run of runs) node.take(run);
 		for (const { changed } of hints) this.#check(runs, changed);
@@ -134,17 +136,15 @@ export class SqlClaims implements Claims, Claimer {
 		if (!this.#isStopped || this.#runs.size > 0) this.#exchangeAfter(RETRY);
 	}
 
-	/** The exchange has committed, so a damaged run must not fail its requests or its other claims. */
+	/** The store does not parse the heads of most runs that it hands out. It skips and reports a damaged one when it gets that back. */
 	#hold(claims: Outcome["claims"]): SqlRun[] {
+		const { connection, session, node } = this.#options;
 		const runs: SqlRun[] = [];
 		for (const claim of claims) {
-			try {
-				runs.push(new SqlRun(claim, this.#options, this.#runs));
-			} catch (error) {
-				this.#options.node.warn(
-					`the run ${claim.id} cannot start, because its record is damaged: ${String(error)}; restore or delete its row, and restart this node`,
-				);
-			}
+			const { id, token, isNew } = claim;
+			const head = parseHead(claim.head);
+			if (head !== undefined) runs.push(new SqlRun(claim, head, this.#options, this.#runs));
+			else connection.use(() => session.keep("giveBack", [{ id, token }, isNew])).catch((error) => node.warn(error));
 		}
 		return runs;
 	}

@@ -29,11 +29,16 @@ export class SqlRun implements ClaimedRun {
 	readonly #key: number;
 	readonly #held: InFlight<SqlRun>;
 
-	constructor({ id, token, isRanked, isNew, head, args }: Claim, options: SqlRunOptions, held: InFlight<SqlRun>) {
+	constructor(
+		{ id, token, isRanked, isNew, args }: Claim,
+		head: RunHead,
+		options: SqlRunOptions,
+		held: InFlight<SqlRun>,
+	) {
 		this.id = id;
 		this.token = token;
 		this.queueKind = isRanked ? "ranked" : "plain";
-		this.head = JSON.parse(head) as RunHead;
+		this.head = head;
 		this.isNew = isNew;
 		this.#args = args;
 		this.#options = options;

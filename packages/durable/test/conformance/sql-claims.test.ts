@@ -170,18 +170,3 @@ it.each([{}, { overlap: "skip" }] as const)(
 			expect(await world.ids("waiting")).toHaveLength(1);
 		}),
 );
-
-it("a damaged run is reported, and the runs that were claimed with it start", () =>
-	simulate(async (world, pass) => {
-		const [damaged, intact] = [await world.add("damaged"), await world.add("intact")];
-		const exchange = vi.spyOn(SqliteHost.prototype, "exchange");
-		exchange.mockImplementationOnce(function (this: SqliteHost, sent) {
-			exchange.mockRestore();
-			this.all("UPDATE runs SET head = '!' WHERE id = ?", damaged);
-			return this.exchange(sent);
-		});
-		const node = await world.node();
-		await pass(0, node);
-		expect(node.claimed).toMatchObject([{ id: intact }]);
-		expect(node.warnings.splice(0)).toEqual([expect.stringContaining(`the run ${damaged} cannot start`)]);
-	}));

@@ -4,7 +4,7 @@ import { chownSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { createVirtualClock, startPgBouncer, startPostgres } from "@skein/testkit";
-import { afterAll, beforeEach, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { schemaSql } from "../../src/postgres/schema.js";
 import type { ChangeHints, SqlLink } from "../../src/sql/exchange.js";
 import { adding, newSchema, openClient, openLink, proxyOf, runOf, type Sql } from "./postgres-fixture.js";
@@ -275,3 +275,32 @@ it("a damaged record fails reads and writes with its cause, and its run can be c
 	await sql(`UPDATE ${schema}.runs SET head = substr(head, 2)`);
 	expect((await link.exchange(adding([], 1))).claims).toMatchObject([{ id: run.id }]);
 });
+
+it.for(["inbox", "runs"])(
+	"a damaged row in %s holds up only the committed call that needs it, until it is repaired",
+	async (table) => {
+		const clock = createVirtualClock();
+		const link = await openLink(address, 30_000, clock);
+		using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+		const column = table === "inbox" ? "run" : "head";
+		const commit = async (key: string): Promise<void> => {
+			const { text, values } = link.addStatement!(runOf(key));
+			await sql(text, values);
+		};
+		if (table === "runs") await link.exchange(adding([runOf("a")], 1));
+		await commit("a");
+		await sql(`UPDATE ${schema}.${table} SET ${column} = '!' || ${column}`);
+		await commit("b");
+		expect((await link.exchange(adding([], 5))).claims).toMatchObject([{ id: runOf("b").id }]);
+		await link.exchange(adding([], 5));
+		expect(warn.mock.calls).toMatchObject([[expect.stringContaining(`the row 1 of ${schema}.inbox`), {}]]);
+		const repaired = await sql(
+			`UPDATE ${schema}.${table} SET ${column} = substr(${column}, 2) WHERE seq = 1 RETURNING 1`,
+		);
+		expect([repaired.length, await sql(`SELECT seq::int FROM ${schema}.inbox`)]).toEqual([1, [{ seq: 1 }]]);
+		await clock.advance(60_000);
+		await link.exchange(adding([], 5));
+		expect(await sql(`SELECT FROM ${schema}.inbox`)).toEqual([]);
+		expect(await sql(`SELECT FROM ${schema}.runs`)).toHaveLength(2);
+	},
+);
