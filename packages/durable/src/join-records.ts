@@ -16,7 +16,7 @@ export interface StreamRecord<Head> {
 	readonly body: Uint8Array;
 }
 
-export interface OpenRecord extends StreamRecord<RunHead> {
+export interface OpenRecord extends StreamRecord<RunHead & { readonly starting?: number }> {
 	/** How often a node has taken the run from this record. */
 	readonly deliveries?: number;
 	readonly isRunning?: boolean;
@@ -122,6 +122,7 @@ const STREAM_FIELDS = new Set([
 	"failedRecord",
 	"hasLargeEntries",
 	"staleUntil",
+	"starting",
 ]);
 
 interface Parts extends Pick<WholeRun, "state" | "due" | "since" | "args" | "result"> {
@@ -131,8 +132,11 @@ interface Parts extends Pick<WholeRun, "state" | "due" | "since" | "args" | "res
 
 function openRun(record: OpenRecord, { steps }: RunRecords, now: number): Parts {
 	const { since, body, isRunning = record.head.claim !== undefined } = record;
-	const { due = since, cron, claim, attempts, failures = 0, lost = 0 } = record.head;
+	const { due = since, cron, claim, attempts, failures = 0, lost = 0, starting } = record.head;
 	const parts = { since, args: body, result: null, journal: steps.map(entryOf) };
+	// The run that a schedule has chosen may not be stored yet.
+	if (starting !== undefined)
+		return { ...parts, head: { ...record.head, owed: starting }, state: STATE.sleeping, due: Math.ceil(now) };
 	if (!isRunning && (cron !== undefined || (record.head.due ?? 0) > now))
 		return { ...parts, head: record.head, state: STATE.sleeping, due: Math.ceil(due) };
 	// Streams count lost attempts in the deliveries of a record, and rows count them in the head.

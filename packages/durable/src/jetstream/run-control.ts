@@ -72,9 +72,11 @@ export const runControl = {
 			throw new SkeinError("SKEIN_DURABLE_UNKNOWN", `there is no failed or sleeping workflow run ${id}`, {
 				details: { run: id },
 			});
-		const { head, body } = sleeping;
-		if (head.cron !== undefined)
-			return runSchedule.trigger(queue, id, { head: { ...head, cron: head.cron }, body }, at);
+		const { head } = sleeping;
+		if (head.cron !== undefined) {
+			const isDone = await runSchedule.trigger(queue, id, { ...sleeping, head: { ...head, cron: head.cron } }, at);
+			return isDone ? undefined : runControl.retry(queue, id, at, request);
+		}
 		changing.set(request, sleeping);
 		await wakeNow(queue, sleeping);
 	},

@@ -1,6 +1,9 @@
 /**
  * Runs that start later, and schedules, which create a run at each of their times. Both are stored among the sleeping
  * runs. The key of a scheduled run is its time, so that it runs once, however many nodes wake the schedule.
+ *
+ * Runs for different times have different keys, so with `overlap` a conditional write of the schedule decides which one is created.
+ * That write comes first, and names the time in `starting`. Whoever reads such a record creates the run before anything else.
  */
 import { isDeepStrictEqual } from "node:util";
 import { realDate } from "@skein/kernel";
@@ -8,16 +11,19 @@ import { type CronRule, keyOfOpenRun, type RunHead, rankOf, stillOpen } from "..
 import { hasSameTimes, nextTime, planTick, runAt } from "../schedule-times.js";
 import { readRecord, type StoredRecord, writeRecord } from "../stored-record.js";
 import { findLeftovers } from "./key-leftovers.js";
-import { findIn, isOpen, locateRun } from "./locate-run.js";
+import { isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import type { RunQueue } from "./run-queue.js";
-import { definedOf, type Stored } from "./streams.js";
+import { definedOf, type Stored, type StreamHead } from "./streams.js";
 
 /** In milliseconds. If a schedule is woken earlier than this before its time, `skein durable retry` of 0.3.0 has done it. */
 const EARLY = 1_000;
+/** In milliseconds. After this time, a node creates the run that a lost process has chosen. */
+const START_TIMEOUT_MS = 1_000;
 
-export type ScheduleHead = RunHead & { readonly cron: CronRule };
+export type ScheduleHead = RunHead & Pick<StreamHead, "starting"> & { readonly cron: CronRule };
 type Schedule = StoredRecord<ScheduleHead>;
+type StoredSchedule = Schedule & Pick<Stored, "sequence">;
 
 export interface SingleRun extends StoredRecord<RunHead> {
 	/** Milliseconds. */
@@ -47,10 +53,12 @@ export const runSchedule = {
 			if (there !== undefined && there.head.cron === undefined) throw keyOfOpenRun(head);
 			const { due, last, owed, cron } = there?.head ?? ({} as Partial<RunHead>);
 			if (there !== undefined && isSameSchedule(there, { head, body })) return;
+			if (there !== undefined && (await finishStart(queue, id, there as Schedule, there.sequence))) continue;
 			if (there === undefined && !(await clearKey(queue, id))) continue;
 			const time = hasSameTimes(cron, head.cron) ? { due, owed } : { due: nextTime(head.cron, realDate()) };
 			const sequence = there?.sequence ?? 0;
-			if (await put(queue, id, { head: { ...head, ...definedOf({ last, ...time }) }, body }, sequence)) return;
+			const next = { head: { ...head, ...definedOf({ last, ...time }) }, body };
+			if ((await put(queue, id, next, sequence)) !== undefined) return;
 		}
 	},
 
@@ -61,33 +69,41 @@ export const runSchedule = {
 	async tick(queue: RunQueue, id: string, { sequence, since, bytes }: Stored): Promise<void> {
 		if (await runEnds.removeIfCancelled(queue, "waits", id)) return;
 		const { head: stored, body } = readRecord<ScheduleHead>(bytes);
+		if (await finishStart(queue, id, { head: stored, body }, sequence)) return;
 		const now = realDate();
 		const { owed, due = now, ...head } = stored;
 		const times = { owed, due: owed === undefined && due - now > EARLY ? Date.parse(since) : due };
 		const last = await blockingRun(queue, head);
 		const { action, ...next } = planTick(head.cron, times, now, last !== undefined);
 		if (action === "wait") await runEnds.addWaiter(queue, last!, id);
-		const made = typeof action === "number" ? await makeRun(queue, id, { head, body }, action) : {};
-		await put(queue, id, { head: { ...head, ...made, ...next }, body }, sequence);
+		const schedule = { head: { ...head, ...next }, body };
+		if (typeof action === "number" && head.cron.overlap !== undefined) {
+			await startAlone(queue, id, { ...schedule, sequence }, action);
+			return;
+		}
+		if (typeof action === "number") await makeRun(queue, id, schedule, action);
+		await put(queue, id, schedule, sequence);
 		if (action === "wait" && (await runEnds.times(queue, [last!])).length > 0) await wakeRun(queue, id);
 	},
 
-	/** Creates the run for the time `at`, unless it exists, and leaves the schedule's next time as it is. */
-	async trigger(queue: RunQueue, id: string, schedule: Schedule, at: number): Promise<void> {
-		if (schedule.head.last === runAt(id, schedule.head, at).id) return;
-		const last = await blockingRun(queue, schedule.head);
+	/**
+	 * Creates the run for the time `at`, unless it exists, and leaves the schedule's next time as it is. Returns false if the schedule
+	 * has changed since it was read, and must be read again.
+	 */
+	async trigger(queue: RunQueue, id: string, schedule: StoredSchedule, at: number): Promise<boolean> {
+		const { head, sequence } = schedule;
+		if (await finishStart(queue, id, schedule, sequence)) return false;
+		if (head.last === runAt(id, head, at).id) return true;
+		const last = await blockingRun(queue, head);
 		if (last !== undefined) throw stillOpen(last);
-		const made = await makeRun(queue, id, schedule, at);
-		while (made.last !== undefined) {
-			const there = await findIn(queue, "waits", id);
-			if (there === undefined || (await put(queue, id, { ...there, head: { ...there.head, ...made } }, there.sequence)))
-				return;
-		}
+		if (head.cron.overlap !== undefined) return startAlone(queue, id, schedule, at);
+		await makeRun(queue, id, schedule, at);
+		return true;
 	},
 };
 
-export function isSameSchedule(stored: StoredRecord<RunHead>, { head, body }: StoredRecord<RunHead>): boolean {
-	const { due, last, owed, ...known } = stored.head;
+export function isSameSchedule(stored: StoredRecord<StreamHead>, { head, body }: StoredRecord<RunHead>): boolean {
+	const { due, last, owed, starting, ...known } = stored.head;
 	return isDeepStrictEqual(known, head) && Buffer.compare(stored.body, body) === 0;
 }
 
@@ -105,24 +121,32 @@ async function blockingRun(queue: RunQueue, { cron, last }: ScheduleHead): Promi
 	return cron.overlap !== undefined && last !== undefined && isOpen(await locateRun(queue, last)) ? last : undefined;
 }
 
-/** Returns what the schedule must remember. */
-async function makeRun(
-	queue: RunQueue,
-	id: string,
-	{ head, body }: Schedule,
-	at: number,
-): Promise<Pick<RunHead, "last">> {
+/** Creates a run of a schedule with `overlap`. Returns false, and creates none, if the schedule has changed since it was read. */
+async function startAlone(queue: RunQueue, id: string, stored: StoredSchedule, at: number): Promise<boolean> {
+	const { head, body } = stored;
+	const chosen = { head: { ...head, last: runAt(id, head, at).id, starting: at }, body };
+	const sequence = await put(queue, id, chosen, stored.sequence);
+	return sequence !== undefined && finishStart(queue, id, chosen, sequence);
+}
+
+/** Creates the run that the record has chosen. Returns false if there is none. Otherwise the record is replaced, here or by others. */
+async function finishStart(queue: RunQueue, id: string, schedule: Schedule, sequence: number): Promise<boolean> {
+	const { starting, ...head } = schedule.head;
+	if (starting === undefined) return false;
+	const finished = { head, body: schedule.body };
+	await makeRun(queue, id, finished, starting);
+	await put(queue, id, finished, sequence);
+	return true;
+}
+
+async function makeRun(queue: RunQueue, id: string, { head, body }: Schedule, at: number): Promise<void> {
 	const { cron, due, last, owed, ...run } = head;
 	const { id: made, key } = runAt(id, head, at);
 	await runSchedule.once(queue, made, { head: { ...run, key }, body });
-	return cron.overlap === undefined ? {} : { last: made };
 }
 
-/** Returns false if the present record is not the one that `sequence` names. */
-const put = async (
-	queue: RunQueue,
-	id: string,
-	{ head, body }: StoredRecord<RunHead>,
-	sequence: number,
-): Promise<boolean> =>
-	(await queue.put("waits", id, writeRecord(head, body), { due: head.due!, sequence })) !== undefined;
+/** Returns the number of the new record, or undefined if the present one is not the one that `sequence` names. */
+function put(queue: RunQueue, id: string, { head, body }: Schedule, sequence: number): Promise<number | undefined> {
+	const due = head.starting === undefined ? head.due! : realDate() + START_TIMEOUT_MS;
+	return queue.put("waits", id, writeRecord(head, body), { due, sequence });
+}

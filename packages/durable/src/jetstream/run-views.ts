@@ -148,7 +148,8 @@ async function searchKey(queue: RunQueue, key: string): Promise<readonly string[
 function viewOf(run: Located, taken: number): FoundRun {
 	const known = { id: run.id, since: run.since, status: statusOf(run, taken) };
 	if (run.stream === "ends") return { ...endedHead(run.head), ...known };
-	const { claim, woke, value, hasLargeEntries, isReused, mayHaveOldChildren, staleUntil, due, ...head } = run.head;
+	const { claim, woke, value, hasLargeEntries, isReused, mayHaveOldChildren, staleUntil, starting, due, ...head } =
+		run.head;
 	const isShown = known.status === "sleeping" && due !== undefined && due <= realDate() + MAX_SHOWN_MS;
 	return { ...shownHead(head), ...(isShown ? { due } : {}), ...known };
 }

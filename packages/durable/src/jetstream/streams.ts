@@ -96,6 +96,8 @@ export interface StreamHead extends RunHead {
 	readonly hasLargeEntries?: true;
 	/** Set after `continueAsNew`: the entries up to this number belong to the journal before, and may not be removed yet. */
 	readonly staleUntil?: number;
+	/** Set in a schedule with `overlap` until the run that `last` names is stored: the time of that run. */
+	readonly starting?: number;
 }
 
 export interface StreamEnd extends EndHead, Pick<RunHead, "parent" | "call" | "generation"> {

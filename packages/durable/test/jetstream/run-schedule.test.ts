@@ -1,11 +1,12 @@
 // Tests what a schedule does when it is woken.
 import { expect, it, type TestContext, vi } from "vitest";
 import { findIn } from "../../src/jetstream/locate-run.js";
+import { watchSleeping } from "../../src/jetstream/run-consumers.js";
 import { runRemains } from "../../src/jetstream/run-remains.js";
 import { runSchedule } from "../../src/jetstream/run-schedule.js";
 import { type CronRule, runId } from "../../src/run-records.js";
 import { writeRecord } from "../../src/stored-record.js";
-import { HOUR, openNats } from "./open-nats.js";
+import { HOUR, openNats, pauseBefore } from "./open-nats.js";
 
 const YEAR = new Date().getUTCFullYear();
 const newYear = (yearsAgo: number): number => Date.UTC(YEAR - yearsAgo);
@@ -16,14 +17,20 @@ async function open(context: TestContext, rule: Partial<CronRule>) {
 	const { queue, store, add } = await openNats(context);
 	const id = await add("k", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run", ...rule } });
 	const read = async () => (await findIn(queue, "waits", id))!;
+	const waiting = async () => (await store.list({ status: "waiting", limit: 9 })).runs.map(({ key }) => key);
 	/** Wakes it, as if it had these times. Returns the keys of the waiting runs. */
 	const wake = async (due?: number, owed?: number): Promise<readonly string[]> => {
 		const { head, body } = await read();
 		if (due !== undefined) await queue.put("waits", id, writeRecord({ ...head, due, owed }, body), { due });
 		await runSchedule.tick(queue, id, await read());
-		return (await store.list({ status: "waiting", limit: 9 })).runs.map(({ key }) => key);
+		return waiting();
 	};
-	return { wake, head: async () => (await read()).head, end: (time: number) => store.cancel(runId(keyAt(time), "f")) };
+	return {
+		...{ wake, waiting, queue, store, id, add },
+		head: async () => (await read()).head,
+		end: (time: number) => store.cancel(runId(keyAt(time), "f")),
+		retry: (at: number) => store.retry(id, at).catch((error) => error.code),
+	};
 }
 
 it.for(["run", "skip"] as const)(
@@ -87,4 +94,44 @@ it("a new schedule does not overwrite a delayed run that has just taken its key"
 	const schedule = add("k", { cron: { expression: "0 0 1 1 *", timeZone: "UTC", missed: "run" } });
 	await expect(schedule).rejects.toMatchObject({ code: "SKEIN_FUNCTION_OPTIONS" });
 	expect(Buffer.from((await findIn(queue, "waits", runId("k", "f")))!.body).toString()).toBe("delayed");
+});
+
+const REFUSED = "SKEIN_FUNCTION_OPTIONS";
+
+it.for(["waits", "runs"] as const)(
+	"of two retries of a schedule without overlap, one is refused if the other is about to write to %s",
+	async (stream, context) => {
+		const { retry, waiting } = await open(context, { overlap: "skip" });
+		let second: unknown;
+		pauseBefore(stream, async () => (second = await retry(newYear(1))));
+		const outcomes = [await retry(newYear(2)), second];
+		expect(outcomes.toSorted()).toEqual([REFUSED, undefined]);
+		expect(await waiting()).toEqual([keyAt(newYear(outcomes[0] === REFUSED ? 1 : 2))]);
+	},
+);
+
+it("a retry and a time of a schedule without overlap create one run if they come at once", async (context) => {
+	const { retry, wake, waiting } = await open(context, { overlap: "skip" });
+	pauseBefore("runs", () => retry(newYear(1)));
+	await wake(newYear(2));
+	expect(await waiting()).toEqual([keyAt(newYear(2))]);
+});
+
+it("the run of a schedule is created although the process that has chosen it is lost", async (context) => {
+	const { retry, wake, end, head, queue, store, id, add } = await open(context, { overlap: "skip" });
+	const lose = async (at: number): Promise<void> => {
+		pauseBefore("runs", () => Promise.reject(Object.assign(new Error("lost"), { code: "lost" })));
+		expect(await retry(at)).toBe("lost");
+	};
+	await lose(newYear(3));
+	const due = await new Promise<number>((found) => void watchSleeping(queue, (run) => found(run.due)));
+	expect(due).toBeLessThanOrEqual(Date.now() + 1_000);
+	const { runs: moved } = await store.transfer.exportRuns(undefined);
+	expect(moved).toMatchObject([{ id, head: expect.stringContaining(`"owed":${newYear(3)}`) }]);
+	expect(moved[0]!.due).toBeLessThanOrEqual(Date.now());
+	expect([await wake(), (await head()).due]).toEqual([[keyAt(newYear(3))], newYear(-1)]);
+	await end(newYear(3));
+	await lose(newYear(2));
+	await add("k", { cron: { expression: "0 0 2 1 *", timeZone: "UTC", missed: "run" } });
+	expect(await store.find(runId(keyAt(newYear(2)), "f"))).toMatchObject({ status: "waiting" });
 });
