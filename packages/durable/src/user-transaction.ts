@@ -1,7 +1,7 @@
 /** Stores a run inside a transaction of the application. The libraries are recognised by their shapes, and none is imported. */
-import { EventEmitter } from "node:events";
 import { SkeinError } from "@skein/kernel";
 import type { AddStatement } from "./run-store.js";
+import { watchSavepoints } from "./savepoint-watch.js";
 
 /**
  * An open transaction in the PostgreSQL database of `durable.store`: a client of `pg` after `BEGIN`, a transaction of Kysely, or
@@ -23,7 +23,7 @@ export type DurableTransaction =
 
 /** @throws SKEIN_FUNCTION_OPTIONS for a pool, and for anything else that cannot be a transaction */
 export function checkTransaction(value: unknown): void {
-	senderOf(value);
+	connectionOf(value);
 }
 
 /** A setting with the receipts of the calls in flight. It ends with its transaction, and a rollback to a savepoint restores it. */
@@ -42,10 +42,21 @@ export async function storeInTransaction(
 	receipt: string,
 	prepare: () => Promise<AddStatement>,
 ): Promise<void> {
-	const send = senderOf(transaction);
-	const savepoints = watchSavepoints(transaction);
+	const withConnection = connectionOf(transaction);
+	const prepared = prepare();
+	// It is awaited only when the connection is free.
+	prepared.catch(() => undefined);
+	return withConnection((connection) => markAndInsert(connection, receipt, prepared));
+}
+
+async function markAndInsert(
+	{ send, client }: Connection,
+	receipt: string,
+	prepared: Promise<AddStatement>,
+): Promise<void> {
+	const savepoints = client && watchSavepoints(client);
 	let isOvertaken = false;
-	// `pg` calls this when all earlier statements have ended. With NULL, the statement finds no mark.
+	// `pg` calls this when it sends the statement. With NULL, the statement finds no mark.
 	const toPostgres = (): string | null => {
 		isOvertaken = savepoints!.open > 0;
 		return isOvertaken ? null : receipt;
@@ -53,7 +64,7 @@ export async function storeInTransaction(
 	try {
 		const [, statement] = await Promise.all([
 			send(`SELECT ${setOpenCalls(`${OPEN_CALLS} || $1::text`)}`, [receipt]),
-			prepare(),
+			prepared,
 		]);
 		const values = statement.values.map((value) => (savepoints && value === receipt ? { toPostgres } : value));
 		const { rows } = await send(statement.text, values).catch((error: unknown) => {
@@ -77,19 +88,36 @@ type Shape = Readonly<Record<string, unknown>>;
 type Result = Promise<{ readonly rows: readonly unknown[] }>;
 type Send = (text: string, values: unknown[]) => Result;
 
+interface Connection {
+	readonly send: Send;
+	/** The client of `pg`, on which the application can send statements meanwhile. */
+	readonly client?: object;
+}
+
+type WithConnection = (work: (connection: Connection) => Promise<void>) => Promise<void>;
+
+interface KyselyExecutor {
+	provideConnection(work: (connection: { executeQuery(query: object): Result }) => Promise<void>): Promise<void>;
+}
+
 /** The codes of PostgreSQL for a table and a schema that do not exist. */
 const MISSING: readonly unknown[] = ["42P01", "3F000"];
 
-function senderOf(value: unknown): Send {
+function connectionOf(value: unknown): WithConnection {
 	const given = shapeOf(value);
-	if (typeof given.executeQuery === "function" && "isTransaction" in given) {
+	if (typeof given.getExecutor === "function" && "isTransaction" in given) {
 		if (given.isTransaction !== true)
 			throw refusal("is a Kysely instance: pass the `trx` of `db.transaction().execute((trx) => …)`");
-		const kysely = value as { executeQuery(query: object): Result };
-		return (sql, parameters) => {
-			const query = { kind: "RawNode", sqlFragments: [sql], parameters: [] };
-			return kysely.executeQuery({ sql, parameters, query, queryId: { queryId: "skein" } });
-		};
+		// Kysely holds back the other statements of the transaction until `work` has ended.
+		return (work) =>
+			(value as { getExecutor(): KyselyExecutor }).getExecutor().provideConnection((connection) =>
+				work({
+					send(sql, parameters) {
+						const query = { kind: "RawNode", sqlFragments: [sql], parameters: [] };
+						return connection.executeQuery({ sql, parameters, query, queryId: { queryId: "skein" } });
+					},
+				}),
+			);
 	}
 	const isDrizzle = "session" in given && typeof given.transaction === "function";
 	if (isDrizzle && typeof given.rollback !== "function")
@@ -99,31 +127,7 @@ function senderOf(value: unknown): Send {
 		throw refusal("is a pool, whose queries share no transaction: pass the client of `pool.connect()` after BEGIN");
 	if (typeof client.query !== "function" || typeof client.escapeLiteral !== "function")
 		throw refusal("must be a client of `pg`, or a transaction of Kysely or of Drizzle with node-postgres");
-	return async (text, values) => (client as { query: Send }).query(text, values);
-}
-
-interface SavepointWatch {
-	/** At most so many savepoints have begun during the call and still exist. */
-	open: number;
-	stop(): void;
-}
-
-/** The calls in flight on a connection share one listener. */
-const watches = new WeakMap<EventEmitter, Set<SavepointWatch>>();
-
-/** SQL cannot query savepoints, so this reads the server's command tags. Undefined for Kysely and pg-native, which hide the connection. */
-function watchSavepoints(transaction: DurableTransaction): SavepointWatch | undefined {
-	const { connection } = shapeOf(shapeOf(shapeOf(transaction).session).client ?? transaction);
-	if (!(connection instanceof EventEmitter)) return undefined;
-	const calls = watches.get(connection) ?? new Set();
-	if (!watches.has(connection))
-		connection.on("commandComplete", ({ text }: Shape) => {
-			if (text === "SAVEPOINT") for (const call of calls) call.open += 1;
-			if (text === "RELEASE") for (const call of calls) call.open = Math.max(0, call.open - 1);
-		});
-	const watch: SavepointWatch = { open: 0, stop: () => calls.delete(watch) };
-	watches.set(connection, calls.add(watch));
-	return watch;
+	return (work) => work({ client, send: async (text, values) => (client as { query: Send }).query(text, values) });
 }
 
 const shapeOf = (value: unknown): Shape => (typeof value === "object" && value !== null ? (value as Shape) : {});

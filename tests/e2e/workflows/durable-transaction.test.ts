@@ -7,7 +7,7 @@ import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { createRuntime } from "skein";
 import { type DurableOptions, type DurableTransaction, durable, durableRun } from "skein/durable";
-import { afterAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, REGISTER } from "../../support/start-node.js";
 import { doubleText } from "../fixtures/invoices.js";
@@ -148,6 +148,42 @@ it("a call is refused if a savepoint begins while it is in flight, whose rollbac
 	});
 	const results = await Promise.all(["overtaken", "released", "nested"].map(resultOf));
 	expect(results).toEqual([UNKNOWN, "releasedreleased", UNKNOWN]);
+});
+
+it("with the option `pipeline` of pg, a call is refused only if a savepoint that began after it is open", async () => {
+	const client = new pg.Client({ connectionString: server.uri, pipeline: true } as pg.ClientConfig);
+	await client.connect();
+	onTestFinished(() => client.end());
+	await client.query("BEGIN; SAVEPOINT earlier");
+	// The server is still busy with these statements when the call sends its second one.
+	const blocker = await begin();
+	await blocker.query("SELECT pg_advisory_xact_lock(63)");
+	const sent = vi.spyOn(client, "query");
+	const call = store(client, "piped").catch(String);
+	const others = [
+		client.query("SELECT pg_advisory_xact_lock(63)"),
+		client.query({ text: "/* nested */ savepoint part" }),
+	];
+	await vi.waitUntil(() => sent.mock.calls.length === 4, { timeout: 60_000, interval: 5 });
+	await Promise.all([blocker.query("COMMIT"), ...others]);
+	expect(await call).toContain("has begun a savepoint");
+	await client.query("ROLLBACK TO SAVEPOINT part");
+	await Promise.all([store(client, "flushed"), client.query("SAVEPOINT brief; RELEASE SAVEPOINT brief")]);
+	await client.query("COMMIT");
+	expect([await resultOf("piped"), await resultOf("flushed")]).toEqual([UNKNOWN, "flushedflushed"]);
+});
+
+it("with Kysely, a savepoint waits for the calls in flight, so a rollback to it keeps their runs", async () => {
+	const trx = await kysely.startTransaction().execute();
+	const [, , nested] = await Promise.all([store(trx, "first"), store(trx, "second"), trx.savepoint("part").execute()]);
+	await store(nested, "third");
+	await nested.rollbackToSavepoint("part").execute();
+	await trx.commit().execute();
+	expect(await Promise.all(["first", "second", "third"].map(resultOf))).toEqual([
+		"firstfirst",
+		"secondsecond",
+		UNKNOWN,
+	]);
 });
 
 it("a client without BEGIN is refused, and so is a call whose savepoint is rolled back meanwhile", async () => {
