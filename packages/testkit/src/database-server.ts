@@ -1,9 +1,10 @@
 /** Real database servers for tests: PostgreSQL, PgBouncer and Redis. Each has a free port of this machine, and a directory that is removed with it. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { promisify } from "node:util";
 import { freePort } from "./free-port.js";
 
 export interface DatabaseServer {
@@ -47,10 +48,25 @@ export async function startPostgres(): Promise<DatabaseServer> {
 	const initArgs = ["-D", data, "-U", "skein", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"];
 	const made = spawnSync(program.replace(/postgres$/, "initdb"), initArgs, { ...user, cwd: folder, encoding: "utf8" });
 	if (made.status !== 0) throw new Error(`initdb failed: ${made.stderr}`);
+	return servePostgres({ program, folder, user, ready: "ready to accept connections" });
+}
+
+/** Starts a streaming replica from a base backup. `SELECT pg_promote()` makes it a primary. @param primary the address of a server of `startPostgres` */
+export async function startPostgresReplica(primary: string): Promise<DatabaseServer> {
+	const program = findPostgres();
+	if (program === undefined) return absent("missing postgres: not installed");
+	const { folder, user } = directoryOfPostgres();
+	const args = ["-d", primary, "-D", join(folder, "data"), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"];
+	// It must not block, because the address may be that of a proxy in this process.
+	await promisify(execFile)(program.replace(/postgres$/, "pg_basebackup"), args, { ...user, cwd: folder });
+	return servePostgres({ program, folder, user, ready: "started streaming WAL" });
+}
+
+async function servePostgres(start: Omit<Start, "args">): Promise<DatabaseServer> {
+	const { folder } = start;
 	const port = await freePort();
-	const args = ["-D", data, "-p", `${port}`, "-h", "127.0.0.1", "-k", folder, "-c", "fsync=off"];
-	const ready = "ready to accept connections";
-	return serve(`postgres://skein@127.0.0.1:${port}/postgres`, { program, folder, args, ready, user });
+	const args = ["-D", join(folder, "data"), "-p", `${port}`, "-h", "127.0.0.1", "-k", folder, "-c", "fsync=off"];
+	return serve(`postgres://skein@127.0.0.1:${port}/postgres`, { ...start, args });
 }
 
 /** Starts PgBouncer in transaction mode, in front of a server of `startPostgres`. */

@@ -1,4 +1,11 @@
-export { type DatabaseServer, findPostgres, startPgBouncer, startPostgres, startRedis } from "./database-server.js";
+export {
+	type DatabaseServer,
+	findPostgres,
+	startPgBouncer,
+	startPostgres,
+	startPostgresReplica,
+	startRedis,
+} from "./database-server.js";
 export {
 	noTimeout,
 	type SourceSuiteOptions,
