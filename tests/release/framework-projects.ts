@@ -15,6 +15,8 @@ export interface FrameworkProject {
 	readonly env?: Readonly<Record<string, string>>;
 	/** A path whose function throws the framework's error for status 404, with the message "no such order". */
 	readonly missing?: string;
+	/** Paths of pages that show the result of `square(3)`. */
+	readonly pages?: readonly string[];
 }
 
 export const ANSWER = "49ms in a thread, visit 1";
@@ -53,7 +55,10 @@ export const sell = distributed(${(identity?.("sell") ?? "{}").replace("{", "{ i
 	for (let n = 0; !(await step("check " + n, () => process.env.RESTARTED)); n++) await sleep("1s");
 	await step("print", () => console.log("resumed"));
 });
-export const start = () => Runtime.current().warmUp(sell, Visits);
+export function start() {
+	writeFileSync("started", "");
+	return Runtime.current().warmUp(sell, Visits);
+}
 export function stop() {
 	writeFileSync("stopping", "");
 	return Runtime.current().shutdown({ grace: "10m" });
@@ -98,17 +103,14 @@ export default { plugins: [skein(), sveltekit({ adapter: adapter() })] };`,
 	output: ["deploy", "build/index.js"],
 });
 
-export const FRAMEWORKS: Readonly<Record<string, FrameworkProject>> = {
-	Nitro: {
-		packages: ["nitropack@2"],
-		files: {
-			...jobs("server"),
-			"server/plugins/skein.ts": `import { start, stop } from "../jobs";
+const NITRO_SERVER: Readonly<Record<string, string>> = {
+	...jobs("server"),
+	"server/plugins/skein.ts": `import { start, stop } from "../jobs";
 export default defineNitroPlugin((nitro) => {
 	nitro.hooks.hook("close", stop);
-	return start();
+	return import.meta.prerender ? undefined : start();
 });`,
-			"server/routes/missing.ts": `import { spawnFn } from "skein";
+	"server/routes/missing.ts": `import { spawnFn } from "skein";
 export default defineEventHandler(() =>
 	spawnFn(() => {
 		throw createError({ statusCode: 404, message: "no such order" });
@@ -116,18 +118,48 @@ export default defineEventHandler(() =>
 		throw error.statusCode === 404 ? createError(error) : error;
 	}),
 );`,
-			"server/routes/index.ts": `import { spawnFn } from "skein";
+	"server/routes/index.ts": `import { spawnFn } from "skein";
 import { answer } from "../jobs";
 export default defineEventHandler(async () => {
 	const text = await answer();
 	return spawnFn(() => text.trim());
 });`,
+};
+
+export const FRAMEWORKS: Readonly<Record<string, FrameworkProject>> = {
+	Nitro: {
+		packages: ["nitropack@2"],
+		files: {
+			...NITRO_SERVER,
 			"nitro.config.ts": `import { skein } from "skein/rollup";
 export default { srcDir: "server", compatibilityDate: "2025-01-01", rollupConfig: { plugins: [skein()] } };`,
 		},
 		build: ["nitro build"],
 		output: [".output", "server/index.mjs"],
 		missing: "/missing",
+	},
+	Nuxt: {
+		packages: ["nuxt@4"],
+		files: {
+			...NITRO_SERVER,
+			"server/utils/side.ts": "export const side = (): number => Number(useRuntimeConfig().side);",
+			"server/api/square.ts": `import { spawnFn } from "skein";
+import { square } from "~~/server/jobs";
+export default defineEventHandler(() => spawnFn(() => square(side())));`,
+			"app/pages/pages/[kind].vue": `<script setup>const { data } = await useFetch("/api/square");</script>
+<template><p>{{ data }}</p></template>`,
+			"nuxt.config.ts": `import { skein } from "skein/rollup";
+export default defineNuxtConfig({
+	compatibilityDate: "2025-07-15",
+	runtimeConfig: { side: 3 },
+	routeRules: { "/pages/prerendered": { prerender: true } },
+	nitro: { rollupConfig: { plugins: [skein()] } },
+});`,
+		},
+		build: ["nuxt build"],
+		output: [".output", "server/index.mjs"],
+		missing: "/missing",
+		pages: ["/pages/live", "/pages/prerendered"],
 	},
 	"Next.js": {
 		packages: ["next@16", "react@19", "react-dom@19"],

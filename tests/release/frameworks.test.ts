@@ -1,6 +1,6 @@
 // Builds a server with each framework, removes the project, and asks the server. The frameworks come from a registry, and need Node 22 or newer.
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
@@ -10,7 +10,13 @@ import { runCommand } from "../support/run-command.js";
 import { userProject } from "../support/user-project.js";
 import { ANSWER, FRAMEWORKS, type FrameworkProject } from "./framework-projects.js";
 
-const NO_TELEMETRY = { NEXT_TELEMETRY_DISABLED: "1", DO_NOT_TRACK: "1", NO_UPDATE_NOTIFIER: "1", CI: "1" };
+const NO_TELEMETRY = {
+	NEXT_TELEMETRY_DISABLED: "1",
+	NUXT_TELEMETRY_DISABLED: "1",
+	DO_NOT_TRACK: "1",
+	NO_UPDATE_NOTIFIER: "1",
+	CI: "1",
+};
 
 it.for(Object.entries(FRAMEWORKS))(
 	"a server that %s has built runs from its output alone, resumes a workflow without a request, and handles queued tells at SIGTERM",
@@ -27,6 +33,7 @@ it.for(Object.entries(FRAMEWORKS))(
 		const env = { ...NO_TELEMETRY, ...framework.env, ...address, SKEIN_POOL_THREADS: "1" };
 		const get = async (path: string): Promise<string> => (await fetch(`http://127.0.0.1:${PORT}${path}`)).text();
 		let missing: string | undefined;
+		const pages: string[] = [];
 		let answer: Promise<string> | undefined;
 		const { stderr } = await runCommand(process.execPath, [framework.output[1]], {
 			cwd,
@@ -35,12 +42,14 @@ it.for(Object.entries(FRAMEWORKS))(
 				if (!/Listening|Ready/.test(output)) return;
 				answer ??= (async () => {
 					if (framework.missing !== undefined) missing = await get(framework.missing);
+					for (const path of framework.pages ?? []) pages.push(await get(path));
 					return get("/");
 				})().finally(() => server.kill("SIGKILL"));
 			},
 		});
 		expect({ answer: await answer, stderr }).toEqual({ answer: ANSWER, stderr: "" });
 		if (missing !== undefined) expect(JSON.parse(missing)).toMatchObject({ statusCode: 404, message: "no such order" });
+		for (const html of pages) expect(html).toContain("<p>9ms in a thread</p>");
 		let queued: Promise<string> | undefined;
 		const restarted = await runCommand(process.execPath, [framework.output[1]], {
 			cwd,
@@ -69,6 +78,8 @@ async function build({ files, packages, type, build: commands, output }: Framewo
 		expect(code, stdout + stderr).toBe(0);
 		expect(stdout + stderr).not.toMatch(/warning SKEIN_|Skein could not check/);
 	}
+	// A build that has started Skein would also run the workflows in a shared store.
+	expect(existsSync(join(cwd, "started"))).toBe(false);
 	renameSync(join(cwd, output[0]), out);
 }
 
