@@ -10,7 +10,7 @@ import { gzipSync } from "node:zlib";
 import { type RealStore, startRealStore } from "@skein/testkit";
 import { createRuntime, type Runtime } from "skein";
 import { fromItems, readCsv, readJsonl, readParquet } from "skein/data";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it, type TestContext, vi } from "vitest";
 import { fixture, type NodeProcess, startNode } from "../../support/start-node.js";
 import { spelled } from "../fixtures/dataset-steps.js";
 import { batchesOn, inZoneTwo, killingB, killingC, nodeOf, passedOn, sorted } from "../fixtures/datasets.js";
@@ -28,6 +28,19 @@ let runtime: Runtime;
 let store: RealStore;
 
 const useStore = (): unknown => Object.entries(store.env).map(([name, value]) => vi.stubEnv(name, value));
+
+/** Serves ranges of the file until the test ends, and returns its URL. */
+async function serveCsv(context: TestContext, csv: Buffer, before?: (from: number) => Promise<void>): Promise<string> {
+	const web = createServer(async ({ headers }, response) => {
+		const [from = 0, to = 0] = headers.range!.match(/\d+/g)!.map(Number);
+		await before?.(from);
+		const range = `bytes ${from}-${Math.min(to, csv.length - 1)}/${csv.length}`;
+		response.writeHead(206, { etag: '"1"', "content-range": range }).end(csv.subarray(from, to + 1));
+	}).listen(0, "127.0.0.1");
+	context.onTestFinished(() => web.close().closeAllConnections());
+	await once(web, "listening");
+	return `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;
+}
 
 beforeAll(async () => {
 	writeFileSync(join(directory, "rows.gz"), gzipSync(ROWS.map((row) => JSON.stringify(row)).join("\n")));
@@ -78,14 +91,7 @@ it("reads from a web server, and writes to and reads from a bucket and a node's 
 		useStore();
 		await store.send("PUT", "/bucket");
 		const csv = `id,note\n${Array.from({ length: 30 }, (_, id) => `${id},"ö\n${id}"\n`).join("")}`;
-		const web = createServer(({ headers }, response) => {
-			const [from, to] = headers.range!.match(/\d+/g)!.map(Number);
-			const range = `bytes ${from}-${to}/${Buffer.byteLength(csv)}`;
-			response.writeHead(206, { etag: '"1"', "content-range": range }).end(Buffer.from(csv).subarray(from, to! + 1));
-		}).listen(0, "127.0.0.1");
-		context.onTestFinished(() => web.close().closeAllConnections());
-		await once(web, "listening");
-		const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;
+		const url = await serveCsv(context, Buffer.from(csv));
 		const split = { partitionSize: 128 };
 		await readCsv(url, split).writeParquet("s3://bucket/notes/");
 		await readParquet("s3://bucket/notes/*.parquet", split).writeJsonl("skein://a/data/notes//");
@@ -103,18 +109,11 @@ it("writes the first parts of a directory before it has split all of its input",
 		const output = join(directory, "early/");
 		const firstPart = vi.waitUntil(() => existsSync(`${output}part-000000.jsonl`), { timeout: 100_000 });
 		let held = 0;
-		const web = createServer(async ({ headers }, response) => {
-			const [from = 0, to = 0] = headers.range!.match(/\d+/g)!.map(Number);
-			if (from > csv.length * 0.75) {
-				held += 1;
-				await Promise.allSettled([firstPart]);
-			}
-			const range = `bytes ${from}-${Math.min(to, csv.length - 1)}/${csv.length}`;
-			response.writeHead(206, { etag: '"1"', "content-range": range }).end(csv.subarray(from, to + 1));
-		}).listen(0, "127.0.0.1");
-		context.onTestFinished(() => web.close().closeAllConnections());
-		await once(web, "listening");
-		const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/notes.csv`;
+		const url = await serveCsv(context, csv, async (from) => {
+			if (from <= csv.length * 0.75) return;
+			held += 1;
+			await Promise.allSettled([firstPart]);
+		});
 		await Promise.all([firstPart, readCsv(url, { partitionSize: 2 ** 22 }).writeJsonl(output)]);
 		expect(held).toBeGreaterThan(0);
 		expect(await readJsonl(output).count()).toBe(rows);
