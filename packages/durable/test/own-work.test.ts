@@ -31,6 +31,13 @@ async function twice(): Promise<unknown> {
 	return open();
 }
 
+/** Its first await ends after the promise of a `then` has adopted its result. */
+async function thrice(): Promise<void> {
+	await over();
+	await over();
+	await open();
+}
+
 async function* outcomes(): AsyncGenerator<unknown> {
 	yield await over();
 	yield await open();
@@ -43,6 +50,7 @@ it.each<[string, () => unknown]>([
 	["any", () => Promise.any([over().then(() => Promise.reject(new Error("no"))), open()])],
 	["a wait after a race", () => Promise.race([over(), open()]).then(open)],
 	["functions of its own", () => Promise.all([twice(), twice().catch(String).finally(String)])],
+	["an async callback of `then` that is past its first await", () => over().then(thrice)],
 	["a promise of others that was ready", () => readyOfOthers.then(open)],
 	["work that has ended", () => Promise.all([new Promise((done) => process.nextTick(done)), open()])],
 	[

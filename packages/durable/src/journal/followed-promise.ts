@@ -9,8 +9,6 @@ export class FollowedPromise<Owner = unknown> {
 	/** What it adds to the sum of its `PromiseWeights`, and whether its origin is part of that. */
 	weight = 0;
 	isWeighed = false;
-	/** For a promise of `then`, the one that was resolved with its parent. */
-	follower: FollowedPromise<Owner> | undefined;
 	/** The promises whose parent it is, until it is settled. */
 	users: FollowedPromise[] | undefined;
 	isUsed = false;
@@ -32,6 +30,11 @@ export class FollowedPromise<Owner = unknown> {
 	running: FollowedPromise | undefined;
 	/** The last promise without a parent that was created before it in the same callback, and was open then. */
 	#around: FollowedPromise | undefined;
+	/** How many callbacks have run for it: that of its `then`, and one for each promise whose outcome it adopts. */
+	#callbacks = 0;
+	/** For a promise of `then`: the one that may have been resolved with its parent, and which callback of that one has created it. */
+	#follower: FollowedPromise<Owner> | undefined;
+	#followerCallback = 0;
 	#trace: object | undefined;
 	#origin: Origin | undefined;
 	#target: FollowedPromise | undefined;
@@ -108,9 +111,22 @@ export class FollowedPromise<Owner = unknown> {
 		return target !== undefined && reached.has(target);
 	}
 
-	settle(): void {
+	/** From now on, it does not follow the promises that its earlier callbacks have created. */
+	beginCallback(): void {
+		this.#callbacks += 1;
+	}
+
+	setFollower(follower: FollowedPromise<Owner>): void {
+		this.#follower = follower;
+		this.#followerCallback = follower.#callbacks;
+	}
+
+	/** Returns the promise that has followed it and is still open, so that something else must settle that. */
+	settle(): FollowedPromise<Owner> | undefined {
+		const follower = this.#follower;
 		this.isOpen = false;
-		this.users = undefined;
+		this.users = this.#follower = undefined;
+		return follower?.isOpen && follower.#callbacks === this.#followerCallback ? follower : undefined;
 	}
 
 	link(parent: FollowedPromise | undefined, previous: FollowedPromise | undefined, running?: FollowedPromise): void {

@@ -268,15 +268,15 @@ export class OwnWork {
 		this.trail?.begin(made);
 		// A loop of awaits may never let the turn end.
 		if (this.#left === Number.POSITIVE_INFINITY) this.#links.trim();
+		this.#running?.beginCallback();
 		if (this.#running !== undefined) this.#weights.set(this.#running, 1);
 	}
 
 	#settle(made: Followed): void {
-		made.settle();
+		const follower = made.settle();
 		if (!this.open.delete(made)) return;
 		this.#weights.set(made, 0);
-		if (made.follower?.isOpen) this.#weights.set(made.follower, 1);
-		made.follower = undefined;
+		if (follower !== undefined) this.#weights.set(follower, 1);
 		this.#hook();
 		this.onChange();
 	}
@@ -293,7 +293,7 @@ export class OwnWork {
 		this.#links.add(made);
 		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
 		if (made.hasParent && running?.isOpen) {
-			made.follower = running;
+			made.setFollower(running);
 			this.#weights.set(running, 0);
 		}
 		if (--this.#left < 0) this.giveUp();
