@@ -95,7 +95,8 @@ export class ThreadSession implements CellOwner {
 
 	/** Yields the exits of the actors until `task` is aborted. The first list is empty and signals that the session has started. */
 	async *exits(task: RunningTask): AsyncGenerator<readonly SentExit[], void, undefined> {
-		const { signal } = task;
+		// A task that reads `signal` and ends after it has fired causes a warning, which would name the class of the actors.
+		const signal = task.ownSignal;
 		const onAbort = (): void => {
 			if (!task.aborted) this.#skipMailboxes(task);
 			this.#wake();

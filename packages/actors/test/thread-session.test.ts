@@ -11,7 +11,7 @@ vi.mock("../src/describe-cells.js", () => ({ cellsOn: () => new Map() }));
 
 it("an exit that is queued when the node's grace period nears its end still reaches the home", async () => {
 	const stopping = new AbortController();
-	const task = { signal: stopping.signal, aborted: false } as RunningTask;
+	const task = { ownSignal: stopping.signal, aborted: false } as RunningTask;
 	const session = new ThreadSession("a", 0, task);
 	const exits = session.exits(task);
 	await exits.next();

@@ -113,9 +113,9 @@ export function waitForTells({ clock }: RunningTask, { actor, receiver, last }: 
 }
 
 /** Resolves when the tells that the actor has in flight now have arrived, or their report has expired (T4). */
-export function pinThread({ clock, signal }: RunningTask, actor: string): Promise<boolean> {
+export function pinThread({ clock, ownSignal }: RunningTask, actor: string): Promise<boolean> {
 	const tells = [...(inFlight.get(clock)?.bySender.get(actor) ?? [])];
-	const isOver = Promise.race([allSettled(tells), untilAborted(signal)]).then(() => true);
+	const isOver = Promise.race([allSettled(tells), untilAborted(ownSignal)]).then(() => true);
 	return waitAtMost(clock, RETENTION_MS, isOver);
 }
 
