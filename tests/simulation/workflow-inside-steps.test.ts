@@ -33,9 +33,11 @@ function check(
 		...options
 	}: DurableOptions & { readonly cache?: "warm" | "cold"; readonly nodes?: number; readonly fn?: typeof workflow } = {},
 ): Promise<void> {
+	// Most warnings come only once, so they must still count when `explore` repeats a failed run.
+	warnings = "";
 	return explore(
 		async ({ cluster }) => {
-			[log, warnings, body] = [[], "", code];
+			[log, body] = [[], code];
 			// The simulator has replaced it, and restores it.
 			process.emitWarning = (message): void => {
 				warnings += message;
