@@ -1,6 +1,7 @@
 // Tests partial results, the streams of inner steps, races inside steps, and waits inside locks. The time is simulated.
+import { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
-import { actor, actorOf, currentTask, distributed, place, spawnFn } from "skein";
+import { actor, actorOf, currentTask, distributed, place, spawnFn, spawnMap } from "skein";
 import {
 	continueAsNew,
 	currentRun,
@@ -88,13 +89,19 @@ it("W5 a function that has read its signal before a suspension, and returns earl
 		},
 	));
 
-it("W5 a step that has never read its signal, and finishes after it has fired, is not repeated", () =>
+const double = distributed((n: number) => 2 * n);
+
+it.each<[string, () => unknown]>([
+	["has never read its signal", () => undefined],
+	["has only mapped over a stream", () => spawnMap(double, Readable.from([1, 2]))],
+])("W5 a step that %s, and finishes after the signal has fired, is not repeated", (_, prepare) =>
 	check(
 		() => {
 			let finish = (): void => undefined;
+			const finished = new Promise<void>((resolve) => (finish = resolve));
 			return Promise.all([
-				step("copy", () => copy(currentStep().signal).finally(() => finish())),
-				step("charge", () => new Promise<void>((resolve) => (finish = resolve)).then(() => void log.push("charge"))),
+				step("copy", () => copy(currentStep().signal).finally(finish)),
+				step("charge", () => Promise.all([prepare(), finished]).then(() => void log.push("charge"))),
 			]);
 		},
 		async (run, cluster) => {
@@ -104,7 +111,8 @@ it("W5 a step that has never read its signal, and finishes after it has fired, i
 				["copy", "charge", "copy"],
 			]);
 		},
-	));
+	),
+);
 
 const delegates = distributed(() => spawnFn(copies).catch(() => "caught"));
 const undo = (): Promise<unknown> => sleep(1).then(() => step("undo", () => log.push("undo")));

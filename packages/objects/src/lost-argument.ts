@@ -47,10 +47,10 @@ function ask(task: RunningTask, id: string): Promise<LostArgumentResponse> {
 	return new Promise((resolve, reject) => {
 		const fail = (): void => resolve(["fail"]);
 		const timer = task.clock.schedule(RESPONSE_TIMEOUT_MS, fail);
-		listenForAbort(task.signal, fail);
+		listenForAbort(task.ownSignal, fail);
 		open.push((frame) => {
 			timer.cancel();
-			task.signal.removeEventListener("abort", fail);
+			task.ownSignal.removeEventListener("abort", fail);
 			task.enter(() => decodeResponse(frame)).then(resolve, reject);
 		});
 		notifyCaller(task, id);

@@ -51,17 +51,20 @@ export function startMap<T, R>(
 	return createMapHandle(results);
 }
 
-/** A map that is waiting for its input has no call that would be cancelled with the task. */
+/**
+ * A map that is waiting for its input has no call that would be cancelled with the task.
+ * Reading `task.signal` would count as a use by the task, whose result a shutdown could then discard as partial.
+ */
 function abortWithTask(results: MapResults): void {
 	const task = findCurrentTask();
-	if (task === undefined || task.signal.aborted) return;
-	stoppedBy(task.signal)({
+	if (task === undefined || task.ownSignal.aborted) return;
+	stoppedBy(task.ownSignal)({
 		get status() {
 			return results.isOver ? "ok" : "running";
 		},
 		abort() {
 			// The signal also fires when the node begins to shut down. The task may still finish then.
-			if (task.aborted) results.abort(task.signal.reason);
+			if (task.aborted) results.abort(task.ownSignal.reason);
 		},
 	});
 }
