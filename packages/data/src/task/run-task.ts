@@ -45,12 +45,12 @@ function read(input: Input, summary: Summary): Batches {
 	});
 }
 
-/** The task's own signal also fires when its node begins to drain. */
+/** The task's signal also fires when its node begins to drain. Reading `task.signal` would make a workflow discard the result then. */
 function abortSignal(): AbortSignal {
 	throwIfAborted();
 	const task = findCurrentTask()!;
 	const aborted = new AbortController();
-	task.signal.addEventListener("abort", () => task.aborted && aborted.abort(task.signal.reason));
+	task.ownSignal.addEventListener("abort", () => task.aborted && aborted.abort(task.ownSignal.reason));
 	return aborted.signal;
 }
 
