@@ -31,7 +31,7 @@ it("an overdue step of a lost attempt causes no advice to cancel its run, which 
 	using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
 	for (const aborted of [true, false]) {
 		const task = { aborted, function: "ship", fence: { run: aborted ? "lost" : "failed" } };
-		warnOfOverdueSteps(task as Execution["task"], new Set([{ name: "pack" }]), { stopped: [], minutes: 30 });
+		warnOfOverdueSteps(task as Execution["task"], new Set([{ name: "pack" }]), [], 30);
 	}
 	expect(warn.mock.calls.map(([message]) => message)).toEqual([expect.stringMatching(/run failed of ship.*--force/)]);
 });

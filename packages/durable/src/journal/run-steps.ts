@@ -154,7 +154,7 @@ export class RunSteps {
 		for (const attempt of findBlocked(own, stopped)) attempt.abandon();
 		if (checks >= WARN_AFTER_CHECKS && !task.aborted) warnOfBlockedSteps(task, this.#attempts, stopped);
 		if (checks === OVERDUE_AFTER_CHECKS)
-			warnOfOverdueSteps(task, this.#attempts, { stopped, minutes: (checks * BLOCKED_CHECK_MS) / 60_000 });
+			warnOfOverdueSteps(task, this.#attempts, stopped, (checks * BLOCKED_CHECK_MS) / 60_000);
 		task.clock.schedule(BLOCKED_CHECK_MS, () => this.abandonBlocked(checks + 1));
 	}
 

@@ -125,6 +125,7 @@ export class RunWarnings {
 				"call",
 				`${task.function} calls ${called} outside of a step, so each replay repeats that call; move it into a step`,
 			);
+		if (this.#outcomes !== undefined && this.#outcomes >= LONG_JOURNAL) return;
 		this.#outcomes = (this.#outcomes ?? journal.entries!.filter((entry) => !isNote(entry)).length) + 1;
 		// An earlier release may have stored more without a warning.
 		if (this.#outcomes >= LONG_JOURNAL)
@@ -158,14 +159,7 @@ export function warnOfOverdueTask(task: RunningTask, minutes: number, evicted: R
 
 type Steps = ReadonlySet<{ readonly name: string }>;
 
-interface Blockage {
-	/** The ids of the requests that have stopped. */
-	readonly stopped: readonly string[];
-	/** How long ago the function has ended. */
-	readonly minutes: number;
-}
-
-/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param stopped see `Blockage` */
+/** Nothing distinguishes such a step from a slow one, so it is not aborted. @param stopped the ids of the waits that have stopped */
 export function warnOfBlockedSteps(task: RunningTask, steps: Steps, stopped: readonly string[]): void {
 	if (steps.size === 0 || stopped.length === 0) return;
 	warnOfFunction(
@@ -176,7 +170,7 @@ export function warnOfBlockedSteps(task: RunningTask, steps: Steps, stopped: rea
 }
 
 /** Each run is reported, because it may stay open for ever. That of a lost attempt may continue elsewhere. */
-export function warnOfOverdueSteps(task: RunningTask, steps: Steps, { stopped, minutes }: Blockage): void {
+export function warnOfOverdueSteps(task: RunningTask, steps: Steps, stopped: readonly string[], minutes: number): void {
 	if (steps.size === 0 || task.aborted) return;
 	const waits = stopped.length === 0 ? "" : ` These waits of the function have stopped: ${listSome(stopped)}.`;
 	warn(
