@@ -7,7 +7,8 @@
  * G2  the host waits at most TIMEOUT_MS for that. Linking is quick, so a thread that takes longer is running the
  *     module's own code, where it is safe to terminate it.
  */
-import { realClock } from "@skein/kernel";
+import type { Worker } from "node:worker_threads";
+import { endThreads, realClock } from "@skein/kernel";
 import { openRing, WORD } from "./ring/ring-memory.js";
 
 const REQUIRING = 1;
@@ -72,6 +73,11 @@ export class RequireGuard {
 			else realClock.schedule(POLL_MS, poll);
 		};
 		poll();
+	}
+
+	/** Stops the thread, and terminates it if it is already known. */
+	terminate(worker: Worker | undefined): void {
+		this.stop(() => void endThreads(async () => worker?.terminate()));
 	}
 
 	#isSafe(): boolean {

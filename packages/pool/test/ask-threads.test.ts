@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { promisify } from "node:util";
 import { Worker } from "node:worker_threads";
+import { endThreads } from "@skein/kernel";
 import { expect, it, onTestFinished } from "vitest";
 import { askThreads } from "../dist/host/ask-threads.js";
 
@@ -23,13 +24,16 @@ async function startThread(then: string): Promise<Worker> {
 const BLOCK = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)";
 
 // If the main thread asks by itself, the process of this test ends with a segmentation fault.
-it("asks a blocked thread and no other, while threads start and end", async () => {
+it("asks a blocked thread and no other, while threads start and are terminated", async () => {
 	const [blocked, other] = await Promise.all([startThread(BLOCK), startThread(BLOCK)]);
 	const received: unknown[] = [];
 	other.on("message", (message) => received.push(message));
 	let started = 0;
 	const startAndEnd = async (): Promise<void> => {
-		for (; started < 40; started += 1) await once(new Worker("", { eval: true, execArgv: [] }), "exit");
+		for (; started < 40; started += 1) {
+			const worker = await startThread(BLOCK);
+			await endThreads(() => worker.terminate());
+		}
 	};
 	const others = Promise.all([startAndEnd(), startAndEnd(), startAndEnd()]);
 	const answers: unknown[] = [];

@@ -5,7 +5,7 @@
  * This costs nothing until the first query, which starts a dedicated thread.
  */
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
-import { realClock, startServiceThread, type Timer } from "@skein/kernel";
+import { endThreads, realClock, startServiceThread, type Timer, threadExits } from "@skein/kernel";
 import { BLOCKING_TASK_QUERY, type BlockingTask } from "../thread/blocking-task.js";
 
 /** How long threads have to respond. */
@@ -21,6 +21,7 @@ export interface AskOpening {
 	readonly sessions: Int32Array;
 	/** One word: 1 if the process is exiting, so no session may start. */
 	readonly isEnding: Int32Array;
+	readonly exits: Int32Array;
 }
 
 export interface AskRequest {
@@ -47,7 +48,7 @@ export const askThreads: AskThreads = async (threadIds) => {
 	asker.postMessage({ threadIds, port } satisfies AskRequest, [port]);
 	idle?.cancel();
 	idle = realClock.schedule(IDLE_TIMEOUT_MS, () => {
-		void asker?.terminate();
+		void endThreads(async () => asker?.terminate());
 		asker = undefined;
 	});
 	here.on("message", (tasks: readonly BlockingTask[]) => {
@@ -67,13 +68,14 @@ function startAsker(): Worker {
 		timeoutMs: RESPONSE_TIMEOUT_MS,
 		sessions,
 		isEnding,
+		exits: threadExits(),
 	};
 	const worker = startServiceThread(new URL("./asking-thread.js", import.meta.url), "skein-ask", workerData);
 	// With an open session, Node would print "Waiting for the debugger to disconnect...".
 	const awaitSessions = (): void => {
 		Atomics.store(isEnding, 0, 1);
 		for (let open = Atomics.load(sessions, 0); open > 0; open = Atomics.load(sessions, 0))
-			if (Atomics.wait(sessions, 0, open, 2 * RESPONSE_TIMEOUT_MS) === "timed-out") return;
+			if (Atomics.wait(sessions, 0, open, 3 * RESPONSE_TIMEOUT_MS) === "timed-out") return;
 	};
 	process.on("exit", awaitSessions);
 	// Node.js may be built without the inspector. Then no thread responds.

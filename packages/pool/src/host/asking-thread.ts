@@ -6,7 +6,7 @@
  */
 import { Session } from "node:inspector";
 import { parentPort, workerData } from "node:worker_threads";
-import { realClock } from "@skein/kernel";
+import { createInspectorGate, realClock } from "@skein/kernel";
 import type { BlockingTask } from "../thread/blocking-task.js";
 import type { AskOpening, AskRequest } from "./ask-threads.js";
 
@@ -14,7 +14,8 @@ interface InspectorResponse {
 	readonly result?: { readonly result?: { readonly value?: BlockingTask } };
 }
 
-const { expression, timeoutMs, sessions, isEnding } = workerData as AskOpening;
+const { expression, timeoutMs, sessions, isEnding, exits } = workerData as AskOpening;
+const betweenExits = createInspectorGate(exits, realClock);
 
 parentPort!.on("message", async ({ threadIds, port }: AskRequest) => {
 	Atomics.add(sessions, 0, 1);
@@ -29,15 +30,17 @@ async function ask(threadIds: readonly number[]): Promise<readonly BlockingTask[
 	const tasks: BlockingTask[] = [];
 	const session = new Session();
 	session.connectToMainThread();
+	let isOver = false;
 	await new Promise<void>((resolve) => {
 		let left = threadIds.length;
-		realClock.schedule(timeoutMs, resolve);
 		session.on("NodeWorker.attachedToWorker", ({ params: { sessionId, workerInfo } }) => {
 			// Other threads may be starting or ending, or belong to the program.
 			if (!threadIds.some((id) => workerInfo.title.startsWith(`[worker ${id}]`))) return;
 			const params = { expression, returnByValue: true };
 			const message = JSON.stringify({ id: 1, method: "Runtime.evaluate", params });
-			session.post("NodeWorker.sendMessageToWorker", { sessionId, message });
+			betweenExits(() => {
+				if (!isOver) session.post("NodeWorker.sendMessageToWorker", { sessionId, message });
+			});
 		});
 		session.on("NodeWorker.receivedMessageFromWorker", ({ params: { message } }) => {
 			const task = (JSON.parse(message) as InspectorResponse).result?.result?.value;
@@ -46,8 +49,12 @@ async function ask(threadIds: readonly number[]): Promise<readonly BlockingTask[
 			// The session must not be closed from its own callback.
 			if (left === 0) realClock.schedule(0, resolve);
 		});
-		session.post("NodeWorker.enable", { waitForDebuggerOnStart: false });
+		betweenExits(() => {
+			realClock.schedule(timeoutMs, resolve);
+			session.post("NodeWorker.enable", { waitForDebuggerOnStart: false });
+		});
 	});
-	session.disconnect();
+	isOver = true;
+	await new Promise<void>((resolve) => betweenExits(() => resolve(session.disconnect())));
 	return tasks;
 }

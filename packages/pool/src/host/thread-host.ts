@@ -15,7 +15,7 @@
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
-import { allowThreadOutput, findCompileCache, platform, realClock, wait } from "@skein/kernel";
+import { allowThreadOutput, endThreads, findCompileCache, platform, realClock, wait } from "@skein/kernel";
 import type { Piscina } from "piscina";
 import { connectHostPort, deliverToHostPort } from "../bun-port.js";
 import { type ChannelEnds, type ChannelOpening, LEAVES, type OpenHere, type ProgramEnd } from "../channel-messages.js";
@@ -274,7 +274,7 @@ function startThreads<L extends HostedChannel>(
 			await Promise.all([...disposals.keys()].map(({ guard }) => new Promise<void>((resolve) => guard.stop(resolve))));
 			// Bun 1.3 crashes when a thread is terminated. Idle threads do not keep the process alive.
 			if (platform.isBun) return;
-			await Promise.race([piscina.destroy(), wait(realClock, CLOSE_TIMEOUT_MS)]);
+			await Promise.race([endThreads(() => piscina.destroy()), wait(realClock, CLOSE_TIMEOUT_MS)]);
 		},
 	};
 }

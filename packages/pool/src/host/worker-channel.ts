@@ -245,7 +245,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 
 	kill(): void {
 		this.isKilled = true;
-		this.guard.stop(() => void this.worker?.terminate());
+		this.guard.terminate(this.worker);
 	}
 
 	/** Sends no more frames. The thread host ends the thread. */

@@ -1,6 +1,6 @@
 /** Lets a command take a CPU profile of all threads of this node's process. Nothing is prepared before it asks. */
 import { on } from "node:events";
-import { onProcessEvent, SkeinError, startServiceThread } from "@skein/kernel";
+import { endThreads, onProcessEvent, SkeinError, startServiceThread, threadExits } from "@skein/kernel";
 import { currentTask, distributed, type NodeService, serviceFunctions } from "@skein/runtime/seam";
 import type { ProfilerOptions, ThreadReport } from "./profiler-thread.js";
 
@@ -46,7 +46,8 @@ export const profileProcess = distributed(
 
 async function* runProfiler(durationMs: number, signal: AbortSignal): AsyncGenerator<ThreadReport, void> {
 	const isConnected = new Int32Array(new SharedArrayBuffer(4));
-	const workerData: ProfilerOptions = { durationMs, isConnected, hasCoverage: Boolean(process.env.NODE_V8_COVERAGE) };
+	const hasCoverage = Boolean(process.env.NODE_V8_COVERAGE);
+	const workerData: ProfilerOptions = { durationMs, isConnected, hasCoverage, exits: threadExits() };
 	const worker = startServiceThread(new URL("./profiler-thread.js", import.meta.url), "skein-profiler", workerData);
 	// With an open session, Node would print "Waiting for the debugger to disconnect...".
 	const disconnect = (): void => {
@@ -60,6 +61,9 @@ async function* runProfiler(durationMs: number, signal: AbortSignal): AsyncGener
 			yield report as ThreadReport;
 		}
 	} finally {
+		worker.on("message", (message: unknown) => {
+			if (message === "disconnected") void endThreads(() => worker.terminate());
+		});
 		worker.postMessage("cancel");
 		worker.unref();
 	}

@@ -8,7 +8,7 @@
 import { type Profiler, type Runtime, Session } from "node:inspector";
 import type { SourceMapPayload } from "node:module";
 import { parentPort, threadId, workerData } from "node:worker_threads";
-import { realClock, wait } from "@skein/kernel";
+import { createInspectorGate, realClock, wait } from "@skein/kernel";
 
 export interface ProfilerOptions {
 	readonly durationMs: number;
@@ -16,6 +16,7 @@ export interface ProfilerOptions {
 	readonly hasCoverage: boolean;
 	/** One word: 1 while the session is open. */
 	readonly isConnected: Int32Array;
+	readonly exits: Int32Array;
 }
 
 /** The profile is JSON, so that the node's main thread only passes it on. `null` follows the last report. */
@@ -35,7 +36,8 @@ const REPORT_TIMEOUT_MS = 10_000;
 /** How much longer than the main thread another thread is sampled at most, if its profiler was slower to start. */
 const MAX_OVERTIME_MS = 3_000;
 
-const { durationMs, hasCoverage, isConnected } = workerData as ProfilerOptions;
+const { durationMs, hasCoverage, isConnected, exits } = workerData as ProfilerOptions;
+const gate = createInspectorGate(exits, realClock);
 const session = new Session();
 const reports: Promise<ThreadReport>[] = [];
 let endSampling = (): void => undefined;
@@ -51,7 +53,7 @@ let lastId = 0;
 /** True once all threads that existed at the beginning were announced. */
 let areThreadsListed = false;
 
-parentPort!.once("message", finish);
+parentPort!.on("message", () => betweenExits(finish));
 Atomics.store(isConnected, 0, 1);
 session.connectToMainThread();
 reports.push(profileThread(0, sendToMain, new Promise(() => undefined)));
@@ -66,9 +68,11 @@ session.on("NodeWorker.receivedMessageFromWorker", ({ params }) => {
 	const reply = JSON.parse(params.message) as Reply;
 	replyListeners.get(reply.id ?? 0)?.(reply);
 });
-session.post("NodeWorker.enable", { waitForDebuggerOnStart: false }, () => {
-	areThreadsListed = true;
-});
+betweenExits(() =>
+	session.post("NodeWorker.enable", { waitForDebuggerOnStart: false }, () => {
+		areThreadsListed = true;
+	}),
+);
 
 void over.then(async () => {
 	for (const report of [...reports]) parentPort!.postMessage(await report);
@@ -77,12 +81,21 @@ void over.then(async () => {
 	parentPort!.postMessage(null);
 });
 
-/** The end of the session stops all profilers that still run. */
+function betweenExits(post: () => void): void {
+	gate(() => {
+		if (Atomics.load(isConnected, 0) === 1) post();
+	});
+}
+
+/**
+ * The end of the session stops all profilers that still run. The main thread terminates this one afterwards, because
+ * it sends a message here when it closes its side of the session (see `thread-exits.ts`).
+ */
 function finish(): void {
 	session.disconnect();
 	Atomics.store(isConnected, 0, 0);
 	Atomics.notify(isConnected, 0);
-	process.exit();
+	parentPort!.postMessage("disconnected");
 }
 
 function profileThread(thread: number, send: Send, ended: Promise<void>): Promise<ThreadReport> {
@@ -141,6 +154,6 @@ function senderTo(sessionId: string): Send {
 				error === undefined ? resolve(result as T) : reject(new Error(error.message)),
 			);
 			const message = JSON.stringify({ id: lastId, method, params });
-			session.post("NodeWorker.sendMessageToWorker", { sessionId, message });
+			betweenExits(() => session.post("NodeWorker.sendMessageToWorker", { sessionId, message }));
 		});
 }
