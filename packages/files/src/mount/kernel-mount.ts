@@ -75,9 +75,13 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 		isOpen = false;
 	};
 	let minor: number | undefined;
+	// Node.js 20 loads the reader's modules through libuv's pool, so no call may wait there for the mount before that.
+	const started = new Promise((resolve) => reader.once("message", resolve).once("exit", resolve));
 	// One at a time: each holds one of libuv's four pool threads until the source responds, which may need another.
 	startQueue = startQueue.then(async () => {
+		await started;
 		minor = await raiseReadAhead(folder);
+		reader.unref();
 		if (isOpen && minor !== undefined && !isForOthers)
 			stopWatchdog = startWatchdog(minor, ({ message }) => log(`its watchdog could not be started: ${message}`));
 	});
@@ -95,7 +99,6 @@ export async function openKernelMount(options: KernelMountOptions): Promise<Kern
 			log("the mount ends when the programs that still use it have left");
 		return after === Reader.found || (isLatest && isNested);
 	};
-	reader.unref();
 	let closing: Promise<void> | undefined;
 	const unmount = async (): Promise<void> => {
 		const failure = disconnect() ? await run(...unmountCommand(folder)) : undefined;
@@ -134,7 +137,8 @@ function startReader(data: ReaderData, receive: KernelMountOptions["receive"]): 
 	const ports = data.deadlines === undefined ? [] : [data.deadlines];
 	const reader = startServiceThread(new URL("./read-requests.js", import.meta.url), "skein-mount", data, ports);
 	const waiting = data.table && new WaitingRequests(data.table);
-	return reader.on("message", async (message: ForwardedRequest) => {
+	return reader.on("message", async (message: ForwardedRequest | "started") => {
+		if (message === "started") return;
 		const { request, slot, claim } = "request" in message ? message : { request: message };
 		const parsed = readRequest(request);
 		const isAwaited = !BACKGROUND_OPS.includes(parsed.op);

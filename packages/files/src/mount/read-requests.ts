@@ -41,6 +41,7 @@ const waiting = table && new WaitingRequests(table);
 /** The claim of each thread's last request as a new user. Least recently seen first. */
 const claims = new Map<number, Int32Array>();
 const buffer = new Uint8Array(BUFFER_BYTES);
+parentPort?.postMessage("started");
 try {
 	for (let length = readNext(); length > 0 && handle(buffer.slice(0, length)); ) length = readNext();
 } finally {
