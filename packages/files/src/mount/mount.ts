@@ -85,9 +85,9 @@ export async function mount(
 		clock: realClock,
 		log: (message) => openMounts.has(monitor) && log(message),
 	});
-	const { recovery: recoveryDirectory, isForOthers: _, onUnstored: __, blockedTimeout, ...treeOptions } = options;
+	const { recovery: recoveryDirectory, isForOthers, onUnstored: _, blockedTimeout, ...treeOptions } = options;
 	const maxBlockedMs = blockedTimeout === undefined ? undefined : parseDuration(blockedTimeout, "blockedTimeout");
-	const tree = await openTree(from, treeOptions, monitor);
+	const tree = await openTree(from, treeOptions, monitor, isForOthers === true ? undefined : log);
 	let recovery: Recovery | undefined;
 	try {
 		await prepareMountPoint(at);

@@ -19,6 +19,7 @@ import type { TimeChange } from "../source/local-attributes.js";
 import { warnOfUnknownOptions } from "../unknown-options.js";
 import { type WaitLimit, withRetries } from "../with-retries.js";
 import { WrittenFile, writingOf } from "../write/written-file.js";
+import { withBreaker } from "./cache-breaker.js";
 import { DirectoryTimes } from "./directory-times.js";
 import type { MountMonitor } from "./mount-monitor.js";
 import { SourceHealth } from "./mount-monitor.js";
@@ -63,10 +64,12 @@ export interface TreeWriting {
 	hasLink(path: string): Promise<boolean>;
 }
 
+/** @param logBypass if given, a disk cache that stalls is bypassed, and this is called with the cause */
 export async function openTree(
 	from: string | readonly string[],
 	options: DirectoryOptions & { readonly write?: boolean; readonly links?: boolean },
 	monitor: MountMonitor,
+	logBypass?: (message: string) => void,
 ): Promise<MountedTree> {
 	warnOfUnknownOptions("mount", options, [
 		...READ_OPTIONS,
@@ -99,6 +102,8 @@ export async function openTree(
 	const background = { inBackground: true, signal: closing.signal };
 	const isChecked = options.manifest !== undefined;
 	const known = { ...limit, ...background, isKnown: true };
+	const disk = logBypass && settings.disk && withBreaker(settings.disk, { ...limit, log: logBypass });
+	const cache = disk === undefined ? settings.cache : settings.cache.before(disk);
 	const times = new DirectoryTimes(realDate);
 	const request = <T>(work: (idleTimer: IdleTimer) => Promise<T>) => health.use(() => withRetries(known, work));
 	return {
@@ -116,6 +121,7 @@ export async function openTree(
 		open(path, state) {
 			const file = new OpenedFile({
 				...settings,
+				cache,
 				block,
 				isChecked,
 				source,
