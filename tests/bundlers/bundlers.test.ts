@@ -74,10 +74,10 @@ describe.each(Object.entries(builds))("a program built with %s", (tool, build) =
 		expect(stderr).toBe("");
 		const [first, second, third, ...stack] = stdout.trimEnd().split("\n");
 		expect(stdout).toContain("[ 'closure 7 in a thread', 'loop 4 in a thread' ]\n");
-		expect(stdout).toMatch(/TypeError: in a closure\n {4}at .*\/src\/app\.ts:23:\d+/);
+		expect(stdout).toMatch(/TypeError: in a closure\n {4}at .*[\\/]src[\\/]app\.ts:23:\d+/);
 		expect([first, second, third]).toEqual(["the program runs", "where in a thread", "[ 1, 2 ]"]);
 		expect(stack[0]).toBe("LuckError LuckError: no luck");
-		expect(stack[1]).toMatch(/\/src\/images\.ts:16:\d+/);
+		expect(stack[1]).toMatch(/[\\/]src[\\/]images\.ts:16:\d+/);
 		expect(stdout).not.toContain("the program runs in a thread");
 		await expectTracedFunctions(folder, "dist/app.mjs");
 	});
@@ -109,7 +109,7 @@ export const cached = distributed((key: string) => cache.get(key));
 		using warn = vi.spyOn(console, "warn").mockReturnValue();
 		await build({ folder });
 		const warnings = warn.mock.calls.filter(([text]) => String(text).includes("SKEIN_MACRO_LEFT_OUT"));
-		expect(warnings).toEqual([[expect.stringMatching(/src\/app\.ts:3:1: warning .*"cache"/)]]);
+		expect(warnings).toEqual([[expect.stringMatching(/src[\\/]app\.ts:3:1: warning .*"cache"/)]]);
 	});
 
 	it("has contracts and codecs from its types, and refuses what cannot be sent", async () => {

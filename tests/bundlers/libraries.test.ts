@@ -45,7 +45,9 @@ describe.each(Object.entries(builds))("libraries in a bundle of %s", (_, build) 
 			"src/area.ts": AREA,
 			"src/set-up.ts": 'console.log("set up once");\n',
 		});
+		using warn = vi.spyOn(console, "warn").mockReturnValue();
 		await build({ folder });
+		expect(warn.mock.calls.join()).not.toContain("SKEIN_MACRO_LEFT_OUT");
 		const alone = runProgram(folder);
 		const onNode = runProgram(folder, "dist/app.mjs", "--nodes", "1");
 		expect([alone.stderr, onNode.stderr]).toEqual(["", ""]);

@@ -79,7 +79,7 @@ it("functions of sources and of the test itself, in threads of Vitest", async ()
 	const folder = createProject({
 		...FILES,
 		"vitest.config.mjs": `import { skein } from "skein/vitest";
-export default { plugins: [skein({ threads: true })], resolve: { alias: { "~": new URL("./src", import.meta.url).pathname } } };`,
+export default { plugins: [skein({ threads: true })], resolve: { alias: { "~": import.meta.dirname + "/src" } } };`,
 		"src/app.test.ts": `import { isMainThread } from "node:worker_threads";
 import { distributed, spawnFn } from "skein";
 import { expect, test } from "vitest";

@@ -6,7 +6,7 @@
  * thread runs the program, whatever imports the entry. Libraries stay whole, and all these files share them.
  */
 import { readFileSync } from "node:fs";
-import { basename, extname, isAbsolute } from "node:path";
+import { basename, extname, isAbsolute, normalize } from "node:path";
 import { decodeText } from "@skein/kernel";
 import MagicString from "magic-string";
 import type { UnpluginOptions } from "unplugin";
@@ -69,6 +69,7 @@ const NITRO_PLUGINS = ["node-externals", "import-meta"];
  * @param printed the source locations of the set-up that this build has warned of
  */
 export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Set<string>): Partial<UnpluginOptions> {
+	/** These paths are normalized, as those of the resolver are. On Windows, the ids of vite have slashes instead. */
 	const entries = new Set<string>();
 	/** The entries, and those that stay whole. */
 	const inputs = new Set<string>();
@@ -168,11 +169,12 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			const file = originalOf(id);
 			await bundler.load({ id: file });
 			const code = relocate(sourceOf(bundler, file), file, bundler);
-			const made = macro(code, file, {
+			const path = normalize(file);
+			const made = macro(code, path, {
 				isAlone,
 				entries,
-				slice: entries.has(file),
-				isForEffect: [...effects.values()].some((files) => files.includes(file)),
+				slice: entries.has(path),
+				isForEffect: [...effects.values()].some((files) => files.includes(path)),
 				moduleUrl: () => urlOf(file, bundler),
 			});
 			return (
@@ -186,13 +188,14 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			const file = fileOf(id);
 			if (!isUserFile(file)) return separateLibrary(code, id, this as Bundler);
 			if (!isBuild) return macro(code, file, { moduleUrl: servedUrl, isAlone: true });
-			if (id !== file) return macro(code, file, { isAlone });
+			const path = normalize(file);
+			if (id !== file) return macro(code, path, { isAlone });
 			const bundler = this as Bundler;
 			const module = bundler.getModuleInfo(id);
 			if (module !== null) module.meta.skeinSource = code;
-			if (module?.isEntry === true) addEntry(file, code);
+			if (module?.isEntry === true) addEntry(path, code);
 			const moved = relocate(code, file, bundler);
-			const made = macro(moved, file, { moduleUrl: () => urlOf(file, bundler), isAlone });
+			const made = macro(moved, path, { moduleUrl: () => urlOf(file, bundler), isAlone });
 			if (registersClasses(made?.code ?? "")) withClasses.add(file);
 			else withClasses.delete(file);
 			if (made !== undefined) watchPackage(bundler, file);
