@@ -17,7 +17,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
     # The tests install their programs from Debian 12. They make mounts, network namespaces and control groups.
     container:
       image: node:20-bookworm

@@ -19,6 +19,14 @@ export interface FrameworkProject {
 	readonly pages?: readonly string[];
 }
 
+export const NO_TELEMETRY = {
+	NEXT_TELEMETRY_DISABLED: "1",
+	NUXT_TELEMETRY_DISABLED: "1",
+	DO_NOT_TRACK: "1",
+	NO_UPDATE_NOTIFIER: "1",
+	CI: "1",
+};
+
 export const ANSWER = "49ms in a thread, visit 1";
 
 /** A module with functions, which imports its set-up, a module of the project and a package. */

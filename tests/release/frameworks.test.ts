@@ -1,22 +1,13 @@
 // Builds a server with each framework, removes the project, and asks the server. The frameworks come from a registry, and need Node 22 or newer.
-import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
+import { freePort } from "@skein/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { ROOT, run } from "../support/install-skein.js";
 import { runCommand } from "../support/run-command.js";
 import { userProject } from "../support/user-project.js";
-import { ANSWER, FRAMEWORKS, type FrameworkProject } from "./framework-projects.js";
-
-const NO_TELEMETRY = {
-	NEXT_TELEMETRY_DISABLED: "1",
-	NUXT_TELEMETRY_DISABLED: "1",
-	DO_NOT_TRACK: "1",
-	NO_UPDATE_NOTIFIER: "1",
-	CI: "1",
-};
+import { ANSWER, FRAMEWORKS, type FrameworkProject, NO_TELEMETRY } from "./framework-projects.js";
 
 it.for(Object.entries(FRAMEWORKS))(
 	"a server that %s has built runs from its output alone, resumes a workflow without a request, and handles queued tells at SIGTERM",
@@ -28,7 +19,7 @@ it.for(Object.entries(FRAMEWORKS))(
 		const cwd = mkdtempSync(join(tmpdir(), "skein-server-"));
 		onTestFinished(() => rmSync(cwd, { recursive: true }));
 		await build(framework, cwd);
-		const PORT = await freePort();
+		const PORT = String(await freePort());
 		const address = { PORT, HOST: "127.0.0.1", HOSTNAME: "127.0.0.1" };
 		const env = { ...NO_TELEMETRY, ...framework.env, ...address, SKEIN_POOL_THREADS: "1" };
 		const get = async (path: string): Promise<string> => (await fetch(`http://127.0.0.1:${PORT}${path}`)).text();
@@ -81,12 +72,4 @@ async function build({ files, packages, type, build: commands, output }: Framewo
 	// A build that has started Skein would also run the workflows in a shared store.
 	expect(existsSync(join(cwd, "started"))).toBe(false);
 	renameSync(join(cwd, output[0]), out);
-}
-
-async function freePort(): Promise<string> {
-	const server = createServer().listen(0, "127.0.0.1");
-	await once(server, "listening");
-	const { port } = server.address() as AddressInfo;
-	await once(server.close(), "close");
-	return String(port);
 }

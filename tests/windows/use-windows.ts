@@ -38,7 +38,14 @@ export interface Windows {
 	/** The path, on Linux, of a file in the project. */
 	path(file: string): string;
 	node(...args: string[]): WindowsProcess;
+	nodeWith(options: StartOptions, ...args: string[]): WindowsProcess;
 	skein(...args: string[]): WindowsProcess;
+}
+
+interface StartOptions {
+	/** A path on Linux. */
+	readonly cwd: string;
+	readonly env?: Readonly<Record<string, string>>;
 }
 
 /** A space and a letter outside ASCII are escaped in file URLs. */
@@ -52,24 +59,17 @@ const hasWine = existsSync("/usr/bin/wine") && process.arch === "x64";
 export function useWindows(...packages: string[]): Windows {
 	let prefix = "";
 	const path = (file: string): string => join(prefix, "drive_c", PROJECT, file);
-	const start = (...command: string[]): WindowsProcess => startProcess(prefix, path(""), command);
-	const node = (...args: string[]) => start("wine", `${NODE_FOLDER}\\node.exe`, ...args);
+	const start = (...command: string[]): WindowsProcess => startProcess(prefix, { cwd: path("") }, command);
+	const nodeWith = (options: StartOptions, ...args: string[]) =>
+		startProcess(prefix, options, ["wine", `${NODE_FOLDER}\\node.exe`, ...args]);
+	const node = (...args: string[]) => nodeWith({ cwd: path("") }, ...args);
 	vi.setConfig({ testTimeout: TIMEOUT_MS });
 	beforeEach(({ skip }) => skip(!hasWine, "missing wine on x64: apt-get install wine wine64"));
 	beforeAll(async () => {
 		if (!hasWine) return;
 		prefix = mkdtempSync(join(tmpdir(), "skein-wine-"));
 		cpSync(join(ROOT, "tests/windows/fixtures/app"), path(""), { recursive: true });
-		const flags = [
-			"--no-save",
-			"--no-audit",
-			"--prefer-offline",
-			"--ignore-scripts",
-			"--force",
-			"--os=win32",
-			"--cpu=x64",
-		];
-		await run(path(""), "npm", "install", ...flags, join(ROOT, "node_modules/skein.tgz"), NODE, ...packages);
+		await installForWindows(path(""), NODE, ...packages);
 		// The server stays between two programs. Node.js refuses the version of Windows that Wine 8 has by default.
 		for (const command of ["wineserver -p120", "wine wineboot --init", "wine winecfg -v win10"]) {
 			const { code, output } = await start(...command.split(" ")).ended;
@@ -84,10 +84,20 @@ export function useWindows(...packages: string[]): Windows {
 		for (const flag of ["--kill", "--wait"]) await start("wineserver", flag).ended;
 		rmSync(prefix, { recursive: true });
 	});
-	return { path, node, skein: (...args) => node("node_modules\\skein\\bin\\skein.js", ...args) };
+	return { path, node, nodeWith, skein: (...args) => node("node_modules\\skein\\bin\\skein.js", ...args) };
 }
 
-function startProcess(prefix: string, cwd: string, [command = "", ...args]: readonly string[]): WindowsProcess {
+/** Installs the packed Skein and the packages, with their addons for Windows. */
+export async function installForWindows(cwd: string, ...packages: string[]): Promise<void> {
+	const flags = ["--no-audit", "--prefer-offline", "--ignore-scripts", "--force", "--os=win32", "--cpu=x64"];
+	await run(cwd, "npm", "install", ...flags, join(ROOT, "node_modules/skein.tgz"), ...packages);
+}
+
+function startProcess(
+	prefix: string,
+	{ cwd, env: added }: StartOptions,
+	[command = "", ...args]: readonly string[],
+): WindowsProcess {
 	const id = randomUUID();
 	const env = {
 		PATH: process.env.PATH,
@@ -103,6 +113,7 @@ function startProcess(prefix: string, cwd: string, [command = "", ...args]: read
 		CUPS_SERVER: `${prefix}/none`,
 		SKEIN_POOL_THREADS: "1",
 		SKEIN_TEST_PROCESS: id,
+		...added,
 	};
 	// Node.js under Wine cannot use the pipes of Linux.
 	const [input, log] = [openSync(join(prefix, "empty"), "a+"), openSync(join(prefix, id), "a")];
