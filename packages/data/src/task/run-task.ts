@@ -45,7 +45,7 @@ function read(input: Input, summary: Summary): Batches {
 	});
 }
 
-/** The task's signal also fires when its node begins to drain. Reading `task.signal` would make a workflow discard the result then. */
+/** The task's signal also fires when its node begins to drain. Reading `task.signal` would discard the result then. */
 function abortSignal(): AbortSignal {
 	throwIfAborted();
 	const task = findCurrentTask()!;
@@ -68,6 +68,8 @@ async function* counted(batches: Batches, summary: Summary, count: "rowsRead" | 
 		summary[count] += rows.length;
 		if (rows.length > 0) yield rows;
 	}
+	// A function may have read the signal for the first time in the last batch.
+	throwIfAborted();
 }
 
 async function makeOutput(

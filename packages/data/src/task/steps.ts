@@ -28,12 +28,15 @@ export async function* applyStep(batches: Batches, step: Step): AsyncGenerator<u
 	}
 }
 
-/** A task's signal also fires when its node begins to drain. The task should finish then, so this does not throw. */
+/**
+ * A task's signal also fires when its node drains. The task should finish then, unless a user's function has read the signal.
+ * That one may have returned early, so the partition must run again on another node.
+ */
 export function throwIfAborted(): void {
 	checkpoint();
 	// Tasks on the main thread have no checkpoints.
 	const task = findCurrentTask();
-	if (task?.aborted === true) task.signal.throwIfAborted();
+	if (task?.aborted === true || task?.isSignalTaken === true) task.ownSignal.throwIfAborted();
 }
 
 /** A checkpoint costs as much as a simple function. So after the first rows of a batch, only every 16th has one. */
