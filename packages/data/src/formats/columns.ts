@@ -75,22 +75,35 @@ export function checkSpelling(columns: readonly string[], row: object, writer: s
 
 export type RowBuilder = (fields: readonly unknown[], converters: readonly unknown[]) => object;
 
-/** An object literal is faster than assignments by name. */
+/** Compiled code is faster than assignments by name. */
 export function compileBuilder(names: readonly string[], converters: readonly unknown[]): RowBuilder {
-	const row = objectLiteral(names, (index) =>
+	const row = constructorCode("fields, converters", names, (index) =>
 		converters[index] === undefined ? `fields[${index}]` : `converters[${index}](fields[${index}])`,
 	);
-	return compileOnce(`return (fields, converters) => (${row});`);
+	return compileOnce(`const Row = ${row}; return (fields, converters) => new Row(fields, converters);`);
 }
 
-/** Returns the code that creates a row. Names enter it only as JSON strings. */
-export function objectLiteral(names: readonly string[], valueCodeAt: (index: number) => string): string {
-	const properties = names.map((name, index) => {
+const MAX_ASSIGNED_NAMES = 128;
+
+/**
+ * Returns the code of a constructor of plain objects. Names enter it only as JSON strings. With an object literal, V8
+ * would allocate all rows in the old generation if the first batch happened to survive a collection.
+ */
+export function constructorCode(
+	parameters: string,
+	names: readonly string[],
+	valueCodeAt: (index: number) => string,
+): string {
+	// Assignments are slower for many names and for integers, and an inherited name may have a setter or be frozen.
+	const isLiteral =
+		names.length > MAX_ASSIGNED_NAMES || names.some((name) => name in Object.prototype || /^\d+$/.test(name));
+	const parts = names.map((name, index) => {
+		const [key, value] = [JSON.stringify(name), valueCodeAt(index)];
 		// Unless it is computed, this key sets the prototype.
-		const key = name === "__proto__" ? '["__proto__"]' : JSON.stringify(name);
-		return `${key}: ${valueCodeAt(index)}`;
+		return isLiteral ? `${name === "__proto__" ? `[${key}]` : key}: ${value}` : `this[${key}] = ${value}`;
 	});
-	return `{ ${properties.join(", ")} }`;
+	const body = isLiteral ? `return { ${parts.join(", ")} };` : parts.join("; ");
+	return `Object.assign(function (${parameters}) { ${body} }, { prototype: Object.prototype })`;
 }
 
 const compiled = new BoundedMap<string, unknown>(8);

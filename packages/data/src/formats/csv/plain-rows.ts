@@ -1,6 +1,6 @@
 /** The fast path of the CSV reader: a loop that is compiled for the columns of a file, for well-formed rows of one line. */
 import { endianness } from "node:os";
-import { compileOnce, objectLiteral } from "../columns.js";
+import { compileOnce, constructorCode } from "../columns.js";
 import type { ColumnType } from "../options.js";
 import type { Layout } from "./layout.js";
 import type { Converter } from "./parse-values.js";
@@ -100,19 +100,20 @@ function smallIntegerAt(index: number): number | undefined {
 export function compilePlainRowReader(layout: Layout, types: readonly ColumnType[]): PlainRowReader {
 	const { names, quotes } = layout;
 	const separator = layout.separator.charCodeAt(0);
-	const row = objectLiteral(names, (index) => {
+	const row = constructorCode("text, converters", names, (index) => {
 		const field = `textAt(text, ${index}, ${quotes})`;
 		if (types[index] === "string") return field;
 		return `${types[index] === "number" ? `smallIntegerAt(${index}) ?? ` : ""}converters[${index}](${field})`;
 	});
-	const body = `return (text, start, rows, converters) => {
+	const body = `const Row = ${row};
+	return (text, start, rows, converters) => {
 		for (;;) {
 			const first = codes[start];
 			if (first <= ${SPACE} || first === ${separator} || (first >= 0x80 && text[start].trim() === "")) return start;
 			const next = findFields(start, ${names.length}, ${separator}, ${quotes});
 			if (next < 0 || next > text.length) return start;
 			try {
-				rows[rows.length] = ${row};
+				rows[rows.length] = new Row(text, converters);
 			} catch {
 				return start;
 			}
