@@ -47,3 +47,20 @@ it("a program that imports skein/data loads no parser before it reads a file", a
 	expect(stdout).toContain("dist/data.js");
 	expect(stdout).not.toMatch(/parquet|csv/);
 });
+
+it("the loader leaves the program's imports to Node, but not those among Skein's own files", async () => {
+	const code = `
+		import module from "node:module";
+		function resolve(name, context, next) {
+			if (/core-|loaded-modules/.test(name)) throw new Error(name);
+			return next(name, context);
+		}
+		if (module.registerHooks) module.registerHooks({ resolve });
+		else module.register("data:text/javascript,export " + encodeURIComponent(resolve));
+		await import("skein/register");
+		await import("skein");
+		await import("./fixtures/loaded-modules.mjs").catch(({ message }) => console.log(message));`;
+	const { stdout, stderr } = await runCommand(process.execPath, ["--input-type=module", "-e", code], { cwd: FOLDER });
+	expect(stderr).toBe("");
+	expect(stdout).toBe("./fixtures/loaded-modules.mjs\n");
+});

@@ -21,6 +21,8 @@ export interface HookOptions {
 
 interface Resolved {
 	url: string;
+	format?: string | null | undefined;
+	shortCircuit?: boolean | undefined;
 }
 interface ResolveContext {
 	parentURL?: string | undefined;
@@ -72,6 +74,8 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 	};
 	return {
 		resolve(specifier, context, next) {
+			const own = findOwnModule(specifier, context);
+			if (own !== undefined) return { url: own, format: "module", shortCircuit: true };
 			if (specifier === DEFAULT_REGISTER_IMPORT || (isExecutable && specifier === "skein"))
 				return resolveRuntime(context, (from) => next(specifier, from), runtimeParents);
 			if (!specifier.endsWith(EFFECT_QUERY))
@@ -94,6 +98,20 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 		},
 	};
 }
+
+/** Undefined unless this file is a part of the installed package. */
+const OWN_DIRECTORY = /^(.*\/node_modules\/skein\/dist\/)internal\/[\w-]+\.js$/.exec(import.meta.url)?.[1];
+const OWN_FILE = /^(?:internal\/)?[\w-]+\.js$/;
+
+/** Each thread resolves about a hundred imports among Skein's own files, and Node would examine the disk for each. */
+function findOwnModule(specifier: string, { parentURL = "", conditions }: ResolveContext): string | undefined {
+	if (!specifier.startsWith("./") || !isOwnModule(parentURL) || conditions?.includes("require")) return undefined;
+	const url = parentURL.slice(0, parentURL.lastIndexOf("/")) + specifier.slice(1);
+	return isOwnModule(url) ? url : undefined;
+}
+
+const isOwnModule = (url: string): boolean =>
+	OWN_DIRECTORY !== undefined && url.startsWith(OWN_DIRECTORY) && OWN_FILE.test(url.slice(OWN_DIRECTORY.length));
 
 /** True with and without `with { type: "json" }`. A program may import one file both ways. */
 const isJsonImport = (url: string, { conditions }: LoadContext): boolean =>
