@@ -22,7 +22,8 @@ export interface WorkerOptions {
 
 /** Node.js gives a thread a stack of this size. */
 const DEFAULT_STACK_MB = 4;
-const MAX_YOUNG_GENERATION_MB = 96;
+/** The limit of Node.js 20. */
+const MAX_YOUNG_GENERATION_MB = 48;
 
 /** All long flags but the common ones that threads know. */
 const MAY_BE_UNKNOWN_FLAG = /^--(?!(?:import|require|eval|print|env-file|conditions|loader)$)/;

@@ -14,7 +14,7 @@ async function sizeIn(worker: Worker): Promise<number> {
 const sizeWith = (limits?: ResourceLimits): Promise<number> =>
 	sizeIn(withWorkerOptions([], limits, (options) => new Worker(REPORT, { ...options, eval: true })));
 
-it("a thread's young generation is that of Node.js, but at most 96 MiB, unless it is set", async () => {
-	expect(await sizeWith()).toBe(Math.min(96, await sizeIn(new Worker(REPORT, { eval: true }))));
+it("a thread's young generation is that of Node.js, but at most 48 MiB, unless it is set", async () => {
+	expect(await sizeWith()).toBe(Math.min(48, await sizeIn(new Worker(REPORT, { eval: true }))));
 	expect(await sizeWith({ maxYoungGenerationSizeMb: 192 })).toBe(192);
 });

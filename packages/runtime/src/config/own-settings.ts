@@ -267,7 +267,7 @@ export const ownTable = {
 		resourceLimits: {
 			/** The size of the old generation in MiB. Default: chosen by Node.js. */
 			maxOldGenerationSizeMb: whole(),
-			/** The size of the young generation in MiB. Default: chosen by Node.js, but at most 96. */
+			/** The size of the young generation in MiB. Default: chosen by Node.js, but at most 48. */
 			maxYoungGenerationSizeMb: whole(),
 		},
 	},
