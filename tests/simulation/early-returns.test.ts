@@ -28,7 +28,7 @@ const same = distributed((..._: unknown[]): string => "same");
 const second = distributed((_: string, value: string): string => value);
 const valueOfGroup = distributed(({ value }: { value: string }): string => value);
 
-const expectDuringStop = (run: () => PromiseLike<unknown>, expected: unknown) =>
+const expectDuringStop = (run: () => PromiseLike<unknown>, expected: unknown, nodes = 2) =>
 	explore(
 		async ({ cluster }) => {
 			firstNode = undefined;
@@ -38,7 +38,7 @@ const expectDuringStop = (run: () => PromiseLike<unknown>, expected: unknown) =>
 			};
 			expect((await Promise.all([run(), stop()]))[0]).toEqual(expected);
 		},
-		{ faults: false, runs: 1, nodes: 2 },
+		{ faults: false, runs: 1, nodes },
 	);
 
 async function throughFiles(rows: Dataset<string>): Promise<string[]> {
@@ -57,6 +57,17 @@ it.each(
 		"merge of groups": () => fromItems([1, 2]).groupBy(same).reduce("", same, returnsEarly).map(valueOfGroup).toArray(),
 	}),
 )("a partition whose %s returns early runs on another node", (_, run) => expectDuringStop(run, ["all"]));
+
+it("a dataset whose function returns early fails if no other node can take the partition", () =>
+	expectDuringStop(
+		() =>
+			fromItems([1])
+				.map(returnsEarly)
+				.toArray()
+				.then(String, ({ code }) => code),
+		"SKEIN_UNSCHEDULABLE",
+		1,
+	));
 
 it("a partition whose functions do not read the signal finishes on its node", () =>
 	expectDuringStop(() => fromItems([1]).map(ignoresSignal).toArray(), [true]));
