@@ -21,7 +21,7 @@ const FILES = ["bundlers", "framework-set-up", "libraries", "on-demand", "own-mo
 /** Wine creates no links to packages, so the tests' projects must be below this one. */
 const CONFIG = String.raw`import { skein } from "skein/vitest";
 process.env.TEMP = import.meta.dirname + "\\temp";
-export default { plugins: [skein({ threads: true, stores: "memory" })], test: { testTimeout: 120_000 } };`;
+export default { plugins: [skein({ threads: true, stores: "configured" })], test: { testTimeout: 120_000 } };`;
 
 const { packages } = JSON.parse(readFileSync(join(ROOT, "package-lock.json"), "utf8"));
 const locked = (name: string): string =>
