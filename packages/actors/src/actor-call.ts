@@ -27,8 +27,13 @@ export type ActorHead =
 	/** Asks for the outcome of one of them that had not started by the response. */
 	| readonly ["made", session: string, actor: string]
 	| MessageHead
-	/** Asks whether the actor exists and accepts messages. From a sender, it also says that all its messages have arrived. */
-	| readonly ["holds", actor: string, isFromHost?: true]
+	/**
+	 * Asks whether the actor exists and accepts messages. From a sender, it also says that all its messages have arrived, and the response
+	 * may be a thread to `confirm`. Releases before 0.4.0 leave out `isFromHost`, and always get a boolean.
+	 */
+	| readonly ["holds", actor: string, isFromHost?: boolean]
+	/** The sender knows what became of its messages to that thread, which this one has replaced. */
+	| readonly ["confirm", thread: number]
 	/** With `mayReturn`, the home makes callers wait instead of failing them. Releases before 0.4.0 do not send it. */
 	| readonly ["stop", actor: string, drain: boolean, mayReturn?: boolean]
 	/** Only the home on the same node sends this. */

@@ -40,13 +40,12 @@ import { endedAgo, findActor } from "./home-calls.js";
 import { waitIfHeld } from "./identity/sent-tells.js";
 import { type CallLimits, ordinaryCalls, otherCalls, tellMessages } from "./message-limits.js";
 import { createMethods, REMOTE } from "./method-proxy.js";
-import { isThreadLoss } from "./refusals.js";
+import { isThreadLoss, isUnreached } from "./refusals.js";
+import { askToLiftFences } from "./sender-fences.js";
 
 const WATCH = {};
 /** Limits how long a lost call waits for the home to report whether the actor had ended. */
 const END_QUERY = { timeout: 1_000 };
-/** The errors of calls that did not reach the thread, or that waited there when it ended. */
-const NOT_REACHED: ReadonlySet<string> = new Set(["SKEIN_UNSCHEDULABLE", "SKEIN_TASK_LOST", "SKEIN_TASK_EVICTED"]);
 
 export interface RemoteOptions {
 	readonly id: string;
@@ -209,13 +208,13 @@ export class RemoteActor implements AddressFinder, Receiver {
 	 */
 	async reached(address: CallAddress, refusal?: () => unknown): Promise<void> {
 		if (refusal !== undefined) this.busy.pauseAll(address, refusal);
-		await callAt(address, WATCH, this.by).spawnFn(this.entry, ["holds", this.id]).outcome();
+		await askToLiftFences(callAt(address, WATCH, this.by), this.entry, this.id);
 	}
 
 	/** Only the thread can report that it does not have the actor. */
 	isLeft(error: unknown, hasStarted: boolean): boolean {
 		if (isSkeinError(error, "SKEIN_ACTOR_GONE")) return error.details.actor === this.id;
-		return !hasStarted && isSkeinError(error) && NOT_REACHED.has(error.code);
+		return !hasStarted && isUnreached(error);
 	}
 
 	async find(address: CallAddress, error: unknown): Promise<ActorAddress> {

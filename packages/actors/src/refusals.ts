@@ -5,6 +5,10 @@ import { isSkeinError, JoinError, type SkeinError, warnOnce } from "@skein/kerne
 export const isRefusal = (error: unknown): error is SkeinError =>
 	isSkeinError(error) && /^SKEIN_(ACCESS_DENIED|NODE_OVERLOADED|CODEC_\w+)$/.test(error.code);
 
+/** True for the errors of calls that did not reach their thread, or that waited there when it ended. */
+export const isUnreached = (error: unknown): boolean =>
+	isSkeinError(error) && /^SKEIN_(UNSCHEDULABLE|TASK_LOST|TASK_EVICTED)$/.test(error.code);
+
 /** True if a call was lost with a thread, but not with its node. Later calls with its key then reach the thread that replaces it. */
 export function isThreadLoss(error: unknown): boolean {
 	const cause = error instanceof JoinError ? error.cause : error;

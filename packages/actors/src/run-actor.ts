@@ -27,7 +27,7 @@ import { BatchedStarts } from "./make-batches.js";
 import { callLimits } from "./message-limits.js";
 import { abandonTells, flushTells, reportDroppedTell } from "./pending-tells.js";
 import { unlessWithdrawn } from "./reminders/withdrawn-reminders.js";
-import { fenceSender, isFenced, liftFence } from "./sender-fences.js";
+import { confirmEnd, fenceSender, inheritFences, isFenced, liftFence } from "./sender-fences.js";
 import { construct, runStartHooks } from "./start-hooks.js";
 import { MisreadState } from "./state/loaded-record.js";
 import { fieldsOf } from "./state/saved-fields.js";
@@ -77,6 +77,8 @@ function handleRequest(
 			return sessionsOf(task).get(head[1])?.starts.take(head[2]) ?? Promise.reject(actorGone(head[2]));
 		case "holds":
 			return holds(task, head);
+		case "confirm":
+			return confirmEnd(task, head[1]);
 		case "stop":
 			return stopCell(cellsOn(task).get(head[1]), task, head[2], head[3]);
 		case "stopAll":
@@ -119,11 +121,11 @@ function handleRequest(
 	}
 }
 
-function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean {
+function holds(task: RunningTask, [, id, isFromHost]: HeadOf<"holds">): boolean | number {
 	const cell = cellsOn(task).get(id);
-	if (isFromHost !== true) liftFence(task, id);
+	if (isFromHost !== true) return liftFence(task, id, isFromHost === false) ?? cell?.isOpen === true;
 	// The host asks for a lookup, which then waits for the end of the actor.
-	else if (cell?.isStopping === true) cell.onMissed();
+	if (cell?.isStopping === true) cell.onMissed();
 	return cell?.isOpen === true;
 }
 
@@ -265,6 +267,7 @@ async function* runSession(
 	task: RunningTask,
 	[, name, home, key, queuedTells]: HeadOf<"stay">,
 ): ReturnType<ThreadSession["exits"]> {
+	inheritFences(task);
 	const made = new ThreadSession(home, key, task, queuedTells);
 	sessionsOf(task).set(name, made);
 	try {

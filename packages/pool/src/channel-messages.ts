@@ -29,6 +29,8 @@ export interface ChannelOpening {
 	readonly toHost: SharedArrayBuffer;
 	/** Where nested calls wait that may stay in the thread. */
 	readonly slots?: SharedArrayBuffer;
+	/** The memory of a `CallerTable`. */
+	readonly callers?: SharedArrayBuffer;
 	/** One half of the ids of all tasks that the thread spawns. */
 	readonly origin: number;
 	/** The URL of the module that gives the thread the macro and TypeScript. */
@@ -131,7 +133,10 @@ export interface TerminalSize {
 export const LEAVES = "skein: leaves";
 
 /** The part that belongs to the thread's own channel. */
-export type ChannelEnds = Pick<ChannelOpening, "port" | "bunPort" | "toThread" | "toHost" | "slots" | "origin">;
+export type ChannelEnds = Pick<
+	ChannelOpening,
+	"port" | "bunPort" | "toThread" | "toHost" | "slots" | "callers" | "origin"
+>;
 
 /** Opens the thread's end of a channel in the main thread. */
 export type OpenHere = (opening: ChannelOpening) => Promise<void>;

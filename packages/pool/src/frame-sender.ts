@@ -132,8 +132,13 @@ export class FrameSender {
 
 	/** Removes a call that waits for capacity, and returns its frame. */
 	takeBack(call: number): Frame | undefined {
-		const at = this.#kept.findIndex((frame) => isCall(frame) && frameCall(frame.view, frame.start) === call);
-		return at < 0 ? undefined : this.#kept.splice(at, 1)[0];
+		const frame = this.findQueued(call);
+		return frame && this.#kept.splice(this.#kept.indexOf(frame), 1)[0];
+	}
+
+	/** The frame of a call that waits for capacity. */
+	findQueued(call: number): Frame | undefined {
+		return this.#kept.find((frame) => isCall(frame) && frameCall(frame.view, frame.start) === call);
 	}
 
 	/** The ids of the calls that wait for capacity, in order. */

@@ -5,7 +5,15 @@
  *     buffers, and a buffer is released when the last call in it has left.
  * Q2  an empty queue keeps a small buffer. Under an adaptive limit it becomes empty after nearly every call.
  */
-import { type Frame, frameRemaining, keepFrame, LARGE_FRAME, type PoolCall, setFrameRemaining } from "@skein/kernel";
+import {
+	type Frame,
+	frameOrigin,
+	frameRemaining,
+	keepFrame,
+	LARGE_FRAME,
+	type PoolCall,
+	setFrameRemaining,
+} from "@skein/kernel";
 
 /** A buffer that fills up is followed by one of twice its size, within these bounds. */
 const [MIN_CHUNK_BYTES, MAX_CHUNK_BYTES] = [LARGE_FRAME, 256 * 1024];
@@ -87,6 +95,15 @@ export class CallQueue {
 		if ("end" in home) return keepFrame(home);
 		const start = this.#starts[at]!;
 		return keepFrame({ ...home, start, end: start + home.view.getUint32(start, true), attachments: undefined });
+	}
+
+	/** For each call that waits here, the origin of the thread that has made it. */
+	*callers(): Generator<number> {
+		for (let at = this.#head; at < this.#calls.length; at += 1) {
+			const home = this.#homes[at]!;
+			if (this.#calls[at]!.phase === "queued")
+				yield frameOrigin(home.view, "end" in home ? home.start : this.#starts[at]!);
+		}
 	}
 
 	shift(): void {

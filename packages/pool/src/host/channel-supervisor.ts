@@ -198,7 +198,7 @@ export class ChannelSupervisor {
 		if (endedLoading < 0) this.warmUp.check();
 		else this.warmUp.fail(new SkeinError("SKEIN_FUNCTION_LOAD", lost.message, { cause }), endedLoading);
 		const keyed = new Set(calls.table.values().filter((call) => queued.keyed.isIn(channel, call)));
-		queued.keyed.lose(channel, () => {
+		queued.keyed.lose(channel, [...keyed], () => {
 			calls.failAll(lost, (call) => keyed.has(call));
 			this.#reclaim(channel, lost);
 			calls.loseAll(channel, lost);

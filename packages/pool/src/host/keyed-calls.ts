@@ -4,11 +4,12 @@
  *
  * Y1  keys are divided into as many shards as the pool has threads. A shard gets its thread with its first call.
  * Y2  when a thread exits, all calls of its shards fail as lost, started or not, because the state of their keys is lost too. The reply
- *     says whether a call had started. Later calls run in another thread.
+ *     says whether a call had started. Later calls run in another thread, whose `CallerTable` says who may not know that yet.
  * Y3  calls with a key and calls without one do not count against each other's limits. They may wait for each other, and would deadlock
  *     otherwise.
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
+import { CallerTable } from "../ring/caller-table.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
 import { BACKLOG } from "./pick-channel.js";
 import type { WorkerChannel } from "./worker-channel.js";
@@ -17,6 +18,8 @@ interface Shard {
 	channel: WorkerChannel | undefined;
 	/** Calls for which the channel has no capacity yet. */
 	readonly queue: CallQueue;
+	/** The thread that the shard has left, until it has another. */
+	predecessor?: { readonly origin: number; readonly callers: readonly number[] } | undefined;
 }
 
 export class KeyedCalls {
@@ -45,7 +48,7 @@ export class KeyedCalls {
 
 	submit(call: PoolCall, frame: Frame): void {
 		const shard = this.#seat(call.key!);
-		shard.channel ??= this.#chooseChannel(call.key!);
+		shard.channel ??= this.#bind(shard, call.key!);
 		if (shard.queue.size === 0 && hasCapacity(shard, frame)) shard.channel!.call(call, frame);
 		else {
 			enterQueue(call, frame, this.#clock.now());
@@ -57,7 +60,7 @@ export class KeyedCalls {
 	pump(): void {
 		for (const shard of this.#shards) {
 			for (let call = shard?.queue.peek(); call !== undefined; call = shard.queue.peek()) {
-				shard.channel ??= this.#chooseChannel(call.key!);
+				shard.channel ??= this.#bind(shard, call.key!);
 				const frame = shard.queue.frame();
 				if (!hasCapacity(shard, frame)) break;
 				shard.queue.shift();
@@ -87,17 +90,28 @@ export class KeyedCalls {
 		return key !== undefined && this.#seat(key).channel === channel;
 	}
 
-	/** From now on, other threads get the calls of this thread's keys. */
-	leave(channel: WorkerChannel): void {
-		for (const shard of this.#shards) if (shard?.channel === channel) shard.channel = undefined;
+	/**
+	 * From now on, other threads get the calls of this thread's keys.
+	 * @param unserved the callers whose calls are lost before they have started
+	 */
+	leave(channel: WorkerChannel, unserved: readonly number[] = []): void {
+		for (const shard of this.#shards) {
+			if (shard?.channel !== channel) continue;
+			const callers = new Set([...unserved, ...callersOf(channel).list()]);
+			if (channel.closed) callers.delete(channel.origin);
+			shard.channel = undefined;
+			if (callers.size > 0) shard.predecessor = { origin: channel.origin, callers: [...callers] };
+		}
 	}
 
 	/**
 	 * Like `leave`, for a thread that has exited. Its replacement starts only after `failCalls`, so calls that are made meanwhile wait for
 	 * the next `pump`. They would otherwise bind their shard to the thread of another one permanently.
 	 */
-	lose(channel: WorkerChannel, failCalls: () => void): void {
-		this.leave(channel);
+	lose(channel: WorkerChannel, calls: readonly PoolCall[], failCalls: () => void): void {
+		const sent = calls.flatMap((call) => channel.unstarted.callerOf(call) ?? []);
+		const queued = this.#shards.flatMap((shard) => (shard.channel === channel ? [...shard.queue.callers()] : []));
+		this.leave(channel, [...sent, ...queued]);
 		this.#isLosing = true;
 		try {
 			failCalls();
@@ -112,6 +126,14 @@ export class KeyedCalls {
 		return this.#shards[at];
 	}
 
+	#bind(shard: Shard, key: number): WorkerChannel | undefined {
+		const channel = this.#chooseChannel(key);
+		if (channel === undefined || shard.predecessor === undefined) return channel;
+		callersOf(channel).inherit(shard.predecessor.origin, shard.predecessor.callers);
+		shard.predecessor = undefined;
+		return channel;
+	}
+
 	/** The last threads are chosen first, because a pool that is not busy gives other calls to the first ones. */
 	#chooseChannel(key: number): WorkerChannel | undefined {
 		if (this.#isLosing) return undefined;
@@ -121,6 +143,8 @@ export class KeyedCalls {
 		return usual !== undefined && this.has(usual) ? (channels.findLast((one) => !this.has(one)) ?? usual) : usual;
 	}
 }
+
+const callersOf = ({ ends }: WorkerChannel): CallerTable => new CallerTable(ends.callers!);
 
 const hasCapacity = ({ channel }: Shard, frame: Frame): boolean =>
 	channel !== undefined && channel.backlog < BACKLOG && channel.fits(frame);

@@ -1,5 +1,14 @@
 /** Takes calls back out of a channel before its thread has started them, together with their frames, so that another thread can run them. */
-import { type Frame, FrameKind, frameCall, frameKind, frameLength, keepFrame, type PoolCall } from "@skein/kernel";
+import {
+	type Frame,
+	FrameKind,
+	frameCall,
+	frameKind,
+	frameLength,
+	frameOrigin,
+	keepFrame,
+	type PoolCall,
+} from "@skein/kernel";
 import type { FrameSender } from "../frame-sender.js";
 import { IN_RING, ringFlags } from "../ring/ring-memory.js";
 import type { RingWriter } from "../ring/ring-writer.js";
@@ -61,6 +70,13 @@ export class UnstartedFrames {
 		if (phase !== "sent" || position < 0 || this.#ring.hasStarted(position, id)) return undefined;
 		const frame = this.#frameAt(position);
 		return (ringFlags(frame.view, frame.start) & IN_RING.posted) === 0 ? keepFrame(frame) : undefined;
+	}
+
+	/** The origin of the thread that has made the call. Undefined if this thread does not have the call, or has started it. */
+	callerOf({ phase, position, id }: PoolCall): number | undefined {
+		if (phase !== "sent" || (position >= 0 && this.#ring.hasStarted(position, id))) return undefined;
+		const frame = position < 0 ? this.#sender.findQueued(id) : this.#frameAt(position);
+		return frame && frameOrigin(frame.view, frame.start);
 	}
 
 	/** Undefined if the thread has started the call at this position, or if the frame is not a call. */

@@ -34,8 +34,9 @@ import { decodeDefinition, decodeJsonFrame, encodeDefinition, encodeJsonFrame } 
 import { FrameSender } from "../frame-sender.js";
 import { ChannelPrograms } from "../program-tree.js";
 import { RequireGuard } from "../require-guard.js";
-import { allocateSlots, SLOT_WORD } from "../ring/call-slots.js";
-import { allocateRing, openRing, WORD } from "../ring/ring-memory.js";
+import { allocateChannel } from "../ring/allocate-channel.js";
+import { SLOT_WORD } from "../ring/call-slots.js";
+import { openRing, WORD } from "../ring/ring-memory.js";
 import { RingWriter } from "../ring/ring-writer.js";
 import type { AdaptiveLimits } from "./adaptive-limits.js";
 import { ChannelLoad, encodeKeepRequest } from "./channel-load.js";
@@ -106,7 +107,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		super(owner.memory);
 		this.#ports = openPorts(isOwnThread);
 		const { host: port, thread } = this.#ports;
-		this.ends = { ...thread, toThread: allocateRing(), toHost: allocateRing(), slots: allocateSlots(), origin };
+		this.ends = { ...thread, ...allocateChannel(), origin };
 		this.guard = new RequireGuard(this.ends.toThread);
 		this.#owner = owner;
 		this.ring = new RingWriter(openRing(this.ends.toThread));
@@ -115,10 +116,8 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 			const call = owner.find(id);
 			if (call !== undefined) call.position = position;
 		};
-		const findMovable = (id: number): PoolCall | undefined => {
-			const call = owner.find(id);
-			return call?.channel === this && call.key === undefined ? call : undefined;
-		};
+		const movable = (call?: PoolCall) => (call?.channel === this && call.key === undefined ? call : undefined);
+		const findMovable = (id: number): PoolCall | undefined => movable(owner.find(id));
 		this.unstarted = new UnstartedFrames(this.ring, this.#sender, { findMovable, gone: (call) => this.gone(call) });
 		this.#replies = new ReplyReader({
 			ring: this.ends.toHost,

@@ -29,6 +29,7 @@ import type { ChannelOpening, MemoryRequest, PreloadRequest } from "../channel-m
 import { type Definition, decodeDefinition, decodeJsonFrame } from "../channel-messages.js";
 import { type ChannelMessage, FrameReceiver } from "../frame-receiver.js";
 import { FrameSender } from "../frame-sender.js";
+import { CallerTable } from "../ring/caller-table.js";
 import { claim, IN_RING, openRing, ringFlags, WORD } from "../ring/ring-memory.js";
 import { RingReader } from "../ring/ring-reader.js";
 import { RingWriter } from "../ring/ring-writer.js";
@@ -88,14 +89,13 @@ class Server implements ChannelServer {
 		const toHost = openRing(opening.toHost);
 		this.#sender = new FrameSender(new RingWriter(toHost), port, 0);
 		this.#spinner = new Spinner(this.#ring, this.#turn, followNode(toHost.words));
-		const { words } = this.#ring.memory;
-		const onLeft = (change: number): void => void Atomics.add(words, WORD.left, change);
-		const replies = opening.maxMemory ? watchMemory(this.#sender, opening.maxMemory, clock) : this.#sender;
-		const sender = withHook(replies);
+		const onLeft = (change: number): void => void Atomics.add(this.#ring.memory.words, WORD.left, change);
+		const sender = withHook(opening.maxMemory ? watchMemory(this.#sender, opening.maxMemory, clock) : this.#sender);
 		this.beforeReplies = sender.setHook;
-		this.#tasks = new Tasks({ ...opening, clock, sender, hold: this.#hold, onLeft });
-		const watched = opening.isOwnThread ? undefined : words;
-		const direct = opening.direct && new DirectTasks({ ...opening, clock, onLeft }, opening.direct, watched);
+		const options = { ...opening, callers: opening.callers && new CallerTable(opening.callers), clock, onLeft };
+		this.#tasks = new Tasks({ ...options, sender, hold: this.#hold });
+		const watched = opening.isOwnThread ? undefined : this.#ring.memory.words;
+		const direct = opening.direct && new DirectTasks(options, opening.direct, watched);
 		// A message may block the thread.
 		const flush = (): void => void this.#sender.flush();
 		this.direct = direct && { tasks: direct, inbox: new DirectInbox(direct, flush), flush };

@@ -1,5 +1,6 @@
 /** What a running task gets from its thread and from its call. */
 import type { Clock, Frame } from "@skein/kernel";
+import type { CallerTable } from "../ring/caller-table.js";
 import type { LocalValues } from "./local-values.js";
 
 /** What tasks need from the thread that they run in. */
@@ -7,6 +8,8 @@ export interface TaskHost<Task> {
 	readonly node: string;
 	/** Identifies the thread. Undefined for the tasks of services. */
 	readonly origin?: number | undefined;
+	/** @internal */
+	readonly callers?: CallerTable | undefined;
 	readonly clock: Clock;
 	/** The owner of the tasks, if they do not run in a worker thread of a node. */
 	readonly owner?: unknown;

@@ -1,5 +1,6 @@
 /** What `Tasks` gets from the channel, the service or the direct path whose calls it runs. */
 import type { Clock, DistributedOptions, StreamWindow } from "@skein/kernel";
+import type { CallerTable } from "../ring/caller-table.js";
 import type { LocalValues } from "./local-values.js";
 import type { ReplyHold } from "./reply-hold.js";
 import type { ReplySender } from "./reply-writer.js";
@@ -9,6 +10,8 @@ export interface TasksOptions {
 	readonly node: string;
 	/** Identifies the thread. Absent for the tasks of services. */
 	readonly origin?: number;
+	/** @internal */
+	readonly callers?: CallerTable | undefined;
 	readonly streams: StreamWindow;
 	readonly clock: Clock;
 	readonly sender: ReplySender;

@@ -72,10 +72,9 @@ export class Tasks {
 			sender.send(frame);
 			sender.flush();
 		};
-		const fail = (task: RunningTask, error: unknown): void => this.#fail(task, error);
-		const suspend = (task: RunningTask, reason: unknown): void => this.#suspend(task, reason);
-		const { localValues, origin, isDirect, onLeft: countLeft = () => undefined } = rest;
-		this.#host = { node, origin, clock, owner, asksAtOnce, isDirect, localValues, send, fail, suspend, countLeft };
+		const actions = { send, fail: this.#fail.bind(this), suspend: this.#suspend.bind(this) };
+		const { localValues, origin, callers, isDirect, onLeft: countLeft = () => undefined } = rest;
+		this.#host = { node, origin, clock, owner, asksAtOnce, isDirect, localValues, callers, countLeft, ...actions };
 		this.#readsInside = owner !== undefined || rest.isOwnThread === true;
 		this.#streamEnd = { window: streams, clock, send };
 		this.#running = isDirect ? new TasksBySlot() : new InFlight();

@@ -89,6 +89,7 @@ class ServedRing implements RingReceiver {
 
 	async serve(): Promise<void> {
 		const { reader, task, tasks } = this;
+		const release = task.host.callers?.retain(task.identity.origin);
 		task.ownSignal.addEventListener("abort", () => reader.close());
 		task.answered = (outer) => this.#passDown(unwrap(outer));
 		tasks.beginWatch();
@@ -103,6 +104,7 @@ class ServedRing implements RingReceiver {
 		this.#timer.cancel();
 		this.#inbox.sources.delete(reader);
 		tasks.endWatch();
+		release?.();
 	}
 
 	reply(frame: Frame): void {
