@@ -123,7 +123,9 @@ export class Tasks {
 			// The `then` of a query builder starts the work, so it belongs to the task. It may also throw.
 			if (isThenable(result) && !(result instanceof Promise)) result = promiseWithin(task, result);
 		} catch (error) {
-			return void this.#threw(task, error, before);
+			this.#threw(task, error, before);
+			// Otherwise each error of a burst would wake the node.
+			return void this.#estimate.learn(target, (this.now - before) * 1000);
 		}
 		const microseconds = this.#elapsed(before);
 		if (this.#returned(task, fn, result, codec, microseconds)) this.#estimate.learn(target, microseconds);
