@@ -77,6 +77,8 @@ const MACHINE = { clock: callClock, random: realRandom, functions: realmFunction
 export class Runtime implements AsyncDisposable {
 	/** @internal True if `shutdown` has warned of data that was lost. */
 	hasLostData = false;
+	/** @internal True from the end of a successful drain until the shutdown is over. */
+	isClosingLinks = false;
 	/** @internal The count in `metrics()`. Reading it here does not query services, which may be closed. */
 	deadLetters = 0;
 
@@ -86,9 +88,8 @@ export class Runtime implements AsyncDisposable {
 	 */
 	static current(): Runtime {
 		const inner = everEntered ? entered.getStore() : undefined;
-		if (inner !== undefined) return inner;
-		const served = findServed();
-		if (served !== undefined) return served.runtime as Runtime;
+		const found = inner ?? findServed()?.runtime;
+		if (found !== undefined) return found as Runtime;
 		defaultRuntime ??= createDefault();
 		return defaultRuntime;
 	}

@@ -17,8 +17,11 @@ import {
 } from "@skein/kernel";
 import type { AdmittedCall, Node } from "@skein/node";
 import { realmFunctions, registerFunction } from "@skein/registry";
+import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
-import { LinkRouter, type RouterOptions } from "../src/engine/link-router.js";
+import { LastReplies } from "../src/engine/last-replies.js";
+import { LinkRouter } from "../src/engine/link-router.js";
+import type { RouterOptions } from "../src/engine/router-options.js";
 
 registerFunction(() => undefined, { id: "router/any" });
 const WINDOW = 10;
@@ -45,7 +48,10 @@ function route(transfers = false) {
 		withdraw: (call: AdmittedCall) => call.withdraw({ takeBack } as Pool),
 		state: () => ({ free: {}, running: admitted.length, draining: false }),
 	} as unknown as Node;
+	const ping = vi.fn<(onPong: () => void) => void>();
 	const link = {
+		ping,
+		closed: new Promise(() => undefined),
 		attach: (given: LinkHandlers) => {
 			handlers = given;
 		},
@@ -74,6 +80,8 @@ function route(transfers = false) {
 	const receive = ({ bytes, start, end }: Frame): void => handlers.onFrames(bytes, start, end);
 	return {
 		router,
+		link,
+		ping,
 		admitted,
 		answers,
 		told,
@@ -209,4 +217,38 @@ it("a call whose stream cannot be sent gets one reply, so that no second one rea
 	answer(1);
 	expect(answers.map(({ kind }) => kind)).toEqual([FrameKind.threw, FrameKind.ok]);
 	expect(sendStream).toHaveBeenCalledOnce();
+});
+
+it("a stopping node reads no further calls, and waits until the caller has the replies to the others", async () => {
+	const { router, link, ping, admitted, call, answer } = route();
+	const [idle, clock, onFinished] = [route(), createVirtualClock(), vi.fn()];
+	const lastReplies = new LastReplies(new Map([[link, router]]).set(idle.link, idle.router), clock);
+	const advance = async (): Promise<void> => {
+		clock.advance(2_000);
+		await new Promise(setImmediate);
+	};
+	call(0);
+	const finished = lastReplies.finish(clock.now() + 10_000).then(onFinished);
+	call(1);
+	await advance();
+	expect([router.read, admitted.length, ping.mock.calls.length]).toEqual([1, 1, 0]);
+	answer(0);
+	router.admitted.remove(admitted[0]!);
+	await advance();
+	await advance();
+	expect(onFinished).not.toHaveBeenCalled();
+	ping.mock.calls[1]![0]();
+	await finished;
+	expect(idle.ping).not.toHaveBeenCalled();
+});
+
+it("a stopping node serves calls while it waits for a blocked caller, and only until its deadline", async () => {
+	const { router, link, ping, admitted, call } = route();
+	const clock = createVirtualClock();
+	call(0);
+	const waited = new LastReplies(new Map([[link, router]]), clock).awaitCallers(clock.now() + 1_000);
+	call(1);
+	clock.advance(1_000);
+	await waited;
+	expect([admitted.length, ping.mock.calls.length]).toEqual([2, 1]);
 });

@@ -260,7 +260,11 @@ export class SimulatedCluster implements TestCluster {
 	}
 
 	#isAwaited(): boolean {
-		return this.#isMoving || this.#options.isExplored === true || this.program.insight?.hasOpenCalls === true;
+		if (this.#isMoving || this.#options.isExplored === true || this.program.insight?.hasOpenCalls === true) return true;
+		// A test may await a shutdown together with a call. The node ends only after the program has that reply.
+		return [...this.#processes].some(
+			([name, { runtime }]) => runtime.isClosingLinks && !this.#machineOf(name).isPaused,
+		);
 	}
 
 	#start(name: string, seeds: readonly string[]): Runtime {

@@ -259,3 +259,22 @@ it("a node that stops saves a state that a method creates meanwhile", async () =
 		expect(await list.read()).toEqual([1, 2]);
 	});
 });
+
+it("a node that stops waits until a sender has read the replies to its tells", async () => {
+	await using cluster = await startCluster(2);
+	const list = cluster.program.run(() => actorOf(List, "unread"));
+	const node = await list.node();
+	cluster.delay("program", node, "100ms");
+	for (const item of [1, 2, 3]) tell(list).add(item);
+	await cluster.advance("50ms");
+	cluster.cut(node, "program");
+	cluster.delay("node-1", "node-2", "100ms");
+	const onStopped = vi.fn();
+	void cluster.runtimeOf(node)!.shutdown({ grace: "1m" }).then(onStopped);
+	await cluster.advance("6s");
+	expect(onStopped).not.toHaveBeenCalled();
+	cluster.heal();
+	await cluster.advance("5s");
+	expect(onStopped).toHaveBeenCalled();
+	expect(await list.read()).toEqual([1, 2, 3]);
+});

@@ -40,6 +40,8 @@ export interface ClusterPart {
 	readonly membership: Membership;
 	readonly introduction: Introduction;
 	readonly links: Pick<NodeLinks, "callsRead" | "callsUnbegun" | "findSent" | "restrict">;
+	/** @internal */
+	readonly trackLastReplies: NodeLinks["trackLastReplies"];
 	/** The address at which other nodes dial this one. Empty if it does not listen. */
 	readonly address: string;
 	/** Listens, and begins to dial the configured addresses. */
@@ -187,6 +189,7 @@ export function createClusterPart(
 			warnings.open();
 			return joining;
 		},
+		trackLastReplies: () => links.trackLastReplies(),
 		async close() {
 			heartbeats.close();
 			warnings.close();

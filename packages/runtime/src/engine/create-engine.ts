@@ -18,6 +18,7 @@ import type { JoinStages } from "./cluster-warnings.js";
 import { ControlHandler } from "./control-handler.js";
 import type { DirectReports } from "./direct-reports.js";
 import type { Environment } from "./environment.js";
+import type { LastReplies } from "./last-replies.js";
 import { createNodePart } from "./node-part.js";
 
 export interface Engine {
@@ -53,6 +54,8 @@ export interface Engine {
 	hurry(error: SkeinError): void;
 	/** The call of another node that came over the link with this first task, with this id. */
 	findSent(first: string, call: number): AdmittedCall | undefined;
+	/** @internal Called when the node begins to stop. */
+	trackLastReplies(): LastReplies;
 	/** The id of the function at an index of the node's table. */
 	functionOf(target: number): string;
 	/** Admits nothing new. Resolves when nothing runs, and nobody needs a service any longer. */
@@ -161,6 +164,7 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 			}
 		},
 		findSent: (first, call) => cluster.links.findSent(first, call),
+		trackLastReplies: cluster.trackLastReplies,
 		functionOf: (target) => functions.list[target]?.id ?? "",
 		async cleanUp() {
 			await here.hosts?.services.cleanUp();

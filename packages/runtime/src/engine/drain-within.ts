@@ -22,12 +22,15 @@ const FOR_TELLS = 0.25;
 const BEFORE_SIGNALS = 0.75;
 /** How long services have to clean up if there is no grace period. */
 const CLEAN_UP = 5_000;
-/** How many milliseconds a drained node waits for a moment without calls, in which it closes its links. */
-const LAST_REPLIES_MS = 1_000;
+/** How many milliseconds a drained node waits for a moment without calls, in which it stops reading them. */
+const QUIET_MOMENT_MS = 1_000;
+/** How long it then waits for its last replies to arrive. The calls that it has not read wait, too. */
+const LAST_REPLIES_MS = 10_000;
 
 interface Owner {
 	readonly clock: Clock;
 	deadLetters: number;
+	isClosingLinks: boolean;
 }
 
 const awaited = new WeakMap<Owner, Promise<unknown>>();
@@ -48,6 +51,7 @@ export function endGraceOn(runtime: Owner, end: Promise<void>): void {
 export async function closeEngine(engine: Engine, grace: number, owner: Owner, tells: ProgramTells): Promise<boolean> {
 	const { clock } = owner;
 	const start = clock.now();
+	const lastReplies = engine.trackLastReplies();
 	if (grace > 0 && tells.pending > 0) await tells.flush(clock, FOR_TELLS * grace);
 	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
 	const isDrained = await drainWithin(engine, { start, grace }, owner, tells);
@@ -57,13 +61,19 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_STATE_UNSAVED" });
 	}
 	// Calls with a key are still admitted, for example from a caller that has the old address of an actor. Their replies say where to go.
-	if (isDrained) await waitAtMost(clock, LAST_REPLIES_MS, engine.node.drain());
+	if (isDrained) {
+		owner.isClosingLinks = true;
+		await lastReplies.awaitCallers(start + grace);
+		await waitAtMost(clock, QUIET_MOMENT_MS, engine.node.drain());
+		await lastReplies.finish(Math.min(start + grace, clock.now() + LAST_REPLIES_MS));
+	}
 	if (tells.pending > 0) {
 		owner.deadLetters += tells.pending;
 		const message = `node ${engine.node.description.name} is shutting down, and ${tells.pending} of the program's tells have not been confirmed by their receivers; they may be lost, and count as deadLetters`;
 		process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
 	}
 	await engine.close(new SkeinError("SKEIN_RUNTIME_CLOSED", "the runtime was shut down"));
+	owner.isClosingLinks = false;
 	return losses.length === 0;
 }
 

@@ -16,42 +16,20 @@ import {
 	frameSections,
 	frameTarget,
 	type Link,
-	type NodeRequest,
-	type NodeUpdate,
 	readClaim,
 	SkeinError,
 } from "@skein/kernel";
-import { AdmittedCall, CallIndex, type Node, type ReplySink } from "@skein/node";
+import { AdmittedCall, CallIndex, type ReplySink } from "@skein/node";
 import { failureFrame } from "@skein/pool";
-import type { FunctionTable } from "@skein/registry";
 import type { LinkAccess } from "../access/link-access.js";
 import { claimToReserve } from "../call/call-choice.js";
-import type { Dispatcher } from "../call/dispatcher.js";
 import { firstTask, sendFrame } from "../call/send-frame.js";
 import { keepResult } from "../kept/keep-result.js";
-import type { CallHosts } from "./call-hosts.js";
 import { HeldCalls } from "./held-calls.js";
+import type { RouterOptions } from "./router-options.js";
 
 /** Reserved beyond `maxStreams`, so that a program's streams cannot shut out those of services, such as the events of actors. */
 const SERVICE_STREAMS = 64;
-
-export interface RouterOptions {
-	readonly node: Node;
-	readonly dispatcher: Dispatcher;
-	/** The functions that the peer knows. */
-	readonly functions: Pick<FunctionTable, "list">;
-	readonly hosts?: Pick<CallHosts, "of"> | undefined;
-	/** The maximum number of calls in flight on a link. */
-	readonly window: number;
-	/** How many of these calls may have streams. */
-	readonly maxStreams: number;
-	/** What the peer may do here. If absent, it may do everything, and nothing is checked. */
-	readonly access?: LinkAccess | undefined;
-	/** Whether the peer has abandoned the link that begins with this call. */
-	readonly isGivenUp?: (first: string) => boolean;
-	readonly onControl: (peer: Member, message: NodeUpdate | NodeRequest) => void;
-	readonly onBusy: (peer: Member, busy: boolean) => void;
-}
 
 export class LinkRouter implements ReplySink {
 	reserved?: NonNullable<ReplySink["reserved"]>;
@@ -128,6 +106,17 @@ export class LinkRouter implements ReplySink {
 		return this.#open > 0 || (reserved !== undefined && reserved.size > 0) ? undefined : this.read;
 	}
 
+	/** Whether the peer waits for a call that is not internal, or for replies that could not be written yet. */
+	get hasWork(): boolean {
+		return this.#isFull || this.#held.size > 0 || this.admitted.all().some(({ isBusiness }) => !isBusiness);
+	}
+
+	/** Further calls do not count as read, so the peer places them again when the link closes (W52). */
+	ignoreCalls(): void {
+		const receive = this.#receive;
+		this.#receive = (frame) => (frameKind(frame.view, frame.start) === FrameKind.call ? undefined : receive(frame));
+	}
+
 	/** Aborts the calls of the peer after its link has ended. */
 	abandon(): void {
 		this.unbegun = [...this.unbegun, ...this.#held.numbers(), ...this.#withdrawn, ...this.#options.node.abandon(this)];
@@ -174,7 +163,7 @@ export class LinkRouter implements ReplySink {
 		this.#options.dispatcher.links.allSent(this.#link);
 	}
 
-	readonly #receive = (frame: Frame): void => {
+	#receive = (frame: Frame): void => {
 		const kind = frameKind(frame.view, frame.start);
 		if (kind === FrameKind.call) this.#call(frame);
 		else if (kind === FrameKind.abort) this.#abort(frame);

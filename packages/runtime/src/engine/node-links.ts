@@ -6,8 +6,10 @@ import type { FunctionTable } from "@skein/registry";
 import { LinkAccess } from "../access/link-access.js";
 import type { ResolvedConfig } from "../config/resolved-config.js";
 import type { CallerPart } from "./caller-part.js";
-import { LinkRouter, type RouterOptions } from "./link-router.js";
+import { LastReplies } from "./last-replies.js";
+import { LinkRouter } from "./link-router.js";
 import type { NodePart } from "./node-part.js";
+import type { RouterOptions } from "./router-options.js";
 
 export interface NodeLinksOptions {
 	readonly config: Pick<ResolvedConfig, "window" | "maxStreams" | "access">;
@@ -86,6 +88,11 @@ export class NodeLinks {
 	/** The call with this id that came over the link with this first task. */
 	findSent(first: string, call: number): AdmittedCall | undefined {
 		return [...this.#routers.values()].find((router) => router.first === first)?.admitted.find(call);
+	}
+
+	/** @internal Called when the node begins to stop. */
+	trackLastReplies(): LastReplies {
+		return new LastReplies(this.#routers, this.#options.clock);
 	}
 
 	open(link: Link, peer: Member): void {
