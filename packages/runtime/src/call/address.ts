@@ -14,6 +14,8 @@ export class Address implements CallAddress {
 	last = 0;
 	/** True if the receiver was sought elsewhere because its node could not be reached. */
 	isUnreached = false;
+	/** @internal The last call that came back because the receiver had left. */
+	declare refusal: Refusal | undefined;
 	#section: Uint8Array | undefined;
 
 	/** @throws SKEIN_CONFIG_INVALID for an invalid key */
@@ -38,6 +40,12 @@ export class Address implements CallAddress {
 	sectionFrom(node: string): Uint8Array | undefined {
 		return node === this.node ? undefined : this.section;
 	}
+}
+
+/** @internal */
+export interface Refusal {
+	readonly sequence: number;
+	readonly at: number;
 }
 
 /**

@@ -9,7 +9,7 @@
  * D4  a reply counts only if it comes over the link of the current attempt.
  * D5  a link carries at most `window` calls in flight. Further calls wait in order, at most `maxPending` in
  *     all.
- * D6  at its deadline, a call settles its handle on time, whatever the task, its thread or its node do. Only that of a tell can move (`TellProgress`).
+ * D6  at its deadline, a call settles its handle on time, whatever the task, its thread or its node do. Only a burst of messages can move it (`TellProgress`).
  * D7  a call that has not started moves to a node that is idle (`Rebalancer`).
  */
 import {
@@ -171,7 +171,7 @@ export class Dispatcher implements ReplySink {
 		else {
 			// The callee has read the whole call, so none of it is still being written.
 			if (link !== undefined) this.#options.recycle(this.#retained.attachments(call.call));
-			if (call.deadline !== 0) this.pending.tells.onReply(call);
+			if (call.deadline !== 0 || kind === FrameKind.threw) this.pending.tells.onReply(call, kind);
 			this.#placing.failing.answered(call, kind, frame);
 			if (link !== undefined) this.links.leave(call);
 			this.#drop(call);

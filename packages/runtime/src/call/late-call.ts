@@ -66,6 +66,7 @@ export class LateCall implements Follower {
 		if (isSkeinError(error, "SKEIN_TASK_LOST") && !hasStarted) this.#losses += 1;
 		if (this.#losses >= MAX_LOSSES) return false;
 		if (call.to === undefined || !this.#to.isLeft(call.to, error, hasStarted, call.sequence)) return false;
+		call.to.refusal = { sequence: call.sequence, at: this.#clock.now() };
 		call.retreat();
 		call.to = undefined;
 		this.#to.useAgain(call.sequence, inTime(call, this.#clock, this.#begin));
