@@ -1,5 +1,13 @@
 /** The address of calls: one node, and perhaps one key on it. It is either known, or found when a call is made. */
-import { type CallAddress, type Clock, encodeAddress, isSkeinError, LinkedQueue, SkeinError } from "@skein/kernel";
+import {
+	type CallAddress,
+	type Clock,
+	encodeAddress,
+	isSkeinError,
+	LinkedQueue,
+	nextTurn,
+	SkeinError,
+} from "@skein/kernel";
 
 /**
  * The address of calls: one node, and perhaps one key on it. It also has the section for their frames, which is encoded
@@ -102,6 +110,9 @@ export interface ReceiverEnd {
 	readonly error: Error;
 }
 
+/** See L3. */
+const MAX_PER_TURN = 4_096;
+
 /** Stands for an error that nobody has needed yet. */
 const UNMADE = new Error("the receiver has ended");
 
@@ -112,6 +123,8 @@ const UNMADE = new Error("the receiver has ended");
  * L1  calls are sent in order. If one of them has an argument that cannot be sent yet, the later ones wait, too.
  * L2  after a reconnect, a call may turn out not to have started on its node. It is not retried if later calls were sent to a new address
  *     in the meantime.
+ * L3  once calls were retried, a burst is sent over several turns. Most of it cannot leave while this thread is busy, so its receiver
+ *     could otherwise end as idle meanwhile, and refuse it again.
  */
 export class LateAddress {
 	/** Absent if the receiver never moves. */
@@ -235,7 +248,11 @@ export class LateAddress {
 	#serve(): void {
 		if (this.#isServing) return;
 		this.#isServing = true;
-		while (this.#address !== undefined && this.#waiting.size > 0) {
+		for (let served = 0; this.#address !== undefined && this.#waiting.size > 0; served += 1) {
+			if (served === MAX_PER_TURN && this.#again !== undefined && this.#address instanceof Address) {
+				nextTurn(() => this.#serve());
+				break;
+			}
 			const first = this.#waiting.head!;
 			const late = first.value(this.address!);
 			if (late !== undefined) {
