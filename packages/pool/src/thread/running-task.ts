@@ -41,10 +41,8 @@ const NONE: readonly number[] = Object.freeze([]);
 const NOTHING: ResourceAmounts = Object.freeze({});
 
 export class RunningTask implements CurrentTask {
-	/** @internal */
-	identity: TaskIdentity;
-	/** @internal */
-	readonly host: TaskHost<RunningTask>;
+	#identity: TaskIdentity;
+	readonly #host: TaskHost<RunningTask>;
 	aborted = false;
 	gpus = NONE;
 	/** Undefined if the call is not an attempt at a durable run. */
@@ -121,21 +119,21 @@ export class RunningTask implements CurrentTask {
 	leftAt: number | undefined = undefined;
 
 	constructor(host: TaskHost<RunningTask>, identity: TaskIdentity) {
-		this.identity = identity;
-		this.host = host;
+		this.#identity = identity;
+		this.#host = host;
 		if (reportedExitCode !== 0) followExitCodeReset();
 	}
 
 	get node(): string {
-		return this.host.node;
+		return this.#host.node;
 	}
 
 	get id(): string {
-		return formatTaskId(this.identity.origin, this.identity.sequence);
+		return formatTaskId(this.#identity.origin, this.#identity.sequence);
 	}
 
 	get attempt(): number {
-		return this.fence?.attempt ?? this.identity.attempt + (this.earlierAttempts ?? 0);
+		return this.fence?.attempt ?? this.#identity.attempt + (this.earlierAttempts ?? 0);
 	}
 
 	get fencingToken(): number | undefined {
@@ -143,36 +141,36 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get deadline(): number | undefined {
-		return this.identity.remaining === 0 ? undefined : this.identity.remaining;
+		return this.#identity.remaining === 0 ? undefined : this.#identity.remaining;
 	}
 
 	/** The milliseconds that are left at `now`. Infinity without a deadline. */
 	left(now: number): number {
-		return (this.identity.remaining || Number.POSITIVE_INFINITY) - (now - this.identity.since);
+		return (this.#identity.remaining || Number.POSITIVE_INFINITY) - (now - this.#identity.since);
 	}
 
 	get call(): number {
-		return this.identity.call;
+		return this.#identity.call;
 	}
 
 	/** The id under which the node knows this task, or the nearest one with which it is aborted. NO_CALL if there is none. */
 	get root(): number {
 		let task: RunningTask | undefined = this;
 		while (task?.direct !== undefined) task = task.direct.parent;
-		return task === undefined || task.host.isDirect || (task !== this && task.isOver) ? NO_CALL : task.call;
+		return task === undefined || task.#host.isDirect || (task !== this && task.isOver) ? NO_CALL : task.call;
 	}
 
 	get function(): string {
-		return this.identity.function;
+		return this.#identity.function;
 	}
 
 	/** The owner of the task, if it does not run in a worker thread of a node. */
 	get owner(): unknown {
-		return this.host.owner;
+		return this.#host.owner;
 	}
 
 	get localValues(): LocalValues | undefined {
-		return this.host.localValues;
+		return this.#host.localValues;
 	}
 
 	get signal(): AbortSignal {
@@ -192,12 +190,12 @@ export class RunningTask implements CurrentTask {
 	}
 
 	get thread(): number | undefined {
-		return this.host.origin;
+		return this.#host.origin;
 	}
 
 	/** The clock of its thread. */
 	get clock(): Clock {
-		return this.host.clock;
+		return this.#host.clock;
 	}
 
 	report(progress: unknown): void {
@@ -219,7 +217,7 @@ export class RunningTask implements CurrentTask {
 
 	/** Reports to the caller where the result is, or that a kept result among the arguments is lost. */
 	tellOfKept(message: Uint8Array): void {
-		this.host.send(itemsFrame(this.call, KEPT_STREAM, [message]));
+		this.#host.send(itemsFrame(this.call, KEPT_STREAM, [message]));
 	}
 
 	/**
@@ -230,12 +228,12 @@ export class RunningTask implements CurrentTask {
 		if (isHolding === this.#isHolding) return;
 		this.#isHolding = isHolding;
 		const event = isHolding ? TaskEvent.holds : TaskEvent.releases;
-		if (!this.isOver) this.host.send(bareFrame(FrameKind.started, this.call, event));
+		if (!this.isOver) this.#host.send(bareFrame(FrameKind.started, this.call, event));
 	}
 
 	/** For work that starts later than the end of this task: it has no deadline, and is not a call. */
 	successor(): RunningTask {
-		const task = new RunningTask(this.host, this.deadline ? { ...this.identity, remaining: 0 } : this.identity);
+		const task = new RunningTask(this.#host, this.deadline ? { ...this.#identity, remaining: 0 } : this.#identity);
 		task.isOver = true;
 		task.context = this.context;
 		if (this.unschedulable !== undefined) task.unschedulable = this.unschedulable;
@@ -260,14 +258,14 @@ export class RunningTask implements CurrentTask {
 	goesOn(limit: number): () => void {
 		this.leftAt = this.clock.now() + limit;
 		// The time in queues does not count for this work, nor for the calls that it makes.
-		if (this.left(this.leftAt) < 0) this.identity = { ...this.identity, remaining: limit, since: this.clock.now() };
-		this.host.countLeft(1);
-		return () => this.host.countLeft(-1);
+		if (this.left(this.leftAt) < 0) this.#identity = { ...this.#identity, remaining: limit, since: this.clock.now() };
+		this.#host.countLeft(1);
+		return () => this.#host.countLeft(-1);
 	}
 
 	/** Runs `body` as a part of the task. */
 	enter<T>(body: () => T): T {
-		if (this.host.asksAtOnce) return currentTaskStore.runAtOnce(this, body);
+		if (this.#host.asksAtOnce) return currentTaskStore.runAtOnce(this, body);
 		// The code that calls this may belong to another task.
 		return currentTaskStore.run(this, hasContext() ? () => inContext(this.context, body) : body);
 	}
@@ -275,7 +273,7 @@ export class RunningTask implements CurrentTask {
 	/** Called with an error of the task that nobody caught. Returns false if the task has ended. */
 	fail(error: unknown): boolean {
 		if (this.isOver) return false;
-		this.host.fail(this, error);
+		this.#host.fail(this, error);
 		return true;
 	}
 
@@ -285,7 +283,7 @@ export class RunningTask implements CurrentTask {
 		this.isSuspended = true;
 		this.ending = undefined;
 		this.workTime?.close();
-		this.host.suspend(this, reason);
+		this.#host.suspend(this, reason);
 	}
 
 	/** Takes over the function of a suspended task, with its signal and its fencing token. */
@@ -301,7 +299,7 @@ export class RunningTask implements CurrentTask {
 
 	/** From now on the caller gets what the task writes. */
 	openLogs(): void {
-		this.#openReporter().openLogs(this.identity.since);
+		this.#openReporter().openLogs(this.#identity.since);
 	}
 
 	/** Called with output of the task. Returns false if the caller does not want it. */
@@ -330,7 +328,7 @@ export class RunningTask implements CurrentTask {
 	}
 
 	#openReporter(): TaskReporter {
-		this.#reporter ??= new TaskReporter(this.call, this.host.clock, this.host.send);
+		this.#reporter ??= new TaskReporter(this.call, this.#host.clock, this.#host.send);
 		return this.#reporter;
 	}
 
