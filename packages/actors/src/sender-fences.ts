@@ -31,7 +31,7 @@ class Fences {
 
 	add(message: RunningTask, actor: string): void {
 		const { callers, clock } = message.host;
-		const caller = message.identity.origin;
+		const caller = message.callerOrigin;
 		const now = clock.now();
 		const senders = this.byActor.get(actor) ?? new Map<number, Fence>();
 		const known = senders.get(caller);
@@ -68,15 +68,15 @@ export const fenceSender = (message: RunningTask, actor: string): void => fences
 export const isFenced = (message: RunningTask, actor: string): boolean => {
 	const here = fences.get(message.clock);
 	if (here === undefined) return false;
-	if (here.hasStaleSenders && message.host.callers?.isStale(message.identity.origin) === true) return true;
-	return here.byActor.size > 0 && here.byActor.get(actor)?.has(message.identity.origin) === true;
+	if (here.hasStaleSenders && message.host.callers?.isStale(message.callerOrigin) === true) return true;
+	return here.byActor.size > 0 && here.byActor.get(actor)?.has(message.callerOrigin) === true;
 };
 
 /** Called with the task of a session, and so before its actors start (F2). */
 export function inheritFences(session: RunningTask): void {
 	if (session.host.callers?.predecessor === undefined) return;
 	// That caller is the node's main thread, which is the first to know of the end of a thread.
-	session.host.callers.confirm(session.identity.origin);
+	session.host.callers.confirm(session.callerOrigin);
 	fencesOf(session).hasStaleSenders = true;
 }
 
@@ -86,15 +86,15 @@ export function inheritFences(session: RunningTask): void {
  */
 export function liftFence(request: RunningTask, actor: string, canConfirm: boolean): number | undefined {
 	const { callers, clock } = request.host;
-	const caller = request.identity.origin;
+	const caller = request.callerOrigin;
 	fences.get(clock)?.lift(caller, actor);
 	if (!canConfirm) callers?.confirm(caller);
 	return callers?.isStale(caller) === true ? callers.predecessor : undefined;
 }
 
 /** Does nothing if another thread has ended since. */
-export function confirmEnd({ host, identity }: RunningTask, thread: number): void {
-	if (host.callers?.predecessor === thread) host.callers.confirm(identity.origin);
+export function confirmEnd({ host, callerOrigin }: RunningTask, thread: number): void {
+	if (host.callers?.predecessor === thread) host.callers.confirm(callerOrigin);
 }
 
 /** The sender's part. If a request fails, a fence may stay. The next message is then refused, which leads here again. */

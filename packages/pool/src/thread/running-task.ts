@@ -25,7 +25,6 @@ import {
 import { itemsFrame } from "../stream/lossy-sender.js";
 import { type Output, TaskReporter } from "../stream/task-logs.js";
 import { hasContext, inContext } from "./call-context.js";
-import type { LocalValues } from "./local-values.js";
 import { followExitCodeReset, reportExitCode, reportedExitCode } from "./program-state.js";
 import type { RunTimer } from "./run-timer.js";
 import type { DirectOrigin, TaskHost, TaskIdentity } from "./task-host.js";
@@ -169,8 +168,14 @@ export class RunningTask implements CurrentTask {
 		return this.#host.owner;
 	}
 
-	get localValues(): LocalValues | undefined {
-		return this.#host.localValues;
+	/** @internal It is not a field, because programs log their task. */
+	get host(): TaskHost<RunningTask> {
+		return this.#host;
+	}
+
+	/** @internal The origin of the thread that has made the call. */
+	get callerOrigin(): number {
+		return this.#identity.origin;
 	}
 
 	get signal(): AbortSignal {
@@ -208,7 +213,7 @@ export class RunningTask implements CurrentTask {
 
 	output<T extends ArrayBufferView>(Type: OutputType<T>, length: number, options?: { readonly zeroed?: boolean }): T {
 		// Tasks with their own local values run in a test, where no real I/O may start.
-		const isLent = !this.isOver && this.localValues === undefined;
+		const isLent = !this.isOver && this.#host.localValues === undefined;
 		if (isLent) this.outputs ??= [];
 		// A message does not name the tenant of its actor.
 		const tenant = options?.zeroed === false && this.heir === undefined ? (this.tenant ?? "") : undefined;
@@ -364,7 +369,4 @@ export class RunningTask implements CurrentTask {
 const reason = (): SkeinError => new SkeinError("SKEIN_TASK_CANCELLED", "the task was aborted by its caller");
 
 /** All copies of this package share this store. */
-export const currentTaskStore: TaskStore<RunningTask> = globalSlot(
-	"skein.current-task",
-	() => new TaskStore<RunningTask>(),
-);
+export const currentTaskStore: TaskStore<RunningTask> = globalSlot("skein.current-task", () => new TaskStore());

@@ -48,4 +48,4 @@ export function threadLocal<T>(create: () => T | PromiseLike<T>, dispose?: (valu
 export const simulatedValues: { find?: (() => LocalValues | undefined) | undefined } = {};
 
 const findLocalValues = (): LocalValues =>
-	findOwningValues() ?? simulatedValues.find?.() ?? currentTaskStore.getStore()?.localValues ?? threadValues;
+	findOwningValues() ?? simulatedValues.find?.() ?? currentTaskStore.getStore()?.host.localValues ?? threadValues;

@@ -89,7 +89,7 @@ class ServedRing implements RingReceiver {
 
 	async serve(): Promise<void> {
 		const { reader, task, tasks } = this;
-		const release = task.host.callers?.retain(task.identity.origin);
+		const release = task.host.callers?.retain(task.callerOrigin);
 		task.ownSignal.addEventListener("abort", () => reader.close());
 		task.answered = (outer) => this.#passDown(unwrap(outer));
 		tasks.beginWatch();
