@@ -47,5 +47,6 @@ export function threadLocal<T>(create: () => T | PromiseLike<T>, dispose?: (valu
 /** The simulator sets this. It returns the values of the simulated machine that runs the calling code. */
 export const simulatedValues: { find?: (() => LocalValues | undefined) | undefined } = {};
 
+/** The task may come from an older copy of this package, and then has no `host`. */
 const findLocalValues = (): LocalValues =>
-	findOwningValues() ?? simulatedValues.find?.() ?? currentTaskStore.getStore()?.host.localValues ?? threadValues;
+	findOwningValues() ?? simulatedValues.find?.() ?? currentTaskStore.getStore()?.host?.localValues ?? threadValues;
