@@ -218,7 +218,7 @@ describe("skein cordon, drain and uncordon", () => {
 		await skein("uncordon", "a");
 	});
 
-	it("do not call a node drained that is lost while its calls run", async () => {
+	it("fail if the node is lost while its calls run", async () => {
 		await using node = await startNode("c", `unix://${join(folder, "c")}`, "--seed", nodes[0]!.address);
 		await until(() => seen("c") !== undefined);
 		const call = program.place().onNode("c").spawnFn(sleep, 3_600_000).outcome();
@@ -228,7 +228,8 @@ describe("skein cordon, drain and uncordon", () => {
 		// After this round trip, the node has also responded to the command.
 		await program.changeNode("c", { setLabels: { doomed: "yes" } });
 		await node.kill();
-		expect(await drained).toMatchObject({ stdout: "", stderr: expect.stringContaining("c may not be drained") });
+		const stderr = expect.stringContaining("c may not be drained");
+		expect(await drained).toMatchObject({ code: 1, stdout: "", stderr });
 		await call;
 	});
 });

@@ -110,7 +110,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, Command>>>> = {
 			help: ["<node>", "resume scheduling calls on a node"],
 		},
 		drain: {
-			run: async (args) => (await import("./change-commands.js")).drainCommand(args),
+			run: async (args) => (await import("./drain-command.js")).drainCommand(args),
 			help: ["<node> [--grace 30s]", "cordon a node, move its actors, and wait for its calls"],
 		},
 		certs: {
