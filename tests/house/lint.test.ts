@@ -22,6 +22,7 @@ const cases: [path: string, text: string, rules: string[]][] = [
 	["packages/pool/src/k.ts", 'export * from "./l.js";', ["noReExportAll"]],
 	["packages/pool/src/pendingCalls.ts", "export const a = 1;", ["useFilenamingConvention"]],
 	["packages/pool/test/a.test.ts", 'import { it } from "vitest"; it.skip("a", () => {});', ["noSkippedTests"]],
+	["tests/e2e/fixtures/a.ts", "export const isOne = (value: unknown) => value == 1;", ["noDoubleEquals"]],
 	["packages/kernel/src/real-world.ts", "export const a = [setTimeout, Date.now(), Math.random()];", []],
 	["packages/pool/src/date.ts", "export const a = (clock: { now(): number }) => new Date(clock.now());", []],
 	["packages/pool/test/b.test.ts", "export const a = Date.now();", []],
