@@ -57,6 +57,7 @@ const LONG = [
 	"tests/bundlers/{bundlers,deployed,libraries,watching}.test.ts",
 	"tests/compiler/{breakpoint,build-command,closures,codec-agreement,rolling-change,shared-codecs,shared-results}.test.ts",
 	"tests/docs/site.test.ts",
+	"tests/e2e/actors/stop-during-a-burst.test.ts",
 	"tests/e2e/calls/{growth,memory-comes-back,stream-memory,stream-slow-reader}.test.ts",
 	"tests/e2e/channels/channels-{between-processes,in-browser}.test.ts",
 	"tests/e2e/cluster/{cluster-command,many-nodes}.test.ts",
