@@ -3,9 +3,9 @@ import type { Clock, Timer } from "@skein/kernel";
 import type { RunAttempt } from "./run-attempt.js";
 import type { QueueKind } from "./run-store.js";
 
-/** Prefetched runs are given back if no slot becomes free for so long, because another node may be idle. */
-const STALL_MS = 250;
-/** The same if the slots do turn over, but one of the runs has not begun after this time. */
+/** Prefetched runs are given back if no slot becomes free within this time, because another node may be idle. */
+const STALL_TIMEOUT_MS = 250;
+/** They are also given back if slots do become free, but one of the runs has not started after this time. */
 const MAX_WAIT_MS = 1_000;
 
 interface Entry {
@@ -56,7 +56,7 @@ export class Backlog {
 	#expire(): void {
 		const [first] = this.#queues.plain;
 		if (first === undefined) return;
-		const stallsAt = Math.max(first.prefetchedAt, this.#freedAt) + STALL_MS;
+		const stallsAt = Math.max(first.prefetchedAt, this.#freedAt) + STALL_TIMEOUT_MS;
 		const left = Math.min(stallsAt, first.prefetchedAt + MAX_WAIT_MS) - this.#clock.now();
 		if (left <= 0) this.#onOverdue(this.takeAll("plain"));
 		else if (Number.isFinite(left))

@@ -46,7 +46,7 @@ export function currentRun(): CurrentRun {
 	const { run: id, execution } = requireJournal("currentRun()");
 	const bind = boundToRun();
 	const writeTo = (channel: Channel): CurrentRun["write"] =>
-		bind((value) => OwnWork.apart(async () => findJournal()!.write(channel, valueBytes.ofResult(value))));
+		bind((value) => OwnWork.inJournal(async () => findJournal()!.write(channel, valueBytes.ofResult(value))));
 	return {
 		...{ id, key: execution.facts.key, setState: writeTo("state"), write: writeTo("stream") },
 		...{ step: bind(step), sleep: bind(sleep), sleepUntil: bind(sleepUntil), waitFor: bind(waitFor) },
@@ -61,7 +61,7 @@ export function currentRun(): CurrentRun {
  * @example if (await patched("fraud-check")) await step("check", () => check(order));
  */
 export const patched = (id: string): Promise<boolean> =>
-	OwnWork.apart(async () => {
+	OwnWork.inJournal(async () => {
 		if (typeof id !== "string" || id === "") throw refusal("the id", "a non-empty string", id, "patched()");
 		const journal = findJournal();
 		return journal === undefined || ((await journal.patched(id)) as boolean);
@@ -75,7 +75,7 @@ export const patched = (id: string): Promise<boolean> =>
  * @example if (month === 12) return continueAsNew(customer, 0);
  */
 export const continueAsNew = (...args: unknown[]): Promise<never> =>
-	OwnWork.apart(async () => outsideSteps(requireJournal("continueAsNew()")).continueAsNew(encodeArguments(args)));
+	OwnWork.inJournal(async () => outsideSteps(requireJournal("continueAsNew()")).continueAsNew(encodeArguments(args)));
 
 offerBinding(currentRun, patched, continueAsNew);
 

@@ -45,14 +45,14 @@ export class DirectCalls {
 
 	/** It gets the response of the store even at a shutdown, which still writes what was asked. */
 	store(run: NewRun): Promise<string> {
-		return this.#ask((service) => service.store(run), false);
+		return this.#request((service) => service.store(run), false);
 	}
 
 	end(id: string, isKnown: boolean): Promise<RunEnd> {
-		return this.#ask((service) => service.end(id, isKnown), true);
+		return this.#request((service) => service.end(id, isKnown), true);
 	}
 
-	#ask<T>(request: (service: Service) => Promise<T>, isAbortable: boolean): Promise<T> {
+	#request<T>(request: (service: Service) => Promise<T>, isAbortable: boolean): Promise<T> {
 		return new Promise((resolve, reject) => {
 			this.#keepHeld();
 			const response = request(this.#service);

@@ -37,13 +37,14 @@ export interface RunEvents {
 	readonly ends: readonly EndTime[];
 }
 
-const REST = "skein/durable/rest";
+/** Nodes of other releases know the call by this id. */
+const SET_WAITING_ID = "skein/durable/rest";
 const origin = { module: import.meta.url, service: "durable" };
 // These calls would outnumber the user's own spans.
 callTracing.untraced = new Set(callTracing.untraced).add(origin.service);
 
 const service = (): DurableService => currentService<DurableService>();
-const use = <T>(ask: (store: RunStore) => Promise<T>): Promise<T> => service().use(ask);
+const use = <T>(request: (store: RunStore) => Promise<T>): Promise<T> => service().use(request);
 
 export const durableCalls = {
 	/** Resolves with the id of the run when it was stored. */
@@ -170,18 +171,18 @@ export const durableCalls = {
 		): Promise<readonly number[] | undefined> => service().addEntries(checkedId(id), token, entries, last, mayLend),
 	),
 	/**
-	 * Says whether the run only waits now, so that its node can take another one. Returns the name of that node, if it was reached.
-	 * @param forwards where to pass it on if this node has not claimed the run: to the node with this name, or to any
+	 * Releases or reacquires the run's concurrency slot on the node that has claimed it. Returns that node's name, if it was reached.
+	 * @param forwards where to forward the request if this node has not claimed the run: to the node with this name, or to any
 	 */
-	rest: distributed(
-		{ id: REST, ...origin },
+	setWaiting: distributed(
+		{ id: SET_WAITING_ID, ...origin },
 		(
 			id: string,
-			rests: boolean,
+			isWaiting: boolean,
 			forwards: boolean | string = false,
 		): Promise<string | undefined> | string | undefined => {
-			if (service().rest(id, rests)) return currentTask().node;
-			return forwards === false ? undefined : forwardRest(id, rests, forwards);
+			if (service().setWaiting(id, isWaiting)) return currentTask().node;
+			return forwards === false ? undefined : forwardSetWaiting(id, isWaiting, forwards);
 		},
 	),
 	/** The signals that are later than `after`. Empty if there are none for a while. */
@@ -210,16 +211,16 @@ export const durableCalls = {
 	}),
 };
 
-function forwardRest(id: string, rests: boolean, to: true | string): Promise<string | undefined> {
+function forwardSetWaiting(id: string, isWaiting: boolean, to: true | string): Promise<string | undefined> {
 	const runtime = service().runtime!;
 	const others = runtime
 		.nodes()
 		.slice(1)
 		.filter(({ name, threads }) => threads > 0 && (to === true || to === name))
-		.filter(({ functions, services }) => functions?.has(REST) ?? services?.includes(origin.service));
+		.filter(({ functions, services }) => functions?.has(SET_WAITING_ID) ?? services?.includes(origin.service));
 	return findClaimer(
 		others.map(({ name }) => name),
-		(node) => runtime.place().onNode(node).withTimeout("10s").spawnFn(durableCalls.rest, id, rests),
+		(node) => runtime.place().onNode(node).withTimeout("10s").spawnFn(durableCalls.setWaiting, id, isWaiting),
 	);
 }
 

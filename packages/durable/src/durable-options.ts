@@ -10,8 +10,8 @@ import { checkTransaction, type DurableTransaction } from "./user-transaction.js
 /** The greatest limit. The server has a record of that many starts, which each start replaces. */
 const MAX_LIMITED_STARTS = 1_000;
 
-/** About 30,000 years in milliseconds. A longer time means the same, and would not fit the integers of a database. */
-const NEVER = 1e15;
+/** About 30,000 years. A longer duration means the same, and would not fit the integers of a database. */
+const MAX_DURATION_MS = 1e15;
 
 /** The options of `durable`: idempotency key, retries, delay, priority, limits, schedule and transaction. */
 export interface DurableOptions {
@@ -216,4 +216,4 @@ function checkedLimit(limit: DurableLimit): LimitRule {
 }
 
 const timeOf = (value: Duration, option: string): number =>
-	Math.min(parseDuration(value, `durable(): ${option}`), NEVER);
+	Math.min(parseDuration(value, `durable(): ${option}`), MAX_DURATION_MS);

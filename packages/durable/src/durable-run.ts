@@ -14,7 +14,7 @@ import { type JournalLine, journalLines, LOOKUP } from "./journal/stored-journal
 import { failureOf, itemsOf, type StreamItem, stateOf } from "./read-output.js";
 import { refusal } from "./refusal.js";
 import { checkedId } from "./run-lists.js";
-import { isReceipt, type MadeCall, type RunStatus, runId } from "./run-records.js";
+import { isReceipt, type RecordedCall, type RunStatus, runId } from "./run-records.js";
 import { StepAttempt } from "./step-attempt.js";
 import { valueBytes } from "./stored-record.js";
 
@@ -163,7 +163,7 @@ interface Target {
 	/** What `find` looks for. */
 	readonly functions?: readonly string[];
 	readonly key?: string;
-	readonly position?: MadeCall["position"] | undefined;
+	readonly position?: RecordedCall["position"] | undefined;
 }
 
 const warnOfSignalOptions = unknownOptionCheck<SignalOptions>({ key: true });
@@ -174,14 +174,14 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 	const find = target.find ?? (() => id);
 	return {
 		id,
-		result: () => OwnWork.apart(() => resultOf(id, target) as Promise<T>, true),
+		result: () => OwnWork.inJournal(() => resultOf(id, target) as Promise<T>, true),
 		progress: reportsOf(find),
 		journal: async () => journalLines(await spawnBlocking(durableCalls.journal, await find())),
 		status: () => unrecorded("status()", async () => spawnBlocking(durableCalls.status, await find())),
 		state: () => unrecorded("state()", () => stateOf(find)),
 		stream: (options) => streamOf(find, options),
 		signal: (name, value, options = {}) =>
-			OwnWork.apart(async () => {
+			OwnWork.inJournal(async () => {
 				if (typeof options !== "object" || options === null)
 					throw refusal("options", "an object such as { key }", options, "signal()");
 				warnOfSignalOptions(options, "signal()");
@@ -195,9 +195,9 @@ export function runOf<T>(id: string, given: Target = {}): Omit<KeyedRun<T>, "key
 				);
 			}),
 		cancel: () =>
-			OwnWork.apart(() => change(`cancel ${id}`, async () => spawnBlocking(durableCalls.cancel, await find()))),
+			OwnWork.inJournal(() => change(`cancel ${id}`, async () => spawnBlocking(durableCalls.cancel, await find()))),
 		retry: () =>
-			OwnWork.apart(() => change(`retry ${id}`, async () => spawnBlocking(durableCalls.retry, await find()))),
+			OwnWork.inJournal(() => change(`retry ${id}`, async () => spawnBlocking(durableCalls.retry, await find()))),
 	};
 }
 
@@ -216,9 +216,9 @@ function unrecorded<T>(method: string, read: () => T): T {
 	return read();
 }
 
-/** In a workflow it goes through the journal, and `make` gets a key against repetition. */
-const change = async <T>(what: string, make: (key?: string) => Promise<T>, value?: Uint8Array): Promise<T> =>
-	findJournal()?.send(what, make, value) ?? make();
+/** In a workflow it goes through the journal, and `perform` gets an idempotency key. */
+const change = async <T>(what: string, perform: (key?: string) => Promise<T>, value?: Uint8Array): Promise<T> =>
+	findJournal()?.send(what, perform, value) ?? perform();
 
 async function resultOf(
 	id: string,

@@ -14,10 +14,10 @@ import { addSchedule } from "./schedule-keys.js";
 import { checkSharedLimit } from "./shared-limit.js";
 import type { StoreConnection } from "./store-connection.js";
 
-/** How many milliseconds a caller waits for the store. */
-const STORE_TIMEOUT = 60_000;
-/** The same for commands that inspect the runs. */
-const INSPECT_TIMEOUT = 3_000;
+/** How long a caller waits for the store. */
+const STORE_TIMEOUT_MS = 60_000;
+/** How long a command that inspects runs waits for the store. */
+const INSPECT_TIMEOUT_MS = 3_000;
 
 type Settings = Pick<ServiceSettings, "durable" | "functions" | "leavesMachine">;
 
@@ -87,11 +87,11 @@ export class DurableService implements NodeService {
 
 	/** @param isKnown whether the run was stored here, so that nobody needs to check whether there is one */
 	end(id: string, isKnown: boolean, signal?: AbortSignal, waiter?: string): Promise<RunEnd> {
-		const ask = (store: RunStore): Promise<RunEnd> =>
+		const request = (store: RunStore): Promise<RunEnd> =>
 			waiter === undefined
 				? store.ended(id, signal, isKnown)
 				: checkSharedLimit(store, waiter, id).then(() => store.ended(id, signal, isKnown));
-		return this.awaitRun(id, ask, signal);
+		return this.awaitRun(id, request, signal);
 	}
 
 	/** Like `persist`, for a query that waits until the run gets further. It warns if no node will continue the run. */
@@ -142,9 +142,9 @@ export class DurableService implements NodeService {
 	}
 
 	/** Returns false if another node has claimed the run. */
-	rest(id: string, rests: boolean): boolean {
+	setWaiting(id: string, isWaiting: boolean): boolean {
 		const attempt = this.#worker?.attemptOf(id);
-		attempt?.rest(rests);
+		attempt?.setWaiting(isWaiting);
 		return attempt !== undefined;
 	}
 
@@ -155,12 +155,12 @@ export class DurableService implements NodeService {
 
 	/** For programs. */
 	use<T>(query: (store: RunStore) => Promise<T>): Promise<T> {
-		return this.#required().use(query, STORE_TIMEOUT);
+		return this.#required().use(query, STORE_TIMEOUT_MS);
 	}
 
 	/** For people who inspect the runs, or change them. */
 	ask<T>(query: (store: RunStore) => Promise<T>): Promise<T> {
-		return this.#required().use(query, INSPECT_TIMEOUT);
+		return this.#required().use(query, INSPECT_TIMEOUT_MS);
 	}
 
 	async drain(): Promise<void> {

@@ -24,7 +24,7 @@ import { type DurableRun, idsOf, runOf } from "./durable-run.js";
 import { findJournal } from "./journal/find-journal.js";
 import { OwnWork } from "./journal/own-work.js";
 import { refusal } from "./refusal.js";
-import { type MadeCall, makeKey, makeReceipt, type RunHead, runId } from "./run-records.js";
+import { generateKey, generateReceipt, type RecordedCall, type RunHead, runId } from "./run-records.js";
 import { scheduleKey } from "./schedule-keys.js";
 import { valueBytes } from "./stored-record.js";
 import { type DurableTransaction, storeInTransaction } from "./user-transaction.js";
@@ -72,7 +72,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 	const mayRepeat = storeOptions.reuse !== undefined || storeOptions.isDebounced === true;
 	return {
 		spawnFn: (fn, ...args) =>
-			OwnWork.apart(async () => {
+			OwnWork.inJournal(async () => {
 				const entry = requireIdempotent(requireFunction(fn, "durable().spawnFn"));
 				// The caller may change the options for its next call before this one is stored.
 				const target = { entry, key: options.key };
@@ -93,7 +93,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 					prefix: "",
 					hasKey: target.key !== undefined,
 				};
-				const { run, position } = await journal.call(call, async (position): Promise<MadeCall> => {
+				const { run, position } = await journal.call(call, async (position): Promise<RecordedCall> => {
 					const { restarts } = journal.execution.facts;
 					const key = `${entry.id} ${position} of ${journal.run}${restarts === undefined ? "" : ` #${restarts}`}`;
 					const parent = { run: journal.run, key };
@@ -110,7 +110,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 	}
 
 	async function storeIn<T>(open: DurableTransaction, target: Target, args: unknown[]): Promise<DurableRun<T>> {
-		const receipt = makeReceipt();
+		const receipt = generateReceipt();
 		let id = receipt;
 		await storeInTransaction(open, receipt, async () => {
 			const [ownId, head, bytes, more] = describe(target, await encodeArguments(args));
@@ -126,7 +126,7 @@ export function durable(options: DurableOptions = {}): DurableSpawns {
 		bytes: Uint8Array,
 		parent?: Parent,
 	): Parameters<typeof durableCalls.store> {
-		const key = String(given ?? (cron === undefined ? (parent?.key ?? makeKey()) : scheduleKey(entry.id, bytes)));
+		const key = String(given ?? (cron === undefined ? (parent?.key ?? generateKey()) : scheduleKey(entry.id, bytes)));
 		// The runtime sets up tracing, and this call may be the first to need it.
 		if (findCurrentTask() === undefined) Runtime.current();
 		const trace = cron === undefined ? (callTracing.tracer?.current() ?? findCurrentTask()?.trace) : undefined;

@@ -40,13 +40,13 @@ export interface RunList {
 const MAX_ENTRIES = 50;
 
 const service = { module: import.meta.url, service: "durable" };
-const ask = <T>(query: (store: RunStore) => Promise<T>): Promise<T> => currentService<HasStore>().ask(query);
+const queryStore = <T>(query: (store: RunStore) => Promise<T>): Promise<T> => currentService<HasStore>().ask(query);
 
 /** What waits, runs, sleeps or has failed. */
 export const listRuns = distributed(
 	{ id: "$skein/runs", ...service },
 	(): Promise<RunList> =>
-		ask(async (store) => {
+		queryStore(async (store) => {
 			const runs = new Map<string, RunView>();
 			for await (const run of runsWith(store, ["running", "waiting", "sleeping", "failed"], MAX_ENTRIES))
 				runs.set(run.id, viewOf(run));
@@ -66,14 +66,14 @@ function viewOf(run: FoundRun): RunView {
 }
 
 /**
- * Its id does not begin with `$skein/`, because whoever may only inspect tasks must not change any.
+ * Its id does not begin with `$skein/`, because a peer that may only inspect tasks must not change any.
  * @throws SKEIN_DURABLE_UNKNOWN
  */
 export const changeRun = distributed(
 	{ id: "skein/durable/change", ...service },
 	async (id: string, how: "retry" | "cancel"): Promise<void> => {
 		const [caller, at, request] = [currentCaller(), realDate(), {}];
-		await ask<unknown>((store) =>
+		await queryStore<unknown>((store) =>
 			how === "retry" ? retryFor(caller, store, id, at, request) : store.cancel(checkedId(id)),
 		);
 	},
@@ -86,7 +86,7 @@ export const changeRun = distributed(
 export const functionOf = distributed(
 	{ id: "skein/durable/function-of", ...service },
 	(id: string): Promise<Pick<RunView, "id" | "function" | "key"> & { readonly generation: number }> =>
-		ask(async (store) => {
+		queryStore(async (store) => {
 			const run = await requireRun(store, id);
 			return { id: run.id, function: run.function, key: run.key, generation: run.generation ?? 0 };
 		}),
@@ -96,7 +96,7 @@ export const functionOf = distributed(
 export const hasLink = distributed(
 	{ id: "skein/durable/has-link", ...service },
 	(id: string, signal: string, secret: string): Promise<boolean> =>
-		ask(async (store) => {
+		queryStore(async (store) => {
 			const run = isRunId(id) ? await store.find(id) : undefined;
 			if (run === undefined || run.status === "completed" || run.status === "cancelled") return false;
 			const entries = (await store.history(id))?.journal ?? [];
@@ -105,7 +105,7 @@ export const hasLink = distributed(
 		}),
 );
 
-/** It takes a time that tells nothing about the secret. */
+/** Compares in constant time, so that timing reveals nothing about the secret. */
 function isSame(one: string, other: string): boolean {
 	const [a, b] = [one, other].map((text) => createHash("sha256").update(text).digest());
 	return timingSafeEqual(a!, b!);

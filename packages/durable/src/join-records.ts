@@ -68,8 +68,8 @@ export function joinRecords(id: string, records: RunRecords, now: number): Whole
 	const isOpen = stream === "runs" || stream === "waits";
 	const { head, journal, ...row } = isOpen ? openRun(records[stream]!, records, now) : endedRun(records);
 	const taken = new Set(journal.map(({ signal }) => signal));
-	const canGoOn = isOpen || row.state === STATE.failed;
-	const signals = canGoOn ? records.signals.filter(({ sequence }) => !taken.has(sequence)) : [];
+	const canContinue = isOpen || row.state === STATE.failed;
+	const signals = canContinue ? records.signals.filter(({ sequence }) => !taken.has(sequence)) : [];
 	const { begun, progress } = records;
 	const hasBegun = journal.length > 0 || (head.attempts ?? head.failures) !== undefined;
 	const rank = row.state <= STATE.running ? rankOf(head) : undefined;
@@ -92,9 +92,9 @@ export function joinRecords(id: string, records: RunRecords, now: number): Whole
 				since: since === undefined ? row.since : Date.parse(since),
 			})),
 			...signals.map((signal) => itemOf(ITEM.signal, signal, JSON.stringify({ name: signal.head.name }))),
-			...keyItems(canGoOn ? (records.signalKeys ?? []) : []),
+			...keyItems(canContinue ? (records.signalKeys ?? []) : []),
 			...(progress === undefined ? [] : [itemOf(ITEM.report, progress, "")]),
-			...linkItems(ITEM.child, canGoOn ? records.children : [], row.since),
+			...linkItems(ITEM.child, canContinue ? records.children : [], row.since),
 			...linkItems(ITEM.caller, records.callers, row.since),
 			...(["stream", "state"] as const).flatMap((channel) =>
 				(records[channel] ?? []).map(({ bytes, ...head }) => ({

@@ -7,11 +7,11 @@ import type { WholeRun } from "./whole-run.js";
 
 /** Programs may still store runs and signals, so the source is read until nothing is new, but at most this often. */
 const MAX_PASSES = 5;
-const MAX_LISTED = 20;
+const MAX_LISTED_PROBLEMS = 20;
 const POLL_MS = 250;
 
 /** Sends a request to a store, and retries it during a short outage. */
-export type UseStore = <T>(ask: (store: RunStore) => Promise<T>) => Promise<T>;
+export type UseStore = <T>(request: (store: RunStore) => Promise<T>) => Promise<T>;
 
 export interface MoveOptions {
 	readonly source: UseStore;
@@ -86,7 +86,7 @@ async function copyAll({ source, target }: MoveOptions): Promise<Omit<MoveReport
 	let [written, missing] = [0, 0];
 	const miss = (id: string, reason: string): void => {
 		missing += 1;
-		if (problems.length < MAX_LISTED) problems.push({ id, reason });
+		if (problems.length < MAX_LISTED_PROBLEMS) problems.push({ id, reason });
 	};
 	let after: string | undefined;
 	do {
@@ -94,9 +94,9 @@ async function copyAll({ source, target }: MoveOptions): Promise<Omit<MoveReport
 		const isRunning = ({ state }: WholeRun): boolean => state === STATE.running;
 		for (const { id, reason } of page.problems) miss(id, reason);
 		for (const { id } of page.runs.filter(isRunning)) miss(id, RUNNING);
-		const resting = page.runs.filter((run) => !isRunning(run));
-		const outcomes = await target(({ transfer }) => transfer.importRuns!(resting, token));
-		for (const [index, { id, state }] of resting.entries()) {
+		const idleRuns = page.runs.filter((run) => !isRunning(run));
+		const outcomes = await target(({ transfer }) => transfer.importRuns!(idleRuns, token));
+		for (const [index, { id, state }] of idleRuns.entries()) {
 			// The row that names the latest run of a key is not a run.
 			const status = STATUSES[state];
 			if (status === undefined) continue;

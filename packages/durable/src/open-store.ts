@@ -7,8 +7,7 @@ import { SqlStore } from "./sql/sql-store.js";
 import { RunMemory } from "./sqlite/run-memory.js";
 import { StoreConnection } from "./store-connection.js";
 
-/** Milliseconds. */
-const CONNECT_TIMEOUT = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 type Settings = NonNullable<ServiceSettings["durable"]>;
 
@@ -27,7 +26,7 @@ export function openStore(settings: Settings, memory?: () => Promise<RunStore>, 
 		const { server, login, store, lease, keep, sync } = settings;
 		warnOfStoreInTest("workflow", server ?? store);
 		if (server !== undefined) {
-			const connection = await connectNats({ address: server, login, also: cluster, timeout: CONNECT_TIMEOUT });
+			const connection = await connectNats({ address: server, login, also: cluster, timeout: CONNECT_TIMEOUT_MS });
 			cluster = connection.info?.connect_urls ?? [];
 			const { openJetStream } = await import("./jetstream/open-jetstream.js");
 			return openJetStream(connection, { lease, keep, clock });

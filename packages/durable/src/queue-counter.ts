@@ -3,9 +3,8 @@ import { type Clock, isSkeinError, type Timer } from "@skein/kernel";
 import type { QueueCounts } from "./run-store.js";
 import type { StoreConnection } from "./store-connection.js";
 
-/** Milliseconds. */
-const PERIOD = 5_000;
-const MAX_PERIOD = 60_000;
+const MIN_INTERVAL_MS = 5_000;
+const MAX_INTERVAL_MS = 60_000;
 /** Counting reads an index, so a large queue is counted less often: a million runs every 40 s. */
 const RUNS_PER_MS = 25;
 
@@ -35,7 +34,7 @@ export class QueueCounter {
 			process.emitWarning(`workflows: could not count the queued runs: ${String(error)}`, { type: "SkeinWarning" });
 		}
 		const { waiting = 0, sleeping = 0, failed = 0 } = this.#counts ?? {};
-		const period = Math.min(MAX_PERIOD, Math.max(PERIOD, (waiting + sleeping + failed) / RUNS_PER_MS));
+		const period = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, (waiting + sleeping + failed) / RUNS_PER_MS));
 		if (!this.#isClosed) this.#timer = this.#clock.schedule(period, () => void this.start());
 	}
 

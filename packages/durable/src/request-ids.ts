@@ -1,4 +1,4 @@
-/** Gives a request an id that stays the same when it is repeated after an outage, so that the store can tell (rule S4). */
+/** Gives a request an id that stays the same when it is repeated after an outage, so that the store can deduplicate it (rule S4). */
 import { randomUUID } from "node:crypto";
 import type { NewRun } from "./run-store.js";
 

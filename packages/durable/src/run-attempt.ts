@@ -1,5 +1,5 @@
 /**
- * One attempt at a claimed run: it calls the function, and stores what has become of the run.
+ * One attempt at a claimed run: it calls the function, and stores the outcome.
  *
  * T1  a run gives up its slot when its function has returned, so the claim of the next run goes with the storing of its end.
  * T2  a run that could not start uses up no attempt, and one that a stopping node has ended does not count as lost.
@@ -21,19 +21,18 @@ import { DEFAULT_POLICY, retryDelayAfter } from "./step-policy.js";
 import { storeReports } from "./store-reports.js";
 import { valueBytes } from "./stored-record.js";
 
-/** After this many milliseconds, a run that no node could run is tried again. */
-const LATER = 5_000;
-/** The same if its call was placed on a node that is too old for it. */
-const OTHER_NODE = 500;
-/** After this many milliseconds, a run whose code has changed is tried again. */
-const CHANGED = 60_000;
-/** After this many milliseconds more than its time limit, a function that blocks its thread is aborted. */
-const BLOCKED = 30_000;
+/** For a run that no node could run. */
+const NO_NODE_RETRY_DELAY_MS = 5_000;
+/** For a run whose call was placed on a node that is too old for it. */
+const OLD_NODE_RETRY_DELAY_MS = 500;
+/** For a run whose code no longer matches its journal. */
+const CHANGED_CODE_RETRY_DELAY_MS = 60_000;
+/** A function that blocks its thread is aborted this long after its time limit. */
+const BLOCKED_GRACE_MS = 30_000;
 /** A run that has ended its thread or node this many times is not started again. */
 const MAX_LOSSES = 10;
-/** How many errors of a run are retained, and how many characters of each. */
-const ERRORS = 20;
-const ERROR_TEXT = 1_000;
+const MAX_RETAINED_ERRORS = 20;
+const MAX_MESSAGE_LENGTH = 1_000;
 const STEP_ADVICE = "; to retry the step itself, use its `retries` or durable({ steps: { retries } })";
 
 /** What the attempts of a node share. */
@@ -76,8 +75,8 @@ export class RunAttempt {
 	}
 
 	/** Called when the run has begun to wait for something, or continues. */
-	rest(rests: boolean): void {
-		if (this.#slot !== undefined) this.#host.slots.setNeeded(this.#slot, !rests);
+	setWaiting(isWaiting: boolean): void {
+		if (this.#slot !== undefined) this.#host.slots.setNeeded(this.#slot, !isWaiting);
 	}
 
 	/** Settles like a write for which the whole function waits, when it may continue. */
@@ -112,7 +111,7 @@ export class RunAttempt {
 			if ((head.lost ?? 0) >= MAX_LOSSES) return await this.#failed(lostTooOften(), this.#host.name);
 			const entry = functions.find(head);
 			if (typeof entry !== "string") return await this.#start(entry);
-			if (functions.has(head.function)) return await this.putBack({ problem: entry }, LATER);
+			if (functions.has(head.function)) return await this.putBack({ problem: entry }, NO_NODE_RETRY_DELAY_MS);
 			await this.putBack({ problem: entry, needsNode: true });
 		} finally {
 			this.#leaveSlot();
@@ -138,7 +137,7 @@ export class RunAttempt {
 		const configured = functions.configured[id];
 		const limit = parseDuration(configured?.timeout ?? options.timeout ?? 0, `${id}: timeout`);
 		// The thread ends a function in time, unless that blocks it.
-		const timeout = limit === 0 ? 0 : limit + BLOCKED;
+		const timeout = limit === 0 ? 0 : limit + BLOCKED_GRACE_MS;
 		// The wait for a slot would count towards a time limit.
 		this.#mayLend =
 			limit === 0 && (configured?.runTimeout ?? options.runTimeout) === undefined && this.#host.mayPrefetch(this.run);
@@ -186,11 +185,12 @@ export class RunAttempt {
 	/** Without a node the function never ran. */
 	async #threw(error: unknown, node: string | undefined): Promise<void> {
 		const { run } = this;
-		if (node === undefined && isSkeinError(error)) return this.putBack({ problem: error.message }, LATER);
+		if (node === undefined && isSkeinError(error))
+			return this.putBack({ problem: error.message }, NO_NODE_RETRY_DELAY_MS);
 		if (isSkeinError(error, "SKEIN_DURABLE_SLEEPS")) return this.#suspended(error.details as unknown as Parked);
 		// A node of an earlier release cannot read the call or the journal.
 		if (node !== this.#host.name && (isSkeinError(error, "SKEIN_DURABLE_FORMAT") || isUnknownSection(error)))
-			return this.putBack({ problem: `${node}: ${errorMessage(error)}` }, OTHER_NODE);
+			return this.putBack({ problem: `${node}: ${errorMessage(error)}` }, OLD_NODE_RETRY_DELAY_MS);
 		if (run.head.onCancel !== undefined && isCancelOf(run.id, error))
 			return void (await this.#host.connection.use((store) => store.cancel(run.id, true)));
 		// Its code may be that of another release, which some node still has.
@@ -198,14 +198,14 @@ export class RunAttempt {
 			const { function: id } = run.head;
 			warnOnce(`workflows: the run ${run.id} of ${id} is paused: ${error.message}`, error.code, id);
 			const hint = run.head.onCancel === undefined ? "" : " with --force, because it cannot undo its work";
-			return this.putBack({ problem: error.message + hint }, CHANGED);
+			return this.putBack({ problem: error.message + hint }, CHANGED_CODE_RETRY_DELAY_MS);
 		}
 		const policy = { ...DEFAULT_POLICY, retries: run.head.retries };
-		const pause = retryDelayAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
-		if (pause !== undefined && this.usesJournal && (await run.isFinal()))
+		const delay = retryDelayAfter(error, (run.head.failures ?? 0) + 1, policy, this.#host.random);
+		if (delay !== undefined && this.usesJournal && (await run.isFinal()))
 			return this.#failed(error, node ?? "", { advice: await this.#whyNotRetried(true) });
-		const wasRetried = pause === undefined && this.usesJournal && (run.head.failures ?? 0) > 0;
-		await this.#failed(error, node ?? "", { pause, advice: wasRetried ? await this.#whyNotRetried(false) : "" });
+		const wasRetried = delay === undefined && this.usesJournal && (run.head.failures ?? 0) > 0;
+		await this.#failed(error, node ?? "", { delay, advice: wasRetried ? await this.#whyNotRetried(false) : "" });
 	}
 
 	async #suspended(parked: Parked): Promise<void> {
@@ -227,28 +227,28 @@ export class RunAttempt {
 		return ` (not retried, because the function continued after ${what} had failed${what.includes("step") ? STEP_ADVICE : ""})`;
 	}
 
-	/** @param pause the backoff in milliseconds until the next attempt. Without it the run has failed */
+	/** @param delay the backoff in milliseconds until the next attempt. Without it the run has failed */
 	#failed(
 		error: unknown,
 		node: string,
-		{ pause, advice = "" }: { pause?: number | undefined; advice?: string } = {},
+		{ delay, advice = "" }: { delay?: number | undefined; advice?: string } = {},
 	): Promise<void> {
 		const { run } = this;
-		const message = describeThrown(error).slice(0, ERROR_TEXT) + advice;
+		const message = describeThrown(error).slice(0, MAX_MESSAGE_LENGTH) + advice;
 		const attemptError = { message, at: new Date(realDate()).toISOString(), node };
 		const failures = (run.head.failures ?? 0) + 1;
 		const head = {
 			...cleared(run.head),
-			errors: [...(run.head.errors ?? []), attemptError].slice(-ERRORS),
+			errors: [...(run.head.errors ?? []), attemptError].slice(-MAX_RETAINED_ERRORS),
 			failures,
 			attempts: this.#number + 1,
 			...(this.usesJournal ? { hasJournal: true as const } : {}),
 		};
-		return pause === undefined ? run.fail(head, valueBytes.ofError(error)) : run.sleep(head, pause);
+		return delay === undefined ? run.fail(head, valueBytes.ofError(error)) : run.sleep(head, delay);
 	}
 }
 
-/** Without what no longer holds once the function has run to an end or a wait. */
+/** Drops the fields that are stale once the function has reached its end or a wait. */
 const cleared = ({ lost, problem, needsNode, home, worksAside, stalls, ...head }: RunHead): RunHead => head;
 
 /** The head after `continueAsNew`. The new arguments come from today's code, and fit its contract. */

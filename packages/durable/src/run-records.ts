@@ -10,7 +10,7 @@ import type { StepPolicy } from "./step-policy.js";
 export type RunStatus = "waiting" | "running" | "sleeping" | EndHead["status"];
 
 /** What the journal has of a durable call that a run has made. */
-export interface MadeCall {
+export interface RecordedCall {
 	readonly run: string;
 	/** Whether it ends with the run: it has no key, delay or schedule of its own. */
 	readonly isOwn: boolean;
@@ -103,8 +103,8 @@ export interface LimitRule {
 	readonly per: number;
 }
 
-/** In milliseconds. A cancelled run counts towards its `concurrency` until its attempt has stopped, but for no longer than this. */
-export const STOPPING_MS = 60_000;
+/** A cancelled run counts towards its `concurrency` until its attempt has stopped, but for no longer than this. */
+export const MAX_STOPPING_MS = 60_000;
 
 /** The signal that asks a run with `onCancel` to end. It is never taken, so each attempt sees it. */
 export const CANCEL_SIGNAL = "$skein/cancel";
@@ -141,17 +141,17 @@ export interface EndHead {
  */
 export function runId(key: string, of?: string): string {
 	const digest = hash("sha256", of === undefined ? key : `${of}\n${key}`);
-	return IS_MADE.test(key) ? key.slice(0, 12) + digest.slice(12) : digest;
+	return GENERATED_KEY.test(key) ? key.slice(0, 12) + digest.slice(12) : digest;
 }
 
-/** The form of the keys of `makeKey`. */
-const IS_MADE = /^[0-9a-f]{12}-skein-[0-9a-f-]{36}$/;
+/** The form of the keys of `generateKey`. */
+const GENERATED_KEY = /^[0-9a-f]{12}-skein-[0-9a-f-]{36}$/;
 
 /**
  * The key of a call that names none. It begins with the time, and so does the id of its run. So new ids are neighbours in the
  * index of a store, which then writes one page for a batch instead of one for each run.
  */
-export function makeKey(): string {
+export function generateKey(): string {
 	return `${Math.floor(realDate()).toString(16).padStart(12, "0")}-skein-${randomUUID()}`;
 }
 
@@ -164,7 +164,7 @@ export const isRunId = (text: unknown): boolean => typeof text === "string" && /
 const RECEIPT = "0".repeat(12);
 
 /** The id of a call in a user's transaction. It has the form of a run's id, and after the commit it names the run that the call has got. */
-export const makeReceipt = (): string => RECEIPT + runId(makeKey()).slice(RECEIPT.length);
+export const generateReceipt = (): string => RECEIPT + runId(generateKey()).slice(RECEIPT.length);
 export const isReceipt = (id: unknown): boolean => typeof id === "string" && id.startsWith(RECEIPT);
 
 /** Without the fields that only the engine needs. */

@@ -8,10 +8,13 @@ import type { RunTimes } from "./short-runs.js";
 
 /** There are more slots than threads, because most tasks wait for something. */
 const RUNS_PER_THREAD = 4;
-/** If no slot is given up for so long, the oldest lender continues without one. Its step may have taken a lock that all working runs need. */
-const STALL_MS = 2_000;
-/** No slot is lent for so long after a stall. */
-const AFTER_STALL_MS = 300_000;
+/**
+ * If no slot is released within this time, the oldest lender continues without one. Its step may have taken a lock that
+ * all working runs need.
+ */
+const STALL_TIMEOUT_MS = 2_000;
+/** No slot is lent for this long after a stall. */
+const STALL_COOLDOWN_MS = 300_000;
 
 export interface Slot extends RunTimes {
 	readonly queueKind: QueueKind;
@@ -94,7 +97,7 @@ export class RunSlots {
 	afterWrite<T>(slot: Slot, write: Promise<T>, mayLend: boolean): Promise<T> {
 		if (slot.write !== undefined || !slot.isNeeded) return write;
 		const since = this.#clock.now();
-		const lends = mayLend && since >= this.#stalledAt + AFTER_STALL_MS;
+		const lends = mayLend && since >= this.#stalledAt + STALL_COOLDOWN_MS;
 		slot.write = lends ? "lends" : "holds";
 		if (lends) this.lenders += 1;
 		this.#update(slot);
@@ -139,7 +142,7 @@ export class RunSlots {
 		while (this.#queued.length > 0 && this.free("plain") > 0) this.#queued.shift()!.resume();
 		if (this.#queued.length === 0 || this.#timer !== undefined) return;
 		const freed = this.#freed;
-		this.#timer = this.#clock.schedule(STALL_MS, () => {
+		this.#timer = this.#clock.schedule(STALL_TIMEOUT_MS, () => {
 			this.#timer = undefined;
 			if (this.#freed === freed && this.#queued.length > 0) {
 				this.#stalledAt = this.#clock.now();

@@ -127,9 +127,9 @@ export interface RunStore {
 /** What claims need of a `StoreConnection`. */
 export interface StoreAccess {
 	/** Asks again until the store can be reached. */
-	use<T>(ask: (store: RunStore) => Promise<T>, timeout?: number, signal?: AbortSignal): Promise<T>;
-	/** From now on `tell` is called with each new connection. */
-	onOpen(tell: (store: RunStore) => void): void;
+	use<T>(request: (store: RunStore) => Promise<T>, timeout?: number, signal?: AbortSignal): Promise<T>;
+	/** From now on `listener` is called with each new connection. */
+	onOpen(listener: (store: RunStore) => void): void;
 }
 
 export interface NewRun {
@@ -295,7 +295,7 @@ export interface Claims {
 	/** Called when `free` may have grown. It may be called often. */
 	poll(): void;
 	/** Called when a run waits for a write in its slot, so that the write must not be delayed. */
-	hurry?(): void;
+	skipLinger?(): void;
 	/** Claims nothing more. Resolves when no run can reach `take` any more. Leases are renewed until their runs are released. */
 	stop(): Promise<void>;
 }

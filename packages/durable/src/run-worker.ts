@@ -20,8 +20,8 @@ import type { StoreConnection } from "./store-connection.js";
 
 /** How often a node that must take no runs checks whether that still holds. */
 const POLL_INTERVAL_MS = 1_000;
-/** In milliseconds. After this time, a store that could not be opened is tried again. */
-const RETRY = 5_000;
+/** For a store that could not be opened. */
+const OPEN_RETRY_DELAY_MS = 5_000;
 /**
  * A crash counts against all runs of a node. Of those that were lost this often, a node runs one at a time, so that only the one
  * that causes the crashes reaches the limit.
@@ -90,7 +90,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 			} catch (error) {
 				if (signal.aborted || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 				this.warn(error);
-				await wait(clock, RETRY);
+				await wait(clock, OPEN_RETRY_DELAY_MS);
 			}
 		}
 	}
@@ -122,7 +122,7 @@ export class RunWorker implements RunConsumer, AttemptHost {
 	 */
 	afterWrite<T>(attempt: RunAttempt | undefined, write: Promise<T>): Promise<T> {
 		const written = attempt?.afterWrite(write) ?? write;
-		if (attempt?.isLending !== true) this.#claims?.hurry?.();
+		if (attempt?.isLending !== true) this.#claims?.skipLinger?.();
 		return written;
 	}
 

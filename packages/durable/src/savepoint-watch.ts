@@ -2,7 +2,7 @@
 import { EventEmitter } from "node:events";
 
 export interface SavepointWatch {
-	/** When `pg` sends a statement: at most so many savepoints have begun during the call, and exist when that statement runs. */
+	/** When `pg` sends a statement: at most this many savepoints have begun during the call, and exist when that statement runs. */
 	open: number;
 	stop(): void;
 }

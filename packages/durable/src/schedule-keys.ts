@@ -6,10 +6,9 @@ import { hash } from "node:crypto";
 import { runId } from "./run-records.js";
 import type { NewRun, RunStore } from "./run-store.js";
 
-/** Hexadecimal digits. */
-const [SHORT, WHOLE] = [8, 64];
+const [SHORT_HASH_DIGITS, FULL_HASH_DIGITS] = [8, 64];
 
-export const scheduleKey = (name: string, args: Uint8Array, digits = SHORT): string =>
+export const scheduleKey = (name: string, args: Uint8Array, digits = SHORT_HASH_DIGITS): string =>
 	`${name} ${hash("sha256", args).slice(0, digits)}`;
 
 /** The latest add of each short id that is in flight. The next one must see what it stores. */
@@ -35,10 +34,10 @@ async function withFreeKey(store: RunStore, run: NewRun): Promise<NewRun> {
 		return found?.cron === undefined || history === undefined ? undefined : Buffer.compare(history.args, args) === 0;
 	};
 	for (const name of [head.function, ...aliases])
-		for (const key of [scheduleKey(name, args, WHOLE), scheduleKey(name, args)]) {
+		for (const key of [scheduleKey(name, args, FULL_HASH_DIGITS), scheduleKey(name, args)]) {
 			// The id of 0.2.0 is made of the key alone.
 			const found = await Promise.all([runId(key, name), runId(key)].map(hasSameArguments));
 			if (found.includes(true)) return withKey(key);
 		}
-	return (await hasSameArguments(run.id)) === false ? withKey(scheduleKey(head.function, args, WHOLE)) : run;
+	return (await hasSameArguments(run.id)) === false ? withKey(scheduleKey(head.function, args, FULL_HASH_DIGITS)) : run;
 }

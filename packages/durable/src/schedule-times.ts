@@ -2,8 +2,8 @@
 import { nextTick } from "@skein/kernel/next-tick";
 import { type CronRule, type RunHead, runId } from "./run-records.js";
 
-/** In milliseconds. A time that is further in the past counts as missed. A schedule that owes a run is woken this often. */
-export const LATE = 60_000;
+/** A time that is further in the past counts as missed. A schedule that owes a run is woken this often. */
+export const MISSED_AFTER_MS = 60_000;
 
 export interface ScheduleTimes {
 	/** When the schedule is woken. */
@@ -20,12 +20,13 @@ export interface Tick extends ScheduleTimes {
 
 /** @param isBlocked whether the schedule allows no overlap, and its previous run is open */
 export function planTick(cron: CronRule, { due, owed }: ScheduleTimes, now: number, isBlocked: boolean): Tick {
-	const wasDown = now - due >= LATE;
+	const wasDown = now - due >= MISSED_AFTER_MS;
 	const isQueued = cron.overlap === "queue";
 	const isWanted = owed !== undefined || !wasDown || cron.missed === "run";
 	const at = owed ?? due;
 	// After an outage, one run stands for all times up to now.
-	if (isWanted && isBlocked && isQueued) return { action: "wait", owed: wasDown ? now : at, due: now + LATE };
+	if (isWanted && isBlocked && isQueued)
+		return { action: "wait", owed: wasDown ? now : at, due: now + MISSED_AFTER_MS };
 	const action = isWanted && !isBlocked ? at : undefined;
 	const next = nextTime(cron, isQueued && !wasDown ? at : Math.max(now, at));
 	return next <= now ? { action, owed: next, due: now } : { action, due: next };

@@ -7,11 +7,11 @@
  * Runs are short if on average they work for less than this, plus a multiple of the time that they wait for commits. A busy
  * host stretches both times, so a fixed limit would turn batching off when it is needed most.
  */
-const SHORT_MS = 10;
+const SHORT_RUN_MS = 10;
 const WORK_PER_WRITE = 2;
 /** One very long run, such as the one that loads a module, is soon forgotten. */
 const MAX_SAMPLE_MS = 500;
-/** So many runs are measured first. */
+/** A function does not count as short until this many of its runs were measured. */
 const MIN_SAMPLES = 32;
 /** A node prefetches as many runs as its slots finish in this time. */
 const PREFETCH_MS = 250;
@@ -32,7 +32,7 @@ class Means {
 	#excessMs = 0;
 
 	get isShort(): boolean {
-		return this.samples >= MIN_SAMPLES && this.#excessMs < SHORT_MS;
+		return this.samples >= MIN_SAMPLES && this.#excessMs < SHORT_RUN_MS;
 	}
 
 	add({ workMs, writeMs }: RunTimes): void {

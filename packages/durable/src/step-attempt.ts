@@ -30,7 +30,7 @@ export interface AttemptOptions extends Pick<CurrentStep, "name" | "attempt"> {
 }
 
 /** A timer that is later than this was held up by a blocked thread. */
-const LATE_MS = 1_000;
+const MAX_TIMER_LAG_MS = 1_000;
 
 /** The work is done, so a retry would only repeat its effects. */
 const warnOfLateResult = (name: string): void =>
@@ -130,7 +130,7 @@ export class StepAttempt implements CurrentStep {
 		const late = (): SkeinError =>
 			new SkeinError("SKEIN_TASK_DEADLINE", `the step ${JSON.stringify(name)} did not finish within ${timeout} ms`);
 		const timer = timeout === 0 ? undefined : realClock.schedule(timeout, () => this.#timeOut(late()));
-		const overdue = timeout === 0 ? undefined : realClock.now() + timeout + LATE_MS;
+		const overdue = timeout === 0 ? undefined : realClock.now() + timeout + MAX_TIMER_LAG_MS;
 		return new Promise((resolve, reject) => {
 			const finish = (settle: (outcome: unknown) => void, outcome: unknown): void => {
 				if (this.isOver) return;

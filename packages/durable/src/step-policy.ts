@@ -92,19 +92,19 @@ const warnOfBackoff = unknownOptionCheck<NonNullable<StepOptions["backoff"]>>({ 
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID
  */
 export function checkStepOptions(options: StepOptions, caller: string): Partial<StepPolicy> {
-	const { retries, backoff: pauses, timeout } = options;
+	const { retries, backoff: delays, timeout } = options;
 	warnOfOptions(options, caller);
 	if (retries !== undefined && (!Number.isInteger(retries) || retries < 0))
 		throw refusal("retries", "a whole number of 0 or more", retries, caller);
-	if (pauses !== undefined && (typeof pauses !== "object" || pauses === null))
-		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', pauses, caller);
-	if (pauses !== undefined) warnOfBackoff(pauses, `${caller}: backoff`);
+	if (delays !== undefined && (typeof delays !== "object" || delays === null))
+		throw refusal("backoff", 'an object such as { from: "1s", to: "5m" }', delays, caller);
+	if (delays !== undefined) warnOfBackoff(delays, `${caller}: backoff`);
 	const policy: { -readonly [K in keyof StepPolicy]?: number } = retries === undefined ? {} : { retries };
 	if (timeout !== undefined) policy.timeout = parseDuration(timeout, `${caller}: timeout`);
-	if (pauses?.from !== undefined) policy.from = parseDuration(pauses.from, `${caller}: backoff.from`);
-	if (pauses?.to !== undefined) policy.to = parseDuration(pauses.to, `${caller}: backoff.to`);
+	if (delays?.from !== undefined) policy.from = parseDuration(delays.from, `${caller}: backoff.from`);
+	if (delays?.to !== undefined) policy.to = parseDuration(delays.to, `${caller}: backoff.to`);
 	if (policy.from !== undefined && policy.from > (policy.to ?? Number.POSITIVE_INFINITY))
-		throw refusal("backoff.to", "at least backoff.from", pauses?.to, caller);
+		throw refusal("backoff.to", "at least backoff.from", delays?.to, caller);
 	return policy;
 }
 

@@ -15,14 +15,14 @@ import {
 import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { offerBinding } from "./bind-to-run.js";
 import { findJournal } from "./journal/find-journal.js";
-import { CLOCK_CHECK_MS } from "./journal/open-waits.js";
+import { CLOCK_CHECK_INTERVAL_MS } from "./journal/open-waits.js";
 import { OwnWork } from "./journal/own-work.js";
 import type { TaskJournal } from "./journal/task-journal.js";
 import { WaitUse } from "./journal/wait-use.js";
 import { StepAttempt } from "./step-attempt.js";
 import { checkStepOptions, DEFAULT_POLICY, retryDelayAfter, type StepOptions, type StepPolicy } from "./step-policy.js";
 
-/** In milliseconds. What a run has waited for is retained for a little longer than a year. */
+/** What a run has waited for is retained for a little longer than a year. */
 const MAX_SLEEP_MS = 366 * 24 * 3_600_000;
 /** Seconds since 1970 and durations are smaller numbers. */
 const MIN_TIME = Date.UTC(1974);
@@ -39,7 +39,7 @@ const MIN_TIME = Date.UTC(1974);
  * @example const payment = await step("charge", () => charge(order));
  */
 export function step<T>(name: string, body: () => T, options: StepOptions = {}): Promise<Awaited<T>> {
-	return OwnWork.apart(() => beginStep(name, body, options), false, name) as Promise<Awaited<T>>;
+	return OwnWork.inJournal(() => beginStep(name, body, options), false, name) as Promise<Awaited<T>>;
 }
 
 /** It is not async, because each promise costs several calls of hooks. */
@@ -86,7 +86,7 @@ async function runPlainly(name: string, body: () => unknown, policy: StepPolicy)
  * @throws SKEIN_FUNCTION_OPTIONS
  * @example await sleepUntil(new Date("2027-01-01"));
  */
-export const sleepUntil = (time: Date | number): Promise<void> => OwnWork.apart(() => sleepTo(time), true);
+export const sleepUntil = (time: Date | number): Promise<void> => OwnWork.inJournal(() => sleepTo(time), true);
 
 async function sleepTo(time: Date | number): Promise<void> {
 	const until = Number(time);
@@ -107,7 +107,7 @@ async function waitUntil(until: number, task?: RunningTask): Promise<void> {
 	for (let left = until - realDate(); left > 0 && task?.aborted !== true; left = until - realDate()) {
 		// The signal also fires in the grace period of a shutdown, in which the task may still finish.
 		const aborted = task?.isInterrupted === false ? untilAborted(task.ownSignal) : new Promise(() => undefined);
-		await waitAtMost(realClock, Math.min(left, CLOCK_CHECK_MS), aborted);
+		await waitAtMost(realClock, Math.min(left, CLOCK_CHECK_INTERVAL_MS), aborted);
 	}
 	alive.close();
 }
@@ -118,7 +118,7 @@ async function waitUntil(until: number, task?: RunningTask): Promise<void> {
  * @example await sleep("3d");
  */
 export const sleep = (duration: Duration): Promise<void> =>
-	OwnWork.apart(async () => sleepTo(realDate() + parseDuration(duration, "sleep()")), true);
+	OwnWork.inJournal(async () => sleepTo(realDate() + parseDuration(duration, "sleep()")), true);
 
 /**
  * Waits for `durableRun(id).signal(name, value)`, and returns the value. Signals of one name are queued, and each
@@ -130,7 +130,7 @@ export const sleep = (duration: Duration): Promise<void> =>
  */
 export function waitFor<T = unknown>(name: string, options: { readonly timeout?: Duration } = {}): Promise<T> {
 	const use = new WaitUse();
-	const result = OwnWork.apart(() => nextSignal<T>(name, options, use), true);
+	const result = OwnWork.inJournal(() => nextSignal<T>(name, options, use), true);
 	use.watch(result);
 	return result;
 }
@@ -154,7 +154,7 @@ async function nextSignal<T>(name: string, options: { readonly timeout?: Duratio
  * @example const link = `https://app.example${await signalLink("paid")}`;
  */
 export const signalLink = (name: string): Promise<string> =>
-	OwnWork.apart(async () => {
+	OwnWork.inJournal(async () => {
 		const journal = requireJournal(`signalLink(${JSON.stringify(name)})`);
 		return `/runs/${journal.run}/signals/${encodeURIComponent(name)}?secret=${await journal.linkSecret(name)}`;
 	});

@@ -16,14 +16,12 @@ import {
 import type { RunStore, StoreAccess } from "./run-store.js";
 import { findStoreFault } from "./store-fault.js";
 
-/** Milliseconds. */
 const MAX_DELAY_MS = 1_000;
 /** The error code of a cluster of servers that has no leader yet. */
 const NO_LEADER = 10_008;
 /** How long a node that shuts down waits for responses. */
 const SHUTDOWN_TIMEOUT_MS = 1_000;
-/** An outage is reported after this many milliseconds. */
-const SILENCE = 3_000;
+const REPORT_OUTAGE_AFTER_MS = 3_000;
 
 export interface StoreConnectionOptions {
 	readonly clock: Clock;
@@ -41,7 +39,7 @@ export class StoreConnection implements StoreAccess {
 	#isClosed = false;
 	#waitsForServer = true;
 	/** Those who wait for a response. */
-	readonly #asking = new InFlight<(error: Error) => void>();
+	readonly #requests = new InFlight<(error: Error) => void>();
 	/** True when no response is waited for any more. */
 	#isEnded = false;
 	/** True after the outage was reported. */
@@ -55,39 +53,43 @@ export class StoreConnection implements StoreAccess {
 	/**
 	 * @param timeout for how many milliseconds the server may be unreachable; default: no limit
 	 * @param signal ends the wait for an unreachable server
-	 * @throws the errors of `ask` that are not about the connection, SKEIN_TRANSPORT_UNREACHABLE,
+	 * @throws the errors of `request` that are not about the connection, SKEIN_TRANSPORT_UNREACHABLE,
 	 * SKEIN_TRANSPORT_DENIED, SKEIN_DURABLE_FORMAT for a programming error
 	 */
-	use<T>(ask: (store: RunStore) => Promise<T>, timeout = Number.POSITIVE_INFINITY, signal?: AbortSignal): Promise<T> {
+	use<T>(
+		request: (store: RunStore) => Promise<T>,
+		timeout = Number.POSITIVE_INFINITY,
+		signal?: AbortSignal,
+	): Promise<T> {
 		const { clock, random } = this.#options;
 		const since = clock.now();
 		// Each run makes several requests, so one that succeeds creates as few promises as it can.
 		return new Promise((resolve, reject) => {
 			let failures = 0;
-			const key = this.#asking.add(reject);
+			const key = this.#requests.add(reject);
 			const succeed = (response: T): void => {
-				this.#asking.delete(key);
+				this.#requests.delete(key);
 				this.#outage = undefined;
 				// An SQL store stays open during an outage, so no new connection marks its end.
-				if (failures > 0 && clock.now() - since > SILENCE) this.#hasWarned = false;
+				if (failures > 0 && clock.now() - since > REPORT_OUTAGE_AFTER_MS) this.#hasWarned = false;
 				resolve(response);
 			};
 			const fail = (thrown: unknown): void => {
 				const error = signal?.aborted ? thrown : (findStoreFault(thrown) ?? thrown);
 				const isFinal = signal?.aborted || !this.#waitsForServer || !isOutage(error);
 				if (isFinal || clock.now() - since > timeout) {
-					this.#asking.delete(key);
+					this.#requests.delete(key);
 					reject(isFinal ? error : unreachable(error));
 					return;
 				}
-				if (clock.now() - since > SILENCE) this.#report(error);
+				if (clock.now() - since > REPORT_OUTAGE_AFTER_MS) this.#report(error);
 				void wait(clock, reconnectBackoff(failures++, MAX_DELAY_MS, random)).then(send);
 			};
 			const send = (): void => {
 				try {
 					const opening = this.#open();
 					if (this.#isEnded) reject(silent());
-					(this.#opened === undefined ? opening.then(ask) : ask(this.#opened)).then(succeed, fail);
+					(this.#opened === undefined ? opening.then(request) : request(this.#opened)).then(succeed, fail);
 				} catch (error) {
 					fail(error);
 				}
@@ -101,8 +103,8 @@ export class StoreConnection implements StoreAccess {
 		return this.#outage;
 	}
 
-	onOpen(tell: (store: RunStore) => void): void {
-		this.#openers.push(tell);
+	onOpen(listener: (store: RunStore) => void): void {
+		this.#openers.push(listener);
 	}
 
 	/** From now on a request fails if the server cannot be reached, or does not respond soon. */
@@ -111,7 +113,7 @@ export class StoreConnection implements StoreAccess {
 		this.#waitsForServer = false;
 		this.#options.clock.schedule(SHUTDOWN_TIMEOUT_MS, () => {
 			this.#isEnded = true;
-			for (const give of this.#asking.takeAll()) give(silent());
+			for (const rejectRequest of this.#requests.takeAll()) rejectRequest(silent());
 		});
 	}
 
@@ -128,7 +130,7 @@ export class StoreConnection implements StoreAccess {
 		return new Promise((resolve) => {
 			const end = (): void => resolve();
 			if (this.#isEnded) end();
-			this.#asking.add(end);
+			this.#requests.add(end);
 			work.then(end, end);
 		});
 	}
@@ -152,7 +154,7 @@ export class StoreConnection implements StoreAccess {
 		try {
 			const store = await this.#options.connect();
 			this.#hasWarned = false;
-			for (const tell of this.#openers) tell(store);
+			for (const listener of this.#openers) listener(store);
 			const opening = this.#store;
 			nextTurn(() => {
 				if (this.#store === opening) this.#opened = store;

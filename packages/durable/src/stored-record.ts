@@ -20,7 +20,7 @@ const RECORD_VERSION = 4;
 
 const SINCE_VERSION_4 = ["isReused", "hasLargeEntries", "entryValue", "steps", "onCancel", "restarts"];
 
-const LINE_END = 10;
+const NEWLINE = 10;
 const TEXT = new TextDecoder();
 
 export interface StoredRecord<Head> {
@@ -41,7 +41,7 @@ function versionOf(head: { readonly cron?: { readonly overlap?: string } }): num
 
 /** @throws SKEIN_DURABLE_FORMAT */
 export function readRecord<Head>(bytes: Uint8Array): StoredRecord<Head> {
-	const end = bytes.indexOf(LINE_END);
+	const end = bytes.indexOf(NEWLINE);
 	const { version, ...head } = parse(TEXT.decode(bytes.subarray(0, Math.max(0, end))));
 	if (version === 1 || version === 2 || version === 3 || version === RECORD_VERSION)
 		return { head: head as Head, body: bytes.subarray(end + 1) };
@@ -53,7 +53,7 @@ export function readRecord<Head>(bytes: Uint8Array): StoredRecord<Head> {
 }
 
 /** What follows the line of JSON. */
-export const bodyOf = (bytes: Uint8Array): Uint8Array => bytes.subarray(bytes.indexOf(LINE_END) + 1);
+export const bodyOf = (bytes: Uint8Array): Uint8Array => bytes.subarray(bytes.indexOf(NEWLINE) + 1);
 
 function parse(line: string): Record<string, unknown> {
 	try {
@@ -64,18 +64,18 @@ function parse(line: string): Record<string, unknown> {
 	}
 }
 
-/** In bytes. A writer that has grown beyond it is not used again. */
-const SMALL = 4_096;
+/** A writer that has grown beyond this size is not reused. */
+const REUSED_WRITER_BYTES = 4_096;
 /** Undefined while it is in use, because a getter of the value may encode another one. */
 let idleWriter: ByteWriter | undefined;
 
 function write(encode: (writer: ByteWriter) => void): Uint8Array {
-	const writer = idleWriter ?? new ByteWriter(SMALL);
+	const writer = idleWriter ?? new ByteWriter(REUSED_WRITER_BYTES);
 	idleWriter = undefined;
 	writer.position = 0;
 	encode(writer);
 	const written = writer.bytes.subarray(0, writer.position);
-	if (writer.bytes.length > SMALL) return written;
+	if (writer.bytes.length > REUSED_WRITER_BYTES) return written;
 	idleWriter = writer;
 	return new Uint8Array(written);
 }

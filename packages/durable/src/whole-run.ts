@@ -53,7 +53,7 @@ export interface RunTransfer {
 	readonly importRuns?: (runs: readonly WholeRun[], token: number) => Promise<readonly Imported[]>;
 }
 
-/** In bytes. A page ends with the run that reaches this size. */
+/** A page ends with the run that reaches this size. */
 export const PAGE_BYTES = 8 * 1024 * 1024;
 
 export const sizeOf = ({ head, args, result, items }: WholeRun): number =>

@@ -10,8 +10,8 @@ import { valueBytes } from "../src/stored-record.js";
 const turn = (): Promise<void> => new Promise((over) => setImmediate(over));
 const never = (): Promise<void> => new Promise(() => undefined);
 /** A wait of the journal that stays open, and one that has its outcome. */
-const open = (): Promise<unknown> => OwnWork.apart(never, true);
-const over = (): Promise<unknown> => OwnWork.apart(async () => undefined, true);
+const open = (): Promise<unknown> => OwnWork.inJournal(never, true);
+const over = (): Promise<unknown> => OwnWork.inJournal(async () => undefined, true);
 const ofOthers = never();
 const readyOfOthers = Promise.resolve();
 /** The queries of many libraries look like this. */
@@ -121,9 +121,11 @@ function replay(body: (step: (number: number) => Promise<unknown>) => Promise<un
 	const ignore = (): void => undefined;
 	const journal = new RunJournal({
 		...{ own, clock: createVirtualClock(), open: async () => entries, add: async () => [] },
-		...{ rest: () => ignore, park: ignore, lose: ignore, fail: (error) => expect.unreachable(String(error)) },
+		...{ releaseSlot: () => ignore, park: ignore, lose: ignore, fail: (error) => expect.unreachable(String(error)) },
 	});
-	own.enter(() => body((number) => OwnWork.apart(() => journal.ask("step", `${number}`, ignore), false, `${number}`)));
+	own.enter(() =>
+		body((number) => OwnWork.inJournal(() => journal.request("step", `${number}`, ignore), false, `${number}`)),
+	);
 	onTestFinished(() => own.close());
 	return { own, journal };
 }

@@ -17,7 +17,7 @@ function start(capacity: number) {
 	});
 	/** Repeats the request, as `StoreConnection` does. Returns whether it was stored. */
 	const write = (bytes: number, tries = MAX_TRIES): Promise<boolean> =>
-		batches.ask<boolean>("write", [bytes], bytes).catch(() => tries > 1 && write(bytes, tries - 1));
+		batches.request<boolean>("write", [bytes], bytes).catch(() => tries > 1 && write(bytes, tries - 1));
 	return { link, writeAll: (sizes: readonly number[]) => Promise.all(sizes.map((bytes) => write(bytes))) };
 }
 

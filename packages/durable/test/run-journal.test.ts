@@ -88,7 +88,7 @@ async function attempt(body: Body, run: Run, die = Number.POSITIVE_INFINITY): Pr
 			}
 			return numbers;
 		},
-		rest: () => {
+		releaseSlot: () => {
 			run.rests.push(true);
 			return () => void run.rests.push(false);
 		},
@@ -98,13 +98,13 @@ async function attempt(body: Body, run: Run, die = Number.POSITIVE_INFINITY): Pr
 	});
 	const context: Context = {
 		step: (name, work) =>
-			journal.ask("step", name, () => {
+			journal.request("step", name, () => {
 				const named = { group: "step", name } as const;
 				void journal.work(named, async () =>
 					journal.store({ ...named, ...(await (async () => work())().then(success, failure)) }),
 				);
 			}) as never,
-		wait: (group, name) => journal.ask(group, name, () => open.add(`${group} ${name}`)),
+		wait: (group, name) => journal.request(group, name, () => open.add(`${group} ${name}`)),
 	};
 	body(context).then(
 		async (done) => {
@@ -330,13 +330,13 @@ it("a run is not parked when its sleep was stored so late that it is over (J4)",
 			number += 1;
 			return [number];
 		},
-		rest: () => () => undefined,
+		releaseSlot: () => () => undefined,
 		park: () => void ends.push("parked"),
 		lose: () => void ends.push("replaced"),
 		fail: () => void ends.push("failed"),
 	});
 	const nothing = valueBytes.ofResult(undefined);
-	const slept = journal.ask("sleep", 0, async () => {
+	const slept = journal.request("sleep", 0, async () => {
 		await journal.store({ group: "time", name: 0, bytes: nothing });
 		void journal.store({ group: "sleep", name: 0, bytes: nothing });
 	});
@@ -356,12 +356,12 @@ it("a run that waits in memory releases its slot, and takes one when it continue
 		...{ clock, park: fail, lose: fail, fail },
 		open: async () => [],
 		add: async () => [1],
-		rest: () => {
+		releaseSlot: () => {
 			places.push("gives");
 			return () => void places.push("takes");
 		},
 	});
-	const child = journal.ask("run", "child", () => undefined);
+	const child = journal.request("run", "child", () => undefined);
 	await turns(5);
 	clock.advance(500);
 	expect(places).toEqual(["gives"]);

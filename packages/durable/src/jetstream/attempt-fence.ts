@@ -108,12 +108,12 @@ export class AttemptFence {
 	 * For the requests that follow `isLatest`. After an outage or a pause, the key may have its next run. So the request is dropped, and
 	 * returns undefined, unless the record is current.
 	 */
-	ifCurrent<T>(ask: (queue: RunQueue) => Promise<T>): Promise<T | undefined> {
+	ifCurrent<T>(request: (queue: RunQueue) => Promise<T>): Promise<T | undefined> {
 		let tries = 0;
 		return this.#use((queue): Promise<T | undefined> => {
 			this.#hadOutage ||= tries++ > 0;
-			if (!this.#hadOutage && this.#lease.isValid) return ask(queue);
-			return this.isCurrent(queue).then((isCurrent) => (isCurrent ? ask(queue) : undefined));
+			if (!this.#hadOutage && this.#lease.isValid) return request(queue);
+			return this.isCurrent(queue).then((isCurrent) => (isCurrent ? request(queue) : undefined));
 		});
 	}
 }

@@ -8,9 +8,9 @@
 import type { Clock } from "@skein/kernel";
 
 /** With more waits than this, one subscription receives all ends. */
-const MANY = 100;
-/** How many runs are looked up at the same time. Most of the others end before their turn. */
-const LOOKUPS = 16;
+const MAX_SUBSCRIPTIONS = 100;
+/** Most of the runs that queue for a lookup end before their turn. */
+const MAX_CONCURRENT_LOOKUPS = 16;
 
 interface Wait {
 	readonly resolve: (end?: Uint8Array) => void;
@@ -21,7 +21,7 @@ export interface EndSource {
 	readonly closed: Promise<unknown>;
 	find(id: string): Promise<{ readonly bytes: Uint8Array } | undefined>;
 	watchNext(id: string, timeout: number): { first: Promise<Uint8Array | undefined>; stop(): void };
-	subscribeToEnds(tell: (id: string, end: Uint8Array) => void): () => void;
+	subscribeToEnds(listener: (id: string, end: Uint8Array) => void): () => void;
 }
 
 export class EndedRuns {
@@ -61,7 +61,8 @@ export class EndedRuns {
 				resolve(undefined);
 			};
 		});
-		if (this.#waits.size > MANY) this.#stop ??= this.#source.subscribeToEnds((ended, end) => this.#notify(ended, end));
+		if (this.#waits.size > MAX_SUBSCRIPTIONS)
+			this.#stop ??= this.#source.subscribeToEnds((ended, end) => this.#notify(ended, end));
 		const watch = this.#stop === undefined ? this.#source.watchNext(id, timeout) : undefined;
 		watch?.first.then((end) => end && this.#notify(id, end)).catch((error: unknown) => this.#fail(id, error));
 		const timer = clock.schedule(timeout, give);
@@ -86,7 +87,7 @@ export class EndedRuns {
 	}
 
 	async #lookUp(): Promise<void> {
-		if (this.#lookups >= LOOKUPS) return;
+		if (this.#lookups >= MAX_CONCURRENT_LOOKUPS) return;
 		this.#lookups += 1;
 		for (const id of this.#unseen) {
 			this.#unseen.delete(id);

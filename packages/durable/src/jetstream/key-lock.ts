@@ -12,7 +12,7 @@ import { NOTHING, type Stored } from "./streams.js";
 const MAX_DELAY_MS = 100;
 /** A call that is repeated after a crash should not wait for a whole lease. If the owner is only slow, their writes decide. */
 const SAME_KIND_TIMEOUT_MS = 1_000;
-/** A call waits for two leases in all, so that it outlasts a lost owner, and at least this long. */
+/** A call waits for two leases in total, so that it outlasts a lost owner, and at least this long. */
 const MIN_TIMEOUT_MS = 60_000;
 
 export interface KeyedCall {

@@ -78,7 +78,7 @@ export async function requireEnd(queue: RunQueue, id: string): Promise<Pick<Stor
 export const isOpen = (run: Located | undefined): boolean => run?.stream === "runs" || run?.stream === "waits";
 
 /** Whether the run is open, or has failed and can be resumed. */
-export async function canGoOn(queue: RunQueue, id: string): Promise<boolean> {
+export async function canContinue(queue: RunQueue, id: string): Promise<boolean> {
 	const run = await locateRun(queue, id, 3);
 	if (run?.stream !== "ends") return run !== undefined;
 	if (run.head.status !== "failed") return false;

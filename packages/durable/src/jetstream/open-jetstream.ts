@@ -8,12 +8,10 @@ import { type QueueOptions, RunQueue } from "./run-queue.js";
 import { StreamStore } from "./stream-store.js";
 import { CONSUMER, STREAMS, type StreamName } from "./streams.js";
 
-const NANOSECONDS = 1e6;
+const NS_PER_MS = 1e6;
 /** The server's error code for an existing stream with other settings. */
 const NAME_IN_USE = 10_058;
-/** Milliseconds. */
 const FAILED_RETENTION_MS = 30 * 24 * 3_600_000;
-/** Milliseconds. */
 const LIMITS_RETENTION_MS = 400 * 24 * 3_600_000;
 
 export async function openJetStream(connection: NatsConnection, options: QueueOptions): Promise<RunStore> {
@@ -39,18 +37,18 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 	};
 	await add("runs", { retention: RetentionPolicy.Workqueue, discard: "new", discard_new_per_subject: true });
 	await add("ends", {
-		max_age: options.keep * NANOSECONDS,
+		max_age: options.keep * NS_PER_MS,
 		republish: { src: "skein.ends.*", dest: "skein.ended.{{wildcard(1)}}" },
 	});
 	await add("waits", {});
-	await add("begun", { max_age: options.keep * NANOSECONDS });
-	await add("failed", { max_age: FAILED_RETENTION_MS * NANOSECONDS });
+	await add("begun", { max_age: options.keep * NS_PER_MS });
+	await add("failed", { max_age: FAILED_RETENTION_MS * NS_PER_MS });
 	await add("steps", { max_msgs_per_subject: -1 });
 	await add("signals", {
 		max_msgs_per_subject: -1,
 		republish: { src: "skein.signals.*", dest: "skein.signalled.{{wildcard(1)}}" },
 	});
-	await add("limits", { max_age: LIMITS_RETENTION_MS * NANOSECONDS });
+	await add("limits", { max_age: LIMITS_RETENTION_MS * NS_PER_MS });
 	await add("notes", {});
 	await add("links", { max_msgs_per_subject: -1 });
 	await add("output", {
@@ -58,7 +56,7 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 		republish: { src: "skein.output.*", dest: "skein.wrote.{{wildcard(1)}}" },
 	});
 	await add("progress", {
-		max_age: options.keep * NANOSECONDS,
+		max_age: options.keep * NS_PER_MS,
 		republish: { src: "skein.progress.*", dest: "skein.told.{{wildcard(1)}}" },
 	});
 	const { config } = await manager.consumers.info(STREAMS.runs, CONSUMER).catch((error: unknown) => {
@@ -66,12 +64,12 @@ export async function openQueue(connection: NatsConnection, options: QueueOption
 		return manager.consumers.add(STREAMS.runs, {
 			durable_name: CONSUMER,
 			ack_policy: AckPolicy.Explicit,
-			ack_wait: options.lease * NANOSECONDS,
+			ack_wait: options.lease * NS_PER_MS,
 			max_ack_pending: -1,
 			max_deliver: -1,
 		});
 	});
-	const lease = config.ack_wait! / NANOSECONDS;
+	const lease = config.ack_wait! / NS_PER_MS;
 	const queue = new RunQueue(connection, manager, { ...options, lease });
 	await queueDrain.follow(queue);
 	return queue;

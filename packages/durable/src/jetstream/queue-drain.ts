@@ -1,5 +1,5 @@
 /**
- * Whether all nodes leave the runs alone, because people have drained the queue. A record on the server says so, and
+ * Whether an operator has drained the queue, so that no node takes runs. A record on the server says so, and
  * each connection of a node knows what it says.
  */
 
@@ -33,7 +33,7 @@ export const queueDrain = {
 
 	async set(queue: RunQueue, isDrained: boolean): Promise<void> {
 		await queue.put("limits", ALL_RUNS, writeRecord({ isDrained }, new Uint8Array()));
-		queue.tell("drained", ALL_RUNS);
+		queue.emit("drained", ALL_RUNS);
 		await queueDrain.read(queue);
 	},
 };

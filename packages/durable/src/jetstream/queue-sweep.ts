@@ -6,7 +6,7 @@ import { JetStreamApiError } from "@nats-io/jetstream";
 import { type Clock, errorMessage, isSkeinError, realDate, type Timer, wait } from "@skein/kernel";
 import { readRecord } from "../stored-record.js";
 import { isLockExpired } from "./key-lock.js";
-import { canGoOn, findIn, isOpen, locateRun } from "./locate-run.js";
+import { canContinue, findIn, isOpen, locateRun } from "./locate-run.js";
 import { runEnds, wakeRun } from "./run-ends.js";
 import { CALLERS } from "./run-links.js";
 import { runSignals } from "./run-messages.js";
@@ -20,10 +20,10 @@ import { unlistedFailures } from "./unlisted-failures.js";
 
 /** In milliseconds: how often missed wakes are repaired, and how often remains are removed. */
 const PERIODS = { wakes: 60_000, remains: 24 * 3_600_000 } as const;
-/** For this many milliseconds after a signal was taken, a repeated request is still recognised. */
-const REPEATS = 3_600_000;
-/** In nanoseconds. Releases before 0.4.0 let journals, signals and large arguments expire after this time. */
-const OLD_MAX_AGE = 400 * 24 * 3_600_000 * 1e6;
+/** For this long after a signal was consumed, a repeated request is recognised as a duplicate. */
+const SIGNAL_DEDUP_WINDOW_MS = 3_600_000;
+/** Releases before 0.4.0 let journals, signals and large arguments expire after this time. */
+const LEGACY_MAX_AGE_NS = 400 * 24 * 3_600_000 * 1e6;
 const STREAM_NOT_FOUND = 10_059;
 const COPY = noteId("end", "");
 
@@ -40,7 +40,7 @@ export class QueueSweep {
 
 	constructor(options: QueueSweepOptions) {
 		this.#options = options;
-		this.#timer = this.#later();
+		this.#timer = this.#scheduleSweep();
 	}
 
 	/** Called with each connection. */
@@ -56,7 +56,7 @@ export class QueueSweep {
 		this.#timer.cancel();
 	}
 
-	#later(): Timer {
+	#scheduleSweep(): Timer {
 		return this.#options.clock.schedule(PERIODS.wakes, () => void this.#sweep());
 	}
 
@@ -71,7 +71,7 @@ export class QueueSweep {
 			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 			this.#warn(error);
 		}
-		if (!signal.aborted) this.#timer = this.#later();
+		if (!signal.aborted) this.#timer = this.#scheduleSweep();
 	}
 
 	#warn(error: unknown): void {
@@ -103,9 +103,9 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 	for (const stream of ["steps", "signals", "links"] as const)
 		for (const id of await idsIn(queue, stream, signal)) {
 			if (id.startsWith(CALLERS)) await runEnds.release(queue, id.slice(CALLERS.length));
-			if (id.startsWith(CALLERS) || (await canGoOn(queue, id))) continue;
+			if (id.startsWith(CALLERS) || (await canContinue(queue, id))) continue;
 			const remains = await runRemains.read(queue, id);
-			if (!(await canGoOn(queue, id))) await runRemains.remove(queue, remains);
+			if (!(await canContinue(queue, id))) await runRemains.remove(queue, remains);
 		}
 	for (const subject of await idsIn(queue, "output", signal)) {
 		const id = subject.replace(STATE_OF, "");
@@ -120,7 +120,9 @@ export async function removeRemains(queue: RunQueue, signal: AbortSignal): Promi
 		const owner = readRecord<Partial<Notes["large"]>>(stored.bytes).head.run;
 		const age = realDate() - Date.parse(stored.since);
 		// These would pile up in a run that never ends.
-		const isNeeded = id.startsWith("taken-") ? age < REPEATS : owner === undefined || (await canGoOn(queue, owner));
+		const isNeeded = id.startsWith("taken-")
+			? age < SIGNAL_DEDUP_WINDOW_MS
+			: owner === undefined || (await canContinue(queue, owner));
 		if (owner === undefined || isNeeded) continue;
 		// A key names its run before that is stored, and after it has ended.
 		const isNew = age < PERIODS.wakes;
@@ -143,7 +145,7 @@ export async function endExpiry({ manager }: RunQueue): Promise<void> {
 		const info = await manager.streams.info(name).catch((error: unknown) => {
 			if (!(error instanceof JetStreamApiError && error.code === STREAM_NOT_FOUND)) throw error;
 		});
-		if (info?.config.max_age === OLD_MAX_AGE) await manager.streams.update(name, { max_age: 0 });
+		if (info?.config.max_age === LEGACY_MAX_AGE_NS) await manager.streams.update(name, { max_age: 0 });
 	}
 }
 

@@ -80,9 +80,9 @@ export class RankedRun implements TakenRun {
 		});
 	}
 
-	async #do<T>(ask: (queue: RunQueue) => Promise<T>): Promise<T | undefined> {
+	async #do<T>(request: (queue: RunQueue) => Promise<T>): Promise<T | undefined> {
 		try {
-			return await this.#options.use(ask);
+			return await this.#options.use(request);
 		} catch (error) {
 			this.#options.fail(error);
 			return undefined;

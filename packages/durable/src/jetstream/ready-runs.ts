@@ -1,6 +1,6 @@
 /**
  * This node knows the runs with a rank that are due. The one with the greatest priority is the next one, and of two with
- * the same priority the one that was stored first. Groups whose limit is reached are passed over.
+ * the same priority the one that was stored first. Groups whose limit is reached are skipped.
  */
 import type { Rank } from "../run-records.js";
 
@@ -11,49 +11,49 @@ export interface ReadyRun {
 	readonly rank: Rank;
 }
 
-interface LinkedQueue {
+interface RankQueue {
 	readonly rank: Rank;
 	/** Those that were put back, which go first. */
-	readonly again: Map<string, ReadyRun>;
+	readonly requeued: Map<string, ReadyRun>;
 	/** By id, the oldest one first. */
 	readonly runs: Map<string, ReadyRun>;
 }
 
 export class ReadyRuns {
-	readonly #lines = new Map<string, LinkedQueue>();
+	readonly #queues = new Map<string, RankQueue>();
 	/** Until when groups must wait, in milliseconds since 1970, and which of their runs need not. */
 	readonly #held = new Map<string, { readonly until: number; readonly except: readonly string[] }>();
 	/** The groups of which a run is being admitted. */
 	readonly #locked = new Set<string>();
 
 	get isEmpty(): boolean {
-		return this.#lines.size === 0;
+		return this.#queues.size === 0;
 	}
 
 	/** A record that is already known keeps its place. */
 	add(run: ReadyRun): void {
-		const { again, runs } = this.#lineOf(run);
-		if ((again.get(run.id) ?? runs.get(run.id))?.sequence === run.sequence) return;
+		const { requeued, runs } = this.#queueOf(run);
+		if ((requeued.get(run.id) ?? runs.get(run.id))?.sequence === run.sequence) return;
 		this.remove(run);
-		this.#lineOf(run).runs.set(run.id, run);
+		this.#queueOf(run).runs.set(run.id, run);
 	}
 
 	/** Returns a run that was taken but could not start yet, unless a later record of it has come meanwhile. */
 	putBack(run: ReadyRun): void {
-		const { again, runs } = this.#lineOf(run);
-		if (((again.get(run.id) ?? runs.get(run.id))?.sequence ?? 0) <= run.sequence) again.set(run.id, run);
+		const { requeued, runs } = this.#queueOf(run);
+		if (((requeued.get(run.id) ?? runs.get(run.id))?.sequence ?? 0) <= run.sequence) requeued.set(run.id, run);
 	}
 
 	/** Removes and returns the next run with at least this priority. Undefined if none may start at `now`. */
 	take(now: number, lowest: number): ReadyRun | undefined {
 		let best: ReadyRun | undefined;
-		for (const { rank, again, runs } of this.#lines.values()) {
+		for (const { rank, requeued, runs } of this.#queues.values()) {
 			if (rank.priority < lowest || this.#locked.has(rank.group)) continue;
 			const held = this.#held.get(rank.group);
 			const isHeld = held !== undefined && held.until > now;
 			const [first] = isHeld
-				? held.except.flatMap((id) => again.get(id) ?? runs.get(id) ?? [])
-				: (again.size > 0 ? again : runs).values();
+				? held.except.flatMap((id) => requeued.get(id) ?? runs.get(id) ?? [])
+				: (requeued.size > 0 ? requeued : runs).values();
 			if (first !== undefined && (best === undefined || isBefore(first, best))) best = first;
 		}
 		if (best !== undefined) this.remove(best);
@@ -62,11 +62,11 @@ export class ReadyRuns {
 
 	remove({ id, rank }: Pick<ReadyRun, "id" | "rank">): void {
 		const key = keyOf(rank);
-		const line = this.#lines.get(key);
-		if (line === undefined) return;
-		line.again.delete(id);
-		line.runs.delete(id);
-		if (line.again.size + line.runs.size === 0) this.#lines.delete(key);
+		const queue = this.#queues.get(key);
+		if (queue === undefined) return;
+		queue.requeued.delete(id);
+		queue.runs.delete(id);
+		if (queue.requeued.size + queue.runs.size === 0) this.#queues.delete(key);
 	}
 
 	/** Passes over a group until `unlock`, even if it is freed. Runs without a limit have no group. */
@@ -97,14 +97,14 @@ export class ReadyRuns {
 		return next;
 	}
 
-	#lineOf({ rank }: ReadyRun): LinkedQueue {
+	#queueOf({ rank }: ReadyRun): RankQueue {
 		const key = keyOf(rank);
-		let line = this.#lines.get(key);
-		if (line === undefined) {
-			line = { rank, again: new Map(), runs: new Map() };
-			this.#lines.set(key, line);
+		let queue = this.#queues.get(key);
+		if (queue === undefined) {
+			queue = { rank, requeued: new Map(), runs: new Map() };
+			this.#queues.set(key, queue);
 		}
-		return line;
+		return queue;
 	}
 }
 

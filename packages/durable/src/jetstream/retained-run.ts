@@ -1,5 +1,5 @@
 /**
- * The arguments and the journal of a run that has ended well, for those who want to see what happened. They are in the record of
+ * The arguments and the journal of a run that has completed, retained for inspection and replay. They are in the record of
  * its last attempt, in `begun`, which the store keeps as long as the end of the run.
  *
  * K1  short arguments are stored when an attempt begins, so a run without a journal needs no further request.
@@ -13,8 +13,7 @@ import type { RunQueue } from "./run-queue.js";
 import { NOTHING, type StreamHead } from "./streams.js";
 import type { TakenRun, UseQueue } from "./taken-run.js";
 
-/** In bytes. */
-const SHORT = 1_024;
+const MAX_INLINE_ARGS_BYTES = 1_024;
 
 export interface Attempt {
 	readonly node: string;
@@ -50,7 +49,7 @@ export interface BegunHead extends Partial<Turn> {
 export const retainedRun = {
 	/** The record that says that an attempt begins. */
 	begun: ({ node, attempt, args, turn }: Attempt): Uint8Array =>
-		args.length > SHORT
+		args.length > MAX_INLINE_ARGS_BYTES
 			? writeRecord({ node, attempt, ...turn }, NOTHING)
 			: writeRecord({ node, attempt, ...turn, holds: "arguments" }, args),
 
@@ -88,7 +87,7 @@ export const retainedRun = {
 	},
 
 	/** Whether `keep` is needed for a run without a journal. */
-	isLong: (args: Uint8Array): boolean => args.length > SHORT,
+	isLong: (args: Uint8Array): boolean => args.length > MAX_INLINE_ARGS_BYTES,
 
 	/** Undefined if a release before 0.3.0 has run it, or if the store was full. */
 	async find(queue: RunQueue, id: string): Promise<RetainedRun | undefined> {

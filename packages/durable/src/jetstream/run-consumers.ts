@@ -7,10 +7,10 @@ import { rankHeader } from "../run-records.js";
 import { CONSUMER, DUE, MAX_POLL_MS, RANK, type SleepingRun, STREAMS } from "./streams.js";
 import type { TakenRun } from "./taken-run.js";
 
-const NANOSECONDS = 1e6;
-const REQUEST = JSON.stringify({ batch: 1, expires: MAX_POLL_MS * NANOSECONDS });
+const NS_PER_MS = 1e6;
+const REQUEST = JSON.stringify({ batch: 1, expires: MAX_POLL_MS * NS_PER_MS });
 /** The status with which the server ends a request for which it had no run. */
-const EXPIRED = 408;
+const STATUS_REQUEST_TIMEOUT = 408;
 /** How long the responses to withdrawn requests are awaited, and the delay after a refused request. */
 const REQUEST_DELAY_MS = 1_000;
 /** The acknowledgement that renews a lease. */
@@ -46,13 +46,13 @@ export class WorkRequests {
 				if (status === 0) {
 					this.open -= 1;
 					listener.deliver(message);
-				} else if (status === EXPIRED) onResponse();
+				} else if (status === STATUS_REQUEST_TIMEOUT) onResponse();
 				else server.clock.schedule(REQUEST_DELAY_MS, onResponse);
 			},
 		});
 	}
 
-	ask(): void {
+	request(): void {
 		this.#server.connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${STREAMS.runs}.${CONSUMER}`, REQUEST, {
 			reply: this.#inbox,
 		});
@@ -65,10 +65,10 @@ export class WorkRequests {
 		this.#silence?.cancel();
 		this.#silence = undefined;
 		if (this.#server.connection.isClosed()) return Promise.resolve();
-		return new Promise((over) => {
+		return new Promise((resolve) => {
 			const end = (): void => {
 				timer.cancel();
-				over();
+				resolve();
 			};
 			const timer = this.#server.clock.schedule(REQUEST_DELAY_MS, end);
 			// If the connection ends first, the leases of those runs end, too.
@@ -94,9 +94,9 @@ export class WorkRequests {
 	}
 }
 
-/** In milliseconds. A server that has nothing to send says so this often. */
-const HEARTBEAT_MS = 2_000;
-const SILENCE = 5 * HEARTBEAT_MS;
+/** How often an idle server sends a heartbeat. */
+const HEARTBEAT_INTERVAL_MS = 2_000;
+const HEARTBEAT_TIMEOUT_MS = 5 * HEARTBEAT_INTERVAL_MS;
 
 interface Server {
 	readonly connection: NatsConnection;
@@ -111,7 +111,7 @@ interface Server {
  */
 export async function watchSleeping(
 	{ connection, manager, clock }: Server,
-	tell: (run: SleepingRun) => void,
+	listener: (run: SleepingRun) => void,
 ): Promise<() => void> {
 	let subscription: Subscription | undefined;
 	let timer: Timer | undefined;
@@ -120,7 +120,7 @@ export async function watchSleeping(
 		timer?.cancel();
 		if (!connection.isClosed()) subscription?.unsubscribe();
 	};
-	const ask = async (): Promise<void> => {
+	const subscribe = async (): Promise<void> => {
 		subscription?.unsubscribe();
 		const inbox = createInbox();
 		subscription = connection.subscribe(inbox, {
@@ -129,7 +129,7 @@ export async function watchSleeping(
 				const due = Number(message.headers?.get(DUE));
 				if (error !== null || message.reply === undefined || message.reply === "" || !Number.isFinite(due)) return;
 				const { id, sequence } = deliveryOf(message);
-				tell({ id, sequence, due, rank: rankHeader.read(message.headers?.get(RANK) ?? "") });
+				listener({ id, sequence, due, rank: rankHeader.read(message.headers?.get(RANK) ?? "") });
 			},
 		});
 		await manager.consumers.add(STREAMS.waits, {
@@ -139,22 +139,22 @@ export async function watchSleeping(
 			ack_policy: AckPolicy.None,
 			headers_only: true,
 			mem_storage: true,
-			idle_heartbeat: HEARTBEAT_MS * NANOSECONDS,
+			idle_heartbeat: HEARTBEAT_INTERVAL_MS * NS_PER_MS,
 		});
 	};
 	const checkSilence = (): void => {
 		// If the cluster does not respond yet, it stays silent, and is asked at the next check.
-		if (!hasReceived) ask().catch(() => undefined);
+		if (!hasReceived) subscribe().catch(() => undefined);
 		hasReceived = false;
-		timer = clock.schedule(SILENCE, checkSilence);
+		timer = clock.schedule(HEARTBEAT_TIMEOUT_MS, checkSilence);
 	};
 	try {
-		await ask();
+		await subscribe();
 	} catch (error) {
 		stop();
 		throw error;
 	}
-	timer = clock.schedule(SILENCE, checkSilence);
+	timer = clock.schedule(HEARTBEAT_TIMEOUT_MS, checkSilence);
 	return stop;
 }
 
@@ -177,7 +177,7 @@ export function readAckSubject(subject: string): Omit<Delivery, "id"> {
 	// $JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.delivery.time.pending[.random]
 	const tokens = subject.split(".");
 	const [deliveries, sequence, , time] = tokens.slice(tokens.length > 9 ? 6 : 4).map(Number);
-	return { sequence: sequence!, deliveries: deliveries!, queuedAt: Math.floor(time! / NANOSECONDS) };
+	return { sequence: sequence!, deliveries: deliveries!, queuedAt: Math.floor(time! / NS_PER_MS) };
 }
 
 /** A run that waited in the stream `runs` of a JetStream server, which has given it to this node. */

@@ -128,18 +128,18 @@ async function discard(queue: RunQueue, run: Located, isFirst: boolean): Promise
 		runRemains.read(queue, id),
 		...(["runs", "waits", "failed"] as const).map((stream) => findIn(queue, stream, id)),
 	]);
-	const over = await locateRun(queue, id);
-	if (over === undefined || isOpen(over) || over.head.status === "completed") return false;
-	if (over.head.status === "cancelled") {
+	const ended = await locateRun(queue, id);
+	if (ended === undefined || isOpen(ended) || ended.head.status === "completed") return false;
+	if (ended.head.status === "cancelled") {
 		// Nodes do not look for the end of a new run, and an attempt that has begun must store nothing more.
 		const last = await queue.find("begun", id);
 		if (isFirst || last === undefined || readRecord<BegunHead>(last.bytes).head.node !== "")
 			await queue.put("begun", id, writeRecord({ node: "" }, NOTHING));
-		queue.tell("cancelled", id);
+		queue.emit("cancelled", id);
 		if (isFirst && remains.journal.length > 0) await keepJournal(queue, run, remains);
 	} else {
 		// The records that were read may be those of a retry, and lack the one in `failed`.
-		if (over.sequence !== run.sequence || over.since !== run.since) return false;
+		if (ended.sequence !== run.sequence || ended.since !== run.since) return false;
 		if (records[2] !== undefined && !(await failedRuns.discard(queue, id, records[2]))) return false;
 	}
 	for (const record of records) {

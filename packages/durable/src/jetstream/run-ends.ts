@@ -4,7 +4,7 @@ import { type EndHead, type RunHead, rankOf } from "../run-records.js";
 import type { EndTime, RunEnd } from "../run-store.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { largeValues } from "./large-values.js";
-import { canGoOn, findEnd, findIn, type Located } from "./locate-run.js";
+import { canContinue, findEnd, findIn, type Located } from "./locate-run.js";
 import { CALLERS, runLinks } from "./run-links.js";
 import { noteId, runNotes } from "./run-notes.js";
 import type { RunQueue } from "./run-queue.js";
@@ -31,7 +31,7 @@ export const runEnds = {
 		const [hasCaller] = await Promise.all([isShared && runLinks.hasCaller(queue, id), runEnds.wakeWaiters(queue, id)]);
 		// A parent that a node of 0.3.0 has parked is not among the waiters.
 		if (parent !== undefined) await wakeRun(queue, parent, ({ awaits }) => awaits === undefined);
-		if (hasCaller || (parent !== undefined && (await canGoOn(queue, parent)))) await copyEnd(queue, id, parent);
+		if (hasCaller || (parent !== undefined && (await canContinue(queue, parent)))) await copyEnd(queue, id, parent);
 	},
 
 	/** Retains the end of a run for a run that has got it by its key. If there is none yet, `announce` finds the link. */
@@ -45,7 +45,7 @@ export const runEnds = {
 		// It is read first, because a new caller replaces it, and that copy must stay.
 		const copy = await runNotes.find(queue, "end", id);
 		if ((await runLinks.hasCaller(queue, id)) || copy === undefined) return;
-		if (copy.parent !== undefined && (await canGoOn(queue, copy.parent))) return;
+		if (copy.parent !== undefined && (await canContinue(queue, copy.parent))) return;
 		await queue.remove("notes", copy);
 		if (copy.value !== undefined && (await runNotes.find(queue, "end", id)) === undefined)
 			await largeValues.remove(queue, copy);

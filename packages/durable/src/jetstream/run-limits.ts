@@ -7,7 +7,7 @@
  */
 import { realDate } from "@skein/kernel";
 import type { LimitRule, RunHead } from "../run-records.js";
-import { groupOf, STOPPING_MS } from "../run-records.js";
+import { groupOf, MAX_STOPPING_MS } from "../run-records.js";
 import { readRecord, writeRecord } from "../stored-record.js";
 import { findIn } from "./locate-run.js";
 import type { RunQueue } from "./run-queue.js";
@@ -66,7 +66,7 @@ export const runLimits = {
 			const { [id]: since, ...others } = running;
 			if (since === undefined || (await write(queue, limit, { running: others, started }, sequence))) break;
 		}
-		queue.tell("freed", groupOf(limit));
+		queue.emit("freed", groupOf(limit));
 	},
 };
 
@@ -91,7 +91,7 @@ async function stillRunning(
 			const record = await queue.find("waits", id);
 			if (record !== undefined) return readRecord<RunHead>(record.bytes).head.claim !== undefined;
 			const end = await findIn(queue, "ends", id);
-			return end?.head.status === "cancelled" && now - Date.parse(end.since) < STOPPING_MS;
+			return end?.head.status === "cancelled" && now - Date.parse(end.since) < MAX_STOPPING_MS;
 		}),
 	);
 	return admitted.filter((_, index) => known[index]);

@@ -4,7 +4,7 @@
  * which stays while one of them can continue.
  */
 import { readRecord, writeRecord } from "../stored-record.js";
-import { canGoOn } from "./locate-run.js";
+import { canContinue } from "./locate-run.js";
 import type { RunQueue } from "./run-queue.js";
 import { NOTHING, type Stored } from "./streams.js";
 
@@ -38,7 +38,7 @@ export const runLinks = {
 		for (;;) {
 			const [oldest] = await queue.list("links", 1, { id: CALLERS + id });
 			if (oldest === undefined) return false;
-			if (await canGoOn(queue, readRecord<Link>(oldest.bytes).head.caller!)) return true;
+			if (await canContinue(queue, readRecord<Link>(oldest.bytes).head.caller!)) return true;
 			await queue.remove("links", oldest);
 		}
 	},

@@ -37,7 +37,7 @@ import {
 const NOT_FOUND = /^(no message found|sequence \d+ not found)$/;
 /** Headers and the subject also count towards the limit. */
 const ENVELOPE_BYTES = 1_024;
-const NANOSECONDS = 1e6;
+const NS_PER_MS = 1e6;
 /** The subjects on which the server repeats what it stores. */
 const REPEATED = { ends: "ended", progress: "told", signals: "signalled", output: "wrote" } as const;
 
@@ -172,14 +172,14 @@ export class RunQueue {
 	}
 
 	/** Notifies all nodes. */
-	tell(event: QueueEvent, id: string): void {
+	emit(event: QueueEvent, id: string): void {
 		this.connection.publish(`skein.${event}`, id);
 	}
 
-	onEvent(event: QueueEvent, tell: (id: string) => void): void {
+	onEvent(event: QueueEvent, listener: (id: string) => void): void {
 		this.connection.subscribe(`skein.${event}`, {
 			callback: (error, message) => {
-				if (error === null) tell(message.string());
+				if (error === null) listener(message.string());
 			},
 		});
 	}
@@ -211,11 +211,11 @@ export class RunQueue {
 		return { first, stop: () => settle() };
 	}
 
-	/** Calls `tell` with the end of each run, until the returned function is called. */
-	subscribeToEnds(tell: (id: string, end: Uint8Array) => void): () => void {
+	/** Calls `listener` with the end of each run, until the returned function is called. */
+	subscribeToEnds(listener: (id: string, end: Uint8Array) => void): () => void {
 		const subscription = this.connection.subscribe(`skein.${REPEATED.ends}.*`, {
 			callback: (error, message) => {
-				if (error === null) tell(message.subject.split(".").at(-1)!, message.data);
+				if (error === null) listener(message.subject.split(".").at(-1)!, message.data);
 			},
 		});
 		return () => {
@@ -260,7 +260,7 @@ export class RunQueue {
 
 	/** Creates the object store when it is needed for the first time. */
 	#values(kind: ValueKind): Promise<ObjectStore> {
-		const ttl = kind === "results" ? this.keep * NANOSECONDS : 0;
+		const ttl = kind === "results" ? this.keep * NS_PER_MS : 0;
 		return replicated(this.connection, (replicas) =>
 			new Objm(this.connection).create(`skein-${kind}`, { ttl, replicas }),
 		);

@@ -16,9 +16,9 @@ import { runEnds, wakeRun } from "./run-ends.js";
 import type { RunQueue } from "./run-queue.js";
 import { definedOf, type Stored, type StreamHead } from "./streams.js";
 
-/** In milliseconds. If a schedule is woken earlier than this before its time, `skein durable retry` of 0.3.0 has done it. */
-const EARLY = 1_000;
-/** In milliseconds. After this time, a node creates the run that a lost process has chosen. */
+/** A schedule that is woken more than this before its time was woken by `skein durable retry` of 0.3.0. */
+const MAX_EARLY_WAKE_MS = 1_000;
+/** After this time, a node creates the run that a lost process has chosen. */
 const START_TIMEOUT_MS = 1_000;
 
 export type ScheduleHead = RunHead & Pick<StreamHead, "starting"> & { readonly cron: CronRule };
@@ -72,7 +72,7 @@ export const runSchedule = {
 		if (await finishStart(queue, id, { head: stored, body }, sequence)) return;
 		const now = realDate();
 		const { owed, due = now, ...head } = stored;
-		const times = { owed, due: owed === undefined && due - now > EARLY ? Date.parse(since) : due };
+		const times = { owed, due: owed === undefined && due - now > MAX_EARLY_WAKE_MS ? Date.parse(since) : due };
 		const last = await blockingRun(queue, head);
 		const { action, ...next } = planTick(head.cron, times, now, last !== undefined);
 		if (action === "wait") await runEnds.addWaiter(queue, last!, id);
@@ -81,7 +81,7 @@ export const runSchedule = {
 			await startAlone(queue, id, { ...schedule, sequence }, action);
 			return;
 		}
-		if (typeof action === "number") await makeRun(queue, id, schedule, action);
+		if (typeof action === "number") await createRun(queue, id, schedule, action);
 		await put(queue, id, schedule, sequence);
 		if (action === "wait" && (await runEnds.times(queue, [last!])).length > 0) await wakeRun(queue, id);
 	},
@@ -97,7 +97,7 @@ export const runSchedule = {
 		const last = await blockingRun(queue, head);
 		if (last !== undefined) throw stillOpen(last);
 		if (head.cron.overlap !== undefined) return startAlone(queue, id, schedule, at);
-		await makeRun(queue, id, schedule, at);
+		await createRun(queue, id, schedule, at);
 		return true;
 	},
 };
@@ -134,15 +134,15 @@ async function finishStart(queue: RunQueue, id: string, schedule: Schedule, sequ
 	const { starting, ...head } = schedule.head;
 	if (starting === undefined) return false;
 	const finished = { head, body: schedule.body };
-	await makeRun(queue, id, finished, starting);
+	await createRun(queue, id, finished, starting);
 	await put(queue, id, finished, sequence);
 	return true;
 }
 
-async function makeRun(queue: RunQueue, id: string, { head, body }: Schedule, at: number): Promise<void> {
+async function createRun(queue: RunQueue, id: string, { head, body }: Schedule, at: number): Promise<void> {
 	const { cron, due, last, owed, ...run } = head;
-	const { id: made, key } = runAt(id, head, at);
-	await runSchedule.once(queue, made, { head: { ...run, key }, body });
+	const { id: createdId, key } = runAt(id, head, at);
+	await runSchedule.once(queue, createdId, { head: { ...run, key }, body });
 }
 
 /** Returns the number of the new record, or undefined if the present one is not the one that `sequence` names. */

@@ -36,10 +36,12 @@ import { Lease, type TakenRun, type UseQueue } from "./taken-run.js";
 
 /** How many runs of a queue are asked for at a time. The server holds 512 requests of all nodes. */
 const MAX_REQUESTS = 16;
-/** In milliseconds. While runs may wait, the node checks this often whether it can take one. A failed claim takes as long. */
-const CHECK_AGAIN = 1_000;
-/** In milliseconds. So long, a completed run may stay in the queue, so that it is removed together with others. */
-const LINGER = 10;
+/**
+ * While runs may be queued, the node checks this often whether it can take one. Also the delay after a failed claim.
+ */
+const RECHECK_INTERVAL_MS = 1_000;
+/** How long a completed run may stay in the queue, so that it is removed in a batch with others. */
+const REMOVAL_LINGER_MS = 10;
 
 export interface RunTakerOptions {
 	readonly use: UseQueue;
@@ -59,7 +61,7 @@ export class RunTaker implements Claims {
 	#queue: RunQueue;
 	#requests: WorkRequests | undefined;
 	/** How many runs are in flight to the node. */
-	readonly #coming: Record<QueueKind, number> = { plain: 0, ranked: 0 };
+	readonly #incoming: Record<QueueKind, number> = { plain: 0, ranked: 0 };
 	/** What `stop` waits for. */
 	readonly #pending = new Set<Promise<void>>();
 	/** How many runs the node has not released. */
@@ -105,7 +107,7 @@ export class RunTaker implements Claims {
 
 	poll(): void {
 		const now = realDate();
-		while (this.#coming.ranked < MAX_REQUESTS && this.#capacity("ranked") > 0) {
+		while (this.#incoming.ranked < MAX_REQUESTS && this.#capacity("ranked") > 0) {
 			const run = this.#ready.take(now, this.#lowestPriority(now));
 			if (run === undefined) break;
 			this.#expect("ranked", () => this.#claim(run));
@@ -113,7 +115,9 @@ export class RunTaker implements Claims {
 		this.#request(Math.min(MAX_REQUESTS, this.#capacity("plain")));
 		this.#timer?.cancel();
 		if (this.#ready.isEmpty || this.#stopping.signal.aborted) return;
-		this.#timer = this.#clock.schedule(Math.min(CHECK_AGAIN, this.#ready.nextTime(now) - now), () => this.poll());
+		this.#timer = this.#clock.schedule(Math.min(RECHECK_INTERVAL_MS, this.#ready.nextTime(now) - now), () =>
+			this.poll(),
+		);
 	}
 
 	async stop(): Promise<void> {
@@ -143,8 +147,8 @@ export class RunTaker implements Claims {
 
 	/** How many more runs of a queue may be in flight. */
 	#capacity(queueKind: QueueKind): number {
-		const { plain, ranked } = this.#coming;
-		return Math.min(this.#free(queueKind) - this.#coming[queueKind], this.#options.node.free() - plain - ranked);
+		const { plain, ranked } = this.#incoming;
+		return Math.min(this.#free(queueKind) - this.#incoming[queueKind], this.#options.node.free() - plain - ranked);
 	}
 
 	/** Runs below it leave the next slot to a plain run (R2, R4). */
@@ -160,7 +164,7 @@ export class RunTaker implements Claims {
 			deliver: (message) => this.#deliver(message),
 			expire: () => this.poll(),
 		});
-		while (this.#requests.open < wanted) this.#requests.ask();
+		while (this.#requests.open < wanted) this.#requests.request();
 	}
 
 	#withdraw(): void {
@@ -172,20 +176,20 @@ export class RunTaker implements Claims {
 		this.#expect("plain", () => this.#handOver(new DeliveredRun(message, () => this.#queue.connection), "plain"));
 	}
 
-	/** Counts a run as coming until `work` has passed it to the node. After an error, its slot stays empty for a while. */
+	/** Counts a run as incoming until `work` has passed it to the node. After an error, its slot stays empty for a while. */
 	#expect(queueKind: QueueKind, work: () => Promise<void>): void {
-		this.#coming[queueKind] += 1;
-		const over = (): void => {
-			this.#coming[queueKind] -= 1;
+		this.#incoming[queueKind] += 1;
+		const finished = (): void => {
+			this.#incoming[queueKind] -= 1;
 			this.poll();
 		};
 		const failed = (error: unknown): void => {
 			if (isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return void this.stop();
 			if (this.#stopping.signal.aborted) return;
 			this.#options.node.warn(error);
-			void wait(this.#clock, CHECK_AGAIN).then(over);
+			void wait(this.#clock, RECHECK_INTERVAL_MS).then(finished);
 		};
-		this.#track(work().then(over, failed));
+		this.#track(work().then(finished, failed));
 	}
 
 	#track(work: Promise<void>): void {
@@ -221,7 +225,7 @@ export class RunTaker implements Claims {
 
 	#linger(taken: TakenRun): void {
 		this.#lingering.push(taken);
-		this.#lingerTimer ??= this.#clock.schedule(LINGER, () => this.#flush());
+		this.#lingerTimer ??= this.#clock.schedule(REMOVAL_LINGER_MS, () => this.#flush());
 	}
 
 	#flush(): void {
@@ -255,11 +259,11 @@ export class RunTaker implements Claims {
 		const { use } = this.#options;
 		const { signal } = this.#stopping;
 		const { id, sequence, rank } = run;
-		const hasLastSlot = this.#coming.plain === 0 && this.#free("plain") > 0 && this.#capacity("plain") <= 0;
+		const hasLastSlot = this.#incoming.plain === 0 && this.#free("plain") > 0 && this.#capacity("plain") <= 0;
 		const yields = rank.priority < 0 || (rank.priority === 0 && this.#isPlainNext && hasLastSlot);
 		if (yields && (await use((queue) => queue.deliveries(), signal)).waiting > 0) {
-			if (rank.priority < 0) this.#busyUntil = realDate() + CHECK_AGAIN;
-			else this.#reservedUntil = realDate() + CHECK_AGAIN;
+			if (rank.priority < 0) this.#busyUntil = realDate() + RECHECK_INTERVAL_MS;
+			else this.#reservedUntil = realDate() + RECHECK_INTERVAL_MS;
 			return void this.#ready.putBack(run);
 		}
 		const record = await use((queue) => queue.find("waits", id), signal);

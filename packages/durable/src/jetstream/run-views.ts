@@ -10,13 +10,13 @@ import type { RunQueue } from "./run-queue.js";
 import { storedJournal } from "./stream-journal.js";
 import { inBatches, STREAMS } from "./streams.js";
 
-/** In milliseconds. Runs that wait only for others have a later time. */
+/** Runs that wait only for others have a later time. */
 const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
 /** How many records are read for one page, unless its limit is higher. */
-const MAX_READ = 1_000;
+const MAX_SCANNED_RECORDS = 1_000;
 
 /** Where the runs with each status are. */
-const PLACES: Readonly<Record<RunQuery["status"], readonly RunStream[]>> = {
+const STREAMS_BY_STATUS: Readonly<Record<RunQuery["status"], readonly RunStream[]>> = {
 	waiting: ["runs", "waits"],
 	running: ["runs", "waits"],
 	sleeping: ["waits"],
@@ -53,7 +53,7 @@ export const runViews = {
 	 * fingerprints of the listed runs that have a claim.
 	 */
 	async list(queue: RunQueue, { status, limit, after }: RunQuery): Promise<RunPage> {
-		const streams = PLACES[status];
+		const streams = STREAMS_BY_STATUS[status];
 		const lastOf = async (stream: RunStream): Promise<number> =>
 			(await queue.manager.streams.info(STREAMS[stream])).state.last_seq;
 		let [place = 0, sequence = 0, ...ends] = after?.split(" ").map(Number) ?? [
@@ -64,7 +64,11 @@ export const runViews = {
 		const claimed = new Set(ends.splice(streams.length));
 		const taken = streams.includes("runs") ? (await queue.deliveries()).last : 0;
 		const runs: FoundRun[] = [];
-		for (let read = 0; place < streams.length && runs.length < limit && read < Math.max(limit, MAX_READ); read += 1) {
+		for (
+			let read = 0;
+			place < streams.length && runs.length < limit && read < Math.max(limit, MAX_SCANNED_RECORDS);
+			read += 1
+		) {
 			const stream = streams[place]!;
 			if (stream === "runs" && status === "waiting") sequence = Math.max(sequence, taken);
 			const [record] = await queue.list(stream, 1, { after: sequence });

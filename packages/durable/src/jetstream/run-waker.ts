@@ -16,12 +16,11 @@ import type { UseQueue } from "./taken-run.js";
 const POLL_INTERVAL_MS = 600_000;
 /** Timers cannot wait for more than 24 days. */
 const MAX_TIMER_MS = 24 * 3_600_000;
-/** Nodes wait for different times up to this many milliseconds, so that they do not all wake the same run at once. */
-const APART = 50;
-/** In milliseconds. So often, a node checks whether it has the function of a run by now. */
-const MISSING = 2_000;
-/** Milliseconds. */
-const RETRY = 1_000;
+/** Keeps the nodes from all waking the same run at once. */
+const MAX_JITTER_MS = 50;
+/** How often a node checks whether the missing function of a run has become available. */
+const FUNCTION_POLL_MS = 2_000;
+const RETRY_DELAY_MS = 1_000;
 
 export interface RunWakerOptions {
 	readonly use: UseQueue;
@@ -50,7 +49,7 @@ export class RunWaker {
 			} catch (error) {
 				if (signal.aborted || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 				process.emitWarning(`workflows: could not check the sleeping runs: ${String(error)}`, { type: "SkeinWarning" });
-				await wait(this.#options.clock, RETRY);
+				await wait(this.#options.clock, RETRY_DELAY_MS);
 			}
 		}
 	}
@@ -63,13 +62,13 @@ export class RunWaker {
 
 	/** Resolves when the list must be read again. */
 	async #watch(queue: RunQueue, signal: AbortSignal): Promise<void> {
-		const stop = await watchSleeping(queue, (run) => this.#sleeps(run));
+		const stop = await watchSleeping(queue, (run) => this.#scheduleWake(run));
 		if (signal.aborted) return stop();
-		await new Promise<void>((over) => {
+		await new Promise<void>((resolve) => {
 			const end = (): void => {
 				timer.cancel();
 				signal.removeEventListener("abort", end);
-				over();
+				resolve();
 			};
 			const timer = this.#options.clock.schedule(POLL_INTERVAL_MS, end);
 			signal.addEventListener("abort", end, { once: true });
@@ -78,49 +77,49 @@ export class RunWaker {
 		stop();
 	}
 
-	#sleeps(run: SleepingRun): void {
+	#scheduleWake(run: SleepingRun): void {
 		const { clock, random, ranked } = this.#options;
 		const { id, sequence, due, rank } = run;
 		if (this.#closing.signal.aborted) return;
 		this.#timers.get(id)?.timer.cancel();
 		this.#timers.delete(id);
 		const left = due - realDate();
-		// Runs with a rank line up in the order in which they are added, so they get no jitter.
+		// Runs with a rank are queued in the order in which they are added, so they get no jitter.
 		if (rank !== undefined && left <= 0) {
-			this.#lineUp({ ...run, rank });
+			this.#enqueue({ ...run, rank });
 			return;
 		}
 		if (rank !== undefined) ranked.remove({ id, rank });
-		const jitter = rank === undefined ? random.next() * APART : 0;
+		const jitter = rank === undefined ? random.next() * MAX_JITTER_MS : 0;
 		const timer = clock.schedule(Math.min(MAX_TIMER_MS, Math.max(0, left) + jitter), () => {
 			this.#timers.delete(id);
-			if (left > MAX_TIMER_MS) this.#sleeps(run);
-			else if (rank !== undefined) this.#lineUp({ ...run, rank });
+			if (left > MAX_TIMER_MS) this.#scheduleWake(run);
+			else if (rank !== undefined) this.#enqueue({ ...run, rank });
 			else void this.#wake(run);
 		});
 		this.#timers.set(id, { timer, sequence });
 	}
 
-	#lineUp(run: SleepingRun & ReadyRun): void {
+	#enqueue(run: SleepingRun & ReadyRun): void {
 		const { ranked, hasFunction } = this.#options;
 		if (run.rank.needs === undefined || hasFunction(run.rank.needs)) ranked.add(run);
-		else this.#sleeps({ ...run, due: realDate() + MISSING });
+		else this.#scheduleWake({ ...run, due: realDate() + FUNCTION_POLL_MS });
 	}
 
 	/** Does nothing if a later record of the run has come meanwhile, whose timer must stay. */
-	#tryAgain(run: SleepingRun, due: number): void {
-		if ((this.#timers.get(run.id)?.sequence ?? 0) <= run.sequence) this.#sleeps({ ...run, due });
+	#retryAt(run: SleepingRun, due: number): void {
+		if ((this.#timers.get(run.id)?.sequence ?? 0) <= run.sequence) this.#scheduleWake({ ...run, due });
 	}
 
 	async #wake(run: SleepingRun): Promise<void> {
 		const { id, sequence, due } = run;
 		try {
 			const isAwake = await this.#options.use((queue) => wake(queue, id, sequence));
-			if (!isAwake) this.#tryAgain(run, Math.max(due, realDate() + RETRY));
+			if (!isAwake) this.#retryAt(run, Math.max(due, realDate() + RETRY_DELAY_MS));
 		} catch (error) {
 			if (this.#closing.signal.aborted || isSkeinError(error, "SKEIN_RUNTIME_CLOSED")) return;
 			process.emitWarning(`workflows: could not wake the run ${id}: ${String(error)}`, { type: "SkeinWarning" });
-			this.#tryAgain(run, realDate() + RETRY);
+			this.#retryAt(run, realDate() + RETRY_DELAY_MS);
 		}
 	}
 }

@@ -27,8 +27,8 @@ import { storedJournal } from "./stream-journal.js";
 import { definedOf, inBatches, type PutOptions, type StreamEnd, type StreamHead } from "./streams.js";
 import type { Lease, TakenRun, UseQueue } from "./taken-run.js";
 
-/** In milliseconds: ten years. */
-const FOREVER = 3_650 * 24 * 3_600_000;
+/** Ten years. */
+const MAX_PARK_MS = 3_650 * 24 * 3_600_000;
 
 export interface StreamRunOptions {
 	readonly use: UseQueue;
@@ -179,7 +179,7 @@ export class StreamRun implements ClaimedRun {
 		const { use } = this.#options;
 		const { id } = this;
 		await use((queue) => inBatches(runs, (run) => runEnds.addWaiter(queue, run, id)));
-		const due = Math.min(until ?? Number.POSITIVE_INFINITY, realDate() + FOREVER);
+		const due = Math.min(until ?? Number.POSITIVE_INFINITY, realDate() + MAX_PARK_MS);
 		const options = { due, rank: rankOf(head), awaits: signal ?? ("others" as const) };
 		await this.#wait({ ...head, due, isParked: true, hasJournal: true }, options);
 		// What came before the record was there has not woken it.

@@ -22,8 +22,8 @@ import { storedJournal } from "./stream-journal.js";
 import type { UseQueue } from "./taken-run.js";
 import { transferOf } from "./whole-runs.js";
 
-/** After this many milliseconds, whoever waits for a result checks that the run is still stored. */
-const CHECK_AGAIN = 120_000;
+/** How often a caller that waits for a result checks that the run is still stored. */
+const RESULT_POLL_MS = 120_000;
 
 export class StreamStore implements Contract.RunStore {
 	readonly queue: RunQueue;
@@ -48,7 +48,7 @@ export class StreamStore implements Contract.RunStore {
 			closed: queue.closed,
 			find: (id) => requireEnd(queue, id),
 			watchNext: (id, timeout) => queue.watchNext("ends", id, timeout),
-			subscribeToEnds: (tell) => queue.subscribeToEnds(tell),
+			subscribeToEnds: (listener) => queue.subscribeToEnds(listener),
 		});
 	}
 
@@ -129,7 +129,7 @@ export class StreamStore implements Contract.RunStore {
 		if (!isRunId(id)) throw unknownRun(id);
 		for (;;) {
 			signal?.throwIfAborted();
-			const end = await this.#ends.next(id, CHECK_AGAIN, queue.clock, signal);
+			const end = await this.#ends.next(id, RESULT_POLL_MS, queue.clock, signal);
 			if (end !== undefined) return runEnds.read(queue, end);
 		}
 	}
@@ -212,7 +212,7 @@ export class StreamStore implements Contract.RunStore {
 
 	claim(connection: Contract.StoreAccess, node: Contract.RunConsumer): Contract.Claims {
 		const queueOf = (store: Contract.RunStore): RunQueue => (store as StreamStore).queue;
-		const use: UseQueue = (ask, signal) => connection.use((store) => ask(queueOf(store)), undefined, signal);
+		const use: UseQueue = (request, signal) => connection.use((store) => request(queueOf(store)), undefined, signal);
 		const taker = new RunTaker(this.queue, { use, node, random: realRandom });
 		this.#taker = taker;
 		connection.onOpen((store) => {

@@ -26,7 +26,7 @@ export type StreamName = keyof typeof STREAMS;
 /** The name under which the server knows all nodes together. */
 export const CONSUMER = "nodes";
 
-/** After this many milliseconds, a node asks again for work, and whoever waits for a signal or a report checks again. */
+/** The timeout of a long poll for work, a signal or a progress report. */
 export const MAX_POLL_MS = 10_000;
 
 /** The headers of a sleeping run. The first is in milliseconds since 1970. */
@@ -111,13 +111,13 @@ export interface StreamEnd extends EndHead, Pick<RunHead, "parent" | "call" | "g
 export const definedOf = <T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } =>
 	Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
 
-/** How many requests of one operation are in flight. */
-const BATCH = 16;
+/** The limit for each operation. */
+const MAX_CONCURRENT_REQUESTS = 16;
 
 /** Calls `work` for each item, a few at a time. */
 export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
 	const results: R[] = [];
-	for (let from = 0; from < items.length; from += BATCH)
-		results.push(...(await Promise.all(items.slice(from, from + BATCH).map(work))));
+	for (let from = 0; from < items.length; from += MAX_CONCURRENT_REQUESTS)
+		results.push(...(await Promise.all(items.slice(from, from + MAX_CONCURRENT_REQUESTS).map(work))));
 	return results;
 }

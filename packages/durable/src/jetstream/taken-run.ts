@@ -3,7 +3,7 @@ import type { Clock, Timer } from "@skein/kernel";
 import type { RunQueue } from "./run-queue.js";
 
 /** Makes a request over the present connection, and again after an outage. */
-export type UseQueue = <T>(ask: (queue: RunQueue) => Promise<T>, signal?: AbortSignal) => Promise<T>;
+export type UseQueue = <T>(request: (queue: RunQueue) => Promise<T>, signal?: AbortSignal) => Promise<T>;
 
 /** A run that this node has. Nobody else has it until its lease ends. */
 export interface TakenRun {
@@ -39,7 +39,7 @@ export class Lease {
 		this.#run = run;
 		this.#length = length;
 		this.#extended = clock.now();
-		this.#timer = this.#later();
+		this.#timer = this.#scheduleRenewal();
 	}
 
 	/** False after this process was stopped or blocked for too long, because another node may have the run by then. */
@@ -51,11 +51,11 @@ export class Lease {
 		this.#timer.cancel();
 	}
 
-	#later(): Timer {
+	#scheduleRenewal(): Timer {
 		return this.#clock.schedule(this.#length / 3, () => {
 			if (this.isValid) this.#extended = this.#clock.now();
 			this.#run.extend();
-			this.#timer = this.#later();
+			this.#timer = this.#scheduleRenewal();
 		});
 	}
 }

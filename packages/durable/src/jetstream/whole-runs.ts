@@ -120,12 +120,12 @@ async function readRun(queue: RunQueue, id: string, stream: string, leases: Leas
 		if (parent !== undefined) await wakeRun(queue, parent, ({ awaits }) => awaits === undefined);
 	}
 	const hasFailed = stream === "failed" || ends?.head.status === "failed";
-	const canGoOn = ends === undefined || hasFailed;
-	const journal = canGoOn
+	const canContinue = ends === undefined || hasFailed;
+	const journal = canContinue
 		? await storedJournal.fill(queue, await storedJournal.listBare(queue, id, run.head.staleUntil))
 		: [];
-	const signals = canGoOn ? await runSignals.list(queue, id, 0) : [];
-	const signalKeys = canGoOn ? await runSignals.keys(queue, run, links) : [];
+	const signals = canContinue ? await runSignals.list(queue, id, 0) : [];
+	const signalKeys = canContinue ? await runSignals.keys(queue, run, links) : [];
 	const now = realDate();
 	// The values of records that were left behind may be gone.
 	const records = {

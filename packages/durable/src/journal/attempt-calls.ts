@@ -1,8 +1,8 @@
-/** Keeps the state of its store out of the outcomes of a workflow's requests. */
+/** Retries a workflow's requests while the store is unavailable, so that an outage is never recorded as an outcome. */
 import { isSkeinError, wait } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 
-export const ASK_AGAIN_MS = 1_000;
+export const STORE_RETRY_DELAY_MS = 1_000;
 const UNAVAILABLE: ReadonlySet<string> = new Set([
 	"SKEIN_DURABLE_FULL",
 	"SKEIN_DURABLE_KEY_LOCKED",
@@ -20,14 +20,14 @@ export const isUnavailable = (error: unknown): boolean => isSkeinError(error) &&
 /** Whether the store has refused this node, for example its password. That may last, so it fails the attempt. */
 export const isUnusable = (error: unknown): boolean => isSkeinError(error) && UNUSABLE.has(error.code);
 
-/** Asks again until the store can be reached and has space, because its state is no outcome of a workflow's call. */
-export async function whenAvailable<T>(task: RunningTask, ask: () => Promise<T>): Promise<T> {
+/** Retries until the store is reachable and has space. */
+export async function whenAvailable<T>(task: RunningTask, request: () => Promise<T>): Promise<T> {
 	for (;;) {
 		try {
-			return await ask();
+			return await request();
 		} catch (error) {
 			if (task.isOver || !isUnavailable(error)) throw error;
 		}
-		await wait(task.clock, ASK_AGAIN_MS);
+		await wait(task.clock, STORE_RETRY_DELAY_MS);
 	}
 }

@@ -3,7 +3,7 @@ import { isSkeinError, realDate } from "@skein/kernel";
 import { spawnBlocking } from "@skein/runtime/seam";
 import { durableCalls } from "../durable-calls.js";
 import type { EndTime, RunEnd } from "../run-store.js";
-import { ASK_AGAIN_MS, isUnavailable, isUnusable } from "./attempt-calls.js";
+import { isUnavailable, isUnusable, STORE_RETRY_DELAY_MS } from "./attempt-calls.js";
 import { cancelledRun } from "./run-facts.js";
 import { failure, type Named, type NewEntry, type Outcome } from "./stored-journal.js";
 import type { WaitHost } from "./wait-host.js";
@@ -109,7 +109,9 @@ export class AwaitedRuns {
 	#read(awaited: Awaited): void {
 		const execution = this.#execution;
 		const { run, isInStep } = awaited;
-		const read = execution.ask(() => spawnBlocking(durableCalls.end, run, false, isInStep ? execution.run : undefined));
+		const read = execution.request(() =>
+			spawnBlocking(durableCalls.end, run, false, isInStep ? execution.run : undefined),
+		);
 		awaited.read = read;
 		this.#unchecked.add(awaited);
 		const finish = (outcome: Outcome | undefined): void => {
@@ -121,7 +123,7 @@ export class AwaitedRuns {
 		const failed = (error: unknown): void => {
 			if (isUnusable(error)) execution.fail(error);
 			else if (isUnavailable(error)) {
-				const timer = execution.task.clock.schedule(ASK_AGAIN_MS, () => this.#read(awaited));
+				const timer = execution.task.clock.schedule(STORE_RETRY_DELAY_MS, () => this.#read(awaited));
 				awaited.read = { abort: () => timer.cancel() };
 			} else finish(isOutcome(error) ? failure(error) : undefined);
 		};

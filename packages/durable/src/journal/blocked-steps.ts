@@ -15,7 +15,7 @@ interface BlockedWork {
 }
 
 /** The call of all hooks, the `then` of the language, that of a wait, and the combinator. */
-const FRAMES = 4;
+const STACK_FRAMES = 4;
 
 const awaiters = createAttached<FollowedPromise, Set<StepAttempt>>();
 /** These also include races and listeners. Undefined stands for code that belongs to no known step. */
@@ -28,7 +28,7 @@ export function noteUseInStep(used: FollowedPromise, hook: (...args: never[]) =>
 	if (!used.isOpen) return;
 	const attempt = StepAttempt.find();
 	users.set(used, (users.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
-	const kind = attempt && readOrigin(captureTrace(hook, FRAMES), true).kind;
+	const kind = attempt && readOrigin(captureTrace(hook, STACK_FRAMES), true).kind;
 	if (kind !== "race") readers.set(used, (readers.get(used) ?? new Set<StepAttempt | undefined>()).add(attempt));
 	if (kind === "async" || kind === "all") noteAwaitInStep(used, attempt!);
 }

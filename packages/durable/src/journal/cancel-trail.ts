@@ -38,32 +38,32 @@ export class CancelTrail {
 	}
 
 	/** Makes a request to the journal. */
-	ask<T>(request: () => T): T {
+	track<T>(request: () => T): T {
 		return askers.run(this.#current, request);
 	}
 
 	/** Called in a request. Tells whether the code that has made it follows from the error. */
-	checkAsker(then: (follows: boolean) => void): void {
+	checkRequester(then: (follows: boolean) => void): void {
 		const mark = askers.getStore();
 		if (mark?.isSet === false) queueMicrotask(() => then(mark.isSet));
 		else then(mark !== undefined);
 	}
 
 	/** Called before the callback of a promise, and with undefined after it. */
-	begin(made: FollowedPromise | undefined): void {
-		this.#current = made && this.#marks.get(made);
+	begin(created: FollowedPromise | undefined): void {
+		this.#current = created && this.#marks.get(created);
 	}
 
-	/** @param source the promise that `made.parent` stands for */
-	add(made: FollowedPromise, source: Promise<unknown> | undefined): void {
-		if (this.#current !== undefined) this.#marks.set(made, this.#current);
-		if (made.parent?.isOpen === false) this.#passOn(made.parent, source!, made);
+	/** @param source the promise that `created.parent` stands for */
+	add(created: FollowedPromise, source: Promise<unknown> | undefined): void {
+		if (this.#current !== undefined) this.#marks.set(created, this.#current);
+		if (created.parent?.isOpen === false) this.#passOn(created.parent, source!, created);
 	}
 
-	/** Called before `made` forgets its users. */
-	settle(made: FollowedPromise, source: Promise<unknown>): void {
-		if (this.#current !== undefined && !this.#marks.get(made)?.isSet) this.#marks.set(made, this.#current);
-		for (const user of made.users ?? []) if (user.isOpen) this.#passOn(made, source, user);
+	/** Called before `created` forgets its users. */
+	settle(created: FollowedPromise, source: Promise<unknown>): void {
+		if (this.#current !== undefined && !this.#marks.get(created)?.isSet) this.#marks.set(created, this.#current);
+		for (const user of created.users ?? []) if (user.isOpen) this.#passOn(created, source, user);
 	}
 
 	#passOn(parent: FollowedPromise, source: Promise<unknown>, user: FollowedPromise): void {

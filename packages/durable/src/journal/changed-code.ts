@@ -1,6 +1,6 @@
 /**
- * Says when a function that does not ask for a stored outcome counts as changed. It may also be slow code that has not come to that
- * outcome yet.
+ * Detects non-determinism: decides when a replayed function that does not request a stored outcome counts as changed. It may
+ * also be slow code that has not reached that outcome yet.
  *
  * C1  if the function waits for more than it did when the outcome was stored, it has asked for something else instead. Then the
  *     run stops after a second.
@@ -12,22 +12,21 @@ import { SkeinError } from "@skein/kernel";
 import { valueBytes } from "../stored-record.js";
 import type { JournalEntry } from "./stored-journal.js";
 
-/** In seconds. */
-const SHORT = 1;
-export const LONG = 60;
+const SHORT_GRACE_SECONDS = 1;
+export const LONG_GRACE_SECONDS = 60;
 
 /**
  * For how many seconds the function may do something else before it asks for `entry`.
  * @param waits for how many other outcomes it waits now
  */
 export function graceSecondsFor(
-	{ number, beside = Number.POSITIVE_INFINITY }: JournalEntry,
+	{ number, beside: concurrent = Number.POSITIVE_INFINITY }: JournalEntry,
 	waits: number,
 	journal: readonly JournalEntry[],
 ): number {
-	if (waits <= beside) return LONG;
+	if (waits <= concurrent) return LONG_GRACE_SECONDS;
 	const stops = journal.filter(({ group, name }) => group === "changed" && name === number).length;
-	return stops % 2 === 0 ? SHORT : LONG;
+	return stops % 2 === 0 ? SHORT_GRACE_SECONDS : LONG_GRACE_SECONDS;
 }
 
 export function changed(stored: string, asked: readonly string[]): SkeinError {

@@ -13,7 +13,7 @@ import type { Execution } from "./execution.js";
 import { turn } from "./journal-writer.js";
 import { findOrder, type JournalEntry, type NewEntry, type Purpose, readPurpose } from "./stored-journal.js";
 
-/** In milliseconds. So long, another branch that works outside of steps may still come to the call. */
+/** How long another branch that works outside of steps may take to reach the call. */
 const GRACE_MS = 5_000;
 const POLL_MS = 50;
 

@@ -1,5 +1,5 @@
 /**
- * One call of a run's function, from its top to its end. It may span many calls of the node, one for each wake.
+ * One call of a run's function, from its first line to its end. It may span many calls of the node, one for each wake.
  *
  * X1  a suspended function stays in memory. The next attempt continues it, if it reaches this thread and no other came between.
  * X2  an interruption is no outcome. After the task's signal has fired, no error is stored or delivered, and nothing new begins.
@@ -76,15 +76,15 @@ export class Execution implements Resident {
 			open: () => this.#open(),
 			add: (entries, last) => {
 				const mayLend = this.own?.awaitsOnlyJournal === true && leaveNothingOpen(entries);
-				return this.ask(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last, mayLend));
+				return this.request(() => spawnBlocking(durableCalls.addEntries, run, this.token, entries, last, mayLend));
 			},
-			rest: () => releaseSlot(this.task),
+			releaseSlot: () => releaseSlot(this.task),
 			workTime: () => this.task.workTime,
 			// Otherwise nodes that take turns would each cut the work off.
 			extraDelay: () =>
 				this.facts.worksAside && this.task.first === undefined && this.own?.isWorking ? this.#idle : 0,
 			// An evicted function would never free its slot there. But a node ends a call that outlasts its time limit.
-			mustStay: () => this.task.workTime === undefined && this.own?.isInLimiter === true,
+			isPinned: () => this.task.workTime === undefined && this.own?.isInLimiter === true,
 			park: () => this.#park(),
 			isOutcomeInFlight: () => this.waits.hasPendingEvent(),
 			lose: () => this.lose(),
@@ -102,8 +102,8 @@ export class Execution implements Resident {
 		return this.facts.idle ?? DEFAULT_IDLE_MS;
 	}
 
-	/** Timers call this, and a clock need not keep the task, which says whose node is asked. */
-	ask<T>(call: () => T): T {
+	/** Runs `call` in the task's async context, which selects the node. A timer's callback may have lost that context. */
+	request<T>(call: () => T): T {
 		return this.task.enter(call);
 	}
 
@@ -147,7 +147,7 @@ export class Execution implements Resident {
 		void this.#stop();
 	}
 
-	/** Ends the call, and gives the function up. */
+	/** Ends the call, and evicts the function from memory. */
 	leave(why: Parked["why"], waits?: Partial<Parked>): void {
 		this.task.suspend(suspension(this.run, why, waits));
 		this.evict();
@@ -215,7 +215,7 @@ export class Execution implements Resident {
 		const isFirst = task.attempt === 0 && after === 0;
 		const entries = this.facts.isNew
 			? []
-			: await this.ask(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
+			: await this.request(() => spawnBlocking(durableCalls.openJournal, run, token, isFirst, after));
 		if (entries.length > 0 || this.facts.onCancel !== undefined) await this.waits.open(entries);
 		return entries;
 	}

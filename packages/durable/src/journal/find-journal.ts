@@ -17,8 +17,8 @@ const stallWatches = createAttached<RunningTask, Timer>();
 /** By the id of a function: whether it has ever used a journal here. Absent until that is known. Plain jobs are not followed. */
 const usesJournal = new Map<string, boolean>();
 
-/** In milliseconds. A function that has worked for so long without its journal counts as a plain job. */
-const JOB_MS = 1_000;
+/** A function that has run this long without using its journal counts as a plain job. */
+const PLAIN_JOB_AFTER_MS = 1_000;
 
 waitWatch.call = (abort) => OwnWork.beginCall() ?? StepAttempt.find()?.beginCall(abort);
 
@@ -61,7 +61,7 @@ function follow(task: RunningTask, body: () => unknown, getsCancel: boolean): un
 	};
 	const mayBeJob = usesJournal.get(task.function) !== true;
 	// A timeout would count the waits of a function that is not followed.
-	const timer = mayBeJob ? task.clock.schedule(JOB_MS, () => task.workTime ?? stopFollowing()) : undefined;
+	const timer = mayBeJob ? task.clock.schedule(PLAIN_JOB_AFTER_MS, () => task.workTime ?? stopFollowing()) : undefined;
 	task.ended = shortLived(() => {
 		timer?.cancel();
 		stallWatch.cancel();

@@ -68,7 +68,7 @@ export class InnerItems {
 	async #readUpTo(last: number): Promise<void> {
 		const execution = this.#execution;
 		while (this.#next! <= last) {
-			const page = await execution.ask(() =>
+			const page = await execution.request(() =>
 				spawnBlocking(durableCalls.output, execution.run, this.#next!, this.#cursor),
 			);
 			// The run has ended, so the store refuses the move.

@@ -22,14 +22,14 @@ export interface JournalOptions extends WaitOptions, Pick<WriterOptions, "add"> 
 	/** Undefined if the function is not followed. Then it counts as working after each outcome. */
 	readonly own?: OwnWork | undefined;
 	/** The attempt of the step to which the calling code belongs. */
-	readonly findStep?: () => AskingStep | undefined;
+	readonly findStep?: () => RequestingStep | undefined;
 	/** Called in place of `start`, for a request from outside of steps. */
 	readonly guard?: ((named: Named, start: () => void) => void) | undefined;
-	/** Set if the run is only shown again. */
+	/** Set for a read-only replay. */
 	readonly replay?: JournalReplay | undefined;
 }
 
-export interface AskingStep {
+export interface RequestingStep {
 	usesJournal: true | undefined;
 	abandon(): void;
 }

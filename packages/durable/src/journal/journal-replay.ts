@@ -1,13 +1,13 @@
-/** Gives a function the stored outcomes in their order, one in a turn, and notices when its code has changed (J2 and J5 of `RunJournal`). */
+/** Replays the stored outcomes in order, one per event loop turn, and detects changed code (J2 and J5 of `RunJournal`). */
 import { type Clock, nextTurn } from "@skein/kernel";
-import { changed, graceSecondsFor, LONG } from "./changed-code.js";
+import { changed, graceSecondsFor, LONG_GRACE_SECONDS } from "./changed-code.js";
 import { turn } from "./journal-writer.js";
 import { findOrder, idOf, isNote, type JournalEntry, type NewEntry, NOTHING } from "./stored-journal.js";
 
-/** In milliseconds. */
-const SECOND = 1_000;
-/** The same for a run that is only shown again, so that nobody waits for a minute. */
-const SECOND_OF_REPLAY = 50;
+/** The grace period is counted in ticks of one second. */
+const TICK_MS = 1_000;
+/** A read-only replay counts faster, so that its user does not wait for a minute. */
+const READ_ONLY_TICK_MS = 50;
 
 /** How far a function has come, by the outcomes that it has got outside of steps. */
 export interface Progress {
@@ -27,15 +27,15 @@ export const advance = (before: Progress, number: number, token: number): Progre
 
 export interface ReplayOptions {
 	readonly clock: Clock;
-	/** Whether the run is only shown again. */
-	readonly isShown: boolean;
+	/** Whether the replay only displays the run, and stores no outcomes. */
+	readonly isReadOnly: boolean;
 	/** Returns false if the function has not asked for the outcome. */
 	readonly deliver: (entry: JournalEntry) => boolean;
 	readonly isAwaited: (id: string) => boolean;
 	readonly fail: (error: unknown) => void;
 	/** What the function has asked for and is not stored. */
 	readonly asked: () => readonly string[];
-	/** Turns the id of an entry into words for people. */
+	/** Describes the id of an entry for an error message. */
 	readonly describe: (id: string) => string;
 	readonly isOver: () => boolean;
 	/** Called while the function asks for something else. */
@@ -47,7 +47,7 @@ export class JournalReplayer {
 	/** The outcome for which the function must ask next. */
 	blocking: JournalEntry | undefined;
 	/** Called when the function has asked for something or has ended. */
-	tell = (): void => undefined;
+	notify = (): void => undefined;
 	readonly #options: ReplayOptions;
 	/** By id: the outcomes for which the function may ask later or never, and the sends that the replay has not reached. */
 	readonly #unordered = new Map<string, JournalEntry>();
@@ -89,23 +89,23 @@ export class JournalReplayer {
 			this.#next = undefined;
 			const isSend = entry.group === "send";
 			if ((isSend && !this.#sends.delete(idOf(entry))) || this.#options.deliver(entry)) continue;
-			if (!isSend && isOrdered(entry)) await this.#waitForAsk(entry, entries);
+			if (!isSend && isOrdered(entry)) await this.#waitForRequest(entry, entries);
 			else this.#unordered.set(idOf(entry), entry);
 		}
 		await turn();
 	}
 
-	/** So races have their winners again as far as that is possible. Returns false if none of them is awaited. */
+	/** The oldest goes first, so that races get the same winners where possible. Returns false if none of them is awaited. */
 	#deliverOldest(entries: Map<string, JournalEntry>): boolean {
 		const { isAwaited, deliver } = this.#options;
 		for (const [id, entry] of entries) if (isAwaited(id) && deliver(entry)) return entries.delete(id);
 		return false;
 	}
 
-	async #waitForAsk(entry: JournalEntry, entries: readonly JournalEntry[]): Promise<void> {
-		const { clock, isShown, deliver, describe } = this.#options;
+	async #waitForRequest(entry: JournalEntry, entries: readonly JournalEntry[]): Promise<void> {
+		const { clock, isReadOnly, deliver, describe } = this.#options;
 		this.blocking = entry;
-		// Seconds are counted one by one, so the time in which the process stands still does not count.
+		// Seconds are counted one by one, so time during which the process is frozen does not count.
 		for (let seconds = 0; !deliver(entry); ) {
 			// A send that a later release or changed code has added is stored after the outcomes that follow from it.
 			if (this.#deliverOldest(this.#sends)) {
@@ -115,18 +115,21 @@ export class JournalReplayer {
 			const asked = this.#options.asked();
 			const error = (): Error => changed(describe(idOf(entry)), asked.map(describe));
 			if (this.#options.isOver()) throw error();
-			if (asked.length > 0 && seconds >= (isShown ? LONG : graceSecondsFor(entry, asked.length, entries))) {
+			if (
+				asked.length > 0 &&
+				seconds >= (isReadOnly ? LONG_GRACE_SECONDS : graceSecondsFor(entry, asked.length, entries))
+			) {
 				await this.#options.store({ group: "changed", name: entry.number, bytes: NOTHING });
 				throw error();
 			}
 			// Runs whose code has changed must not keep others from their slots.
-			if (asked.length > 0 && !isShown) this.#options.waits();
+			if (asked.length > 0 && !isReadOnly) this.#options.waits();
 			await new Promise<void>((resume) => {
-				const timer = clock.schedule(isShown ? SECOND_OF_REPLAY : SECOND, () => {
+				const timer = clock.schedule(isReadOnly ? READ_ONLY_TICK_MS : TICK_MS, () => {
 					seconds += 1;
 					resume();
 				});
-				this.tell = () => {
+				this.notify = () => {
 					timer.cancel();
 					this.blocking = undefined;
 					resume();

@@ -15,7 +15,7 @@ export interface WriterOptions {
 	readonly failed: (error: unknown) => void;
 }
 
-export const turn = (): Promise<void> => new Promise((over) => void nextTurn(over));
+export const turn = (): Promise<void> => new Promise((resolve) => void nextTurn(resolve));
 
 /** How many items from the start of a queue go into one request. */
 export function batchSize<T>(queue: readonly T[], bytesOf: (item: T) => Uint8Array): number {

@@ -1,4 +1,4 @@
-/** What a function asks its journal for once, and gets again at each later call: results of runs, patches and links. */
+/** Caches the outcomes that a function requests from its journal only once: results of runs, patches and links. */
 import { isCancelOf } from "./run-facts.js";
 
 export class KnownOutcomes {
@@ -14,10 +14,10 @@ export class KnownOutcomes {
 	}
 
 	/** The error of the run's own cancel is thrown only once, so the next call asks again. */
-	once(name: string, ask: () => Promise<unknown>): Promise<unknown> {
+	once(name: string, request: () => Promise<unknown>): Promise<unknown> {
 		const known = this.#outcomes.get(name);
 		if (known !== undefined) return known;
-		const outcome = ask();
+		const outcome = request();
 		this.#outcomes.set(name, outcome);
 		outcome.catch((error: unknown) => isCancelOf(this.#run, error) && this.#outcomes.delete(name));
 		return outcome;

@@ -21,13 +21,13 @@ import type { WaitHost } from "./wait-host.js";
 import { awaitsWait, watchCancel } from "./watch-cancel.js";
 
 /** With more runs open, a signal is compared only with the ends that are known. */
-const MAX_COMPARED = 100;
+const MAX_COMPARED_RUNS = 100;
 
-/** In milliseconds. So long, a cancel waits for a function that works outside of steps to come to its next one. */
+/** How long a cancel waits for a function that works outside of steps to reach its next step. */
 const CANCEL_GRACE_MS = 1_000;
 
-/** Timers stand still while the machine is suspended, and ignore a corrected date. So a long one reads the wall clock daily. */
-export const CLOCK_CHECK_MS = 86_400_000;
+/** Timers stop while the machine is suspended, and ignore a corrected date. So a long one reads the wall clock daily. */
+export const CLOCK_CHECK_INTERVAL_MS = 86_400_000;
 
 /** A sleep, the timeout of a wait for a signal, or the delay before a step's retry. */
 export interface OpenTimer extends Named {
@@ -238,7 +238,7 @@ export class OpenWaits {
 		}
 		const noticed = this.#earliest();
 		if (noticed === undefined) return false;
-		const comparesAll = noticed === "timer" || (noticed === "signal" && this.#runs.size <= MAX_COMPARED);
+		const comparesAll = noticed === "timer" || (noticed === "signal" && this.#runs.size <= MAX_COMPARED_RUNS);
 		const hasRivals = noticed !== "run" || this.#runs.size > 1 || this.#timers.length > 0 || this.signals.isListening;
 		await this.#peek(
 			hasRivals ? this.#runs.unknown(comparesAll) : [],
@@ -300,7 +300,7 @@ export class OpenWaits {
 		if (runs.length === 0 && !withSignals) return;
 		const execution = this.#execution;
 		const after = withSignals ? this.signals.last : undefined;
-		const events = await execution.ask(() => spawnBlocking(durableCalls.peek, execution.run, after, runs));
+		const events = await execution.request(() => spawnBlocking(durableCalls.peek, execution.run, after, runs));
 		this.#runs.learn(runs, events.ends);
 		this.signals.receive(events.signals);
 	}
@@ -312,7 +312,7 @@ export class OpenWaits {
 		// The result of a run that has ended earlier is being read, and its arrival leads here again.
 		if (this.#earliest() === "run") return;
 		this.#alarm?.timer.cancel();
-		const timer = task.clock.schedule(Math.min(Math.max(1, due - realDate()), CLOCK_CHECK_MS), () => {
+		const timer = task.clock.schedule(Math.min(Math.max(1, due - realDate()), CLOCK_CHECK_INTERVAL_MS), () => {
 			this.#alarm = undefined;
 			this.scheduleCheck();
 		});

@@ -7,7 +7,7 @@ import { type Clock, waitWatch } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import { warnOfOverdueTask } from "./run-warnings.js";
 
-const CHECK_MS = 60_000;
+const CHECK_INTERVAL_MS = 60_000;
 
 export interface OverdueWatchOptions {
 	/** The ids of the functions that were evicted. */
@@ -39,9 +39,9 @@ export function watchForOverdueTasks(clock: Clock, options: OverdueWatchOptions)
 				warnOfOverdueTask(task, Math.floor((now - last.since) / 60_000), options.evicted);
 			}
 		}
-		if (openTasks !== undefined) clock.schedule(CHECK_MS, check);
+		if (openTasks !== undefined) clock.schedule(CHECK_INTERVAL_MS, check);
 	};
 	if (openTasks === undefined) return check;
-	clock.schedule(CHECK_MS, check);
+	clock.schedule(CHECK_INTERVAL_MS, check);
 	return undefined;
 }

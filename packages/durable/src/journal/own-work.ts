@@ -23,9 +23,9 @@ import { PromiseLinks } from "./promise-links.js";
 import { captureTrace, isOfLimiter, NO_TRACE } from "./promise-origin.js";
 import { PromiseWeights } from "./promise-weights.js";
 
-/** Following a promise takes some microseconds. So many are followed in an attempt, and so many more for each step or wait. */
-const FOLLOWED = 2_000;
-const FOLLOWED_FOR_EACH = 100;
+/** Following a promise takes some microseconds. So an attempt has a budget, which grows with each step or wait. */
+const PROMISE_BUDGET = 2_000;
+const PROMISE_BUDGET_PER_STEP = 100;
 
 type AnyPromise = Promise<unknown>;
 type Followed = FollowedPromise<OwnWork>;
@@ -60,7 +60,7 @@ export class OwnWork {
 	#previous: Followed | undefined;
 	#newWaits: Set<Followed> | undefined;
 	#awaitsNewWait = false;
-	#left: number;
+	#budget: number;
 	/** The open steps, with their names. */
 	readonly steps: Map<Followed, string> = new Map();
 	/** The results of callbacks that a limiter has called for another run. */
@@ -75,7 +75,7 @@ export class OwnWork {
 	#isCheckScheduled = false;
 
 	constructor({ hasLimit = true } = {}) {
-		this.#left = hasLimit ? FOLLOWED : Number.POSITIVE_INFINITY;
+		this.#budget = hasLimit ? PROMISE_BUDGET : Number.POSITIVE_INFINITY;
 	}
 
 	/**
@@ -83,40 +83,40 @@ export class OwnWork {
 	 * @param isWait whether the result is a sleep, a signal or the end of another run
 	 * @param step the name of the step whose result it is
 	 */
-	static apart<T>(body: () => Promise<T>, isWait = false, step?: string): Promise<T> {
+	static inJournal<T>(body: () => Promise<T>, isWait = false, step?: string): Promise<T> {
 		const work = ownCode.getStore();
 		if (work === undefined) return body();
-		const made = new FollowedPromise(work);
+		const tracked = new FollowedPromise(work);
 		const result: Promise<T> = ownCode.run(undefined, () =>
-			(work.trail?.ask(body) ?? body()).then(
+			(work.trail?.track(body) ?? body()).then(
 				(value) => {
-					work.release(made);
+					work.release(tracked);
 					return value;
 				},
 				(error: unknown) => {
-					work.release(made);
+					work.release(tracked);
 					// A cancel also ends the waits that the function has only kept for later.
 					if (isSkeinError(error, "SKEIN_DURABLE_CANCELLED")) OwnWork.outside(() => result.catch(() => undefined));
 					throw error;
 				},
 			),
 		);
-		known.set(result, made);
+		known.set(result, tracked);
 		if (!work.#isUnknown) work.#hook();
-		if (isWait) work.waits.add(made);
-		work.#left += FOLLOWED_FOR_EACH;
-		if (step !== undefined) work.steps.set(made, step);
-		if (isWait) work.#newWaits = (work.#newWaits ?? new Set<Followed>()).add(made);
+		if (isWait) work.waits.add(tracked);
+		work.#budget += PROMISE_BUDGET_PER_STEP;
+		if (step !== undefined) work.steps.set(tracked, step);
+		if (isWait) work.#newWaits = (work.#newWaits ?? new Set<Followed>()).add(tracked);
 		return result;
 	}
 
-	/** Takes a result of `apart` that is a wait for a signal (O5). Undefined if it is not followed. */
+	/** Takes a result of `inJournal` that is a wait for a signal (O5). Undefined if it is not followed. */
 	static watch(result: AnyPromise): FollowedPromise<OwnWork> | undefined {
-		const made = known.get(result);
-		if (made === undefined || made.owner.#isClosed) return undefined;
-		made.owner.#watched = (made.owner.#watched ?? new Set<Followed>()).add(made);
-		made.owner.#hook();
-		return made;
+		const tracked = known.get(result);
+		if (tracked === undefined || tracked.owner.#isClosed) return undefined;
+		tracked.owner.#watched = (tracked.owner.#watched ?? new Set<Followed>()).add(tracked);
+		tracked.owner.#hook();
+		return tracked;
 	}
 
 	/** Calls a callback of the function that a limiter has started from the code of another run. */
@@ -125,8 +125,8 @@ export class OwnWork {
 		if (work === undefined) return job();
 		work.#hook();
 		const result = job();
-		const made = known.get(result as AnyPromise);
-		if (made !== undefined) work.#jobs = [...work.#jobs.filter(({ isOpen }) => isOpen), made];
+		const tracked = known.get(result as AnyPromise);
+		if (tracked !== undefined) work.#jobs = [...work.#jobs.filter(({ isOpen }) => isOpen), tracked];
 		return result;
 	}
 
@@ -214,39 +214,39 @@ export class OwnWork {
 		init(promise: AnyPromise, parent: AnyPromise | undefined): void {
 			const work = ownCode.getStore();
 			const used = parent && known.get(parent);
-			if (work === undefined || work.#left < 0 || !work.#needsHooks) {
+			if (work === undefined || work.#budget < 0 || !work.#needsHooks) {
 				if (used !== undefined && work === undefined) noteUseInStep(used, OwnWork.#hooks.init);
 				used?.use(undefined);
 				return;
 			}
 			// The first frame may be the one in which Node calls all hooks, and a wait for a signal has its own `then`.
 			const trace = work.#needsTrace(used) ? captureTrace(OwnWork.#hooks.init, work.#watched ? 4 : 3) : NO_TRACE;
-			const made = new FollowedPromise(work, trace, parent !== undefined);
-			known.set(promise, made);
-			used?.use(used.owner === work ? made : undefined);
-			work.#add(made, used?.owner === work ? used : undefined);
-			work.trail?.add(made, parent);
+			const tracked = new FollowedPromise(work, trace, parent !== undefined);
+			known.set(promise, tracked);
+			used?.use(used.owner === work ? tracked : undefined);
+			work.#add(tracked, used?.owner === work ? used : undefined);
+			work.trail?.add(tracked, parent);
 		},
 		before(promise: AnyPromise): void {
-			const made = known.get(promise);
-			if (made !== undefined) made.owner.#begin(made);
+			const tracked = known.get(promise);
+			if (tracked !== undefined) tracked.owner.#begin(tracked);
 		},
 		after(promise: AnyPromise): void {
-			const made = known.get(promise);
-			if (made !== undefined) made.owner.#begin(undefined);
+			const tracked = known.get(promise);
+			if (tracked !== undefined) tracked.owner.#begin(undefined);
 		},
 		settled(promise: AnyPromise): void {
-			const made = known.get(promise);
-			made?.owner.trail?.settle(made, promise);
-			if (made !== undefined) made.owner.#settle(made);
+			const tracked = known.get(promise);
+			tracked?.owner.trail?.settle(tracked, promise);
+			if (tracked !== undefined) tracked.owner.#settle(tracked);
 		},
 	};
 
 	/** Called when a promise of the journal has its outcome, and again when its unseen signal is seen or passed on. */
-	release(made: Followed): void {
-		this.steps.delete(made);
-		this.waits.delete(made);
-		if (made.onSeen === undefined) this.#watched?.delete(made);
+	release(tracked: Followed): void {
+		this.steps.delete(tracked);
+		this.waits.delete(tracked);
+		if (tracked.onSeen === undefined) this.#watched?.delete(tracked);
 		if (!this.#needsHooks) this.#unhook();
 		this.#hook();
 	}
@@ -256,47 +256,47 @@ export class OwnWork {
 	 * harmless if that is in the next turn. The second is true if no other async function and no race is open (O6).
 	 */
 	#needsTrace(parent: Followed | undefined): boolean {
-		if (this.#isUnknown || this.#left === Number.POSITIVE_INFINITY || this.result?.isOpen !== true) return true;
+		if (this.#isUnknown || this.#budget === Number.POSITIVE_INFINITY || this.result?.isOpen !== true) return true;
 		const isAlone = this.open.size === (this.#running === undefined ? 1 : 2);
 		return !(isAlone && this.replayer?.isNextStep(parent && this.steps.get(parent)));
 	}
 
 	/** Called before and after a callback. If its promise stays open, it was resolved with something that has a `then`. */
-	#begin(made: Followed | undefined): void {
-		this.#running = made !== undefined && this.open.has(made) ? made : undefined;
+	#begin(tracked: Followed | undefined): void {
+		this.#running = tracked !== undefined && this.open.has(tracked) ? tracked : undefined;
 		this.#previous = undefined;
-		this.trail?.begin(made);
+		this.trail?.begin(tracked);
 		// A loop of awaits may never let the turn end.
-		if (this.#left === Number.POSITIVE_INFINITY) this.#links.trim();
+		if (this.#budget === Number.POSITIVE_INFINITY) this.#links.trim();
 		this.#running?.beginCallback();
 		if (this.#running !== undefined) this.#weights.set(this.#running, 1);
 	}
 
-	#settle(made: Followed): void {
-		const follower = made.settle();
-		if (!this.open.delete(made)) return;
-		this.#weights.set(made, 0);
+	#settle(tracked: Followed): void {
+		const follower = tracked.settle();
+		if (!this.open.delete(tracked)) return;
+		this.#weights.set(tracked, 0);
 		if (follower !== undefined) this.#weights.set(follower, 1);
 		this.#hook();
 		this.onChange();
 	}
 
-	#add(made: Followed, parent: Followed | undefined): void {
+	#add(tracked: Followed, parent: Followed | undefined): void {
 		const running = this.#running;
 		// The first promise is that of the function itself.
-		if (made.hasParent ? parent?.isOfJournal !== true : this.open.size > 0) this.#hasOwnPromises = true;
-		made.link(parent, this.#previous, running);
-		this.#previous = made;
-		this.open.add(made);
+		if (tracked.hasParent ? parent?.isOfJournal !== true : this.open.size > 0) this.#hasOwnPromises = true;
+		tracked.link(parent, this.#previous, running);
+		this.#previous = tracked;
+		this.open.add(tracked);
 		// Nothing shows when a parent that is not followed is settled.
-		if (!this.#isUnknown) this.#weights.add(made, made.hasParent && parent === undefined ? 1 : 0);
-		this.#links.add(made);
+		if (!this.#isUnknown) this.#weights.add(tracked, tracked.hasParent && parent === undefined ? 1 : 0);
+		this.#links.add(tracked);
 		if (parent !== undefined) this.#awaitsNewWait ||= this.#newWaits?.has(parent) === true;
-		if (made.hasParent && running?.isOpen) {
-			made.setFollower(running);
+		if (tracked.hasParent && running?.isOpen) {
+			tracked.setFollower(running);
 			this.#weights.set(running, 0);
 		}
-		if (--this.#left < 0) this.giveUp();
+		if (--this.#budget < 0) this.giveUp();
 		this.#hook();
 		this.onChange();
 	}

@@ -1,7 +1,7 @@
 /** Each followed promise refers to earlier ones. This resolves those links in batches, so that a long run does not retain them all. */
 import type { FollowedPromise } from "./followed-promise.js";
 
-const MAX_LINKED = 200;
+const MAX_LINKED_PROMISES = 200;
 
 export class PromiseLinks {
 	readonly #linked: FollowedPromise[] = [];
@@ -10,14 +10,14 @@ export class PromiseLinks {
 		return this.#linked.at(-1);
 	}
 
-	add(made: FollowedPromise): void {
-		this.#linked.push(made);
+	add(tracked: FollowedPromise): void {
+		this.#linked.push(tracked);
 	}
 
 	/** Called between the callbacks of promises, because the links within one are needed until its end. */
 	trim(): void {
-		if (this.#linked.length <= MAX_LINKED) return;
-		for (const made of this.#linked) made.findTarget();
-		for (const made of this.#linked.splice(0)) made.unlink();
+		if (this.#linked.length <= MAX_LINKED_PROMISES) return;
+		for (const tracked of this.#linked) tracked.findTarget();
+		for (const tracked of this.#linked.splice(0)) tracked.unlink();
 	}
 }

@@ -29,7 +29,7 @@ const isShown = (site: NodeJS.CallSite): boolean =>
 /** It has no stack, so its origin is `unknown`. */
 export const NO_TRACE: object = {};
 
-/** Records so many frames below the call of `hook`. */
+/** Records the given number of frames below the call of `hook`. */
 export function captureTrace(hook: (...args: never[]) => void, frames: number): object {
 	const trace = {};
 	const { stackTraceLimit } = Error;

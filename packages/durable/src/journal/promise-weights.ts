@@ -2,8 +2,8 @@
 import type { FollowedPromise } from "./followed-promise.js";
 import { weightOf } from "./promise-origin.js";
 
-/** After so many promises, those that are settled are dropped, in case nobody reads the sum. */
-const MAX_UNREAD = 10_000;
+/** Settled promises are dropped at this interval, in case nobody reads the sum. */
+const PROMISES_PER_PRUNE = 10_000;
 
 export class PromiseWeights {
 	#sum = 0;
@@ -12,23 +12,23 @@ export class PromiseWeights {
 	#added = 0;
 
 	get sum(): number {
-		for (const made of this.#unread.splice(0))
-			if (!made.isWeighed) this.set(made, made.weight + weightOf(made.origin, made.hasParent));
+		for (const tracked of this.#unread.splice(0))
+			if (!tracked.isWeighed) this.set(tracked, tracked.weight + weightOf(tracked.origin, tracked.hasParent));
 		return this.#sum;
 	}
 
 	/** @param weight what it weighs apart from its origin */
-	add(made: FollowedPromise, weight: number): void {
-		if (++this.#added % MAX_UNREAD === 0) this.#unread = this.#unread.filter(({ isWeighed }) => !isWeighed);
-		this.#unread.push(made);
-		made.weight = weight;
+	add(tracked: FollowedPromise, weight: number): void {
+		if (++this.#added % PROMISES_PER_PRUNE === 0) this.#unread = this.#unread.filter(({ isWeighed }) => !isWeighed);
+		this.#unread.push(tracked);
+		tracked.weight = weight;
 		this.#sum += weight;
 	}
 
 	/** Its origin no longer counts. */
-	set(made: FollowedPromise, weight: number): void {
-		this.#sum += weight - made.weight;
-		made.weight = weight;
-		made.isWeighed = true;
+	set(tracked: FollowedPromise, weight: number): void {
+		this.#sum += weight - tracked.weight;
+		tracked.weight = weight;
+		tracked.isWeighed = true;
 	}
 }

@@ -153,7 +153,7 @@ export class ReceivedSignals {
 	listen(): void {
 		const execution = this.#execution;
 		if (this.#read !== undefined || !this.isListening || execution.task.isOver || execution.task.aborted) return;
-		const read = execution.ask(() => spawnBlocking(durableCalls.signals, execution.run, this.last));
+		const read = execution.request(() => spawnBlocking(durableCalls.signals, execution.run, this.last));
 		this.#read = read;
 		read.then(
 			(signals) => {

@@ -5,7 +5,7 @@ import { durableCalls } from "../durable-calls.js";
 import { createAttached } from "./attached.js";
 import { OwnWork } from "./own-work.js";
 import { RemoteSlot } from "./remote-slot.js";
-import { QUIET } from "./run-wait.js";
+import { PARK_DELAY_MS } from "./run-wait.js";
 
 const slots = createAttached<RunningTask, RemoteSlot>();
 
@@ -16,7 +16,7 @@ export function releaseSlot(task: RunningTask): () => void {
 	const slot =
 		slots.get(task) ??
 		new RemoteSlot(task, {
-			send: (rests, forwards) => task.enter(() => spawnBlocking(durableCalls.rest, run, rests, forwards)),
+			send: (isWaiting, forwards) => task.enter(() => spawnBlocking(durableCalls.setWaiting, run, isWaiting, forwards)),
 			warn: (error) =>
 				process.emitWarning(
 					`workflows: could not update the concurrency slot of the run ${run}, so other runs may have to wait; retrying: ${errorMessage(error)}`,
@@ -35,14 +35,14 @@ export function releaseSlot(task: RunningTask): () => void {
 export async function awaitOtherRun<T>(event: PromiseLike<T>): Promise<T> {
 	const task = findCurrentTask();
 	if (task?.fence === undefined) return event;
-	let goOn: (() => void) | undefined;
-	const timer = task.clock.schedule(QUIET, () => {
-		if (!task.isOver) goOn = OwnWork.outside(() => releaseSlot(task));
+	let reacquire: (() => void) | undefined;
+	const timer = task.clock.schedule(PARK_DELAY_MS, () => {
+		if (!task.isOver) reacquire = OwnWork.outside(() => releaseSlot(task));
 	});
 	try {
 		return await event;
 	} finally {
 		timer.cancel();
-		if (goOn !== undefined) OwnWork.outside(goOn);
+		if (reacquire !== undefined) OwnWork.outside(reacquire);
 	}
 }

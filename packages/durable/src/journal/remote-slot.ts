@@ -7,20 +7,20 @@
  */
 import { backoff, type Timer } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
-import { QUIET } from "./run-wait.js";
+import { PARK_DELAY_MS } from "./run-wait.js";
 
-/** Most runs are suspended before this time is over, so few have to search for their slots. */
-const SEARCH_AFTER_MS = 2 * QUIET;
+/** Most runs are suspended within this time, so few have to search for their slots. */
+const SEARCH_AFTER_MS = 2 * PARK_DELAY_MS;
 const MAX_BACKOFF_MS = 30_000;
-const MAX_ASKED = 8;
+const MAX_CONCURRENT_REQUESTS = 8;
 
 /** The name of the node that has claimed the run, if it got the request. A node of 0.3.0 obeys, but returns nothing. */
 type Reply = PromiseLike<string | undefined>;
 type Attempt = Pick<RunningTask, "clock" | "isOver" | "aborted">;
 
 export interface SlotOptions {
-	/** See `durableCalls.rest`. */
-	readonly send: (rests: boolean, forwards: boolean | string) => Reply;
+	/** See `durableCalls.setWaiting`. */
+	readonly send: (isWaiting: boolean, forwards: boolean | string) => Reply;
 	readonly warn: (error: unknown) => void;
 }
 
@@ -50,19 +50,19 @@ export class RemoteSlot {
 		const task = this.#task;
 		this.#timer?.cancel();
 		if (this.#isSending || task.isOver || task.aborted) return;
-		const rests = this.#waits > 0;
+		const isWaiting = this.#waits > 0;
 		this.#isSending = true;
 		try {
-			this.#claimer = await this.#options.send(rests, this.#claimer ?? this.#searches);
+			this.#claimer = await this.#options.send(isWaiting, this.#claimer ?? this.#searches);
 		} catch (error) {
 			return this.#retry(error);
 		} finally {
 			this.#isSending = false;
 		}
 		this.#failures = 0;
-		this.#searches &&= rests;
-		if (rests !== this.#waits > 0) return this.#send();
-		if (!rests || this.#claimer !== undefined || this.#searches) return;
+		this.#searches &&= isWaiting;
+		if (isWaiting !== this.#waits > 0) return this.#send();
+		if (!isWaiting || this.#claimer !== undefined || this.#searches) return;
 		this.#timer = task.clock.schedule(SEARCH_AFTER_MS, () => {
 			this.#searches = true;
 			void this.#send();
@@ -72,15 +72,21 @@ export class RemoteSlot {
 	#retry(error: unknown): void {
 		// The first failure may only show that the attempt is about to be aborted.
 		if (this.#failures === 1) this.#options.warn(error);
-		this.#timer = this.#task.clock.schedule(backoff(this.#failures++, QUIET, MAX_BACKOFF_MS), () => void this.#send());
+		this.#timer = this.#task.clock.schedule(
+			backoff(this.#failures++, PARK_DELAY_MS, MAX_BACKOFF_MS),
+			() => void this.#send(),
+		);
 	}
 }
 
 /** @throws the error of a node, if none of the others has claimed the run */
-export async function findClaimer(nodes: readonly string[], ask: (node: string) => Reply): Promise<string | undefined> {
+export async function findClaimer(
+	nodes: readonly string[],
+	request: (node: string) => Reply,
+): Promise<string | undefined> {
 	const errors: unknown[] = [];
-	for (let first = 0; first < nodes.length; first += MAX_ASKED)
-		for (const reply of await Promise.allSettled(nodes.slice(first, first + MAX_ASKED).map(ask))) {
+	for (let first = 0; first < nodes.length; first += MAX_CONCURRENT_REQUESTS)
+		for (const reply of await Promise.allSettled(nodes.slice(first, first + MAX_CONCURRENT_REQUESTS).map(request))) {
 			if (reply.status === "rejected") errors.push(reply.reason);
 			else if (reply.value !== undefined) return reply.value;
 		}

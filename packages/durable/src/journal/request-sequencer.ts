@@ -4,26 +4,26 @@
  */
 
 /** Resolves when all callbacks of promises have run, but in the same turn. */
-const drained = (): Promise<void> => new Promise((over) => process.nextTick(over));
+const drained = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve));
 
 export class RequestSequencer {
 	/** What other branches have asked for since a branch began to wait for its result. */
 	#held: (() => void)[] | undefined;
 
-	ask<T>(ask: () => Promise<T>): Promise<T> {
+	submit<T>(request: () => Promise<T>): Promise<T> {
 		const held = this.#held;
-		return held === undefined ? ask() : new Promise((resolve) => held.push(() => resolve(this.ask(ask))));
+		return held === undefined ? request() : new Promise((resolve) => held.push(() => resolve(this.submit(request))));
 	}
 
 	/** Calls `decide` after `ready`. What the function asks for at once with that result keeps the position of this call. */
 	keepPosition<T>(ready: Promise<unknown>, decide: () => Promise<T>): Promise<T> {
-		return this.ask(async () => {
+		return this.submit(async () => {
 			const held: (() => void)[] = [];
 			this.#held = held;
 			await ready.then(drained);
 			this.#held = undefined;
 			void drained().then(() => {
-				for (const ask of held) ask();
+				for (const request of held) request();
 			});
 			return decide();
 		});

@@ -16,7 +16,7 @@ import { AsyncResource } from "node:async_hooks";
 import { nextTurn } from "@skein/kernel";
 import { shortLived } from "./attached.js";
 import { readOutcome } from "./changed-code.js";
-import type { AskingStep, JournalOptions } from "./journal-options.js";
+import type { JournalOptions, RequestingStep } from "./journal-options.js";
 import { advance, JournalReplayer, NO_PROGRESS, type Progress } from "./journal-replay.js";
 import { JournalWriter } from "./journal-writer.js";
 import { RunWait, type WaitState } from "./run-wait.js";
@@ -24,7 +24,7 @@ import { SeenErrors } from "./seen-errors.js";
 import { type EntryGroup, idOf, isNote, type JournalEntry, type Named, type NewEntry } from "./stored-journal.js";
 
 type Wait = Record<"resolve" | "reject", (outcome: unknown) => void> & {
-	readonly step: AskingStep | undefined;
+	readonly step: RequestingStep | undefined;
 };
 
 const WAITS: ReadonlySet<EntryGroup> = new Set<EntryGroup>(["sleep", "signal", "run"]);
@@ -51,7 +51,7 @@ export class RunJournal {
 	#loading: Promise<readonly JournalEntry[]> | undefined;
 	#replay: Promise<void> | undefined;
 	#phase: "replays" | "live" | "suspended" = "replays";
-	#asksToWait = false;
+	#hasRequestedWait = false;
 	#cancelled: Error | undefined;
 
 	constructor(options: JournalOptions) {
@@ -65,14 +65,14 @@ export class RunJournal {
 		this.writer = new JournalWriter({ add, stored: (entry) => this.#stored(entry), refused: lose, failed: fail });
 		this.replayer = new JournalReplayer({
 			clock,
-			isShown: replay !== undefined,
+			isReadOnly: replay !== undefined,
 			describe: options.describe ?? String,
 			deliver: (entry) => this.#deliver(entry),
 			isAwaited: (id) => this.#waits.has(id),
 			fail: (error) => this.#fail(error),
 			asked: () => [...this.#starts.keys()],
 			isOver: () => this.isOver,
-			waits: () => this.#wait.stay(),
+			waits: () => this.#wait.waitInMemory(),
 			store: (note) => this.store(note),
 		});
 		if (own !== undefined) own.onChange = shortLived(() => this.#wait.scheduleCheck());
@@ -118,7 +118,7 @@ export class RunJournal {
 		if (this.isWorking) return this.isStepWaiting ? "works" : "busy";
 		if (this.#waits.size === 0) return "busy";
 		if (own?.awaitsCall === true) return "works";
-		return (this.#asksToWait && own?.awaitsNewWait !== false) || own?.isWorking === false ? "waits" : "works";
+		return (this.#hasRequestedWait && own?.awaitsNewWait !== false) || own?.isWorking === false ? "waits" : "works";
 	}
 
 	/** Resolves with `entries`. It stays pending if they cannot be read. */
@@ -133,23 +133,23 @@ export class RunJournal {
 	 * @param start is called if there is no stored outcome. Then somebody stores one with `store`.
 	 * @param scope see `NewEntry.scope`
 	 */
-	ask(group: EntryGroup, name: string | number, start: () => void, scope?: string): Promise<unknown> {
+	request(group: EntryGroup, name: string | number, start: () => void, scope?: string): Promise<unknown> {
 		if (this.#cancelled !== undefined) return Promise.reject(this.#cancelled);
 		const id = idOf({ group, name });
 		const { replay, guard } = this.#options;
 		const step = this.#options.findStep?.();
 		const guarded = guard === undefined || step !== undefined ? start : () => guard({ group, name }, start);
 		const begin = replay === undefined ? guarded : () => replay.asks(id);
-		this.errors.asks(id, group !== "send" && !this.isOver);
+		this.errors.onRequest(id, group !== "send" && !this.isOver);
 		if (step !== undefined) {
 			this.#inner.add(id);
 			step.usesJournal = true;
-		} else if (WAITS.has(group)) this.#asksToWait = true;
+		} else if (WAITS.has(group)) this.#hasRequestedWait = true;
 		const outcome = new Promise((resolve, reject) => this.#waits.set(id, { resolve, reject, step }));
 		if (!this.replayer.serves(id, scope)) this.#begin(id, begin);
 		if (this.#phase === "suspended") this.#options.wake?.();
 		void this.load();
-		this.replayer.tell();
+		this.replayer.notify();
 		this.#changed();
 		return outcome;
 	}
@@ -211,7 +211,7 @@ export class RunJournal {
 		this.isOver = true;
 		this.hasFailed = hasFailed;
 		this.#changed();
-		this.replayer.tell();
+		this.replayer.notify();
 		// A function that has failed on its way to a stored outcome is only tried again.
 		if (this.isReplaying)
 			await this.#replay?.catch((problem: unknown) => {
@@ -219,8 +219,8 @@ export class RunJournal {
 			});
 		if (hasFailed || this.#cancelled !== undefined) await this.idle();
 		if (!hasFailed) return undefined;
-		const again = this.errors.noteToRetry(error);
-		if (again !== undefined) await this.store(again);
+		const retryNote = this.errors.noteToRetry(error);
+		if (retryNote !== undefined) await this.store(retryNote);
 		return this.errors.findHandled(error);
 	}
 
@@ -256,7 +256,7 @@ export class RunJournal {
 	#deliver(entry: JournalEntry, token = entry.token ?? 0): boolean {
 		const id = idOf(entry);
 		const wait = this.#waits.get(id);
-		if (wait === undefined) return this.isOver && this.errors.wasAsked(id);
+		if (wait === undefined) return this.isOver && this.errors.wasRequested(id);
 		const isNeeded = this.#isNeeded(id);
 		this.#waits.delete(id);
 		this.#starts.delete(id);
@@ -267,12 +267,12 @@ export class RunJournal {
 		this.#options.replay?.gets(entry);
 		if (entry.group !== "send") {
 			if (!wait.step) this.progress = advance(this.progress, entry.number, token);
-			this.#asksToWait = false;
+			this.#hasRequestedWait = false;
 			this.#options.own?.forgetWaits();
 		}
 		const value = readOutcome(entry);
 		if (entry.failed === true) {
-			if (isNeeded || entry.group === "send") this.errors.gets(entry, value);
+			if (isNeeded || entry.group === "send") this.errors.onOutcome(entry, value);
 			wait.reject(value);
 		} else wait.resolve(value);
 		this.#wait.reset();

@@ -20,8 +20,8 @@ import { batchSize } from "./journal-writer.js";
 import { stepWatch } from "./step-watch.js";
 import { NOTHING, unfinishedWrites } from "./stored-journal.js";
 
-/** With so many items queued, a write outside of steps waits for the store, too. */
-const MAX_QUEUED = 10_000;
+/** Backpressure: at this queue length, a write outside of steps waits for the store, too. */
+const MAX_QUEUED_ITEMS = 10_000;
 
 interface Write extends Pick<OutputHead, "step" | "discardFrom" | "movedBy"> {
 	readonly bytes: Uint8Array;
@@ -62,7 +62,7 @@ export class RunOutput {
 		const index = outcomes === this.#position?.outcomes ? this.#position.index + 1 : 1;
 		this.#position = { restarts: facts.restarts ?? 0, outcomes, index, count: (this.#position?.count ?? 0) + 1, token };
 		this.#ownWrite = this.#add({ bytes, position: this.#position, outcomeToken });
-		return this.#queue.length < MAX_QUEUED ? Promise.resolve() : this.#ownWrite;
+		return this.#queue.length < MAX_QUEUED_ITEMS ? Promise.resolve() : this.#ownWrite;
 	}
 
 	/** Resolves when the writes outside of steps are stored, or the attempt is lost. Undefined if nothing is being written. */
@@ -151,7 +151,7 @@ export class RunOutput {
 
 	async #readLast(): Promise<Last> {
 		const execution = this.#execution;
-		const last = await execution.ask(() => spawnBlocking(durableCalls.lastOutput, execution.run, this.#channel));
+		const last = await execution.request(() => spawnBlocking(durableCalls.lastOutput, execution.run, this.#channel));
 		return { offset: last?.offset ?? -1, position: last?.position, ...(last?.step && { step: last.step }) };
 	}
 
@@ -187,7 +187,7 @@ export class RunOutput {
 		const sent = this.#channel === "state" ? items.slice(-1) : items;
 		if (
 			sent.length > 0 &&
-			!(await execution.ask(() => spawnBlocking(durableCalls.addOutput, run, token, this.#channel, sent)))
+			!(await execution.request(() => spawnBlocking(durableCalls.addOutput, run, token, this.#channel, sent)))
 		)
 			return execution.lose();
 		this.#last = items.at(-1) ?? this.#last;

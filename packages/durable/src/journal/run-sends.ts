@@ -25,20 +25,24 @@ export class RunSends {
 	/**
 	 * @param kind its target, its name and its step
 	 * @param hash that of the value
-	 * @param make gets the name of the entry
+	 * @param perform gets the name of the entry
 	 */
-	send<T>(kind: string, hash: string, make: (name: string) => Promise<T>): Promise<T> {
+	send<T>(kind: string, hash: string, perform: (name: string) => Promise<T>): Promise<T> {
 		const execution = this.#execution;
 		const { journal } = execution;
 		let settle = (): void => undefined;
 		const ended = new Promise<void>((resolve) => (settle = resolve));
 		this.inFlight.add(ended);
-		const ask = (): Promise<unknown> => {
+		const request = (): Promise<unknown> => {
 			const name = this.#nameOf(kind, hash);
-			const body = (): Promise<T> => whenAvailable(execution.task, () => make(name));
-			return journal.ask("send", name, () => void execution.perform({ group: "send", name, hash }, body).then(settle));
+			const body = (): Promise<T> => whenAvailable(execution.task, () => perform(name));
+			return journal.request(
+				"send",
+				name,
+				() => void execution.perform({ group: "send", name, hash }, body).then(settle),
+			);
 		};
-		return (journal.entries === undefined ? journal.load().then(ask) : ask()).finally(() => {
+		return (journal.entries === undefined ? journal.load().then(request) : request()).finally(() => {
 			this.inFlight.delete(ended);
 			settle();
 		}) as Promise<T>;

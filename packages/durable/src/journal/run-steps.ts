@@ -23,11 +23,11 @@ import { StepInterruptions } from "./step-interruptions.js";
 import { stepWatch } from "./step-watch.js";
 import { failure, idOf, type Outcome, success } from "./stored-journal.js";
 
-/** In milliseconds. So often, a failed function checks whether its steps in flight can end. */
+/** How often a failed function checks whether its steps in flight can end. */
 const BLOCKED_CHECK_MS = 1_000;
-/** After so many checks, the steps that are still in flight get a warning. */
+/** Steps that are still in flight then get a warning. */
 const WARN_AFTER_CHECKS = 30;
-/** After so many, each such run is reported. Its steps are not aborted, because nothing distinguishes them from slow ones. */
+/** Each such run is then reported. Its steps are not aborted, because nothing distinguishes them from slow ones. */
 const OVERDUE_AFTER_CHECKS = 30 * 60;
 
 /** What a `retry` note has. `round` counts the retries of the step, and never starts again. */
@@ -106,7 +106,7 @@ export class RunSteps {
 		outer?.throwIfLate();
 		const known = this.#steps.get(name);
 		if (known !== undefined) {
-			if (outer === undefined || known.outer === outer || known.outer?.name !== outer.name) throw doubleName(name);
+			if (outer === undefined || known.outer === outer || known.outer?.name !== outer.name) throw duplicateName(name);
 			known.outer = outer;
 			return known.outcome!.then(({ failed, bytes }) => {
 				if (failed) throw valueBytes.toValue(bytes);
@@ -114,12 +114,12 @@ export class RunSteps {
 				return valueBytes.toValue(bytes);
 			});
 		}
-		if (this.#belongsToOther(name, outer)) throw doubleName(name);
+		if (this.#belongsToOther(name, outer)) throw duplicateName(name);
 		const key = outer?.scope === undefined ? name : `${outer.scope} ${name}`;
 		const step: Step = { name, body, policy, outer, repeats: this.#repeats?.get(key) ?? 0, hasStarted: false };
 		// The body may begin at once, and ask for a step with this name.
 		this.#steps.set(name, {});
-		const result = journal.ask("step", name, () => this.#start(step), outer?.scope);
+		const result = journal.request("step", name, () => this.#start(step), outer?.scope);
 		if (outer !== undefined) this.#steps.set(name, { outer, outcome: this.#innerOutcome(step, result) });
 		return result.catch((error: unknown) => {
 			// The function may try a step again that has failed.
@@ -171,7 +171,7 @@ export class RunSteps {
 		if (!entries?.length) return false;
 		this.#outers ??= new Map(entries.flatMap((one) => (one.outer === undefined ? [] : [[one.name, one.outer]])));
 		const stored = this.#outers.get(name);
-		return stored !== undefined && stored !== outer?.name && errors.wasAsked(idOf({ group: "step", name: stored }));
+		return stored !== undefined && stored !== outer?.name && errors.wasRequested(idOf({ group: "step", name: stored }));
 	}
 
 	#start(step: Step): void {
@@ -184,10 +184,10 @@ export class RunSteps {
 		);
 		const [failures, round, due] = this.#progress.get(step.name) ?? [0, 0];
 		if (due === undefined) this.#attempt(step, failures, round);
-		else this.#pause(step, [failures, round, due]);
+		else this.#scheduleRetry(step, [failures, round, due]);
 	}
 
-	#pause(step: Step, [failures, round, due]: Progress): void {
+	#scheduleRetry(step: Step, [failures, round, due]: Progress): void {
 		const context = new AsyncResource("step");
 		// A retry of the outer step may have asked for it meanwhile.
 		const retry = (): void => this.#attempt({ ...step, outer: this.#steps.get(step.name)?.outer }, failures, round);
@@ -208,7 +208,7 @@ export class RunSteps {
 		}
 		const working = execution.journal.work(named, () => this.#run(step, failures, round));
 		void working.then((next) => {
-			if (next !== undefined) this.#pause(step, next);
+			if (next !== undefined) this.#scheduleRetry(step, next);
 			else if (execution.waits.isCancelling) execution.waits.scheduleCheck();
 		});
 	}
@@ -253,10 +253,10 @@ export class RunSteps {
 			if (waits.isCancelling && outer === undefined) return void waits.holdCancelled({ group: "step", name });
 			const isCancelled = attempt.abortedFor?.code === "SKEIN_DURABLE_CANCELLED";
 			const mayRepeat = !isCancelled && outer?.isOver !== true;
-			if (mayRepeat && this.#interruptions.excuses(attempt, error))
+			if (mayRepeat && this.#interruptions.allowsFreeRetry(attempt, error))
 				return this.#note(name, [failures, round, realDate()]);
-			const pause = mayRepeat ? retryDelayAfter(error, failures + 1, policy) : undefined;
-			if (pause !== undefined) return this.#note(name, [failures + 1, round + 1, realDate() + pause]);
+			const delay = mayRepeat ? retryDelayAfter(error, failures + 1, policy) : undefined;
+			if (delay !== undefined) return this.#note(name, [failures + 1, round + 1, realDate() + delay]);
 			outcome = failure(isCancelled ? attempt.abortedFor : error);
 		}
 		// If the run or the function tries the step again, it has all its retries. It stays in this round, whose failed child the
@@ -265,7 +265,7 @@ export class RunSteps {
 		const inside = outer && (outcome.failed ? outer.scope && { scope: outer.scope } : { outer: outer.name });
 		await journal.store({ group: "step", name, ...outcome, ...inside });
 		if (stepWatch.stored !== undefined && !execution.task.isOver && !journal.writer.isClosed)
-			execution.ask(() => stepWatch.stored?.(name));
+			execution.request(() => stepWatch.stored?.(name));
 		return undefined;
 	}
 
@@ -298,7 +298,7 @@ export class RunSteps {
 	}
 }
 
-const doubleName = (name: string): SkeinError =>
+const duplicateName = (name: string): SkeinError =>
 	new SkeinError(
 		"SKEIN_DURABLE_STEP",
 		`two steps of this run are named ${JSON.stringify(name)}; give each a unique name`,

@@ -2,12 +2,12 @@
 import { AsyncResource } from "node:async_hooks";
 import { type Clock, nextTurn, type Timer } from "@skein/kernel";
 
-/** In milliseconds. What comes within this time is not worth releasing the slot for. */
-const SHORT = 20;
-/** In milliseconds. So long, the function may do something else before it is parked. */
-export const QUIET = 1_000;
+/** A shorter wait is not worth releasing the slot for. */
+const RELEASE_DELAY_MS = 20;
+/** How long a run must be idle before it is parked. */
+export const PARK_DELAY_MS = 1_000;
 /**
- * In milliseconds. An attempt with a time limit that has waited for so long in all is parked at its next wait. Its node cannot
+ * An attempt with a time limit that has waited this long in total is parked at its next wait. Its node cannot
  * distinguish waiting from a thread that is blocked, and would end it 30 s after the limit.
  */
 const MAX_WAITED_MS = 20_000;
@@ -15,11 +15,11 @@ const MAX_WAITED_MS = 20_000;
 export interface WaitOptions {
 	readonly clock: Clock;
 	/** Releases the slot of the run. The result is called when the run needs one again. */
-	readonly rest: () => () => void;
+	readonly releaseSlot: () => () => void;
 	/** By how many milliseconds the suspension is delayed. */
 	readonly extraDelay?: () => number;
 	/** Whether the run must not be suspended now. */
-	readonly mustStay?: () => boolean;
+	readonly isPinned?: () => boolean;
 	/** Returns undefined if the function has no time limit. */
 	readonly workTime?: () => { readonly waited: number; pause(): () => void } | undefined;
 }
@@ -44,7 +44,7 @@ export class RunWait {
 	#state: WaitState = "busy";
 	#isCheckScheduled = false;
 	#timer: Timer | undefined;
-	/** What is called when the run continues. */
+	/** Callbacks for when the run continues. */
 	readonly #ends: (() => void)[] = [];
 
 	constructor(options: WaitOptions, run: WaitingRun) {
@@ -65,8 +65,8 @@ export class RunWait {
 		nextTurn(() => this.#scope.runInAsyncScope(this.#read, this));
 	}
 
-	/** The run waits, and stays in memory. */
-	stay(): void {
+	/** Releases the slot as for any wait, but never parks the run. */
+	waitInMemory(): void {
 		if (this.#timer === undefined) this.#begin(false);
 	}
 
@@ -78,16 +78,16 @@ export class RunWait {
 		this.#state = state;
 		if (state === "waits") this.#begin(true);
 		// Its work may be a promise that one of its waits settles, and what it waits for may need its slot.
-		if (state === "works") this.#after(QUIET, () => this.#rest());
+		if (state === "works") this.#after(PARK_DELAY_MS, () => this.#releaseSlot());
 	}
 
 	#begin(parks: boolean): void {
 		const time = this.#options.workTime?.();
 		if (time !== undefined) this.#ends.push(time.pause());
-		const [short, quiet] = (time?.waited ?? 0) > MAX_WAITED_MS ? [0, 0] : [SHORT, QUIET];
-		this.#after(short, () => {
-			this.#rest();
-			if (parks) this.#after(quiet - short + (time ? 0 : (this.#options.extraDelay?.() ?? 0)), () => this.#park());
+		const [releaseMs, parkMs] = (time?.waited ?? 0) > MAX_WAITED_MS ? [0, 0] : [RELEASE_DELAY_MS, PARK_DELAY_MS];
+		this.#after(releaseMs, () => {
+			this.#releaseSlot();
+			if (parks) this.#after(parkMs - releaseMs + (time ? 0 : (this.#options.extraDelay?.() ?? 0)), () => this.#park());
 		});
 	}
 
@@ -95,12 +95,12 @@ export class RunWait {
 		this.#timer = this.#options.clock.schedule(milliseconds, () => this.#scope.runInAsyncScope(then));
 	}
 
-	#rest(): void {
-		this.#ends.push(this.#options.rest());
+	#releaseSlot(): void {
+		this.#ends.push(this.#options.releaseSlot());
 	}
 
 	#park(): void {
-		if (this.#options.mustStay?.() === true) return;
+		if (this.#options.isPinned?.() === true) return;
 		this.isDue = true;
 		this.#run.park();
 	}

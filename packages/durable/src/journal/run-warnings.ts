@@ -5,10 +5,10 @@ import type { OwnWork } from "./own-work.js";
 import type { RunJournal } from "./run-journal.js";
 import { isNote } from "./stored-journal.js";
 
-/** How many outcomes a journal may have without a warning. */
-const LONG_JOURNAL = 20_000;
+/** A journal of this length gets a warning. */
+const WARN_AT_OUTCOMES = 20_000;
 /** How many steps or waits a warning names. */
-const MAX_LISTED = 5;
+const MAX_LISTED_NAMES = 5;
 
 /** By the task that has begun the function. */
 const unrecordedCalls = new WeakMap<RunningTask, string>();
@@ -125,10 +125,10 @@ export class RunWarnings {
 				"call",
 				`${task.function} calls ${called} outside of a step, so each replay repeats that call; move it into a step`,
 			);
-		if (this.#outcomes !== undefined && this.#outcomes >= LONG_JOURNAL) return;
+		if (this.#outcomes !== undefined && this.#outcomes >= WARN_AT_OUTCOMES) return;
 		this.#outcomes = (this.#outcomes ?? journal.entries!.filter((entry) => !isNote(entry)).length) + 1;
 		// An earlier release may have stored more without a warning.
-		if (this.#outcomes >= LONG_JOURNAL)
+		if (this.#outcomes >= WARN_AT_OUTCOMES)
 			this.#once(
 				"long",
 				`the journal of the run ${run} of ${task.function} has ${this.#outcomes} events, and each replay reads them all; restart it with continueAsNew()`,
@@ -191,7 +191,8 @@ export function warnOfPendingCancel(task: RunningTask, seconds: number, open: re
 }
 
 const listSome = (items: readonly string[]): string =>
-	items.slice(0, MAX_LISTED).join(", ") + (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : "");
+	items.slice(0, MAX_LISTED_NAMES).join(", ") +
+	(items.length > MAX_LISTED_NAMES ? ` and ${items.length - MAX_LISTED_NAMES} more` : "");
 
 /** Each move is reported, because it also replaces a thread. */
 export const warnOfMove = (task: RunningTask, seconds: number): void =>

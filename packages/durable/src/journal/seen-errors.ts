@@ -12,7 +12,7 @@ interface Seen {
 export class SeenErrors {
 	readonly #stored: JournalEntry[] = [];
 	/** How much was asked for before each id. */
-	readonly #asked = new Map<string, number>();
+	readonly #requested = new Map<string, number>();
 	readonly #seen: Seen[] = [];
 	#count = 0;
 
@@ -22,16 +22,16 @@ export class SeenErrors {
 	}
 
 	/** @param handles whether this shows that the function has handled its earlier errors */
-	asks(id: string, handles: boolean): void {
-		this.#asked.set(id, this.#count);
+	onRequest(id: string, handles: boolean): void {
+		this.#requested.set(id, this.#count);
 		if (handles) this.#count += 1;
 	}
 
-	wasAsked(id: string): boolean {
-		return this.#asked.has(id);
+	wasRequested(id: string): boolean {
+		return this.#requested.has(id);
 	}
 
-	gets(entry: JournalEntry, error: unknown): void {
+	onOutcome(entry: JournalEntry, error: unknown): void {
 		this.#seen.push({ entry, error, at: this.#count });
 	}
 
@@ -45,10 +45,12 @@ export class SeenErrors {
 	noteToRetry(error: unknown): NewEntry | undefined {
 		const handled = new Set(this.#seen.flatMap(({ entry, at }) => (at < this.#count ? [entry.number] : [])));
 		const from = this.#startOfHandler(error);
-		const again = this.#stored.flatMap((entry) =>
-			(this.#asked.get(idOf(entry)) ?? -1) >= from && !handled.has(entry.number) ? [entry.number] : [],
+		const retried = this.#stored.flatMap((entry) =>
+			(this.#requested.get(idOf(entry)) ?? -1) >= from && !handled.has(entry.number) ? [entry.number] : [],
 		);
-		return again.length === 0 ? undefined : { group: "again", name: again[0]!, bytes: valueBytes.ofResult(again) };
+		return retried.length === 0
+			? undefined
+			: { group: "again", name: retried[0]!, bytes: valueBytes.ofResult(retried) };
 	}
 
 	/** If the function has failed while it handled an error, with a refund for example, it has given up the branches from before. */
@@ -57,7 +59,7 @@ export class SeenErrors {
 		const thrown = seen.findLast((one) => one.error === error);
 		if (thrown !== undefined && thrown.at < this.#count) return thrown.at;
 		const last = thrown ?? seen.at(-1);
-		const asked = last === undefined ? -1 : this.#asked.get(idOf(last.entry))!;
+		const asked = last === undefined ? -1 : this.#requested.get(idOf(last.entry))!;
 		return seen.findLast(({ at }) => at <= asked)?.at ?? 0;
 	}
 }

@@ -24,7 +24,7 @@ interface Wait {
 	readonly attempt: StepAttempt | undefined;
 }
 
-interface Asked extends Wait {
+interface OrderedWait extends Wait {
 	/** See `SignalWait.order`. It counts from 1. */
 	readonly order: number;
 	/** Set unless its outcome was stored by an earlier attempt. */
@@ -51,7 +51,7 @@ export class SignalWaits {
 	/** By the name of the signal: the last stored entry that has one. Undefined until the replay needs that. */
 	#lastStored: Map<string, JournalEntry> | undefined;
 	#hasRestored = false;
-	#asked = 0;
+	#requestCount = 0;
 	#unread: readonly Taken[] = [];
 	readonly #maybeLost = new UnreadSignals((signal) => this.#warnings.mayLoseSignal(signal));
 	/** The outcomes that were still being stored when the function ended. */
@@ -81,7 +81,7 @@ export class SignalWaits {
 		const unread = this.#unread.filter(isUnread).map((one) => ({ ...one, bytes: valueBytes.ofResult(one.value) }));
 		for (const { signal, name, bytes } of [...unseen, ...unread, ...this.#findUndelivered()]) {
 			await whenAvailable(execution.task, async () =>
-				execution.ask(() => spawnBlocking(durableCalls.signal, execution.run, signal, bytes, keyOf(name))),
+				execution.request(() => spawnBlocking(durableCalls.signal, execution.run, signal, bytes, keyOf(name))),
 			);
 		}
 	}
@@ -101,10 +101,10 @@ export class SignalWaits {
 		}
 	}
 
-	ask(asked: Wait): Promise<unknown> {
-		const wait: Asked = { ...asked, order: ++this.#asked };
-		if (wait.attempt !== undefined) return this.#askInStep(wait);
-		const outcome = this.#execution.journal.ask("signal", wait.name, () => this.#open(wait));
+	request(asked: Wait): Promise<unknown> {
+		const wait: OrderedWait = { ...asked, order: ++this.#requestCount };
+		if (wait.attempt !== undefined) return this.#requestInStep(wait);
+		const outcome = this.#execution.journal.request("signal", wait.name, () => this.#open(wait));
 		const note = (value: unknown): void => {
 			this.#noteSignal(wait, value);
 			if (wait.use.isIgnored) this.#unread = [...this.#unread.filter(isUnread), { ...wait, value }];
@@ -118,7 +118,7 @@ export class SignalWaits {
 	 * A step gets its signal while the entry is being stored, or a plain timer could win its race meanwhile. The entry precedes all
 	 * that the step stores later. If it is lost, the signal is still queued, and the step runs again.
 	 */
-	#askInStep(wait: Asked): Promise<unknown> {
+	#requestInStep(wait: OrderedWait): Promise<unknown> {
 		return new Promise((resolve, reject) => {
 			let delivered: Promise<unknown> | undefined;
 			wait.use.takeNow = () => {
@@ -140,11 +140,11 @@ export class SignalWaits {
 					// The journal decodes the stored entry, too, and ends the attempt with this error.
 				}
 			};
-			this.#execution.journal.ask("signal", wait.name, () => this.#open(wait, taken)).then(deliver, reject);
+			this.#execution.journal.request("signal", wait.name, () => this.#open(wait, taken)).then(deliver, reject);
 		});
 	}
 
-	#noteSignal(wait: Asked, value: unknown): void {
+	#noteSignal(wait: OrderedWait, value: unknown): void {
 		const { signal, name, order, use } = wait;
 		const { journal, waits } = this.#execution;
 		const { unseen } = waits.signals;
@@ -201,7 +201,7 @@ export class SignalWaits {
 		}
 	}
 
-	#open(wait: Asked, taken?: (bytes: Uint8Array) => void): void {
+	#open(wait: OrderedWait, taken?: (bytes: Uint8Array) => void): void {
 		const { signal, name, order, time, use, attempt } = wait;
 		const { journal, waits } = this.#execution;
 		wait.isOpened = true;

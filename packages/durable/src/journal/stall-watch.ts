@@ -19,7 +19,7 @@ import { type RunFacts, readFacts, suspension } from "./run-facts.js";
 import type { RunJournal } from "./run-journal.js";
 import { warnOfMove, warnOfStall } from "./run-warnings.js";
 
-const CHECK_MS = 30_000;
+const CHECK_INTERVAL_MS = 30_000;
 const DEADLINE_MS = 5 * 60_000;
 const LONG_DEADLINE_MS = 60 * 60_000;
 
@@ -109,7 +109,7 @@ class StallWatch {
 
 	#schedule(): void {
 		if (this.#evicted.size > 0 && this.#watched.size > 0)
-			this.#timer ??= this.#clock.schedule(CHECK_MS, () => this.#check());
+			this.#timer ??= this.#clock.schedule(CHECK_INTERVAL_MS, () => this.#check());
 	}
 
 	#check(): void {
@@ -119,12 +119,12 @@ class StallWatch {
 			const { silence, own, number } = watched;
 			if (!this.#mayBeStuck(watched)) this.#endSilence(watched);
 			else if (silence === undefined) this.#beginSilence(watched);
-			else silence.time += CHECK_MS;
+			else silence.time += CHECK_INTERVAL_MS;
 			if (!watched.silence?.time && !own.awaitsOnlyJournal) oldestAlive = Math.min(oldestAlive, number);
 		}
 		const overdue = [...this.#silent.values()].filter(({ task, own, silence, findExecution }) => {
 			const { time, begun } = silence!;
-			if (time > 0 && this.#evicted.has(task.function)) warnOfStall(task, CHECK_MS / 1_000);
+			if (time > 0 && this.#evicted.has(task.function)) warnOfStall(task, CHECK_INTERVAL_MS / 1_000);
 			const { facts = readFacts(task.fence!), journal } = findExecution() ?? {};
 			const mayEnd = oldestAlive <= begun || journal?.hasOpenRequests === true || !own.isFollowed;
 			return time >= (mayEnd ? LONG_DEADLINE_MS : DEADLINE_MS) * 2 ** (facts.stalls ?? 0);

@@ -9,7 +9,7 @@ export class StepInterruptions {
 	#counts: Map<string, number> | undefined;
 
 	/** Returns true, and counts the attempt, if its step may run again without a retry. */
-	excuses({ name, hasMadeCall, usesJournal }: StepAttempt, error: unknown): boolean {
+	allowsFreeRetry({ name, hasMadeCall, usesJournal }: StepAttempt, error: unknown): boolean {
 		if (!hasMadeCall || usesJournal || !hasStoppedAtShutdown(error)) return false;
 		const count = (this.#counts?.get(name) ?? 0) + 1;
 		this.#counts = (this.#counts ?? new Map<string, number>()).set(name, count);

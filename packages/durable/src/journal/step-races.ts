@@ -10,10 +10,10 @@ import { createAttached } from "./attached.js";
 import { FollowedPromise } from "./followed-promise.js";
 import { captureTrace, NO_TRACE } from "./promise-origin.js";
 
-/** So many promises are followed after each `waitFor`. A wait that a later one uses counts as needed. */
-const MAX_FOLLOWED = 2_000;
+/** The limit after each `waitFor`. A wait that a later promise uses counts as needed. */
+const MAX_FOLLOWED_PROMISES = 2_000;
 /** The call of all hooks, the `then` of the language, that of the wait, and the combinator. */
-const FRAMES = 4;
+const STACK_FRAMES = 4;
 
 type Followed = FollowedPromise<StepAttempt | undefined>;
 
@@ -37,7 +37,7 @@ export function watchInStep(result: Promise<unknown>): FollowedPromise | undefin
 	const wait = new FollowedPromise(attempt);
 	known.set(result, wait);
 	recent.push(wait);
-	steps.set(attempt, { waits: (steps.get(attempt)?.waits ?? new Set()).add(wait), left: MAX_FOLLOWED });
+	steps.set(attempt, { waits: (steps.get(attempt)?.waits ?? new Set()).add(wait), left: MAX_FOLLOWED_PROMISES });
 	attempt.onEnd = () => stopFollowing(attempt);
 	// The hooks slow down the whole thread, and a wait that the step awaits directly cannot lose.
 	nextTurn(() => {
@@ -56,15 +56,15 @@ function init(promise: Promise<unknown>, parent: Promise<unknown> | undefined): 
 		used?.use(undefined);
 		return;
 	}
-	const made = new FollowedPromise(attempt, captureTrace(init, FRAMES), parent !== undefined);
-	known.set(promise, made);
-	made.link(used, step.previous);
-	step.previous = made;
+	const tracked = new FollowedPromise(attempt, captureTrace(init, STACK_FRAMES), parent !== undefined);
+	known.set(promise, tracked);
+	tracked.link(used, step.previous);
+	step.previous = tracked;
 	step.left -= 1;
-	used?.use(made);
+	used?.use(tracked);
 	if (parent === undefined || recent[0]?.owner !== attempt) return;
-	if (used === undefined && ["async", "race"].includes(made.origin.kind)) noteEnclosing(parent, made);
-	recent.push(made);
+	if (used === undefined && ["async", "race"].includes(tracked.origin.kind)) noteEnclosing(parent, tracked);
+	recent.push(tracked);
 }
 
 /** The promise of a helper, or a `new Promise`, is older than the wait inside it, and so than the hooks. It is first seen when it is used. */
@@ -83,17 +83,17 @@ function before(): void {
 }
 
 function settled(promise: Promise<unknown>): void {
-	const made = known.get(promise);
-	if (made === undefined) return;
-	made.settle();
-	if (made.onSeen === undefined) forgetWait(made);
+	const tracked = known.get(promise);
+	if (tracked === undefined) return;
+	tracked.settle();
+	if (tracked.onSeen === undefined) forgetWait(tracked);
 }
 
 /** Does nothing for a wait outside of steps. */
-export function forgetWait(made: FollowedPromise): void {
-	const attempt = made.owner as Followed["owner"];
+export function forgetWait(tracked: FollowedPromise): void {
+	const attempt = tracked.owner as Followed["owner"];
 	const waits = steps.get(attempt)?.waits;
-	if (waits?.delete(made) && waits.size === 0) stopFollowing(attempt);
+	if (waits?.delete(tracked) && waits.size === 0) stopFollowing(attempt);
 }
 
 function stopFollowing(attempt: StepAttempt | undefined): void {

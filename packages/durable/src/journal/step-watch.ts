@@ -1,7 +1,7 @@
 /** Lets tests and tools see what the durable calls of this process do. Programs leave it empty. */
 import type { JournalEntry } from "./stored-journal.js";
 
-/** Whoever shows a run again. Nothing begins in it that is not stored. */
+/** The observer of a read-only replay, in which only stored outcomes are delivered and nothing new starts. */
 export interface JournalReplay {
 	/** Called with each stored outcome that the function gets. */
 	gets(entry: JournalEntry): void;

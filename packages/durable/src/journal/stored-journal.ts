@@ -1,6 +1,6 @@
 /** The journal of a run as it is stored: what the run has waited for and how that ended, in this order. */
 import { isSkeinError, SkeinError } from "@skein/kernel";
-import type { MadeCall } from "../run-records.js";
+import type { RecordedCall } from "../run-records.js";
 import { valueBytes } from "../stored-record.js";
 
 /**
@@ -203,9 +203,11 @@ export const journalLines = (entries: readonly JournalEntry[]): readonly Journal
 	});
 
 /** The durable calls that a run has made. */
-export const callsOf = (journal: readonly Pick<JournalEntry, "group" | "failed" | "bytes">[]): readonly MadeCall[] =>
+export const callsOf = (
+	journal: readonly Pick<JournalEntry, "group" | "failed" | "bytes">[],
+): readonly RecordedCall[] =>
 	journal.flatMap(({ group, failed, bytes }) =>
-		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as MadeCall] : [],
+		group === "call" && failed !== true ? [valueBytes.toValue(bytes) as RecordedCall] : [],
 	);
 
 export type Outcome = Pick<NewEntry, "failed" | "bytes">;

@@ -4,10 +4,10 @@ import { valueBytes } from "../stored-record.js";
 import type { RunJournal } from "./run-journal.js";
 import { findOrder, type JournalEntry } from "./stored-journal.js";
 
-/** In milliseconds. Two sleeps whose durations or ends differ by less are the same. */
-const SAME_MS = 5_000;
+/** Two sleeps whose durations or ends differ by less are the same. */
+const TOLERANCE_MS = 5_000;
 /** A smaller difference may come from clocks or a slow store. */
-const CHANGE_MS = 60_000;
+const MIN_CHANGE_MS = 60_000;
 
 export class StoredTimes {
 	readonly #journal: RunJournal;
@@ -32,7 +32,8 @@ export class StoredTimes {
 		if (note?.token === undefined || note.since === undefined || this.#isOrdered!(note)) return position;
 		const due = Number(valueBytes.toValue(note.bytes));
 		const shift = time - due;
-		const isSame = Math.abs(shift) < SAME_MS || Math.abs(shift - (realDate() - Date.parse(note.since))) < SAME_MS;
+		const isSame =
+			Math.abs(shift) < TOLERANCE_MS || Math.abs(shift - (realDate() - Date.parse(note.since))) < TOLERANCE_MS;
 		return isSame ? position : this.nameOf(`${position} again`, time);
 	}
 
@@ -41,7 +42,9 @@ export class StoredTimes {
 		const note = this.#find(name);
 		if (note?.since === undefined) return false;
 		const due = Number(valueBytes.toValue(note.bytes));
-		return time - due > CHANGE_MS && time - realDate() > 2 * Math.max(0, due - Date.parse(note.since)) + CHANGE_MS;
+		return (
+			time - due > MIN_CHANGE_MS && time - realDate() > 2 * Math.max(0, due - Date.parse(note.since)) + MIN_CHANGE_MS
+		);
 	}
 
 	#find(name: string | number): JournalEntry | undefined {

@@ -3,7 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import { hash, randomUUID } from "node:crypto";
 import { SkeinError } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
-import type { MadeCall } from "../run-records.js";
+import type { RecordedCall } from "../run-records.js";
 import type { Channel } from "../run-store.js";
 import { DEFAULT_POLICY, type StepPolicy } from "../step-policy.js";
 import { valueBytes } from "../stored-record.js";
@@ -89,7 +89,7 @@ export class TaskJournal {
 		return this.#inOrder(() => {
 			const name = this.#times.nameOf(this.#next("sleep"), time);
 			void journal.load().then(() => this.#times.isMuchShorter(name, time) && this.warnings.keepsTimer());
-			return journal.ask("sleep", name, () =>
+			return journal.request("sleep", name, () =>
 				waits.addTimer({ group: "sleep", name, due: this.#times.dueOf(name, time), fire: () => SLEPT }),
 			);
 		});
@@ -99,7 +99,7 @@ export class TaskJournal {
 	waitFor(signal: string, time: number | undefined, use: WaitUse): Promise<unknown> {
 		return this.#inOrder(() => {
 			const name = `${signal} ${this.#next(`signal ${signal}`)}`;
-			return this.#signalWaits().ask({ signal, name, time, use, attempt: this.#steps.current });
+			return this.#signalWaits().request({ signal, name, time, use, attempt: this.#steps.current });
 		});
 	}
 
@@ -135,12 +135,12 @@ export class TaskJournal {
 		const call = position === undefined ? run : `${run} ${position}`;
 		const name = call + (retries === undefined ? "" : ` retried ${retries}`) + place;
 		return this.#known.once(`run ${name}`, () =>
-			journal.ask("run", name, () => waits.addRun(run, name, this.isInStep)),
+			journal.request("run", name, () => waits.addRun(run, name, this.isInStep)),
 		);
 	}
 
 	/** Makes a durable call, which is the same one in each attempt. */
-	async call(call: Omit<Call, "place">, store: (position: Position) => Promise<MadeCall>): Promise<MadeCall> {
+	async call(call: Omit<Call, "place">, store: (position: Position) => Promise<RecordedCall>): Promise<RecordedCall> {
 		const { execution } = this;
 		const { journal, waits } = execution;
 		const place = this.#place();
@@ -149,16 +149,16 @@ export class TaskJournal {
 		this.#starting += count;
 		const entries = journal.entries ?? (await journal.load());
 		this.#children ??= new ChildCalls(execution, entries);
-		return new Promise<MadeCall>((resolve) =>
+		return new Promise<RecordedCall>((resolve) =>
 			this.#children!.place({ ...call, place }, (name, note) => {
 				const named = { group: "call", name } as const;
-				const make = async (): Promise<MadeCall> => {
+				const make = async (): Promise<RecordedCall> => {
 					if (note !== undefined) await journal.store(note);
 					if (journal.writer.isClosed) throw execution.task.ownSignal.reason;
 					return whenAvailable(execution.task, () => store(name));
 				};
 				const start = (): void => void (waits.isCancelling ? waits.throwCancel(named) : execution.perform(named, make));
-				resolve(context.runInAsyncScope(() => journal.ask("call", name, start)) as Promise<MadeCall>);
+				resolve(context.runInAsyncScope(() => journal.request("call", name, start)) as Promise<RecordedCall>);
 			}),
 		).finally(() => (this.#starting -= count));
 	}
@@ -250,8 +250,8 @@ export class TaskJournal {
 		return this.#signals;
 	}
 
-	#inOrder(ask: () => Promise<unknown>): Promise<unknown> {
-		return this.isInStep ? ask() : this.#sequencer.ask(ask);
+	#inOrder(request: () => Promise<unknown>): Promise<unknown> {
+		return this.isInStep ? request() : this.#sequencer.submit(request);
 	}
 
 	#flushOwnOutput(): Promise<unknown> | undefined {

@@ -37,7 +37,7 @@ export function guardRequest(
 		named.group === "run" || (named.group === "signal" && waits.signals.precedes(awaitedSignal(named), CANCEL_SIGNAL));
 	if (own?.trail === undefined || named.group === "send" || isPast()) start();
 	else
-		own.trail.checkAsker((follows) => {
+		own.trail.checkRequester((follows) => {
 			if (!journal.isLive) return;
 			if (follows || own.trail === undefined) start();
 			else void journal.store({ ...named, ...cancelOutcome(execution) });

@@ -12,7 +12,7 @@ export interface WaitHost {
 	readonly task: RunningTask;
 	readonly facts: RunFacts;
 	/** Makes a request as a part of the latest call. */
-	ask<T>(call: () => T): T;
+	request<T>(call: () => T): T;
 	/** Wakes the run of a suspended function. */
 	awake(): Promise<void>;
 	/** Ends the call because of an error of a request. */

@@ -7,8 +7,8 @@ import type { OwnWork } from "./own-work.js";
 import { warnOfPendingCancel } from "./run-warnings.js";
 import type { WaitHost } from "./wait-host.js";
 
-const CHECK_MS = 1_000;
-const WARNING_MS = 30_000;
+const CHECK_INTERVAL_MS = 1_000;
+const WARN_AFTER_MS = 30_000;
 
 /** See `OpenWaits`. */
 interface CancelledWaits {
@@ -21,8 +21,8 @@ export function watchCancel(execution: WaitHost, waits: CancelledWaits, elapsedM
 	const { journal, own, task } = execution;
 	if (!waits.isCancelling || journal.isOver || journal.writer.isClosed) return;
 	if (awaitsWait(own)) waits.scheduleCheck();
-	if (elapsedMs === WARNING_MS) warnOfPendingCancel(task, WARNING_MS / 1_000, journal.notInFlight);
-	task.clock.schedule(CHECK_MS, () => watchCancel(execution, waits, elapsedMs + CHECK_MS));
+	if (elapsedMs === WARN_AFTER_MS) warnOfPendingCancel(task, WARN_AFTER_MS / 1_000, journal.notInFlight);
+	task.clock.schedule(CHECK_INTERVAL_MS, () => watchCancel(execution, waits, elapsedMs + CHECK_INTERVAL_MS));
 }
 
 /** Whether the function awaits an open wait, or may do so through a promise of its own or a queue. */

@@ -18,10 +18,10 @@ export const NOW = "floor(date_part('epoch', clock_timestamp()) * 1000)::bigint"
 /** The most that one transaction takes, except for a single larger run. */
 const MAX_ROWS = 500;
 const MAX_BYTES = 16 * 1024 * 1024;
-/** A batch of so many rows does not time out because the link is slow. */
+/** A batch of this size does not time out because the link is slow. */
 const MIN_ROWS = 16;
 /** The factors by which the limit of rows changes after a transaction has committed, and after one has failed. */
-const [GROWTH, SHRINKAGE] = [1.1, 0.25];
+const [GROWTH_FACTOR, SHRINK_FACTOR] = [1.1, 0.25];
 /** Larger arguments are copied by the server, which takes a statement for each run. */
 const MAX_READ_BYTES = 2_048;
 
@@ -63,11 +63,11 @@ export class InboxLimit {
 	rows: number = MAX_ROWS;
 
 	onStored(): void {
-		this.rows = Math.min(MAX_ROWS, Math.ceil(this.rows * GROWTH));
+		this.rows = Math.min(MAX_ROWS, Math.ceil(this.rows * GROWTH_FACTOR));
 	}
 
 	onFailed(rows: number): void {
-		if (rows > MIN_ROWS) this.rows = Math.max(MIN_ROWS, Math.ceil(rows * SHRINKAGE));
+		if (rows > MIN_ROWS) this.rows = Math.max(MIN_ROWS, Math.ceil(rows * SHRINK_FACTOR));
 	}
 }
 

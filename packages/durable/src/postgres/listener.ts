@@ -11,13 +11,12 @@ export const WORK_NOTICE = "- work";
 
 export const channelOf = (schema: string): string => `skein_${schema}`;
 
-/** In milliseconds: how often processes poll without notifications, and with them. */
-const POLL = 200;
-const RARE_POLL = 5_000;
-/** Milliseconds until a lost connection is opened again. */
-const RECONNECT = 1_000;
-/** Milliseconds until LISTEN is tried again where it has delivered nothing. */
-const RETRY = 60_000;
+/** How often processes poll without notifications, and with them. */
+const POLL_INTERVAL_MS = 200;
+const SLOW_POLL_INTERVAL_MS = 5_000;
+const RECONNECT_DELAY_MS = 1_000;
+/** The delay until LISTEN is retried where it has delivered nothing. */
+const LISTEN_RETRY_DELAY_MS = 60_000;
 /** A notification can have 8000 bytes. */
 const IDS_PER_NOTICE = 100;
 /** With more changed runs, all are reported as changed. */
@@ -76,9 +75,9 @@ export class Listener {
 	}
 
 	#schedulePoll(): void {
-		this.#poll = this.#clock.schedule(POLL, () => {
+		this.#poll = this.#clock.schedule(POLL_INTERVAL_MS, () => {
 			this.#schedulePoll();
-			if (!this.#delivers || this.#clock.now() - this.#polledAt >= RARE_POLL) this.#pollNow();
+			if (!this.#delivers || this.#clock.now() - this.#polledAt >= SLOW_POLL_INTERVAL_MS) this.#pollNow();
 		});
 	}
 
@@ -91,21 +90,24 @@ export class Listener {
 	async #listen(): Promise<void> {
 		const client = await this.#pool.connect().catch(() => undefined);
 		if (this.#isClosed) return client?.release(true);
-		if (client === undefined) return this.#listenLater(RECONNECT);
+		if (client === undefined) return this.#listenLater(RECONNECT_DELAY_MS);
 		this.#client = client;
 		client.connection.stream.unref();
-		client.on("error", () => this.#drop(client, RECONNECT));
+		client.on("error", () => this.#drop(client, RECONNECT_DELAY_MS));
 		client.on("notification", ({ payload = "" }) => this.#receive(payload));
 		try {
 			// A pooler gives its connection to the server to other clients. They must not get notifications for ever, so LISTEN
 			// stays only if the server has the process id that the connection received at its start.
 			const [rows] = await sendAll(client, [{ text: "SELECT pg_backend_pid() AS pid" }]);
-			if (rows![0]!.pid !== client.processID) return this.#drop(client, RETRY);
+			if (rows![0]!.pid !== client.processID) return this.#drop(client, LISTEN_RETRY_DELAY_MS);
 			// Without the timeout, a frozen process would fill the server's queue of notifications.
-			await sendAll(client, [{ text: `SET tcp_user_timeout = ${RETRY}` }, { text: `LISTEN "${this.#channel}"` }]);
+			await sendAll(client, [
+				{ text: `SET tcp_user_timeout = ${LISTEN_RETRY_DELAY_MS}` },
+				{ text: `LISTEN "${this.#channel}"` },
+			]);
 			await this.#pool.query(`NOTIFY "${this.#channel}", '${this.#sender} probe'`);
 		} catch {
-			return this.#drop(client, RECONNECT);
+			return this.#drop(client, RECONNECT_DELAY_MS);
 		}
 		this.#watch(client);
 	}
@@ -113,11 +115,11 @@ export class Listener {
 	/** Gives up the connection if the probe has not arrived, or if it no longer responds. */
 	#watch(client: PostgresClient): void {
 		if (client !== this.#client) return;
-		this.#check = this.#clock.schedule(RARE_POLL, () => {
-			if (!this.#delivers) return this.#drop(client, RETRY);
+		this.#check = this.#clock.schedule(SLOW_POLL_INTERVAL_MS, () => {
+			if (!this.#delivers) return this.#drop(client, LISTEN_RETRY_DELAY_MS);
 			sendAll(client, [{ text: "SELECT 1" }]).then(
 				() => this.#watch(client),
-				() => this.#drop(client, RECONNECT),
+				() => this.#drop(client, RECONNECT_DELAY_MS),
 			);
 		});
 	}

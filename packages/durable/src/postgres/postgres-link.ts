@@ -19,7 +19,7 @@ import { beginning, Session } from "./session.js";
 import { TransferWatch } from "./transfer-watch.js";
 import { parameterOf } from "./wire-values.js";
 
-/** After so many conflicts in a row, the exchange fails as in an outage. */
+/** After this many conflicts in a row, the exchange fails as in an outage. */
 const MAX_CONFLICTS = 20;
 
 /** @throws SKEIN_TRANSPORT_UNREACHABLE, SKEIN_CONFIG_INVALID, SKEIN_DURABLE_FORMAT */

@@ -41,15 +41,15 @@ export async function prepareSchema(session: Session, address: string): Promise<
 	let found = await inspect(session, schema);
 	if (!["UTF8", "SQL_ASCII"].includes(found.encoding))
 		throw invalid(`${store} has the encoding ${found.encoding}, which cannot hold every key: use a database with UTF8`);
-	if (found.format < FORMAT || found.id === undefined) {
+	if (found.format < FORMAT_VERSION || found.id === undefined) {
 		session.defer({ text: `SELECT pg_advisory_xact_lock(${MIGRATION_LOCK})` });
 		found = await inspect(session, schema);
 	}
-	if (!(found.format <= FORMAT)) {
-		const message = `${store} has format ${found.format}, and this release reads format ${FORMAT}: upgrade Skein`;
+	if (!(found.format <= FORMAT_VERSION)) {
+		const message = `${store} has format ${found.format}, and this release reads format ${FORMAT_VERSION}: upgrade Skein`;
 		throw withoutStack(new SkeinError("SKEIN_DURABLE_FORMAT", message));
 	}
-	if (found.format < FORMAT || found.id === undefined) {
+	if (found.format < FORMAT_VERSION || found.id === undefined) {
 		if (found.format === 0 && found.hasOtherTables)
 			throw invalid(
 				`${store} has other tables in its schema ${schema}: add \`?schema=\` and a new name to its address`,
@@ -65,7 +65,7 @@ export async function prepareSchema(session: Session, address: string): Promise<
 	return { id: found.id!, database: found.database };
 }
 
-const FORMAT = 1;
+const FORMAT_VERSION = 1;
 /** The number has no meaning. */
 const MIGRATION_LOCK = 5392018;
 
@@ -104,7 +104,7 @@ const createSchema = (schema: string): string => `CREATE SCHEMA IF NOT EXISTS "$
 
 const settingsOf = (schema: string): readonly string[] =>
 	[
-		`INSERT INTO skein.settings (name, value) VALUES ('format', '${FORMAT}') ON CONFLICT (name) DO UPDATE SET value = excluded.value`,
+		`INSERT INTO skein.settings (name, value) VALUES ('format', '${FORMAT_VERSION}') ON CONFLICT (name) DO UPDATE SET value = excluded.value`,
 		"INSERT INTO skein.settings (name, value) VALUES ('id', md5(random()::text || clock_timestamp()::text)) ON CONFLICT DO NOTHING",
 	].map((sql) => inSchema(sql, schema));
 
@@ -136,7 +136,7 @@ async function inspect(session: Session, schema: string): Promise<Found> {
 	const rows = count.columns === 2 ? await session.send({ text }) : [];
 	const settings = new Map(rows.map(({ name, value }) => [name, String(value)]));
 	// Tables that were restored from a dump of the schema alone have no rows.
-	const format = Number(settings.get("format") ?? (count.tables === names.length ? FORMAT : 0));
+	const format = Number(settings.get("format") ?? (count.tables === names.length ? FORMAT_VERSION : 0));
 	return {
 		database,
 		encoding,

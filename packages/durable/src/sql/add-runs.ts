@@ -149,7 +149,7 @@ async function emptyRow(rows: RunRows, { id, args }: AddedRun): Promise<RunRow> 
 	return Object.assign(row, { args, result: null, waiters: "", token: 0 });
 }
 
-/** A row with an id of its own, so that whoever waits for an earlier run of the key gets that one's result. */
+/** A row with an id of its own, so that a caller that waits for an earlier run of the key gets that one's result. */
 function nextRow(rows: RunRows, { head, args }: AddedRun): RunRow {
 	const id = pointerId(head.key, head.function);
 	const pointer = rows.get(id) ?? rows.create(id, NOTHING);

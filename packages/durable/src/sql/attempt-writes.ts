@@ -8,11 +8,11 @@ import { resume } from "./control-writes.js";
 import { headOf, isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
-/** In milliseconds: ten years. */
-const FOREVER = 3_650 * 24 * 3_600_000;
+/** Ten years. */
+const MAX_PARK_MS = 3_650 * 24 * 3_600_000;
 
-/** The size limit, in bytes, of a result that is sent with the change hints. */
-const SHORT = 128;
+/** A result of up to this size is sent with the change hints. */
+const MAX_INLINE_RESULT_BYTES = 128;
 
 export interface Attempt {
 	readonly id: string;
@@ -39,7 +39,7 @@ export const ATTEMPT_WRITES = {
 		rows.stopped(row, token);
 		if (row?.token !== token || row.state > STATE.running) return;
 		rows.end(row, STATE.completed, result);
-		if (result.length <= SHORT) rows.results.push([id, functionId, result]);
+		if (result.length <= MAX_INLINE_RESULT_BYTES) rows.results.push([id, functionId, result]);
 	},
 
 	fail(rows: RunRows, attempt: Attempt, head: RunHead, error: Uint8Array): void {
@@ -72,7 +72,7 @@ export const ATTEMPT_WRITES = {
 		rows: RunRows,
 		attempt: Attempt,
 		head: RunHead,
-		{ delay = FOREVER, signal }: Pick<Parked, "signal"> & { readonly delay: number | undefined },
+		{ delay = MAX_PARK_MS, signal }: Pick<Parked, "signal"> & { readonly delay: number | undefined },
 	): Promise<void> {
 		const row = ending(rows, attempt);
 		if (row === undefined) return;
@@ -81,7 +81,7 @@ export const ATTEMPT_WRITES = {
 			awaited.some((other) => other === undefined || !isOpen(other)) ||
 			(signal !== undefined && (await rows.items.first(row.seq, ITEM.signal, signal + 1)) !== undefined);
 		for (const other of awaited) if (other !== undefined) rows.addWaiter(other, row.id);
-		rows.sleep(row, { ...head, isParked: true }, rows.now + (hasPendingEvent ? 0 : Math.min(delay, FOREVER)));
+		rows.sleep(row, { ...head, isParked: true }, rows.now + (hasPendingEvent ? 0 : Math.min(delay, MAX_PARK_MS)));
 	},
 
 	async restart(rows: RunRows, attempt: Attempt, head: RunHead, args: Uint8Array): Promise<void> {

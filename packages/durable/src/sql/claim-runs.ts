@@ -7,17 +7,14 @@ import { tick } from "./schedules.js";
 import { STATE } from "./tables.js";
 
 /** How many runs one exchange wakes or frees. */
-const BATCH = 500;
-/**
- * In milliseconds. After this time, a node polls again for what it could not take because another transaction had
- * locked it.
- */
-const LOCKED = 50;
-/** The same for what it may not take, such as runs whose function it lacks. */
-const BLOCKED = 1_000;
+const BATCH_SIZE = 500;
+/** The delay until a node polls again for rows that another transaction had locked. */
+const LOCKED_RETRY_MS = 50;
+/** The delay until it polls again for what it may not take, such as runs whose function it lacks. */
+const BLOCKED_RETRY_MS = 1_000;
 
-/** In milliseconds. For so long after its wake, a run is left to the node that has its function in memory. */
-const RESERVED = 250;
+/** For this long after its wake, a run is reserved for the node that has its function in memory. */
+const AFFINITY_MS = 250;
 
 const PLAIN = `state = ${STATE.waiting} AND (owner = '' OR owner = ? OR due <= ?) ORDER BY due, seq LIMIT ?`;
 
@@ -63,11 +60,11 @@ export async function claimRuns(
 	const lowest = outlook.waiting === null && !demand.hasBacklog ? Number.MIN_SAFE_INTEGER : 0;
 	// If the queues share their slots, neither may overtake the other.
 	const before = total < demand.plain + demand.ranked ? outlook.waiting : null;
-	const ranked = { most: max, lowest, before, functions: demand.functions, claims };
+	const ranked = { maxRuns: max, lowest, before, functions: demand.functions, claims };
 	const hasChangedQueues = max > 0 && isDue(outlook.queue) && (await claimRanked(rows, ranked));
 	const hasRankedCapacity = claims.all.length < max;
 	const plain = outlook.waiting === null ? 0 : Math.min(demand.plain, total - claims.all.length);
-	const waiting = plain > 0 ? await claims.read(PLAIN, owner, Math.floor(now - RESERVED), plain) : [];
+	const waiting = plain > 0 ? await claims.read(PLAIN, owner, Math.floor(now - AFFINITY_MS), plain) : [];
 	await claims.start(waiting);
 	const isLocked = plain > 0 && waiting.length === 0;
 	const hasLeftRanked = before !== null && waiting.length > 0 && claims.all.length < total;
@@ -75,12 +72,12 @@ export async function claimRuns(
 	const after = (time: number | null, ifDue: number): number =>
 		time === null ? Number.POSITIVE_INFINITY : time > now ? time - now : ifDue;
 	const next = Math.min(
-		after(outlook.wake, woken > 0 ? 0 : LOCKED),
-		after(outlook.lease, freed > 0 ? 0 : BLOCKED),
+		after(outlook.wake, woken > 0 ? 0 : LOCKED_RETRY_MS),
+		after(outlook.lease, freed > 0 ? 0 : BLOCKED_RETRY_MS),
 		hasRankedCapacity
 			? after(outlook.queue, hasChangedQueues || hasLeftRanked ? 0 : await untilNextQueue(rows, outlook))
 			: Number.POSITIVE_INFINITY,
-		claims.isFull ? 0 : isLocked ? LOCKED : waiting.length < plain ? RESERVED : Number.POSITIVE_INFINITY,
+		claims.isFull ? 0 : isLocked ? LOCKED_RETRY_MS : waiting.length < plain ? AFFINITY_MS : Number.POSITIVE_INFINITY,
 	);
 	const needed = outlook.needs
 		? await tx.all<{ needs: string }>("SELECT DISTINCT needs FROM skein.queues WHERE needs > ''")
@@ -95,17 +92,17 @@ export async function claimRuns(
 
 /** Some queues may be due although this node cannot take from them. They must not hide those that are due later. */
 async function untilNextQueue({ tx, now }: RunRows, { queue }: Outlook): Promise<number> {
-	if (queue === null || queue > now) return BLOCKED;
+	if (queue === null || queue > now) return BLOCKED_RETRY_MS;
 	const [{ due } = { due: null }] = await tx.all<{ due: number | null }>(
 		"SELECT min(due) AS due FROM skein.queues WHERE due > ?",
 		now,
 	);
-	return Math.min(BLOCKED, (due ?? Number.POSITIVE_INFINITY) - now);
+	return Math.min(BLOCKED_RETRY_MS, (due ?? Number.POSITIVE_INFINITY) - now);
 }
 
 async function wakeDue(rows: RunRows): Promise<number> {
 	const due = await rows.select(
-		`state = ${STATE.sleeping} AND due <= ? ORDER BY due, seq LIMIT ${BATCH} FOR UPDATE SKIP LOCKED`,
+		`state = ${STATE.sleeping} AND due <= ? ORDER BY due, seq LIMIT ${BATCH_SIZE} FOR UPDATE SKIP LOCKED`,
 		rows.now,
 	);
 	for (const row of due) {
@@ -121,7 +118,7 @@ async function wakeDue(rows: RunRows): Promise<number> {
 async function freeLost(rows: RunRows, owner: string): Promise<number> {
 	const expired = "until > 0 AND until <= ? AND id <> ?";
 	const lost = await rows.select(
-		`state = ${STATE.running} AND owner IN (SELECT id FROM skein.owners WHERE ${expired}) LIMIT ${BATCH} FOR UPDATE SKIP LOCKED`,
+		`state = ${STATE.running} AND owner IN (SELECT id FROM skein.owners WHERE ${expired}) LIMIT ${BATCH_SIZE} FOR UPDATE SKIP LOCKED`,
 		...[rows.now, owner],
 	);
 	await requeue(rows, lost);

@@ -4,7 +4,7 @@
  */
 import type { RunHead } from "../run-records.js";
 
-/** In milliseconds. After this time, a damaged row is read again, because it may have been repaired. */
+/** After this time, a damaged row is read again, because it may have been repaired. */
 export const RECHECK_MS = 60_000;
 
 /** Undefined if the head is damaged. */

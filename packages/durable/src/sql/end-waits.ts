@@ -6,7 +6,7 @@ import type { ChangeHints, ShortResult } from "./exchange.js";
 import type { RunState } from "./reads.js";
 
 const MAX_LOOKUPS = 500;
-const MAX_FRESH = 10_000;
+const MAX_FRESH_RUNS = 10_000;
 
 interface Wait {
 	readonly resolve: (end: RunEnd) => void;
@@ -28,7 +28,7 @@ export class EndWaits {
 
 	/** Called before a run is stored whose id no other has had. */
 	expect(id: string): void {
-		if (this.#fresh.size >= MAX_FRESH) this.#fresh.takeAll();
+		if (this.#fresh.size >= MAX_FRESH_RUNS) this.#fresh.takeAll();
 		this.#fresh.set(id, true);
 	}
 
@@ -81,7 +81,7 @@ export class EndWaits {
 	}
 
 	async #settle(ids: readonly string[]): Promise<void> {
-		// Whoever begins to wait after this may have retried the run meanwhile, and needs a lookup of its own.
+		// A caller that begins to wait after this may have retried the run meanwhile, and needs a lookup of its own.
 		const asked = new Map(ids.map((id) => [id, this.#waits.get(id) ?? []]));
 		try {
 			for (const { id, end } of await this.#lookUp(ids)) {

@@ -1,5 +1,5 @@
 /**
- * What a process and an SQL store say to each other. A process has one exchange in flight, and all that happens meanwhile is the
+ * The protocol between a process and an SQL store. A process has one exchange in flight, and all that happens meanwhile is the
  * next one. So batches grow with the load, and a lone run waits for no timer.
  */
 import type { ErrorCode } from "@skein/kernel";
@@ -112,7 +112,7 @@ export interface SqlLink {
 }
 
 /**
- * For so many milliseconds, a link tries to find out whether a transaction has committed. Programs and commands wait no longer
+ * For this long, a link tries to find out whether a transaction has committed. Programs and commands wait no longer
  * for a store, so they do not send a request again after that.
  */
 export const MAX_DOUBT_MS = 60_000;

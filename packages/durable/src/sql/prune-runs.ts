@@ -4,12 +4,11 @@ import { damagedRun, parseObject } from "./damaged-rows.js";
 import { isOpen, type RunRow, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
-const BATCH = 500;
+const BATCH_RUNS = 500;
 /** The entries of journals and streams in a batch. A single run may have more. */
 const BATCH_ITEMS = 10_000;
-/** Milliseconds. */
-const DAY = 24 * 3_600_000;
-const FAILED_RETENTION_MS = 30 * DAY;
+const DAY_MS = 24 * 3_600_000;
+const FAILED_RETENTION_MS = 30 * DAY_MS;
 
 /** Returns whether more may have expired. @param keep in milliseconds */
 export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
@@ -18,7 +17,8 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	for (const state of [STATE.completed, STATE.cancelled, STATE.dismissed, STATE.failed, STATE.pointer]) {
 		const before = Math.max(0, Math.floor(now - (state === STATE.failed ? Math.max(keep, FAILED_RETENTION_MS) : keep)));
 		const condition = `state = ${state} AND due < ? ORDER BY due, seq LIMIT ? FOR UPDATE SKIP LOCKED`;
-		if (expired.length < BATCH) expired.push(...(await rows.select(condition, before, BATCH - expired.length)));
+		if (expired.length < BATCH_RUNS)
+			expired.push(...(await rows.select(condition, before, BATCH_RUNS - expired.length)));
 	}
 	const held = await heldRuns(rows, expired);
 	for (const row of held) rows.save(Object.assign(row, { due: now }));
@@ -27,7 +27,7 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	const removed = await rows.items.firstRuns(unheld, BATCH_ITEMS);
 	await rows.items.clear(removed);
 	if (removed.length > 0) await rows.write("DELETE FROM skein.runs WHERE seq IN (?)", removed);
-	if (expired.length === BATCH || removed.length < unheld.length) return true;
+	if (expired.length === BATCH_RUNS || removed.length < unheld.length) return true;
 	const unlocked = "FOR UPDATE SKIP LOCKED";
 	await rows.write(
 		`DELETE FROM skein.limits WHERE limit_key IN (SELECT limit_key FROM skein.limits WHERE expires < ? ${unlocked})`,
@@ -35,7 +35,7 @@ export async function pruneRuns(rows: RunRows, keep: number): Promise<boolean> {
 	);
 	await rows.write(
 		`DELETE FROM skein.owners WHERE id IN (SELECT id FROM skein.owners WHERE until = 0 AND seen < ? ${unlocked})`,
-		now - DAY,
+		now - DAY_MS,
 	);
 	return false;
 }

@@ -2,13 +2,13 @@
  * Runs with a priority, a limit or a missing function wait in queues, one for each limit and function. A claim inspects
  * only the queues that may start a run, so a full limit costs nothing, however many runs wait behind it.
  */
-import { type LimitRule, STOPPING_MS } from "../run-records.js";
+import { type LimitRule, MAX_STOPPING_MS } from "../run-records.js";
 import type { ClaimList } from "./claim-list.js";
 import { parseStarts } from "./damaged-rows.js";
 import { limitKeyOf, type RunRow, type RunRows } from "./run-rows.js";
 import { STATE } from "./tables.js";
 
-/** In milliseconds. The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
+/** The end of a run reopens its queue at once. This covers a limit that later runs have raised. */
 const POLL_INTERVAL_MS = 5_000;
 
 interface Queue {
@@ -18,7 +18,7 @@ interface Queue {
 }
 
 export interface RankedDemand {
-	readonly most: number;
+	readonly maxRuns: number;
 	/** Runs with a lower priority stay. */
 	readonly lowest: number;
 	/** Since when the oldest plain run waits, if later runs without a priority must stay. */
@@ -51,15 +51,15 @@ export async function openQueues(rows: RunRows): Promise<boolean> {
 
 /** Starts runs, those with the highest priority first. Returns whether it has changed a queue. */
 export async function claimRanked(rows: RunRows, demand: RankedDemand): Promise<boolean> {
-	const { most, lowest, before, functions, claims } = demand;
+	const { maxRuns, lowest, before, functions, claims } = demand;
 	const { tx, now } = rows;
 	await tx.lockQueues();
 	const queues = await tx.all<Queue>(
 		"SELECT name, limit_key, priority FROM skein.queues WHERE due <= ? AND needs IN (?) AND priority >= ? ORDER BY priority DESC, due LIMIT ?",
-		...[now, ["", ...functions], lowest, most + 1],
+		...[now, ["", ...functions], lowest, maxRuns + 1],
 	);
 	let hasChanged = false;
-	for (let left = most; left > 0 && queues.length > 0 && !claims.isFull; ) {
+	for (let left = maxRuns; left > 0 && queues.length > 0 && !claims.isFull; ) {
 		const queue = queues.shift()!;
 		const first = await claims.read(
 			`state = ${STATE.ranked} AND queue = ? AND priority >= ? ORDER BY priority DESC, due, seq LIMIT ?`,
@@ -118,7 +118,7 @@ async function admit(
 		const counted = "SELECT count(*) FROM skein.runs WHERE queue LIKE ? AND state";
 		const [slots] = await tx.all<{ taken: number }>(
 			`SELECT (${counted} = ${STATE.running}) + (${counted} = ${STATE.cancelled} AND due > ? AND owner <> '') AS taken`,
-			...[`${key} %`, `${key} %`, Math.floor(now - STOPPING_MS)],
+			...[`${key} %`, `${key} %`, Math.floor(now - MAX_STOPPING_MS)],
 		);
 		freeSlots = Math.max(0, concurrency - slots!.taken);
 	}

@@ -39,7 +39,7 @@ const STATUSES: readonly RunStatus[] = [
 	"cancelled",
 	"failed",
 ];
-/** In milliseconds. Runs that wait only for others have a later time. */
+/** Runs that wait only for others have a later time. */
 const MAX_SHOWN_MS = 367 * 24 * 3_600_000;
 
 /** A string that is not an id may have a NUL, which PostgreSQL refuses. */

@@ -1,4 +1,4 @@
-/** Sends requests in batches, one batch at a time. What is asked in one turn of the loop, or while a batch is in flight, is sent together. */
+/** Sends requests in batches, one batch at a time. Requests of one event loop turn, or made while a batch is in flight, go together. */
 import { isSkeinError, nextTurn, SkeinError } from "@skein/kernel";
 import type { Reply, Request } from "./exchange.js";
 
@@ -8,7 +8,7 @@ const MAX_BYTES = 8 * 1024 * 1024;
 /** A batch of this size does not time out because the link is slow. */
 const MIN_BYTES = 64 * 1024;
 /** Each batch that has got its replies raises a lowered limit by this factor. */
-const GROWTH = 1.1;
+const GROWTH_FACTOR = 1.1;
 /** A value fails when it was this often too slow to send. More time would let it hold its locks beyond a lease. */
 const MAX_UPLOADS = 3;
 
@@ -50,7 +50,7 @@ export class RequestBatches {
 	}
 
 	/** @param bytes the size of the values, roughly */
-	ask<T>(operation: string, values: readonly unknown[], bytes = 0): Promise<T> {
+	request<T>(operation: string, values: readonly unknown[], bytes = 0): Promise<T> {
 		return new Promise((resolve, reject) => {
 			this.#count += 1;
 			this.#pending.push({ request: { number: this.#count, operation, values }, bytes, resolve, reject });
@@ -109,7 +109,7 @@ export class RequestBatches {
 			await this.#sendBatch(batch.slice(0, half));
 			return this.#sendBatch(batch.slice(half));
 		}
-		this.#maxBytes = Math.min(MAX_BYTES, this.#maxBytes * GROWTH);
+		this.#maxBytes = Math.min(MAX_BYTES, this.#maxBytes * GROWTH_FACTOR);
 		if (this.#cutUploads.size > 0) for (const { bytes } of batch) this.#cutUploads.delete(bytes);
 		// A batch has consecutive numbers.
 		for (const { number, value, error } of replies) {

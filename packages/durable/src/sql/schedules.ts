@@ -4,7 +4,7 @@
  */
 import { errorMessage } from "@skein/kernel";
 import { type CronRule, type RunHead, stillOpen } from "../run-records.js";
-import { hasSameTimes, LATE, nextTime, planTick, runAt, type Tick } from "../schedule-times.js";
+import { hasSameTimes, MISSED_AFTER_MS, nextTime, planTick, runAt, type Tick } from "../schedule-times.js";
 import type { RunArgs } from "./database.js";
 import { headOf, isOpen, type RunRow, type RunRows } from "./run-rows.js";
 
@@ -30,12 +30,12 @@ export async function tick(rows: RunRows, row: RunRow): Promise<void> {
 		plan = planTick(head.cron, { due: row.due, owed }, now, before !== undefined);
 	} catch (error) {
 		// This node may lack the time zone. Other runs must continue.
-		return rows.sleep(row, { ...headOf(row), problem: errorMessage(error) }, now + LATE);
+		return rows.sleep(row, { ...headOf(row), problem: errorMessage(error) }, now + MISSED_AFTER_MS);
 	}
 	const { action, due, ...debt } = plan;
 	if (action === "wait") rows.addWaiter(before!, row.id);
-	const made = typeof action === "number" ? await makeRun(rows, row, action) : {};
-	rows.sleep(row, { ...head, ...made, ...debt }, due);
+	const created = typeof action === "number" ? await createRun(rows, row, action) : {};
+	rows.sleep(row, { ...head, ...created, ...debt }, due);
 }
 
 /** Creates the run for the time `at`, unless it exists, and leaves the schedule's next time as it is. */
@@ -44,7 +44,7 @@ export async function trigger(rows: RunRows, row: RunRow, at: number): Promise<v
 	if (head.last === runAt(row.id, head, at).id) return;
 	const before = await blockingRun(rows, head);
 	if (before !== undefined) throw stillOpen(before.id);
-	rows.sleep(row, { ...head, ...(await makeRun(rows, row, at)) }, row.due);
+	rows.sleep(row, { ...head, ...(await createRun(rows, row, at)) }, row.due);
 }
 
 /** The previous run, if it is open and the schedule allows no overlap. */
@@ -54,7 +54,7 @@ async function blockingRun(rows: RunRows, { cron, last }: RunHead): Promise<RunR
 }
 
 /** Returns what the schedule must remember. */
-async function makeRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<RunHead, "last">> {
+async function createRun(rows: RunRows, row: RunRow, at: number): Promise<Pick<RunHead, "last">> {
 	const { cron, last, owed, problem, ...head } = headOf(row);
 	const { id, key } = runAt(row.id, head, at);
 	if ((await rows.find(id)) === undefined)

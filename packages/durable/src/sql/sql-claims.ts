@@ -8,10 +8,9 @@ import type { ChangeHints, Exchange, Outcome } from "./exchange.js";
 import { SqlRun } from "./sql-run.js";
 import type { Claimer, SqlSession } from "./sql-session.js";
 
-/** Milliseconds. */
-const PRUNE_PERIOD = 60_000;
-const RETRY = 500;
-const MAX_GRACE = 1_000;
+const PRUNE_INTERVAL_MS = 60_000;
+const RETRY_DELAY_MS = 500;
+const MAX_GRACE_MS = 1_000;
 /** How many runs of a queue one exchange claims. */
 const MAX_CLAIMS = 500;
 
@@ -65,8 +64,8 @@ export class SqlClaims implements Claims, Claimer {
 			session.exchangeSoon();
 	}
 
-	hurry(): void {
-		this.#options.session.hurry();
+	skipLinger(): void {
+		this.#options.session.skipLinger();
 	}
 
 	async stop(): Promise<void> {
@@ -102,7 +101,7 @@ export class SqlClaims implements Claims, Claimer {
 
 	accept(outcome: Outcome, { number, demand, prunes }: Exchange): void {
 		const { claims, needed, next, hasExpired, hasLapsedLease } = outcome;
-		const { node, clock, lease, keep = PRUNE_PERIOD } = this.#options;
+		const { node, clock, lease, keep = PRUNE_INTERVAL_MS } = this.#options;
 		const hints = this.#endFlight();
 		const ranked = claims.filter(({ isRanked }) => isRanked).length;
 		const isFull = claims.length >= demand!.total;
@@ -111,14 +110,14 @@ export class SqlClaims implements Claims, Claimer {
 		this.#mayHaveWork.ranked = hasNewWork || isFull || ranked >= demand!.ranked;
 		this.#needed = needed;
 		if (outcome.hasWritten) this.#lastWrite = number;
-		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_PERIOD, keep / 2));
+		if (prunes) this.#pruneDue = clock.now() + (hasExpired ? 0 : Math.min(PRUNE_INTERVAL_MS, keep / 2));
 		for (const problem of outcome.problems ?? []) node.warn(problem);
 		const runs = this.#hold(claims);
 		for (const run of runs) node.take(run);
 		for (const { changed } of hints) this.#check(runs, changed);
 		const now = clock.now();
 		// A lock or a paused pooler may have held up the other node, which now gets time to renew its lease.
-		const grace = Math.min(MAX_GRACE, lease / 10);
+		const grace = Math.min(MAX_GRACE_MS, lease / 10);
 		this.#recoveryDue = hasLapsedLease ? Math.min(this.#recoveryDue, now + grace) : Number.POSITIVE_INFINITY;
 		const renewal = this.#runs.size > 0 ? this.#plannedAt + lease / 3 - now : Number.POSITIVE_INFINITY;
 		const recovery = this.#recoveryDue > now ? this.#recoveryDue - now : renewal;
@@ -132,8 +131,8 @@ export class SqlClaims implements Claims, Claimer {
 		this.#failedAt = clock.now();
 		// The connection reports an outage.
 		if (!isSkeinError(error, "SKEIN_TRANSPORT_UNREACHABLE") && !this.#isStopped) node.warn(error);
-		this.#pruneDue = clock.now() + RETRY * 2;
-		if (!this.#isStopped || this.#runs.size > 0) this.#exchangeAfter(RETRY);
+		this.#pruneDue = clock.now() + RETRY_DELAY_MS * 2;
+		if (!this.#isStopped || this.#runs.size > 0) this.#exchangeAfter(RETRY_DELAY_MS);
 	}
 
 	/** The store does not parse the heads of most runs that it hands out. It skips and reports a damaged one when it gets that back. */

@@ -7,8 +7,8 @@ import type { Attempt } from "./attempt-writes.js";
 import type { Claim } from "./exchange.js";
 import type { SqlSession } from "./sql-session.js";
 
-/** In milliseconds. After this time, a release that the store has refused is repeated. */
-const RELEASE_RETRY = 1_000;
+/** For a release that the store has refused. */
+const RELEASE_RETRY_DELAY_MS = 1_000;
 
 interface SqlRunOptions {
 	readonly session: SqlSession;
@@ -99,7 +99,7 @@ export class SqlRun implements ClaimedRun {
 		} catch (error) {
 			// The caller reports the first failure.
 			if (!isSkeinError(error, "SKEIN_RUNTIME_CLOSED"))
-				this.#options.clock.schedule(RELEASE_RETRY, () => void this.release().catch(() => undefined));
+				this.#options.clock.schedule(RELEASE_RETRY_DELAY_MS, () => void this.release().catch(() => undefined));
 			throw error;
 		}
 		this.#held.delete(this.#key);
@@ -119,8 +119,8 @@ export class SqlRun implements ClaimedRun {
 		}
 	}
 
-	#use<T>(ask: (session: SqlSession) => Promise<T>): Promise<T> {
+	#use<T>(request: (session: SqlSession) => Promise<T>): Promise<T> {
 		const { connection, session } = this.#options;
-		return connection.use(() => ask(session));
+		return connection.use(() => request(session));
 	}
 }

@@ -15,10 +15,9 @@ import type { READS } from "./reads.js";
 import { RequestBatches } from "./request-batches.js";
 import type { WRITES } from "./run-exchange.js";
 
-/** In bytes. SQLite and PostgreSQL end at 1 GB for a row. */
+/** SQLite and PostgreSQL end at 1 GB for a row. */
 export const MAX_VALUE_BYTES = 250_000_000;
-/** Milliseconds between tries while the disk is full. */
-const FULL_RETRY = 1_000;
+const DISK_FULL_RETRY_DELAY_MS = 1_000;
 const MAX_LINGER_MS = 60;
 
 type Values<F> = F extends (first: never, ...values: infer V) => unknown ? V : never;
@@ -66,9 +65,9 @@ export class SqlSession {
 	/** @param bytes the size of the values, roughly */
 	write<K extends keyof Writes>(operation: K, values: WriteValues<K>, bytes = 0): Promise<Result<Writes[K]>> {
 		if (this.#isClosed) return Promise.reject(closed());
-		if (operation !== "complete" && operation !== "addEntries") this.hurry();
+		if (operation !== "complete" && operation !== "addEntries") this.skipLinger();
 		else if (this.#endLinger !== undefined && !this.#expectsMore()) this.#endLinger();
-		return bytes > MAX_VALUE_BYTES ? Promise.reject(tooLarge(bytes)) : this.#writes.ask(operation, values, bytes);
+		return bytes > MAX_VALUE_BYTES ? Promise.reject(tooLarge(bytes)) : this.#writes.request(operation, values, bytes);
 	}
 
 	/** The same for what an attempt has done, which is too costly to drop. It waits while the disk is full. */
@@ -87,7 +86,7 @@ export class SqlSession {
 					});
 				this.#isFull = true;
 			}
-			await wait(this.#clock, FULL_RETRY);
+			await wait(this.#clock, DISK_FULL_RETRY_DELAY_MS);
 		}
 	}
 
@@ -96,11 +95,11 @@ export class SqlSession {
 		...values: Values<(typeof READS)[K]>
 	): Promise<Result<(typeof READS)[K]>> {
 		if (this.#isClosed) return Promise.reject(closed());
-		return (isScan(operation) ? this.#scans : this.#reads).ask(operation, values);
+		return (isScan(operation) ? this.#scans : this.#reads).request(operation, values);
 	}
 
 	/** Lets the next exchange begin without waiting for more writes, because a run may wait for it in its slot. */
-	hurry(): void {
+	skipLinger(): void {
 		this.#isUrgent = true;
 		this.#endLinger?.();
 	}

@@ -222,16 +222,16 @@ export class SqlStore implements Contract.RunStore {
 		this.#ends.onChange(changed);
 		if (this.#watchers.size === 0) return;
 		for (const id of changed === "all" ? this.#watchers.keys() : changed)
-			for (const tell of this.#watchers.get(id) ?? []) tell();
+			for (const listener of this.#watchers.get(id) ?? []) listener();
 	}
 
 	/** Reads after each change of the run, until `isDone` says so. */
 	async #watch<T>(id: string, signal: AbortSignal, read: () => Promise<T>, isDone: (found: T) => boolean): Promise<T> {
 		let wake = (): void => undefined;
-		const tell = (): void => wake();
+		const listener = (): void => wake();
 		const watchers = this.#watchers.get(id) ?? new Set();
-		this.#watchers.set(id, watchers.add(tell));
-		signal.addEventListener("abort", tell);
+		this.#watchers.set(id, watchers.add(listener));
+		signal.addEventListener("abort", listener);
 		try {
 			for (;;) {
 				signal.throwIfAborted();
@@ -243,8 +243,8 @@ export class SqlStore implements Contract.RunStore {
 				await nextChange;
 			}
 		} finally {
-			signal.removeEventListener("abort", tell);
-			watchers.delete(tell);
+			signal.removeEventListener("abort", listener);
+			watchers.delete(listener);
 			if (watchers.size === 0) this.#watchers.delete(id);
 		}
 	}

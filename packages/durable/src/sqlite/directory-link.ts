@@ -1,4 +1,4 @@
-/** The way to the store in a directory of this machine, through the thread that has its file. */
+/** The link to a store in a local directory, through the thread that owns its file. */
 import type { Worker } from "node:worker_threads";
 import {
 	InFlight,
@@ -51,7 +51,7 @@ class DirectoryLink implements SqlLink {
 
 	async exchange(exchange: Exchange): Promise<Outcome> {
 		try {
-			return unpackOutcome(await this.#ask({ number: ++this.#count, exchange: packExchange(exchange) }));
+			return unpackOutcome(await this.#request({ number: ++this.#count, exchange: packExchange(exchange) }));
 		} catch (error) {
 			const outcome = this.#uncommitted;
 			if (outcome !== undefined && isInDoubt(error) && (await this.#hasCommitted(exchange))) return outcome;
@@ -62,7 +62,7 @@ class DirectoryLink implements SqlLink {
 	}
 
 	read(reads: readonly Request[]): Promise<readonly Reply[]> {
-		return this.#ask({ number: ++this.#count, reads });
+		return this.#request({ number: ++this.#count, reads });
 	}
 
 	onHints(listener: (hints: ChangeHints) => void): void {
@@ -96,9 +96,9 @@ class DirectoryLink implements SqlLink {
 		return false;
 	}
 
-	#ask<T>(request: ThreadRequest): Promise<T> {
+	#request<T>(request: ThreadRequest): Promise<T> {
 		const worker = this.#worker;
-		if (worker === undefined) return this.open().then(() => this.#ask(request));
+		if (worker === undefined) return this.open().then(() => this.#request(request));
 		return new Promise((resolve, reject) => {
 			this.#pending.set(request.number, { resolve, reject });
 			worker.postMessage(request);

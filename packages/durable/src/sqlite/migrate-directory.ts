@@ -4,14 +4,14 @@
  */
 import { type Database, errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import { decidingStream, joinRecords, type RunRecords } from "../join-records.js";
-import type { MadeCall, RunHead } from "../run-records.js";
+import type { RecordedCall, RunHead } from "../run-records.js";
 import { limitKeyOf, waitersOf } from "../sql/run-rows.js";
 import { ITEM, STATE } from "../sql/tables.js";
 import { readRecord, valueBytes } from "../stored-record.js";
 import { ITEM_COLUMNS } from "../whole-run.js";
 
-const PAGE = 500;
-/** In milliseconds. The record of a rate limit does not say how long its period is. */
+const PAGE_ROWS = 500;
+/** The record of a rate limit does not say how long its period is. */
 const LIMITS_RETENTION_MS = 366 * 24 * 3_600_000;
 const RUN_STREAMS = "'runs', 'waits', 'failed', 'ends'";
 const RUN_COLUMNS = "id state due since queue priority owner token signals waiters head args result".split(" ");
@@ -50,7 +50,7 @@ export function migrateDirectory(database: Database, now: number): void {
 
 /** The statement takes the last `sequence` that was read, and is ordered by it. */
 function* pages<Row extends { readonly sequence: number }>(database: Database, sql: string): Generator<Row> {
-	const statement = database.prepare(`${sql} LIMIT ${PAGE}`);
+	const statement = database.prepare(`${sql} LIMIT ${PAGE_ROWS}`);
 	for (let rows = statement.all(0) as Row[]; rows.length > 0; rows = statement.all(rows.at(-1)!.sequence) as Row[])
 		yield* rows;
 }
@@ -114,7 +114,7 @@ function linkChildren(database: Database): void {
 		WHERE items.rowid > ? AND kind = ${ITEM.entry} AND (state <= ${STATE.sleeping} OR state = ${STATE.failed})
 		AND json_extract(items.head, '$.group') = 'call' AND json_extract(items.head, '$.failed') IS NOT 1 ORDER BY items.rowid`;
 	for (const { id, bytes } of pages<OldRow>(database, calls))
-		addWaiter.run(id, (valueBytes.toValue(new Uint8Array(bytes)) as MadeCall).run, id);
+		addWaiter.run(id, (valueBytes.toValue(new Uint8Array(bytes)) as RecordedCall).run, id);
 }
 
 /** A process that was killed after it had stored an end has left the run's record behind, and may not have woken the parent. */

@@ -9,12 +9,12 @@ import { CREATE_TABLES } from "./sqlite-host.js";
 export type { Database };
 
 /** `PRAGMA user_version` of the file. */
-const FORMAT = 2;
+const FORMAT_VERSION = 2;
 export const FILE = "runs.sqlite";
 /** `news` has the latest hints of each process for the others, in JSON. */
 const TABLES = `${CREATE_TABLES};
 CREATE TABLE news (number INTEGER PRIMARY KEY, origin TEXT NOT NULL, body TEXT NOT NULL);
-PRAGMA user_version = ${FORMAT};`;
+PRAGMA user_version = ${FORMAT_VERSION};`;
 
 export interface DatabaseOptions {
 	readonly directory: string;
@@ -35,7 +35,7 @@ export function openDatabase({ directory, sync }: DatabaseOptions): Database {
 		readonly user_version: number;
 	}[];
 	try {
-		if (version < FORMAT) database.exec(TABLES);
+		if (version < FORMAT_VERSION) database.exec(TABLES);
 		if (version === 1) migrateDirectory(database, realDate());
 		database.exec("COMMIT");
 	} catch (error) {
@@ -50,11 +50,11 @@ export function openDatabase({ directory, sync }: DatabaseOptions): Database {
 	}
 	// Only now, because a migration may sort more than fits in memory.
 	database.exec("PRAGMA temp_store = MEMORY");
-	if (version <= FORMAT) return database;
+	if (version <= FORMAT_VERSION) return database;
 	database.close();
 	throw new SkeinError(
 		"SKEIN_DURABLE_FORMAT",
-		`${directory} has workflow runs of version ${version}; this release reads versions up to ${FORMAT}`,
+		`${directory} has workflow runs of version ${version}; this release reads versions up to ${FORMAT_VERSION}`,
 	);
 }
 
@@ -72,8 +72,8 @@ function refuseRemote(directory: string): void {
 	);
 }
 
-/** After so many writes, the log is flushed. */
-const FLUSH_AFTER = 1_000;
+/** How often the write-ahead log is flushed. */
+const WRITES_PER_FLUSH = 1_000;
 
 /**
  * Returns a function that counts writes, and flushes the write-ahead log in the background. A checkpoint must flush it while all
@@ -88,7 +88,7 @@ export function flushAhead(directory: string): (writes: number) => void {
 	};
 	return (writes) => {
 		count += writes;
-		if (count < FLUSH_AFTER || isFlushing) return;
+		if (count < WRITES_PER_FLUSH || isFlushing) return;
 		[count, isFlushing] = [0, true];
 		const done = (): void => {
 			isFlushing = false;

@@ -46,7 +46,7 @@ export class RunMemory {
 	#connect(road: StoreRoad): SqlLink {
 		const guest: Guest = { road, listener: () => undefined };
 		this.#guests.add(guest);
-		const ask = <T>(query: () => Promise<T>): Promise<T> =>
+		const request = <T>(query: () => Promise<T>): Promise<T> =>
 			new Promise((resolve, reject) =>
 				road.toStore(() => {
 					query().then(
@@ -57,12 +57,12 @@ export class RunMemory {
 			);
 		return {
 			exchange: (exchange) =>
-				ask(async () => {
+				request(async () => {
 					const outcome = await this.#host.exchange(exchange);
 					this.#notifyOthers(guest, outcome.hints);
 					return outcome;
 				}),
-			read: (requests) => ask(() => this.#host.read(requests)),
+			read: (requests) => request(() => this.#host.read(requests)),
 			onHints(listener) {
 				guest.listener = listener;
 			},

@@ -1,4 +1,4 @@
-/** The thread that has the file with the runs, because the disk and other processes can make it wait. */
+/** The thread that owns the database file. It is not the main thread, because the disk and other processes can block it. */
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
@@ -21,7 +21,7 @@ export type ThreadRequest = { readonly number: number } & (
 /** The reply with the number 0 says whether the file could be opened. Hints are packed, as they are stored. */
 export type ThreadMessage = Reply | { readonly hints: readonly string[] } | { readonly uncommitted: Outcome };
 
-/** In milliseconds. A ring of the doorbell can be missed. */
+/** A ring of the doorbell can be missed. */
 const POLL_INTERVAL_MS = 1_000;
 /** How many rows the table `news` keeps at least. A process that falls further behind polls all its runs. */
 const RETAINED_HINTS = 256;

@@ -72,7 +72,7 @@ it("a node that waits for runs gives up its connection only after it has read al
 	const { queue, add } = await openNats(context, { clock });
 	await add("order");
 	await new Promise((deliver) => {
-		new WorkRequests(queue, { deliver, expire() {} }).ask();
+		new WorkRequests(queue, { deliver, expire() {} }).request();
 		// No socket is read meanwhile, as if the main thread were blocked.
 		clock.advance(6 * MAX_POLL_MS);
 		void queue.closed.then(deliver);
@@ -81,7 +81,7 @@ it("a node that waits for runs gives up its connection only after it has read al
 
 	// This server responds to pings, but not to the request.
 	vi.spyOn(queue.connection, "publish").mockImplementationOnce(() => undefined);
-	new WorkRequests(queue, { deliver() {}, expire() {} }).ask();
+	new WorkRequests(queue, { deliver() {}, expire() {} }).request();
 	clock.advance(2 * MAX_POLL_MS);
 	await queue.connection.flush();
 	expect(queue.connection.isClosed()).toBe(false);
