@@ -28,7 +28,7 @@ export interface DatasetWriteOptions extends DatasetRunOptions {
 const RUN_OPTIONS = ["progress", "signal", "place", "checkCode"] as const;
 const WRITERS = { lines: "writeLines", jsonl: "writeJsonl", csv: "writeCsv", parquet: "writeParquet" } as const;
 /** `reduce` merges the results of this many partitions in one task. */
-const MAX_UNMERGED = 32;
+const MAX_UNMERGED_RESULTS = 32;
 
 export async function count(plan: Plan, options: DatasetRunOptions): Promise<number> {
 	checkOptions("count", options, RUN_OPTIONS);
@@ -79,9 +79,9 @@ export async function reduce(plan: Plan, given: Fold<UserFunction>, options: Dat
 		let values: unknown[] = [];
 		for await (const { summary, value } of pipeline.results(
 			{ kind: "reduce", fold },
-			{ ...job.limits, ahead: MAX_UNMERGED },
+			{ ...job.limits, ahead: MAX_UNMERGED_RESULTS },
 		))
-			if (summary.rows > 0 && values.push(value) > MAX_UNMERGED) values = [await merge(values)];
+			if (summary.rows > 0 && values.push(value) > MAX_UNMERGED_RESULTS) values = [await merge(values)];
 		return values.length === 0 ? new InitialValue(fold.initial).copy() : merge(values);
 	});
 }

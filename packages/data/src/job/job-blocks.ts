@@ -72,8 +72,9 @@ export async function withLineage(run: () => Promise<Taken>): Promise<TaskResult
 	const division = divisionOf(blocks);
 	let spares = Promise.resolve(new Map<number, Block | StoredObject>());
 	const rerun = async () => {
-		const again = (await run()).blocks;
-		if (isDeepStrictEqual(divisionOf(again), division)) return new Map(again.map(({ data }, at) => [at, data]));
+		const recomputed = (await run()).blocks;
+		if (isDeepStrictEqual(divisionOf(recomputed), division))
+			return new Map(recomputed.map(({ data }, at) => [at, data]));
 		throw invalid("dataset", "a task gave other rows or keys in its second run; make the functions deterministic");
 	};
 	const recompute = async (at: number): ReturnType<SharedValue["ready"]> => {

@@ -25,7 +25,7 @@ export interface Piece {
 /** The runtime retries a call whose input was lost only if its other arguments are below 1 MiB. */
 export const MAX_INLINE_BYTES = 512 * 1024;
 /** A small input is divided, too, because the function may be slow. */
-export const WANTED_PARTITIONS = 32;
+export const TARGET_PARTITIONS = 32;
 const MIN_PARTITION_BYTES = 64 * 1024;
 const MAX_PARTITION_BYTES = 16 * 1024 * 1024;
 const MAX_MEASURED_FILES = 1_000;
@@ -71,7 +71,7 @@ async function choosePartitionBytes(listing: AsyncIterator<Match>, measured: Mat
 		const { done, value: file } = await listing.next();
 		if (done === true) break;
 		measured.push(file);
-		share += file.size / WANTED_PARTITIONS;
+		share += file.size / TARGET_PARTITIONS;
 		// Some web servers reveal a size only with a download.
 		if (share >= MAX_PARTITION_BYTES || isOnWeb(file.address)) return MAX_PARTITION_BYTES;
 	}
@@ -104,7 +104,7 @@ export async function* itemPieces(
 		writer.add(item);
 		seen += 1;
 		// Without a known length, partitions grow with what has been read.
-		const wanted = (Array.isArray(input) ? input.length : seen) / WANTED_PARTITIONS;
+		const wanted = (Array.isArray(input) ? input.length : seen) / TARGET_PARTITIONS;
 		const isFull = plan.partitionBytes === undefined && writer.count >= wanted && writer.count % batch === 0;
 		return isFull || writer.byteLength >= Math.min(plan.partitionBytes ?? Infinity, MAX_INLINE_BYTES);
 	};

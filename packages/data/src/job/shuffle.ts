@@ -11,16 +11,16 @@ import type { Cut, OutputBlock, Shuffle } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
 import type { BlockReference } from "./job-blocks.js";
 import { collect, mapInOrder } from "./map-in-order.js";
-import { MAX_INLINE_BYTES, type Piece, WANTED_PARTITIONS } from "./pieces.js";
+import { MAX_INLINE_BYTES, type Piece, TARGET_PARTITIONS } from "./pieces.js";
 
 type StoredBlock = OutputBlock<BlockReference>;
 
 /** More ranges would make blocks so small that they travel through the program. */
 const MAX_RANGES = 32;
 /** Samples are inexact, and a range that is a little too large would cost another pass. */
-const FILL = 0.6;
+const FILL_FACTOR = 0.6;
 /** A small block from each partition of a usual input. Merging those takes less time than another pass. */
-const MAX_FEW_GROUPS_BYTES = WANTED_PARTITIONS * SMALL;
+const MAX_FEW_GROUPS_BYTES = TARGET_PARTITIONS * SMALL;
 
 export class Shuffler {
 	readonly #job: Job;
@@ -45,7 +45,7 @@ export class Shuffler {
 		if (blocks.length === 0) return;
 		const load = blocks.reduce((sum, block) => sum + this.#loadOf(block), 0);
 		if (load <= 1 || this.#areFewGroups(blocks)) return yield this.#pieceOf(blocks);
-		const cuts = chooseCuts(blocks, Math.min(MAX_RANGES, Math.ceil(load / FILL)), this.#compare);
+		const cuts = chooseCuts(blocks, Math.min(MAX_RANGES, Math.ceil(load / FILL_FACTOR)), this.#compare);
 		const bundles = this.#bundle(blocks);
 		if (cuts.length === 0) {
 			// All keys are equal. Rows are then sorted already, but a group must be merged in one task.

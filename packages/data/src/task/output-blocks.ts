@@ -8,7 +8,7 @@ import { BATCH_VALUES, BlockWriter, suitsJson } from "./blocks.js";
 import { type Compare, comparerOf } from "./keys.js";
 import type { Batches, Block, Cut, OfferReport, Output, OutputBlock } from "./task.js";
 
-const SAMPLES = 48;
+const SAMPLE_KEYS = 48;
 /** Steps of the golden ratio cover a block evenly, also if its keys repeat with a period. */
 const SAMPLE_STEP = (Math.sqrt(5) - 1) / 2;
 
@@ -109,9 +109,12 @@ function rangeOf(key: unknown, cuts: readonly Cut[], compare: Compare): number {
 }
 
 function sample(keys: unknown[], compare: Compare): unknown[] {
-	if (keys.length <= SAMPLES) return keys.sort(compare);
+	if (keys.length <= SAMPLE_KEYS) return keys.sort(compare);
 	const first = keys.reduce((a, b) => (compare(b, a) < 0 ? b : a));
 	const last = keys.reduce((a, b) => (compare(b, a) > 0 ? b : a));
-	const samples = Array.from({ length: SAMPLES }, (_, n) => keys[Math.floor(((n * SAMPLE_STEP) % 1) * keys.length)]);
+	const samples = Array.from(
+		{ length: SAMPLE_KEYS },
+		(_, n) => keys[Math.floor(((n * SAMPLE_STEP) % 1) * keys.length)],
+	);
 	return [first, ...samples, last].sort(compare);
 }

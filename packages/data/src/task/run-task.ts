@@ -28,7 +28,7 @@ export async function runTask(task: Task): Promise<TaskResult> {
 	let batches = read(input, summary);
 	if (output.kind === "rows" && output.limit !== undefined) batches = startSmall(batches, output.limit);
 	batches = steps.reduce<Batches>(applyStep, counted(batches, summary, "rowsRead"));
-	return { blocks: [], ...(await makeOutput(counted(batches, summary, "rows"), task)), summary };
+	return { blocks: [], ...(await createOutput(counted(batches, summary, "rows"), task)), summary };
 }
 
 function read(input: Input, summary: Summary): Batches {
@@ -72,7 +72,7 @@ async function* counted(batches: Batches, summary: Summary, count: "rowsRead" | 
 	throwIfAborted();
 }
 
-async function makeOutput(
+async function createOutput(
 	batches: AsyncGenerator<unknown[]>,
 	{ output, blockBytes }: Task,
 ): Promise<Partial<TaskResult>> {
