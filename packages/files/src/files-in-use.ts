@@ -30,7 +30,7 @@ interface Use extends Omit<FileView, "ago" | "read" | "written"> {
 	at: number;
 }
 
-const RECENT_MS = 300_000;
+const RECENT_USE_MS = 300_000;
 const REPORT_INTERVAL_MS = 1_000;
 /** The limit for the files that a thread tracks, and for those that a node lists. */
 const MAX_FILES = 200;
@@ -114,7 +114,7 @@ export const listFiles = distributed(
 	{ id: "$skein/files", module: import.meta.url, service: "files-in-use" },
 	(): readonly FileView[] => {
 		const now = realDate();
-		const isRecent = ({ at }: Use): boolean => now - at < RECENT_MS;
+		const isRecent = ({ at }: Use): boolean => now - at < RECENT_USE_MS;
 		for (const [thread, uses] of reported) if (!uses.some(isRecent)) reported.delete(thread);
 		return [...localUses.values(), ...[...reported.values()].flat()]
 			.filter(isRecent)

@@ -69,16 +69,16 @@ export async function* listMatches(
 		[...path.matchAll(/[^/]+(?=\/)/g)].some(
 			({ 0: name, index }) => glob.matches(path.slice(0, index) + name) && omissions.includes(path.slice(index)),
 		);
-	const passOver = (path: string): false => {
+	const skip = (path: string): false => {
 		omissions?.onUnmatched(addressBelow(glob.directory, path));
 		return false;
 	};
-	const enters = (path: string): boolean => glob.enters(path) || isInMatch(`${path}/`) || passOver(path);
+	const enters = (path: string): boolean => glob.enters(path) || isInMatch(`${path}/`) || skip(path);
 	const namedPaths = (): Iterable<string> => (omissions && glob.namedPaths?.()) ?? [];
 	const [firstNamed] = namedPaths();
 	const matched = new Set<string>();
 	const matches = (path: string): boolean => {
-		if (!glob.matches(path) && !isInMatch(path)) return passOver(path);
+		if (!glob.matches(path) && !isInMatch(path)) return skip(path);
 		if (firstNamed === undefined) return true;
 		let prefix = "";
 		for (const [name] of path.matchAll(firstNamed.endsWith("/") ? /[^/]+\//g : /[^/]+\/?/g)) {

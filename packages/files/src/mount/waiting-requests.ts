@@ -5,8 +5,8 @@
  */
 
 /** Each waiting thread has one request, and the kernel allows only a few more in the background. */
-const SLOTS = 16_384;
-const FREE = 0n;
+const MAX_REQUESTS = 16_384;
+const FREE_SLOT = 0n;
 
 export class WaitingRequests {
 	readonly memory: SharedArrayBuffer;
@@ -15,18 +15,18 @@ export class WaitingRequests {
 	readonly #mappedBytes: Int32Array;
 	#next = 0;
 
-	constructor(memory = new SharedArrayBuffer(12 * SLOTS)) {
+	constructor(memory = new SharedArrayBuffer(12 * MAX_REQUESTS)) {
 		this.memory = memory;
-		this.#ids = new BigUint64Array(memory, 0, SLOTS);
-		this.#mappedBytes = new Int32Array(memory, 8 * SLOTS);
+		this.#ids = new BigUint64Array(memory, 0, MAX_REQUESTS);
+		this.#mappedBytes = new Int32Array(memory, 8 * MAX_REQUESTS);
 	}
 
 	/** Only the reader thread adds requests. Returns the slot, or undefined if none is free. */
 	add(id: bigint, mappedBytes: number): number | undefined {
-		for (let count = 0; count < SLOTS; count += 1) {
+		for (let count = 0; count < MAX_REQUESTS; count += 1) {
 			const slot = this.#next;
-			this.#next = (slot + 1) % SLOTS;
-			if (Atomics.load(this.#ids, slot) !== FREE) continue;
+			this.#next = (slot + 1) % MAX_REQUESTS;
+			if (Atomics.load(this.#ids, slot) !== FREE_SLOT) continue;
 			Atomics.store(this.#mappedBytes, slot, mappedBytes);
 			Atomics.store(this.#ids, slot, id);
 			return slot;
@@ -40,15 +40,15 @@ export class WaitingRequests {
 
 	/** Returns false if another thread was first. */
 	remove(slot: number, id: bigint): boolean {
-		return Atomics.compareExchange(this.#ids, slot, id, FREE) === id;
+		return Atomics.compareExchange(this.#ids, slot, id, FREE_SLOT) === id;
 	}
 
 	/** Removes all requests, also those that are being served. */
 	*removeAll(): Generator<{ readonly id: bigint; readonly mappedBytes: number }> {
-		for (let slot = 0; slot < SLOTS; slot += 1) {
+		for (let slot = 0; slot < MAX_REQUESTS; slot += 1) {
 			const id = Atomics.load(this.#ids, slot);
 			const mappedBytes = Atomics.load(this.#mappedBytes, slot);
-			if (id !== FREE && this.remove(slot, id)) yield { id, mappedBytes };
+			if (id !== FREE_SLOT && this.remove(slot, id)) yield { id, mappedBytes };
 		}
 	}
 }

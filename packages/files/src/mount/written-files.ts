@@ -34,7 +34,7 @@ export const isForWriting = (flags: number): boolean => (flags & (3 | constants.
 const STILL_OPEN = "it was still open when the mount was closed";
 
 /** A mount that is closing gives up its uploads when none has made progress for this long. */
-const CLOSE_IDLE_MS = 5_000;
+const CLOSE_IDLE_TIMEOUT_MS = 5_000;
 
 /** A removal waits while the file is fetched for its readers, so those of a larger file get ESTALE instead. */
 const MAX_RETAINED_BYTES = 256 * 1024 * 1024;
@@ -159,7 +159,7 @@ export class WrittenFiles {
 		for (let seen = -1; seen !== progress(); ) {
 			seen = progress();
 			await new Promise<unknown>((resolve, reject) => {
-				const timer = scheduleResponseTimeout(this.#options.clock, CLOSE_IDLE_MS, () => resolve(undefined));
+				const timer = scheduleResponseTimeout(this.#options.clock, CLOSE_IDLE_TIMEOUT_MS, () => resolve(undefined));
 				ended.finally(() => timer.cancel()).then(resolve, reject);
 			});
 		}

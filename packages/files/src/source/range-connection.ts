@@ -41,7 +41,7 @@ type ConnectingAgent = Agent & { options: AgentOptions; createConnection(options
 
 const MAX_HEAD_BYTES = 16 * 1024;
 /** Many servers close an idle connection after 5 s. */
-const IDLE_MS = 4_000;
+const IDLE_TIMEOUT_MS = 4_000;
 /** For this long after a response that was not accepted, a server's ranges are left to `node:http`. */
 const FALLBACK_MS = 60_000;
 
@@ -165,7 +165,7 @@ class RangeConnection {
 		this.#endExchange();
 		if (/\bclose\b/i.test(fields.connection ?? "")) this.#close();
 		else {
-			this.#socket.unref().setTimeout(IDLE_MS);
+			this.#socket.unref().setTimeout(IDLE_TIMEOUT_MS);
 			idle.add(this);
 		}
 	}

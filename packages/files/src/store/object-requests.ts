@@ -47,11 +47,11 @@ export function send(request: StoreRequest, options: SendOptions, idleTimer: Idl
 	});
 }
 
-const STEP_RETRY_MS = 30_000;
+const STEP_RETRY_TIMEOUT_MS = 30_000;
 
 /** Retries an idempotent step of a change. A retry of the whole change would take its own effect for a conflict. */
 export const retryStep = <T>(address: StoreAddress, idleTimer: IdleTimer, step: () => Promise<T>): Promise<T> =>
-	retry({ clock: realClock, timeout: STEP_RETRY_MS, address: nameOf(address), isKnown: true }, idleTimer, step);
+	retry({ clock: realClock, timeout: STEP_RETRY_TIMEOUT_MS, address: nameOf(address), isKnown: true }, idleTimer, step);
 
 export async function headObject(request: StoreRequest, idleTimer: IdleTimer): Promise<StoredObject> {
 	const { headers } = await send(request, { method: "HEAD", headers: { "accept-encoding": "identity" } }, idleTimer);
