@@ -7,23 +7,22 @@ import type { FileHandle } from "node:fs/promises";
 import { transfer } from "@skein/codec";
 import { SkeinError } from "@skein/kernel";
 
-/** How many bytes are requested at once, and how many such parts are in flight. */
-const PART = 4 * 1024 * 1024;
-const PARTS = 3;
+const PART_BYTES = 4 * 1024 * 1024;
+const MAX_PARTS_IN_FLIGHT = 3;
 
 /** Requests the parts of `length` bytes, and yields the responses in order. */
 export async function* inParts<T>(
 	length: number,
-	ask: (start: number, end: number) => PromiseLike<T>,
+	fetchPart: (start: number, end: number) => PromiseLike<T>,
 ): AsyncGenerator<T, void, undefined> {
 	const requests: Promise<T>[] = [];
 	for (let next = 0; next < length || requests.length > 0; ) {
-		while (next < length && requests.length < PARTS) {
-			const part = Promise.resolve(ask(next, Math.min(next + PART, length)));
+		while (next < length && requests.length < MAX_PARTS_IN_FLIGHT) {
+			const part = Promise.resolve(fetchPart(next, Math.min(next + PART_BYTES, length)));
 			// This promise is awaited in its turn, unless an earlier one fails.
 			part.catch(() => undefined);
 			requests.push(part);
-			next += PART;
+			next += PART_BYTES;
 		}
 		yield await requests.shift()!;
 	}

@@ -5,7 +5,6 @@ import { findYoungGeneration, nextTurn, realClock } from "@skein/kernel";
 export const GC_TRIGGER_BYTES = 128 * 1024 * 1024;
 /** Less than this is not worth a collection. V8 has the same limit for ordinary buffers. */
 const MAX_LEFT_BYTES = 64 * 1024 * 1024;
-/** In milliseconds. */
 const GC_DELAY_MS = 1_000;
 
 /**
@@ -56,7 +55,7 @@ let hasCollected = false;
 /** How often the timer has left the work to those collections since the last full one. */
 let skipped = 0;
 /** Minor collections do not free old objects, so they delay a full one only this often. */
-const MAX_SKIPPED = 10;
+const MAX_SKIPPED_COLLECTIONS = 10;
 /** A collection frees an object's memory only if it started after that object was evicted. */
 const searched = new FinalizationRegistry<number>((number) => {
 	if (number === leaves) left = 0;
@@ -66,7 +65,7 @@ const searched = new FinalizationRegistry<number>((number) => {
 function collectAgain(): void {
 	isAwaited = left >= MAX_LEFT_BYTES;
 	if (!isAwaited) return;
-	if (hasCollected && skipped < MAX_SKIPPED) skipped += 1;
+	if (hasCollected && skipped < MAX_SKIPPED_COLLECTIONS) skipped += 1;
 	else collectAll();
 	hasCollected = false;
 	realClock.schedule(GC_DELAY_MS, collectAgain);

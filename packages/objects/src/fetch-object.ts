@@ -66,11 +66,11 @@ async function fetchObject(
 	const lent = await borrow(address, here, nodes);
 	void copy.gone.then(() => lent.life.abort());
 	const bytes = await reserveSpace(lent, rooms);
-	const over = (): void => {
+	const onEnd = (): void => {
 		bytes.fail(objectGone(address));
 		copy.drop();
 	};
-	lent.life.then(over, over);
+	lent.life.then(onEnd, onEnd);
 	if (!bytes.isComplete)
 		pull(address, lent, bytes).catch((error: unknown) => {
 			bytes.fail(error);
@@ -99,8 +99,11 @@ async function reserveSpace({ byteLength, memory }: Lent, rooms: ObjectCapacity)
 async function borrow(address: ObjectAddress, here: string, nodes: readonly string[]): Promise<Lent> {
 	const { id, node, owner } = address;
 	const failures: unknown[] = [];
-	const lender = async (name: string, ask: (at: AddressedSpawns) => JoinHandle<void>): Promise<Lent | undefined> => {
-		const life = ask(callAt({ node: name }, { background: true }));
+	const lender = async (
+		name: string,
+		request: (at: AddressedSpawns) => JoinHandle<void>,
+	): Promise<Lent | undefined> => {
+		const life = request(callAt({ node: name }, { background: true }));
 		const { value, done } = await life.progress.next();
 		if (done !== true) {
 			const { giver, ...loan } = value as Loan;
@@ -148,7 +151,7 @@ async function pull(address: ObjectAddress, lent: Lent, bytes: ArrivingBytes): P
 	const { id } = address;
 	const { owner, giver, byteLength } = lent;
 	let from = giver;
-	const ask = async (start: number, end: number): Promise<Uint8Array> => {
+	const request = async (start: number, end: number): Promise<Uint8Array> => {
 		if (from !== undefined) {
 			try {
 				return await callAt({ node: from }, { timeout: TIMEOUT }).spawnFn(giveBytes, id, start, end);
@@ -163,5 +166,5 @@ async function pull(address: ObjectAddress, lent: Lent, bytes: ArrivingBytes): P
 			throw objectGone(address, error);
 		}
 	};
-	for await (const part of inParts(byteLength, ask)) bytes.add(part);
+	for await (const part of inParts(byteLength, request)) bytes.add(part);
 }

@@ -20,7 +20,7 @@ export function readArgument(address: ObjectAddress): unknown {
 	if (task === undefined) return value;
 	return (value as Promise<unknown>).catch(async (error: unknown) => {
 		while (isSkeinError(error, "SKEIN_OBJECT_GONE") && !task.isOver && !task.aborted) {
-			const [word, what] = await ask(task, address.id);
+			const [word, what] = await requestArgument(task, address.id);
 			if (word === "value") return what;
 			if (word === "error") throw what;
 			if (word === "fail") break;
@@ -40,7 +40,7 @@ export function notifyCaller(task: RunningTask, notification: KeptOffer | string
 /** The pending requests of each task, oldest first (A1). */
 const requests = new WeakMap<RunningTask, ((response: Frame) => void)[]>();
 
-function ask(task: RunningTask, id: string): Promise<LostArgumentResponse> {
+function requestArgument(task: RunningTask, id: string): Promise<LostArgumentResponse> {
 	const open = requests.get(task) ?? [];
 	requests.set(task, open);
 	task.answered = (frame) => open.shift()?.(frame);

@@ -18,7 +18,7 @@ export interface SharedView {
 /** Maps a file from `from` on, copy-on-write. */
 export function mapPrivately(file: number, from: number, byteLength: number): ArrayBuffer {
 	const at = findFreeAddress(from, byteLength);
-	const memory = findSystemCalls()!.map(file, byteLength, PRIVATE_WITHOUT_RESERVE, from, at)?.memory;
+	const memory = findSystemCalls()!.map(file, byteLength, MAP_PRIVATE_NORESERVE, from, at)?.memory;
 	if (memory === undefined) throw new Error(`the operating system could not map ${byteLength} bytes`);
 	// The memory ends with this buffer, so it cannot go to another one.
 	const value = (length?: number): ArrayBuffer => memory.slice(0, length);
@@ -28,7 +28,7 @@ export function mapPrivately(file: number, from: number, byteLength: number): Ar
 
 /**
  * Returns memory that V8 gets straight from the operating system, and unmaps when no thread has it any more. Undefined if there is none.
- * @param byteLength a multiple of `WEBASSEMBLY_PAGE`
+ * @param byteLength a multiple of `WASM_PAGE_BYTES`
  */
 export type ReserveMemory = (byteLength: number) => SharedArrayBuffer | undefined;
 
@@ -42,12 +42,12 @@ export function mapAsShared(
 	byteLength: number,
 	reserve: ReserveMemory = reserveWebAssembly,
 ): SharedView | undefined {
-	const memory = reserve(Math.ceil(byteLength / WEBASSEMBLY_PAGE) * WEBASSEMBLY_PAGE + HUGE_PAGE);
+	const memory = reserve(Math.ceil(byteLength / WASM_PAGE_BYTES) * WASM_PAGE_BYTES + HUGE_PAGE_BYTES);
 	if (memory === undefined) return undefined;
 	const { addressOf, mmap } = findSystemCalls()!;
 	const first = addressOf(memory);
 	const at = alignedLike(from, first);
-	if (mmap(at, byteLength, READ_AND_WRITE, PRIVATE_WITHOUT_RESERVE | FIXED, file, from) !== at) return undefined;
+	if (mmap(at, byteLength, PROT_READ_WRITE, MAP_PRIVATE_NORESERVE | MAP_FIXED, file, from) !== at) return undefined;
 	return { memory, start: at - first };
 }
 
@@ -68,9 +68,10 @@ export function mapForWriting(
 	if (view === undefined) return undefined;
 	const { addressOf, mmap } = findSystemCalls()!;
 	const remap = (flags: number): boolean =>
-		mmap(addressOf(view.memory) + view.start, byteLength, READ_AND_WRITE, flags | FIXED, file, from) !== FAILED;
+		mmap(addressOf(view.memory) + view.start, byteLength, PROT_READ_WRITE, flags | MAP_FIXED, file, from) !==
+		MAP_FAILED;
 	// The ends of the array have small pages, and a fault for each of them costs more than to map all at once.
-	return remap(SHARED | POPULATE) ? { ...view, makePrivate: () => remap(PRIVATE_WITHOUT_RESERVE) } : undefined;
+	return remap(MAP_SHARED | MAP_POPULATE) ? { ...view, makePrivate: () => remap(MAP_PRIVATE_NORESERVE) } : undefined;
 }
 
 /** Gives huge pages to the part of a file in memory that was added after its first `before` bytes. */
@@ -79,9 +80,9 @@ export function useHugePages(file: number, before: number, byteLength: number): 
 	if (end <= start || byteLength < MIN_HUGE_PAGE_BYTES) return;
 	const { mmap, munmap, madvise } = findSystemCalls()!;
 	// The kernel creates a huge page only where the file has a small one.
-	for (let at = start + HUGE_PAGE; at <= end; at += HUGE_PAGE) writeSync(file, "\0", at - 1);
-	const at = mmap(findFreeAddress(start, end - start), end - start, READ_AND_WRITE, SHARED, file, start);
-	if (at === FAILED) return;
+	for (let at = start + HUGE_PAGE_BYTES; at <= end; at += HUGE_PAGE_BYTES) writeSync(file, "\0", at - 1);
+	const at = mmap(findFreeAddress(start, end - start), end - start, PROT_READ_WRITE, MAP_SHARED, file, start);
+	if (at === MAP_FAILED) return;
 	madvise(at, end - start, MADV_COLLAPSE);
 	munmap(at, end - start);
 }
@@ -95,13 +96,13 @@ export function askForHugePages(memory: SharedArrayBuffer): void {
 	calls.madvise(first, roundDown(start + memory.byteLength) - first, MADV_HUGEPAGE);
 }
 
-const HUGE_PAGE = 2 * 1024 * 1024;
-const MIN_HUGE_PAGE_BYTES = 2 * HUGE_PAGE;
-const WEBASSEMBLY_PAGE = 65_536;
+const HUGE_PAGE_BYTES = 2 * 1024 * 1024;
+const MIN_HUGE_PAGE_BYTES = 2 * HUGE_PAGE_BYTES;
+const WASM_PAGE_BYTES = 65_536;
 /** Arguments and the result of `mmap`. */
-const [NO_ACCESS, READ_AND_WRITE] = [0, 3];
-const [SHARED, PRIVATE_WITHOUT_RESERVE, FIXED, WITHOUT_FILE, POPULATE] = [0x1, 0x4002, 0x10, 0x20, 0x8000];
-const FAILED = -1;
+const [PROT_NONE, PROT_READ_WRITE] = [0, 3];
+const [MAP_SHARED, MAP_PRIVATE_NORESERVE, MAP_FIXED, MAP_ANONYMOUS, MAP_POPULATE] = [0x1, 0x4002, 0x10, 0x20, 0x8000];
+const MAP_FAILED = -1;
 
 /** V8 takes up to 10 GiB of address space for each WebAssembly memory, and the program needs some too. */
 const MAX_SHARED_VIEWS = 1024;
@@ -117,7 +118,7 @@ declare const WebAssembly: {
 
 export function reserveWebAssembly(byteLength: number): SharedArrayBuffer | undefined {
 	if (sharedViews >= MAX_SHARED_VIEWS) return undefined;
-	const pages = byteLength / WEBASSEMBLY_PAGE;
+	const pages = byteLength / WASM_PAGE_BYTES;
 	try {
 		const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
 		sharedViews += 1;
@@ -131,16 +132,16 @@ export function reserveWebAssembly(byteLength: number): SharedArrayBuffer | unde
 
 /** Returns a free address for the bytes from `from` on (H2), or 0. If another thread takes it first, the kernel chooses another one. */
 function findFreeAddress(from: number, byteLength: number): number {
-	if (byteLength < HUGE_PAGE) return 0;
+	if (byteLength < HUGE_PAGE_BYTES) return 0;
 	const { mmap, munmap } = findSystemCalls()!;
-	const free = mmap(0, byteLength + HUGE_PAGE, NO_ACCESS, PRIVATE_WITHOUT_RESERVE | WITHOUT_FILE, -1, 0);
-	if (free === FAILED) return 0;
-	munmap(free, byteLength + HUGE_PAGE);
+	const free = mmap(0, byteLength + HUGE_PAGE_BYTES, PROT_NONE, MAP_PRIVATE_NORESERVE | MAP_ANONYMOUS, -1, 0);
+	if (free === MAP_FAILED) return 0;
+	munmap(free, byteLength + HUGE_PAGE_BYTES);
 	return alignedLike(from, free);
 }
 
-const roundDown = (position: number): number => position - (position % HUGE_PAGE);
+const roundDown = (position: number): number => position - (position % HUGE_PAGE_BYTES);
 
 /** The first address from `min` on that has the same offset in a huge page as `position`. */
 const alignedLike = (position: number, min: number): number =>
-	min + ((((position - min) % HUGE_PAGE) + HUGE_PAGE) % HUGE_PAGE);
+	min + ((((position - min) % HUGE_PAGE_BYTES) + HUGE_PAGE_BYTES) % HUGE_PAGE_BYTES);

@@ -53,8 +53,8 @@ export class MemoryBudget {
 
 	#inTurn<T>(work: () => Promise<T>): Promise<T> {
 		const done = this.#turn.then(work);
-		const over = (): void => undefined;
-		this.#turn = done.then(over, over);
+		const ignore = (): void => undefined;
+		this.#turn = done.then(ignore, ignore);
 		return done;
 	}
 

@@ -35,16 +35,16 @@ export const MIN_FILE_BYTES = 1024 * 1024;
 
 const NAME = "skein";
 /** Where the bytes start. A mapping must be page-aligned. */
-export const START = 65_536;
+export const DATA_OFFSET = 65_536;
 /** How many files a thread caches for reuse, and for how long. */
 export const MAX_SPARE_FILES = 6;
 export const SPARE_TIMEOUT_MS = 5_000;
 /** Where a file has its id a second time, if a task wrote it through `currentTask().output`. */
-const OUTPUT_MARK = 64;
+const OUTPUT_MARK_OFFSET = 64;
 const MFD_CLOEXEC = 1;
-/** Commands for `fcntl`. */
-const [SET_SIGNAL, SET_LEASE] = [10, 1024];
-const [FOR_WRITING, NONE] = [1, 2];
+/** Commands and lease types for `fcntl`. */
+const [F_SETSIG, F_SETLEASE] = [10, 1024];
+const [F_WRLCK, F_UNLCK] = [1, 2];
 /** Somebody who opens the file during a lease waits, and the owner gets this signal, which programs ignore. */
 const IGNORED_SIGNAL = 23;
 
@@ -66,12 +66,12 @@ const findLibrary = lazySystemCalls((system): Library => {
 			}
 		},
 		useAlone(file, use) {
-			fcntl(file, SET_SIGNAL, IGNORED_SIGNAL);
-			if (fcntl(file, SET_LEASE, FOR_WRITING) !== 0) return false;
+			fcntl(file, F_SETSIG, IGNORED_SIGNAL);
+			if (fcntl(file, F_SETLEASE, F_WRLCK) !== 0) return false;
 			try {
 				use();
 			} finally {
-				fcntl(file, SET_LEASE, NONE);
+				fcntl(file, F_SETLEASE, F_UNLCK);
 			}
 			return true;
 		},
@@ -113,8 +113,8 @@ export class OpenMemoryFile {
 	static #prepare(file: number, id: string, byteLength: number): OpenMemoryFile {
 		const opened = new OpenMemoryFile({ process: process.pid, file, id, byteLength });
 		const { size } = fstatSync(file);
-		ftruncateSync(file, START + byteLength);
-		useHugePages(file, size, START + byteLength);
+		ftruncateSync(file, DATA_OFFSET + byteLength);
+		useHugePages(file, size, DATA_OFFSET + byteLength);
 		writeSync(file, id, 0);
 		return opened;
 	}
@@ -138,11 +138,11 @@ export class OpenMemoryFile {
 	}
 
 	markAsOutput(): void {
-		writeSync(this.place.file, this.place.id, OUTPUT_MARK);
+		writeSync(this.place.file, this.place.id, OUTPUT_MARK_OFFSET);
 	}
 
 	isOutput(): boolean {
-		return hasId(this.place.file, this.place.id, OUTPUT_MARK);
+		return hasId(this.place.file, this.place.id, OUTPUT_MARK_OFFSET);
 	}
 
 	/** Nobody may read the bytes before this. @throws the system error if there is no memory for them */
@@ -151,18 +151,18 @@ export class OpenMemoryFile {
 		if (this.#isClosed) throw new Error("the file is closed");
 		const { file } = this.place;
 		for (let done = 0; done < bytes.length; )
-			done += writeSync(file, bytes, done, bytes.length - done, START + at + done);
+			done += writeSync(file, bytes, done, bytes.length - done, DATA_OFFSET + at + done);
 	}
 
 	/** Returns the memory as it was written. Nobody else sees changes. It stays when the file is closed. */
 	map(): ArrayBuffer {
 		if (this.#isClosed) throw new Error("the file is closed");
-		return mapPrivately(this.place.file, START, this.place.byteLength);
+		return mapPrivately(this.place.file, DATA_OFFSET, this.place.byteLength);
 	}
 
 	/** Like `map`, but all threads of this process can have the same memory. Undefined if that is not possible now. */
 	mapAsShared(reserve?: ReserveMemory): SharedView | undefined {
-		return this.#isClosed ? undefined : mapAsShared(this.place.file, START, this.place.byteLength, reserve);
+		return this.#isClosed ? undefined : mapAsShared(this.place.file, DATA_OFFSET, this.place.byteLength, reserve);
 	}
 
 	/** Idempotent. */

@@ -5,11 +5,10 @@ import { DiskSpace } from "./disk-space.js";
 import { MemoryBudget, type Reservation } from "./memory-budget.js";
 import { MemoryNotes, PersistentMemory } from "./persistent-memory.js";
 
-/** The part of the machine's memory that is the default limit. */
-const SHARE = 0.3;
-const DISK = 10 * 1024 ** 3;
+/** The fraction of the machine's memory that is the default limit. */
+const DEFAULT_MEMORY_SHARE = 0.3;
+const DEFAULT_DISK_BYTES = 10 * 1024 ** 3;
 const DIRECTORY = "./.skein/objects";
-/** In milliseconds. */
 const FULL_TIMEOUT_MS = 30_000;
 
 export class ObjectCapacity {
@@ -27,7 +26,7 @@ export class ObjectCapacity {
 
 	constructor({
 		memory = defaultMemory(),
-		disk = DISK,
+		disk = DEFAULT_DISK_BYTES,
 		folder = DIRECTORY,
 		wait = FULL_TIMEOUT_MS,
 	}: ServiceSettings["objects"] = {}) {
@@ -114,4 +113,4 @@ export class ObjectCapacity {
 	}
 }
 
-const defaultMemory = (): number => Math.floor(SHARE * findMachine().memory);
+const defaultMemory = (): number => Math.floor(DEFAULT_MEMORY_SHARE * findMachine().memory);

@@ -15,14 +15,14 @@ import type { OutputMemory } from "@skein/runtime/seam";
 import { reserveCallView, viewBudget } from "./call-views.js";
 import { collectEventually } from "./collect-garbage.js";
 import { mapForWriting, type WritableView } from "./map-memory.js";
-import { MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
+import { DATA_OFFSET, MAX_SPARE_FILES, type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile } from "./memory-file.js";
 import type { Packing } from "./pack-value.js";
 import { takeZeroedFile } from "./zeroed-files.js";
 
 /** A multiple of the page size of every system. */
-const PAGE = 65_536;
+const PAGE_BYTES = 65_536;
 /** Where the array starts in the object. The encoded value must fit before it. */
-const ARRAY_START = PAGE;
+const ARRAY_START = PAGE_BYTES;
 /** The memory of WebAssembly has at most 4 GiB, including the padding of a mapping. */
 const MAX_BYTES = 4_000 * 1024 * 1024;
 const MAX_SPARE_OUTPUTS = 32;
@@ -30,7 +30,7 @@ const MAX_SPARE_OUTPUTS = 32;
 /** Undefined if the array is small, or if this system cannot map it. */
 export function lendOutputFile(byteLength: number, tenant?: string): OutputMemory | undefined {
 	if (byteLength <= MIN_FILE_BYTES || byteLength > MAX_BYTES) return undefined;
-	const mapped = Math.ceil(byteLength / PAGE) * PAGE;
+	const mapped = Math.ceil(byteLength / PAGE_BYTES) * PAGE_BYTES;
 	let file: OpenMemoryFile | undefined;
 	let writer: number | undefined;
 	try {
@@ -39,7 +39,7 @@ export function lendOutputFile(byteLength: number, tenant?: string): OutputMemor
 		if (file === undefined) return undefined;
 		// A lease does not notice mappings of its own descriptor (U3).
 		writer = openSync(`/proc/self/fd/${file.place.file}`, "r+");
-		const view = mapForWriting(writer, START + ARRAY_START, mapped, reserveCallView("written"));
+		const view = mapForWriting(writer, DATA_OFFSET + ARRAY_START, mapped, reserveCallView("written"));
 		if (view !== undefined) return new OutputFile(file, writer, view, tenant);
 	} catch {
 		// The process has reached a limit for files, which ordinary memory does not have.

@@ -10,13 +10,13 @@ import { type Attachment, SkeinError } from "@skein/kernel";
 import { askForHugePages } from "./map-memory.js";
 
 const VERSION = 1;
-const HEAD = 16;
-const RANGE = 16;
+const HEADER_BYTES = 16;
+const RANGE_BYTES = 16;
 /**
  * Every buffer begins at a multiple of this, so that views with elements of any size can use it. With 8, copying takes up to
  * three times as long, because the copy then often begins slightly later in a page of memory than the original.
  */
-const ALIGNMENT = 64;
+const ALIGNMENT_BYTES = 64;
 
 /** Refers to large buffers without copying them, so that they are copied only once, into the shared memory. */
 class ViewWriter extends ByteWriter {
@@ -64,11 +64,11 @@ export function encodeToPack(value: unknown, what: string): Packing {
 function layOut(writer: ByteWriter, attachments: Attachment[], placed?: PlacedBuffer): Packing {
 	const buffers = attachments.map(asBytes);
 	const sizes = attachments.map(({ byteLength }) => byteLength);
-	const first = HEAD + RANGE * sizes.length;
+	const first = HEADER_BYTES + RANGE_BYTES * sizes.length;
 	let end = placed?.end ?? first + writer.position;
 	const starts = sizes.map((size, i) => {
 		if (placed !== undefined && buffers[i] === placed.array) return placed.start;
-		const start = Math.ceil(end / ALIGNMENT) * ALIGNMENT;
+		const start = Math.ceil(end / ALIGNMENT_BYTES) * ALIGNMENT_BYTES;
 		end = start + size;
 		return start;
 	});
@@ -77,8 +77,8 @@ function layOut(writer: ByteWriter, attachments: Attachment[], placed?: PlacedBu
 	head.setUint32(4, sizes.length, true);
 	head.setFloat64(8, writer.position, true);
 	for (const [i, start] of starts.entries()) {
-		head.setFloat64(HEAD + RANGE * i, start, true);
-		head.setFloat64(HEAD + RANGE * i + 8, sizes[i]!, true);
+		head.setFloat64(HEADER_BYTES + RANGE_BYTES * i, start, true);
+		head.setFloat64(HEADER_BYTES + RANGE_BYTES * i + 8, sizes[i]!, true);
 	}
 	return {
 		byteLength: end,
@@ -107,10 +107,10 @@ export function unpackValue(memory: ArrayBufferLike, from = 0): { readonly value
 	const count = head.getUint32(4, true);
 	const copied = head.getFloat64(8, true);
 	const buffers = Array.from({ length: count }, (_, i) => {
-		const at = HEAD + RANGE * i;
+		const at = HEADER_BYTES + RANGE_BYTES * i;
 		return new Uint8Array(memory, from + head.getFloat64(at, true), head.getFloat64(at + 8, true));
 	});
-	const start = HEAD + RANGE * count;
+	const start = HEADER_BYTES + RANGE_BYTES * count;
 	const value = decodeValue(new Uint8Array(memory, from, length), start, start + copied, undefined, buffers);
 	const late = takeLate();
 	return { value: late === undefined ? value : completeValue(value, late), copied };

@@ -92,9 +92,9 @@ export class PersistentMemory {
 	/** K2 */
 	#inTurn<T>(name: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
 		const done = Promise.resolve(this.#turns.get(name)).then(() => this.#withFile(name, flags, work));
-		const forget = (): boolean => this.#turns.get(name) === over && this.#turns.delete(name);
-		const over: Promise<unknown> = done.then(forget, forget);
-		this.#turns.set(name, over);
+		const forget = (): boolean => this.#turns.get(name) === finished && this.#turns.delete(name);
+		const finished: Promise<unknown> = done.then(forget, forget);
+		this.#turns.set(name, finished);
 		return done;
 	}
 

@@ -14,7 +14,7 @@ import { collectEventually } from "./collect-garbage.js";
 import { onObjectGone } from "./gone-objects.js";
 import type { OpenedObject } from "./local-object.js";
 import type { SharedView } from "./map-memory.js";
-import { type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile, START } from "./memory-file.js";
+import { DATA_OFFSET, type MemoryFile, MIN_FILE_BYTES, OpenMemoryFile } from "./memory-file.js";
 import type { ObjectAddress } from "./object-address.js";
 import { openPlace } from "./object-memory.js";
 import { findObject, openObject, pinObject } from "./open-object.js";
@@ -147,7 +147,7 @@ class KnownObject {
 		if (this.#isClosed) return undefined;
 		const { id, of } = this.#address;
 		const place = this.#file;
-		const file = place && { process: place.process, number: place.file, id: place.id, start: START };
+		const file = place && { process: place.process, number: place.file, id: place.id, start: DATA_OFFSET };
 		return { id, isKept: of !== undefined, bytes: new Uint8Array(view, start, place?.byteLength), file };
 	}
 
@@ -222,8 +222,8 @@ function freezeAll(value: unknown): boolean {
 		const one = left.pop();
 		// A frozen value was visited before.
 		if (typeof one !== "object" || one === null || Object.isFrozen(one)) continue;
-		const made = Object.getPrototypeOf(one) as unknown;
-		if (made === Object.prototype || made === Array.prototype || made === null)
+		const prototype = Object.getPrototypeOf(one) as unknown;
+		if (prototype === Object.prototype || prototype === Array.prototype || prototype === null)
 			for (const part of Object.values(Object.freeze(one))) left.push(part);
 		else isAll = false;
 	}

@@ -47,8 +47,7 @@ export interface Sought {
 	readonly exclude?: readonly string[];
 }
 
-/** In milliseconds. */
-const TIMEOUT = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** Reports a `Sought`, and lets nobody else create memory with that name as long as the call runs. */
 export const seekMemory = distributed(
@@ -86,10 +85,10 @@ const takeTurn = distributed({ id: "skein/memory/turn", ...origin }, async (name
 	const { turns } = currentService<MemoryKeeper>();
 	const left = untilAborted(task.signal);
 	const before = turns.get(name);
-	const over = Promise.all([before, left]).then(() => {
-		if (turns.get(name) === over) turns.delete(name);
+	const finished = Promise.all([before, left]).then(() => {
+		if (turns.get(name) === finished) turns.delete(name);
 	});
-	turns.set(name, over);
+	turns.set(name, finished);
 	await Promise.race([before, left]);
 	task.report(task.node);
 	await left;
@@ -107,7 +106,7 @@ async function find(name: string, { nodes, exclude, silent: before }: Keepers): 
 	const silent = [...before];
 	const requests = nodes.map(async (node) => {
 		try {
-			return [{ node, ...(await callAt({ node }, { timeout: TIMEOUT }).spawnFn(askForMemory, name)) }];
+			return [{ node, ...(await callAt({ node }, { timeout: TIMEOUT_MS }).spawnFn(askForMemory, name)) }];
 		} catch {
 			silent.push(node);
 			return [];
@@ -170,7 +169,7 @@ export const announceMemory = distributed(
 	async (name: string, at: MemoryAddress, isThere: boolean): Promise<void> => {
 		const { nodes } = currentService<MemoryKeeper>().keepers();
 		await Promise.allSettled(
-			nodes.map((node) => callAt({ node }, { timeout: TIMEOUT }).spawnFn(noteMemory, name, at, isThere)),
+			nodes.map((node) => callAt({ node }, { timeout: TIMEOUT_MS }).spawnFn(noteMemory, name, at, isThere)),
 		);
 	},
 );

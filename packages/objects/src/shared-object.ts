@@ -84,7 +84,6 @@ registerValueKind<SharedObject>({
 	},
 });
 
-/** In milliseconds. */
 const GC_INTERVAL_MS = 5_000;
 /** The collector stops the thread for less than half a millisecond for each megabyte. This is at most 2 % of the time. */
 const GC_INTERVAL_MS_PER_BYTE = 25 / 1e6;

@@ -3,21 +3,21 @@
  *
  * T1  each node, including the owner's, sends at most two copies, as long as nobody leaves.
  */
-const COPIES = 2;
+const FAN_OUT = 2;
 
 /** The node is given by its name. */
 export type HolderChange = { readonly joined: string } | { readonly left: string };
 
-interface Giver {
+interface Sender {
 	/** Undefined for the owner's node, because each of the other nodes knows it by another name. */
 	readonly node: string | undefined;
-	readonly from: Giver | undefined;
+	readonly from: Sender | undefined;
 	copies: number;
 }
 
 export class SpreadTree {
 	/** The nodes in the order in which they joined, because the first ones have the bytes first. */
-	readonly #givers: Giver[] = [{ node: undefined, from: undefined, copies: 0 }];
+	readonly #senders: Sender[] = [{ node: undefined, from: undefined, copies: 0 }];
 
 	readonly #changed: (change: HolderChange) => void;
 
@@ -28,21 +28,21 @@ export class SpreadTree {
 
 	/** The names of the nodes that have copies. */
 	get nodes(): string[] {
-		return this.#givers.flatMap(({ node }) => node ?? []);
+		return this.#senders.flatMap(({ node }) => node ?? []);
 	}
 
 	/** @returns the name of the node that sends `node` its copy; undefined if the owner does */
 	join(node: string): string | undefined {
-		const from = this.#givers.find(({ copies }) => copies < COPIES)!;
+		const from = this.#senders.find(({ copies }) => copies < FAN_OUT)!;
 		from.copies += 1;
-		this.#givers.push({ node, from, copies: 0 });
+		this.#senders.push({ node, from, copies: 0 });
 		this.#changed({ joined: node });
 		return from.node;
 	}
 
 	leave(node: string): void {
-		const at = this.#givers.findIndex((giver) => giver.node === node);
-		const [left] = this.#givers.splice(at, 1);
+		const at = this.#senders.findIndex((sender) => sender.node === node);
+		const [left] = this.#senders.splice(at, 1);
 		left!.from!.copies -= 1;
 		this.#changed({ left: node });
 	}

@@ -4,10 +4,10 @@
  */
 import { writev, writevSync } from "node:fs";
 import { realClock, type Timer } from "@skein/kernel";
-import { OpenMemoryFile, SPARE_TIMEOUT_MS, START } from "./memory-file.js";
+import { DATA_OFFSET, OpenMemoryFile, SPARE_TIMEOUT_MS } from "./memory-file.js";
 
 /** How many files are cleared before they are needed. */
-const MAX_AHEAD = 3;
+const MAX_PREPARED_FILES = 3;
 const ZERO_BYTES = 256 * 1024;
 
 const ready = new Map<OpenMemoryFile, Timer>();
@@ -20,7 +20,8 @@ export function takeZeroedFile(byteLength: number): OpenMemoryFile | undefined {
 	const used = cleared === undefined ? OpenMemoryFile.reuse(byteLength) : undefined;
 	clearAhead(byteLength);
 	if (used === undefined) return cleared ?? OpenMemoryFile.createNew(byteLength);
-	for (let done = 0; done < byteLength; ) done += writevSync(used.place.file, zerosOf(byteLength - done), START + done);
+	for (let done = 0; done < byteLength; )
+		done += writevSync(used.place.file, zerosOf(byteLength - done), DATA_OFFSET + done);
 	return used;
 }
 
@@ -33,7 +34,7 @@ function takeReady(byteLength: number): OpenMemoryFile | undefined {
 }
 
 function clearAhead(byteLength: number): void {
-	while (ready.size + clearing < MAX_AHEAD) {
+	while (ready.size + clearing < MAX_PREPARED_FILES) {
 		const file = OpenMemoryFile.reuse(byteLength);
 		if (file === undefined) return;
 		const drop = (): void => {
@@ -41,7 +42,7 @@ function clearAhead(byteLength: number): void {
 			file.close();
 		};
 		clearing += 1;
-		writev(file.place.file, zerosOf(byteLength), START, (error, written) => {
+		writev(file.place.file, zerosOf(byteLength), DATA_OFFSET, (error, written) => {
 			clearing -= 1;
 			// Nobody waits for this file, so after a failure the next task just takes another.
 			if (error !== null || written !== byteLength) drop();

@@ -1,7 +1,7 @@
 // Tests the memory behind `currentTask().output`. It needs Linux and koffi.
 import { readFileSync } from "node:fs";
 import { expect, it, vi } from "vitest";
-import { OpenMemoryFile, START } from "../src/memory-file.js";
+import { DATA_OFFSET, OpenMemoryFile } from "../src/memory-file.js";
 import { lendOutputFile, storeAroundOutput } from "../src/output-file.js";
 import { encodeToPack, unpackValue } from "../src/pack-value.js";
 import { takeZeroedFile } from "../src/zeroed-files.js";
@@ -26,7 +26,7 @@ it("a used file has only zeros, whether it was cleared ahead or on demand", asyn
 	const isZero: boolean[] = [];
 	const take = (size: number): number => {
 		const file = takeZeroedFile(size)!;
-		isZero.push(readFileSync(`/proc/self/fd/${file.place.file}`).subarray(START).equals(Buffer.alloc(size)));
+		isZero.push(readFileSync(`/proc/self/fd/${file.place.file}`).subarray(DATA_OFFSET).equals(Buffer.alloc(size)));
 		file.close();
 		return resized.mock.calls.length;
 	};
