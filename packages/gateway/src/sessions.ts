@@ -71,7 +71,7 @@ export interface RunGrant extends Account {
 interface Caller {
 	readonly client: Client;
 	readonly name: string;
-	readonly asked: GatewayRequest;
+	readonly credentials: GatewayRequest;
 	/** Whether the client has to be on loopback, and is not. */
 	readonly isForeign: boolean;
 }
@@ -116,9 +116,9 @@ export class Sessions {
 		const needsKey = this.#identify === undefined && request !== undefined;
 		const client = needsKey ? this.#clients.findByKey(key) : this.#clients.unrestricted;
 		const isForeign = needsKey && !this.#hasKeys && !isLoopback(request);
-		const asked = { token: token ?? key, headers: request?.headers ?? {} };
+		const credentials = { token: token ?? key, headers: request?.headers ?? {} };
 		const name = this.#clients.nameOfKey(key) ?? request?.socket.remoteAddress ?? "";
-		const caller = { client, name, asked, isForeign };
+		const caller = { client, name, credentials, isForeign };
 		return {
 			name,
 			fn: (id) => (request === undefined ? client : this.#clients.ofSocket(request, key)).functions.find(id),
@@ -127,10 +127,10 @@ export class Sessions {
 		};
 	}
 
-	async #grantActor({ client, name, asked, isForeign }: Caller, { actor, key }: ActorTarget): Promise<Grant> {
+	async #grantActor({ client, name, credentials, isForeign }: Caller, { actor, key }: ActorTarget): Promise<Grant> {
 		if (isForeign) throw onlyLoopback();
 		client.actors.checkClass(actor);
-		const identity = (await this.#identify?.(asked, { actor, key })) ?? (client.name || undefined);
+		const identity = (await this.#identify?.(credentials, { actor, key })) ?? (client.name || undefined);
 		const served = this.#backend.actors.open({ actor, key });
 		await Promise.all([client.actors.ready, served.ready]);
 		return {
@@ -153,21 +153,24 @@ export class Sessions {
 			// The identity survives the renewal of a token, but `true` does not tell clients apart.
 			scope: () => ({
 				name: this.#digest(
-					writeJson([key, identity === true ? (asked.token ?? asked.headers.cookie ?? name) : identity], false),
+					writeJson(
+						[key, identity === true ? (credentials.token ?? credentials.headers.cookie ?? name) : identity],
+						false,
+					),
 				),
 				responses: client.responses,
 			}),
 		};
 	}
 
-	async #grantRun({ client, name, asked, isForeign }: Caller, run: string, known?: number): Promise<RunGrant> {
+	async #grantRun({ client, name, credentials, isForeign }: Caller, run: string, known?: number): Promise<RunGrant> {
 		if (isForeign) throw onlyLoopback();
 		const { runs } = this.#backend;
 		const found = await runs.functionOf(run).catch((error: unknown) => {
 			throw isSkeinError(error, "SKEIN_DURABLE_UNKNOWN") ? unknownRun(run) : error;
 		});
 		if (!client.mayRead(found.function)) throw unknownRun(run);
-		const identity = await this.#identify?.(asked, { actor: found.function, key: found.key, run });
+		const identity = await this.#identify?.(credentials, { actor: found.function, key: found.key, run });
 		const generation = known ?? found.generation;
 		if (found.generation !== 0 && found.generation !== generation) throw unknownRun(run);
 		return {

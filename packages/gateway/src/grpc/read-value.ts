@@ -7,17 +7,18 @@ import { Value } from "../generated/google/protobuf/struct.js";
 
 const MAX_DEPTH = 100;
 /** The numbers of the fields `struct_value` and `list_value`. */
-const STRUCT = 5;
-const LIST = 6;
+const STRUCT_FIELD = 5;
+const LIST_FIELD = 6;
 const LENGTH_DELIMITED = 2;
 const EMPTY = new Uint8Array();
 
 export function readValue(bytes: Uint8Array, depth = 0): unknown {
 	if (depth >= MAX_DEPTH) throw new Error(`a Value is nested deeper than ${MAX_DEPTH}`);
 	const [number, content] = fieldsOf(bytes).at(-1) ?? [];
-	if (content === undefined || (number !== STRUCT && number !== LIST)) return Value.unwrap(Value.decode(bytes));
+	if (content === undefined || (number !== STRUCT_FIELD && number !== LIST_FIELD))
+		return Value.unwrap(Value.decode(bytes));
 	const items = contentsOf(content, 1);
-	if (number === LIST) return items.map((item) => readValue(item, depth + 1));
+	if (number === LIST_FIELD) return items.map((item) => readValue(item, depth + 1));
 	const entries = items.map((entry) => [
 		Buffer.from(contentsOf(entry, 1).at(-1) ?? EMPTY).toString(),
 		readValue(contentsOf(entry, 2).at(-1) ?? EMPTY, depth + 1),

@@ -12,11 +12,11 @@ interface ProtoFile {
 }
 
 /** Field numbers of google.protobuf.FileDescriptorProto. */
-const NAME = 1;
-const PACKAGE = 2;
-const DEPENDENCY = 3;
-const MESSAGE = 4;
-const SERVICE = 6;
+const NAME_FIELD = 1;
+const PACKAGE_FIELD = 2;
+const DEPENDENCY_FIELD = 3;
+const MESSAGE_FIELD = 4;
+const SERVICE_FIELD = 6;
 const NOT_FOUND = 5;
 
 export class ReflectionService {
@@ -62,12 +62,14 @@ function describe(bytes: Uint8Array): ProtoFile {
 	const fields = fieldsOf(bytes);
 	const stringField = (number: number, of = fields): string =>
 		Buffer.from(of.find((field) => field.number === number)?.bytes ?? []).toString();
-	const packageName = stringField(PACKAGE);
+	const packageName = stringField(PACKAGE_FIELD);
 	const symbols = fields
-		.filter(({ number }) => number === MESSAGE || number === SERVICE)
-		.map((field) => `${packageName}.${stringField(NAME, fieldsOf(field.bytes))}`);
-	const imports = fields.filter(({ number }) => number === DEPENDENCY).map((one) => Buffer.from(one.bytes).toString());
-	return { name: stringField(NAME), bytes, symbols, imports };
+		.filter(({ number }) => number === MESSAGE_FIELD || number === SERVICE_FIELD)
+		.map((field) => `${packageName}.${stringField(NAME_FIELD, fieldsOf(field.bytes))}`);
+	const imports = fields
+		.filter(({ number }) => number === DEPENDENCY_FIELD)
+		.map((one) => Buffer.from(one.bytes).toString());
+	return { name: stringField(NAME_FIELD), bytes, symbols, imports };
 }
 
 /** The fields of a message that contain bytes. */

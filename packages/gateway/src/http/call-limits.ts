@@ -9,7 +9,7 @@ interface Limits extends Pick<GatewaySettings, "maxCalls" | "callsPerSecond"> {
 }
 
 /** A client gets at most this part of the slots that the others do not use. */
-const MAX_SHARE = 0.8;
+const MAX_CLIENT_SHARE = 0.8;
 
 interface TokenBucket {
 	tokens: number;
@@ -62,7 +62,7 @@ export class CallLimits {
 
 	#takeShare(client: string): void {
 		const own = this.#inFlightOf.get(client) ?? 0;
-		if (own >= MAX_SHARE * (this.#settings.maxCalls - this.#inFlight + own))
+		if (own >= MAX_CLIENT_SHARE * (this.#settings.maxCalls - this.#inFlight + own))
 			throw new HttpError(
 				"SKEIN_GATEWAY_RATE",
 				`${client} has ${own} calls in flight, and must leave the rest of gateway.maxCalls to other clients`,

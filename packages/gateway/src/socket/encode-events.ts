@@ -4,7 +4,7 @@ import { errorMessage } from "@skein/kernel";
 import type { EventBatch } from "../backend.js";
 
 /** A client that loses its connection during a long replay keeps the messages that it has. */
-const MESSAGE_LENGTH = 65_536;
+const TARGET_MESSAGE_LENGTH = 65_536;
 
 const encodedBatches = new WeakMap<EventBatch, readonly Buffer[]>();
 const warnedClasses = new Set<string>();
@@ -22,7 +22,7 @@ export function encodeEvents(batch: EventBatch, actor: string): readonly Buffer[
 	for (const event of batch.events) {
 		try {
 			open.values += `${open.values && ","}${JSON.stringify(toWire(event.value))}`;
-			if (open.values.length >= MESSAGE_LENGTH && event !== batch.events.at(-1)) end(event.position);
+			if (open.values.length >= TARGET_MESSAGE_LENGTH && event !== batch.events.at(-1)) end(event.position);
 		} catch (error) {
 			open.missed += 1;
 			if (!warnedClasses.has(actor))

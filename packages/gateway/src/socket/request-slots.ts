@@ -9,7 +9,7 @@ interface Request {
 	readonly hasEnded?: boolean;
 }
 
-const MAX_BUSY = 2 * MAX_IN_FLIGHT;
+const MAX_BUSY_REQUESTS = 2 * MAX_IN_FLIGHT;
 
 export class RequestSlots {
 	readonly #busy = new Set<Request>();
@@ -22,13 +22,13 @@ export class RequestSlots {
 	 * @throws SKEIN_GATEWAY_RATE
 	 */
 	start(request: Request, serve: () => Promise<void>): void {
-		if (this.#busy.size < MAX_BUSY) this.#run(request, serve);
-		else if (this.#waiting.size + [...this.#busy].filter(({ hasEnded }) => !hasEnded).length < MAX_BUSY)
+		if (this.#busy.size < MAX_BUSY_REQUESTS) this.#run(request, serve);
+		else if (this.#waiting.size + [...this.#busy].filter(({ hasEnded }) => !hasEnded).length < MAX_BUSY_REQUESTS)
 			this.#waiting.set(request, serve);
 		else
 			throw new SkeinError(
 				"SKEIN_GATEWAY_RATE",
-				`this connection has ${MAX_BUSY} requests in flight, which is the limit`,
+				`this connection has ${MAX_BUSY_REQUESTS} requests in flight, which is the limit`,
 			);
 	}
 

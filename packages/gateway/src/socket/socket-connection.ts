@@ -31,7 +31,7 @@ interface Upgraded {
 }
 
 /** Below the idle timeouts of common proxies. */
-const HEARTBEAT_MS = 15_000;
+const HEARTBEAT_INTERVAL_MS = 15_000;
 const MAX_MISSED_HEARTBEATS = 2;
 /** `authorize` is asked only for requests, so without these an unauthenticated peer could keep a connection, or try tokens on it forever. */
 const MAX_UNSERVED_HEARTBEATS = 4;
@@ -64,7 +64,7 @@ export class SocketConnection {
 		this.#options = options;
 		this.#writer = new SocketWriter(webSocket, socket, options.settings.maxUnread, options.clock);
 		this.#requests = new SocketRequests(this.#writer, this.#access, options);
-		this.#timer = options.clock.schedule(HEARTBEAT_MS, () => this.#heartbeat());
+		this.#timer = options.clock.schedule(HEARTBEAT_INTERVAL_MS, () => this.#heartbeat());
 		const throttle = (): void => this.#throttle();
 		webSocket.on("ping", throttle).on("pong", (payload) => this.#writer.window.acknowledge(payload) || throttle());
 		webSocket.on("message", (data) => this.#receive(String(data)));
@@ -127,7 +127,7 @@ export class SocketConnection {
 		const welcome = (): void => {
 			if (this.#state !== "authenticating") return;
 			this.#state = "open";
-			this.#writer.send("welcome", HEARTBEAT_MS, settings.maxMessage);
+			this.#writer.send("welcome", HEARTBEAT_INTERVAL_MS, settings.maxMessage);
 		};
 		// A request that waits for a slot keeps the old credentials. Otherwise it could overtake one that they have failed.
 		this.#requests.slots.afterStarts(() => this.#access.use(session, renews, welcome));
@@ -166,7 +166,7 @@ export class SocketConnection {
 		this.#writer.send("ping");
 		// This frees what cancelled requests still hold.
 		this.#writer.window.wake();
-		this.#timer = this.#options.clock.schedule(HEARTBEAT_MS, () => this.#heartbeat());
+		this.#timer = this.#options.clock.schedule(HEARTBEAT_INTERVAL_MS, () => this.#heartbeat());
 		// A call is sent twice if its token has expired.
 		const isUploading = received >= MIN_UPLOAD_BYTES && socket.bytesRead < 2 * this.#options.settings.maxMessage;
 		if (!this.#requests.hasServed && !isUploading && ++this.#unservedHeartbeats >= MAX_UNSERVED_HEARTBEATS)
