@@ -7,7 +7,7 @@ import { checkCount } from "./message/elements.js";
 import type { MessageType, Values } from "./message/message-type.js";
 import { leaveWithTask, occupied, TaskSide } from "./occupied.js";
 import { Overflow } from "./overflow.js";
-import { NONE, OCCUPIED, OVER, type Ring } from "./ring/ring.js";
+import { CLOSED, NONE, OCCUPIED, type Ring } from "./ring/ring.js";
 import type { RingMemory } from "./ring/ring-memory.js";
 import type { RingSide } from "./ring/ring-side.js";
 import { HeldSlot, RingReader } from "./ring-reader.js";
@@ -62,7 +62,7 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		to.onOccupied = () => leaveWithTask(to);
 		this.#overflow = new Overflow({ address, of, ring: to, whenFull });
 		const leave = to.memory.hasOneProducer ? () => to.vacate() : undefined;
-		this.#producing = new TaskSide(to.room, () => (this.#isClosing ? OVER : to.claim()), leave);
+		this.#producing = new TaskSide(to.room, () => (this.#isClosing ? CLOSED : to.claim()), leave);
 	}
 
 	/** The memory that threads of this process share. */

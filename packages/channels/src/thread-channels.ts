@@ -15,7 +15,7 @@ const NAME = "skein.channels";
 const QUERY = "which";
 /** How long threads have to respond, unless they were queried recently. */
 const RESPONSE_TIMEOUT_MS = 300;
-const RECENT_MS = 5_000;
+const RECENT_QUERY_MS = 5_000;
 /** A thread that has not responded for this long has exited without notice. */
 const EXPIRY_MS = 60_000;
 
@@ -88,7 +88,7 @@ export class ThreadChannels {
 	async list(): Promise<readonly ThreadChannel[]> {
 		this.#channel.postMessage(QUERY);
 		const now = this.#clock.now();
-		if (now - this.#queriedAt > RECENT_MS) this.#responses = wait(this.#clock, RESPONSE_TIMEOUT_MS);
+		if (now - this.#queriedAt > RECENT_QUERY_MS) this.#responses = wait(this.#clock, RESPONSE_TIMEOUT_MS);
 		this.#queriedAt = now;
 		await this.#responses;
 		for (const [key, { to, reportedAt }] of this.#known) {

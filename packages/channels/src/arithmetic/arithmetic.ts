@@ -1,7 +1,7 @@
 /** Arithmetic on the elements of a slot: SIMD in WebAssembly, with scalar loops for the remainder. */
 import { SkeinError } from "@skein/kernel";
 import { checkLength, fromHalf, toHalf } from "../message/elements.js";
-import { assembleKernels, BLOCK, type Kernels, type NumberType } from "./kernels.js";
+import { assembleKernels, BLOCK_ELEMENTS, type Kernels, type NumberType } from "./kernels.js";
 import { allocateShared, memoryOf, webAssembly } from "./shared-memory.js";
 
 /** The names of the kernels. Concatenating a name takes longer than adding a thousand numbers. */
@@ -19,7 +19,7 @@ const SCALE = {
 export function sum(data: Numbers): number {
 	const kernel = SUM[typeOf(data)];
 	let total = 0;
-	const done = inParts(data, { length: PART }, ({ kernels, at, end }) => {
+	const done = inParts(data, { length: PART_ELEMENTS }, ({ kernels, at, end }) => {
 		total += kernels[kernel](at, end);
 	});
 	return done < data.length ? total + sumInLoop(data, done) : total;
@@ -41,7 +41,7 @@ export function convert(from: Numbers, to: Numbers, factor = 1): void {
 	checkLength(from.length, to.length, "numbers");
 	const exact = Math.fround(factor);
 	const numbers = copyIntoOutput(from, to);
-	const done = inParts(numbers, { length: PART, to }, ({ kernels, at, end, to: results }) => {
+	const done = inParts(numbers, { length: PART_ELEMENTS, to }, ({ kernels, at, end, to: results }) => {
 		kernels[kernel](at, end, results, exact);
 	});
 	if (done < from.length) convertInLoop(numbers, to, exact, done);
@@ -101,12 +101,12 @@ export function convertInLoop(data: Numbers, to: Numbers, factor: number, from =
 }
 
 /** Adding this number leaves no bits for a fraction, so the sum is rounded to an integer, ties to even. */
-const NO_FRACTION = 1.5 * 2 ** 52;
+const ROUNDING_BIAS = 1.5 * 2 ** 52;
 
-const toByte = (value: number): number => Math.min(127, Math.max(-128, value)) + NO_FRACTION - NO_FRACTION;
+const toByte = (value: number): number => Math.min(127, Math.max(-128, value)) + ROUNDING_BIAS - ROUNDING_BIAS;
 
 /** The modulus of the two sums of Adler-32. */
-const PRIME = 65_521;
+const ADLER_MODULUS = 65_521;
 /** After this many bytes, the sums may overflow 32 bits. */
 const CHECKSUM_RUN_BYTES = 5_552;
 
@@ -118,18 +118,18 @@ export function checksumInLoop(bytes: Uint8Array, before = 1, from = 0): number 
 			sum += bytes[i]!;
 			sums += sum;
 		}
-		sum %= PRIME;
-		sums %= PRIME;
+		sum %= ADLER_MODULUS;
+		sums %= ADLER_MODULUS;
 	}
 	return sums * 65_536 + sum;
 }
 
 /** How many elements of up to 32 bits are copied at a time. Input and output then fit in the CPU cache. */
-const PART = 4_096;
+const PART_ELEMENTS = 4_096;
 /** The offset of the output in this thread's scratch memory. The input is at offset 0. */
-const RESULTS = 4 * PART;
+const OUTPUT_OFFSET = 4 * PART_ELEMENTS;
 /** For fewer numbers than this, plain loops are as fast. */
-const FEW = 2 * BLOCK;
+const MIN_SIMD_ELEMENTS = 2 * BLOCK_ELEMENTS;
 
 type View = Float32Array | Int8Array | Uint16Array | Uint8Array;
 
@@ -155,11 +155,11 @@ interface PartOptions {
  * rest do not fill a block, or WebAssembly is unavailable.
  */
 export function inParts(data: View, options: PartOptions, work: (part: Part) => void): number {
-	if (data.length < FEW) return 0;
+	if (data.length < MIN_SIMD_ELEMENTS) return 0;
 	const { length, to = data } = options;
 	const kernels = to.buffer === data.buffer ? kernelsIn(data.buffer) : undefined;
 	if (kernels === undefined) return inCopies(data, options, work);
-	const whole = data.length - (data.length % BLOCK);
+	const whole = data.length - (data.length % BLOCK_ELEMENTS);
 	for (let i = 0; i < whole; i += length) {
 		const at = data.byteOffset + i * data.BYTES_PER_ELEMENT;
 		const end = at + Math.min(length, whole - i) * data.BYTES_PER_ELEMENT;
@@ -169,16 +169,17 @@ export function inParts(data: View, options: PartOptions, work: (part: Part) => 
 }
 
 function inCopies(data: View, { length, to }: PartOptions, work: (part: Part) => void): number {
-	own ??= new Uint8Array(allocateShared(2 * RESULTS));
+	own ??= new Uint8Array(allocateShared(2 * OUTPUT_OFFSET));
 	const kernels = kernelsIn(own.buffer);
 	if (kernels === undefined) return 0;
-	const whole = data.length - (data.length % BLOCK);
+	const whole = data.length - (data.length % BLOCK_ELEMENTS);
 	for (let i = 0; i < whole; i += length) {
 		const count = Math.min(length, whole - i);
 		const numbers = bytesIn(data, i, count);
 		own.set(numbers);
-		work({ kernels, at: 0, end: numbers.length, to: RESULTS });
-		if (to !== undefined) bytesIn(to, i, count).set(own.subarray(RESULTS, RESULTS + count * to.BYTES_PER_ELEMENT));
+		work({ kernels, at: 0, end: numbers.length, to: OUTPUT_OFFSET });
+		if (to !== undefined)
+			bytesIn(to, i, count).set(own.subarray(OUTPUT_OFFSET, OUTPUT_OFFSET + count * to.BYTES_PER_ELEMENT));
 	}
 	return whole;
 }

@@ -19,10 +19,9 @@ import {
 	v128,
 } from "./assembler.js";
 
-/** Elements per block. */
-export const BLOCK = 16;
+export const BLOCK_ELEMENTS = 16;
 /** Elements per loop iteration. */
-const STEP = 8;
+const STEP_ELEMENTS = 8;
 
 const bits = (value: number): Code => i32x4.splat(i32.const(value));
 
@@ -105,11 +104,11 @@ function scale(from: NumberType, to: NumberType): FunctionSource {
 		code: [
 			factors.set(f32x4.splat(factor.get)),
 			repeatWhile(
-				i32.lt_u(at.tee(i32.add(at.get, i32.const(STEP * types[from].bytes))), end.get),
+				i32.lt_u(at.tee(i32.add(at.get, i32.const(STEP_ELEMENTS * types[from].bytes))), end.get),
 				vectors[0].set(f32x4.mul(read[FIRST]!, factors.get)),
 				vectors[1].set(f32x4.mul(read[SECOND]!, factors.get)),
 				...types[to].write(out.get, vectors),
-				out.set(i32.add(out.get, i32.const(STEP * types[to].bytes))),
+				out.set(i32.add(out.get, i32.const(STEP_ELEMENTS * types[to].bytes))),
 			),
 		],
 	};
@@ -130,7 +129,7 @@ function sum(type: NumberType): FunctionSource {
 		vectors: 7,
 		code: [
 			repeatWhile(
-				i32.lt_u(at.tee(i32.add(at.get, i32.const(STEP * types[type].bytes))), end.get),
+				i32.lt_u(at.tee(i32.add(at.get, i32.const(STEP_ELEMENTS * types[type].bytes))), end.get),
 				vectors[0].set(read[FIRST]!),
 				vectors[1].set(read[SECOND]!),
 				add(sums[0], vectors[0].get),
@@ -156,14 +155,14 @@ function checksum(): FunctionSource {
 		[0, 1, 2, 3].map((lane) => i32x4.extract_lane(lane, vector)).reduce((left, right) => i32.add(left, right));
 	const rest = (value: Code): Code => i32.rem_u(value, i32.const(65_521));
 	const [low, high] = [i32.and(before.get, i32.const(0xffff)), i32.shr_u(before.get, i32.const(16))];
-	const ofSums = i32.add(i32.mul(inAll(earlier.get), i32.const(BLOCK)), inAll(weighted.get));
+	const ofSums = i32.add(i32.mul(inAll(earlier.get), i32.const(BLOCK_ELEMENTS)), inAll(weighted.get));
 	return {
 		takes: ["i32", "i32", "i32", "i32"],
 		returns: "i32",
 		vectors: 4,
 		code: [
 			repeatWhile(
-				i32.lt_u(at.tee(i32.add(at.get, i32.const(BLOCK))), end.get),
+				i32.lt_u(at.tee(i32.add(at.get, i32.const(BLOCK_ELEMENTS))), end.get),
 				bytes.set(v128.load(0, at.get)),
 				earlier.set(i32x4.add(earlier.get, sums.get)),
 				sums.set(i32x4.add(sums.get, i32x4.extadd_pairwise_i16x8_u(i16x8.extadd_pairwise_i8x16_u(bytes.get)))),

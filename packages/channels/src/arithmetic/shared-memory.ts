@@ -19,7 +19,7 @@ interface WebAssemblyNames {
 /** Node has no WebAssembly if it was started with `--jitless`. */
 export const webAssembly: WebAssemblyNames | undefined = Reflect.get(globalThis, "WebAssembly");
 
-const PAGE = 65_536;
+const WASM_PAGE_BYTES = 65_536;
 
 /** The memory of each buffer. It cannot be found from the buffer in any other way. */
 const memories = new WeakMap<ArrayBufferLike, SharedMemory>();
@@ -34,8 +34,8 @@ let isOutOfAddressSpace = false;
 
 /** Returns at least this many bytes. They are plain shared memory if there is too little address space for WebAssembly. */
 export function allocateShared(bytes: number): SharedArrayBuffer {
-	const pages = Math.ceil(bytes / PAGE);
-	if (webAssembly === undefined || pages > PAGE || isOutOfAddressSpace) return new SharedArrayBuffer(bytes);
+	const pages = Math.ceil(bytes / WASM_PAGE_BYTES);
+	if (webAssembly === undefined || pages > WASM_PAGE_BYTES || isOutOfAddressSpace) return new SharedArrayBuffer(bytes);
 	try {
 		return remember(new webAssembly.Memory({ initial: pages, maximum: pages, shared: true }));
 	} catch {

@@ -23,7 +23,7 @@ import type { Ring } from "../ring/ring.js";
 import { messageStart } from "../ring/ring-memory.js";
 import { RingSide } from "../ring/ring-side.js";
 
-const HEAD = 16;
+const HEADER_BYTES = 16;
 /** The maximum payload of a UDP datagram over IPv4. */
 const MAX_DATAGRAM_BYTES = 65_507;
 /** The close datagram can be lost too, for example if a receiver's buffer is full. So it is sent after each of these delays. */
@@ -64,7 +64,7 @@ export class Datagrams {
 	static async open(options: DatagramOptions): Promise<Datagrams> {
 		const { address, of, secret, target } = options;
 		const seal = secret === undefined ? unsealed : await createSeal(secret);
-		const maxBytes = MAX_DATAGRAM_BYTES - HEAD - seal.bytes;
+		const maxBytes = MAX_DATAGRAM_BYTES - HEADER_BYTES - seal.bytes;
 		if (of.bytes > maxBytes) {
 			const message = `the channel ${address} has messages of up to ${of.bytes} bytes, but a datagram can have at most ${maxBytes}`;
 			throw new SkeinError("SKEIN_CHANNEL_INVALID", message);
@@ -135,7 +135,7 @@ export class Datagrams {
 	}
 
 	#write(message: Uint8Array = new Uint8Array()): Buffer {
-		const head = Buffer.alloc(HEAD);
+		const head = Buffer.alloc(HEADER_BYTES);
 		head.set(this.#type);
 		head.writeUInt32LE(this.#number, 4);
 		this.#sent += 1n;
@@ -150,24 +150,24 @@ export class Datagrams {
 
 	#receive(closed: Buffer): void {
 		const datagram = this.#seal.open(closed);
-		if (datagram === undefined || datagram.length < HEAD || !datagram.subarray(0, 4).equals(this.#type)) return;
+		if (datagram === undefined || datagram.length < HEADER_BYTES || !datagram.subarray(0, 4).equals(this.#type)) return;
 		const [sender, number] = [datagram.readUInt32LE(4), datagram.readBigUInt64LE(8)];
 		const last = this.#seen.get(sender) ?? number - 1n;
 		if (sender === this.#number || number <= last) return;
 		this.#seen.set(sender, number);
-		if (datagram.length === HEAD) {
+		if (datagram.length === HEADER_BYTES) {
 			this.#isOver = true;
 			this.to.close();
 			return;
 		}
 		if (number - last > 1n) this.from.countDropped(number - last - 1n);
-		const length = datagram.length - HEAD;
+		const length = datagram.length - HEADER_BYTES;
 		const slot = length <= this.from.memory.messageBytes ? this.from.claim(this.#overwrites) : -1;
 		if (slot < 0) {
 			this.from.countDropped();
 			return;
 		}
-		new Uint8Array(this.from.memory.shared).set(datagram.subarray(HEAD), messageStart(this.from.memory, slot));
+		new Uint8Array(this.from.memory.shared).set(datagram.subarray(HEADER_BYTES), messageStart(this.from.memory, slot));
 		this.from.commit(slot, length);
 	}
 }
@@ -181,11 +181,11 @@ const ownAddresses = (group: string): ReadonlySet<string> =>
 	);
 
 /** Without a secret, datagrams stay on this machine. */
-function join(socket: Socket, group: string, staysHere: boolean): void {
-	const own = staysHere && !isIPv6(group) ? "127.0.0.1" : undefined;
+function join(socket: Socket, group: string, isHostLocal: boolean): void {
+	const own = isHostLocal && !isIPv6(group) ? "127.0.0.1" : undefined;
 	socket.addMembership(group, own);
 	if (own !== undefined) socket.setMulticastInterface(own);
-	if (staysHere) socket.setMulticastTTL(0);
+	if (isHostLocal) socket.setMulticastTTL(0);
 	socket.setMulticastLoopback(true);
 }
 
@@ -198,7 +198,7 @@ export interface Seal {
 }
 
 const CIPHER = "aes-256-gcm";
-const [NONCE, TAG] = [12, 16];
+const [NONCE_BYTES, TAG_BYTES] = [12, 16];
 
 /** Encrypts datagrams with the secret of their channel, so that only programs with the same secret can read or write them. */
 const unsealed: Seal = { bytes: 0, close: (open) => open, open: (closed) => closed };
@@ -206,18 +206,18 @@ const unsealed: Seal = { bytes: 0, close: (open) => open, open: (closed) => clos
 async function createSeal(secret: string): Promise<Seal> {
 	const key = await deriveKey(secret, "skein datagrams");
 	return {
-		bytes: NONCE + TAG,
+		bytes: NONCE_BYTES + TAG_BYTES,
 		close(open) {
-			const nonce = randomBytes(NONCE);
+			const nonce = randomBytes(NONCE_BYTES);
 			const cipher = createCipheriv(CIPHER, key, nonce);
 			return Buffer.concat([nonce, cipher.update(open), cipher.final(), cipher.getAuthTag()]);
 		},
 		open(closed) {
-			if (closed.length < NONCE + TAG) return undefined;
-			const decipher = createDecipheriv(CIPHER, key, closed.subarray(0, NONCE));
-			decipher.setAuthTag(closed.subarray(-TAG));
+			if (closed.length < NONCE_BYTES + TAG_BYTES) return undefined;
+			const decipher = createDecipheriv(CIPHER, key, closed.subarray(0, NONCE_BYTES));
+			decipher.setAuthTag(closed.subarray(-TAG_BYTES));
 			try {
-				return Buffer.concat([decipher.update(closed.subarray(NONCE, -TAG)), decipher.final()]);
+				return Buffer.concat([decipher.update(closed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
 			} catch {
 				return undefined;
 			}

@@ -26,7 +26,7 @@ export interface Driver {
 	addressOf(memory: Uint8Array): bigint;
 }
 
-const DONE = 0;
+const SUCCESS = 0;
 
 /** @throws SKEIN_CHANNEL_GPU if the driver or `koffi` is missing */
 export function loadDriver(path: string): Driver {
@@ -43,9 +43,9 @@ export function loadDriver(path: string): Driver {
 	);
 	const nameOf = library.func("cuGetErrorName", "int", ["int", koffi.out(koffi.pointer("str"))]);
 	return {
-		call(name, args, allowed = DONE) {
+		call(name, args, allowed = SUCCESS) {
 			const result: number = functions.get(name)!(...args);
-			if (result === DONE || result === allowed) return result;
+			if (result === SUCCESS || result === allowed) return result;
 			const text: [string | null] = [null];
 			nameOf(result, text);
 			const message = `${FUNCTIONS[name][0]} failed: ${text[0] ?? "unknown error"} (${result})`;
@@ -79,7 +79,7 @@ export type ParametersOf<P extends readonly Parameter[]> = {
 	[I in keyof P]: P[I] extends "data" ? ArrayBufferView : number;
 };
 
-const SIZE = 8;
+const ARGUMENT_BYTES = 8;
 
 /** The parameters of a kernel in memory, as the driver reads them. */
 export class Parameters {
@@ -95,9 +95,9 @@ export class Parameters {
 			throw new SkeinError("SKEIN_CHANNEL_GPU", message);
 		}
 		this.#types = types;
-		this.#values = new DataView(new ArrayBuffer(SIZE * Math.max(1, types.length)));
+		this.#values = new DataView(new ArrayBuffer(ARGUMENT_BYTES * Math.max(1, types.length)));
 		const start = addressOf(new Uint8Array(this.#values.buffer));
-		this.#pointers = BigUint64Array.from(types, (_, i) => start + BigInt(SIZE * i));
+		this.#pointers = BigUint64Array.from(types, (_, i) => start + BigInt(ARGUMENT_BYTES * i));
 	}
 
 	/** Returns the list of pointers to the values. It is reused by the next call. */
@@ -111,8 +111,8 @@ export class Parameters {
 			if ((type === "data") !== ArrayBuffer.isView(value)) {
 				throw new SkeinError("SKEIN_CHANNEL_GPU", `value ${i + 1} of a kernel must be ${type}, not ${typeof value}`);
 			}
-			if (type === "data") this.#values.setBigUint64(SIZE * i, addressOf(value as ArrayBufferView), true);
-			else WRITE[type](this.#values, SIZE * i, value as number);
+			if (type === "data") this.#values.setBigUint64(ARGUMENT_BYTES * i, addressOf(value as ArrayBufferView), true);
+			else WRITE[type](this.#values, ARGUMENT_BYTES * i, value as number);
 		}
 		return this.#pointers;
 	}

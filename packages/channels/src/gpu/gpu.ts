@@ -44,7 +44,7 @@ export interface Gpu extends Disposable {
 const FOR_ALL_KERNELS = 1 | 2;
 /** Another thread of this process has registered the memory. */
 const ALREADY_REGISTERED = 712;
-const PAGE = 4096n;
+const PAGE_BYTES = 4096n;
 
 /**
  * Opens a GPU for this thread. `koffi` must be installed, and no CUDA toolkit. If the thread has opened it before, both
@@ -108,7 +108,7 @@ class Context {
 
 	#register(buffer: ArrayBufferLike) {
 		const memory = new Uint8Array(buffer);
-		if (this.driver.addressOf(memory) % PAGE !== 0n) {
+		if (this.driver.addressOf(memory) % PAGE_BYTES !== 0n) {
 			throw new SkeinError("SKEIN_CHANNEL_GPU", "a kernel can only use data in the slots of a channel");
 		}
 		const isOwn = this.driver.call("register", [memory, memory.length, FOR_ALL_KERNELS], ALREADY_REGISTERED) === 0;

@@ -130,13 +130,13 @@ interface Library {
 	pipe(): readonly [number, number];
 }
 
-const SHARED = 1;
+const MAP_SHARED = 1;
 /** The flags of `pipe2`: `O_NONBLOCK | O_CLOEXEC`. */
 const PIPE_FLAGS = 0o2004000;
 /** The number of the system call `futex`. */
 const FUTEX: Readonly<Partial<Record<NodeJS.Architecture, number>>> = { x64: 202, arm64: 98 };
-const [WAIT, WAKE] = [0, 1];
-const ALL = 2 ** 31 - 1;
+const [FUTEX_WAIT, FUTEX_WAKE] = [0, 1];
+const ALL_WAITERS = 2 ** 31 - 1;
 /** 50 ms, as a `timespec`. A thread cannot be terminated during a futex wait, so it wakes up periodically. */
 const FUTEX_TIMEOUT = new BigInt64Array([0n, 50_000_000n]);
 
@@ -150,14 +150,14 @@ const findLibrary = lazySystemCalls((system): Library | undefined => {
 		map(file, bytes) {
 			// Without this, the process would be killed when it writes to a page for which there is no space.
 			if (allocate(file, 0, bytes) !== 0) return undefined;
-			const mapped = system.map(file, bytes, SHARED);
+			const mapped = system.map(file, bytes, MAP_SHARED);
 			if (mapped === undefined) return undefined;
 			const addressOf = (word: number): bigint => mapped.start + BigInt(4 * word);
 			return {
 				memory: mapped.memory,
 				futex: {
-					wait: (word, value) => void call(futex, addressOf(word), WAIT, value, FUTEX_TIMEOUT, null, 0),
-					wake: (word) => void call(futex, addressOf(word), WAKE, ALL, null, null, 0),
+					wait: (word, value) => void call(futex, addressOf(word), FUTEX_WAIT, value, FUTEX_TIMEOUT, null, 0),
+					wake: (word) => void call(futex, addressOf(word), FUTEX_WAKE, ALL_WAITERS, null, null, 0),
 				},
 			};
 		},

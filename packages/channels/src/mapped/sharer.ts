@@ -6,7 +6,7 @@ import type { Ring } from "../ring/ring.js";
 import { END, enterRing, evictThread, openMemory, threadsIn, WORD } from "../ring/ring-memory.js";
 import { type Connection, handshake, type PeerOptions } from "../socket/connect.js";
 import { type MappedFile, type OtherMapping, openMapping } from "./map-file.js";
-import { HOST_PEER, isGone, NUMBER_FOR_OTHERS, ProcessDoorbell } from "./sharers.js";
+import { FOREIGN_THREAD_ID, HOST_PEER, isGone, ProcessDoorbell } from "./sharers.js";
 
 export interface SharerOptions extends PeerOptions {
 	readonly slots: number;
@@ -17,7 +17,7 @@ export class Sharer {
 	readonly ring: Ring;
 	readonly #options: SharerOptions;
 	readonly #mapping: OtherMapping;
-	readonly #bell: ProcessDoorbell;
+	readonly #doorbell: ProcessDoorbell;
 
 	/**
 	 * It can be used at once, also by a function that blocks its thread. Returns undefined if this process cannot
@@ -33,9 +33,9 @@ export class Sharer {
 		this.#options = options;
 		this.#mapping = mapping;
 		const { futex, ring: notify } = mapping;
-		this.#bell = new ProcessDoorbell({ futex, notify, check: () => this.#check() });
-		const memory = openMemory(mapping.memory, { slots, messageBytes: of.bytes }, this.#bell);
-		const number = file.process === process.pid ? threadId : NUMBER_FOR_OTHERS;
+		this.#doorbell = new ProcessDoorbell({ futex, notify, check: () => this.#check() });
+		const memory = openMemory(mapping.memory, { slots, messageBytes: of.bytes }, this.#doorbell);
+		const number = file.process === process.pid ? threadId : FOREIGN_THREAD_ID;
 		this.ring = openRing(memory, enterRing(memory, number));
 		void this.#listen(number);
 	}
@@ -61,15 +61,15 @@ export class Sharer {
 		let connection: Connection | undefined;
 		try {
 			connection = await handshake({ ...this.#options, mayHost: false }, "share", number);
-			this.#bell.isNotified = true;
-			this.#bell.wakeLoop();
-			while ((await connection.source.next()) !== undefined) this.#bell.wakeLoop();
+			this.#doorbell.isNotified = true;
+			this.#doorbell.wakeLoop();
+			while ((await connection.source.next()) !== undefined) this.#doorbell.wakeLoop();
 		} catch {
 			// The other process may be gone, or the channel is closed. `#check` finds out.
 		}
 		connection?.socket.destroy();
-		this.#bell.isNotified = false;
-		this.#bell.wakeLoop();
+		this.#doorbell.isNotified = false;
+		this.#doorbell.wakeLoop();
 		if (connection === undefined) return;
 		// The hosting thread has ended. A slot that it has claimed would block all later ones, and the end of the stream.
 		this.ring.close();

@@ -27,27 +27,30 @@ const POLL_MS = 5;
 const SWEEP_INTERVAL_MS = 500;
 
 /** The ids of other processes' threads start here. Process ids have 22 bits, and the first one is skipped. */
-const OTHERS = 2 ** 20;
-const [PROCESSES, THREADS] = [2 ** 21, 2 ** 9];
+const FIRST_FOREIGN_ID = 2 ** 20;
+const [MAX_PROCESSES, MAX_THREADS] = [2 ** 21, 2 ** 9];
 
 /** This thread's id in rings of other processes. It is unique on this machine. */
-export const NUMBER_FOR_OTHERS: number = OTHERS + (process.pid % PROCESSES) * THREADS + (threadId % THREADS);
+export const FOREIGN_THREAD_ID: number =
+	FIRST_FOREIGN_ID + (process.pid % MAX_PROCESSES) * MAX_THREADS + (threadId % MAX_THREADS);
 
 /** The peer id of the hosting thread, which enters the ring first. */
 export const HOST_PEER = 1;
 
 /** Whether the process of this thread id has exited. */
 export function isGone(number: number, isHostGone = false): boolean {
-	if (number < OTHERS) return isHostGone;
-	const known = Math.floor((number - OTHERS) / THREADS);
-	return [known, known + PROCESSES].every((id) => id === 0 || !isAlive(id));
+	if (number < FIRST_FOREIGN_ID) return isHostGone;
+	const known = Math.floor((number - FIRST_FOREIGN_ID) / MAX_THREADS);
+	return [known, known + MAX_PROCESSES].every((id) => id === 0 || !isAlive(id));
 }
 
 /** A name for diagnostics. The id of a thread in the hosting process does not identify that process. */
 export function nameOfThread(number: number, owner: number): string {
-	const known = Math.floor((number - OTHERS) / THREADS);
+	const known = Math.floor((number - FIRST_FOREIGN_ID) / MAX_THREADS);
 	const [id, thread] =
-		number < OTHERS ? [owner, number] : [isAlive(known) ? known : known + PROCESSES, number % THREADS];
+		number < FIRST_FOREIGN_ID
+			? [owner, number]
+			: [isAlive(known) ? known : known + MAX_PROCESSES, number % MAX_THREADS];
 	return thread === 0 ? `process ${id}` : `process ${id}, thread ${thread}`;
 }
 
@@ -56,7 +59,7 @@ export class Sharers {
 	/** Called when another end asks to close the channel. */
 	onCloseWanted: () => void = () => undefined;
 	readonly #mapping: OwnMapping;
-	readonly #bell: ProcessDoorbell;
+	readonly #doorbell: ProcessDoorbell;
 	readonly #pipe: Socket;
 	readonly #sockets = new Set<Socket>();
 	/** How many of these connections come from other processes. */
@@ -73,9 +76,9 @@ export class Sharers {
 
 	private constructor(mapping: OwnMapping, shape: RingShape) {
 		this.#mapping = mapping;
-		this.#bell = new ProcessDoorbell({ futex: mapping.futex, notify: () => this.#notify() });
-		this.#bell.isNotified = true;
-		const memory = openMemory(mapping.memory, shape, this.#bell);
+		this.#doorbell = new ProcessDoorbell({ futex: mapping.futex, notify: () => this.#notify() });
+		this.#doorbell.isNotified = true;
+		const memory = openMemory(mapping.memory, shape, this.#doorbell);
 		this.ring = openRing(memory, enterRing(memory, threadId));
 		this.#pipe = new Socket({ fd: mapping.readEnd, readable: true, writable: false }).unref();
 		this.#pipe.on("data", () => this.#listen());
@@ -94,13 +97,13 @@ export class Sharers {
 	/** Serves a process until it exits or disconnects, and then frees the slots that it held. */
 	async serve(socket: Socket, source: ByteSource, number: number): Promise<void> {
 		this.#sockets.add(socket);
-		if (number >= OTHERS) this.#others += 1;
+		if (number >= FIRST_FOREIGN_ID) this.#others += 1;
 		try {
 			// The socket carries only wake-ups, and its end says that the process is gone.
 			while ((await source.next()) !== undefined);
 		} finally {
 			this.#sockets.delete(socket);
-			if (number >= OTHERS) this.#others -= 1;
+			if (number >= FIRST_FOREIGN_ID) this.#others -= 1;
 			evictThread(this.ring, number);
 			socket.destroy();
 		}
@@ -130,7 +133,7 @@ export class Sharers {
 
 	#listen(): void {
 		if (Atomics.load(this.ring.memory.words, WORD.end) === END.wanted) this.onCloseWanted();
-		this.#bell.wakeLoop();
+		this.#doorbell.wakeLoop();
 		this.#notify();
 	}
 

@@ -92,7 +92,7 @@ export interface Shaped<A> {
 
 /** The message begins with the number of dimensions and the dimensions, as 32-bit numbers. */
 const MAX_DIMENSIONS = 7;
-const HEAD = 4 * (1 + MAX_DIMENSIONS);
+const HEADER_BYTES = 4 * (1 + MAX_DIMENSIONS);
 
 /**
  * A message type for tensors of any shape with at most `max` elements.
@@ -111,8 +111,12 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 		readonly #all: ArrayOf<E>;
 
 		constructor(memory: ArrayBufferLike, start: number, byteLength: number) {
-			this.#head = new Uint32Array(memory, start, HEAD / 4);
-			this.#all = new Numbers(memory, start + HEAD, Math.max(0, Math.floor((byteLength - HEAD) / size)));
+			this.#head = new Uint32Array(memory, start, HEADER_BYTES / 4);
+			this.#all = new Numbers(
+				memory,
+				start + HEADER_BYTES,
+				Math.max(0, Math.floor((byteLength - HEADER_BYTES) / size)),
+			);
 		}
 
 		get shape(): readonly number[] {
@@ -132,7 +136,7 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 
 	return {
 		description: { kind: "shaped", element, most: max },
-		bytes: HEAD + max * size,
+		bytes: HEADER_BYTES + max * size,
 		view: (memory, start, length) => new Data(memory, start, length),
 		fill(data, { shape, values }) {
 			const count = countIn(shape, max);
@@ -142,7 +146,7 @@ export function shaped<E extends Exclude<ElementType, "f16">>(
 			}
 			data.shape = shape;
 			data.values.set(values as never);
-			return HEAD + count * size;
+			return HEADER_BYTES + count * size;
 		},
 		copy: ({ shape, values }) => ({ shape, values: values.slice() as ArrayOf<E> }),
 	};

@@ -57,7 +57,7 @@ export interface SparseData<A> extends Sparse<A> {
 }
 
 /** The header holds the number of values. */
-const HEAD = 8;
+const HEADER_BYTES = 8;
 
 /**
  * A message type for vectors of `length` elements, of which at most `max` are non-zero.
@@ -71,7 +71,7 @@ export function sparse<E extends Exclude<ElementType, "f16">>(
 	const Numbers = arrayOf(element);
 	checkCount("the length of a vector", length);
 	checkCount("the number of its non-zero elements", max, length);
-	const indicesFrom = HEAD + max * Numbers.BYTES_PER_ELEMENT;
+	const indicesFrom = HEADER_BYTES + max * Numbers.BYTES_PER_ELEMENT;
 	const padded = Math.ceil(indicesFrom / 4) * 4;
 	return {
 		description: { kind: "sparse", element, length, most: max },
@@ -85,7 +85,7 @@ export function sparse<E extends Exclude<ElementType, "f16">>(
 				set count(count) {
 					head[0] = count;
 				},
-				values: new Numbers(memory, start + HEAD, max),
+				values: new Numbers(memory, start + HEADER_BYTES, max),
 				indices: new Uint32Array(memory, start + padded, max),
 			};
 		},

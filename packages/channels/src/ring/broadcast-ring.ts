@@ -22,7 +22,7 @@
  *     wait.
  */
 
-import { broken, LAP_SHIFT, NONE, OCCUPIED, OVER, Ring, STATE, STATE_MASK } from "./ring.js";
+import { broken, CLOSED, LAP_SHIFT, NONE, OCCUPIED, Ring, STATE, STATE_MASK } from "./ring.js";
 import { MAX_READERS, READER_RECORD, READER_WORDS, slotWord, WORD } from "./ring-memory.js";
 
 const { owner: OWNER, next: NEXT, held: HELD, missed: MISSED } = READER_RECORD;
@@ -71,7 +71,7 @@ export class BroadcastRing extends Ring {
 			const writing = Atomics.load(words, WORD.writing);
 			if (Atomics.load(words, at) !== word) continue;
 			if (isOfLap && word !== lap << LAP_SHIFT) return NONE;
-			if (isOfLap || word >>> LAP_SHIFT === ((lap - 1) & this.lapMask)) return (writing & 1) === 0 ? NONE : OVER;
+			if (isOfLap || word >>> LAP_SHIFT === ((lap - 1) & this.lapMask)) return (writing & 1) === 0 ? NONE : CLOSED;
 			this.catchUp(place + NEXT, position, word);
 			this.room.wake();
 		}
@@ -162,7 +162,7 @@ export class BroadcastRing extends Ring {
 		const { words } = this;
 		const joins = Atomics.load(words, WORD.joins);
 		if (joins === this.#joins && this.#distance(position, this.#released) > 0) return true;
-		if (overwrites) this.#passOver(position);
+		if (overwrites) this.#skipReaders(position);
 		let released = this.#slowest();
 		if (released === undefined) {
 			released = Atomics.load(words, WORD.heard);
@@ -178,7 +178,7 @@ export class BroadcastRing extends Ring {
 	}
 
 	/** Advances all readers that have not started to read the message, unless one of them holds it. */
-	#passOver(position: number): void {
+	#skipReaders(position: number): void {
 		const { words } = this;
 		const { readers } = this.memory;
 		const end = this.#end;

@@ -16,7 +16,7 @@ export class Gate {
 	readonly #round: number;
 	readonly #asleep: number;
 	readonly #waits: number;
-	readonly #bell: Doorbell;
+	readonly #doorbell: Doorbell;
 
 	/** In new memory, where all words are zero, nobody sleeps. */
 	constructor(words: Int32Array, at: number, bell: Doorbell = threadDoorbell) {
@@ -24,7 +24,7 @@ export class Gate {
 		this.#round = at;
 		this.#asleep = at + 1;
 		this.#waits = at + 2;
-		this.#bell = bell;
+		this.#doorbell = bell;
 	}
 
 	/** How often somebody had to wait here. */
@@ -47,18 +47,18 @@ export class Gate {
 
 	/** Blocks the thread. Returns at once if somebody has woken it since `announce`. */
 	sleep(announced: number): void {
-		this.#bell.sleep(this.#words, this.#round, (announced - 1) | 0);
+		this.#doorbell.sleep(this.#words, this.#round, (announced - 1) | 0);
 	}
 
 	/** Like `sleep`, without blocking the event loop. Returns undefined if it was already woken. */
 	sleepOnLoop(announced: number): Promise<unknown> | undefined {
-		return this.#bell.sleepOnLoop(this.#words, this.#round, (announced - 1) | 0);
+		return this.#doorbell.sleepOnLoop(this.#words, this.#round, (announced - 1) | 0);
 	}
 
 	/** Wakes all sleeping threads, including those that another thread was about to wake when it ended. */
 	wakeAll(): void {
 		Atomics.add(this.#words, this.#round, 1);
-		this.#bell.ring(this.#words, this.#round);
+		this.#doorbell.ring(this.#words, this.#round);
 	}
 
 	/** Must be called after something was published. */
@@ -68,7 +68,7 @@ export class Gate {
 		const next = (round + 1) | 0;
 		if (asleep !== next) return;
 		if (Atomics.compareExchange(this.#words, this.#round, round, next) === round) {
-			this.#bell.ring(this.#words, this.#round);
+			this.#doorbell.ring(this.#words, this.#round);
 		}
 	}
 }

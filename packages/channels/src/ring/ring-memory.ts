@@ -14,7 +14,7 @@
  * END     who wants the end, if the memory belongs to another process     see END
  * DROPPED messages that were dropped while the ring was full: 64 bits  producers
  * WRITER  0 for many producers; else the only one, or FREE              whoever is it, and whoever sees it end
- * READER  the same for consumers; or ALL if each one gets each message  the same
+ * READER  the same for consumers; or ALL_CONSUMERS for a broadcast      the same
  * READING the turn from which messages are taken                        consumers
  * FEWEST  how many slots are used while few messages wait; 0 for all    nobody
  * HEARD   if each consumer gets each message: how far those came that    see broadcast-ring.ts
@@ -55,15 +55,15 @@ export const END = { none: 0, wanted: 1, regular: 2 } as const;
 /** Stands for a producer or consumer while there is none. */
 export const FREE = 256;
 /** Stands for all consumers if each one gets each message. */
-const ALL = 512;
+const ALL_CONSUMERS = 512;
 /** The maximum number of broadcast consumers, and the words for each. Each has its own cache line. */
 export const MAX_READERS = 128;
 export const READER_WORDS = 16;
 /** The words in the record of a broadcast consumer. See broadcast-ring.ts. */
 export const READER_RECORD = { owner: 0, next: 1, held: 2, missed: 3, process: 4, away: 5 } as const;
 /** How many threads have distinct peer ids. Any further threads share the last one. */
-const PEERS = 255;
-const HEADER_WORDS = WORD.peers + PEERS + 1;
+const MAX_PEERS = 255;
+const HEADER_WORDS = WORD.peers + MAX_PEERS + 1;
 const SLOT_WORDS = 2;
 
 /** More slots than this would leave too few laps. */
@@ -129,7 +129,7 @@ export function prepareRing<T extends ArrayBufferLike>(shared: T, shape: NewRing
 	words[WORD.fewest] = shape.fewest ?? 0;
 	if (shape.producers === "one") words[WORD.writer] = FREE;
 	if (shape.consumers === "one") words[WORD.reader] = FREE;
-	if (shape.consumers === "all") words[WORD.reader] = ALL;
+	if (shape.consumers === "all") words[WORD.reader] = ALL_CONSUMERS;
 	return shared;
 }
 
@@ -150,17 +150,17 @@ export function enterRing(memory: RingMemory, thread: number): number {
 	const known = findPeer(memory, thread);
 	if (known !== 0) return known;
 	let peer = 1;
-	while (peer < PEERS && Atomics.compareExchange(memory.words, WORD.peers + peer, 0, thread + 1) !== 0) peer += 1;
+	while (peer < MAX_PEERS && Atomics.compareExchange(memory.words, WORD.peers + peer, 0, thread + 1) !== 0) peer += 1;
 	return peer;
 }
 
 /** The peer id of a thread. 0 if it has none. */
 export const findPeer = ({ words }: RingMemory, thread: number): number =>
-	Math.max(words.subarray(WORD.peers, WORD.peers + PEERS).indexOf(thread + 1), 0);
+	Math.max(words.subarray(WORD.peers, WORD.peers + MAX_PEERS).indexOf(thread + 1), 0);
 
 /** The threads that have a peer id. */
 export const threadsIn = ({ words }: RingMemory): readonly number[] =>
-	[...words.subarray(WORD.peers, WORD.peers + PEERS)].flatMap((entry) => (entry === 0 ? [] : [entry - 1]));
+	[...words.subarray(WORD.peers, WORD.peers + MAX_PEERS)].flatMap((entry) => (entry === 0 ? [] : [entry - 1]));
 
 /** Must be called after everything that the thread held was released. */
 export const leaveRing = ({ words }: RingMemory, peer: number): void => void Atomics.store(words, WORD.peers + peer, 0);
@@ -177,7 +177,7 @@ export function openMemory(shared: ArrayBufferLike, shape: RingShape, bell: Door
 	const { slots, messageBytes } = shape;
 	const words = new Int32Array(shared);
 	const fewest = words[WORD.fewest]!;
-	const isForAll = words[WORD.reader] === ALL;
+	const isForAll = words[WORD.reader] === ALL_CONSUMERS;
 	const stride = strideOf(messageBytes);
 	return {
 		slots,
@@ -200,7 +200,7 @@ export const slotWord = ({ stride }: RingMemory, slot: number): number => HEADER
 export const messageStart = (memory: RingMemory, slot: number): number => 4 * (slotWord(memory, slot) + SLOT_WORDS);
 
 /** Turn numbers wrap around after this many turns of each part. */
-const TURNS = 2 ** 20;
+const TURN_MODULUS = 2 ** 20;
 
 /** The parts of a ring that grows: the turns in which they are used (R7 in ring.ts), and what was written to them and read. */
 export const partOf = ({ parts }: RingMemory, turn: number): Part => parts[(turn >>> 0) % parts.length]!;
@@ -208,7 +208,7 @@ export const partOf = ({ parts }: RingMemory, turn: number): Part => parts[(turn
 /** Begins the next turn of the producers. Returns false if consumers still use its part. */
 export function beginTurn({ words, parts }: RingMemory, writing: number): boolean {
 	if (parts.length === 1) return false;
-	const turns = TURNS * parts.length;
+	const turns = TURN_MODULUS * parts.length;
 	const next = ((writing >>> 1) + 1) % turns;
 	const ahead = (next - Atomics.load(words, WORD.reading) + turns) % turns;
 	if (ahead >= parts.length) return false;
@@ -220,7 +220,7 @@ export function beginTurn({ words, parts }: RingMemory, writing: number): boolea
  * Called when nothing is left in the part of the consumers. Returns true if there may be something elsewhere.
  */
 export function leaveTurn({ words, parts }: RingMemory, reading: number, writing: number): boolean {
-	const turns = TURNS * parts.length;
+	const turns = TURN_MODULUS * parts.length;
 	const turn = writing >>> 1;
 	const used = turn % parts.length;
 	if (turn !== reading) Atomics.compareExchange(words, WORD.reading, reading, (reading + 1) % turns);

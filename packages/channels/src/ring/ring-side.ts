@@ -15,7 +15,7 @@ export class RingSide {
 	#last: Promise<number> = Promise.resolve(NONE);
 	#waiting = 0;
 
-	/** `attempt` returns a slot, NONE or OVER. `holds` says whether waiting keeps the process alive. Default: true. */
+	/** `attempt` returns a slot, NONE or CLOSED. `holds` says whether waiting keeps the process alive. Default: true. */
 	constructor(gate: Gate, attempt: () => number, { holds = true }: { readonly holds?: boolean } = {}) {
 		this.#gate = gate;
 		this.#holds = holds;

@@ -48,7 +48,7 @@ import {
 /** Returned in place of a slot if there is none now. */
 export const NONE = -1;
 /** Returned in place of a slot if there will never be one again. */
-export const OVER = -2;
+export const CLOSED = -2;
 /** Returned in place of a slot if another thread holds this side of the ring exclusively. */
 export const OCCUPIED = -3;
 
@@ -109,7 +109,7 @@ export class Ring {
 	}
 
 	/**
-	 * Returns the next slot for a message. NONE if all are full, and OVER after `close`. With `overwrites`, the oldest
+	 * Returns the next slot for a message. NONE if all are full, and CLOSED after `close`. With `overwrites`, the oldest
 	 * message is dropped to free a slot, unless somebody holds its slot.
 	 */
 	claim(overwrites = false): number {
@@ -130,12 +130,12 @@ export class Ring {
 				this.#advance(this.#to.tail, tail, this.#to, this.#isOnlyWriter);
 				if (Atomics.load(words, WORD.writing) === this.#writing) return slot;
 				this.abandon(slot);
-				if (!this.#followWriters()) return OVER;
+				if (!this.#followWriters()) return CLOSED;
 				continue;
 			}
 			if (word >>> LAP_SHIFT === ((lap - 1) & this.lapMask)) {
 				if (Atomics.load(words, WORD.writing) !== this.#writing) {
-					if (!this.#followWriters()) return OVER;
+					if (!this.#followWriters()) return CLOSED;
 					continue;
 				}
 				if (beginTurn(this.memory, this.#writing)) continue;
@@ -161,7 +161,7 @@ export class Ring {
 		this.items.wake();
 	}
 
-	/** Returns the slot of the oldest message. NONE if there is none yet, and OVER if there will be none any more. */
+	/** Returns the slot of the oldest message. NONE if there is none yet, and CLOSED if there will be none any more. */
 	take(): number {
 		const words = this.words;
 		if (!this.#mayRead) {
@@ -194,7 +194,7 @@ export class Ring {
 					this.room.wake();
 					continue;
 				}
-				return (writing & 1) === 0 ? NONE : OVER;
+				return (writing & 1) === 0 ? NONE : CLOSED;
 			}
 			if (word >>> LAP_SHIFT === lap && state === STATE.claimed) return NONE;
 			this.catchUp(this.#from.head, head, word, this.#from);
@@ -331,8 +331,8 @@ export class Ring {
 	protected catchUp(side: number, position: number, word: number, part: Part = this.#from): void {
 		const lap = position >>> this.indexBits;
 		const lag = ((word >>> LAP_SHIFT) - lap) & this.lapMask;
-		const over = (((lap + Math.max(0, lag - 2)) & this.lapMask) << this.indexBits) | (position & this.indexMask);
-		Atomics.compareExchange(this.words, side, position, this.after(over, part));
+		const skipped = (((lap + Math.max(0, lag - 2)) & this.lapMask) << this.indexBits) | (position & this.indexMask);
+		Atomics.compareExchange(this.words, side, position, this.after(skipped, part));
 	}
 
 	/** Advances TAIL or HEAD from `position`, unless another thread has done so. `isAlone` says that no other thread can. */

@@ -8,7 +8,7 @@ import {
 	ByteSource,
 	type Handshake,
 	INSTANCE,
-	NEWEST,
+	LATEST_VERSION,
 	readHandshake,
 	refusedWith,
 	sendHandshake,
@@ -59,7 +59,7 @@ export async function handshake(
 		does,
 		of: of.description,
 		mayHost,
-		knows: NEWEST,
+		knows: LATEST_VERSION,
 		process: process.pid,
 		instance: INSTANCE,
 		...(isFar && { program: PROGRAM }),
@@ -136,7 +136,7 @@ async function connectMultiplexer(dialled: Dialled): Promise<Multiplexer> {
 	const isFar = "isFar" in dialled.target && dialled.target.isFar === true;
 	const socket = await reach(dialled);
 	const source = new ByteSource(socket);
-	sendHandshake(socket, { channel: VERSION, does: "carry", knows: NEWEST, ...(isFar && { program: PROGRAM }) });
+	sendHandshake(socket, { channel: VERSION, does: "carry", knows: LATEST_VERSION, ...(isFar && { program: PROGRAM }) });
 	const { knows = 1, code, refused } = (await readHandshake(source)) ?? {};
 	if (knows < 2) {
 		socket.destroy();
@@ -152,7 +152,7 @@ async function connectMultiplexer(dialled: Dialled): Promise<Multiplexer> {
 }
 
 /** At this failure count, the backoff of `reconnectBackoff` is between 400 and 800 ms. */
-const FIRST = 4;
+const INITIAL_BACKOFF_STEP = 4;
 const MAX_BACKOFF_MS = 30_000;
 
 interface Outage {
@@ -196,7 +196,7 @@ export class Breaker {
 	}
 
 	#backoffAfter(failures: number): number {
-		return reconnectBackoff(FIRST + failures - 1, MAX_BACKOFF_MS, this.#random);
+		return reconnectBackoff(INITIAL_BACKOFF_STEP + failures - 1, MAX_BACKOFF_MS, this.#random);
 	}
 }
 

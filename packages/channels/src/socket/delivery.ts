@@ -64,7 +64,7 @@ export class Delivery extends Ring implements Delivering {
 	/** The program's own reader. */
 	readonly #own: Reader;
 	/** Slots with messages that were taken from the ring for other readers. The oldest ones come first. */
-	#aside: number[] = [];
+	#deferred: number[] = [];
 	readonly #numbers: number[] = [];
 	#position = 0;
 	/** How many delivered messages are unacknowledged. */
@@ -112,17 +112,17 @@ export class Delivery extends Ring implements Delivering {
 	leave(reader: Reader, unreleased: readonly number[]): void {
 		this.#readers.delete(reader);
 		this.#lent -= unreleased.length;
-		this.#aside = [...unreleased, ...this.#aside];
+		this.#deferred = [...unreleased, ...this.#deferred];
 		this.#sort();
 		this.#decide();
 	}
 
 	get hasMessages(): boolean {
-		return this.claimed !== this.taken || this.#aside.length + this.#lent > 0;
+		return this.claimed !== this.taken || this.#deferred.length + this.#lent > 0;
 	}
 
 	oldSince(from: "start" | number): readonly Old[] {
-		const waiting = new Set(this.#aside.map((slot) => this.#numbers[slot]));
+		const waiting = new Set(this.#deferred.map((slot) => this.#numbers[slot]));
 		return this.history?.since(from).filter(({ number }) => !waiting.has(number)) ?? [];
 	}
 
@@ -147,20 +147,20 @@ export class Delivery extends Ring implements Delivering {
 
 	takeFor(reader: Reader): number {
 		if (this.#isPlain) return super.take();
-		const at = this.#aside.findIndex((slot) => this.#isFor(slot, reader));
+		const at = this.#deferred.findIndex((slot) => this.#isFor(slot, reader));
 		if (at >= 0) {
-			const [slot] = this.#aside.splice(at, 1);
-			if (this.#aside.length === 0) {
+			const [slot] = this.#deferred.splice(at, 1);
+			if (this.#deferred.length === 0) {
 				this.#decide();
 				this.items.wake();
 			}
 			return slot!;
 		}
 		for (let slot = super.take(); ; slot = super.take()) {
-			if (slot < 0) return this.#aside.length + this.#lent > 0 ? NONE : slot;
+			if (slot < 0) return this.#deferred.length + this.#lent > 0 ? NONE : slot;
 			if (this.history !== undefined) this.#numbers[slot] = this.history.add(this.#bytes(slot).slice());
 			if (this.#isFor(slot, reader)) return slot;
-			this.#putAside(slot);
+			this.#defer(slot);
 		}
 	}
 
@@ -175,8 +175,8 @@ export class Delivery extends Ring implements Delivering {
 	}
 
 	/** Drops a message that no reader wants. */
-	#putAside(slot: number): void {
-		if (this.#wanting(slot).length > 0) this.#aside.push(slot);
+	#defer(slot: number): void {
+		if (this.#wanting(slot).length > 0) this.#deferred.push(slot);
 		else {
 			this.countDropped();
 			this.release(slot);
@@ -186,10 +186,10 @@ export class Delivery extends Ring implements Delivering {
 
 	/** Routes the messages that were put aside again, because the readers have changed. Without readers, they all wait. */
 	#sort(): void {
-		const aside = this.#aside;
-		if (this.#readers.size === 0 || aside.length === 0) return;
-		this.#aside = [];
-		for (const slot of aside) this.#putAside(slot);
+		const deferred = this.#deferred;
+		if (this.#readers.size === 0 || deferred.length === 0) return;
+		this.#deferred = [];
+		for (const slot of deferred) this.#defer(slot);
 	}
 
 	#isFor(slot: number, reader: Reader): boolean {
@@ -217,7 +217,7 @@ export class Delivery extends Ring implements Delivering {
 
 	/** Determines whether any reader can take any message, without redelivery. */
 	#decide(): void {
-		const isChosen = [...this.#readers.keys()].some(({ wants }) => wants !== undefined) || this.#aside.length > 0;
+		const isChosen = [...this.#readers.keys()].some(({ wants }) => wants !== undefined) || this.#deferred.length > 0;
 		this.#isPlain = !this.#isAcknowledged && this.#routeBy === undefined && this.history === undefined && !isChosen;
 	}
 }

@@ -12,8 +12,8 @@ import type { WireOptions } from "./socket-options.js";
  */
 export const VERSION = 1;
 /** Version 2 adds control frames between the messages, and reader options. See `outgoing-messages.ts`. */
-export const NEWEST = 2;
-const LIMIT = 64 * 1024;
+export const LATEST_VERSION = 2;
+const MAX_HANDSHAKE_BYTES = 64 * 1024;
 
 /** The same in all threads of this process. Its id alone would not do, because programs in containers often share one. */
 export const INSTANCE: string = `${process.pid}@${performance.timeOrigin}`;
@@ -85,7 +85,7 @@ export async function readHandshake(
 	source: ByteSource,
 ): Promise<Partial<Handshake & HandshakeAccepted & { refused: string; code: ErrorCode }> | undefined> {
 	const length = (await source.exactly(4))?.readUInt32LE() ?? 0;
-	const text = length > 0 && length <= LIMIT ? await source.exactly(length) : undefined;
+	const text = length > 0 && length <= MAX_HANDSHAKE_BYTES ? await source.exactly(length) : undefined;
 	try {
 		const message: unknown = JSON.parse(String(text));
 		return typeof message === "object" && message !== null ? message : undefined;

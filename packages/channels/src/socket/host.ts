@@ -9,7 +9,7 @@ import { Sharers } from "../mapped/sharers.js";
 import type { MessageType } from "../message/message-type.js";
 import { RingChannel } from "../ring-channel.js";
 import { watchThreads } from "../thread-channels.js";
-import { ByteSource, NEWEST, readHandshake, rejectHandshake, sendHandshake, VERSION } from "./handshake.js";
+import { ByteSource, LATEST_VERSION, readHandshake, rejectHandshake, sendHandshake, VERSION } from "./handshake.js";
 import { guard } from "./keep-alive.js";
 import { Multiplexer } from "./multiplexer.js";
 import { createSocketServer, withoutDelay } from "./open-sockets.js";
@@ -127,7 +127,7 @@ export async function receive(socket: Socket, port: Port): Promise<void> {
 			return;
 		}
 		if (hello.channel !== VERSION) {
-			const reason = `it supports versions ${VERSION} to ${NEWEST} of this protocol, but this program needs ${hello.channel}`;
+			const reason = `it supports versions ${VERSION} to ${LATEST_VERSION} of this protocol, but this program needs ${hello.channel}`;
 			rejectHandshake(socket, "SKEIN_CHANNEL_LOST", reason);
 			return;
 		}
@@ -139,7 +139,7 @@ export async function receive(socket: Socket, port: Port): Promise<void> {
 			return;
 		}
 		if (hello.does === "carry") {
-			sendHandshake(socket, { slots: 0, knows: NEWEST });
+			sendHandshake(socket, { slots: 0, knows: LATEST_VERSION });
 			new Multiplexer(socket, source, (stream) => void receive(stream, port));
 			return;
 		}

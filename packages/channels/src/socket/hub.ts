@@ -29,7 +29,7 @@ import { NONE, OCCUPIED } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
 import type { Delivering } from "./delivery.js";
 import type { ByteSource } from "./handshake.js";
-import { type Handshake, INSTANCE, NEWEST, rejectHandshake, sendHandshake } from "./handshake.js";
+import { type Handshake, INSTANCE, LATEST_VERSION, rejectHandshake, sendHandshake } from "./handshake.js";
 import { IncomingMessages } from "./incoming-messages.js";
 import { CLOSE, CONFIRMED } from "./outgoing-messages.js";
 import { type Sending, serveReader } from "./serve-reader.js";
@@ -229,7 +229,7 @@ export class Hub {
 			slots,
 			longest,
 			file: this.#sharers?.file,
-			knows: NEWEST,
+			knows: LATEST_VERSION,
 			instance: INSTANCE,
 			offers,
 			isPacked,

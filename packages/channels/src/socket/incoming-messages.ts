@@ -6,7 +6,7 @@
 import { SkeinError } from "@skein/kernel";
 import type { Ring } from "../ring/ring.js";
 import { messageStart } from "../ring/ring-memory.js";
-import { BATCH, CLOSE, COMPRESSED, CONFIRM, decompress, END, NUMBER } from "./outgoing-messages.js";
+import { BATCH_BYTES, CLOSE, COMPRESSED, CONFIRM, decompress, END, NUMBER } from "./outgoing-messages.js";
 
 interface Marks {
 	/** Called with the next sequence number if it does not follow from the previous message. */
@@ -95,7 +95,7 @@ export class IncomingMessages {
 
 	/** The maximum size of one batch, in bytes. */
 	get #maxBatchBytes(): number {
-		return BATCH + this.#ring.memory.messageBytes;
+		return BATCH_BYTES + this.#ring.memory.messageBytes;
 	}
 
 	#fillFrame(frame: Buffer, chunk: Buffer, at: number): number {

@@ -12,11 +12,11 @@ import { Duplex } from "node:stream";
 import { SkeinError } from "@skein/kernel";
 import type { ByteSource } from "./handshake.js";
 
-const ENDS = 0xffff_ffff;
-const GONE = 0xffff_fffe;
+const END_OF_STREAM = 0xffff_ffff;
+const STREAM_CLOSED = 0xffff_fffe;
 /** Followed by the number of bytes. */
-const READ = 0xffff_fffd;
-const HEAD = 8;
+const WINDOW_UPDATE = 0xffff_fffd;
+const HEADER_BYTES = 8;
 
 export class Multiplexer {
 	readonly #socket: Socket;
@@ -52,16 +52,16 @@ export class Multiplexer {
 				this.#socket.write(bytes, onWritten);
 				this.#socket.uncork();
 			},
-			end: (onWritten) => this.#sendChunkHeader(number, ENDS, onWritten),
+			end: (onWritten) => this.#sendChunkHeader(number, END_OF_STREAM, onWritten),
 			sendWindowUpdate: (count) => {
 				this.#socket.cork();
-				this.#sendChunkHeader(number, READ);
+				this.#sendChunkHeader(number, WINDOW_UPDATE);
 				this.#socket.write(Buffer.from(Uint32Array.of(count).buffer));
 				this.#socket.uncork();
 			},
 			leave: () => {
 				this.#streams.delete(number);
-				if (this.isOpen) this.#sendChunkHeader(number, GONE);
+				if (this.isOpen) this.#sendChunkHeader(number, STREAM_CLOSED);
 				// The connecting end opens a new connection when it needs one.
 				if (this.#streams.size === 0 && this.#onStream === undefined) this.#socket.end();
 			},
@@ -76,19 +76,19 @@ export class Multiplexer {
 	}
 
 	#sendChunkHeader(number: number, length: number, onWritten?: () => void): void {
-		const head = Buffer.allocUnsafe(HEAD);
+		const head = Buffer.allocUnsafe(HEADER_BYTES);
 		head.writeUInt32LE(number);
 		head.writeUInt32LE(length, 4);
 		this.#socket.write(head, onWritten);
 	}
 
 	async #read(source: ByteSource): Promise<void> {
-		for (let head = await source.exactly(HEAD); head !== undefined; head = await source.exactly(HEAD)) {
+		for (let head = await source.exactly(HEADER_BYTES); head !== undefined; head = await source.exactly(HEADER_BYTES)) {
 			const [number, length] = [head.readUInt32LE(), head.readUInt32LE(4)];
 			const stream = this.#streams.get(number) ?? this.#accept(number);
-			if (length === ENDS) stream?.onPeerEnd();
-			else if (length === GONE) stream?.onPeerGone();
-			else if (length === READ) stream?.onWindowUpdate((await source.exactly(4))?.readUInt32LE() ?? 0);
+			if (length === END_OF_STREAM) stream?.onPeerEnd();
+			else if (length === STREAM_CLOSED) stream?.onPeerGone();
+			else if (length === WINDOW_UPDATE) stream?.onWindowUpdate((await source.exactly(4))?.readUInt32LE() ?? 0);
 			else {
 				for (let left = length; left > 0; ) {
 					const piece = await source.upTo(left);

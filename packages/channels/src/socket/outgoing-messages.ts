@@ -18,9 +18,9 @@ export const CONFIRM = 0xffff_fffb;
 export const CONFIRMED = 3;
 
 /** The size of a batch, unless a single message is larger. */
-export const BATCH: number = 64 * 1024;
-/** Up to this many bytes, a loop is faster than `set` with a subarray. */
-const SMALL = 64;
+export const BATCH_BYTES: number = 64 * 1024;
+/** Up to this size, a loop is faster than `set` with a subarray. */
+const MAX_LOOP_COPY_BYTES = 64;
 
 interface OutgoingOptions {
 	/** Compresses each batch. Default: false. */
@@ -35,7 +35,7 @@ export class OutgoingMessages {
 	readonly #memory: Uint8Array;
 	readonly #isCompressed: boolean;
 	readonly #keepsSlots: boolean;
-	#batch: Buffer = Buffer.allocUnsafe(BATCH);
+	#batch: Buffer = Buffer.allocUnsafe(BATCH_BYTES);
 	#used = 0;
 	#leaving = 0;
 	/** Resolves when the socket has drained. Undefined while there is no backpressure. */
@@ -65,7 +65,7 @@ export class OutgoingMessages {
 			}
 			if (slot < 0) return slot;
 			this.#addSlot(slot);
-			if (this.#used >= BATCH) await this.flush();
+			if (this.#used >= BATCH_BYTES) await this.flush();
 			if (this.#drained !== undefined) await this.#drained;
 		}
 	}
@@ -81,7 +81,7 @@ export class OutgoingMessages {
 	flush(): Promise<void> | undefined {
 		if (this.#used === 0) return undefined;
 		const sent = this.#batch.subarray(0, this.#used);
-		this.#batch = Buffer.allocUnsafe(BATCH);
+		this.#batch = Buffer.allocUnsafe(BATCH_BYTES);
 		this.#used = 0;
 		this.#leaving += 1;
 		this.#socket.ref();
@@ -109,7 +109,7 @@ export class OutgoingMessages {
 		const start = messageStart(this.#ring.memory, slot);
 		this.#reserve(4 + length);
 		const at = this.#batch.writeUInt32LE(length, this.#used);
-		if (length > SMALL) this.#batch.set(this.#memory.subarray(start, start + length), at);
+		if (length > MAX_LOOP_COPY_BYTES) this.#batch.set(this.#memory.subarray(start, start + length), at);
 		else for (let i = 0; i < length; i++) this.#batch[at + i] = this.#memory[start + i]!;
 		this.#used = at + length;
 		if (!this.#keepsSlots) this.#ring.release(slot);
@@ -119,7 +119,7 @@ export class OutgoingMessages {
 	#reserve(length: number): void {
 		if (this.#batch.length - this.#used >= length) return;
 		void this.flush();
-		if (length > BATCH) this.#batch = Buffer.allocUnsafe(length);
+		if (length > BATCH_BYTES) this.#batch = Buffer.allocUnsafe(length);
 	}
 
 	#write(bytes: Buffer): Promise<void> | undefined {

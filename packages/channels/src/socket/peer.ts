@@ -7,7 +7,7 @@ import { SkeinError } from "@skein/kernel";
 import { lingerAtEnd, unlessStalled } from "../event-loop.js";
 import { occupied, REFUSED } from "../occupied.js";
 import { createRing } from "../ring/create-ring.js";
-import { NONE, OVER, type Ring } from "../ring/ring.js";
+import { CLOSED, NONE, type Ring } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
 import { type Connection, handshake, type PeerOptions } from "./connect.js";
 import { IncomingMessages } from "./incoming-messages.js";
@@ -90,7 +90,7 @@ export class Peer {
 	/** Returns when the connection has ended, and says whether the hub has got all messages. */
 	async #write({ socket, source, isPacked, confirms }: Connection): Promise<boolean> {
 		const { to } = this;
-		const items = new RingSide(to.items, () => (socket.destroyed ? OVER : to.take()), { holds: false });
+		const items = new RingSide(to.items, () => (socket.destroyed ? CLOSED : to.take()), { holds: false });
 		const outgoing = new OutgoingMessages(socket, to, { isPacked });
 		/** How many messages the hub has acknowledged, and how many were sent before each pending request for an acknowledgement. */
 		let confirmed = 0;
@@ -146,7 +146,7 @@ export class Peer {
 		const { from } = this;
 		const claim = (): number => {
 			// While no loop reads here, the others do not wait for this program.
-			let slot = socket.destroyed ? OVER : from.claim();
+			let slot = socket.destroyed ? CLOSED : from.claim();
 			if (slot === NONE && from.isLeft?.() === true) slot = from.claim(true);
 			if (slot >= 0) this.#claimed += 1;
 			return slot;
@@ -173,7 +173,7 @@ export class Peer {
 			const read = this.#runs.findLastIndex(({ arrived }) => arrived < this.#taken);
 			this.#runs = [...this.#runs.slice(Math.max(0, read)), { arrived: filled, number }];
 		};
-		const nextSlot = (): number => (filled < this.#claimed ? filled++ % from.memory.slots : OVER);
+		const nextSlot = (): number => (filled < this.#claimed ? filled++ % from.memory.slots : CLOSED);
 		const incoming = new IncomingMessages(from, nextSlot, { onNumber });
 		let mark: number | undefined;
 		try {

@@ -7,7 +7,7 @@
 import type { Socket } from "node:net";
 import type { Clock } from "@skein/kernel";
 import { realClock } from "@skein/kernel";
-import { NONE, OVER } from "../ring/ring.js";
+import { CLOSED, NONE } from "../ring/ring.js";
 import { RingSide } from "../ring/ring-side.js";
 import type { Delivering, Reader } from "./delivery.js";
 import type { ByteSource } from "./handshake.js";
@@ -67,7 +67,7 @@ export async function serveReader(reader: ReaderOptions): Promise<void> {
 		expected = number + 1;
 	};
 	const take = (): number => {
-		if (socket.destroyed) return OVER;
+		if (socket.destroyed) return CLOSED;
 		const slot = ring.takeFor(reader);
 		if (slot >= 0) window.give();
 		ring.show?.(reader.process, window.away);

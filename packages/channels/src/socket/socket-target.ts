@@ -20,10 +20,10 @@ export type SocketTarget =
 	| DatagramTarget;
 
 /** The longest socket path that every supported operating system accepts. */
-const PATH_LIMIT = 103;
+const MAX_PATH_BYTES = 103;
 
 /** The shortest secret that resists brute force. */
-const SECRET_LENGTH = 16;
+const MIN_SECRET_LENGTH = 16;
 
 /** @throws SKEIN_CHANNEL_INVALID */
 export function socketTarget({
@@ -33,8 +33,8 @@ export function socketTarget({
 	readonly address: string;
 	readonly secret?: string | undefined;
 }): SocketTarget {
-	if (secret !== undefined && secret.trim().length < SECRET_LENGTH) {
-		throw refusal(address, `its secret must have at least ${SECRET_LENGTH} characters`);
+	if (secret !== undefined && secret.trim().length < MIN_SECRET_LENGTH) {
+		throw refusal(address, `its secret must have at least ${MIN_SECRET_LENGTH} characters`);
 	}
 	const [, scheme, rest] = /^(ipc|tcp|ws|udp):\/\/(.+)$/.exec(address) ?? [];
 	if (scheme !== "tcp" && scheme !== "udp" && secret !== undefined)
@@ -55,8 +55,8 @@ function socketPath(address: string, rest: string): string {
 		);
 	}
 	const path = socketEndpoint(rest.startsWith("/") ? rest : join(ownDirectory(address), `${rest}.sock`));
-	if (Buffer.byteLength(path) <= PATH_LIMIT) return path;
-	throw refusal(address, `its socket would be ${path}, but a socket path can have at most ${PATH_LIMIT} bytes`);
+	if (Buffer.byteLength(path) <= MAX_PATH_BYTES) return path;
+	throw refusal(address, `its socket would be ${path}, but a socket path can have at most ${MAX_PATH_BYTES} bytes`);
 }
 
 /** If other users could write to the directory, they could put their own socket there. */

@@ -1,7 +1,7 @@
 // Tests the ring and its gates in every order of their atomic steps. The rule numbers are those of ring.ts and gate.ts.
 import { afterEach, expect, it, vi } from "vitest";
 import { Gate } from "../../src/ring/gate.js";
-import { NONE, OCCUPIED, OVER, Ring } from "../../src/ring/ring.js";
+import { CLOSED, NONE, OCCUPIED, Ring } from "../../src/ring/ring.js";
 import { allocateRing, type Ends, openMemory, slotWord } from "../../src/ring/ring-memory.js";
 import { blockUntil } from "../../src/ring/ring-side.js";
 import { everyInterleaving, watched } from "../every-interleaving.js";
@@ -122,7 +122,7 @@ it("what was accepted before the end arrives, and nothing is accepted after a re
 	play(2, [[trySend(1), trySend(2)], [tryReceive, tryReceive], [(ring) => ring.close()]], ([sent, received], ring) => {
 		const left = rest(ring);
 		expect([...messagesIn(received!), ...left]).toEqual(messagesIn(sent!));
-		if (received!.includes(OVER)) expect(left).toEqual([]);
+		if (received!.includes(CLOSED)) expect(left).toEqual([]);
 	});
 });
 
