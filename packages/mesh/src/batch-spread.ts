@@ -37,7 +37,7 @@ export interface BatchHost {
 	neighbours(): readonly string[];
 	give(neighbour: string, batch: Batch): AsyncIterableIterator<Part>;
 	/** Does a piece on the neighbour's threads, for a vote. */
-	askVote(neighbour: string, data: unknown): Work;
+	requestVote(neighbour: string, data: unknown): Work;
 }
 
 export class BatchSpread implements WaitingBatch {
@@ -63,7 +63,7 @@ export class BatchSpread implements WaitingBatch {
 	#failure: { readonly error: unknown } | undefined;
 	#isOver = false;
 	#hasChanged = false;
-	#tell = (): void => undefined;
+	#notify = (): void => undefined;
 
 	constructor({ pieces, energy, replicas }: Batch, host: BatchHost, isRoot = false) {
 		this.#host = host;
@@ -111,7 +111,7 @@ export class BatchSpread implements WaitingBatch {
 
 	wake(): void {
 		this.#hasChanged = true;
-		this.#tell();
+		this.#notify();
 	}
 
 	/** Each vote of another node costs energy as well, so a piece stops while there is enough for its votes. */
@@ -149,7 +149,7 @@ export class BatchSpread implements WaitingBatch {
 		if (!this.#hasChanged) {
 			await new Promise<void>((resolve) => {
 				const timer = delay === undefined ? undefined : this.#host.clock.schedule(delay, resolve);
-				this.#tell = () => {
+				this.#notify = () => {
 					timer?.cancel();
 					resolve();
 				};
@@ -191,13 +191,13 @@ export class BatchSpread implements WaitingBatch {
 
 	/** Other neighbours vote on each piece, so that all have as much to do. */
 	#vote({ number, data }: Piece): ReturnType<typeof vote> {
-		const { name: here, work, askVote } = this.#host;
+		const { name: here, work, requestVote } = this.#host;
 		const neighbours = this.#host.neighbours();
 		const first = number % Math.max(1, neighbours.length);
 		const voters = [here, ...neighbours.slice(first), ...neighbours.slice(0, first)];
 		return vote(Math.min(this.#replicas, 1 + this.#energy), voters, async (voter) => {
 			if (this.#isOver) throw new SkeinError("SKEIN_TASK_CANCELLED", "the job has finished");
-			return this.#stoppable(voter === here ? work(data) : askVote(voter, data));
+			return this.#stoppable(voter === here ? work(data) : requestVote(voter, data));
 		});
 	}
 

@@ -30,7 +30,7 @@ export interface Part {
 	readonly votes?: Votes | undefined;
 }
 
-/** A merge that is lost so many times in a row probably ends its thread each time. Nodes that die cause fewer losses. */
+/** A merge that is lost this many times in a row probably ends its thread each time. Nodes that die cause fewer losses. */
 const MAX_LOSSES = 10;
 
 interface ResultsHost {

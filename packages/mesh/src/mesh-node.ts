@@ -122,8 +122,8 @@ const MAX_POLL_INTERVAL_MS = 400;
 interface Around {
 	/** The names of the neighbours. */
 	neighbours(): readonly string[];
-	/** Calls `tell` with the number of pieces that the neighbour has not done, or with undefined if it does not respond. */
-	askLevel(neighbour: string, tell: (level: number | undefined) => void): void;
+	/** Calls `onLevel` with the number of pieces that the neighbour has not done, or with undefined if it does not respond. */
+	requestLevel(neighbour: string, onLevel: (level: number | undefined) => void): void;
 }
 
 /**
@@ -135,7 +135,7 @@ interface Around {
 export class WorkFlow {
 	readonly #clock: Clock;
 	readonly #around: Around;
-	readonly #asked = new Set<string>();
+	readonly #inFlight = new Set<string>();
 	#isOn = false;
 	#interval = MIN_POLL_INTERVAL_MS;
 
@@ -166,10 +166,10 @@ export class WorkFlow {
 		if (!node.hasEnergy) return;
 		const neighbours = this.#around.neighbours();
 		for (const name of neighbours) {
-			if (this.#asked.has(name)) continue;
-			this.#asked.add(name);
-			this.#around.askLevel(name, (level) => {
-				this.#asked.delete(name);
+			if (this.#inFlight.has(name)) continue;
+			this.#inFlight.add(name);
+			this.#around.requestLevel(name, (level) => {
+				this.#inFlight.delete(name);
 				if (level === undefined || 2 * level > node.level) return;
 				const share = (node.level - level) / (neighbours.length + 1);
 				// One that has nothing to do gets at least one piece. A node without threads gives everything away at last.

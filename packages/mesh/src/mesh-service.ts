@@ -19,8 +19,8 @@ import { KnownData, PieceData, packBatch, type SentBatch, unpackBatch } from "./
 
 /** How many pieces may be in flight for each thread, so that the next one is ready when one ends. */
 const PIECES_PER_THREAD = 2;
-/** For this many milliseconds after its first job, a node with too few neighbours for a vote waits for more. */
-const SETTLING = 2_000;
+/** For this long after its first job, a node with too few neighbours for a vote waits for more. */
+const SETTLING_MS = 2_000;
 /** How long a neighbour may take to say how much work it has. */
 const TIMEOUT = "1s";
 
@@ -32,7 +32,7 @@ export class MeshService implements NodeService {
 	readonly #neighbours = new Neighbours(realRandom, realClock, () => this.#runtime!.nodes());
 	readonly #flow = new WorkFlow(realClock, {
 		neighbours: () => this.#neighbours.names,
-		askLevel: (name, tell) => void this.#askLevel(name).then(tell),
+		requestLevel: (name, onLevel) => void this.#requestLevel(name).then(onLevel),
 	});
 	#runtime: Runtime | undefined;
 	#settledAt = 0;
@@ -49,7 +49,7 @@ export class MeshService implements NodeService {
 
 	start(runtime: Runtime): void {
 		this.#runtime = runtime;
-		this.#settledAt = realClock.now() + SETTLING;
+		this.#settledAt = realClock.now() + SETTLING_MS;
 		const capacity = (runtime.nodes()[0]?.threads ?? 0) * PIECES_PER_THREAD;
 		this.node = new MeshNode(capacity, () => this.#flow.start(this.node));
 	}
@@ -61,7 +61,7 @@ export class MeshService implements NodeService {
 	}
 
 	/** The node asks for itself and for all of its jobs, so the call does not end with one of them. */
-	async #askLevel(name: string): Promise<number | undefined> {
+	async #requestLevel(name: string): Promise<number | undefined> {
 		const requestedAt = realClock.now();
 		const calls = callAt({ node: name }, { timeout: TIMEOUT, background: true }, this.#runtime!.place());
 		const level = await Promise.resolve(calls.spawnFn(levelHere)).catch(() => undefined);
@@ -88,7 +88,7 @@ export class MeshService implements NodeService {
 			merge: (one, other) => (mergesHere ? here.spawnFn(merge, one, other) : spawnFn(merge, one, other)),
 			neighbours: () => this.#neighbours.names,
 			give: (to, batch) => lateStream(giveTo(to, job, batch)),
-			askVote: (from, data) => callAt({ node: from }).spawnFn(voteHere, job, (data as PieceData).value),
+			requestVote: (from, data) => callAt({ node: from }).spawnFn(voteHere, job, (data as PieceData).value),
 		};
 	}
 
@@ -139,9 +139,9 @@ const knownHere = distributed({ id: "skein/mesh/known", ...origin }, (names: rea
 });
 
 async function giveTo(node: string, job: JobFunctions, batch: Batch): Promise<AsyncIterableIterator<Part>> {
-	const ask = (names: readonly string[]): Promise<readonly string[] | undefined> =>
+	const findKnown = (names: readonly string[]): Promise<readonly string[] | undefined> =>
 		Promise.resolve(callAt({ node }, { timeout: TIMEOUT }).spawnFn(knownHere, names)).catch(() => undefined);
-	return callAt({ node }).spawnStream(spreadBatch, job, await packBatch(batch, ask));
+	return callAt({ node }).spawnStream(spreadBatch, job, await packBatch(batch, findKnown));
 }
 
 /** Does not wait for a slot as pieces do: if it did, two nodes could wait for each other's votes forever. */

@@ -6,10 +6,10 @@
 import type { Clock, NodeView, Random } from "@skein/kernel";
 
 const MAX_NEIGHBOURS = 5;
-/** How many stay. */
-const NEAR = 3;
-/** How many others are known. */
-const KNOWN = 30;
+/** The nearest neighbours are not replaced in a review. */
+const RETAINED_NEIGHBOURS = 3;
+/** How many other nodes are known, from which new neighbours are taken. */
+const MAX_CANDIDATES = 30;
 /** Milliseconds between two choices. The first ones follow each other sooner, because other nodes may be about to join. */
 const REVIEW_INTERVAL_MS = 10_000;
 const FIRST_REVIEW_MS = 1_000;
@@ -38,13 +38,13 @@ export class Neighbours {
 
 	get names(): readonly string[] {
 		const now = this.#clock.now();
-		const isFull = this.#chosen.length + this.#known.length === MAX_NEIGHBOURS + KNOWN;
+		const isFull = this.#chosen.length + this.#known.length === MAX_NEIGHBOURS + MAX_CANDIDATES;
 		if (now >= (isFull ? this.#reviewAt : this.#scanAt)) this.#refresh(now);
 		while (this.#chosen.length < MAX_NEIGHBOURS && this.#known.length > 0) this.#chosen.push(this.#known.pop()!);
 		return this.#chosen;
 	}
 
-	/** This is called when a neighbour has responded after so many milliseconds. */
+	/** Records the time in milliseconds that a neighbour took to respond. */
 	note(name: string, took: number): void {
 		this.#times.set(name, Math.min(took, this.#timeOf(name)));
 	}
@@ -64,14 +64,14 @@ export class Neighbours {
 		if (isDue) {
 			this.#interval = Math.min(2 * this.#interval, REVIEW_INTERVAL_MS);
 			this.#reviewAt = now + this.#interval;
-			this.#chosen = this.#chosen.sort((a, b) => this.#timeOf(a) - this.#timeOf(b)).slice(0, NEAR);
+			this.#chosen = this.#chosen.sort((a, b) => this.#timeOf(a) - this.#timeOf(b)).slice(0, RETAINED_NEIGHBOURS);
 		}
 		for (const name of this.#times.keys()) if (!this.#chosen.includes(name)) this.#times.delete(name);
 		for (const name of this.#chosen) candidates.delete(name);
 		// At a review all are drawn again, so that each node has its chance.
 		this.#known = isDue ? [] : this.#known.filter((name) => candidates.delete(name));
 		const rest = [...candidates];
-		while (this.#known.length < KNOWN + MAX_NEIGHBOURS - this.#chosen.length && rest.length > 0) {
+		while (this.#known.length < MAX_CANDIDATES + MAX_NEIGHBOURS - this.#chosen.length && rest.length > 0) {
 			const drawn = Math.floor(this.#random.next() * rest.length);
 			this.#known.push(rest[drawn]!);
 			rest[drawn] = rest.at(-1)!;

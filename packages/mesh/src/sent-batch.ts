@@ -18,10 +18,10 @@ export interface SentBatch {
 	readonly values?: ReadonlyMap<string, Uint8Array>;
 }
 
-/** @param ask returns which of these names the neighbour has, or undefined if it is of a release without names */
+/** @param findKnown returns which of these names the neighbour has, or undefined if it is of a release without names */
 export async function packBatch(
 	{ pieces, ...batch }: Batch,
-	ask: (names: readonly string[]) => Promise<readonly string[] | undefined>,
+	findKnown: (names: readonly string[]) => Promise<readonly string[] | undefined>,
 ): Promise<SentBatch> {
 	const values = new Map<string, Uint8Array>();
 	const sent = pieces.map(({ number, data }): SentPiece => {
@@ -32,7 +32,7 @@ export async function packBatch(
 			: { number, data: rest, large: large.map(({ key, name }) => [key, name]) };
 	});
 	if (values.size === 0) return { ...batch, pieces: sent };
-	const known = await ask([...values.keys()]);
+	const known = await findKnown([...values.keys()]);
 	if (known === undefined) {
 		return { ...batch, pieces: pieces.map(({ number, data }) => ({ number, data: (data as PieceData).value })) };
 	}
@@ -68,8 +68,8 @@ export function unpackBatch({ pieces, values = new Map(), ...batch }: SentBatch,
 	return { ...batch, pieces: pieces.map(unpack) };
 }
 
-/** A value of at least this many bytes gets a name. */
-const LARGE = 4 * 1024;
+/** A value of at least this size gets a name. */
+const LARGE_VALUE_BYTES = 4 * 1024;
 /** In an object or array with more members than this, they are not inspected one by one. */
 const MAX_MEMBERS = 16;
 
@@ -137,11 +137,12 @@ function hasFewMembers(value: unknown): value is object {
 
 /** The result is undefined if the value is small, or refers to something that only the codec of a call may pass on. */
 function encodeLarge(value: unknown): Uint8Array | undefined {
-	if (typeof value === "string" ? value.length < LARGE : typeof value !== "object" || value === null) return undefined;
+	if (typeof value === "string" ? value.length < LARGE_VALUE_BYTES : typeof value !== "object" || value === null)
+		return undefined;
 	const writer = new ByteWriter();
 	const before = kindsWritten;
 	encodeValue(writer, value, "piece");
-	const isLarge = writer.position >= LARGE && kindsWritten === before;
+	const isLarge = writer.position >= LARGE_VALUE_BYTES && kindsWritten === before;
 	return isLarge ? new Uint8Array(writer.bytes.subarray(0, writer.position)) : undefined;
 }
 
@@ -152,13 +153,13 @@ function withMembers(value: object, members: ReadonlyMap<string | undefined, unk
 }
 
 const MAX_CACHE_BYTES = 64 * 1024 * 1024;
-/** A value stays for this many milliseconds, and as long again for each step that its pieces could still go. */
+/** A value is cached for this long, and as long again for each step that its pieces could still go. */
 const RETENTION_MS = 30_000;
 const MAX_STEPS = 9;
 
 interface CachedValue {
 	readonly bytes: Uint8Array;
-	readonly stay: number;
+	readonly retentionMs: number;
 	until: number;
 }
 
@@ -189,8 +190,8 @@ export class KnownData {
 		if (this.find(name) !== undefined || bytes.length > this.#maxSize) return;
 		// What arrives may be a part of a larger message, which would stay in memory with it.
 		const own = bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
-		const stay = RETENTION_MS * (1 + Math.min(energy, MAX_STEPS));
-		this.#values.set(name, { bytes: own, stay, until: this.#clock.now() + stay });
+		const retentionMs = RETENTION_MS * (1 + Math.min(energy, MAX_STEPS));
+		this.#values.set(name, { bytes: own, retentionMs, until: this.#clock.now() + retentionMs });
 		this.#size += bytes.length;
 		if (this.#size > this.#maxSize) this.#evict();
 		this.#timer ??= this.#clock.schedule(RETENTION_MS, () => this.#dropOld());
@@ -202,9 +203,9 @@ export class KnownData {
 
 	/** The value also stays longer, because it is needed. */
 	find(name: string): Uint8Array | undefined {
-		const kept = this.#values.get(name);
-		if (kept !== undefined) kept.until = this.#clock.now() + kept.stay;
-		return kept?.bytes;
+		const cached = this.#values.get(name);
+		if (cached !== undefined) cached.until = this.#clock.now() + cached.retentionMs;
+		return cached?.bytes;
 	}
 
 	clear(): void {

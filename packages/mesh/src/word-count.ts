@@ -6,8 +6,8 @@ import { decodeText, guessingDecoder, isUtf8 } from "@skein/kernel";
 import { defineJob } from "./diffuse.js";
 import { addCounts, countWords } from "./word-service.js";
 
-/** The length of a piece in characters. A longer file is split at the end of a line. */
-const LENGTH = 64 * 1024;
+/** In characters. A longer file is split at the end of a line. */
+const PIECE_LENGTH = 64 * 1024;
 
 /** @param onOther called with each file that is not text, such as an image */
 export async function* readTexts(path: string, onOther: (file: string) => void): AsyncGenerator<string[]> {
@@ -20,11 +20,12 @@ export async function* readTexts(path: string, onOther: (file: string) => void):
 			continue;
 		}
 		for (let at = 0; at < text.length; ) {
-			const end = text.length - at <= LENGTH ? text.length : text.indexOf("\n", at + LENGTH) + 1 || text.length;
+			const end =
+				text.length - at <= PIECE_LENGTH ? text.length : text.indexOf("\n", at + PIECE_LENGTH) + 1 || text.length;
 			piece.push(text.slice(at, end));
 			length += end - at;
 			at = end;
-			if (length < LENGTH) continue;
+			if (length < PIECE_LENGTH) continue;
 			yield piece;
 			piece = [];
 			length = 0;
@@ -34,7 +35,7 @@ export async function* readTexts(path: string, onOther: (file: string) => void):
 }
 
 const textOf = (bytes: Buffer): string =>
-	isUtf8(bytes) ? guessingDecoder(bytes.subarray(0, LENGTH))(bytes).replace(/^\ufeff/, "") : decodeText(bytes);
+	isUtf8(bytes) ? guessingDecoder(bytes.subarray(0, PIECE_LENGTH))(bytes).replace(/^\ufeff/, "") : decodeText(bytes);
 
 async function* filesIn(path: string): AsyncGenerator<string> {
 	if (!(await stat(path)).isDirectory()) {

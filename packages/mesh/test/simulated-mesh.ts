@@ -130,7 +130,7 @@ export function createSimulatedMesh(size: number, seed: number, piece = 20, merg
 		});
 		const flow = new WorkFlow(clock, {
 			neighbours: () => (node.isDead ? [] : neighbours.names),
-			askLevel(other, tell) {
+			requestLevel(other, tell) {
 				const { isDead, mesh } = nodeOf(other);
 				if (isDead) neighbours.lose(other);
 				tell(isDead ? undefined : mesh.level);
@@ -164,7 +164,7 @@ export function createSimulatedMesh(size: number, seed: number, piece = 20, merg
 					}),
 				neighbours: () => neighbours.names,
 				give: (to, batch) => give(node, nodeOf(to), batch),
-				askVote: (from, data) => (nodeOf(from).isDead ? refused(lost()) : nodeOf(from).place.work(data)),
+				requestVote: (from, data) => (nodeOf(from).isDead ? refused(lost()) : nodeOf(from).place.work(data)),
 			},
 		};
 		return node;

@@ -10,7 +10,7 @@ function createFlow(pieces: readonly number[], levels: Readonly<Record<string, n
 	const given: Record<string, number> = {};
 	const flow = new WorkFlow(clock, {
 		neighbours: () => Object.keys(levels),
-		askLevel(name, tell) {
+		requestLevel(name, tell) {
 			asked.push(name);
 			tell(levels[name]);
 		},
