@@ -46,7 +46,7 @@ export class BufferedOutput implements ProcessOutput {
 	#capacity = MAX_BUFFERED_BYTES;
 	#end: { readonly error?: unknown } | undefined;
 	#readers: { readonly resolve: (next: Next) => void; readonly reject: (error: unknown) => void }[] = [];
-	#goOn: () => void = () => undefined;
+	#resume: () => void = () => undefined;
 	readonly #onRead: () => void;
 	readonly #name: string | undefined;
 	readonly #clock: Clock;
@@ -83,7 +83,7 @@ export class BufferedOutput implements ProcessOutput {
 	/** Called when the program was asked to end (O5). */
 	acceptRest(): void {
 		this.#capacity = MAX_FINAL_BYTES;
-		this.#goOn();
+		this.#resume();
 	}
 
 	/** Resolves when there is buffer space for more. */
@@ -104,7 +104,7 @@ export class BufferedOutput implements ProcessOutput {
 		const late = "waits for a reader that has not started; all programs of a pipeline need capacity at the same time";
 		const timer = this.#isRead ? undefined : this.#clock.schedule(LATE_READER_MS, () => this.#warnIfUnread(late));
 		await new Promise<void>((resolve) => {
-			this.#goOn = resolve;
+			this.#resume = resolve;
 		});
 		timer?.cancel();
 	}
@@ -136,7 +136,7 @@ export class BufferedOutput implements ProcessOutput {
 			return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
 		}
 		this.#size -= piece.length;
-		if (this.#size <= this.#capacity) this.#goOn();
+		if (this.#size <= this.#capacity) this.#resume();
 		return Promise.resolve({ done: false, value: piece });
 	}
 
@@ -164,7 +164,7 @@ export class BufferedOutput implements ProcessOutput {
 			if (this.#isRead || this.#reservations > 0) return;
 			this.#closeIfUnwanted();
 			this.#drop();
-			this.#goOn();
+			this.#resume();
 		});
 	}
 

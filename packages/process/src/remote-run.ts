@@ -36,7 +36,7 @@ export class RemoteRun implements ProcessRun {
 		this.#isStarted = resolve;
 	});
 	#status: ProcessStatus = "pending";
-	#asked: NodeJS.Signals | undefined;
+	#requestedSignal: NodeJS.Signals | undefined;
 	/** It is true if somebody will get an error. */
 	#isWatched = false;
 
@@ -91,7 +91,7 @@ export class RemoteRun implements ProcessRun {
 	kill(signal: NodeJS.Signals = "SIGTERM"): void {
 		if (!Object.hasOwn(constants.signals, signal))
 			throw new SkeinError("SKEIN_PROCESS_OPTIONS", `kill: unknown signal "${signal}"; use a name such as "SIGTERM"`);
-		this.#asked ??= signal;
+		this.#requestedSignal ??= signal;
 		this.#acceptRest();
 		if (this.#started === undefined && this.#call.status === "pending") this.#call.abort();
 		else void this.#steerOrWarn(signal, `send ${signal} to`);
@@ -103,7 +103,7 @@ export class RemoteRun implements ProcessRun {
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.#watch();
-		this.#asked ??= "SIGTERM";
+		this.#requestedSignal ??= "SIGTERM";
 		this.#acceptRest();
 		this.#call.abort();
 		await this.#settled;
@@ -188,8 +188,8 @@ export class RemoteRun implements ProcessRun {
 	/** If the call was ended from here, the program's end has to be described here, too. */
 	#endOf(error: unknown): ProcessEnd | undefined {
 		if (isSkeinError(error, "SKEIN_TASK_DEADLINE")) return { code: null, signal: null, status: "timeout" };
-		if (this.#asked === undefined || !isSkeinError(error, "SKEIN_TASK_CANCELLED")) return undefined;
-		return { code: null, signal: this.#asked, status: "killed" };
+		if (this.#requestedSignal === undefined || !isSkeinError(error, "SKEIN_TASK_CANCELLED")) return undefined;
+		return { code: null, signal: this.#requestedSignal, status: "killed" };
 	}
 }
 

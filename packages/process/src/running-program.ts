@@ -65,7 +65,7 @@ export class RunningProgram {
 		const realTimeCode = watchRealTimeSignal(child);
 		this.ended = once(child, "exit").then(([code]) => {
 			const signal = signalOf(child);
-			return this.#over(signal === null ? code || realTimeCode() : null, signal);
+			return this.#finish(signal === null ? code || realTimeCode() : null, signal);
 		});
 		this.ended.catch(() => undefined);
 		if (timeout !== undefined) this.#after(timeout, () => this.#timeIsUp());
@@ -118,7 +118,7 @@ export class RunningProgram {
 		this.end();
 	}
 
-	async #over(code: number | null, signal: NodeJS.Signals | null): Promise<ProgramEnd> {
+	async #finish(code: number | null, signal: NodeJS.Signals | null): Promise<ProgramEnd> {
 		this.#hasExited = true;
 		const status = this.#isOutOfTime ? "timeout" : statusOf(code, signal);
 		const wasStopped = this.#isEnding || (signal !== null && this.#isSignalled);

@@ -6,7 +6,7 @@ import { platform } from "@skein/kernel";
 const ENDING_SIGNALS: readonly NodeJS.Signals[] = ["SIGTERM", "SIGKILL", "SIGINT", "SIGHUP", "SIGQUIT", "SIGBREAK"];
 const TASKKILL_TIMEOUT_MS = 10_000;
 /** The exit code of a process that `taskkill` has ended. */
-const KILLED_CODE = 1;
+const TASKKILL_EXIT_CODE = 1;
 
 const endedBy = new WeakMap<ChildProcess, NodeJS.Signals>();
 
@@ -18,7 +18,7 @@ export function signalProgram(child: ChildProcess, signal: NodeJS.Signals): void
 
 /** The signal that has ended the program, or null. */
 export const signalOf = (child: ChildProcess): NodeJS.Signals | null =>
-	child.signalCode !== null || child.exitCode === KILLED_CODE ? (endedBy.get(child) ?? child.signalCode) : null;
+	child.signalCode !== null || child.exitCode === TASKKILL_EXIT_CODE ? (endedBy.get(child) ?? child.signalCode) : null;
 
 function signalGroup(group: number, signal: NodeJS.Signals): void {
 	try {

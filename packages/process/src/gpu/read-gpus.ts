@@ -63,8 +63,8 @@ export async function programGpus(indexes: readonly number[]): Promise<ProgramGp
 }
 
 const FIELDS = "index,uuid,name,memory.total,memory.used,utilization.gpu,temperature.gpu,pci.bus_id,mig.mode.current";
-/** In milliseconds. A driver that does not respond must not keep a node from starting. */
-const DRIVER_TIMEOUT = 10_000;
+/** A driver that does not respond must not keep a node from starting. */
+const DRIVER_TIMEOUT_MS = 10_000;
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 
@@ -79,18 +79,18 @@ interface Device {
  */
 async function readNvidiaSmi(): Promise<readonly GpuReading[] | undefined> {
 	try {
-		const lines = await ask(`--query-gpu=${FIELDS}`, "--format=csv,noheader,nounits");
+		const lines = await runNvidiaSmi(`--query-gpu=${FIELDS}`, "--format=csv,noheader,nounits");
 		const devices = lines.map(readLine);
 		const whole = devices.flatMap(({ gpu, isSliced }) => (isSliced ? [] : [gpu]));
 		if (whole.length === devices.length) return whole;
-		return [...whole, ...slicesIn(await ask("-L"), devices)];
+		return [...whole, ...slicesIn(await runNvidiaSmi("-L"), devices)];
 	} catch {
 		return undefined;
 	}
 }
 
-async function ask(...args: string[]): Promise<readonly string[]> {
-	const { stdout } = await promisify(execFile)("nvidia-smi", args, { timeout: DRIVER_TIMEOUT });
+async function runNvidiaSmi(...args: string[]): Promise<readonly string[]> {
+	const { stdout } = await promisify(execFile)("nvidia-smi", args, { timeout: DRIVER_TIMEOUT_MS });
 	return stdout.split("\n").filter((line) => line.trim() !== "");
 }
 

@@ -35,9 +35,9 @@ type Query = "count" | "minor" | "isSliced" | "mostSlices" | "gpuInstance" | "co
 const TEXT_BYTES = 96;
 /** The structure of `nvmlDeviceGetPciInfo_v3`: a legacy string, five numbers, and the bus address as a string. */
 const BUS_BYTES = 68;
-const BUS_TEXT = 36;
-/** What the library says of a function that it does not have. */
-const NO_FUNCTION = 13;
+const BUS_ID_OFFSET = 36;
+/** NVML's error code for a function that it does not have. */
+const FUNCTION_NOT_FOUND = 13;
 
 let opened: Promise<Library | undefined> | undefined;
 
@@ -70,7 +70,7 @@ async function open(): Promise<Library | undefined> {
 					return [key, file.func(name, "int", [...args])];
 				} catch {
 					// Drivers from before 2020 know no slices.
-					return [key, () => NO_FUNCTION];
+					return [key, () => FUNCTION_NOT_FOUND];
 				}
 			}),
 		) as unknown as Library;
@@ -87,14 +87,14 @@ function numberOf(library: Library, query: Query, ...of: readonly bigint[]): num
 	return found === 0 ? value[0]! : undefined;
 }
 
-function handleOf(ask: (...args: unknown[]) => number, ...of: readonly unknown[]): bigint | undefined {
+function handleOf(getHandle: (...args: unknown[]) => number, ...of: readonly unknown[]): bigint | undefined {
 	const handle = new BigUint64Array(1);
-	return ask(...of, handle) === 0 ? handle[0]! : undefined;
+	return getHandle(...of, handle) === 0 ? handle[0]! : undefined;
 }
 
 function busOf(library: Library, device: bigint): string {
 	const info = Buffer.alloc(BUS_BYTES);
-	return library.bus(device, info) === 0 ? info.toString("latin1", BUS_TEXT).replace(/\0.*/s, "") : "";
+	return library.bus(device, info) === 0 ? info.toString("latin1", BUS_ID_OFFSET).replace(/\0.*/s, "") : "";
 }
 
 /** The result is undefined for a GPU that is not cut into slices. */
