@@ -6,7 +6,7 @@ import { callAt, callHere } from "@skein/runtime/seam";
 import type { ClusterPermits, HeldPermits } from "@skein/sync";
 import { holdPermits, ownerOfLock, releasePermits } from "./lock-service.js";
 
-/** After so many milliseconds another node is asked, because the one that counted has gone. */
+/** The delay until another node is asked, because the one that counted the permits has gone. */
 const RETRY_DELAY_MS = 100;
 
 export async function acquirePermits(wanted: ClusterPermits): Promise<HeldPermits> {
@@ -18,7 +18,7 @@ export async function acquirePermits(wanted: ClusterPermits): Promise<HeldPermit
 			node ??= await callHere().spawnFn(ownerOfLock, wanted.name);
 			// The signal may have fired in the meantime, and would not do so again.
 			wanted.signal?.throwIfAborted();
-			const got = await askFor(wanted, node);
+			const got = await requestPermits(wanted, node);
 			if (typeof got === "object") return got;
 			node = got;
 			if (node === undefined) await wait(realClock, RETRY_DELAY_MS);
@@ -29,7 +29,7 @@ export async function acquirePermits(wanted: ClusterPermits): Promise<HeldPermit
 }
 
 /** Returns the name of the node to ask in place of this one, and undefined if that is not known. */
-async function askFor(
+async function requestPermits(
 	{ name, total, count, signal }: ClusterPermits,
 	node: string,
 ): Promise<HeldPermits | string | undefined> {

@@ -93,10 +93,10 @@ class Pipe {
 	}
 
 	/** The giver is in another thread. Resolves when the last value was taken over. */
-	async give(batches: AsyncIterable<Batch>, tell: (permission: Permission) => void): Promise<void> {
+	async give(batches: AsyncIterable<Batch>, notify: (permission: Permission) => void): Promise<void> {
 		this.#enter("giver");
-		this.#notifyGiver = tell;
-		tell(this.#permission);
+		this.#notifyGiver = notify;
+		notify(this.#permission);
 		await this.#pour(batches);
 	}
 
@@ -104,9 +104,9 @@ class Pipe {
 	 * The taker is in another thread.
 	 * @param allowed how many values it has capacity for, in total; it ends when no more are wanted
 	 */
-	take(allowed: AsyncIterable<number>, tell: () => void): AsyncGenerator<Batch, void, undefined> {
+	take(allowed: AsyncIterable<number>, notify: () => void): AsyncGenerator<Batch, void, undefined> {
 		this.#enter("taker");
-		this.#notifyTaker = tell;
+		this.#notifyTaker = notify;
 		void this.#follow(allowed);
 		return this.#leaving();
 	}

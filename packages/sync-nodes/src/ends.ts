@@ -44,7 +44,7 @@ export function flowsOf({ kind, end }: TransferredEnd): Flows {
 }
 
 /** Creates the end that a function gets. */
-export function makeEnd(kind: EndKind, start: unknown): Flows & { readonly end: object } {
+export function createEnd(kind: EndKind, start: unknown): Flows & { readonly end: object } {
 	switch (kind) {
 		case "sender": {
 			const [end, receiver] = mpsc(start as number);
@@ -129,16 +129,16 @@ const cancel = (token: CancellationToken, why: unknown): void =>
 /** Gives one value, the reason as a string, when the token is cancelled. */
 function tokenSource({ signal }: CancellationToken): Source {
 	const [sender, receiver] = mpsc<string>(1);
-	const tell = (): void => {
+	const onAbort = (): void => {
 		sender.trySend(reasonOf({ signal }));
 		sender.close();
 	};
-	if (signal.aborted) tell();
-	else listenForAbort(signal, tell);
+	if (signal.aborted) onAbort();
+	else listenForAbort(signal, onAbort);
 	return {
 		...receiverSource(receiver),
 		close() {
-			signal.removeEventListener("abort", tell);
+			signal.removeEventListener("abort", onAbort);
 			sender.close();
 		},
 	};

@@ -28,16 +28,16 @@ export interface Sink {
 /** The maximum window. A channel without bound is held back only by the streams of the runtime. */
 const MAX_WINDOW = 2 ** 30;
 /**
- * Of a channel with capacity for so many values, further ones are in flight while its reader works on those that have
- * arrived. Otherwise the other side would wait for a message after each full queue.
+ * From this capacity on, further values are in flight while the reader works on those that have arrived. Otherwise the
+ * other side would wait for a message after each full queue.
  */
-const LARGE = 256;
+const LARGE_CAPACITY = 256;
 const IN_FLIGHT_FACTOR = 4;
 
 /** @param queue of a sender that was given away */
 export function queueSink(queue: Queue<unknown>): Sink {
 	return {
-		window: Math.min(queue.capacity < LARGE ? queue.capacity : IN_FLIGHT_FACTOR * queue.capacity, MAX_WINDOW),
+		window: Math.min(queue.capacity < LARGE_CAPACITY ? queue.capacity : IN_FLIGHT_FACTOR * queue.capacity, MAX_WINDOW),
 		push(value) {
 			if (queue.isClosed || (queue.free > 0 && queue.senders.size === 0)) queue.push(value);
 			else return pushLater(queue, value);
@@ -58,7 +58,8 @@ async function pushLater(queue: Queue<unknown>, value: unknown): Promise<void> {
 		await queue.senders.wait(undefined);
 		// The values after this one then find capacity without a wait for each.
 		const isHalfFull = queue.values.size > queue.capacity / 2;
-		if (isHalfFull && queue.capacity >= LARGE && queue.senders.size === 0) await queue.whenHalfFree.wait(undefined);
+		if (isHalfFull && queue.capacity >= LARGE_CAPACITY && queue.senders.size === 0)
+			await queue.whenHalfFree.wait(undefined);
 		queue.reserved -= 1;
 	} catch {
 		// The channel was closed. The value was sent before, so it still arrives.
@@ -87,8 +88,8 @@ export function openQueue(capacity: number): { readonly sink: Sink; readonly rec
 /** These values travel together, in their order. Many values in one message cost much less than a message for each. */
 export type Batch = readonly unknown[];
 
-const LONG_TEXT = 1_024;
-const MANY_MEMBERS = 16;
+const MAX_SMALL_LENGTH = 1_024;
+const MAX_SMALL_MEMBERS = 16;
 
 /** Yields small values together, and each of the others by itself, because a message has a greatest length. */
 function* inMessages(values: Batch): Generator<Batch> {
@@ -104,17 +105,16 @@ function* inMessages(values: Batch): Generator<Batch> {
 }
 
 function isSmall(value: unknown, depth: number): boolean {
-	if (typeof value === "string") return value.length <= LONG_TEXT;
+	if (typeof value === "string") return value.length <= MAX_SMALL_LENGTH;
 	if (typeof value !== "object" || value === null) return typeof value !== "bigint";
 	if (depth === 0) return false;
 	const isArray = Array.isArray(value);
 	if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return false;
 	const members: readonly unknown[] = isArray ? value : Object.values(value);
-	return members.length <= MANY_MEMBERS && members.every((member) => isSmall(member, depth - 1));
+	return members.length <= MAX_SMALL_MEMBERS && members.every((member) => isSmall(member, depth - 1));
 }
 
-/** The maximum number of values in a batch. */
-const MAX_BATCH = 2_048;
+const MAX_BATCH_VALUES = 2_048;
 
 /** A flow-control message for the sender. Each message replaces the one before. */
 export interface Permission {
@@ -144,7 +144,9 @@ export class Gate {
 					this.#open = resolve;
 				});
 			}
-			const values = await source.take(this.isClosed ? MAX_BATCH : Math.min(MAX_BATCH, this.#allowed - sent));
+			const values = await source.take(
+				this.isClosed ? MAX_BATCH_VALUES : Math.min(MAX_BATCH_VALUES, this.#allowed - sent),
+			);
 			if (values.length === 0) return;
 			yield* inMessages(values);
 			sent += values.length;

@@ -9,7 +9,7 @@ import type { EndKind, TransferredEnd } from "@skein/sync/ends";
 import { firstOf, giveFrom, takeInto } from "./connect.js";
 import type { Side } from "./end-service.js";
 import { EndService, holdPipe } from "./end-service.js";
-import { type Flows, flowsOf, makeEnd } from "./ends.js";
+import { createEnd, type Flows, flowsOf } from "./ends.js";
 import type { Sink } from "./flow.js";
 
 export { acquirePermits } from "./acquire-permits.js";
@@ -105,7 +105,7 @@ async function connect({ source, sink }: Flows, to: AddressedSpawns, { givesTo, 
 
 /** Creates the function's end. The function starts when it is connected. */
 export async function readEnd([kind, start, node, takes, gives]: EndParts): Promise<unknown> {
-	const { end, ...flows } = makeEnd(kind, start);
+	const { end, ...flows } = createEnd(kind, start);
 	await connect(flows, callAt({ node }, { background: true }), { givesTo: gives, takesFrom: takes });
 	return end;
 }

@@ -46,10 +46,10 @@ interface Wanted {
 }
 
 /**
- * After a partition, both sides notice within a ping (2 s) of each other that the other one does not respond. After so many
- * milliseconds the holder knows, too.
+ * After a partition, both sides notice within a ping (2 s) of each other that the other one does not respond. After
+ * this time the holder knows, too.
  */
-const TIME_TO_NOTICE = 3_000;
+const PARTITION_GRACE_MS = 3_000;
 const RELEASED = "released";
 
 const HAS = "skein/locks/has";
@@ -109,7 +109,7 @@ export class LockService implements NodeService {
 				await untilAborted(end.signal);
 				this.#cut.check();
 				if (ticket !== undefined && end.signal.reason !== RELEASED) {
-					await wait(clock, TIME_TO_NOTICE);
+					await wait(clock, PARTITION_GRACE_MS);
 					await this.#cut.over();
 				}
 				permit.release();
@@ -164,13 +164,13 @@ export class LockService implements NodeService {
 	}
 
 	/** Whether the node that asks must not count, because this one does or will. */
-	has(name: string, asking: string): boolean {
+	has(name: string, requester: string): boolean {
 		if (this.#counted.has(name)) return true;
 		const claim = this.#claims.get(name);
 		if (claim === undefined || claim.lostTo !== undefined) return false;
 		const [self] = this.#runtime!.nodes();
-		if (instanceOf(self) < asking) return true;
-		claim.lostTo = this.#runtime!.nodes().find((node) => instanceOf(node) === asking)?.name;
+		if (instanceOf(self) < requester) return true;
+		claim.lostTo = this.#runtime!.nodes().find((node) => instanceOf(node) === requester)?.name;
 		return false;
 	}
 
@@ -178,28 +178,28 @@ export class LockService implements NodeService {
 	#claim(name: string): Promise<string | undefined> {
 		let claim = this.#claims.get(name);
 		if (claim === undefined) {
-			claim = { lostTo: undefined, done: Promise.resolve().then(() => this.#askAll(name)) };
+			claim = { lostTo: undefined, done: Promise.resolve().then(() => this.#queryAll(name)) };
 			this.#claims.set(name, claim);
 		}
 		return claim.done;
 	}
 
-	async #askAll(name: string): Promise<string | undefined> {
+	async #queryAll(name: string): Promise<string | undefined> {
 		const claim = this.#claims.get(name)!;
 		try {
-			const asked = new Set([instanceOf(this.#runtime!.nodes()[0])]);
+			const queried = new Set([instanceOf(this.#runtime!.nodes()[0])]);
 			for (;;) {
-				const next = this.#members().find((node) => !asked.has(instanceOf(node)));
+				const next = this.#members().find((node) => !queried.has(instanceOf(node)));
 				if (next === undefined || claim.lostTo !== undefined) return claim.lostTo;
-				if (await this.#ask(next, name)) return next.name;
-				asked.add(instanceOf(next));
+				if (await this.#query(next, name)) return next.name;
+				queried.add(instanceOf(next));
 			}
 		} finally {
 			this.#claims.delete(name);
 		}
 	}
 
-	async #ask(node: NodeView, name: string): Promise<boolean> {
+	async #query(node: NodeView, name: string): Promise<boolean> {
 		const self = instanceOf(this.#runtime!.nodes()[0]);
 		try {
 			return await callAt({ node: node.name }, {}, this.#runtime!.place()).spawnFn(hasLock, name, self);
@@ -228,8 +228,8 @@ export const ownerOfLock = distributed({ id: "skein/locks/owner", ...place }, (n
 	currentService<LockService>().ownerOf(name),
 );
 
-export const hasLock = distributed({ id: HAS, ...place }, (name: string, asking: string): boolean =>
-	currentService<LockService>().has(name, asking),
+export const hasLock = distributed({ id: HAS, ...place }, (name: string, requester: string): boolean =>
+	currentService<LockService>().has(name, requester),
 );
 
 export const holdPermits = distributed(
