@@ -278,7 +278,7 @@ export { receiveRequests, startSqliteThread } from "./sqlite-exit.js";
 export { guardLog, warnOfLostLog } from "./sqlite-log.js";
 export { syncDirectory } from "./sync-directory.js";
 export { findSystemCalls, lazySystemCalls, MADV_COLLAPSE, MADV_HUGEPAGE } from "./system-calls.js";
-export { createInspectorGate, endThreads, threadExits } from "./thread-exits.js";
+export { createInspectorGate, endThreads, threadExits, waitForZero } from "./thread-exits.js";
 export { TimerHeap } from "./timer-heap.js";
 export { afterMicrotasks, atTurnEnd, nextTurn } from "./turns.js";
 export { isObject, isRecord, isThenable } from "./type-guards.js";

@@ -23,12 +23,17 @@ export function threadExits(): Int32Array {
 	return shared;
 }
 
+/** Blocks until a shared counter is 0, or until `timeoutMs` have passed without a notification. */
+export function waitForZero(counts: Int32Array, index: number, timeoutMs: number): void {
+	for (let count = Atomics.load(counts, index); count > 0; count = Atomics.load(counts, index))
+		if (Atomics.wait(counts, index, count, timeoutMs) === "timed-out") return;
+}
+
 /** Calls `terminate`, which resolves when its threads have exited, and holds inspector commands back until then. */
 export async function endThreads(terminate: () => Promise<unknown>, clock: Clock = realClock): Promise<void> {
 	const counts = threadExits();
 	Atomics.add(counts, EXITS, 1);
-	for (let posts = Atomics.load(counts, POSTS); posts > 0; posts = Atomics.load(counts, POSTS))
-		if (Atomics.wait(counts, POSTS, posts, TIMEOUT_MS) === "timed-out") break;
+	waitForZero(counts, POSTS, TIMEOUT_MS);
 	let isCounted = true;
 	const release = (): void => {
 		if (isCounted) Atomics.sub(counts, EXITS, 1);

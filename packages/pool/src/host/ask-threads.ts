@@ -5,7 +5,7 @@
  * This costs nothing until the first query, which starts a dedicated thread.
  */
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
-import { endThreads, realClock, startServiceThread, type Timer, threadExits } from "@skein/kernel";
+import { endThreads, realClock, startServiceThread, type Timer, threadExits, waitForZero } from "@skein/kernel";
 import { BLOCKING_TASK_QUERY, type BlockingTask } from "../thread/blocking-task.js";
 
 /** How long threads have to respond. */
@@ -74,8 +74,7 @@ function startAsker(): Worker {
 	// With an open session, Node would print "Waiting for the debugger to disconnect...".
 	const awaitSessions = (): void => {
 		Atomics.store(isEnding, 0, 1);
-		for (let open = Atomics.load(sessions, 0); open > 0; open = Atomics.load(sessions, 0))
-			if (Atomics.wait(sessions, 0, open, 3 * RESPONSE_TIMEOUT_MS) === "timed-out") return;
+		waitForZero(sessions, 0, 3 * RESPONSE_TIMEOUT_MS);
 	};
 	process.on("exit", awaitSessions);
 	// Node.js may be built without the inspector. Then no thread responds.
