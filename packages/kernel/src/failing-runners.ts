@@ -52,7 +52,7 @@ export class FailingRunners<P> {
 		streak.failures += 1;
 		this.#streaks.set(runner, streak);
 		this.any = true;
-		this.#pause(streak);
+		this.#backOff(streak);
 	}
 
 	/** @internal Gives the runner no calls for the longest backoff, because it has probably ended. */
@@ -64,7 +64,7 @@ export class FailingRunners<P> {
 	/** Records that a call was sent to the runner. */
 	tries(runner: P): void {
 		const streak = this.#streaks.get(runner);
-		if (streak !== undefined) this.#pause(streak);
+		if (streak !== undefined) this.#backOff(streak);
 	}
 
 	/** The runners that get no calls at the moment. */
@@ -81,7 +81,7 @@ export class FailingRunners<P> {
 		this.any = this.#streaks.size > 0;
 	}
 
-	#pause(streak: Streak): void {
+	#backOff(streak: Streak): void {
 		if (streak.failures < 2) return;
 		streak.until = this.#clock.now() + backoff(streak.failures - 2, MIN_BACKOFF_MS, MAX_BACKOFF_MS);
 	}

@@ -3,13 +3,13 @@
  * of what they agree on depends on it: which node has an actor or counts the permits of a lock, for example.
  */
 
-const START = 0x811c9dc5;
-const PRIME = 0x01000193;
+const FNV_OFFSET_BASIS = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
 
 /** @param seed changes all hashes */
 export function hashText(text: string, seed = 0): number {
-	let hash = START ^ seed;
-	for (let at = 0; at < text.length; at += 1) hash = Math.imul(hash ^ text.charCodeAt(at), PRIME);
+	let hash = FNV_OFFSET_BASIS ^ seed;
+	for (let at = 0; at < text.length; at += 1) hash = Math.imul(hash ^ text.charCodeAt(at), FNV_PRIME);
 	return hash >>> 0;
 }
 

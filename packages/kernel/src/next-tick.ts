@@ -7,10 +7,10 @@
  */
 import { SkeinError } from "./skein-error.js";
 
-const MINUTE = 60_000;
-const DAY = 1_440 * MINUTE;
+const MINUTE_MS = 60_000;
+const DAY_MS = 1_440 * MINUTE_MS;
 /** 29 February comes every four years, except for a gap of eight years around 2100. */
-const DAYS_AHEAD = 366 * 9;
+const MAX_DAYS_AHEAD = 366 * 9;
 
 /**
  * Returns milliseconds since 1970, later than `after`.
@@ -19,9 +19,9 @@ const DAYS_AHEAD = 366 * 9;
 export function nextTick(cron: string, zone: string, after: number): number {
 	const fields = parseCron(cron);
 	const offset = offsetIn(zone);
-	const today = Math.floor((after + offset(after)) / DAY) * DAY;
-	for (let ahead = 0; ahead < DAYS_AHEAD; ahead += 1) {
-		const day = today + ahead * DAY;
+	const today = Math.floor((after + offset(after)) / DAY_MS) * DAY_MS;
+	for (let ahead = 0; ahead < MAX_DAYS_AHEAD; ahead += 1) {
+		const day = today + ahead * DAY_MS;
 		if (!hasDay(fields, new Date(day))) continue;
 		const due = ticksOf(day, fields, offset).filter((tick) => tick > after);
 		if (due.length > 0) return Math.min(...due);
@@ -52,11 +52,11 @@ function hasDay({ days, months, weekdays, isEitherDay }: CronFields, date: Date)
 
 /** @param day midnight of the day, as if the clocks there showed UTC */
 function ticksOf(day: number, { hours, minutes }: CronFields, offset: (at: number) => number): number[] {
-	const [before, after] = [offset(day - DAY), offset(day + 2 * DAY)];
+	const [before, after] = [offset(day - DAY_MS), offset(day + 2 * DAY_MS)];
 	const offsets = before === after ? [before] : [before, after];
 	return hours.flatMap((hour) =>
 		minutes.flatMap((minute) => {
-			const local = day + (hour * 60 + minute) * MINUTE;
+			const local = day + (hour * 60 + minute) * MINUTE_MS;
 			const ticks = offsets.map((by) => local - by).filter((tick) => tick + offset(tick) === local);
 			if (ticks.length === 0) return [local - before];
 			return hours.length === 24 ? ticks : [Math.min(...ticks)];
@@ -77,7 +77,7 @@ function offsetIn(zone: string): (at: number) => number {
 		const parts = new Map(format.formatToParts(at).map(({ type, value }) => [type, Number(value)]));
 		const part = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name)!;
 		const shown = Date.UTC(part("year"), part("month") - 1, part("day"), part("hour"), part("minute"));
-		return shown - Math.floor(at / MINUTE) * MINUTE;
+		return shown - Math.floor(at / MINUTE_MS) * MINUTE_MS;
 	};
 }
 

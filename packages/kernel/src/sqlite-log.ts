@@ -5,7 +5,7 @@
 import { realpathSync, statSync } from "node:fs";
 import type { Worker } from "node:worker_threads";
 
-const LOG_IS_GONE = 75;
+const EXIT_LOG_GONE = 75;
 
 /**
  * For the thread that has the file open. Call the result before and after each transaction. It ends the thread if the log is gone,
@@ -16,14 +16,14 @@ export function guardLog(file: string): () => void {
 	const identity = (): number | undefined => statSync(log, { throwIfNoEntry: false })?.ino;
 	const known = identity();
 	return () => {
-		if (identity() !== known) process.exit(LOG_IS_GONE);
+		if (identity() !== known) process.exit(EXIT_LOG_GONE);
 	};
 }
 
 /** For the parent of that thread. */
 export function warnOfLostLog(worker: Worker, path: string): void {
 	worker.once("exit", (code) => {
-		if (code !== LOG_IS_GONE) return;
+		if (code !== EXIT_LOG_GONE) return;
 		process.emitWarning(
 			`the write-ahead log of ${path} was deleted while this process had it open, so it is opened again. This happens after a process has read or copied the files of its own store, which can corrupt them: leave them out, or back them up from another process`,
 			{ type: "SkeinWarning" },

@@ -11,8 +11,8 @@ import { platform } from "./platform.js";
 import { keepAliveUntil, realClock, realDate } from "./real-world.js";
 import { wait } from "./waiting.js";
 
-/** In milliseconds: how long a server may take from `bind` to `listen`, and how often it is asked meanwhile. */
-const [STARTING_MS, ASK_AGAIN_MS] = [1_000, 50];
+/** How long a server may take from `bind` to `listen`, and how often it is probed meanwhile. */
+const [STARTING_MS, RETRY_DELAY_MS] = [1_000, 50];
 
 /** Says whether the path is free now, is used by a live listener, or has a file that is not ours to remove. */
 export async function clearPath(path: string): Promise<"free" | "listened on" | "no socket"> {
@@ -22,10 +22,10 @@ export async function clearPath(path: string): Promise<"free" | "listened on" | 
 	if (before === undefined) return "free";
 	if (!before.isSocket()) return "no socket";
 	const age = Math.abs(realDate() - before.ctimeMs);
-	for (let left = STARTING_MS - age; ; left -= ASK_AGAIN_MS) {
+	for (let left = STARTING_MS - age; ; left -= RETRY_DELAY_MS) {
 		if (await acceptsConnections(path)) return "listened on";
 		if (left <= 0) break;
-		await keepAliveUntil(wait(realClock, ASK_AGAIN_MS));
+		await keepAliveUntil(wait(realClock, RETRY_DELAY_MS));
 	}
 	const now = findFile(path);
 	if (now === undefined) return "free";

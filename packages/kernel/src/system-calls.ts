@@ -29,7 +29,7 @@ export const MADV_HUGEPAGE = 14;
 /** Advice to merge the existing pages into huge ones. It needs Linux 6.1. */
 export const MADV_COLLAPSE = 25;
 
-const READ_AND_WRITE = 3;
+const PROT_READ_WRITE = 3;
 
 function once<T>(create: () => T): () => T {
 	let created: { readonly value: T } | undefined;
@@ -70,7 +70,7 @@ function load(): SystemCalls | undefined {
 		munmap,
 		madvise: c.func("int madvise(intptr_t, size_t, int)"),
 		map(file, byteLength, flags, from = 0, at = 0) {
-			const start = BigInt(mmap(at, byteLength, READ_AND_WRITE, flags, file, from));
+			const start = BigInt(mmap(at, byteLength, PROT_READ_WRITE, flags, file, from));
 			if (start === -1n) return undefined;
 			const memory = koffi.view(start, byteLength);
 			unused.register(memory, [start, byteLength]);

@@ -56,15 +56,15 @@ export interface Fence {
 	readonly onFirstReport?: (progress: AsyncIterable<unknown>) => void;
 }
 
-const BYTES = 12;
+const FENCE_HEADER_BYTES = 12;
 
 /** Which attempt at which durable run the call is: `u64 token, u32 attempt`, and the id of the run in UTF-8. The other fields have sections of their own. */
 export function encodeFence({ token, attempt, run, facts, needsFacts, thread }: Fence): Uint8Array {
-	const content = Buffer.allocUnsafe(BYTES + Buffer.byteLength(run));
+	const content = Buffer.allocUnsafe(FENCE_HEADER_BYTES + Buffer.byteLength(run));
 	content.writeUInt32LE(token % 2 ** 32, 0);
 	content.writeUInt32LE(Math.floor(token / 2 ** 32), 4);
 	content.writeUInt32LE(attempt, 8);
-	content.write(run, BYTES);
+	content.write(run, FENCE_HEADER_BYTES);
 	const sections = [encodeSection(SectionTag.fencingToken, content)];
 	if (facts !== undefined) sections.push(encodeSection(SectionTag.runFacts, Buffer.from(facts), needsFacts));
 	if (thread !== undefined)
@@ -81,14 +81,14 @@ export function findPreferredThread({ bytes, view, start }: Frame): number | und
 export function findFence({ bytes, view, start }: Frame): Fence | undefined {
 	if (frameSections(view, start) === 0) return undefined;
 	const section = findSection(bytes, view, start, SectionTag.fencingToken);
-	if (section === undefined || section.length < BYTES) return undefined;
+	if (section === undefined || section.length < FENCE_HEADER_BYTES) return undefined;
 	const content = Buffer.from(section.buffer, section.byteOffset, section.length);
 	const facts = findSection(bytes, view, start, SectionTag.runFacts);
 	return {
 		...(facts === undefined ? {} : { facts: Buffer.from(facts).toString() }),
 		token: content.readUInt32LE(0) + content.readUInt32LE(4) * 2 ** 32,
 		attempt: content.readUInt32LE(8),
-		run: content.toString("utf8", BYTES),
+		run: content.toString("utf8", FENCE_HEADER_BYTES),
 	};
 }
 

@@ -15,7 +15,7 @@ import { type Attachment, copyBytes, type Frame, frameIn, LARGE_FRAME } from "./
 import { payloadStart, setFrameLength } from "./frame-header.js";
 
 const TAILED = 1;
-const FLAGS_AT = 5;
+const FLAGS_OFFSET = 5;
 /**
  * The maximum number of attachments of one frame. Without this limit, a few bytes could declare so many attachments that reading
  * them costs far more than sending them.
@@ -45,7 +45,7 @@ export function splitTail(frame: Frame): Uint8Array[] {
 		throw new SkeinError("SKEIN_LINK_FRAME", `a frame of ${length} bytes exceeds the maximum frame size (4 GiB)`);
 	}
 	const header = new DataView(head.buffer, head.byteOffset);
-	header.setUint8(FLAGS_AT, header.getUint8(FLAGS_AT) | TAILED);
+	header.setUint8(FLAGS_OFFSET, header.getUint8(FLAGS_OFFSET) | TAILED);
 	setFrameLength(header, 0, length);
 	return pieces;
 }
@@ -78,7 +78,7 @@ const lent = frameIn(new Uint8Array());
  */
 export function findPayload({ bytes, view, start, end, attachments }: Frame): FramePayload {
 	const from = payloadStart(view, start);
-	if ((view.getUint8(start + FLAGS_AT) & TAILED) === 0) {
+	if ((view.getUint8(start + FLAGS_OFFSET) & TAILED) === 0) {
 		if (attachments !== undefined || end - start > LARGE_FRAME) return { bytes, view, start: from, end, attachments };
 		lent.bytes = bytes;
 		lent.view = view;
