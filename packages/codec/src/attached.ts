@@ -18,12 +18,12 @@ import { isDetached } from "./refusal.js";
 import { ATTACHED_BUFFER, ATTACHED_VIEW } from "./tags.js";
 
 /** A buffer of at least this many bytes is sent as an attachment. */
-export const ATTACH_FROM: number = 16 * 1024;
+export const MIN_ATTACHMENT_BYTES: number = 16 * 1024;
 
 /** Whether `bytes` bytes of this buffer are sent as attachments. */
 export function isAttached({ writer, lenient }: Encoding, buffer: ArrayBufferLike, bytes: number): boolean {
 	if (writer.attachments === undefined || lenient) return false;
-	return bytes >= ATTACH_FROM || stays(buffer);
+	return bytes >= MIN_ATTACHMENT_BYTES || stays(buffer);
 }
 
 export function writeAttachedBuffer(encoding: Encoding, buffer: ArrayBufferLike): void {

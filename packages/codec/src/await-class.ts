@@ -16,7 +16,7 @@ const unclaimed = new WeakMap<object, readonly string[]>();
 const isInstance = Function.prototype[Symbol.hasInstance];
 /** The classes that were registered because of their names. */
 const claimed = new Map<string, ErrorClass>();
-let isAsked = false;
+let isRequested = false;
 
 /**
  * Gives an error its class when the program asks for it: `error instanceof PaymentError`. The macro registers error classes,
@@ -28,8 +28,8 @@ let isAsked = false;
  */
 export function awaitClass(error: Error, ids: readonly string[]): void {
 	unclaimed.set(error, ids);
-	if (isAsked) return;
-	isAsked = true;
+	if (isRequested) return;
+	isRequested = true;
 	// If the built-in objects are frozen, this does nothing, and such errors stay plain ones.
 	Reflect.defineProperty(Error, Symbol.hasInstance, { value: hasInstance, configurable: true, writable: true });
 }
@@ -48,19 +48,19 @@ function hasInstance(this: ErrorClass, value: unknown): boolean {
 	return false;
 }
 
-function claim(asked: ErrorClass, error: Error): boolean {
+function claim(requested: ErrorClass, error: Error): boolean {
 	const ids = unclaimed.get(error)!;
-	const name = nameOfErrorClass(asked);
+	const name = nameOfErrorClass(requested);
 	const at = ids.findIndex((id) => findErrorClass(id) === undefined && nameInId(id) === name);
 	const known = Object.getPrototypeOf(error);
-	const { prototype } = asked;
+	const { prototype } = requested;
 	if (at < 0 || !isInstance.call(known.constructor, prototype)) return false;
 	// Only an error that came with the marks of a SkeinError can be one.
 	if (isSkeinPrototype(prototype) && !isSkeinPrototype(known)) return false;
 	// It may also be another version or build of the same class, so it is not refused.
-	if (ids[at]!.startsWith("#") && ids[at] !== idByCode(asked)) warnOfOtherCode(name);
-	registerErrorClass(ids[at]!, asked);
-	claimed.set(name, asked);
+	if (ids[at]!.startsWith("#") && ids[at] !== idByCode(requested)) warnOfOtherCode(name);
+	registerErrorClass(ids[at]!, requested);
+	claimed.set(name, requested);
 	Object.setPrototypeOf(error, prototype);
 	warnOfHiddenState(error);
 	if (at === 0) unclaimed.delete(error);

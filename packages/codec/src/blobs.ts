@@ -68,7 +68,7 @@ export function readFilesOf(message: unknown, cause: unknown): void {
 const filesIn = (value: unknown): Blob[] =>
 	[...objectsIn(value, { skipsErrors: true })].filter((one) => one instanceof Blob);
 
-/** Whether a second look at a value finds other files. Such a value is never ready, however often its files are read. */
+/** Whether a second traversal of a value finds other files. Such a value is never ready, however often its files are read. */
 export function hasNewFiles(value: unknown, again: unknown = value): boolean {
 	const lasting = new Set(filesIn(again));
 	return filesIn(value).some((file) => !lasting.has(file));

@@ -9,7 +9,7 @@ import { Refusal, type Step } from "./refusal.js";
 import { BIGINT, BIGINT64, DATE, MAP, MATCH, REGEXP, SET, URL_TEXT } from "./tags.js";
 import { hexSlice, readText, writeText } from "./text.js";
 
-const MAX_PATTERN = 64 * 1024;
+const MAX_PATTERN_LENGTH = 64 * 1024;
 /** These methods are taken from the built-in prototypes. They throw for a value that only looks like an instance. */
 const timeOf = Date.prototype.getTime;
 
@@ -27,8 +27,8 @@ export function readDate(decoding: Decoding): Date {
 export function writeRegExp(encoding: Encoding, value: RegExp): void {
 	const source = String(Reflect.get(RegExp.prototype, "source", value));
 	const flags = String(Reflect.get(RegExp.prototype, "flags", value));
-	if (source.length > MAX_PATTERN) {
-		encoding.refuseSize(`a pattern of ${source.length} characters exceeds the limit of ${MAX_PATTERN}`);
+	if (source.length > MAX_PATTERN_LENGTH) {
+		encoding.refuseSize(`a pattern of ${source.length} characters exceeds the limit of ${MAX_PATTERN_LENGTH}`);
 		return;
 	}
 	const { writer } = encoding;
@@ -41,7 +41,7 @@ export function writeRegExp(encoding: Encoding, value: RegExp): void {
 export function readRegExp(decoding: Decoding): RegExp {
 	const source = readText(decoding);
 	const flags = readText(decoding);
-	if (source.length > MAX_PATTERN) decoding.exceed(`a pattern of ${source.length} characters`);
+	if (source.length > MAX_PATTERN_LENGTH) decoding.exceed(`a pattern of ${source.length} characters`);
 	try {
 		return new RegExp(source, flags);
 	} catch {

@@ -21,7 +21,7 @@ import { writeKind, writeKindTag, writeParts } from "./value-kinds.js";
 type ObjectEncoder = (encoding: Encoding, value: never) => void;
 
 /** A string of at least this length is checked against the limits before it is written. */
-const LONG_TEXT = 65_536;
+const LONG_STRING_LENGTH = 65_536;
 
 /** While vitest or Jest fakes the time, `Date` is another class, `ClockDate`. */
 const dates = Date.prototype;
@@ -57,7 +57,7 @@ export function encodeAny(encoding: Encoding, value: unknown): void {
 			writeNumber(encoding.writer, value);
 			break;
 		case "string":
-			if (value.length > LONG_TEXT) encoding.claimText(value.length);
+			if (value.length > LONG_STRING_LENGTH) encoding.claimText(value.length);
 			writeText(encoding.writer, value);
 			break;
 		case "object":
@@ -227,7 +227,7 @@ function encodeFieldValues(encoding: Encoding, object: Record<string, unknown>, 
 const arrayChecks = { left: 100_000 };
 
 /** What an array counts for besides its members, so that at most a thousand are examined. */
-const PER_ARRAY = 100;
+const COST_PER_ARRAY = 100;
 
 /**
  * Warns that the named fields of an array are not sent. JavaScript can list them only together with all indexes, which takes
@@ -235,7 +235,7 @@ const PER_ARRAY = 100;
  */
 function warnOfArrayFields(array: readonly unknown[]): void {
 	const fits = array.length <= arrayChecks.left;
-	arrayChecks.left -= PER_ARRAY + (fits ? array.length : 0);
+	arrayChecks.left -= COST_PER_ARRAY + (fits ? array.length : 0);
 	if (!fits || isMatch(array)) return;
 	// Indexes come first.
 	const name = Object.keys(array).at(-1);

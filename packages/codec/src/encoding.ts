@@ -20,7 +20,7 @@ const EARLY_DEPTH = 3;
 /** A lenient encoding follows each path through a value with cycles, and there can be billions. After so many containers it stops. */
 const MAX_VISITS_AFTER_CYCLE = 10_000;
 const SMALL_BYTES = 16 * 1024;
-const LARGE_BUFFER = 1024 * 1024;
+const LARGE_BUFFER_BYTES = 1024 * 1024;
 
 /** Numbers the containers of a graph. */
 export interface Numbering {
@@ -154,7 +154,8 @@ export class Encoding {
 
 	/** Each lap through a cycle copies the buffers on it, so cycles are looked for earlier once a large one is found. */
 	noteBuffer(bytes: number): void {
-		if (bytes >= LARGE_BUFFER && this.depth >= EARLY_DEPTH && this.depth < this.unwatched) this.watchFrom(this.depth);
+		if (bytes >= LARGE_BUFFER_BYTES && this.depth >= EARLY_DEPTH && this.depth < this.unwatched)
+			this.watchFrom(this.depth);
 	}
 
 	writeByte(byte: number): void {

@@ -1,6 +1,6 @@
 import "./blobs.js";
 
-export { ATTACH_FROM, detachMarked, hasMarked, sendByCopy, transfer, unmark } from "./attached.js";
+export { detachMarked, hasMarked, MIN_ATTACHMENT_BYTES, sendByCopy, transfer, unmark } from "./attached.js";
 export { encodeWithFiles, keepFileBytes } from "./blobs.js";
 export { ByteWriter } from "./byte-writer.js";
 export { type AnyClass, allowStandIns, classTable, findHiddenState } from "./class-table.js";

@@ -18,7 +18,7 @@ export type Step =
 	| { readonly kind: "member"; readonly order: number };
 
 /** A path with more steps is truncated in the middle. */
-const SHOWN_STEPS = 16;
+const MAX_SHOWN_STEPS = 16;
 const IDENTIFIER = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u;
 
 export class Refusal {
@@ -64,9 +64,9 @@ export class Refusal {
 function describeValue(where: string, steps: readonly Step[]): string {
 	let cut = steps;
 	let path = "";
-	if (cut.length > SHOWN_STEPS) {
-		path = `${describePath(cut.slice(0, SHOWN_STEPS / 2))}…`;
-		cut = cut.slice(-SHOWN_STEPS / 2);
+	if (cut.length > MAX_SHOWN_STEPS) {
+		path = `${describePath(cut.slice(0, MAX_SHOWN_STEPS / 2))}…`;
+		cut = cut.slice(-MAX_SHOWN_STEPS / 2);
 	}
 	path += describePath(cut);
 	return path === "" ? where : `${where}, ${path}`;

@@ -91,17 +91,17 @@ function indexOf(key: string): number {
 	return Number.isInteger(index) && String(index) === key ? index : 0;
 }
 
-const SLOTS = 1024;
+const CACHE_SLOTS = 1024;
 
 /**
  * Caches keys that were decoded recently, and finds them by their bytes. Without this, a third of the time for
  * decoding an object goes into creating a new string for every key and into V8's look-up of that string.
  *
  * K1  The cache affects only speed: the bytes of a key are always compared in full.
- * K2  The memory is limited to SLOTS keys of at most SHORT_TEXT_MAX characters, whatever peers send.
+ * K2  The memory is limited to CACHE_SLOTS keys of at most SHORT_TEXT_MAX characters, whatever peers send.
  */
 class KnownKeys {
-	readonly #keys: string[] = new Array<string>(SLOTS).fill("");
+	readonly #keys: string[] = new Array<string>(CACHE_SLOTS).fill("");
 
 	/** The key made of the `length` Latin-1 characters at `at`, if it is cached. */
 	find(bytes: Uint8Array, at: number, length: number): string | undefined {
@@ -123,7 +123,7 @@ class KnownKeys {
 }
 
 const slotFor = (length: number, first: number, middle: number, last: number): number =>
-	(length * 37 + first * 7 + middle * 17 + last * 131) & (SLOTS - 1);
+	(length * 37 + first * 7 + middle * 17 + last * 131) & (CACHE_SLOTS - 1);
 
 /** Contains only keys that are not suspect. */
 const knownKeys = new KnownKeys();

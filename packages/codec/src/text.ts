@@ -11,9 +11,9 @@ import type { Decoding } from "./decoding.js";
 import { readCount, writeCount } from "./numbers.js";
 import { LATIN1, SHORT_TEXT, SHORT_TEXT_MAX, UTF16 } from "./tags.js";
 
-const COPIED_MAX = 12;
-const SLICE_MAX = 3 * COPIED_MAX;
-const WINDOW = 512;
+const MAX_COPIED_LENGTH = 12;
+const MAX_SLICE_LENGTH = 3 * MAX_COPIED_LENGTH;
+const WINDOW_BYTES = 512;
 /** V8 knows without searching that this never matches a string which it stores in one byte per character. */
 const WIDE = /[^\0-\xff]/;
 
@@ -85,25 +85,25 @@ export function readLatin1(decoding: Decoding, length: number): string {
 		case 7:
 			return fromCharCode(b[at]!, b[at + 1]!, b[at + 2]!, b[at + 3]!, b[at + 4]!, b[at + 5]!, b[at + 6]!);
 		default:
-			return length <= SLICE_MAX ? cut(decoding, at, length) : latin1Slice.call(b, at, at + length);
+			return length <= MAX_SLICE_LENGTH ? cut(decoding, at, length) : latin1Slice.call(b, at, at + length);
 	}
 }
 
 /**
  * Slices a short string out of a longer one that was decoded for many such slices: one native call costs as much as five slices. V8 copies
- * a slice of up to COPIED_MAX characters. A longer slice would retain the whole longer string, so it is joined from copied parts.
+ * a slice of up to MAX_COPIED_LENGTH characters. A longer slice would retain the whole longer string, so it is joined from copied parts.
  */
 function cut(decoding: Decoding, at: number, length: number): string {
 	if (at < decoding.windowStart || at + length > decoding.windowEnd) {
 		decoding.windowStart = at;
-		decoding.windowEnd = Math.min(at + WINDOW, decoding.end);
+		decoding.windowEnd = Math.min(at + WINDOW_BYTES, decoding.end);
 		decoding.window = latin1Slice.call(decoding.bytes, at, decoding.windowEnd);
 	}
 	const from = at - decoding.windowStart;
 	const to = from + length;
-	let text = decoding.window.substring(from, Math.min(from + COPIED_MAX, to));
-	for (let next = from + COPIED_MAX; next < to; next += COPIED_MAX) {
-		text += decoding.window.substring(next, Math.min(next + COPIED_MAX, to));
+	let text = decoding.window.substring(from, Math.min(from + MAX_COPIED_LENGTH, to));
+	for (let next = from + MAX_COPIED_LENGTH; next < to; next += MAX_COPIED_LENGTH) {
+		text += decoding.window.substring(next, Math.min(next + MAX_COPIED_LENGTH, to));
 	}
 	return text;
 }

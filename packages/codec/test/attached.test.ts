@@ -1,13 +1,13 @@
 import { runInThisContext } from "node:vm";
 import { markAsUntransferable } from "node:worker_threads";
 import {
-	ATTACH_FROM,
 	type AttachedBytes,
 	ByteWriter,
 	decodeValue,
 	detachMarked,
 	encodeError,
 	encodeValue,
+	MIN_ATTACHMENT_BYTES,
 	transfer,
 } from "@skein/codec";
 import { createFunctionCodec, type GeneratedCodec } from "@skein/codec/typed";
@@ -43,7 +43,7 @@ function inOneBuffer(attachments: readonly Attachment[]): Uint8Array[] {
 
 describe("a large buffer", () => {
 	it("is sent as an attachment, copied once", () => {
-		const floats = new Float64Array(ATTACH_FROM / 8).map((_, i) => i / 3);
+		const floats = new Float64Array(MIN_ATTACHMENT_BYTES / 8).map((_, i) => i / 3);
 		const message = encode({ floats, name: "x" });
 		expect(message.bytes.length).toBeLessThan(40);
 		const { floats: came } = decode(message, message.attachments) as { floats: Float64Array };
@@ -54,21 +54,23 @@ describe("a large buffer", () => {
 	});
 
 	it("just below the limit stays in its message", () => {
-		expect(encode(new Uint8Array(ATTACH_FROM - 1)).attachments).toBeUndefined();
-		expect(encode(new ArrayBuffer(ATTACH_FROM)).attachments).toHaveLength(1);
+		expect(encode(new Uint8Array(MIN_ATTACHMENT_BYTES - 1)).attachments).toBeUndefined();
+		expect(encode(new ArrayBuffer(MIN_ATTACHMENT_BYTES)).attachments).toHaveLength(1);
 	});
 
 	it("is only the part that its view shows", () => {
-		const view = new Uint8Array(3 * ATTACH_FROM).fill(1).subarray(ATTACH_FROM, 2 * ATTACH_FROM);
-		expect(encode(view).attachments![0]!.byteLength).toBe(ATTACH_FROM);
+		const view = new Uint8Array(3 * MIN_ATTACHMENT_BYTES)
+			.fill(1)
+			.subarray(MIN_ATTACHMENT_BYTES, 2 * MIN_ATTACHMENT_BYTES);
+		expect(encode(view).attachments![0]!.byteLength).toBe(MIN_ATTACHMENT_BYTES);
 	});
 
 	it("uses memory again that was recycled, of the same size", () => {
 		const writer = new ByteWriter();
-		const first = encode(new Uint8Array(ATTACH_FROM).fill(1), writer).attachments!;
+		const first = encode(new Uint8Array(MIN_ATTACHMENT_BYTES).fill(1), writer).attachments!;
 		writer.recycle(first);
-		expect(encode(new Uint8Array(ATTACH_FROM + 8), writer).attachments![0]).not.toBe(first[0]);
-		const again = encode(new Uint8Array(ATTACH_FROM).fill(2), writer);
+		expect(encode(new Uint8Array(MIN_ATTACHMENT_BYTES + 8), writer).attachments![0]).not.toBe(first[0]);
+		const again = encode(new Uint8Array(MIN_ATTACHMENT_BYTES).fill(2), writer);
 		expect(again.attachments![0]).toBe(first[0]);
 		expect((decode(again, again.attachments) as Uint8Array).every((byte) => byte === 2)).toBe(true);
 	});
@@ -77,7 +79,7 @@ describe("a large buffer", () => {
 		const kinds = [Uint8Array, Uint16Array, Int32Array, Float32Array, Float64Array, BigInt64Array, DataView];
 		const one = fc.record({
 			kind: fc.constantFrom(...kinds),
-			elements: fc.integer({ min: ATTACH_FROM / 8, max: ATTACH_FROM / 4 }),
+			elements: fc.integer({ min: MIN_ATTACHMENT_BYTES / 8, max: MIN_ATTACHMENT_BYTES / 4 }),
 			before: fc.integer({ min: 0, max: 9 }),
 		});
 		fc.assert(
@@ -195,7 +197,7 @@ describe("shared memory", () => {
 });
 
 describe("a message that names attachments", () => {
-	const large = encode([new Float64Array(ATTACH_FROM), new ArrayBuffer(ATTACH_FROM)]);
+	const large = encode([new Float64Array(MIN_ATTACHMENT_BYTES), new ArrayBuffer(MIN_ATTACHMENT_BYTES)]);
 
 	it("is malformed where they are missing or too short", () => {
 		expect(() => decode(large)).toThrow(/a missing attachment/);

@@ -1,6 +1,6 @@
 /** Everything that generated code may call. Generated code imports nothing, so that it works in modules of any format. */
 import { types } from "node:util";
-import { ATTACH_FROM, isMarked } from "../attached.js";
+import { isMarked, MIN_ATTACHMENT_BYTES } from "../attached.js";
 import type { ByteWriter } from "../byte-writer.js";
 import { encodeValue } from "../encode-value.js";
 import { graphCount } from "../graph.js";
@@ -77,7 +77,7 @@ export type CodecKit = typeof codecKit;
 
 /** V8 knows without searching that this never matches a string which it stores in one byte per character. */
 const WIDE = /[^\0-\xff]/;
-const TINY = 16;
+const MAX_TINY_LENGTH = 16;
 
 /**
  * Finishes a message that started at `start`: writes the string section after it and its length before it.
@@ -85,7 +85,7 @@ const TINY = 16;
 function endText(writer: ByteWriter, start: number, text: string): boolean {
 	const { length } = text;
 	const at = writer.position;
-	if (length <= TINY && writeTiny(writer, text)) {
+	if (length <= MAX_TINY_LENGTH && writeTiny(writer, text)) {
 		writer.view.setUint32(start, length << 1, true);
 		return writer.position - start <= defaultCodecLimits.maxBytes;
 	}
@@ -153,7 +153,7 @@ function elements(
 ): boolean {
 	const { buffer, byteLength } = array;
 	if (types.isSharedArrayBuffer(buffer)) return false;
-	if (writer.attachments !== undefined && (byteLength >= ATTACH_FROM || isMarked(buffer))) return false;
+	if (writer.attachments !== undefined && (byteLength >= MIN_ATTACHMENT_BYTES || isMarked(buffer))) return false;
 	// Reading a detached buffer throws, and then the generic codec reports the reason.
 	const bytes = new Uint8Array(buffer, array.byteOffset, byteLength);
 	const head = writer.position;

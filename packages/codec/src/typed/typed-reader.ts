@@ -5,7 +5,7 @@
  * R1  A generated decoder does not check each read of fixed size. A read beyond the end is noticed at the latest when
  *     `finish` compares the positions, which is before any value is handed out.
  * R2  A declared count is compared with the bytes that remain before anything is allocated for it.
- * R3  A string that a program retains holds at most WINDOW characters of its message in memory.
+ * R3  A string that a program retains holds at most WINDOW_LENGTH characters of its message in memory.
  */
 import { SkeinError } from "@skein/kernel";
 import { decodeValue } from "../decode-value.js";
@@ -18,9 +18,9 @@ import { latin1Slice, ucs2Slice } from "../text.js";
 export const OWN_LATIN1 = 254;
 export const OWN_UTF16 = 255;
 
-const WINDOW = 4096;
+const WINDOW_LENGTH = 4096;
 /** Up to this length, reading character by character is faster than a native call. */
-const TINY = 16;
+const MAX_TINY_LENGTH = 16;
 const { maxCollection, maxDepth, maxBytes } = defaultCodecLimits;
 const MAX_EMPTY = 1_024;
 const EMPTY = new Uint8Array(0);
@@ -87,7 +87,7 @@ export class TypedReader {
 		this.#textAt = this.end;
 		this.#cursor = 0;
 		this.#window = "";
-		if (!this.#wide && size <= TINY) this.#window = this.#tiny(size);
+		if (!this.#wide && size <= MAX_TINY_LENGTH) this.#window = this.#tiny(size);
 		else this.#show(0);
 		return at + 4;
 	}
@@ -182,7 +182,7 @@ export class TypedReader {
 		const rest = this.#window.substring(this.#cursor);
 		const unit = this.#wide ? 2 : 1;
 		const from = this.#textAt;
-		const to = Math.min(this.#textEnd, from + Math.max(WINDOW, minBytes) * unit);
+		const to = Math.min(this.#textEnd, from + Math.max(WINDOW_LENGTH, minBytes) * unit);
 		const slice = this.#wide ? ucs2Slice : latin1Slice;
 		this.#window = rest + (to > from ? slice.call(this.bytes, from, to) : "");
 		this.#textAt = to;

@@ -2,7 +2,7 @@
 import { SkeinError } from "@skein/kernel";
 
 const IDENTIFIER = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u;
-const SHOWN = 60;
+const MAX_SHOWN_LENGTH = 60;
 
 export interface Violation {
 	/** The path inside the argument or the result, such as `.lines[3].count`. Empty for the value itself. */
@@ -31,7 +31,8 @@ export function contractViolation(id: string, where: string, { path, expected, g
 	});
 }
 
-const quoted = (text: string): string => JSON.stringify(text.length > SHOWN ? `${text.slice(0, SHOWN)}…` : text);
+const quoted = (text: string): string =>
+	JSON.stringify(text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text);
 
 /** Never throws. Shows short strings and numbers, and only the kind of any other value. */
 function describeValue(value: unknown): string {
