@@ -49,12 +49,12 @@ export function readCallSite(taken: CapturedStack): CallSite | undefined {
 /** Matches the last frame of a stack: `    at make (file:///app/jobs.js:3:14)`. */
 const POSITION = /\s\(?((?:file:|\/|[A-Za-z]:[\\/]).*:\d+:\d+)\)?\s*$/;
 
-function siteOf(site: NodeJS.CallSite | undefined, tell: () => unknown): CallSite | undefined {
+function siteOf(site: NodeJS.CallSite | undefined, readStack: () => unknown): CallSite | undefined {
 	const file = site?.getFileName() ?? undefined;
 	const line = site?.getLineNumber() ?? undefined;
 	const column = site?.getColumnNumber() ?? undefined;
 	if (file === undefined || line === undefined || column === undefined) return undefined;
-	const told = tell();
+	const told = readStack();
 	return {
 		file,
 		line,
