@@ -178,7 +178,7 @@ class Contact {
 	readonly #options: ContactOptions;
 	#timer: Timer | undefined;
 	#seed: Seed | undefined;
-	#hasStood = false;
+	#hasConnected = false;
 	#attempts = 0;
 	/** The time from which the first report is overdue. */
 	#reportAt = Number.POSITIVE_INFINITY;
@@ -230,7 +230,7 @@ class Contact {
 			maxBackoff: MAX_BACKOFF_MS,
 			dial: (uri) => this.#dial(uri),
 			onLink: (link) => {
-				this.#hasStood = true;
+				this.#hasConnected = true;
 				void link.closed.then(({ error }) => {
 					if (error === undefined) this.#end();
 				});
@@ -265,7 +265,7 @@ class Contact {
 	#tried(): void {
 		const { failures = 0, lastError } = this.#seed ?? {};
 		const { clock, isLinked, onUnreachable } = this.#options;
-		if (this.#hasStood || isLinked(this.member)) return;
+		if (this.#hasConnected || isLinked(this.member)) return;
 		this.#attempts += 1;
 		const isOverdue = this.#attempts >= ATTEMPTS_BEFORE_REPORT && clock.now() >= this.#reportAt;
 		if (failures !== ATTEMPTS_BEFORE_REPORT && !isOverdue) return;

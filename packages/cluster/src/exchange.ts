@@ -38,7 +38,7 @@ export class Exchange {
 		const { clock, random } = this.#options;
 		this.#timer ??= clock.schedule(EXCHANGE_INTERVAL_MS * (0.5 + random.next()), () => {
 			this.#timer = undefined;
-			this.#ask();
+			this.#request();
 		});
 	}
 
@@ -55,7 +55,7 @@ export class Exchange {
 		this.#timer?.cancel();
 	}
 
-	#ask(): void {
+	#request(): void {
 		const { peers, random } = this.#options;
 		const linked = peers();
 		if (linked.length === 0) return;

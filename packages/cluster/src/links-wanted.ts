@@ -100,9 +100,9 @@ export class LinksWanted {
 	}
 }
 
-const RING = 2 ** 32;
+const HASH_RING_SIZE = 2 ** 32;
 /** A node is chosen by about as many others, so it has about ten links, like each of ten nodes that all have links. */
-const CHOSEN = 5;
+const MAX_CHOSEN_PEERS = 5;
 /** The maximum number of positions to check. Several of them may belong to the same node. */
 const MAX_POSITIONS = 64;
 
@@ -119,8 +119,8 @@ function chooseNeighbours(own: string, others: readonly string[]): Set<string> {
 		.sort((a, b) => a.position - b.position);
 	const chosen = new Set<string>();
 	if (ring.length === 0) return chosen;
-	for (let at = 0; at < MAX_POSITIONS && chosen.size < CHOSEN; at += 1) {
-		const from = at === 0 ? (mixedHash(own) + 1) % RING : mixedHash(`${own} ${at}`);
+	for (let at = 0; at < MAX_POSITIONS && chosen.size < MAX_CHOSEN_PEERS; at += 1) {
+		const from = at === 0 ? (mixedHash(own) + 1) % HASH_RING_SIZE : mixedHash(`${own} ${at}`);
 		chosen.add((ring[firstFrom(ring, from)] ?? ring[0]!).instance);
 	}
 	return chosen;

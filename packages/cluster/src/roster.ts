@@ -15,7 +15,7 @@ import { Suspicion, suspicionTimeout } from "./suspicion.js";
 /** The milliseconds that count as the time of one probe. */
 const PROBE_INTERVAL_MS = 500;
 /** The shortest suspicion, as a number of probes. The longest one is a multiple of the shortest. */
-const SUSPICION = 4;
+const SUSPICION_MULTIPLIER = 4;
 const SUSPICION_MAX_MULTIPLIER = 6;
 /** The number of other nodes that must confirm a suspicion to make it as short as possible. */
 const CONFIRMATIONS = 2;
@@ -128,7 +128,8 @@ export class Roster {
 		// While this node was stalled, it could not receive a refutation. One may arrive now.
 		if (late > PROBE_INTERVAL_MS) {
 			this.#health.doubt(now);
-			for (const suspicion of this.#suspicions.values()) suspicion.excuse(late + SUSPICION * PROBE_INTERVAL_MS);
+			for (const suspicion of this.#suspicions.values())
+				suspicion.excuse(late + SUSPICION_MULTIPLIER * PROBE_INTERVAL_MS);
 		}
 		for (const [instance, { endsAt }] of this.#suspicions) {
 			if (endsAt <= now) this.learn({ ...this.#known.get(instance)!.update, status: "dead" }, now);
@@ -163,11 +164,11 @@ export class Roster {
 	#suspicion(from: string, now: number): Suspicion {
 		const nodes = this.#living + 1;
 		const interval = PROBE_INTERVAL_MS * this.#health.factor(now);
-		const shortest = suspicionTimeout({ multiplier: SUSPICION, nodes, interval });
+		const minMs = suspicionTimeout({ multiplier: SUSPICION_MULTIPLIER, nodes, interval });
 		return new Suspicion(now, from, {
-			shortest,
-			longest: SUSPICION_MAX_MULTIPLIER * shortest,
-			wanted: nodes < SUSPICION ? 0 : CONFIRMATIONS,
+			minMs,
+			maxMs: SUSPICION_MAX_MULTIPLIER * minMs,
+			wanted: nodes < SUSPICION_MULTIPLIER ? 0 : CONFIRMATIONS,
 		});
 	}
 

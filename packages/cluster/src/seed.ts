@@ -38,7 +38,7 @@ export class Seed {
 	/** The number of failures since the last link. */
 	failures = 0;
 	readonly #options: SeedOptions;
-	#hasStood = false;
+	#hasConnected = false;
 	#refusals = 0;
 	#closed = false;
 	#timer: Timer | undefined;
@@ -56,14 +56,14 @@ export class Seed {
 	get fate(): Reachability {
 		if (this.connected) return { state: "met" };
 		if (this.isResting) return { state: "known" };
-		if (this.lastError === undefined) return { state: this.#hasStood ? "left" : "known" };
+		if (this.lastError === undefined) return { state: this.#hasConnected ? "left" : "known" };
 		const fate = reachabilityOfError(this.lastError);
-		return this.#hasStood && this.failures === 0 ? { ...fate, state: "lost" } : fate;
+		return this.#hasConnected && this.failures === 0 ? { ...fate, state: "lost" } : fate;
 	}
 
 	/** Whether no node has responded at the address so far. A refusal is a response. */
 	get isUnreached(): boolean {
-		if (this.#hasStood || this.isResting) return false;
+		if (this.#hasConnected || this.isResting) return false;
 		return this.lastError === undefined || reachabilityOfError(this.lastError).state === "silent";
 	}
 
@@ -91,7 +91,7 @@ export class Seed {
 				return;
 			}
 			this.connected = true;
-			this.#hasStood = true;
+			this.#hasConnected = true;
 			this.failures = 0;
 			this.#refusals = 0;
 			// This comes before `onLink`, so that an owner who learns that the peer is gone already finds the seed
@@ -99,14 +99,14 @@ export class Seed {
 			void link.closed.then(({ error }) => {
 				this.connected = false;
 				this.lastError = error;
-				this.#again();
+				this.#scheduleRetry();
 			});
 			this.#options.onLink(link);
 		} catch (error) {
 			this.#noteRefusal(error);
 			this.lastError = error;
 			this.failures += 1;
-			if (this.failures < (this.#options.attempts ?? Number.POSITIVE_INFINITY)) this.#again();
+			if (this.failures < (this.#options.attempts ?? Number.POSITIVE_INFINITY)) this.#scheduleRetry();
 			else this.#giveUp();
 		}
 		this.#options.onAttempt();
@@ -127,13 +127,13 @@ export class Seed {
 		this.#options.onGivenUp?.();
 	}
 
-	#again(): void {
+	#scheduleRetry(): void {
 		if (this.#closed) return;
 		const { clock, random, maxBackoff = MAX_BACKOFF_MS, mayRest } = this.#options;
 		this.isResting = mayRest?.() === true;
 		const backoff = this.isResting ? MAX_BACKOFF_MS : reconnectBackoff(this.failures, maxBackoff, random);
 		this.#timer = clock.schedule(backoff, () => {
-			if (this.isResting) this.#again();
+			if (this.isResting) this.#scheduleRetry();
 			else this.attempt = this.#attempt();
 		});
 	}

@@ -1,15 +1,15 @@
 /** Splits membership updates into messages that the peer accepts. */
 import { type Link, MAX_MEMBERS, MAX_NAME, type MemberUpdate } from "@skein/kernel";
 
-/** The maximum number of bytes that one character of a member's strings needs in a message. */
-const BYTES_OF_CHARACTER = 4;
+/** For the strings of a member, as they are encoded in a message. */
+const MAX_BYTES_PER_CHARACTER = 4;
 
 /**
  * Sends the updates in one message, or in several if the peer does not accept such a long frame. The first one of a link is also sent
  * if there are no updates.
  */
 export function sendMembers(link: Link, updates: readonly MemberUpdate[], isInitial: boolean, digest?: number): void {
-	const maxLength = link.peer.maxFrame / BYTES_OF_CHARACTER / 2;
+	const maxLength = link.peer.maxFrame / MAX_BYTES_PER_CHARACTER / 2;
 	let members: MemberUpdate[] = [];
 	let length = 0;
 	for (const one of updates) {

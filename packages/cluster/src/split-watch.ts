@@ -34,7 +34,7 @@ export interface SplitWatchOptions {
 	readonly rules: SplitRules;
 	readonly self: NodeView;
 	/** The milliseconds within which every node notices that others do not respond. */
-	readonly pause: number;
+	readonly detectionMs: number;
 	readonly clock: Clock;
 	/**
 	 * This is called when the standing of this node has changed. `label` is the new value of its label `CUT_OFF`, and
@@ -55,14 +55,14 @@ const FOLLOWS = "follows";
  * The number of waiting periods for which a node counts as new. By then, the nodes that were there before have noticed
  * a partition and decided.
  */
-const YOUTH = 4;
+const NEW_NODE_PERIODS = 4;
 /** By this part of a waiting period the smaller side asks later for the lease. A response may take as long. */
-const HEAD_START = 0.2;
+const HEAD_START_SHARE = 0.2;
 /**
  * The number of waiting periods after the first loss in which a side may ask for the lease. Later, the server may have
  * forgotten that the other side has it.
  */
-const LATEST = 2.5;
+const MAX_LEASE_PERIODS = 2.5;
 
 interface Known {
 	readonly node: NodeView;
@@ -158,7 +158,7 @@ export class SplitWatch {
 
 	/** Returns true if the lost node has started again at its address, and this node met it there before it learned of the loss. */
 	#isBack(lost: SeenNode, now: number): boolean {
-		const after = Math.max(this.#known.get(lost.instance ?? "")?.since ?? 0, now - 2 * this.#options.pause);
+		const after = Math.max(this.#known.get(lost.instance ?? "")?.since ?? 0, now - 2 * this.#options.detectionMs);
 		for (const { node, since, lostAt } of this.#known.values()) {
 			if (since > after && lostAt === undefined && node.address === lost.address && nameOf(node) === nameOf(lost))
 				return true;
@@ -170,14 +170,14 @@ export class SplitWatch {
 		this.#round += 1;
 		this.#timer?.cancel();
 		this.#timer = undefined;
-		const { clock, pause } = this.#options;
+		const { clock, detectionMs } = this.#options;
 		if (this.standing === "cut-off") {
-			if (this.#mayReturn()) this.#wait(pause);
+			if (this.#mayReturn()) this.#wait(detectionMs);
 			return;
 		}
 		if (this.#lost > 0 && this.#isSmall()) this.#forgetLost();
 		const left = this.#safeAt - clock.now();
-		if (!this.#isComplete()) this.#wait(this.#isSmaller() ? pause * (1 + HEAD_START) : pause);
+		if (!this.#isComplete()) this.#wait(this.#isSmaller() ? detectionMs * (1 + HEAD_START_SHARE) : detectionMs);
 		else if (left > 0) this.#wait(left);
 		// The second waiting period is over, so the decision is final.
 		else if (this.standing === "unsure" && this.#hasDecided) this.#forgetLost();
@@ -195,7 +195,7 @@ export class SplitWatch {
 		} else if (!this.#isComplete()) {
 			const { takeLease } = this.#options;
 			if (takeLease !== undefined) {
-				void this.#ask(takeLease);
+				void this.#requestLease(takeLease);
 				return;
 			}
 			this.#settle(this.#ends());
@@ -204,8 +204,8 @@ export class SplitWatch {
 	}
 
 	/** Asks for the lease. If nodes come or go before the response, there will be a new decision. */
-	async #ask(takeLease: (claim: LeaseClaim) => Promise<boolean>): Promise<void> {
-		const { self, clock, pause } = this.#options;
+	async #requestLease(takeLease: (claim: LeaseClaim) => Promise<boolean>): Promise<void> {
+		const { self, clock, detectionMs } = this.#options;
 		const all = [...this.#known];
 		const firstLoss = Math.min(...all.map(([, { lostAt }]) => lostAt ?? Number.POSITIVE_INFINITY));
 		const own = isClusterNode(self) ? self.instance : undefined;
@@ -214,7 +214,8 @@ export class SplitWatch {
 		const here = own === undefined ? instances(false) : [own, ...instances(false)];
 		const round = this.#round;
 		const leaseHeld =
-			clock.now() - firstLoss <= LATEST * pause && (await takeLease({ own, here, lost: instances(true) }));
+			clock.now() - firstLoss <= MAX_LEASE_PERIODS * detectionMs &&
+			(await takeLease({ own, here, lost: instances(true) }));
 		if (round !== this.#round) return;
 		this.#settle(this.#ends(leaseHeld));
 		this.#consider();
@@ -225,10 +226,10 @@ export class SplitWatch {
 			this.#become("cut-off", DECIDED);
 			return;
 		}
-		const { clock, pause, takeLease } = this.#options;
+		const { clock, detectionMs, takeLease } = this.#options;
 		// A lease does not depend on a count.
 		this.#forgetLost({ isFinal: takeLease !== undefined });
-		this.#safeAt = clock.now() + pause * (takeLease === undefined ? 1 : 1 + 2 * HEAD_START);
+		this.#safeAt = clock.now() + detectionMs * (takeLease === undefined ? 1 : 1 + 2 * HEAD_START_SHARE);
 	}
 
 	/** With a lease: whether the other side should get it if both ask. */
@@ -293,8 +294,9 @@ export class SplitWatch {
 
 	/** Whether this node is new, and the node with this instance had decided before. */
 	#follows(instance: string, now: number): boolean {
-		const { pause } = this.#options;
-		if (this.#hasDecided || this.standing === "cut-off" || now - this.#begin > YOUTH * pause) return false;
+		const { detectionMs } = this.#options;
+		if (this.#hasDecided || this.standing === "cut-off" || now - this.#begin > NEW_NODE_PERIODS * detectionMs)
+			return false;
 		const { node, lostAt } = this.#known.get(instance) ?? {};
 		return lostAt === undefined && node?.labels[CUT_OFF] === DECIDED;
 	}
@@ -304,13 +306,13 @@ export class SplitWatch {
 	}
 
 	#members(): (SplitMember & { readonly isLost: boolean })[] {
-		const { self, pause } = this.#options;
+		const { self, detectionMs } = this.#options;
 		const all = [...this.#known.values()];
 		const cutAt = Math.min(...all.map(({ lostAt = Number.POSITIVE_INFINITY }) => lostAt));
 		const members = all.map(({ node, since, lostAt }) => {
 			// The other side may not know a node that came so late. The nodes that this one met when it started were
 			// there before.
-			const isNew = since > cutAt - pause && since > this.#begin + pause;
+			const isNew = since > cutAt - detectionMs && since > this.#begin + detectionMs;
 			return {
 				...memberOf(node),
 				status: isNew ? ("joining" as const) : ("up" as const),

@@ -4,9 +4,9 @@
  */
 interface SuspicionLimits {
 	/** The milliseconds if enough other nodes have confirmed the suspicion. */
-	readonly shortest: number;
+	readonly minMs: number;
 	/** The milliseconds if no other node has. */
-	readonly longest: number;
+	readonly maxMs: number;
 	/** The number of other nodes that are enough. */
 	readonly wanted: number;
 }
@@ -37,9 +37,9 @@ export class Suspicion {
 	}
 
 	get endsAt(): number {
-		const { shortest, longest, wanted } = this.#limits;
+		const { minMs, maxMs, wanted } = this.#limits;
 		const share = wanted < 1 ? 1 : Math.log(this.#from.size) / Math.log(wanted + 1);
-		return this.#begin + this.#excused + Math.max(shortest, longest - share * (longest - shortest));
+		return this.#begin + this.#excused + Math.max(minMs, maxMs - share * (maxMs - minMs));
 	}
 }
 

@@ -195,7 +195,7 @@ export class SimulatedNodes {
 		const split = new SplitWatch({
 			rules: { strategy: "keep-majority" },
 			self,
-			pause: SILENCE,
+			detectionMs: SILENCE,
 			clock: this.clock,
 			onChange(_, label) {
 				const labels: Labels = label === undefined ? {} : { [CUT_OFF]: label };

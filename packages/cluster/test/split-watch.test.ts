@@ -55,7 +55,7 @@ class Nodes {
 		};
 		const { clock } = this;
 		const takeLease = this.#rules.strategy === "lease-majority" ? this.#takeLease : undefined;
-		const watch = new SplitWatch({ rules: this.#rules, self: node, pause: PAUSE, clock, onChange, takeLease });
+		const watch = new SplitWatch({ rules: this.#rules, self: node, detectionMs: PAUSE, clock, onChange, takeLease });
 		this.#places.set(name, { watch, node, sees: new Set() });
 		watch.open();
 		this.#meet();

@@ -32,7 +32,7 @@ export function watchSplit(
 	const watch = new SplitWatch({
 		rules: split,
 		self,
-		pause: limits.idleTimeout,
+		detectionMs: limits.idleTimeout,
 		clock,
 		takeLease:
 			split.strategy === "lease-majority"
