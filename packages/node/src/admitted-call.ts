@@ -202,7 +202,7 @@ function judge({ error, unstarted }: Verdict, frame: Frame): Frame {
 }
 
 const PAGE_BITS = 10;
-const PAGE = 1 << PAGE_BITS;
+const PAGE_SIZE = 1 << PAGE_BITS;
 
 interface IndexedCall<C> {
 	/** The id that the caller gave the call. */
@@ -224,20 +224,20 @@ export class CallIndex<C extends IndexedCall<C>> {
 
 	add(call: C): void {
 		const page = this.#page(call.call);
-		const at = call.call & (PAGE - 1);
+		const at = call.call & (PAGE_SIZE - 1);
 		call.behind = page[at];
 		page[at] = call;
 	}
 
 	find(number: number): C | undefined {
-		let call = this.#pages[pageOf(number)]?.[number & (PAGE - 1)];
+		let call = this.#pages[pageOf(number)]?.[number & (PAGE_SIZE - 1)];
 		while (call !== undefined && call.call !== number) call = call.behind;
 		return call;
 	}
 
 	remove(call: C): void {
 		const page = this.#page(call.call);
-		const at = call.call & (PAGE - 1);
+		const at = call.call & (PAGE_SIZE - 1);
 		if (page[at] === call) {
 			page[at] = call.behind;
 			return;
@@ -260,7 +260,7 @@ export class CallIndex<C extends IndexedCall<C>> {
 		const index = pageOf(number);
 		let page = this.#pages[index];
 		if (page === undefined) {
-			page = new Array<C | undefined>(PAGE).fill(undefined);
+			page = new Array<C | undefined>(PAGE_SIZE).fill(undefined);
 			this.#pages[index] = page;
 		}
 		return page;

@@ -148,14 +148,14 @@ export function findVictims(
 	const claims = [...waiting, claim];
 	const candidates = calls.filter((call) => isPreemptible(call, claim)).sort(byPriority);
 	const left = allocations.copy();
-	const going: AdmittedCall[] = [];
+	const victims: AdmittedCall[] = [];
 	for (const call of candidates) {
 		if (fits(left, claims)) break;
 		left.give(call.claim!);
-		going.push(call);
+		victims.push(call);
 	}
 	if (!fits(left, claims)) return waiting.length === 0 ? undefined : findVictims(claim, calls, allocations, []);
-	return going.reverse().filter((call) => {
+	return victims.reverse().filter((call) => {
 		if (typeof left.take(call.claim!) === "string") return true;
 		if (fits(left, claims)) return false;
 		left.give(call.claim!);

@@ -131,17 +131,17 @@ export class DeviceLedger {
 }
 
 /** A power of two, so that sums of steps are exact and many calls leave no rounding error. */
-const STEP = 2 ** -30;
+const AMOUNT_STEP = 2 ** -30;
 /**
  * From this amount on, only integers are counted. These are mostly bytes, and with fractional steps a sum would exceed the precision of a
  * double.
  */
-const LARGE = 2 ** 23;
+const LARGE_AMOUNT = 2 ** 23;
 
 /**
  * Rounds an amount down, as the ledger counts it, so that three thirds fit into one. An amount above 0 never becomes 0.
  */
 function counted(amount: number): number {
-	if (amount >= LARGE) return Math.floor(amount);
-	return amount > 0 ? Math.max(1, Math.floor(amount / STEP)) * STEP : 0;
+	if (amount >= LARGE_AMOUNT) return Math.floor(amount);
+	return amount > 0 ? Math.max(1, Math.floor(amount / AMOUNT_STEP)) * AMOUNT_STEP : 0;
 }
