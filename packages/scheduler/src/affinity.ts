@@ -12,7 +12,7 @@ import {
 	type PlacementRequest,
 	type PreferredTerm,
 } from "@skein/kernel";
-import { hasThreads } from "./filter/ask-always.js";
+import { hasThreads } from "./filter/mandatory-filters.js";
 import { compileRequirement, type LabelTest, requirementProblems } from "./label/requirement.js";
 import { listProblems, type Problem } from "./problem.js";
 

@@ -2,7 +2,7 @@
  * This file works out what a call needs of GPUs, what the devices of a node have left, and which of them the call gets.
  */
 import { type GpuDevice, type GpuRequest, type NodeView, parseQuantity, type ResourceRequest } from "@skein/kernel";
-import { amountOf, formatAmount, ROUNDING } from "./resources.js";
+import { amountOf, EPSILON, formatAmount } from "./resources.js";
 
 /** The GPUs that a call asks for, after parsing. */
 export interface GpuNeed {
@@ -54,7 +54,7 @@ export function suits(node: NodeView, position: number, { model, memory, share }
 	if (model === undefined && memory === 0) return true;
 	const device = node.gpus?.[position];
 	if (device === undefined || (model !== undefined && device.model !== model)) return false;
-	return memory === 0 || (device.memory ?? 0) * share + ROUNDING >= memory;
+	return memory === 0 || (device.memory ?? 0) * share + EPSILON >= memory;
 }
 
 /** Counts the devices that suit the call. With `now` it considers what is free, and otherwise what the node has. */
@@ -62,7 +62,7 @@ export function countSuiting(node: NodeView, need: GpuNeed, now: boolean): numbe
 	const devices = deviceCount(node);
 	let count = 0;
 	for (let position = 0; position < devices; position += 1) {
-		if (suits(node, position, need) && (!now || freeShare(node, position) + ROUNDING >= need.share)) count += 1;
+		if (suits(node, position, need) && (!now || freeShare(node, position) + EPSILON >= need.share)) count += 1;
 	}
 	return count;
 }
@@ -77,9 +77,9 @@ export function countSuiting(node: NodeView, need: GpuNeed, now: boolean): numbe
  * Positions in the node's list of devices, in the order of their indexes. The result is undefined if the node does not have enough.
  */
 export function pickDevices(node: NodeView, need: GpuNeed): readonly number[] | undefined {
-	const whole = placesWith(node, need, (free) => free + ROUNDING >= 1);
+	const whole = placesWith(node, need, (free) => free + EPSILON >= 1);
 	if (need.share === 1) return whole.length < need.devices ? undefined : pickWhole(node, whole, need.devices);
-	const [fullest] = placesWith(node, need, (free) => free + ROUNDING >= need.share && free + ROUNDING < 1).sort(
+	const [fullest] = placesWith(node, need, (free) => free + EPSILON >= need.share && free + EPSILON < 1).sort(
 		(a, b) => freeShare(node, a) - freeShare(node, b) || a - b,
 	);
 	if (fullest !== undefined) return [fullest];

@@ -66,11 +66,11 @@ function amountProblem(name: string, amount: number): string | undefined {
 }
 
 /** Adding and subtracting fractions of a core leaves errors far below this number, and no real need is so small. */
-export const ROUNDING = 1e-9;
+export const EPSILON = 1e-9;
 
 /** Says whether amounts are enough for what a call needs. An amount that is NaN is never enough. */
 export function fits({ name, amount }: Need, amounts: ResourceAmounts): boolean {
-	return amount <= amountOf(amounts, name) + ROUNDING;
+	return amount <= amountOf(amounts, name) + EPSILON;
 }
 
 export function amountOf(amounts: ResourceAmounts, name: string): number {

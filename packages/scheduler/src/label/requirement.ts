@@ -85,8 +85,8 @@ function operatorProblem(operator: string, values: readonly string[]): Problem |
 
 const NAME = /^(?:[A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$/;
 const DNS_SUBDOMAIN = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/;
-const MAX_NAME = 63;
-const MAX_PREFIX = 253;
+const MAX_NAME_LENGTH = 63;
+const MAX_PREFIX_LENGTH = 253;
 
 /**
  * A key of a label or taint is, as in Kubernetes, a name of 1 to 63 letters, digits, `-`, `_` and `.`, after an
@@ -96,13 +96,13 @@ export function isLabelKey(key: unknown): key is string {
 	if (typeof key !== "string") return false;
 	const slash = key.indexOf("/");
 	const name = key.slice(slash + 1);
-	if (name.length > MAX_NAME || !NAME.test(name)) return false;
-	return slash === -1 || (slash <= MAX_PREFIX && DNS_SUBDOMAIN.test(key.slice(0, slash)));
+	if (name.length > MAX_NAME_LENGTH || !NAME.test(name)) return false;
+	return slash === -1 || (slash <= MAX_PREFIX_LENGTH && DNS_SUBDOMAIN.test(key.slice(0, slash)));
 }
 
 /** Empty, or up to 63 letters, digits, `-`, `_`, `.` with a letter or digit at both ends. */
 export function isLabelValue(value: unknown): value is string {
-	return typeof value === "string" && (value === "" || (value.length <= MAX_NAME && NAME.test(value)));
+	return typeof value === "string" && (value === "" || (value.length <= MAX_NAME_LENGTH && NAME.test(value)));
 }
 
 export const NOT_A_LABEL_KEY =
@@ -110,10 +110,10 @@ export const NOT_A_LABEL_KEY =
 export const NOT_A_LABEL_VALUE =
 	'is not a label value; write at most 63 letters, digits, "-", "_" or ".", starting and ending with a letter or digit';
 
-const MIN = -(2n ** 63n);
-const MAX = 2n ** 63n - 1n;
+const MIN_INT64 = -(2n ** 63n);
+const MAX_INT64 = 2n ** 63n - 1n;
 /** A string of at most this length is a safe integer, so the common case needs no bigint. */
-const SAFE_LENGTH = 15;
+const MAX_SAFE_DIGITS = 15;
 
 /**
  * Parses a decimal string as an integer within int64, the range in which Kubernetes compares labels and taints.
@@ -129,7 +129,7 @@ export function parseCanonicalInt64(text: string): number | bigint | undefined {
 }
 
 function toInt64(digits: string): number | bigint | undefined {
-	if (digits.length <= SAFE_LENGTH) return Number(digits);
+	if (digits.length <= MAX_SAFE_DIGITS) return Number(digits);
 	const value = BigInt(digits);
-	return value >= MIN && value <= MAX ? value : undefined;
+	return value >= MIN_INT64 && value <= MAX_INT64 ? value : undefined;
 }

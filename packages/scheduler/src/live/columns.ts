@@ -1,7 +1,7 @@
 /** A column keeps one computed fact for each node, and computes it again only for the nodes that have changed. */
 
 import type { NodeView } from "@skein/kernel";
-import { offers } from "../filter/ask-always.js";
+import { offers } from "../filter/mandatory-filters.js";
 import type { Plan } from "../placement/plan.js";
 import { rateNode, rateRaw } from "../placement/rate-node.js";
 import type { ChangeReader } from "./change-log.js";

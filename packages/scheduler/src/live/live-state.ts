@@ -11,7 +11,7 @@ import { avoidedKeys } from "../topology/avoided.js";
 import { ChangeLog, type ChangeReader } from "./change-log.js";
 
 /** After this many changes, all nodes are copied for older views. With more nodes it happens after more changes. */
-const COPY_AFTER = 1024;
+const COPY_AFTER_CHANGES = 1024;
 
 /** A mutable set of nodes with immutable views for the scheduler. `createClusterState` returns it. */
 export interface ClusterState {
@@ -123,7 +123,7 @@ export class LiveState implements ClusterState {
 	#keepForOldViews(position: number, before: NodeView | undefined): void {
 		this.#view = undefined;
 		this.#sinceCopy += 1;
-		if (this.#sinceCopy > Math.max(COPY_AFTER, this.nodes.length)) {
+		if (this.#sinceCopy > Math.max(COPY_AFTER_CHANGES, this.nodes.length)) {
 			this.#tail.copy = [...this.nodes];
 			this.#tail = new ViewChange();
 			this.#sinceCopy = 0;

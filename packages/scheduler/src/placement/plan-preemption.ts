@@ -18,7 +18,7 @@ import { withCalls } from "./reserve.js";
  * This is added for each victim, so that even a victim of low priority increases the sum. Many unimportant victims are
  * therefore not better than one of some importance.
  */
-const EACH = 2 ** 31;
+const PRIORITY_OFFSET = 2 ** 31;
 
 interface Offer {
 	readonly plan: PreemptionPlan;
@@ -61,7 +61,7 @@ function offerOf(plan: Plan, priority: number, nodes: readonly NodeView[], posit
 	return {
 		plan: { node: node.name, victims: gone },
 		highest: Math.max(...gone.map(({ group }) => group.priority ?? 0)),
-		sum: gone.reduce((sum, { group, count }) => sum + count * ((group.priority ?? 0) + EACH), 0),
+		sum: gone.reduce((sum, { group, count }) => sum + count * ((group.priority ?? 0) + PRIORITY_OFFSET), 0),
 		count: gone.reduce((sum, { count }) => sum + count, 0),
 	};
 }

@@ -1,7 +1,7 @@
 /** A request prepared for any view, with only the checks and ratings that it needs. */
 import type { CallGroup, NodeView, PlacementRequest } from "@skein/kernel";
 import { compileSelection } from "../affinity.js";
-import { alwaysAsked, askAlways, functionOffered } from "../filter/ask-always.js";
+import { createMandatoryCheck, functionOffered, mandatoryFilters } from "../filter/mandatory-filters.js";
 import type { NodeCheck, NodeFilter, PreparedRequest } from "../filter/node-filter.js";
 import { invalidInput } from "../problem.js";
 import type { NodeScore, RateNode } from "../score/node-score.js";
@@ -100,7 +100,7 @@ export function planRequest(request: PlacementRequest, settings: PlanSettings): 
 		throw invalidInput({ field: "request", value: request, why: "is not an object" });
 	}
 	const prepared = prepareRequest(request, settings.toleration);
-	const always = readRules(alwaysAsked, prepared);
+	const always = readRules(mandatoryFilters, prepared);
 	const others = readRules(settings.filters, prepared);
 	const all = [...always, ...others];
 	const rated = settings.scores.flatMap((score) => rateWith(score, prepared, settings.weights));
@@ -112,7 +112,7 @@ export function planRequest(request: PlacementRequest, settings: PlanSettings): 
 	const likedWeight = topology === undefined || topology.liked.length === 0 ? 0 : liked!;
 	return {
 		prepared,
-		accepts: acceptAll(others, askAlways(prepared)),
+		accepts: acceptAll(others, createMandatoryCheck(prepared)),
 		suits: acceptAll(all.filter(({ name, check }) => check.steady === true && name !== functionOffered.name)),
 		selects: compileSelection(request),
 		hasCapacity: acceptAll(all.filter(({ check }) => check.steady !== true)),

@@ -7,7 +7,7 @@ import type { Rating } from "./plan.js";
  * Sums are rounded to this step, which is far too small to matter. So adding the same amount to two different sums
  * never makes them equal, and a search by groups finds the same node as a search over all nodes.
  */
-const STEPS = 2 ** 32;
+const STEPS_PER_POINT = 2 ** 32;
 
 /**
  * @throws SKEIN_SCHEDULER_INVALID if a score returns something other than a number in its range, for example because
@@ -25,7 +25,7 @@ export function rateNode(ratings: readonly Rating[], node: NodeView): number {
 }
 
 export function inSteps(sum: number): number {
-	return Math.round(sum * STEPS) / STEPS;
+	return Math.round(sum * STEPS_PER_POINT) / STEPS_PER_POINT;
 }
 
 export function rateRaw({ rate, name }: Rating, node: NodeView): number {

@@ -111,7 +111,7 @@ function addScaled(rating: ScaledRating, nodes: readonly NodeView[], board: Scor
 		board.addToAll(weight * scaleRaw(scale, 0, 0));
 		return;
 	}
-	board.tellApart();
+	board.useBonuses();
 	const { bonuses } = board;
 	for (let slot = 0; slot < count; slot += 1) {
 		bonuses[slot] = bonuses[slot]! + weight * scaleRaw(scale, ratings[slot]!, largest);
@@ -120,7 +120,7 @@ function addScaled(rating: ScaledRating, nodes: readonly NodeView[], board: Scor
 
 /** Adds the preferences about other calls to the scores of the nodes that fit. */
 function rateTopology(plan: Plan, tally: TopologyTally, nodes: readonly NodeView[], board: ScoreBoard): void {
-	board.tellApart();
+	board.useBonuses();
 	if (plan.evenlyWeight > 0) addCrowding(plan.evenlyWeight, tally, nodes, board);
 	if (plan.likedWeight > 0) addLiking(plan.likedWeight, tally, nodes, board);
 }
@@ -173,21 +173,21 @@ function addLiking(weight: number, tally: TopologyTally, nodes: readonly NodeVie
 	}
 }
 
-const SMALL_CLUSTER = 16;
+const INITIAL_CAPACITY = 16;
 
 /** Memory for which nodes of a view fit and how they score. It is used again and again, so that placing allocates nothing. */
 export class ScoreBoard {
 	/** Positions of the nodes that fit, in the order of the view. */
-	fitting = new Int32Array(SMALL_CLUSTER);
+	fitting = new Int32Array(INITIAL_CAPACITY);
 	/**
 	 * For the nodes that fit: first the weighted sums of the scores that nodes get by themselves, and in the end scores
 	 * from 0 to 100.
 	 */
-	totals = new Float64Array(SMALL_CLUSTER);
+	totals = new Float64Array(INITIAL_CAPACITY);
 	/** Weighted sums of the scores that compare nodes. Used only after these scores have differed. */
-	bonuses = new Float64Array(SMALL_CLUSTER);
+	bonuses = new Float64Array(INITIAL_CAPACITY);
 	/** The ratings of one score before they are scaled. */
-	ratings = new Float64Array(SMALL_CLUSTER);
+	ratings = new Float64Array(INITIAL_CAPACITY);
 	/** The number of nodes that fit. */
 	count = 0;
 	/** It is true while the scores that compare nodes have given every node the same sum, `base`. */
@@ -212,7 +212,7 @@ export class ScoreBoard {
 	}
 
 	/** From now on `bonuses` has the sum of each node. */
-	tellApart(): void {
+	useBonuses(): void {
 		if (!this.alike) return;
 		this.alike = false;
 		this.bonuses.fill(this.base, 0, this.count);

@@ -1,7 +1,7 @@
 /** Shows how a node would look after it took a call. The next call of a batch is placed against that. */
 import type { CallGroup, NodeView, ResourceAmounts } from "@skein/kernel";
 import { deviceAt, deviceCount, freeShare, pickDevices } from "../gpus.js";
-import { amountOf, ROUNDING } from "../resources.js";
+import { amountOf, EPSILON } from "../resources.js";
 import type { Plan } from "./plan.js";
 
 /** Returns a new object. */
@@ -23,7 +23,7 @@ function shareOut(node: NodeView, positions: readonly number[], share: number): 
 	return Array.from({ length: deviceCount(node) }, (_, position) => {
 		const free = freeShare(node, position);
 		const left = positions.includes(position) ? free - share : free;
-		return left < ROUNDING ? 0 : left;
+		return left < EPSILON ? 0 : left;
 	});
 }
 

@@ -1,8 +1,8 @@
 /** The options of a scheduler, checked and completed. */
 import type { NodeSelection } from "@skein/kernel";
 import { affinityProblems } from "../affinity.js";
-import { alwaysAsked } from "../filter/ask-always.js";
 import { builtInFilters, enforceAffinity } from "../filter/built-in-filters.js";
+import { mandatoryFilters } from "../filter/mandatory-filters.js";
 import type { NodeFilter } from "../filter/node-filter.js";
 import { invalidInput, type Problem, within } from "../problem.js";
 import { builtInScores } from "../score/built-in-scores.js";
@@ -47,7 +47,7 @@ export function readSettings(options: SchedulerOptions): PlanSettings {
 		...within("affinity", affinityProblems(affinity)),
 		...pluginProblems("filters", options.filters),
 		...pluginProblems("scores", options.scores),
-		...nameProblems("filters", [...alwaysAsked, ...filters]),
+		...nameProblems("filters", [...mandatoryFilters, ...filters]),
 		...nameProblems("scores", [...topologyScores, ...scores]),
 		...weightProblems(weights, [...topologyScores, ...scores]),
 	];

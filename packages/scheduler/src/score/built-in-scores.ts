@@ -2,7 +2,7 @@
 import type { NodeView, PreferredTerm } from "@skein/kernel";
 import { compilePreference } from "../affinity.js";
 import { deviceAt, deviceCount, freeShare, type GpuNeed, pickDevices, suits } from "../gpus.js";
-import { allocatedFraction, meanAllocated, type Need, ROUNDING } from "../resources.js";
+import { allocatedFraction, EPSILON, meanAllocated, type Need } from "../resources.js";
 import { type NodeScore, type RateNode, softTaints } from "./node-score.js";
 
 export function builtInScores(preferred: readonly PreferredTerm[]): readonly NodeScore[] {
@@ -132,9 +132,9 @@ function rateSharing(need: GpuNeed): RateNode {
 		let min = 1;
 		for (let position = 0; position < deviceCount(node); position += 1) {
 			const free = freeShare(node, position);
-			if (free < min && free + ROUNDING >= need.share && suits(node, position, need)) min = free;
+			if (free < min && free + EPSILON >= need.share && suits(node, position, need)) min = free;
 		}
-		return min + ROUNDING >= 1 ? 0 : 60 + 40 * Math.min(1, 1 - (min - need.share));
+		return min + EPSILON >= 1 ? 0 : 60 + 40 * Math.min(1, 1 - (min - need.share));
 	};
 }
 

@@ -8,7 +8,7 @@
  */
 import { type PlacementRequest, type ResourceAmounts, SkeinError } from "@skein/kernel";
 import { invalidInput } from "../problem.js";
-import { amountOf, formatAmount, type Need, parseResources, ROUNDING } from "../resources.js";
+import { amountOf, EPSILON, formatAmount, type Need, parseResources } from "../resources.js";
 import { FairShare, readTenants, type Tenant, type TenantOptions } from "./fair-share.js";
 import { PriorityQueue } from "./priority-queue.js";
 
@@ -164,7 +164,7 @@ class TenantQueues<C extends QueuedCall> implements CallQueue<C> {
 		const held = this.#held.get(tenant) ?? {};
 		for (const { name, amount: limit } of quota) {
 			const need = this.#needsOf(call).find((one) => one.name === name)?.amount ?? 0;
-			if (need === 0 || amountOf(held, name) + need <= limit + ROUNDING) continue;
+			if (need === 0 || amountOf(held, name) + need <= limit + EPSILON) continue;
 			const amounts = `${formatAmount(name, amountOf(held, name))} of ${formatAmount(name, limit)}`;
 			return `tenant ${JSON.stringify(tenant)} is at its quota: ${name} ${amounts}`;
 		}

@@ -17,7 +17,7 @@ interface Account {
 }
 
 /** Sums of fractions are wrong by less than this. */
-const ROUNDING = 1e-9;
+const EPSILON = 1e-9;
 
 export class FairShare {
 	readonly #accounts = new Map<string, Account>();
@@ -50,7 +50,7 @@ export class FairShare {
 			const { service, weight } = this.#accounts.get(tenant)!;
 			return service + costs.get(tenant)! / weight;
 		};
-		const mayBegin = (tenant: string): number => (this.#accounts.get(tenant)!.service <= this.#time + ROUNDING ? 0 : 1);
+		const mayBegin = (tenant: string): number => (this.#accounts.get(tenant)!.service <= this.#time + EPSILON ? 0 : 1);
 		return [...costs.keys()].sort((a, b) => mayBegin(a) - mayBegin(b) || deadline(a) - deadline(b) || (a < b ? -1 : 1));
 	}
 

@@ -8,7 +8,7 @@ import type {
 	TopologySpread,
 } from "@skein/kernel";
 import { compileSelection } from "../affinity.js";
-import { offers } from "../filter/ask-always.js";
+import { offers } from "../filter/mandatory-filters.js";
 import { parseSelector } from "../label/parse-selector.js";
 import { isLabelKey, NOT_A_LABEL_KEY, requirementProblems } from "../label/requirement.js";
 import { listProblems, type Problem, within } from "../problem.js";

@@ -9,8 +9,8 @@ import { formatTaint } from "../taints/taints.js";
 import { tolerates } from "../taints/tolerations.js";
 import type { NodeCheck, NodeFilter, PreparedRequest, Refusal } from "./node-filter.js";
 
-/** The result is true if each of `alwaysAsked` accepts the node. */
-export function askAlways(prepared: PreparedRequest): (node: NodeView) => boolean {
+/** The result is true if each of `mandatoryFilters` accepts the node. */
+export function createMandatoryCheck(prepared: PreparedRequest): (node: NodeView) => boolean {
 	const id = prepared.request.function;
 	const untainted = checkTaints(prepared);
 	const threadless = prepared.request.service !== undefined;
@@ -122,4 +122,4 @@ export function hasThreads(node: NodeView): boolean {
 	return node.threads > 0;
 }
 
-export const alwaysAsked: readonly NodeFilter[] = [functionOffered, notDraining, threadsPresent, taintsTolerated];
+export const mandatoryFilters: readonly NodeFilter[] = [functionOffered, notDraining, threadsPresent, taintsTolerated];
