@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defaultCodecLimits } from "@skein/codec";
 import { defaultStreamWindow, errorCodes, MAX_ARGUMENT_STREAMS, MAX_SLOTS, REPORT_BYTES } from "@skein/kernel";
-import { defaultLinkLimits, HELLO_LIMIT } from "@skein/transport";
+import { defaultLinkLimits, MAX_HELLO_BYTES } from "@skein/transport";
 import { describe, expect, it } from "vitest";
 import { repository } from "./planted-tree.js";
 
@@ -31,7 +31,7 @@ const count = (number: number): string => number.toLocaleString("en-US");
 
 const defaults: readonly (readonly [key: string, value: string])[] = [
 	["`limits.maxFrame`", bytes(defaultLinkLimits.maxFrame)],
-	["(HELLO_LIMIT)", bytes(HELLO_LIMIT)],
+	["(MAX_HELLO_BYTES)", bytes(MAX_HELLO_BYTES)],
 	["`limits.handshakeTimeout`", seconds(defaultLinkLimits.handshakeTimeout)],
 	["`limits.maxHandshakes`", count(defaultLinkLimits.maxHandshakes)],
 	["`limits.handshakesPerSecond`", count(defaultLinkLimits.handshakesPerSecond)],

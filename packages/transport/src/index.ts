@@ -18,7 +18,7 @@ export {
 } from "./address/transport-kinds.js";
 export type { ByteStream, ByteStreamHandlers } from "./byte-stream.js";
 export { createTooLongError } from "./frame/frame-checks.js";
-export { HELLO_LIMIT, PROTOCOL_VERSION } from "./handshake/preamble.js";
+export { MAX_HELLO_BYTES, PROTOCOL_VERSION } from "./handshake/preamble.js";
 export { connectSocket, listenServer, type ServerTarget, type SocketTarget } from "./socket/sockets.js";
 export { createStreamTransport, type StreamListenOptions, type StreamTransportOptions } from "./stream-transport.js";
 export type { TransportObserver, TransportOptions } from "./transport-options.js";

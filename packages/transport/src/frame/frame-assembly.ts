@@ -7,7 +7,7 @@
  * A2 A bad header is refused as soon as it is complete, before memory for the frame is allocated.
  */
 import { FrameKind, frameKind, frameLength, HEADER_BYTES } from "@skein/kernel";
-import { findHeaderProblem, PART_HEAD } from "./frame-checks.js";
+import { findHeaderProblem, PART_HEAD_BYTES } from "./frame-checks.js";
 
 /** This much memory is given to a frame before more of its bytes have arrived. */
 const FIRST_CAPACITY_BYTES = 64 * 1024;
@@ -16,7 +16,7 @@ const FIRST_CAPACITY_BYTES = 64 * 1024;
  * not copied again.
  */
 const SECOND_CAPACITY_BYTES = 2 * 1024 * 1024;
-const GROWTH = 4;
+const GROWTH_FACTOR = 4;
 /**
  * If less space than this is left, nothing is read directly into it, because the bytes after the frame could not be read
  * at the same time.
@@ -94,7 +94,7 @@ class Assembly implements FrameAssembly {
 		const problem = findHeaderProblem(view, 0, this.limit);
 		if (problem !== undefined) throw problem;
 		const length = frameLength(view, 0);
-		this.length = frameKind(view, 0) === FrameKind.part ? Math.min(length, PART_HEAD) : length;
+		this.length = frameKind(view, 0) === FrameKind.part ? Math.min(length, PART_HEAD_BYTES) : length;
 	}
 
 	private copy(chunk: Uint8Array, from: number, wanted: number): number {
@@ -108,7 +108,7 @@ class Assembly implements FrameAssembly {
 	private grow(needed: number): void {
 		if (needed <= this.bytes.length) return;
 		const min = needed <= FIRST_CAPACITY_BYTES ? FIRST_CAPACITY_BYTES : SECOND_CAPACITY_BYTES;
-		const capacity = Math.min(this.length, Math.max(min, needed, this.bytes.length * GROWTH));
+		const capacity = Math.min(this.length, Math.max(min, needed, this.bytes.length * GROWTH_FACTOR));
 		const larger = Buffer.allocUnsafe(capacity);
 		larger.set(this.bytes.subarray(0, this.size));
 		this.bytes = larger;

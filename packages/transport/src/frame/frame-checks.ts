@@ -12,8 +12,8 @@ import {
 
 const LAST_KIND: number = FrameKind.reject;
 /** The bytes of a part before its content. */
-export const PART_PREAMBLE = 16;
-export const PART_HEAD: number = HEADER_BYTES + PART_PREAMBLE;
+export const PART_PREAMBLE_BYTES = 16;
+export const PART_HEAD_BYTES: number = HEADER_BYTES + PART_PREAMBLE_BYTES;
 
 /** Whether frames of a known kind are data. The other kinds belong to the link itself. */
 export const isDataKind = (kind: number): boolean =>
@@ -34,7 +34,8 @@ export function findHeaderProblem(view: DataView, at: number, limit: number): Sk
 	const kind = frameKind(view, at);
 	if (kind === 0 || (kind > LAST_KIND && kind !== FrameKind.part && kind !== FrameKind.started && !isStreamKind(kind)))
 		return refuse(`a frame has the unknown kind ${kind}`, { kind });
-	if (kind === FrameKind.part && length < PART_HEAD) return refuse("a frame fragment has no preamble", { length });
+	if (kind === FrameKind.part && length < PART_HEAD_BYTES)
+		return refuse("a frame fragment has no preamble", { length });
 	const sections = frameSections(view, at);
 	if (kind === FrameKind.part && sections > 0) return refuse("a frame fragment has sections", { sections });
 	if (sections > length - HEADER_BYTES) {

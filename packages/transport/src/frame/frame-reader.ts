@@ -19,7 +19,7 @@ import {
 	setFrameNumber,
 } from "@skein/kernel";
 import { createFrameAssembly, type FrameAssembly, isInPlace, MIN_FREE_BYTES } from "./frame-assembly.js";
-import { findHeaderProblem, findNumberProblem, isDataKind, PART_HEAD } from "./frame-checks.js";
+import { findHeaderProblem, findNumberProblem, isDataKind, PART_HEAD_BYTES } from "./frame-checks.js";
 
 export interface FrameSink {
 	/** Gets whole data frames in `bytes[start, end)`, valid only until this returns. */
@@ -71,7 +71,7 @@ class Reader implements FrameReader {
 	}
 
 	get incomplete(): number {
-		return this.part === undefined ? this.tail.size : PART_HEAD + this.filled;
+		return this.part === undefined ? this.tail.size : PART_HEAD_BYTES + this.filled;
 	}
 
 	stop(): void {
@@ -120,7 +120,7 @@ class Reader implements FrameReader {
 			}
 			const length = frameLength(view, at);
 			const kind = frameKind(view, at);
-			if ((kind === FrameKind.part ? PART_HEAD : length) > end - at) break;
+			if ((kind === FrameKind.part ? PART_HEAD_BYTES : length) > end - at) break;
 			setFrameNumber(view, at, 0);
 			this.number = nextFrameNumber(this.number);
 			if (!isDataKind(kind)) {
@@ -148,9 +148,9 @@ class Reader implements FrameReader {
 
 	/** Returns the position after the bytes of the part that are in this chunk. */
 	private openPart(bytes: Uint8Array, at: number, length: number): number {
-		this.part = this.sink.openPart(bytes.subarray(at + HEADER_BYTES, at + PART_HEAD), length - PART_HEAD);
+		this.part = this.sink.openPart(bytes.subarray(at + HEADER_BYTES, at + PART_HEAD_BYTES), length - PART_HEAD_BYTES);
 		this.filled = 0;
-		return this.fill(bytes, at + PART_HEAD);
+		return this.fill(bytes, at + PART_HEAD_BYTES);
 	}
 
 	private fill(chunk: Uint8Array, from: number): number {

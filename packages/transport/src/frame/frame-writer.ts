@@ -1,10 +1,10 @@
 /**
  * Collects the frames of a turn and writes them to a stream together.
  *
- * W1 All frames of one turn are sent in one write, in the order of `append`. If there are more than FLUSH_AT bytes or
- *    MANY frames they are sent earlier, so that the peer can work on them while the next ones are made.
+ * W1 All frames of one turn are sent in one write, in the order of `append`. If there are more than FLUSH_AT_BYTES or
+ *    FLUSH_AT_FRAMES they are sent earlier, so that the peer can work on them while the next ones are made.
  * W2 Small frames are copied into one buffer, which is 2.5 times cheaper than a list of small chunks. Of a frame above
- *    COPY_LIMIT only the header is copied, because copying all of it would cost more than an entry in the list.
+ *    MAX_COPY_BYTES only the header is copied, because copying all of it would cost more than an entry in the list.
  * W3 Bytes that the stream has not taken yet are never overwritten: memory is used again only when nothing is pending.
  * W4 Frames are numbered in the order in which they are sent. The numbers are written into copies, so the given bytes
  *    do not change.
@@ -34,18 +34,18 @@ const FIRST_CAPACITY_BYTES = 4 * 1024;
 const NEXT_CAPACITY_BYTES = 64 * 1024;
 /** Space for two full flushes, so that one can be in flight while the next is collected. */
 const MAX_CAPACITY_BYTES = 512 * 1024;
-const COPY_LIMIT = 16 * 1024;
-const FLUSH_AT = 256 * 1024;
+const MAX_COPY_BYTES = 16 * 1024;
+const FLUSH_AT_BYTES = 256 * 1024;
 /**
- * In frames. A few hundred small calls keep a peer busy for some hundred microseconds, which is many times what a write
+ * A few hundred small calls keep a peer busy for some hundred microseconds, which is many times what a write
  * costs.
  */
-const MANY = 512;
+const FLUSH_AT_FRAMES = 512;
 /** Below this length, a loop over words is faster than a view and `set`. */
-const LOOP_LIMIT = 128;
+const MAX_LOOP_COPY_BYTES = 128;
 
 /** Copying a small frame may overwrite this many bytes after it. */
-const SPARE = 3;
+const OVERRUN_BYTES = 3;
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length);
 
 /** No chunk is empty when it is added, so the memory of an empty one was detached since. */
@@ -124,7 +124,7 @@ class Writer implements FrameWriter {
 		for (let at = start; at < end; ) {
 			const next = Math.min(at + Math.max(frameLength(source.view, at), HEADER_BYTES), end);
 			source.start = at;
-			if (next - at <= COPY_LIMIT) this.gatherFrame(source, next - at);
+			if (next - at <= MAX_COPY_BYTES) this.gatherFrame(source, next - at);
 			else this.gatherWhole(source, next - at, []);
 			at = next;
 		}
@@ -157,9 +157,9 @@ class Writer implements FrameWriter {
 	/** Adds a frame of this many bytes, or the first piece of one. */
 	private gatherFrame(source: Frame, size: number): void {
 		const { bytes, start } = source;
-		const copied = size > COPY_LIMIT ? HEADER_BYTES : size;
-		if (this.used + copied + SPARE > this.buffer.length) this.renewBuffer();
-		if (copied <= LOOP_LIMIT) copySmall(source, copied, this.bufferView, this.used);
+		const copied = size > MAX_COPY_BYTES ? HEADER_BYTES : size;
+		if (this.used + copied + OVERRUN_BYTES > this.buffer.length) this.renewBuffer();
+		if (copied <= MAX_LOOP_COPY_BYTES) copySmall(source, copied, this.bufferView, this.used);
 		else this.buffer.set(bytes.subarray(start, start + copied), this.used);
 		setFrameNumber(this.bufferView, this.used, this.number);
 		this.number = nextFrameNumber(this.number);
@@ -170,7 +170,7 @@ class Writer implements FrameWriter {
 
 	private gather(bytes: Uint8Array, start: number, end: number): void {
 		const size = end - start;
-		if (size > COPY_LIMIT) {
+		if (size > MAX_COPY_BYTES) {
 			this.seal();
 			this.chunks.push(bytes.subarray(start, end));
 		} else {
@@ -184,7 +184,7 @@ class Writer implements FrameWriter {
 	private appended(): boolean {
 		this.frames += 1;
 		if (!this.turnEndIsDue) this.beginTurn();
-		if ((this.gathered >= FLUSH_AT || this.frames >= MANY) && !this.isHeld) this.flush();
+		if ((this.gathered >= FLUSH_AT_BYTES || this.frames >= FLUSH_AT_FRAMES) && !this.isHeld) this.flush();
 		if (this.pending <= this.highWaterMark) return true;
 		this.blocked = true;
 		return false;

@@ -23,7 +23,7 @@ import type { ByteStream } from "../byte-stream.js";
 import { createFrameAssembly, type FrameAssembly } from "../frame/frame-assembly.js";
 import { encodeFrame } from "../frame/frame-writer.js";
 import { decodeHello, decodeReject, encodeHello, encodeReject, readProtocol } from "../message/hello-message.js";
-import { createPreambleCheck, HELLO_LIMIT, MAGIC, PROTOCOL_VERSION, type PreambleCheck } from "./preamble.js";
+import { createPreambleCheck, MAGIC, MAX_HELLO_BYTES, PROTOCOL_VERSION, type PreambleCheck } from "./preamble.js";
 
 /** Begins the reason that a peer gave. */
 export const REFUSED_BY_PEER = "the peer refused the link: ";
@@ -64,7 +64,7 @@ export function createHandshake(options: HandshakeOptions): Handshake {
 class Exchange implements Handshake {
 	private readonly options: HandshakeOptions;
 	private readonly preamble: PreambleCheck = createPreambleCheck();
-	private readonly frame: FrameAssembly = createFrameAssembly(HELLO_LIMIT);
+	private readonly frame: FrameAssembly = createFrameAssembly(MAX_HELLO_BYTES);
 	private readonly timer: Timer;
 	private own: Hello | undefined;
 	private over = false;
@@ -135,8 +135,8 @@ class Exchange implements Handshake {
 	private sendHello(): void {
 		this.own ??= this.options.hello();
 		const frame = encodeFrame(FrameKind.hello, MAGIC, encodeHello(this.own));
-		if (frame.length > HELLO_LIMIT) {
-			const problem = `this node's hello has ${frame.length} bytes, more than ${HELLO_LIMIT}: it offers too many functions`;
+		if (frame.length > MAX_HELLO_BYTES) {
+			const problem = `this node's hello has ${frame.length} bytes, more than ${MAX_HELLO_BYTES}: it offers too many functions`;
 			throw new SkeinError("SKEIN_LINK_HANDSHAKE", problem);
 		}
 		this.options.stream.write([frame]);

@@ -14,7 +14,7 @@ export const MAGIC: Uint8Array = Uint8Array.of(0x53, 0x4b, 0x4e, 0x31);
  * The longest HELLO or REJECT frame. It has space for the names of about 100,000 functions, and is small enough that an
  * unknown program cannot use much memory.
  */
-export const HELLO_LIMIT = 8 * 1024 * 1024;
+export const MAX_HELLO_BYTES = 8 * 1024 * 1024;
 
 const PREAMBLE_BYTES = HEADER_BYTES + MAGIC.length;
 /** The offset of the byte after the kind. */
@@ -43,7 +43,7 @@ function mayBePreamble(bytes: Buffer, size: number): boolean {
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 	if (size >= 4) {
 		const length = frameLength(view, 0);
-		if (length < PREAMBLE_BYTES || length > HELLO_LIMIT) return false;
+		if (length < PREAMBLE_BYTES || length > MAX_HELLO_BYTES) return false;
 	}
 	if (size >= KIND_END) {
 		const kind = frameKind(view, 0);
@@ -60,7 +60,7 @@ function createUnknownProtocolError(seen: Uint8Array): SkeinError {
 	});
 }
 
-const SHOWN = 24;
+const MAX_SHOWN_BYTES = 24;
 
 const FAMILIAR: readonly (readonly [RegExp, string])[] = [
 	[/^HTTP\//, "an HTTP response"],
@@ -76,7 +76,7 @@ const FAMILIAR: readonly (readonly [RegExp, string])[] = [
  * Returns a string such as `"GET / HTTP/1.1" (an HTTP request)` or `hex 16 03 01 (a TLS client)`.
  */
 function describeBytes(bytes: Uint8Array): string {
-	const first = Buffer.from(bytes.subarray(0, SHOWN));
+	const first = Buffer.from(bytes.subarray(0, MAX_SHOWN_BYTES));
 	const text = first.toString("latin1");
 	const isPrintable = /^[\x20-\x7e\r\n\t]*$/.test(text);
 	const raw = isPrintable ? text : `hex ${first.toString("hex").replace(/..\B/g, "$& ")}`;

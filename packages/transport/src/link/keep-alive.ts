@@ -31,7 +31,7 @@ export interface KeepAliveOptions {
 
 export interface KeepAlive {
 	/** The number of pings since the last bytes from the peer. */
-	readonly unanswered: number;
+	readonly missedPings: number;
 	/** This is called when bytes have arrived. */
 	noteReceived(): void;
 	/** Sends an extra ping. The next pong calls the latest `onPong`, once. */
@@ -50,12 +50,12 @@ export function createKeepAlive(options: KeepAliveOptions): KeepAlive {
 }
 
 class Watch implements KeepAlive {
-	unanswered = 0;
+	missedPings = 0;
 	private readonly options: KeepAliveOptions;
 	private lastReceivedAt: number;
 	private lastVouched = Number.NEGATIVE_INFINITY;
 	private isBusy = false;
-	private asking = false;
+	private isProbing = false;
 	private due = 0;
 	private timer: Timer | undefined;
 	private stopped = false;
@@ -70,7 +70,7 @@ class Watch implements KeepAlive {
 
 	noteReceived(): void {
 		this.lastReceivedAt = this.options.clock.now();
-		this.unanswered = 0;
+		this.missedPings = 0;
 		if (this.isBusy) this.setBusy(false);
 	}
 
@@ -107,7 +107,7 @@ class Watch implements KeepAlive {
 		const stoodStill = now - this.due > pingInterval;
 		if (stoodStill) {
 			this.lastReceivedAt = now;
-			this.unanswered = 0;
+			this.missedPings = 0;
 		}
 		this.options.onCheck?.(now, stoodStill);
 		if (this.stopped) return;
@@ -118,27 +118,27 @@ class Watch implements KeepAlive {
 			return;
 		}
 		if (silence >= pingInterval) {
-			if (this.unanswered >= MAX_MISSED_PINGS) this.setBusy(true);
-			if (this.unanswered > 0) this.ask();
+			if (this.missedPings >= MAX_MISSED_PINGS) this.setBusy(true);
+			if (this.missedPings > 0) this.probe();
 			onPing();
-			this.unanswered += 1;
+			this.missedPings += 1;
 		}
 		this.arm(Math.min(this.untilPing(silence), idleTimeout - unknown));
 	}
 
 	private untilPing(silence: number): number {
 		const { pingInterval } = this.options.limits;
-		if (this.unanswered === 0) return pingInterval - silence;
-		return this.unanswered <= MAX_MISSED_PINGS ? pingInterval / 4 : pingInterval;
+		if (this.missedPings === 0) return pingInterval - silence;
+		return this.missedPings <= MAX_MISSED_PINGS ? pingInterval / 4 : pingInterval;
 	}
 
-	private ask(): void {
+	private probe(): void {
 		const { clock, askPeer, onGone } = this.options;
-		if (this.asking || askPeer === undefined) return;
-		this.asking = true;
+		if (this.isProbing || askPeer === undefined) return;
+		this.isProbing = true;
 		const requestedAt = clock.now();
 		void askPeer().then((response) => {
-			this.asking = false;
+			this.isProbing = false;
 			if (this.stopped || this.lastReceivedAt >= requestedAt) return;
 			if (response === "gone") onGone();
 			if (response !== "busy") return;

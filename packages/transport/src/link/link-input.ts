@@ -5,10 +5,10 @@
 import { copyBytes, HEADER_BYTES, type LinkHandlers, SkeinError } from "@skein/kernel";
 import { findHeaderProblem, isDataKind } from "../frame/frame-checks.js";
 
-const LANES = 3;
+const MAX_PARTIAL_FRAMES = 3;
 /** The maximum size of one part. Senders use half of it. */
 const MAX_PART_BYTES = 1024 * 1024;
-const GROWTH = 16;
+const GROWTH_FACTOR = 16;
 
 interface Assembly {
 	/** The memory of the frame, or only of its beginning while no more was allocated. */
@@ -23,7 +23,7 @@ interface Assembly {
  *
  * P1  the parts of one lane arrive in order and without a gap. Otherwise the link ends.
  * P2  a frame above the limit is refused at its first part.
- * P3  a frame has at most GROWTH times as much memory as the bytes that have arrived, or space for the next part. For
+ * P3  a frame has at most GROWTH_FACTOR times as much memory as the bytes that have arrived, or space for the next part. For
  *     this, its beginning is copied from time to time. All these copies together are little more than a fifteenth of
  *     its bytes.
  */
@@ -43,7 +43,7 @@ export class BulkReceiver {
 		const view = new DataView(preamble.buffer, preamble.byteOffset, preamble.byteLength);
 		const lane = view.getUint32(0, true);
 		const length = view.getUint32(4, true);
-		if (lane >= LANES) throw malformed(`a frame fragment has the invalid lane ${lane}`);
+		if (lane >= MAX_PARTIAL_FRAMES) throw malformed(`a frame fragment has the invalid lane ${lane}`);
 		if (length > this.#limit) throw malformed(`a frame of ${length} bytes is above the limit of ${this.#limit}`);
 		if (length < HEADER_BYTES) throw malformed(`a fragmented frame declares ${length} bytes, less than its header`);
 		const known = this.#assemblies[lane];
@@ -78,7 +78,8 @@ export class BulkReceiver {
 /** Allocates space for this many bytes. @throws SKEIN_LINK_FRAME if this process does not have enough memory */
 function grown({ bytes, length, size }: Assembly, needed: number): Uint8Array {
 	let capacity = length;
-	while (capacity > Math.max(needed, GROWTH * size)) capacity = Math.max(needed, Math.floor(capacity / GROWTH));
+	while (capacity > Math.max(needed, GROWTH_FACTOR * size))
+		capacity = Math.max(needed, Math.floor(capacity / GROWTH_FACTOR));
 	try {
 		const larger = Buffer.allocUnsafeSlow(capacity);
 		larger.set(bytes.subarray(0, size));
@@ -100,7 +101,6 @@ function checked({ bytes, length }: Assembly, limit: number): Uint8Array {
 
 const malformed = (what: string): SkeinError => new SkeinError("SKEIN_LINK_FRAME", what);
 
-/** In bytes. */
 const MIN_PROGRESS_BYTES = 64 * 1024;
 
 interface FrameProgress {
@@ -156,7 +156,7 @@ export class FrameWatch {
 }
 
 /** The cost of an event besides its bytes, so that many small events are limited as well. */
-const EVENT_COST = 256;
+const EVENT_OVERHEAD_BYTES = 256;
 
 type HeldEvent = (handlers: LinkHandlers) => void;
 
@@ -183,11 +183,11 @@ export function createHeldEvents(): HeldEvents {
 		},
 		addRun(run, start, end) {
 			const copy = copyBytes(run, start, end);
-			cost += copy.length + EVENT_COST;
+			cost += copy.length + EVENT_OVERHEAD_BYTES;
 			events.push((handlers) => handlers.onFrames(copy, 0, copy.length));
 		},
 		add(event) {
-			cost += EVENT_COST;
+			cost += EVENT_OVERHEAD_BYTES;
 			events.push(event);
 		},
 		next: () => events[at++],

@@ -18,11 +18,11 @@ import {
 	writeHeader,
 } from "@skein/kernel";
 import type { ByteStream } from "../byte-stream.js";
-import { PART_HEAD, PART_PREAMBLE } from "../frame/frame-checks.js";
+import { PART_HEAD_BYTES, PART_PREAMBLE_BYTES } from "../frame/frame-checks.js";
 import { createFrameWriter, type FrameWriter } from "../frame/frame-writer.js";
 
-/** In milliseconds. A node that closes a link in an orderly way waits longer than this for the other side. */
-const QUIET = 100;
+/** A node that closes a link in an orderly way waits longer than this for the other side. */
+const IDLE_AFTER_MS = 100;
 
 interface LinkOutputOptions {
 	readonly stream: ByteStream;
@@ -63,7 +63,7 @@ export class LinkOutput {
 
 	/** Has the same meaning as `send` of a link. */
 	send(bytes: Uint8Array, start: number, end: number, tail: readonly Uint8Array[] | undefined): boolean {
-		if (tail === undefined && end - start <= PART_FROM && !this.#bulk.isActive) {
+		if (tail === undefined && end - start <= MAX_UNSPLIT_BYTES && !this.#bulk.isActive) {
 			if (this.#writer.append(bytes, start, end)) return true;
 		} else {
 			this.#bulk.send(bytes, start, end, tail);
@@ -103,13 +103,13 @@ export class LinkOutput {
 
 	#wasQuiet(): boolean {
 		const now = this.#clock.now();
-		const quiet = now - this.#lastSent > QUIET;
+		const quiet = now - this.#lastSent > IDLE_AFTER_MS;
 		this.#lastSent = now;
 		return quiet;
 	}
 
 	get #isFull(): boolean {
-		const inParts = this.#bulk.isActive ? BULK_SHARE : 0;
+		const inParts = this.#bulk.isActive ? MAX_BULK_BYTES : 0;
 		return this.#bulk.waiting + this.#writer.pending - inParts > this.#highWaterMark;
 	}
 
@@ -126,11 +126,11 @@ export class LinkOutput {
 }
 
 /** A longer frame is sent in parts. */
-const PART_FROM: number = 2 * 1024 * 1024;
-const PART = 512 * 1024;
-const WINDOW = 512 * 1024;
+const MAX_UNSPLIT_BYTES: number = 2 * 1024 * 1024;
+const PART_BYTES = 512 * 1024;
+const WINDOW_BYTES = 512 * 1024;
 /** The maximum number of bytes of a stream that parts may fill. */
-const BULK_SHARE: number = WINDOW + PART + PART_HEAD;
+const MAX_BULK_BYTES: number = WINDOW_BYTES + PART_BYTES + PART_HEAD_BYTES;
 
 /** Frames that must keep their order. The first one may have been sent in part. */
 interface Queue {
@@ -150,7 +150,7 @@ interface QueuedFrame {
 /**
  * Sends long frames in parts, so that other frames of the link can be sent between them.
  *
- * B1  a part is written only while less than WINDOW bytes wait in the stream, so that other frames wait for at most
+ * B1  a part is written only while less than WINDOW_BYTES wait in the stream, so that other frames wait for at most
  *     that much.
  * B2  calls and aborts keep their order: after a long call they wait until its last part was written. The same is true
  *     for the values and ends of streams after a long one, and for the reply of a call after its own stream. Other
@@ -189,7 +189,7 @@ class BulkSender {
 			const next = Math.min(at + length, end);
 			const queue = this.#queueOf(frameKind(view, at), frameCall(view, at));
 			const waits = queue !== this.#replies && queue.frames.length > 0;
-			if (length > PART_FROM || waits) {
+			if (length > MAX_UNSPLIT_BYTES || waits) {
 				const call = frameKind(view, at) < FrameKind.itemsDown ? frameCall(view, at) : -1;
 				this.#queue(queue, { pieces: [bytes.subarray(at, next), ...(next === end ? tail : [])], length, call });
 			} else if (next === end && tail.length > 0) this.#writer.appendPieces([bytes.subarray(at, next), ...tail]);
@@ -200,7 +200,7 @@ class BulkSender {
 	}
 
 	/** Writes parts while there is space. It must also be called when the stream has sent everything. */
-	pump(window: number = WINDOW): void {
+	pump(window: number = WINDOW_BYTES): void {
 		let turn = 0;
 		while (this.pending > 0 && this.#writer.pending < window) {
 			const queue = this.#queues[turn % this.#queues.length]!;
@@ -224,16 +224,16 @@ class BulkSender {
 
 	#queue(queue: Queue, frame: QueuedFrame): void {
 		// A short frame that waits behind a long one is copied, because its sender will overwrite it.
-		const isLong = frame.length > PART_FROM;
+		const isLong = frame.length > MAX_UNSPLIT_BYTES;
 		queue.frames.push(isLong ? frame : { ...frame, pieces: frame.pieces.map((piece) => Uint8Array.from(piece)) });
 		this.pending += frame.length;
 	}
 
 	#sendNext(queue: Queue): void {
 		const frame = queue.frames[0]!;
-		const size = frame.length <= PART_FROM ? frame.length : Math.min(PART, frame.length - queue.sent);
+		const size = frame.length <= MAX_UNSPLIT_BYTES ? frame.length : Math.min(PART_BYTES, frame.length - queue.sent);
 		const pieces = cut(frame.pieces, queue.sent, size);
-		if (frame.length > PART_FROM) pieces.unshift(headOfPart(queue, frame.length, size));
+		if (frame.length > MAX_UNSPLIT_BYTES) pieces.unshift(headOfPart(queue, frame.length, size));
 		this.#writer.appendPieces(pieces);
 		queue.sent += size;
 		this.pending -= size;
@@ -244,9 +244,9 @@ class BulkSender {
 }
 
 function headOfPart({ lane, sent }: Queue, length: number, size: number): Uint8Array {
-	const head = new Uint8Array(PART_HEAD);
+	const head = new Uint8Array(PART_HEAD_BYTES);
 	const view = new DataView(head.buffer);
-	writeHeader(view, 0, { kind: FrameKind.part }, PART_PREAMBLE + size);
+	writeHeader(view, 0, { kind: FrameKind.part }, PART_PREAMBLE_BYTES + size);
 	view.setUint32(HEADER_BYTES, lane, true);
 	view.setUint32(HEADER_BYTES + 4, length, true);
 	view.setUint32(HEADER_BYTES + 8, sent, true);

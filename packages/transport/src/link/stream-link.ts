@@ -266,7 +266,7 @@ class StreamLink implements Link {
 		const linger = Math.min(idleTimeout, LINGER_MS);
 		this.closeTimer = this.clock.schedule(linger, () => {
 			// A peer that did not respond before will not take these bytes either.
-			if (this.stream.pending === 0 || this.keepAlive.unanswered > 0) this.onCloseTimeout();
+			if (this.stream.pending === 0 || this.keepAlive.missedPings > 0) this.onCloseTimeout();
 			else this.closeTimer = this.clock.schedule(idleTimeout - linger, () => this.onCloseTimeout());
 		});
 	}

@@ -39,13 +39,13 @@ export class SocketStream implements ByteStream {
 	private early: Uint8Array[] = [];
 	private paused = false;
 	private error: Error | undefined;
-	private tellsAllSent = false;
+	private notifiesAllSent = false;
 	/** The bytes that were pending are written now. Later ones may not be. */
 	private readonly onWritten = (): void => {
 		if (this.socket.destroyed) return;
 		if (this.socket.writableLength > 0) this.socket.write(NOTHING, this.onWritten);
 		else {
-			this.tellsAllSent = false;
+			this.notifiesAllSent = false;
 			this.handlers?.onAllSent();
 		}
 	};
@@ -112,8 +112,8 @@ export class SocketStream implements ByteStream {
 			socket.uncork();
 		}
 		// Nearly always the operating system has taken everything by now, and no callback is needed.
-		if (socket.writableLength === 0 || this.tellsAllSent) return;
-		this.tellsAllSent = true;
+		if (socket.writableLength === 0 || this.notifiesAllSent) return;
+		this.notifiesAllSent = true;
 		socket.write(NOTHING, this.onWritten);
 	}
 

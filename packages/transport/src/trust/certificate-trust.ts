@@ -98,13 +98,13 @@ export class CertificateTrust implements Trust {
 	}
 
 	createServer(options: TlsOptions, onSocket: OnTrusted): Server {
-		const asks = { requestCert: true, rejectUnauthorized: false };
-		const server = createTlsServer({ ...options, ...this.#files.texts, ...asks }, (socket) => {
+		const clientAuth = { requestCert: true, rejectUnauthorized: false };
+		const server = createTlsServer({ ...options, ...this.#files.texts, ...clientAuth }, (socket) => {
 			let identity: string;
 			try {
 				identity = this.identify(socket);
 			} catch (error) {
-				this.#refusals.tell((error as Distrust).message, socket.remoteAddress);
+				this.#refusals.report((error as Distrust).message, socket.remoteAddress);
 				turnAway(socket, (error as Distrust).messageForPeer);
 				return;
 			}
@@ -113,7 +113,7 @@ export class CertificateTrust implements Trust {
 		// Peers that only hang up are not reported, because programs that look for open ports do so all the time.
 		server.on("tlsClientError", ({ code = "" }: NodeJS.ErrnoException, { remoteAddress }) => {
 			const reason = REFUSED[code];
-			if (reason !== undefined) this.#refusals.tell(reason, remoteAddress);
+			if (reason !== undefined) this.#refusals.report(reason, remoteAddress);
 		});
 		// A server that serves only one connection never listens, and needs no later certificate.
 		server.once("listening", () => this.#servers.add(server));

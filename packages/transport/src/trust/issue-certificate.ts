@@ -39,8 +39,8 @@ export interface Issuing {
 	readonly use?: "node" | "client";
 }
 
-const HOUR = 3_600_000;
-const anHourAgo = (): Date => new Date(realDate() - HOUR);
+const HOUR_MS = 3_600_000;
+const anHourAgo = (): Date => new Date(realDate() - HOUR_MS);
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const SIGNS = KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign;

@@ -18,7 +18,7 @@ export class Refusals {
 	}
 
 	/** @param reason what is wrong with the peer */
-	tell(reason: string, from?: string): void {
+	report(reason: string, from?: string): void {
 		const at = from === undefined ? "" : ` at ${from}`;
 		const error = new SkeinError("SKEIN_LINK_HANDSHAKE", `a peer${at} was refused: ${reason}`);
 		this.#observer?.onRefused?.(error);
@@ -51,9 +51,9 @@ export function reportDistrust(observer: TransportObserver | undefined): Transpo
 		onRefused(error) {
 			observer?.onRefused?.(error);
 			const { seen } = error.details as { seen?: string };
-			if (error.message.startsWith(REFUSED_BY_PEER)) refusals.tell(error.message);
+			if (error.message.startsWith(REFUSED_BY_PEER)) refusals.report(error.message);
 			else if (seen?.includes("a TLS client")) {
-				refusals.tell(
+				refusals.report(
 					"it uses TLS, but this node has no `secret` and no certificates (`tls`). Configure both nodes the same way",
 				);
 			}

@@ -181,7 +181,7 @@ export class SecretTrust implements Trust {
 			const areSeveral = this.#keys.length > 1;
 			if (hasNamed ? !areSeveral : areSeveral && code === WRONG_KEY) return;
 			const reason = REFUSED[hasNamed ? WRONG_KEY : code];
-			if (reason !== undefined) this.#refusals.tell(reason, socket.remoteAddress);
+			if (reason !== undefined) this.#refusals.report(reason, socket.remoteAddress);
 		});
 		return server;
 	}

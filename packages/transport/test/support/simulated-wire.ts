@@ -36,7 +36,7 @@ class End implements WireEnd {
 	private hasEnded = false;
 	private hasReceivedEnd = false;
 	private isClosed = false;
-	private tellsAllSent = false;
+	private notifiesAllSent = false;
 
 	get waiting(): number {
 		return this.inbox.reduce((sum, { length }) => sum + length, 0);
@@ -54,7 +54,7 @@ class End implements WireEnd {
 	write(chunks: readonly Uint8Array[]): void {
 		if (this.hasEnded || this.isClosed || this.peer.isClosed) return;
 		this.peer.inbox.push(...chunks);
-		this.tellsAllSent = true;
+		this.notifiesAllSent = true;
 	}
 
 	arrive(max: number): boolean {
@@ -98,8 +98,8 @@ class End implements WireEnd {
 	}
 
 	private allSent(): void {
-		if (!this.tellsAllSent || this.isClosed) return;
-		this.tellsAllSent = false;
+		if (!this.notifiesAllSent || this.isClosed) return;
+		this.notifiesAllSent = false;
 		this.handlers?.onAllSent();
 	}
 
