@@ -22,8 +22,8 @@ import type { NatsAddress } from "@skein/transport";
 import type { NatsOptions } from "./nats-options.js";
 import { hostOf } from "./nats-options.js";
 
-/** In milliseconds. The client's own ping timer must never fire, because the connection's owner sends pings itself. */
-const NEVER = 2 ** 31 - 1;
+/** The client's own ping timer must never fire, because the connection's owner sends pings itself. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface ServerOptions extends NatsOptions {
 	readonly address: NatsAddress;
@@ -57,7 +57,7 @@ function toClientOptions({ address, also, timeout, credentials, nkey, tls }: Ser
 		hosts: address.servers.map(hostOf),
 		timeout,
 		reconnect: false,
-		pingInterval: NEVER,
+		pingInterval: MAX_TIMER_MS,
 		noAsyncTraces: true,
 		...(address.user !== undefined && { user: address.user }),
 		...(address.password !== undefined && { pass: address.password }),

@@ -14,7 +14,7 @@ import { createAwayError } from "./connect-server.js";
 import { createMessage, createOpening, isOpening, MessageType, type NatsMessage, readMessage } from "./nats-message.js";
 import type { NatsOptions } from "./nats-options.js";
 import { NatsStream } from "./nats-stream.js";
-import { ask, CONNECTIONS, connectionProbe, heartbeatProbe, isNoResponders, type Probe } from "./peer-probes.js";
+import { CONNECTIONS, connectionProbe, heartbeatProbe, isNoResponders, type Probe, sendProbe } from "./peer-probes.js";
 import { Search } from "./search.js";
 import { ServerSession } from "./server-session.js";
 import { startHeartbeat } from "./start-heartbeat.js";
@@ -61,7 +61,7 @@ export class Endpoint {
 	/** Stops the heartbeat thread. */
 	#heartbeat: (() => void) | undefined;
 	/** Whether this node may ask the server about connections. */
-	#mayAsk = true;
+	#mayProbe = true;
 
 	constructor(options: EndpointOptions, timeout: number) {
 		this.#options = options;
@@ -191,9 +191,9 @@ export class Endpoint {
 			wire: this.#session,
 			here,
 			clock,
-			isConnected: async (connection) => (this.#mayAsk ? this.#ask(connectionProbe(connection)) : undefined),
+			isConnected: async (connection) => (this.#mayProbe ? this.#probe(connectionProbe(connection)) : undefined),
 			// In the subject of a stream, the endpoint of the peer is the last part but one.
-			askThread: (there) => this.#ask(heartbeatProbe(this.#subject("beat", there.split(".").at(-2) ?? ""))),
+			askThread: (there) => this.#probe(heartbeatProbe(this.#subject("beat", there.split(".").at(-2) ?? ""))),
 			onHold,
 			onGone,
 		});
@@ -201,9 +201,9 @@ export class Endpoint {
 		return stream;
 	}
 
-	async #ask<T>(probe: Probe<T> | undefined): Promise<T | undefined> {
+	async #probe<T>(probe: Probe<T> | undefined): Promise<T | undefined> {
 		const subject = this.#subject("link", this.#id, createToken());
-		return probe && ask({ session: this.#session, clock: this.#options.clock, subject }, probe);
+		return probe && sendProbe({ session: this.#session, clock: this.#options.clock, subject }, probe);
 	}
 
 	/**
@@ -303,7 +303,7 @@ export class Endpoint {
 	}
 
 	#onDenied(subject: string, error: SkeinError): void {
-		if (subject === CONNECTIONS) this.#mayAsk = false;
+		if (subject === CONNECTIONS) this.#mayProbe = false;
 		const waiting = [...this.#openings.values(), ...this.#claims.values()];
 		for (const { listener, reject } of waiting) if (listener === subject) reject(error);
 		for (const stream of [...this.#streams.values()]) if (stream.there === subject) stream.fail(error.message);

@@ -8,7 +8,7 @@
  */
 import { copyBytes } from "@skein/kernel";
 import type { NatsMessage } from "./nats-message.js";
-import { costOf, WINDOW } from "./nats-message.js";
+import { costOf, WINDOW_BYTES } from "./nats-message.js";
 
 export interface IncomingOptions {
 	onData(bytes: Uint8Array): void;
@@ -49,7 +49,7 @@ export class Incoming {
 
 	/** Whether so much was delivered that the peer needs an acknowledgement at once. */
 	get isDue(): boolean {
-		return this.#unconfirmed >= WINDOW / 4;
+		return this.#unconfirmed >= WINDOW_BYTES / 4;
 	}
 
 	/** Called when a message reports to the peer what was delivered. */
@@ -67,7 +67,7 @@ export class Incoming {
 			return "in order";
 		}
 		this.#keptCost += cost;
-		if (this.#keptCost > WINDOW) return "over the window";
+		if (this.#keptCost > WINDOW_BYTES) return "over the window";
 		this.#kept.push({ bytes: copyBytes(bytes), last: flag, cost });
 		return "in order";
 	}

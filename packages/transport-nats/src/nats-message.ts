@@ -14,9 +14,9 @@
  * ```
  */
 
-export const MESSAGE_HEADER = 24;
+export const MESSAGE_HEADER_BYTES = 24;
 const VERSION = 1;
-const HIGH = 2 ** 32;
+const UINT32_RANGE = 2 ** 32;
 
 export const MessageType = {
 	/** Sent to a listener. The reply subject is that of the dialling side's stream. */
@@ -61,7 +61,7 @@ export interface MessageFields {
 
 /** Creates a message with space for `size` bytes after the header. */
 export function createMessage(fields: MessageFields, size = 0): Buffer {
-	const message = Buffer.allocUnsafe(MESSAGE_HEADER + size);
+	const message = Buffer.allocUnsafe(MESSAGE_HEADER_BYTES + size);
 	message[0] = fields.type;
 	message[1] = fields.flag === true ? 1 : 0;
 	message.writeUInt16LE(VERSION, 2);
@@ -75,7 +75,7 @@ export function createMessage(fields: MessageFields, size = 0): Buffer {
 export function createTextMessage(fields: MessageFields, text: string): Buffer {
 	const bytes = Buffer.from(text);
 	const message = createMessage(fields, bytes.length);
-	message.set(bytes, MESSAGE_HEADER);
+	message.set(bytes, MESSAGE_HEADER_BYTES);
 	return message;
 }
 
@@ -87,7 +87,7 @@ export const setDelivered = (message: Buffer, delivered: number): void => writeC
 
 /** Returns undefined if `data` is not a message of this version. Never throws. */
 export function readMessage(data: Uint8Array): NatsMessage | undefined {
-	if (data.length < MESSAGE_HEADER) return undefined;
+	if (data.length < MESSAGE_HEADER_BYTES) return undefined;
 	const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
 	const type = view.getUint8(0);
 	if (type === 0 || type > LAST_TYPE || view.getUint16(2, true) !== VERSION) return undefined;
@@ -100,16 +100,16 @@ export function readMessage(data: Uint8Array): NatsMessage | undefined {
 		window: view.getUint32(4, true),
 		sequence,
 		delivered,
-		bytes: data.subarray(MESSAGE_HEADER),
+		bytes: data.subarray(MESSAGE_HEADER_BYTES),
 	};
 }
 
 const readCount = (view: DataView, at: number): number =>
-	view.getUint32(at, true) + view.getUint32(at + 4, true) * HIGH;
+	view.getUint32(at, true) + view.getUint32(at + 4, true) * UINT32_RANGE;
 
 function writeCount(message: Buffer, at: number, value: number): void {
-	message.writeUInt32LE(value % HIGH, at);
-	message.writeUInt32LE(Math.floor(value / HIGH), at + 4);
+	message.writeUInt32LE(value % UINT32_RANGE, at);
+	message.writeUInt32LE(Math.floor(value / UINT32_RANGE), at + 4);
 }
 
 /**
@@ -117,22 +117,22 @@ function writeCount(message: Buffer, at: number, value: number): void {
  * number of small messages is limited, too.
  * A peer states its own limit in OPEN or ACCEPT.
  */
-export const WINDOW = 1024 * 1024;
+export const WINDOW_BYTES = 1024 * 1024;
 
 /** The longest message, even if the server allows longer ones. Four of them fill a window. */
-export const MAX_MESSAGE_BYTES = WINDOW / 4 - 4096;
+export const MAX_MESSAGE_BYTES = WINDOW_BYTES / 4 - 4096;
 
 /** The smallest window that a peer may have. A smaller one would not have space for one message. */
-export const MIN_WINDOW_BYTES = WINDOW / 4;
+export const MIN_WINDOW_BYTES = WINDOW_BYTES / 4;
 
 /** What each message costs in addition to its bytes. */
-const MESSAGE_COST = 256;
+const MESSAGE_OVERHEAD_BYTES = 256;
 
-export const costOf = (message: Uint8Array): number => message.length + MESSAGE_COST;
+export const costOf = (message: Uint8Array): number => message.length + MESSAGE_OVERHEAD_BYTES;
 
 /** OPEN or ACCEPT, which sends the peer the window of this side, and its connection to the server. */
 export const createOpening = (type: MessageType, connection: string): Buffer =>
-	createTextMessage({ type, window: WINDOW }, connection);
+	createTextMessage({ type, window: WINDOW_BYTES }, connection);
 
 /** Whether it is such a message, with a window that can be used. */
 export const isOpening = (message: NatsMessage, type: MessageType): boolean =>

@@ -5,7 +5,7 @@
  *
  * N1 Bytes arrive once and in order, or the stream ends with an error. Bytes are never missing unnoticed, and never
  *    repeated.
- * N2 The stream survives a lost connection of either side. A peer that has no connection for PEER_GRACE is lost, unless
+ * N2 The stream survives a lost connection of either side. A peer that has no connection for PEER_GRACE_MS is lost, unless
  *    its process lives. The server closes the connection of a busy node that does not read, and such a node cannot
  *    reconnect before its main loop turns.
  * N3 Each message also confirms what has arrived. A side that sends nothing else confirms when a quarter of the window
@@ -24,14 +24,13 @@ import {
 } from "./nats-message.js";
 import { Outgoing } from "./outgoing.js";
 
-/** The milliseconds for which a peer may have no connection to the server. */
-const PEER_GRACE = 3_000;
+/** How long a peer may have no connection to the server. */
+const PEER_GRACE_MS = 3_000;
 
 /** The connection that carries the messages. */
 export interface Wire {
 	readonly isUp: boolean;
-	/** The length of the longest possible message in bytes. */
-	readonly longestMessage: number;
+	readonly maxMessageBytes: number;
 	/** The server and the number of the connection there. A peer can ask the server whether the connection exists. */
 	readonly connectionId: string;
 	publish(subject: string, message: Uint8Array, reply: string): void;
@@ -66,7 +65,7 @@ export class NatsStream implements ByteStream {
 	#error: Error | undefined;
 	/** Whether the owner accepts data now. */
 	#isRead = false;
-	#tellsAllSent = false;
+	#notifiesAllSent = false;
 	#isHeld = true;
 	/** The number after which a gap was reported last, so that each gap is reported only once. */
 	#gapReportedAt = -1;
@@ -77,7 +76,7 @@ export class NatsStream implements ByteStream {
 		this.#options = options;
 		const { wire } = options;
 		this.#outgoing = new Outgoing({
-			longestMessage: () => wire.longestMessage,
+			maxMessageBytes: () => wire.maxMessageBytes,
 			publish: (message) => {
 				if (!wire.isUp || this.#there === "") return false;
 				setDelivered(message, this.#incoming.delivered);
@@ -124,7 +123,7 @@ export class NatsStream implements ByteStream {
 		if (this.#hasEnded || this.#isClosed) return;
 		this.#outgoing.add(chunks);
 		this.#outgoing.pump();
-		this.#tellsAllSent = this.pending > 0;
+		this.#notifiesAllSent = this.pending > 0;
 	}
 
 	pause(): void {
@@ -185,14 +184,14 @@ export class NatsStream implements ByteStream {
 		}
 		if (message.type === MessageType.data) this.#take(message);
 		if (message.type === MessageType.resume) this.#peerConnection = textIn(message);
-		if (message.type === MessageType.resume && message.flag) this.#askAgain(false);
+		if (message.type === MessageType.resume && message.flag) this.#requestResend(false);
 		this.#outgoing.pump();
 		this.#settle();
 	}
 
 	/** Called when the connection to the server is back. Messages of both sides may have been lost. */
 	reconnected(): void {
-		if (this.#there !== "") this.#askAgain(true);
+		if (this.#there !== "") this.#requestResend(true);
 	}
 
 	/** Called when the connection to the server is lost. Until it is back, nothing is known about the peer. */
@@ -203,7 +202,7 @@ export class NatsStream implements ByteStream {
 
 	/** Called when the server reports that nobody listens on the peer's subject. The peer may be about to reconnect. */
 	peerAway(): void {
-		this.#grace ??= this.#options.clock.schedule(PEER_GRACE, () => void this.#endGrace(this.#grace));
+		this.#grace ??= this.#options.clock.schedule(PEER_GRACE_MS, () => void this.#endGrace(this.#grace));
 	}
 
 	askPeer(): Promise<PeerLiveness> {
@@ -224,7 +223,7 @@ export class NatsStream implements ByteStream {
 		if (this.#grace !== grace) return;
 		this.#grace = undefined;
 		if (response === undefined || response === "gone")
-			this.#close(new Error(`the peer has been disconnected from the server for ${PEER_GRACE} ms`));
+			this.#close(new Error(`the peer has been disconnected from the server for ${PEER_GRACE_MS} ms`));
 	}
 
 	/** Ends the stream and sends the peer the reason. */
@@ -237,7 +236,7 @@ export class NatsStream implements ByteStream {
 	#take(message: NatsMessage): void {
 		const arrival = this.#incoming.take(message);
 		if (arrival === "over the window") this.fail("the peer sent more than the flow control window allows");
-		else if (arrival === "behind a gap" && this.#gapReportedAt !== this.#incoming.arrived) this.#askAgain(false);
+		else if (arrival === "behind a gap" && this.#gapReportedAt !== this.#incoming.arrived) this.#requestResend(false);
 	}
 
 	/** Delivers the buffered messages if the owner reads. */
@@ -251,7 +250,7 @@ export class NatsStream implements ByteStream {
 	 * Asks the peer for everything after the last delivered message. With `wantsResponse`, the peer asks this side for the
 	 * same.
 	 */
-	#askAgain(wantsResponse: boolean): void {
+	#requestResend(wantsResponse: boolean): void {
 		this.#gapReportedAt = this.#incoming.arrived;
 		this.#send({ type: MessageType.resume, flag: wantsResponse }, this.#options.wire.connectionId);
 	}
@@ -259,8 +258,8 @@ export class NatsStream implements ByteStream {
 	#settle(): void {
 		if (this.#isClosed) return;
 		if (this.#incoming.isDue) this.#send({ type: MessageType.ack });
-		if (this.#tellsAllSent && this.pending === 0) {
-			this.#tellsAllSent = false;
+		if (this.#notifiesAllSent && this.pending === 0) {
+			this.#notifiesAllSent = false;
 			this.#handlers?.onAllSent();
 		}
 		if (this.#hasEnded && this.#peerHasEnded && this.#outgoing.isEmpty) this.#close(undefined);

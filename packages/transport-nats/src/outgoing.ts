@@ -6,11 +6,11 @@
  * O2 A message is retained until it is confirmed, so that it can be published again after a lost connection.
  * O3 Each number is used once, and in order. A message that is published again keeps its number.
  */
-import { costOf, createMessage, MESSAGE_HEADER, MessageType } from "./nats-message.js";
+import { costOf, createMessage, MESSAGE_HEADER_BYTES, MessageType } from "./nats-message.js";
 
 export interface OutgoingOptions {
 	/** The length in bytes of the longest message that the server accepts. */
-	longestMessage(): number;
+	maxMessageBytes(): number;
 	/** Returns false if the connection to the server is down. The message is then published later. */
 	publish(message: Buffer): boolean;
 }
@@ -48,14 +48,14 @@ export class Outgoing {
 		let left = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
 		let [index, offset] = [0, 0];
 		do {
-			const size = Math.min(left, this.#options.longestMessage() - MESSAGE_HEADER);
+			const size = Math.min(left, this.#options.maxMessageBytes() - MESSAGE_HEADER_BYTES);
 			left -= size;
 			this.#sequence += 1;
 			const message = createMessage(
 				{ type: MessageType.data, flag: last && left === 0, sequence: this.#sequence },
 				size,
 			);
-			for (let at = MESSAGE_HEADER; at < message.length; ) {
+			for (let at = MESSAGE_HEADER_BYTES; at < message.length; ) {
 				const chunk = chunks[index]!;
 				const end = Math.min(chunk.length, offset + message.length - at);
 				message.set(offset === 0 && end === chunk.length ? chunk : chunk.subarray(offset, end), at);

@@ -55,7 +55,7 @@ const NO_RESPONDERS = 503;
 /** Whether the server says with this message that nobody listens on the subject of a probe. */
 export const isNoResponders = ({ data, headers }: Msg): boolean => data.length === 0 && headers?.code === NO_RESPONDERS;
 
-export interface Asker {
+export interface Prober {
 	readonly session: ServerSession;
 	readonly clock: Clock;
 	/** The subject for the responses, which only this probe uses. */
@@ -74,7 +74,10 @@ export interface Probe<T> {
  * Sends a probe over a NATS server, and waits a moment for the response.
  * Undefined if nobody responds in time. Never rejects.
  */
-export function ask<T>({ session, clock, subject }: Asker, { to, text = "", read }: Probe<T>): Promise<T | undefined> {
+export function sendProbe<T>(
+	{ session, clock, subject }: Prober,
+	{ to, text = "", read }: Probe<T>,
+): Promise<T | undefined> {
 	return new Promise((resolve) => {
 		const end = (response: T | undefined): void => {
 			timer.cancel();

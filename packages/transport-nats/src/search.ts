@@ -13,10 +13,10 @@ import { createTextMessage, MessageType, readMessage, textIn } from "./nats-mess
 import type { ServerSession } from "./server-session.js";
 
 /**
- * The average number of milliseconds between two regular announcements. Each interval is up to half as much longer or
+ * The average time between two regular announcements. Each interval is up to half as much longer or
  * shorter.
  */
-const INTERVAL = 10_000;
+const ANNOUNCE_INTERVAL_MS = 10_000;
 /** The milliseconds in which other nodes respond if they are not busy. */
 const RESPONSE_WINDOW_MS = 100;
 const NAME = /^[\w-]{1,128}$/;
@@ -68,15 +68,15 @@ export class Search {
 	#scheduleAnnouncement(): void {
 		const { clock, random, all } = this.#options;
 		this.#timer?.cancel();
-		this.#timer = clock.schedule(INTERVAL * (0.5 + random.next()), () => {
+		this.#timer = clock.schedule(ANNOUNCE_INTERVAL_MS * (0.5 + random.next()), () => {
 			this.#announce(all, false);
 			this.#scheduleAnnouncement();
 		});
 	}
 
-	#announce(subject: string, asks: boolean): void {
+	#announce(subject: string, wantsResponse: boolean): void {
 		const { session, own, name } = this.#options;
-		session.publish(subject, createTextMessage({ type: MessageType.here, flag: asks }, name), own);
+		session.publish(subject, createTextMessage({ type: MessageType.here, flag: wantsResponse }, name), own);
 	}
 
 	#receive({ data, reply }: Msg, isResponse: boolean): void {
@@ -84,8 +84,8 @@ export class Search {
 		const message = readMessage(data);
 		if (message?.type !== MessageType.here || reply === undefined || reply === own) return;
 		const other = textIn(message);
-		const asks = message.flag && !isResponse;
-		if (asks && name !== "") this.#announce(reply, false);
+		const wantsResponse = message.flag && !isResponse;
+		if (wantsResponse && name !== "") this.#announce(reply, false);
 		else if (NAME.test(other) && (isResponse || name < other)) onFound(other);
 	}
 }

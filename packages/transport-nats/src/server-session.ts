@@ -4,7 +4,7 @@
  * because the streams keep them.
  *
  * V1 `onUp` and `onDown` alternate. Between `onDown` and `onUp` nothing is published, and nothing arrives.
- * V2 A server that does not respond to a ping within PING_INTERVAL counts as lost.
+ * V2 A server that does not respond to a ping within PING_INTERVAL_MS counts as lost.
  */
 
 import type { Msg, NatsConnection, Subscription } from "@nats-io/transport-node";
@@ -23,8 +23,7 @@ import { MAX_MESSAGE_BYTES } from "./nats-message.js";
 import type { NatsOptions } from "./nats-options.js";
 import type { Wire } from "./nats-stream.js";
 
-/** In milliseconds. */
-const PING_INTERVAL = 3_000;
+const PING_INTERVAL_MS = 3_000;
 const MAX_BACKOFF_MS = 1_000;
 
 export interface SessionOptions extends NatsOptions {
@@ -67,7 +66,7 @@ export class ServerSession implements Wire {
 		return this.#connection !== undefined;
 	}
 
-	get longestMessage(): number {
+	get maxMessageBytes(): number {
 		return Math.min(MAX_MESSAGE_BYTES, this.#connection?.info?.max_payload ?? MAX_MESSAGE_BYTES);
 	}
 
@@ -129,7 +128,7 @@ export class ServerSession implements Wire {
 		for (const { denied } of this.#interests) if (denied !== undefined) throw denied;
 	}
 
-	/** Closes the connection. What was published before is still sent if the server accepts it within PING_INTERVAL. */
+	/** Closes the connection. What was published before is still sent if the server accepts it within PING_INTERVAL_MS. */
 	close(): void {
 		this.#isClosed = true;
 		this.#timer?.cancel();
@@ -140,7 +139,7 @@ export class ServerSession implements Wire {
 
 	#leave(connection: NatsConnection): void {
 		const end = () => void connection.close().catch(() => {});
-		const timer = this.#options.clock.schedule(PING_INTERVAL, end);
+		const timer = this.#options.clock.schedule(PING_INTERVAL_MS, end);
 		connection
 			.flush()
 			.catch(() => {})
@@ -208,7 +207,7 @@ export class ServerSession implements Wire {
 
 	async #reconnect(): Promise<void> {
 		try {
-			await this.#connect(PING_INTERVAL);
+			await this.#connect(PING_INTERVAL_MS);
 		} catch (error) {
 			this.#lastError = toError(error);
 			this.#failures += 1;
@@ -227,7 +226,7 @@ export class ServerSession implements Wire {
 			hasResponded = true;
 		};
 		connection.flush().then(onPong, () => {});
-		this.#timer = scheduleResponseTimeout(clock, PING_INTERVAL, () => {
+		this.#timer = scheduleResponseTimeout(clock, PING_INTERVAL_MS, () => {
 			if (this.#connection !== connection) return;
 			if (hasResponded) this.#ping(connection);
 			else void connection.close();

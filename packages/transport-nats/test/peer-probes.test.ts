@@ -2,23 +2,23 @@ import type { Msg } from "@nats-io/transport-node";
 import type { Clock } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
-import { ask, heartbeatProbe } from "../src/peer-probes.js";
+import { heartbeatProbe, sendProbe } from "../src/peer-probes.js";
 import type { ServerSession } from "../src/server-session.js";
 
-function sendProbe(clock: Clock) {
+function startProbe(clock: Clock) {
 	let receive = (_: Msg): void => undefined;
 	const subscribe: ServerSession["subscribe"] = (_subject, onMessage) => {
 		receive = onMessage;
 		return () => undefined;
 	};
 	const session = { subscribe, publish() {} } as unknown as ServerSession;
-	const response = ask({ session, clock, subject: "reply" }, heartbeatProbe("beat"));
+	const response = sendProbe({ session, clock, subject: "reply" }, heartbeatProbe("beat"));
 	return { response, respond: (text: string) => receive({ data: Buffer.from(text) } as unknown as Msg) };
 }
 
 it("a probe gets the response that arrived while this thread was blocked (W192)", async () => {
 	const clock = createVirtualClock();
-	const { response, respond } = sendProbe(clock);
+	const { response, respond } = startProbe(clock);
 	// After a block, the timer that is due fires before any socket is read.
 	clock.step(Number.POSITIVE_INFINITY);
 	respond("busy");
@@ -28,7 +28,7 @@ it("a probe gets the response that arrived while this thread was blocked (W192)"
 
 it("a probe without a response ends after a second", async () => {
 	const clock = createVirtualClock();
-	const { response } = sendProbe(clock);
+	const { response } = startProbe(clock);
 	clock.advance(1_000);
 	expect(await response).toBe(undefined);
 });

@@ -97,7 +97,7 @@ describe("a stream", () => {
 	});
 
 	it("splits data that exceeds the server's message size", async () => {
-		const pair = createStreamPair({ clock: createVirtualClock(), longestMessage: 1_000 });
+		const pair = createStreamPair({ clock: createVirtualClock(), maxMessageBytes: 1_000 });
 		const chunks = [lines(0, 300), Buffer.alloc(0), lines(300, 301), lines(301, 2_000)];
 		pair.near.stream.write(chunks);
 		pair.pass(Number.POSITIVE_INFINITY);

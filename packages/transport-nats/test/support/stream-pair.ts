@@ -1,7 +1,7 @@
 /** Two ends of a stream. The test controls the messages between them. */
 import type { Clock } from "@skein/kernel";
 import type { SeededRandom } from "@skein/testkit";
-import { createTextMessage, MessageType, readMessage, WINDOW } from "../../dist/nats-message.js";
+import { createTextMessage, MessageType, readMessage, WINDOW_BYTES } from "../../dist/nats-message.js";
 import { NatsStream } from "../../dist/nats-stream.js";
 
 type Side = "near" | "far";
@@ -24,7 +24,7 @@ export interface Trouble {
 
 export interface StreamPairOptions {
 	readonly clock: Clock;
-	readonly longestMessage?: number;
+	readonly maxMessageBytes?: number;
 	/** What the server replies when a side asks whether the other is connected. */
 	readonly isConnected?: (connection: string) => Promise<boolean | undefined>;
 	/** The window of the far side, as the near side knows it. */
@@ -53,7 +53,7 @@ export function createStreamPair(options: StreamPairOptions): StreamPair {
 		get isUp() {
 			return isUp;
 		},
-		longestMessage: options.longestMessage ?? 250_000,
+		maxMessageBytes: options.maxMessageBytes ?? 250_000,
 		connectionId: `SERVER ${to === "far" ? 1 : 2}`,
 		publish(_subject: string, message: Uint8Array) {
 			const copy = Buffer.from(message);
@@ -102,8 +102,8 @@ export function createStreamPair(options: StreamPairOptions): StreamPair {
 			pair.reconnect();
 		}
 	}
-	pair.near.stream.open("far", { window: options.farWindow ?? WINDOW, bytes: Buffer.from("SERVER 2") });
-	pair.far.stream.open("near", { window: WINDOW, bytes: Buffer.from("SERVER 1") });
+	pair.near.stream.open("far", { window: options.farWindow ?? WINDOW_BYTES, bytes: Buffer.from("SERVER 2") });
+	pair.far.stream.open("near", { window: WINDOW_BYTES, bytes: Buffer.from("SERVER 1") });
 	return pair;
 }
 
