@@ -2,13 +2,13 @@
  * Two connected byte streams. Each one receives what the other writes, as with a socket: later, in order, once per
  * turn, and copied, so that neither side sees changes that the other makes afterwards.
  *
- * P1 Bytes are delivered in a microtask, but every FAIR_TURNS-th delivery waits for the event loop. Otherwise two nodes
+ * P1 Bytes are delivered in a microtask, but every TURNS_PER_YIELD-th delivery waits for the event loop. Otherwise two nodes
  *    that respond to each other at once would never let timers and sockets run.
  * P2 What was written before `end` or `destroy` is delivered.
  */
 import type { ByteStream, ByteStreamHandlers } from "@skein/transport";
 
-const FAIR_TURNS = 64;
+const TURNS_PER_YIELD = 64;
 
 export function createPipe(): readonly [ByteStream, ByteStream] {
 	const here = new PipeEnd();
@@ -29,7 +29,7 @@ class PipeEnd implements ByteStream {
 	private hasEnded = false;
 	private hasReceivedEnd = false;
 	private isClosed = false;
-	private tellsAllSent = false;
+	private notifiesAllSent = false;
 	private deliveryIsDue = false;
 	private turns = 0;
 	private readonly onTurn = (): void => {
@@ -51,7 +51,7 @@ class PipeEnd implements ByteStream {
 		const bytes = Buffer.concat(chunks);
 		this.peer.inbox.push(bytes);
 		this.peer.inboxBytes += bytes.length;
-		this.tellsAllSent = true;
+		this.notifiesAllSent = true;
 		this.peer.schedule();
 	}
 
@@ -86,7 +86,7 @@ class PipeEnd implements ByteStream {
 		if (this.deliveryIsDue || this.handlers === undefined) return;
 		this.deliveryIsDue = true;
 		this.turns += 1;
-		if (this.turns % FAIR_TURNS === 0) setImmediate(this.onTurn);
+		if (this.turns % TURNS_PER_YIELD === 0) setImmediate(this.onTurn);
 		else queueMicrotask(this.onTurn);
 	}
 
@@ -109,8 +109,8 @@ class PipeEnd implements ByteStream {
 	}
 
 	private allSent(): void {
-		if (!this.tellsAllSent || this.isClosed) return;
-		this.tellsAllSent = false;
+		if (!this.notifiesAllSent || this.isClosed) return;
+		this.notifiesAllSent = false;
 		this.handlers?.onAllSent();
 	}
 
