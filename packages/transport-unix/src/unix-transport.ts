@@ -23,7 +23,7 @@ const EXAMPLE = "unix:///tmp/a.sock";
  */
 const pathLimit = (): number => (platform.isLinux ? 107 : 103);
 /** Only processes of the same user may connect. */
-const MODE = 0o600;
+const SOCKET_MODE = 0o600;
 
 /** Addresses are `unix:///absolute/path.sock`. */
 export function createUnixTransport(options: TransportOptions = {}): Transport {
@@ -53,7 +53,7 @@ async function listen(
 ): Promise<Listener> {
 	const path = socketPath(uri);
 	const server = await bind(uri, path, { listen: { path }, onStream, isFull });
-	if (!platform.isWindows) chmodSync(path, MODE);
+	if (!platform.isWindows) chmodSync(path, SOCKET_MODE);
 	// Closing the handle removes the file. The server waits for its links to end, so nobody waits for the server.
 	return { address: uri, close: async () => void server.close() };
 }
