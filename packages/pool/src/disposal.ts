@@ -21,7 +21,7 @@ export const WRITES_BYTES = 1024;
 /** The index of the word that says whether a write has failed without being handled, or was cut off. */
 export const LOST_WRITE = 1;
 
-/** The thread says what it is writing, because its host warns if that takes too long. Undefined stands for files. */
+/** The thread reports what it is writing, because its host warns if that takes too long. Undefined stands for files. */
 export function describeWrite(writes: Int32Array, text = ""): void {
 	Atomics.store(writes, 2, text === "" ? 0 : Buffer.from(writes.buffer, 12).write(text));
 }

@@ -33,7 +33,7 @@ const STATES = IN_RING.posted | IN_RING.started | IN_RING.withdrawn;
  * After this many bytes in one turn, the receiver is woken before the turn is over, so that both sides work at the same
  * time. The next wake-up needs twice as many bytes, and so on, because a message costs as much as twenty small frames.
  */
-const WAKE_AT = 2 * 1024;
+const WAKE_AT_BYTES = 2 * 1024;
 
 export class FrameSender {
 	/** The number of messages posted. */
@@ -47,19 +47,19 @@ export class FrameSender {
 	/** The number of frames posted. */
 	#posted = 0;
 	#flushing = false;
-	readonly #showAt: number;
+	readonly #publishAt: number;
 	/** Bytes that were sent and that the receiver cannot see yet. */
-	#hidden = 0;
+	#unpublished = 0;
 	/** Bytes sent since the last flush. */
 	#sent = 0;
 	/** The next flush within this turn happens after this many bytes. */
-	#wakeAt = WAKE_AT;
+	#wakeAt = WAKE_AT_BYTES;
 	/** Whether anything was sent since the last flush. */
 	#dirty = false;
 
-	/** @param showAt after this many bytes, a receiver that is awake can see them before the turn is over */
-	constructor(ring: RingWriter, port: Pick<MessagePort, "postMessage">, showAt: number) {
-		this.#showAt = showAt;
+	/** @param publishAt after this many bytes, a receiver that is awake can see them before the turn is over */
+	constructor(ring: RingWriter, port: Pick<MessagePort, "postMessage">, publishAt: number) {
+		this.#publishAt = publishAt;
 		this.#ring = ring;
 		this.#port = port;
 	}
@@ -96,14 +96,14 @@ export class FrameSender {
 
 	readonly endTurn = (): void => {
 		this.#flushing = false;
-		this.#wakeAt = WAKE_AT;
+		this.#wakeAt = WAKE_AT_BYTES;
 		this.flush();
 	};
 
 	/** Makes everything that was sent visible, and wakes the receiver. */
 	flush(): void {
 		if (!this.#dirty || this.closed) return;
-		if (this.#showAll()) this.#postMessage(null);
+		if (this.#publishAll()) this.#postMessage(null);
 	}
 
 	/** Wakes a receiver that waits for capacity in the other direction. */
@@ -154,7 +154,7 @@ export class FrameSender {
 	#place(frame: Frame): number {
 		if (isPosted(frame)) return this.#post(frame);
 		const position = this.#write(frame, frame.end - frame.start, 0);
-		this.#showInTime();
+		this.#publishInTime();
 		return position;
 	}
 
@@ -166,7 +166,7 @@ export class FrameSender {
 		view.setUint8(at + 5, (ringFlags(view, at) & ~STATES) | flags);
 		if (flags !== 0) setFrameLength(view, at, length);
 		this.#dirty = true;
-		this.#hidden += length;
+		this.#unpublished += length;
 		this.#sent += length;
 		return position;
 	}
@@ -185,7 +185,7 @@ export class FrameSender {
 		const bytes = isLarge(frame) ? frame.bytes.subarray(frame.start, frame.end) : undefined;
 		// The header in the ring must be a valid frame by itself, in case its message cannot be posted.
 		if (bytes !== undefined) setFrameSections(this.#ring.memory.view, at, 0);
-		this.#showAll();
+		this.#publishAll();
 		try {
 			this.#moveOrCopy({ sequence, frame: bytes, attachments });
 		} catch (error) {
@@ -210,23 +210,23 @@ export class FrameSender {
 		}
 	}
 
-	#showInTime(): void {
+	#publishInTime(): void {
 		if (this.#sent >= this.#wakeAt) {
 			this.#wakeAt *= 2;
 			this.flush();
-		} else if (this.#hidden >= this.#showAt) this.#show();
+		} else if (this.#unpublished >= this.#publishAt) this.#publish();
 	}
 
 	/** Makes everything that was sent visible. Returns true if the receiver sleeps and no message has woken it yet. */
-	#showAll(): boolean {
+	#publishAll(): boolean {
 		this.#dirty = false;
 		this.#sent = 0;
-		this.#show();
+		this.#publish();
 		return this.#ring.wake();
 	}
 
-	#show(): void {
-		this.#hidden = 0;
+	#publish(): void {
+		this.#unpublished = 0;
 		this.#ring.publish();
 	}
 

@@ -47,9 +47,9 @@ function stateOf(pid: number): { readonly session: number; readonly born: string
 }
 
 /** The process may have exited already. */
-function attempt<T>(ask: () => T): T | undefined {
+function attempt<T>(action: () => T): T | undefined {
 	try {
-		return ask();
+		return action();
 	} catch {
 		return undefined;
 	}

@@ -1,11 +1,11 @@
 /** Estimates how long a call of each function uses a thread, with an exponentially weighted mean of what threads reported. */
 
-const WEIGHT = 0.2;
+const EWMA_WEIGHT = 0.2;
 /**
  * A call that took longer than this many times the mean, for example because of a garbage collection, counts as only
  * that much.
  */
-const OUTLIER = 8;
+const OUTLIER_FACTOR = 8;
 
 export class WorkEstimate {
 	readonly #means: number[] = [];
@@ -24,6 +24,6 @@ export class WorkEstimate {
 	learn(target: number, microseconds: number): void {
 		const mean = this.#means[target];
 		if (mean === undefined) this.#means[target] = microseconds;
-		else this.#means[target] = mean + WEIGHT * (Math.min(microseconds, OUTLIER * mean + 1) - mean);
+		else this.#means[target] = mean + EWMA_WEIGHT * (Math.min(microseconds, OUTLIER_FACTOR * mean + 1) - mean);
 	}
 }

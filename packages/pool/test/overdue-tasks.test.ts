@@ -120,7 +120,7 @@ function stage(task?: BlockingTask, replaceBlocked = false) {
 it("more tasks may be asked to stop than a function takes arguments", async () => {
 	const { channel, clock, tasks, pass } = stage();
 	tasks.watch();
-	for (let id = 0; id < 150_000; id += 1) tasks.asked({ id, channel } as unknown as PoolCall, 10_000);
+	for (let id = 0; id < 150_000; id += 1) tasks.onAbortRequested({ id, channel } as unknown as PoolCall, 10_000);
 	await pass(1);
 	expect(clock.pending).toBe(1);
 });
@@ -130,7 +130,7 @@ describe("a thread that native code holds for one of two tasks (O5)", () => {
 		const staged = stage(undefined, replaceBlocked);
 		const { channel, calls, tasks } = staged;
 		calls.push(...[1, 2].map((id) => ({ id, channel, phase: "started" }) as unknown as PoolCall));
-		tasks.asked(calls[0]!, 10_000);
+		tasks.onAbortRequested(calls[0]!, 10_000);
 		return staged;
 	}
 

@@ -4,13 +4,13 @@ import { FrameKind, frameCall, frameIn, HEADER_BYTES, platform, writeHeader } fr
 import { expect, it, onTestFinished, vi } from "vitest";
 import { type ChannelMessage, FrameReceiver } from "../dist/frame-receiver.js";
 import { FrameSender } from "../dist/frame-sender.js";
-import { allocateRing, CAPACITY, openRing } from "../dist/ring/ring-memory.js";
+import { allocateRing, openRing, RING_BYTES } from "../dist/ring/ring-memory.js";
 import { RingReader } from "../dist/ring/ring-reader.js";
 import { RingWriter } from "../dist/ring/ring-writer.js";
 
 /** With this size, each round of the ring has its frames at the same offsets. */
 const FRAME_BYTES = 2_048;
-const CALLS = (3 * CAPACITY) / FRAME_BYTES;
+const CALLS = (3 * RING_BYTES) / FRAME_BYTES;
 
 function openChannel() {
 	const { port1, port2 } = new MessageChannel();

@@ -12,7 +12,7 @@ import {
 } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
-import { BACKLOG } from "../src/host/pick-channel.js";
+import { MAX_BACKLOG_US } from "../src/host/pick-channel.js";
 import { QueuedCalls } from "../src/host/queued-calls.js";
 import type { WorkerChannel } from "../src/host/worker-channel.js";
 import { WorkEstimate } from "../src/work-estimate.js";
@@ -36,7 +36,7 @@ function fullThread() {
 		adaptsLimits: true,
 		clock,
 		failing,
-		estimate: new WorkEstimate(BACKLOG),
+		estimate: new WorkEstimate(MAX_BACKLOG_US),
 		refuse: () => false,
 	});
 	const sent: PoolCall[] = [];

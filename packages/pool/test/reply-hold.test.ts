@@ -1,6 +1,6 @@
 // Tests how long a finished reply may wait for others. Times are in milliseconds, and work is in microseconds.
 import { describe, expect, it } from "vitest";
-import { ReplyHold, UNKNOWN_WORK } from "../src/thread/reply-hold.js";
+import { ReplyHold, UNKNOWN_WORK_US } from "../src/thread/reply-hold.js";
 
 /** A thread whose calls, at positions 1, 2, …, arrived at `came`, and were finished at the times in `until`. */
 function waited(came: number, ...until: number[]): ReplyHold {
@@ -43,17 +43,17 @@ describe("a reply", () => {
 		for (const [work, woken] of [
 			[900, false],
 			[1_100, true],
-			[UNKNOWN_WORK, true],
+			[UNKNOWN_WORK_US, true],
 		] as const) {
 			const hold = waited(100, 104);
-			expect(hold.starts(UNKNOWN_WORK, 104), "nothing is finished").toBe(false);
+			expect(hold.starts(UNKNOWN_WORK_US, 104), "nothing is finished").toBe(false);
 			expect(hold.ends(105)).toBe(false);
 			expect(hold.starts(work, 105), `${work} µs`).toBe(woken);
 		}
 		const hold = waited(100, 1_000_000);
 		hold.starts(0, 1_000_000);
 		hold.ends(1_000_000);
-		expect(hold.starts(UNKNOWN_WORK, 1_000_000), "however long calls wait").toBe(true);
+		expect(hold.starts(UNKNOWN_WORK_US, 1_000_000), "however long calls wait").toBe(true);
 	});
 
 	it("goes when those after it took longer than they should", () => {

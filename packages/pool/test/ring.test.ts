@@ -13,7 +13,7 @@ import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { PostedFrames } from "../src/frame-receiver.js";
 import { FrameSender } from "../src/frame-sender.js";
-import { allocateRing, CAPACITY, IN_RING, openRing, paddedSize, ringFlags } from "../src/ring/ring-memory.js";
+import { allocateRing, IN_RING, openRing, paddedSize, RING_BYTES, ringFlags } from "../src/ring/ring-memory.js";
 import { RingReader } from "../src/ring/ring-reader.js";
 import { RingWriter } from "../src/ring/ring-writer.js";
 
@@ -59,7 +59,7 @@ type Step =
 const length = fc.oneof(
 	fc.integer({ min: HEADER_BYTES, max: 200 }),
 	fc.integer({ min: HEADER_BYTES, max: LARGE_FRAME }),
-	fc.integer({ min: LARGE_FRAME, max: CAPACITY }),
+	fc.integer({ min: LARGE_FRAME, max: RING_BYTES }),
 );
 const most = fc.integer({ min: 1, max: 8 });
 const step: fc.Arbitrary<Step> = fc.oneof(
@@ -88,13 +88,13 @@ describe("a ring", () => {
 		}
 
 		write(length: number): void {
-			const rest = CAPACITY - (this.#at % CAPACITY);
+			const rest = RING_BYTES - (this.#at % RING_BYTES);
 			const needed = paddedSize(length) + (paddedSize(length) > rest ? rest : 0);
 			const held = this.held[0] === undefined ? 0 : this.#at - this.held[0].position;
 			// The reader may have finished with more than it has freed. So the ring may have space later than this
 			// model, but never earlier.
 			if (!this.writer.fits(length)) return;
-			expect(held + needed).toBeLessThanOrEqual(CAPACITY);
+			expect(held + needed).toBeLessThanOrEqual(RING_BYTES);
 			this.#call += 1;
 			const frame = frameOf(this.#call, length);
 			const position = this.#at + needed - paddedSize(length);
@@ -104,12 +104,12 @@ describe("a ring", () => {
 		}
 
 		take(step: Step): void {
-			const rest = CAPACITY - (this.#at % CAPACITY);
+			const rest = RING_BYTES - (this.#at % RING_BYTES);
 			if (step.kind === "write") this.write(step.length);
 			// Fills the memory exactly to its end, and then exactly the part that is free.
 			else if (step.kind === "round") this.write(Math.max(HEADER_BYTES, rest));
 			else if (step.kind === "fill") {
-				const free = CAPACITY - (this.held[0] === undefined ? 0 : this.#at - this.held[0].position);
+				const free = RING_BYTES - (this.held[0] === undefined ? 0 : this.#at - this.held[0].position);
 				this.write(Math.max(HEADER_BYTES, free));
 			} else if (step.kind === "publish") {
 				this.writer.publish();
@@ -137,7 +137,7 @@ describe("a ring", () => {
 		/** Checks that nothing was overwritten before it was freed (R1, W2). */
 		check(): void {
 			for (const { position, bytes } of this.held) {
-				const at = position % CAPACITY;
+				const at = position % RING_BYTES;
 				expect(bytes.equals(this.reader.memory.bytes.subarray(at, at + bytes.length))).toBe(true);
 			}
 		}
@@ -156,7 +156,7 @@ describe("a ring", () => {
 				model.reader.free();
 				// The ring is empty again, so all of its memory must be usable from one end to the other.
 				model.take({ kind: "round" });
-				expect(model.writer.fits(CAPACITY) || model.held.length > 0).toBe(true);
+				expect(model.writer.fits(RING_BYTES) || model.held.length > 0).toBe(true);
 			}),
 			RUNS,
 		);
@@ -164,21 +164,21 @@ describe("a ring", () => {
 
 	it("takes one frame of its whole size, and nothing else", () => {
 		const { writer, reader } = createRing();
-		expect(writer.fits(CAPACITY + 1)).toBe(false);
-		writer.write(frameOf(1, CAPACITY), CAPACITY);
+		expect(writer.fits(RING_BYTES + 1)).toBe(false);
+		writer.write(frameOf(1, RING_BYTES), RING_BYTES);
 		writer.publish();
 		expect(writer.fits(HEADER_BYTES)).toBe(false);
-		expect(frameLength(reader.memory.view, poll(reader)!.start)).toBe(CAPACITY);
+		expect(frameLength(reader.memory.view, poll(reader)!.start)).toBe(RING_BYTES);
 		reader.done(reader.seen);
 		reader.free();
-		expect(writer.fits(CAPACITY)).toBe(true);
+		expect(writer.fits(RING_BYTES)).toBe(true);
 	});
 
 	it("continues after 2^31 bytes, where its positions wrap around", () => {
 		const { writer, reader } = createRing();
-		const long = frameOf(1, CAPACITY);
-		for (let i = 0; i < 2 ** 31 / CAPACITY - 1; i += 1) {
-			writer.write(long, CAPACITY);
+		const long = frameOf(1, RING_BYTES);
+		for (let i = 0; i < 2 ** 31 / RING_BYTES - 1; i += 1) {
+			writer.write(long, RING_BYTES);
 			writer.publish();
 			reader.seen = reader.after(reader.seen);
 			reader.done(reader.seen);
@@ -250,7 +250,7 @@ describe("frames through a sender", () => {
 	const sending = fc.record({
 		length: fc.oneof(
 			{ weight: 4, arbitrary: fc.integer({ min: HEADER_BYTES, max: LARGE_FRAME }) },
-			{ weight: 1, arbitrary: fc.integer({ min: LARGE_FRAME + 1, max: 3 * CAPACITY }) },
+			{ weight: 1, arbitrary: fc.integer({ min: LARGE_FRAME + 1, max: 3 * RING_BYTES }) },
 		),
 		attached: fc.oneof(
 			{ weight: 4, arbitrary: fc.constant(0) },

@@ -33,23 +33,23 @@ export interface AskRequest {
 /** Resolves with the responses. Threads that could not respond are left out. */
 export type AskThreads = (threadIds: readonly number[]) => Promise<ReadonlyMap<number, BlockingTask>>;
 
-let asker: Worker | undefined;
+let inspectorThread: Worker | undefined;
 let idle: Timer | undefined;
 
 export const askThreads: AskThreads = async (threadIds) => {
 	const responses = new Map<number, BlockingTask>();
 	try {
-		asker ??= startAsker();
+		inspectorThread ??= startInspectorThread();
 	} catch {
 		// The operating system cannot create a thread. `OverdueTasks` can decide without responses.
 		return responses;
 	}
 	const { port1: here, port2: port } = new MessageChannel();
-	asker.postMessage({ threadIds, port } satisfies AskRequest, [port]);
+	inspectorThread.postMessage({ threadIds, port } satisfies AskRequest, [port]);
 	idle?.cancel();
 	idle = realClock.schedule(IDLE_TIMEOUT_MS, () => {
-		void endThreads(async () => asker?.terminate());
-		asker = undefined;
+		void endThreads(async () => inspectorThread?.terminate());
+		inspectorThread = undefined;
 	});
 	here.on("message", (tasks: readonly BlockingTask[]) => {
 		for (const task of tasks) responses.set(task.thread, task);
@@ -60,7 +60,7 @@ export const askThreads: AskThreads = async (threadIds) => {
 	return responses;
 };
 
-function startAsker(): Worker {
+function startInspectorThread(): Worker {
 	const word = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 	const [sessions, isEnding] = [word(), word()];
 	const workerData: AskOpening = {
@@ -81,7 +81,7 @@ function startAsker(): Worker {
 	worker.on("error", () => undefined);
 	worker.once("exit", () => {
 		process.off("exit", awaitSessions);
-		if (asker === worker) asker = undefined;
+		if (inspectorThread === worker) inspectorThread = undefined;
 	});
 	worker.unref();
 	return worker;

@@ -18,7 +18,7 @@ import {
 /** A buffer that fills up is followed by one of twice its size, within these bounds. */
 const [MIN_CHUNK_BYTES, MAX_CHUNK_BYTES] = [LARGE_FRAME, 256 * 1024];
 /** The list is compacted when this many entries at its front are finished, and they are at least half of it. */
-const COMPACT_AT = 4_096;
+const COMPACT_AT_ENTRIES = 4_096;
 
 interface Chunk {
 	readonly bytes: Uint8Array;
@@ -138,7 +138,7 @@ export class CallQueue {
 	#advance(): void {
 		this.#head += 1;
 		const isEmpty = this.#head === this.#calls.length;
-		if (!isEmpty && (this.#head < COMPACT_AT || this.#head < this.#calls.length / 2)) return;
+		if (!isEmpty && (this.#head < COMPACT_AT_ENTRIES || this.#head < this.#calls.length / 2)) return;
 		if (isEmpty && this.#last?.bytes.length !== MIN_CHUNK_BYTES) this.#last = undefined;
 		this.#calls = this.#calls.slice(this.#head);
 		this.#homes = this.#homes.slice(this.#head);

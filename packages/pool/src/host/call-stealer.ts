@@ -13,7 +13,7 @@ import { NO_QUOTA } from "./recycler.js";
 import type { WorkerChannel } from "./worker-channel.js";
 
 /** The part of a queue that each idle thread gets. */
-const SHARE = 1 / 8;
+const STEAL_SHARE = 1 / 8;
 
 export interface CallStealerOptions {
 	readonly owner: Pick<PoolOwner, "onUpcall" | "mayKeepCalls">;
@@ -49,7 +49,7 @@ export class CallStealer {
 		let idle = countIdle(queued);
 		for (const [channel, slots] of this.queues) {
 			if (!channel.hasNestedWork || idle === 0 || !mayKeep) continue;
-			if (this.#take(channel, slots, idle * SHARE, idle)) giving.add(channel);
+			if (this.#take(channel, slots, idle * STEAL_SHARE, idle)) giving.add(channel);
 			idle = countIdle(queued);
 		}
 		for (const [channel, slots] of this.queues) {

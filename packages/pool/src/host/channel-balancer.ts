@@ -6,7 +6,7 @@ import type { QueuedCalls } from "./queued-calls.js";
 import type { WorkerChannel } from "./worker-channel.js";
 
 /** An idle channel takes half of the unstarted calls of another one if they are at least this many microseconds of work. */
-const MIN_STEAL = 200;
+const MIN_STEAL_US = 200;
 
 export interface ChannelBalancerOptions {
 	readonly queued: QueuedCalls;
@@ -56,7 +56,7 @@ export class ChannelBalancer {
 		const { channels } = this.#options.queued;
 		if (channel.waiting > 0 || channels.length === 1 || !channels.includes(channel)) return;
 		const busiest = channels.reduce((best, other) => (other.backlog > best.backlog ? other : best));
-		if (busiest.movable > 1 && busiest.backlog >= MIN_STEAL) this.#move(busiest, channel);
+		if (busiest.movable > 1 && busiest.backlog >= MIN_STEAL_US) this.#move(busiest, channel);
 	}
 
 	#pump(): void {

@@ -117,7 +117,7 @@ const isImportFailure = ({ bytes, view, start, end }: Frame): boolean =>
  * How many threads may end while they hold a call that they have not started. The cause may be the import of the call's
  * module.
  */
-const RETURNS = 10;
+const MAX_REQUEUES = 10;
 
 /**
  * The unstarted calls of a thread that has exited or is replaced. They are split into those that other threads can run, each with its
@@ -149,7 +149,7 @@ export function takeUnstarted(
 			const reply = failureFrame(FrameKind.refused, error, call.id);
 			imports.failed(call.target, reply, channel.since);
 			respond(call, reply);
-		} else if (lost !== undefined && call.returns > RETURNS) {
+		} else if (lost !== undefined && call.returns > MAX_REQUEUES) {
 			respond(call, failureFrame(FrameKind.lost, lost, call.id, LostCause.neverBegan));
 		} else {
 			calls.push(call);

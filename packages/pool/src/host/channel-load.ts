@@ -3,8 +3,8 @@ import { AbortMode, bareFrame, type Frame, FrameKind, type PoolCall, TaskEvent }
 import type { MemoryLimits } from "./memory-limits.js";
 import { NO_QUOTA } from "./recycler.js";
 
-/** The backlog, in microseconds, that stands for the nested calls which stay in a thread. */
-const NESTED_WORK = 2_000;
+/** The backlog that stands for the nested calls which stay in a thread. */
+const NESTED_WORK_US = 2_000;
 
 export class ChannelLoad {
 	/** Estimated work that waits in the thread, in microseconds (L2). */
@@ -40,7 +40,7 @@ export class ChannelLoad {
 	}
 
 	setNestedWork(hasWork: boolean): void {
-		if (hasWork !== this.hasNestedWork) this.backlog += hasWork ? NESTED_WORK : -NESTED_WORK;
+		if (hasWork !== this.hasNestedWork) this.backlog += hasWork ? NESTED_WORK_US : -NESTED_WORK_US;
 		this.hasNestedWork = hasWork;
 	}
 

@@ -3,7 +3,7 @@
  * long call, and moves the calls that wait after it. If replies arrive often enough, it checks at those moments, and
  * no timer has to wake this thread.
  *
- * W1  at most CHECK_INTERVAL_MS milliseconds pass between two checks, unless the event loop is blocked. A thread counts as stuck if
+ * W1  at most CHECK_INTERVAL_MS pass between two checks, unless the event loop is blocked. A thread counts as stuck if
  *     it has started and finished nothing in between.
  * W2  a check takes a few steps for each channel, however many there are. Only channels that have sent something are read.
  */

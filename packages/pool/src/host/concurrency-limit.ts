@@ -21,17 +21,17 @@ const MIN_LIMIT = 2;
 const MIN_WINDOW_MS = 4;
 /** The window shrinks by this share of the busy time, so the thread idles for at most about this share. */
 const WINDOW_DECAY = 0.03;
-/** More idle time in one sample means that the pool's own thread was late, which says nothing about the tasks. */
+/** More idle time in one sample means that the thread that runs the pool was late, which says nothing about the tasks. */
 const MAX_CREDIT_MS = 5;
 /** The same if the thread has run out of tasks, so that only a pool that is often late gets a larger window. */
 const MAX_EMPTY_CREDIT_MS = 2;
-/** Tasks that cost less bind little work to a thread, so their window grows CHEAP_GAIN times as fast. */
+/** Cheaper tasks commit little work to a thread, so their window grows CHEAP_GAIN times as fast. */
 const CHEAP_MS = 0.5;
 const CHEAP_GAIN = 4;
 /** The cost is a moving average over about this much busy time. */
 const COST_SPAN_MS = 50;
 /** C6 applies if the cost has grown by this factor, and is no longer cheap. */
-const COST_JUMP = 6;
+const COST_JUMP_FACTOR = 6;
 /** Tasks are parked after the thread has idled for ten times their cost, within these bounds (C2). */
 const [MIN_STALL_MS, MAX_STALL_MS] = [1, 500];
 /** The cost that is assumed for this until a task has finished. */
@@ -165,7 +165,7 @@ export class ConcurrencyLimit {
 		average.busyMs = kept * average.busyMs + busyMs;
 		average.tasks = kept * average.tasks + finished;
 		this.cost = Math.max(0.001, average.busyMs / average.tasks);
-		const hasJumped = this.cost > Math.max(CHEAP_MS, COST_JUMP * this.#lowestCost);
+		const hasJumped = this.cost > Math.max(CHEAP_MS, COST_JUMP_FACTOR * this.#lowestCost);
 		if (hasJumped) this.#window = MIN_WINDOW_MS;
 		if (hasJumped || this.cost < this.#lowestCost) this.#lowestCost = this.cost;
 	}

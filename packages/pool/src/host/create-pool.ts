@@ -7,13 +7,13 @@
  *
  * This file connects the parts: `OpenCalls`, `QueuedCalls`, `ChannelBalancer`, `CallStealer`, `ChannelSupervisor` and `OverdueTasks`.
  *
- * P1  a channel is given a call only while its backlog is under BACKLOG microseconds and fewer than MAX_CALLS_PER_CHANNEL calls run
+ * P1  a channel is given a call only while its backlog is under MAX_BACKLOG_US and fewer than MAX_CALLS_PER_CHANNEL calls run
  *     in it. An asynchronous function also has an adaptive limit in each channel (`AdaptiveLimits`).
  * P2  every submitted call completes exactly once.
  * P3  a call that no thread has started is never delayed by a busy thread while another one is idle: the idle thread
  *     gets half of the calls that the busy one has not started, as far as it has concurrency slots for their tasks.
  * P4  a call that no thread has started is not lost with its thread but goes to another one. The exceptions are a call
- *     that more than RETURNS threads have lost in this way, and frames that were posted outside the ring.
+ *     that more than MAX_REQUEUES threads have lost in this way, and frames that were posted outside the ring.
  * P5  if a thread could not import a module, the next call imports it again in another thread. The first thread ends
  *     when the calls that it runs have ended. A thread that ends while it imports a module counts as not able to import
  *     it.
@@ -48,7 +48,7 @@ import { ChannelFailures } from "./channel-failures.js";
 import { ChannelSupervisor, type SupervisorOptions } from "./channel-supervisor.js";
 import { OpenCalls } from "./open-calls.js";
 import { OverdueTasks } from "./overdue-tasks.js";
-import { BACKLOG } from "./pick-channel.js";
+import { MAX_BACKLOG_US } from "./pick-channel.js";
 import { QueuedCalls } from "./queued-calls.js";
 import { WorkerChannel } from "./worker-channel.js";
 
@@ -80,14 +80,14 @@ export function createPool(options: PoolOptions, owner: PoolOwner): WorkerPool {
 }
 
 /** The pool caches the result of `of` for keys below this one. */
-const CACHED_KEYS = 256;
+const MAX_CACHED_KEYS = 256;
 
 class ThreadPool implements WorkerPool {
 	readonly #options: PoolOptions;
 	readonly #owner: PoolOwner;
 	readonly #calls: OpenCalls;
 	readonly #queued: QueuedCalls;
-	readonly #estimate = new WorkEstimate(BACKLOG);
+	readonly #estimate = new WorkEstimate(MAX_BACKLOG_US);
 	readonly #failures: ChannelFailures<WorkerChannel>;
 	readonly #stealer: CallStealer;
 	readonly #balancer: ChannelBalancer;
@@ -173,7 +173,7 @@ class ThreadPool implements WorkerPool {
 		if (this.takeBack(call)) return;
 		if (call.phase !== "sent" && call.phase !== "started") return;
 		(call.channel as WorkerChannel).send(bareFrame(FrameKind.abort, call.id));
-		this.#overdue.asked(call, grace);
+		this.#overdue.onAbortRequested(call, grace);
 	}
 
 	hurry(call: PoolCall): void {
@@ -201,7 +201,7 @@ class ThreadPool implements WorkerPool {
 
 	of(key: number): Pool {
 		// Many calls have the same few keys.
-		if (key >= CACHED_KEYS) return this.#poolOf(key);
+		if (key >= MAX_CACHED_KEYS) return this.#poolOf(key);
 		this.#keyed[key] ??= this.#poolOf(key);
 		return this.#keyed[key];
 	}

@@ -11,7 +11,7 @@
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallerTable } from "../ring/caller-table.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
-import { BACKLOG } from "./pick-channel.js";
+import { MAX_BACKLOG_US } from "./pick-channel.js";
 import type { WorkerChannel } from "./worker-channel.js";
 
 interface Shard {
@@ -43,11 +43,11 @@ export class KeyedCalls {
 
 	/** The queue of a call with this key. */
 	queueOf(key: number): CallQueue {
-		return this.#seat(key).queue;
+		return this.#shardOf(key).queue;
 	}
 
 	submit(call: PoolCall, frame: Frame): void {
-		const shard = this.#seat(call.key!);
+		const shard = this.#shardOf(call.key!);
 		shard.channel ??= this.#bind(shard, call.key!);
 		if (shard.queue.size === 0 && hasCapacity(shard, frame)) shard.channel!.call(call, frame);
 		else {
@@ -87,7 +87,7 @@ export class KeyedCalls {
 
 	/** Whether the call belongs to the thread. */
 	isIn(channel: WorkerChannel, { key }: PoolCall): boolean {
-		return key !== undefined && this.#seat(key).channel === channel;
+		return key !== undefined && this.#shardOf(key).channel === channel;
 	}
 
 	/**
@@ -120,7 +120,7 @@ export class KeyedCalls {
 		}
 	}
 
-	#seat(key: number): Shard {
+	#shardOf(key: number): Shard {
 		const at = key % this.#count;
 		this.#shards[at] ??= { channel: undefined, queue: new CallQueue() };
 		return this.#shards[at];
@@ -147,4 +147,4 @@ export class KeyedCalls {
 const callersOf = ({ ends }: WorkerChannel): CallerTable => new CallerTable(ends.callers!);
 
 const hasCapacity = ({ channel }: Shard, frame: Frame): boolean =>
-	channel !== undefined && channel.backlog < BACKLOG && channel.fits(frame);
+	channel !== undefined && channel.backlog < MAX_BACKLOG_US && channel.fits(frame);

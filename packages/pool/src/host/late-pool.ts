@@ -24,14 +24,14 @@ export function createLatePool(make: () => Promise<Pool>): Pool {
 }
 
 class LatePool implements Pool {
-	readonly #make: () => Promise<Pool>;
+	readonly #create: () => Promise<Pool>;
 	readonly #waiting = new Map<PoolCall, Frame>();
 	#pool: Pool | undefined;
-	#making: Promise<void> | undefined;
+	#creating: Promise<void> | undefined;
 	#closed = false;
 
 	constructor(make: () => Promise<Pool>) {
-		this.#make = make;
+		this.#create = make;
 	}
 
 	submit(call: PoolCall, frame: Frame): void {
@@ -41,7 +41,7 @@ class LatePool implements Pool {
 		}
 		call.phase = "queued";
 		this.#waiting.set(call, keepFrame(frame));
-		this.#making ??= this.#open();
+		this.#creating ??= this.#open();
 	}
 
 	takeBack(call: PoolCall): boolean {
@@ -76,15 +76,15 @@ class LatePool implements Pool {
 	async close(): Promise<void> {
 		this.#closed = true;
 		this.#refuse(closed());
-		await this.#making;
+		await this.#creating;
 		await this.#pool?.close();
 	}
 
 	async #open(): Promise<void> {
 		try {
-			this.#pool = await this.#make();
+			this.#pool = await this.#create();
 		} catch (error) {
-			this.#making = undefined;
+			this.#creating = undefined;
 			this.#refuse(asSkeinError(error));
 			return;
 		}

@@ -26,7 +26,7 @@ interface Limits {
 	/** The threads in which tasks use much memory, each with its own limit. Undefined if this never happened. */
 	lowered?: WeakMap<MeasuredChannel, number>;
 	/** The threads that have not responded yet. */
-	readonly asked: WeakSet<MeasuredChannel>;
+	readonly pending: WeakSet<MeasuredChannel>;
 }
 
 /** Whether calls of a function may wait for a long time, so that other calls should overtake them. */
@@ -57,11 +57,11 @@ export class MemoryLimits {
 	}
 
 	/** Called when a call of the function waits. */
-	ask(channels: readonly MeasuredChannel[], target: number): void {
-		const { asked } = this.of[target]!;
+	requestLimit(channels: readonly MeasuredChannel[], target: number): void {
+		const { pending } = this.of[target]!;
 		for (const channel of channels) {
-			if (asked.has(channel) || this.hasCapacity(channel, target)) continue;
-			asked.add(channel);
+			if (pending.has(channel) || this.hasCapacity(channel, target)) continue;
+			pending.add(channel);
 			const request: MemoryRequest = { target, limit: this.#limit(channel, target) };
 			channel.send(encodeJsonFrame(FrameKind.control, request));
 		}
@@ -69,7 +69,7 @@ export class MemoryLimits {
 
 	onUpdate(channel: MeasuredChannel, { target, limit, holdsMuch }: MemoryResponse): void {
 		const limits = this.of[target]!;
-		limits.asked.delete(channel);
+		limits.pending.delete(channel);
 		if (holdsMuch) {
 			limits.lowered ??= new WeakMap();
 			limits.lowered.set(channel, limit);
@@ -85,7 +85,7 @@ export class MemoryLimits {
 	}
 
 	#limitsOf(target: number): Limits {
-		this.of[target] ??= { proven: NO_LIMIT, isPaced: false, asked: new WeakSet() };
+		this.of[target] ??= { proven: NO_LIMIT, isPaced: false, pending: new WeakSet() };
 		return this.of[target];
 	}
 }

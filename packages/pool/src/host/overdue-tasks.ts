@@ -92,7 +92,7 @@ export interface OverdueOwner<L extends OverdueChannel> {
 export class OverdueTasks<L extends OverdueChannel> {
 	readonly #owner: OverdueOwner<L>;
 	readonly #clock: Clock;
-	readonly #ask: AskThreads;
+	readonly #queryThreads: AskThreads;
 	readonly #stopping = new Map<PoolCall, Stopping>();
 	readonly #stalls = new WeakMap<L, Stall>();
 	/** Calls whose threads were instructed to abandon them. */
@@ -103,14 +103,14 @@ export class OverdueTasks<L extends OverdueChannel> {
 	#timer: Timer | undefined;
 	#armedFor = Number.POSITIVE_INFINITY;
 
-	constructor(owner: OverdueOwner<L>, clock: Clock, ask: AskThreads) {
+	constructor(owner: OverdueOwner<L>, clock: Clock, queryThreads: AskThreads) {
 		this.#owner = owner;
 		this.#clock = clock;
-		this.#ask = ask;
+		this.#queryThreads = queryThreads;
 	}
 
 	/** Called when a call that has started was asked to stop. It has `grace` milliseconds. */
-	asked(call: PoolCall, grace: number): void {
+	onAbortRequested(call: PoolCall, grace: number): void {
 		if (grace === Number.POSITIVE_INFINITY) return;
 		const due = this.#clock.now() + grace;
 		this.#stopping.set(call, { grace, due });
@@ -161,7 +161,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 		for (const channel of suspects) channel.nudge();
 		const isNew = suspects.some((channel) => !seen.has(channel));
 		this.#delayMs = isNew ? CHECK_INTERVAL_MS : Math.min(2 * this.#delayMs, MAX_DELAY_MS);
-		if (blocked.length > 0) await this.#judge(blocked);
+		if (blocked.length > 0) await this.#diagnose(blocked);
 		this.#timer = undefined;
 		this.#armedFor = Number.POSITIVE_INFINITY;
 		const later = [...this.#stopping.values()].map(({ due }) => due).filter((due) => due > now);
@@ -176,8 +176,8 @@ export class OverdueTasks<L extends OverdueChannel> {
 		call.channel?.send(bareFrame(FrameKind.abort, call.id, AbortMode.kill));
 	}
 
-	async #judge(channels: readonly L[]): Promise<void> {
-		const tasks = await this.#ask(channels.map(({ worker }) => worker!.threadId));
+	async #diagnose(channels: readonly L[]): Promise<void> {
+		const tasks = await this.#queryThreads(channels.map(({ worker }) => worker!.threadId));
 		const now = this.#clock.now();
 		for (const channel of channels) {
 			if (channel.closed || channel.ring.heartbeat !== this.#heartbeats.get(channel)) continue;

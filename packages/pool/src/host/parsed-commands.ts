@@ -36,7 +36,7 @@ function findInstances(prototype: object): Command[] {
 	session.connect();
 	Reflect.set(globalThis, Symbol.for(SLOT), slot);
 	try {
-		// A session of the own thread responds at once.
+		// A session that inspects its own thread responds synchronously.
 		session.post("Runtime.evaluate", { expression: `${path}.prototype` }, (_, evaluated) => {
 			session.post("Runtime.queryObjects", { prototypeObjectId: evaluated?.result.objectId ?? "" }, (_, queried) => {
 				const functionDeclaration = `function () { ${path}.found = this; }`;

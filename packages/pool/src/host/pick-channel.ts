@@ -2,10 +2,10 @@
 import type { FailingRunners } from "@skein/kernel";
 
 /**
- * How much work a channel gets in advance, in microseconds. It lasts as long as the event loop may be delayed while it
+ * How much work a channel gets in advance. It lasts as long as the event loop may be delayed while it
  * waits for a processor or collects garbage.
  */
-export const BACKLOG = 10_000;
+export const MAX_BACKLOG_US = 10_000;
 /** How many calls one thread may run at the same time, including asynchronous ones. */
 export const MAX_CALLS_PER_CHANNEL = 4_096;
 
@@ -34,7 +34,12 @@ export function pickChannel<L extends PickedChannel>(
 		paused !== undefined && paused.size > 0 && channels.some((channel) => !paused.has(channel) && channel.quota !== 0);
 	let best: L | undefined;
 	for (const channel of channels) {
-		if (channel.backlog >= BACKLOG || channel.active >= limit || channel.quota === 0 || (skips && paused!.has(channel)))
+		if (
+			channel.backlog >= MAX_BACKLOG_US ||
+			channel.active >= limit ||
+			channel.quota === 0 ||
+			(skips && paused!.has(channel))
+		)
 			continue;
 		if (
 			best === undefined ||

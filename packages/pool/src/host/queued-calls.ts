@@ -19,7 +19,7 @@ import type { WorkerChannel } from "./worker-channel.js";
 /** The `tasks` value of a call whose function uses much memory, or has large kept results. `MemoryLimits` decides its limit. */
 const BY_MEMORY = Number.POSITIVE_INFINITY;
 
-/** In milliseconds. A workflow waits this long for the thread that has it in memory, before another one replays it. */
+/** A workflow waits this long for the thread that has it in memory, before another one replays it. */
 const THREAD_AFFINITY_MS = 1_000;
 
 export interface QueuedCallsOptions {
@@ -43,7 +43,7 @@ export class QueuedCalls {
 	readonly memory: MemoryLimits;
 	readonly adaptive: AdaptiveLimits | undefined;
 	readonly #plain = new CallQueue();
-	readonly #few: LimitedCalls;
+	readonly #limited: LimitedCalls;
 	readonly #options: QueuedCallsOptions;
 	#isFlushing = false;
 
@@ -53,12 +53,12 @@ export class QueuedCalls {
 		this.adaptive = options.adaptsLimits === true ? new AdaptiveLimits(clock) : undefined;
 		this.limit = tasks;
 		this.keyed = new KeyedCalls(threads, clock, () => this.channels);
-		this.#few = new LimitedCalls(clock, (call, frame) => this.#pickAmongFew(call, frame));
+		this.#limited = new LimitedCalls(clock, (call, frame) => this.#pickAmongFew(call, frame));
 		this.#options = options;
 	}
 
 	get size(): number {
-		return this.#plain.size + this.keyed.queued + this.#few.queued;
+		return this.#plain.size + this.keyed.queued + this.#limited.queued;
 	}
 
 	/** True if a new call without options would wait behind others. */
@@ -75,7 +75,7 @@ export class QueuedCalls {
 			return;
 		}
 		if (call.tasks !== undefined) {
-			this.#few.submit(call, frame);
+			this.#limited.submit(call, frame);
 			return;
 		}
 		const isFirst = this.#plain.size === 0;
@@ -107,7 +107,7 @@ export class QueuedCalls {
 	/** Sends the calls for which there is capacity now. */
 	pump(): void {
 		this.keyed.pump();
-		this.#few.pump();
+		this.#limited.pump();
 		const { estimate, clock } = this.#options;
 		for (let call = this.#plain.peek(); call !== undefined; call = this.#plain.peek()) {
 			if (this.#options.refuse(call)) {
@@ -120,7 +120,7 @@ export class QueuedCalls {
 			if (limits !== undefined && waitLong(limits)) {
 				call.tasks = BY_MEMORY;
 				this.#plain.shift();
-				this.#few.take(call, frame);
+				this.#limited.take(call, frame);
 				continue;
 			}
 			const channel = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
@@ -161,7 +161,7 @@ export class QueuedCalls {
 			// Of the functions with their own limits, one call moves at a time.
 			if (tasks !== BY_MEMORY) return moved === 0 && to.activeOf(target) === 0;
 			if (this.memory.hasCapacity(to, target, moved)) return this.adaptive?.admits(to, target, moved) ?? true;
-			this.memory.ask([to], target);
+			this.memory.requestLimit([to], target);
 			return false;
 		});
 	}
@@ -179,7 +179,7 @@ export class QueuedCalls {
 		const { failing } = this.#options;
 		const best = this.#pick(call, channels);
 		if (best === undefined || this.#admits(best, target, frame)) return best;
-		memory.ask(this.channels, target);
+		memory.requestLimit(this.channels, target);
 		const free = channels.filter((channel) => channel !== best && this.#admits(channel, target, frame));
 		return pickChannel(free, failing, this.limit);
 	}
@@ -201,7 +201,7 @@ export class QueuedCalls {
 
 	#queueOf({ key, tasks, target }: PoolCall): CallQueue {
 		if (key !== undefined) return this.keyed.queueOf(key);
-		return tasks === undefined ? this.#plain : this.#few.queueOf(target);
+		return tasks === undefined ? this.#plain : this.#limited.queueOf(target);
 	}
 }
 

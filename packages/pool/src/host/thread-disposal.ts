@@ -46,7 +46,7 @@ export class ThreadDisposal implements ValueHolder {
 	#isEndingByItself = false;
 	#ended: Promise<void> | undefined;
 	#exitDeadline = 0;
-	#wasAskedAtExit = false;
+	#wasRequestedAtExit = false;
 
 	/** @param exitCode undefined if the thread may run the calls of other programs */
 	constructor(channel: { readonly inFlight: number }, exitCode?: ProgramEnd["exitCode"]) {
@@ -92,8 +92,8 @@ export class ThreadDisposal implements ValueHolder {
 	/** Worker threads still run while the main thread exits, even after `process.exit()` or an uncaught error. */
 	atExit(): void {
 		this.#exitDeadline = realClock.now() + TIMEOUT_MS;
-		this.#wasAskedAtExit = this.#hasLastWork;
-		if (this.#wasAskedAtExit) this.#ports.port1.postMessage(true);
+		this.#wasRequestedAtExit = this.#hasLastWork;
+		if (this.#wasRequestedAtExit) this.#ports.port1.postMessage(true);
 	}
 
 	awaitExit(): void {
@@ -104,7 +104,7 @@ export class ThreadDisposal implements ValueHolder {
 			}
 			return true;
 		};
-		const words = this.#wasAskedAtExit ? [this.#holds, this.#listeners] : [];
+		const words = this.#wasRequestedAtExit ? [this.#holds, this.#listeners] : [];
 		if (this.#isEndingByItself) words.push(this.#writes);
 		if (!words.every(isZeroInTime)) this.#warnOfTimeout();
 		this.#reportLostWrite();

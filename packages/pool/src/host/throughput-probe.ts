@@ -10,15 +10,15 @@ const FACTORS = [2, 4, 8];
 /** A higher limit is retained if it multiplies the throughput by this. */
 const MIN_GAIN = 1.4;
 /** The next factor is used only if the throughput has grown by this share of the last one. */
-const PROPORTIONAL = 0.75;
+const MIN_GAIN_SHARE = 0.75;
 /** After a trial without a gain, the next one waits for some rounds, with exponential backoff between these bounds. */
-const [MIN_BACKOFF, MAX_BACKOFF] = [2, 32];
+const [MIN_BACKOFF_ROUNDS, MAX_BACKOFF_ROUNDS] = [2, 32];
 /** Each of these rounds multiplies the floor by this. */
-const DECAY = 0.8;
+const FLOOR_DECAY = 0.8;
 /** A round that takes this many times as long as the one before shows that the tasks have changed. */
 const MAX_SLOWDOWN = 3;
 /** A thread that idles for a larger share of a round needs no probe, because its idle time raises the limit. */
-const MAX_IDLE = 0.25;
+const MAX_IDLE_SHARE = 0.25;
 
 export interface ProbeSample {
 	readonly busyMs: number;
@@ -37,8 +37,8 @@ export class ThroughputProbe {
 	/** Tasks per millisecond before the limit was last raised. */
 	#baseline = 0;
 	/** Rounds since then. */
-	#rounds = MIN_BACKOFF;
-	#backoff = MIN_BACKOFF;
+	#rounds = MIN_BACKOFF_ROUNDS;
+	#backoff = MIN_BACKOFF_ROUNDS;
 	#floorBeforeTrial = 0;
 	/** The index of the last trial's factor. */
 	#step = 0;
@@ -62,14 +62,14 @@ export class ThroughputProbe {
 		const throughput = round.finished / elapsed;
 		const isTrial = this.#rounds === 1;
 		const climbs = isTrial ? throughput >= MIN_GAIN * this.#baseline : this.#rounds > this.#backoff;
-		if (isTrial) this.#backoff = climbs ? MIN_BACKOFF : Math.min(2 * this.#backoff, MAX_BACKOFF);
-		if (climbs && round.isHeld && round.idleMs <= MAX_IDLE * elapsed) {
+		if (isTrial) this.#backoff = climbs ? MIN_BACKOFF_ROUNDS : Math.min(2 * this.#backoff, MAX_BACKOFF_ROUNDS);
+		if (climbs && round.isHeld && round.idleMs <= MAX_IDLE_SHARE * elapsed) {
 			this.#floorBeforeTrial = this.floor;
-			const hasFollowed = isTrial && throughput >= PROPORTIONAL * FACTORS[this.#step]! * this.#baseline;
+			const hasFollowed = isTrial && throughput >= MIN_GAIN_SHARE * FACTORS[this.#step]! * this.#baseline;
 			this.#step = hasFollowed ? Math.min(this.#step + 1, FACTORS.length - 1) : 0;
 			this.floor = FACTORS[this.#step]! * limit;
 			this.#baseline = throughput;
 			this.#rounds = 0;
-		} else this.floor = isTrial ? this.#floorBeforeTrial : DECAY * this.floor;
+		} else this.floor = isTrial ? this.#floorBeforeTrial : FLOOR_DECAY * this.floor;
 	}
 }

@@ -8,7 +8,7 @@
 import { SkeinError } from "@skein/kernel";
 
 /** Stands for no function. A thread confirms it as soon as it runs. */
-const STARTED = -1;
+const STARTUP_TARGET = -1;
 
 export interface WarmChannel {
 	/** Asks the thread to load the module of the function at this index, if there is one, and to confirm. */
@@ -36,7 +36,7 @@ export class WarmUp<L extends WarmChannel> {
 
 	/** Resolves when every thread has loaded these functions. */
 	add(functions: readonly number[]): Promise<void> {
-		const targets = [STARTED, ...functions];
+		const targets = [STARTUP_TARGET, ...functions];
 		for (const target of targets) {
 			if (this.#targets.has(target)) continue;
 			this.#targets.add(target);
@@ -67,11 +67,11 @@ export class WarmUp<L extends WarmChannel> {
 			"SKEIN_FUNCTION_LOAD",
 			"threads that load the functions keep failing with unhandled errors; see the warnings SKEIN_TASK_UNAWAITED for those errors, and handle them in the code that the modules start when they are imported",
 		);
-		for (const target of this.#targets) if (target !== STARTED) this.fail(error, target);
+		for (const target of this.#targets) if (target !== STARTUP_TARGET) this.fail(error, target);
 	}
 
 	/** @param target the function that could not be loaded; default: the threads themselves have failed */
-	fail(error: SkeinError, target: number = STARTED): void {
+	fail(error: SkeinError, target: number = STARTUP_TARGET): void {
 		this.#targets.delete(target);
 		for (const waiter of this.#waiters) {
 			if (waiter.targets.includes(target) && this.#waiters.delete(waiter)) waiter.reject(error);

@@ -46,7 +46,7 @@ import type { RunTimeouts } from "./run-timeouts.js";
 import { type TakeCall, UnstartedFrames } from "./unstarted-frames.js";
 
 /** After this many bytes of calls, a thread that is awake can start before the turn is over. */
-const SHOW_AT = 4 * 1024;
+const PUBLISH_AT_BYTES = 4 * 1024;
 
 export interface ChannelOwner {
 	readonly memory: MemoryLimits;
@@ -111,7 +111,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		this.guard = new RequireGuard(this.ends.toThread);
 		this.#owner = owner;
 		this.ring = new RingWriter(openRing(this.ends.toThread));
-		this.#sender = new FrameSender(this.ring, port, SHOW_AT);
+		this.#sender = new FrameSender(this.ring, port, PUBLISH_AT_BYTES);
 		this.#sender.onPlaced = (id, position) => {
 			const call = owner.find(id);
 			if (call !== undefined) call.position = position;

@@ -19,17 +19,17 @@
 import { copyBytes, copySmall, type Frame, frameIn, frameLength } from "@skein/kernel";
 
 /** The operating system provides their memory when they are first used. */
-const SLOTS = 8_192;
+const SLOT_COUNT = 8_192;
 const SLOT_BYTES = 256;
 
 export const SLOT_WORD = { wanted: 0, busy: 1, used: 2, open: 3, wake: 4, root: 5, recalls: 6, sending: 7 } as const;
 
-const TICKETS_AT = 64;
-const DEADLINES_AT = TICKETS_AT + 4 * SLOTS;
-const FRAMES_AT = DEADLINES_AT + 8 * SLOTS;
+const TICKETS_OFFSET = 64;
+const DEADLINES_OFFSET = TICKETS_OFFSET + 4 * SLOT_COUNT;
+const FRAMES_OFFSET = DEADLINES_OFFSET + 8 * SLOT_COUNT;
 const MAX_TICKET = 2 ** 30 - 1;
 
-export const allocateSlots = (): SharedArrayBuffer => new SharedArrayBuffer(FRAMES_AT + SLOTS * SLOT_BYTES);
+export const allocateSlots = (): SharedArrayBuffer => new SharedArrayBuffer(FRAMES_OFFSET + SLOT_COUNT * SLOT_BYTES);
 
 export interface QueuedSlot {
 	readonly slot: number;
@@ -48,11 +48,11 @@ export class CallSlots {
 	#ticket = 0;
 
 	constructor(shared: SharedArrayBuffer) {
-		this.words = new Int32Array(shared, 0, TICKETS_AT / 4);
-		this.#tickets = new Int32Array(shared, TICKETS_AT, SLOTS);
-		this.#deadlines = new Float64Array(shared, DEADLINES_AT, SLOTS);
-		this.#bytes = new Uint8Array(shared, FRAMES_AT);
-		this.#view = new DataView(shared, FRAMES_AT);
+		this.words = new Int32Array(shared, 0, TICKETS_OFFSET / 4);
+		this.#tickets = new Int32Array(shared, TICKETS_OFFSET, SLOT_COUNT);
+		this.#deadlines = new Float64Array(shared, DEADLINES_OFFSET, SLOT_COUNT);
+		this.#bytes = new Uint8Array(shared, FRAMES_OFFSET);
+		this.#view = new DataView(shared, FRAMES_OFFSET);
 	}
 
 	/**
@@ -84,7 +84,7 @@ export class CallSlots {
 
 	/** For the thread. */
 	get isHalfFull(): boolean {
-		return this.#used - this.#free.length > SLOTS / 2;
+		return this.#used - this.#free.length > SLOT_COUNT / 2;
 	}
 
 	isTaken(slot: number): boolean {
@@ -115,7 +115,7 @@ export class CallSlots {
 	}
 
 	#grow(): number {
-		if (this.#used === SLOTS) return -1;
+		if (this.#used === SLOT_COUNT) return -1;
 		this.#used += 1;
 		Atomics.store(this.words, SLOT_WORD.used, this.#used);
 		return this.#used - 1;

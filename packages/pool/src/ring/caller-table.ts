@@ -12,7 +12,7 @@ const MAX_CALLERS = 4_096;
 /** The offsets of words. */
 const [PREDECESSOR, STALE_LENGTH, RETAINED_LENGTH, STALE] = [0, 1, 2, 3];
 const [RETAINED, COUNTS] = [STALE + MAX_CALLERS, STALE + 2 * MAX_CALLERS];
-const NOBODY = 0xffff_ffff;
+const NO_CALLER = 0xffff_ffff;
 
 export const allocateCallers = (): SharedArrayBuffer => new SharedArrayBuffer(4 * (COUNTS + MAX_CALLERS));
 
@@ -34,14 +34,14 @@ export class CallerTable {
 
 	/** Called when the caller knows what became of its calls to earlier threads. */
 	confirm(caller: number): void {
-		while (this.isStale(caller)) this.#words[STALE + this.#find(caller, STALE, STALE_LENGTH)] = NOBODY;
+		while (this.isStale(caller)) this.#words[STALE + this.#find(caller, STALE, STALE_LENGTH)] = NO_CALLER;
 	}
 
 	/** Returns the function that undoes this (C1). */
 	retain(caller: number): () => void {
 		const words = this.#words;
 		let at = this.#find(caller, RETAINED, RETAINED_LENGTH);
-		if (at < 0) at = this.#find(NOBODY, RETAINED, RETAINED_LENGTH);
+		if (at < 0) at = this.#find(NO_CALLER, RETAINED, RETAINED_LENGTH);
 		if (at < 0) at = words[RETAINED_LENGTH]!;
 		if (at === MAX_CALLERS) return () => undefined;
 		words[RETAINED + at] = caller;
@@ -49,7 +49,7 @@ export class CallerTable {
 		if (at === words[RETAINED_LENGTH]) Atomics.store(words, RETAINED_LENGTH, at + 1);
 		return () => {
 			words[COUNTS + at]! -= 1;
-			if (words[COUNTS + at] === 0) words[RETAINED + at] = NOBODY;
+			if (words[COUNTS + at] === 0) words[RETAINED + at] = NO_CALLER;
 		};
 	}
 
@@ -57,7 +57,7 @@ export class CallerTable {
 	list(): number[] {
 		const read = (first: number, length: number): Uint32Array =>
 			this.#words.subarray(first, first + Atomics.load(this.#words, length));
-		return [...read(RETAINED, RETAINED_LENGTH), ...read(STALE, STALE_LENGTH)].filter((caller) => caller !== NOBODY);
+		return [...read(RETAINED, RETAINED_LENGTH), ...read(STALE, STALE_LENGTH)].filter((caller) => caller !== NO_CALLER);
 	}
 
 	/** Only the node calls this (C2). If there are too many callers, the last ones are left out. */

@@ -15,7 +15,7 @@ const MAX_CALLS = 4_096;
 
 /** The offsets in a slot: of three times in milliseconds, and of the word with its flags. The first word of all counts the stops. */
 const [DEADLINE, GRACE, STOPPED_AT, FLAGS, TIMES_PER_SLOT, WORDS_PER_SLOT] = [1, 2, 3, 1, 4, 8];
-const STOPS = 0;
+const STOP_COUNT_INDEX = 0;
 const [ABORTED, KILLED, DETACHED] = [1, 2, 4];
 
 export class PeerCalls {
@@ -38,7 +38,7 @@ export class PeerCalls {
 
 	/** Changes with each `stop`. */
 	get stops(): number {
-		return Atomics.load(this.#words, STOPS);
+		return Atomics.load(this.#words, STOP_COUNT_INDEX);
 	}
 
 	/** Returns a slot, or -1 if none is free. */
@@ -59,7 +59,7 @@ export class PeerCalls {
 	stop(slot: number, now: number, isKill: boolean): void {
 		if (!this.isStopped(slot)) this.#times[slot * TIMES_PER_SLOT + STOPPED_AT] = now - skippedCallTime();
 		Atomics.or(this.#words, slot * WORDS_PER_SLOT + FLAGS, isKill ? ABORTED | KILLED : ABORTED);
-		Atomics.add(this.#words, STOPS, 1);
+		Atomics.add(this.#words, STOP_COUNT_INDEX, 1);
 	}
 
 	detach(slot: number): void {

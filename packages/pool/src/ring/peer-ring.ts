@@ -12,9 +12,9 @@ import { RingReader } from "./ring-reader.js";
 import { RingWriter } from "./ring-writer.js";
 
 /** The offset of the kind in a frame's header. */
-const KIND = 4;
+const KIND_OFFSET = 4;
 /** After this many frames in one turn, the reader is woken, so that both threads work at the same time. */
-const WAKE_AT = 32;
+const WAKE_AT_FRAMES = 32;
 
 /** `ok`: the call has returned nothing. `started`: the frame was read, and any reply takes another path. */
 export type Acknowledgement = typeof FrameKind.ok | typeof FrameKind.started;
@@ -43,7 +43,7 @@ export class PeerWriter {
 		if (this.isClosed && this.withdraw(position)) return -1;
 		this.#unannounced += 1;
 		if (this.#unannounced === 1) atTurnEnd(this.wake);
-		else if (this.#unannounced === WAKE_AT) this.wake();
+		else if (this.#unannounced === WAKE_AT_FRAMES) this.wake();
 		return position;
 	}
 
@@ -56,7 +56,7 @@ export class PeerWriter {
 	free(position: number): Acknowledgement | undefined {
 		const { bytes, view, words } = this.#ring.memory;
 		const at = this.#ring.offsetOf(position);
-		const kind = Atomics.load(bytes, at + KIND);
+		const kind = Atomics.load(bytes, at + KIND_OFFSET);
 		if (kind !== FrameKind.ok && kind !== FrameKind.started) return undefined;
 		words[WORD.head] = around(position + paddedSize(frameLength(view, at)));
 		return kind;
@@ -112,7 +112,7 @@ export class PeerReader {
 	}
 
 	acknowledge({ bytes, start }: Frame, as: Acknowledgement): void {
-		Atomics.store(bytes, start + KIND, as);
+		Atomics.store(bytes, start + KIND_OFFSET, as);
 	}
 
 	close(): void {

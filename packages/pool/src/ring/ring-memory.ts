@@ -2,7 +2,7 @@
  * The shared memory of a ring of frames between two threads. One thread writes and the other reads.
  *
  * Positions count all bytes since the beginning, modulo 2^31, because V8 stores larger numbers as separate objects. A
- * frame is stored in one piece at `position & (CAPACITY - 1)`, which is a multiple of 8. A length of 0 there means that
+ * frame is stored in one piece at `position & (RING_BYTES - 1)`, which is a multiple of 8. A length of 0 there means that
  * the next frame is at the beginning of the memory.
  *
  * The words that the writer and the reader share, and who may write each of them:
@@ -24,8 +24,8 @@
  * SPINS reader      1: the node polls this ring instead of sleeping, so the thread may do the same (`spinner.ts`)
  * ```
  */
-/** In bytes, a power of two. There is capacity for several milliseconds of the shortest calls. */
-export const CAPACITY: number = 256 * 1024;
+/** A power of two. There is capacity for several milliseconds of the shortest calls. */
+export const RING_BYTES: number = 256 * 1024;
 
 export const WORD = {
 	head: 0,
@@ -63,7 +63,7 @@ export interface RingMemory {
 	readonly integers: Int32Array;
 }
 
-export const allocateRing = (): SharedArrayBuffer => new SharedArrayBuffer(WORD_BYTES + CAPACITY);
+export const allocateRing = (): SharedArrayBuffer => new SharedArrayBuffer(WORD_BYTES + RING_BYTES);
 
 export function openRing(shared: SharedArrayBuffer): RingMemory {
 	return {

@@ -8,10 +8,10 @@
  * R2  `sleep` never sleeps while something published was not read: see W3 of the writer.
  */
 import { type Frame, frameLength } from "@skein/kernel";
-import { around, CAPACITY, paddedSize, type RingMemory, WORD } from "./ring-memory.js";
+import { around, paddedSize, RING_BYTES, type RingMemory, WORD } from "./ring-memory.js";
 
 /** After this many bytes that were read and not freed, the writer is notified even in the middle of a run. */
-const FREE_AT = CAPACITY / 4;
+const FREE_AT_BYTES = RING_BYTES / 4;
 
 export class RingReader {
 	readonly memory: RingMemory;
@@ -28,7 +28,7 @@ export class RingReader {
 
 	/** The offset in `memory` of the frame at `position`, or -1 if the writer continued at the beginning of the memory. */
 	at(position: number): number {
-		const index = position & (CAPACITY - 1);
+		const index = position & (RING_BYTES - 1);
 		return this.memory.view.getUint32(index, true) === 0 ? -1 : index;
 	}
 
@@ -42,9 +42,9 @@ export class RingReader {
 	}
 
 	after(position: number): number {
-		const index = position & (CAPACITY - 1);
+		const index = position & (RING_BYTES - 1);
 		const length = frameLength(this.memory.view, index);
-		return around(position + (length === 0 ? CAPACITY - index : paddedSize(length)));
+		return around(position + (length === 0 ? RING_BYTES - index : paddedSize(length)));
 	}
 
 	/** The position up to which frames can be read now. */
@@ -55,7 +55,7 @@ export class RingReader {
 	/** Moves `head`. The writer learns of it when enough bytes have been read, or at `free`. */
 	done(position: number): void {
 		this.head = position;
-		if (around(position - this.#freed) >= FREE_AT) this.#publish();
+		if (around(position - this.#freed) >= FREE_AT_BYTES) this.#publish();
 	}
 
 	/** Releases everything before `head` to the writer. Returns true if the writer waits for capacity and must be woken. */

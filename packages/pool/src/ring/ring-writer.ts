@@ -8,10 +8,10 @@
  *     then checks whether the reader sleeps.
  */
 import { copySmall, type Frame, frameCall, frameLength } from "@skein/kernel";
-import { around, CAPACITY, claim, IN_RING, paddedSize, type RingMemory, ringFlags, WORD } from "./ring-memory.js";
+import { around, claim, IN_RING, paddedSize, RING_BYTES, type RingMemory, ringFlags, WORD } from "./ring-memory.js";
 
 /** Up to this many bytes, a loop is faster than `set` with a subarray. */
-const SMALL = 128;
+const MAX_LOOP_COPY_BYTES = 128;
 
 export class RingWriter {
 	readonly memory: RingMemory;
@@ -27,25 +27,25 @@ export class RingWriter {
 
 	/** Whether there is capacity for a frame of `length` bytes now. */
 	fits(length: number): boolean {
-		const index = this.#tail & (CAPACITY - 1);
+		const index = this.#tail & (RING_BYTES - 1);
 		const padded = paddedSize(length);
-		const needed = index + padded > CAPACITY ? CAPACITY - index + padded : padded;
-		if (CAPACITY - around(this.#tail - this.#head) >= needed) return true;
+		const needed = index + padded > RING_BYTES ? RING_BYTES - index + padded : padded;
+		if (RING_BYTES - around(this.#tail - this.#head) >= needed) return true;
 		this.#head = Atomics.load(this.memory.words, WORD.head);
-		return CAPACITY - around(this.#tail - this.#head) >= needed;
+		return RING_BYTES - around(this.#tail - this.#head) >= needed;
 	}
 
 	/** Copies a frame and returns its position. The caller has checked that there is capacity. */
 	write(frame: Frame, length: number): number {
 		const { memory } = this;
-		let index = this.#tail & (CAPACITY - 1);
+		let index = this.#tail & (RING_BYTES - 1);
 		const padded = paddedSize(length);
-		if (index + padded > CAPACITY) {
+		if (index + padded > RING_BYTES) {
 			memory.view.setUint32(index, 0, true);
-			this.#tail = around(this.#tail + CAPACITY - index);
+			this.#tail = around(this.#tail + RING_BYTES - index);
 			index = 0;
 		}
-		if (length <= SMALL) copySmall(frame, length, memory.view, index);
+		if (length <= MAX_LOOP_COPY_BYTES) copySmall(frame, length, memory.view, index);
 		else memory.bytes.set(frame.bytes.subarray(frame.start, frame.start + length), index);
 		const position = this.#tail;
 		this.#tail = around(position + padded);
@@ -54,7 +54,7 @@ export class RingWriter {
 
 	/** The offset of a frame in `memory`. */
 	offsetOf(position: number): number {
-		return position & (CAPACITY - 1);
+		return position & (RING_BYTES - 1);
 	}
 
 	publish(): void {
@@ -133,7 +133,7 @@ export class RingWriter {
 			const at = this.offsetOf(position);
 			const length = frameLength(memory.view, at);
 			if (length !== 0) yield position;
-			position = around(position + (length === 0 ? CAPACITY - at : paddedSize(length)));
+			position = around(position + (length === 0 ? RING_BYTES - at : paddedSize(length)));
 		}
 	}
 }

@@ -1,18 +1,21 @@
 /**
  * The sending end of a stream whose source never waits, such as a task's progress reports and logs.
  *
- * E1  values arrive in order. AHEAD of them are sent before the caller has taken any, so that a task which blocks its event loop can
+ * E1  values arrive in order. INITIAL_CREDIT of them are sent before the caller has taken any, so that a task which blocks its event loop can
  *     report, too. After that, one is sent for each that the caller takes.
  * E2  of the values that cannot be sent yet, the newest MAX_BUFFERED are retained. They are sent before the task's outcome.
  */
 import { type Frame, frameIn, HEADER_BYTES, REPORT_BYTES, TO_CALLER, writeHeader } from "@skein/kernel";
 
-const AHEAD = 256;
+const INITIAL_CREDIT = 256;
 const MAX_BUFFERED = 64;
 const LENGTH_BYTES = 4;
 
 /** The window for the caller's end: everything that E1 and E2 allow to be in flight. */
-export const REPORT_WINDOW = { items: AHEAD + MAX_BUFFERED, bytes: (AHEAD + MAX_BUFFERED) * REPORT_BYTES };
+export const REPORT_WINDOW = {
+	items: INITIAL_CREDIT + MAX_BUFFERED,
+	bytes: (INITIAL_CREDIT + MAX_BUFFERED) * REPORT_BYTES,
+};
 
 export interface LossyRoute<T> {
 	readonly call: number;
@@ -26,7 +29,7 @@ export interface LossyRoute<T> {
 
 export class LossySender<T> {
 	readonly #route: LossyRoute<T>;
-	#credit = AHEAD;
+	#credit = INITIAL_CREDIT;
 	#waiting: T[] = [];
 
 	constructor(route: LossyRoute<T>) {

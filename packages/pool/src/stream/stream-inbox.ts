@@ -149,10 +149,10 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 	#open(): void {
 		if (this.#isOpen) return;
 		this.#isOpen = true;
-		this.#ask(this.#window);
+		this.#addCredit(this.#window);
 	}
 
-	#ask(more: StreamWindow): void {
+	#addCredit(more: StreamWindow): void {
 		this.#itemsLeft += more.items;
 		this.#bytesLeft += more.bytes;
 		this.#grant(more);
@@ -223,7 +223,7 @@ export class StreamInbox implements AsyncIterableIterator<unknown, unknown> {
 		const more = { items: this.#items, bytes: this.#bytes };
 		this.#items = 0;
 		this.#bytes = 0;
-		this.#ask(more);
+		this.#addCredit(more);
 	}
 
 	#dropBefore(position: number): void {

@@ -5,8 +5,8 @@
  * G1  a value is pulled only if both its count and its bytes are allowed. The last value may exceed the allowed bytes.
  * G2  values are sent in order, and encoded when the source gives them. What the owner sends after `run` comes after
  *     them.
- * G3  a value that took the source some time is sent at once. Quick ones are sent within HOLD milliseconds or at the
- *     end of the turn. After SLICE milliseconds the event loop gets a turn.
+ * G3  a value that took the source some time is sent at once. Quick ones are sent within MAX_HOLD_MS or at the
+ *     end of the turn. After TIME_SLICE_MS the event loop gets a turn.
  * G4  a source that did not end by itself is notified once that no more values are needed.
  */
 import { ByteWriter, detachMarked, encodeValue, ValueNotReady } from "@skein/codec";
@@ -25,15 +25,15 @@ import {
 } from "@skein/kernel";
 import { sizeOf } from "./stream-inbox.js";
 
-/** How many milliseconds a value may wait for others (G3). */
-const HOLD = 0.25;
-/** In milliseconds (G3). */
-const SLICE = 5;
+/** How long a value may wait for others (G3). */
+const MAX_HOLD_MS = 0.25;
+/** See G3. */
+const TIME_SLICE_MS = 5;
 /**
  * A frame of this many bytes is sent without waiting for more values. It is half of what goes through a ring between
  * threads.
  */
-const FULL = LARGE_FRAME / 2;
+const FULL_BATCH_BYTES = LARGE_FRAME / 2;
 const INITIAL_BYTES = 512;
 const LENGTH_BYTES = 4;
 
@@ -166,9 +166,9 @@ export class StreamSender {
 		const now = this.#route.clock.now();
 		if (!this.#inTurn) this.#beginTurn(now);
 		if (this.#count === 1) this.#oldest = now;
-		const isLate = now - requestedAt > HOLD || now - this.#oldest > HOLD;
-		if (this.#isNew || isLate || this.#writer.position >= FULL) this.#flush();
-		if (now - this.#turnBegan > SLICE) await new Promise<void>((resolve) => nextTurn(resolve));
+		const isLate = now - requestedAt > MAX_HOLD_MS || now - this.#oldest > MAX_HOLD_MS;
+		if (this.#isNew || isLate || this.#writer.position >= FULL_BATCH_BYTES) this.#flush();
+		if (now - this.#turnBegan > TIME_SLICE_MS) await new Promise<void>((resolve) => nextTurn(resolve));
 	}
 
 	#beginTurn(now: number): void {

@@ -11,7 +11,7 @@ import { LossySender } from "./lossy-sender.js";
 import { sharedInResults } from "./stream-sender.js";
 
 /** The maximum number of characters of one entry. Whatever the characters are, it stays below REPORT_BYTES. */
-const PIECE = 1_024;
+const MAX_ENTRY_LENGTH = 1_024;
 
 export type Output = "stdout" | "stderr";
 
@@ -97,7 +97,7 @@ class TaskLogs {
 
 /** The end of the next piece. It never splits a character that has two UTF-16 units. */
 function pieceEnd(text: string, from: number): number {
-	const to = from + PIECE;
+	const to = from + MAX_ENTRY_LENGTH;
 	return to < text.length && text.codePointAt(to - 1)! > 0xffff ? to - 1 : to;
 }
 

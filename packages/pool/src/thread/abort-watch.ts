@@ -13,7 +13,7 @@ import type { Tasks } from "./tasks.js";
  * An atomic read takes ten times as long as a plain one, which the engine could in theory take out of a loop. So one
  * read of this many is atomic. A power of two.
  */
-const ATOMIC = 64;
+const POLLS_PER_ATOMIC_READ = 64;
 
 const isAbort = (view: DataView, at: number): boolean =>
 	frameKind(view, at) === FrameKind.abort && frameTarget(view, at) !== AbortMode.keep;
@@ -40,7 +40,7 @@ export function createAbortWatch(ring: RingReader, tasks: Tasks, direct: DirectT
 	const { words } = ring.memory;
 	let polls = 0;
 	return () => {
-		polls = (polls + 1) & (ATOMIC - 1);
+		polls = (polls + 1) & (POLLS_PER_ATOMIC_READ - 1);
 		const tail = polls === 0 ? ring.tail() : words[WORD.tail];
 		if (tail === checked && aborted.size === 0 && tasks.aborting.size === 0 && !direct?.size) return;
 		readAhead(ring.tail());

@@ -27,7 +27,7 @@ const MAX_CACHED_MAPS = 64;
 /** The limit for the values of all maps but the two that were used last. */
 const MAX_CACHED_BYTES = 64 * 1024 * 1024;
 
-interface Asker {
+interface Requester {
 	readonly task: RunningTask;
 	readonly entry: { readonly id: string };
 	readonly send: (frame: Frame) => void;
@@ -73,14 +73,14 @@ class CapturedCache {
 		this.#clock = clock;
 	}
 
-	use(asker: Asker, part: Buffer, run: (captured: Captured) => unknown): unknown {
-		const key = `${part.toString("hex", 0, CAPTURE_KEY_BYTES)} ${asker.entry.id}`;
+	use(requester: Requester, part: Buffer, run: (captured: Captured) => unknown): unknown {
+		const key = `${part.toString("hex", 0, CAPTURE_KEY_BYTES)} ${requester.entry.id}`;
 		const kept = this.#kept.get(key);
 		if (kept !== undefined) return run(this.#keep(key, kept));
-		const { task } = asker;
+		const { task } = requester;
 		const inline = part.subarray(CAPTURE_KEY_BYTES);
 		const other = this.#loading.get(key);
-		const loaded = other ?? (inline.length > 0 ? decode(inline) : ask(asker));
+		const loaded = other ?? (inline.length > 0 ? decode(inline) : request(requester));
 		if (loaded instanceof Captured) return run(this.#keep(key, loaded));
 		task.runTimer?.pause();
 		const resume = (body: () => unknown): unknown => {
@@ -92,7 +92,7 @@ class CapturedCache {
 			// Each task resumes in a callback of its own, so that its reply is encoded before the next one can change the result.
 			const ownTurn = (): Promise<void> => new Promise((resolve) => nextTurn(resolve));
 			// If the other task fails, for example because it was aborted, this one tries by itself.
-			return other.then(ownTurn, ownTurn).then(() => resume(() => this.use(asker, part, run)));
+			return other.then(ownTurn, ownTurn).then(() => resume(() => this.use(requester, part, run)));
 		}
 		const loading = loaded.then((captured) => this.#keep(key, captured)).finally(() => this.#loading.delete(key));
 		this.#loading.set(key, loading);
@@ -131,16 +131,16 @@ class CapturedCache {
 }
 
 /** By the `send` of their channels, because the nodes of a test share one thread. */
-const caches = new WeakMap<Asker["send"], CapturedCache>();
+const caches = new WeakMap<Requester["send"], CapturedCache>();
 
 /**
  * Returns what `run` returns, or a promise of it if the values are not here yet.
  * @param part the captured part of the chunk's section
  */
-export function withCaptured(asker: Asker, part: Buffer, run: (captured: Captured) => unknown): unknown {
-	const cache = caches.get(asker.send) ?? new CapturedCache(asker.task.clock);
-	caches.set(asker.send, cache);
-	return cache.use(asker, part, run);
+export function withCaptured(requester: Requester, part: Buffer, run: (captured: Captured) => unknown): unknown {
+	const cache = caches.get(requester.send) ?? new CapturedCache(requester.task.clock);
+	caches.set(requester.send, cache);
+	return cache.use(requester, part, run);
 }
 
 function decode(bytes: Uint8Array): Captured | Promise<Captured> {
@@ -152,7 +152,7 @@ function decode(bytes: Uint8Array): Captured | Promise<Captured> {
 	return completeValue(value, late).then((whole) => new Captured(whole, encoded));
 }
 
-function ask({ task, send }: Asker): Promise<Captured> {
+function request({ task, send }: Requester): Promise<Captured> {
 	return new Promise((resolve, reject) => {
 		// Reading `signal` would mark the result as one that a shutdown may have cut short.
 		const signal = task.ownSignal;

@@ -7,7 +7,7 @@
  * T2  a finished reply is visible at once. The node is woken before a call starts that would take too long for that
  *     reply (`ReplyHold`).
  * T3  a call that was withdrawn before it started never starts.
- * T4  after SLICE milliseconds of synchronous work the event loop gets a turn, for timers, sockets and aborts.
+ * T4  after TIME_SLICE_MS of synchronous work the event loop gets a turn, for timers, sockets and aborts.
  * T5  after a call whose module could not be imported, no other call starts until the node has defined the function
  *     again. By then the node has withdrawn the calls that another thread should start.
  */
@@ -36,7 +36,7 @@ import { RingWriter } from "../ring/ring-writer.js";
 import { followNode, Spinner } from "../ring/spinner.js";
 import { type ChannelServer, type NestedCalls, openSpawnPort, type SpawnPort } from "./channel-roles.js";
 import { reportMemory, reportPreload } from "./control-replies.js";
-import { DirectInbox, SLICE } from "./direct-inbox.js";
+import { DirectInbox, TIME_SLICE_MS } from "./direct-inbox.js";
 import { DirectTasks } from "./direct-tasks.js";
 import { enteredStores, resetEnteredStores } from "./entered-stores.js";
 import { FunctionLoader } from "./function-loader.js";
@@ -135,7 +135,7 @@ class Server implements ChannelServer {
 		for (;;) {
 			this.#hold.clear();
 			const postedAt = this.#poll() ? -1 : ring.seen;
-			if (!this.#loading && !this.#work(started + SLICE)) {
+			if (!this.#loading && !this.#work(started + TIME_SLICE_MS)) {
 				nextTurn(this.#turn);
 				break;
 			}
@@ -246,7 +246,7 @@ class Server implements ChannelServer {
 					this.#failed = target;
 					this.#loading = true;
 				}
-			} else if (at >= 0 && frameKind(memory.view, at) === FrameKind.control) this.#obey(this.#frames.lend(at));
+			} else if (at >= 0 && frameKind(memory.view, at) === FrameKind.control) this.#onControl(this.#frames.lend(at));
 			ring.done(ring.after(ring.head));
 			this.#hold.reached(ring.head, this.#tasks.now);
 			if (this.#loading) return true;
@@ -272,7 +272,7 @@ class Server implements ChannelServer {
 	}
 
 	/** A number means that a test has moved the clock. Later calls then wait until all timers that were due have fired. */
-	#obey(frame: Frame): void {
+	#onControl(frame: Frame): void {
 		const order = decodeJsonFrame(frame) as number | MemoryRequest | PreloadRequest;
 		const thread = { loader: this.#loader, sender: this.#sender, tasks: this.#tasks };
 		if (typeof order === "number") {

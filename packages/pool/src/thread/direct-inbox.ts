@@ -3,14 +3,13 @@
  *
  * I1  messages start in order, and only when no microtask is left, as if each batch had come from the event loop.
  * I2  a call from the node starts after all messages that were sent here before it. So a sender may change from this path to that one.
- * I3  after SLICE milliseconds the event loop gets a turn.
+ * I3  after TIME_SLICE_MS the event loop gets a turn.
  */
 import { afterMicrotasks, nextTurn } from "@skein/kernel";
 import type { DirectTasks } from "./direct-tasks.js";
 import { endThread } from "./outlive-errors.js";
 
-/** In milliseconds. */
-export const SLICE = 5;
+export const TIME_SLICE_MS = 5;
 /** A simulated clock stands still, so a slice also ends after this many messages. */
 const MAX_PER_SLICE = 8_192;
 /** Between two batches, asynchronous methods continue, so that a burst does not fill their mailboxes. */
@@ -78,7 +77,7 @@ export class DirectInbox {
 	readonly #runBatch = (): void => {
 		const { tasks } = this.#direct;
 		if (this.#sliceEnd === undefined) {
-			this.#sliceEnd = tasks.now + SLICE;
+			this.#sliceEnd = tasks.now + TIME_SLICE_MS;
 			this.#leftInSlice = MAX_PER_SLICE;
 			nextTurn(this.#endSlice);
 		}

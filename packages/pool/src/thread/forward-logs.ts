@@ -23,7 +23,7 @@ const { isNativeError } = types;
 const LEVELS = { debug: "debug", log: "info", info: "info", warn: "warn", error: "error" } as const;
 
 /** How many causes are followed. An error may be its own cause. */
-const CAUSES = 5;
+const MAX_CAUSES = 5;
 
 type ThreadLogSettings = Partial<LogTarget> & { readonly level?: LogLevel | undefined };
 
@@ -155,7 +155,8 @@ export function describeLine(node: string, { level, message, ...fields }: Logged
 function describeError(error: Error): { type: string; message: string; stack: string; code?: unknown } {
 	const { code } = error as { code?: unknown };
 	const errors = [error];
-	for (let { cause } = error; cause instanceof Error && errors.length <= CAUSES; { cause } = cause) errors.push(cause);
+	for (let { cause } = error; cause instanceof Error && errors.length <= MAX_CAUSES; { cause } = cause)
+		errors.push(cause);
 	return {
 		type: error.constructor?.name ?? error.name,
 		message: errors.map(({ message }) => message).join(": "),

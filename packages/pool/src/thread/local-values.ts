@@ -92,25 +92,25 @@ export class LocalValues implements ValueHolder {
 			return Promise.reject(new SkeinError("SKEIN_RUNTIME_CLOSED", message));
 		}
 		this.#hold(true);
-		const made: LocalValue = {
-			promise: this.#create(definition, () => this.#values.get(definition) === made && this.#giveUp(definition)),
+		const local: LocalValue = {
+			promise: this.#create(definition, () => this.#values.get(definition) === local && this.#giveUp(definition)),
 			users: new Set(user === undefined ? [] : [user]),
 		};
-		this.#values.set(definition, made);
-		const forget = (): boolean => this.#values.get(definition) === made && this.#values.delete(definition);
-		made.promise.then((value) => {
-			made.ready = { value };
-			if (forget()) this.#values.set(definition, made);
+		this.#values.set(definition, local);
+		const forget = (): boolean => this.#values.get(definition) === local && this.#values.delete(definition);
+		local.promise.then((value) => {
+			local.ready = { value };
+			if (forget()) this.#values.set(definition, local);
 		}, forget);
-		return made.promise;
+		return local.promise;
 	}
 
 	/** Rejects with the error of `dispose`. */
 	async close(definition: LocalDefinition): Promise<void> {
-		const made = this.#values.get(definition);
+		const local = this.#values.get(definition);
 		this.#values.delete(definition);
 		// The caller that asked for a value whose creation failed has received that error.
-		await this.#enter(() => made?.promise.then(definition.dispose, () => undefined));
+		await this.#enter(() => local?.promise.then(definition.dispose, () => undefined));
 	}
 
 	dispose(): Promise<void> {
@@ -165,14 +165,14 @@ export class LocalValues implements ValueHolder {
 	}
 
 	#giveUp(definition: LocalDefinition): void {
-		const made = this.#values.get(definition);
-		if (made?.ready === undefined || this.#disposing !== undefined) return;
+		const local = this.#values.get(definition);
+		if (local?.ready === undefined || this.#disposing !== undefined) return;
 		// Under a key that nobody asks for, the value keeps its place in the order of disposal.
 		const hidden = { ...definition };
 		const entries = [...this.#values];
 		this.#values.clear();
 		for (const [key, value] of entries) this.#values.set(key === definition ? hidden : key, value);
-		for (const user of made.users) this.#giveUp(user);
+		for (const user of local.users) this.#giveUp(user);
 		realClock.schedule(FAILED_VALUE_MS, () => {
 			this.close(hidden).catch((error: unknown) => warnOfFailure(hidden, error));
 		});

@@ -93,18 +93,18 @@ function writeAll(descriptor: number, bytes: Uint8Array, lock: Int32Array): void
 		// A heartbeat, for the threads that wait.
 		Atomics.add(lock, 0, 1);
 	}
-	Atomics.store(lock, 0, FREE);
+	Atomics.store(lock, 0, UNLOCKED);
 	Atomics.notify(lock, 0, 1);
 }
 
-const FREE = 0;
+const UNLOCKED = 0;
 /** A thread may be terminated while it holds the lock. After this long without a heartbeat, another takes it over. */
 const LOCK_TIMEOUT_MS = 2_000;
 
 function acquire(lock: Int32Array): void {
 	for (;;) {
-		const seen = Atomics.compareExchange(lock, 0, FREE, 1);
-		if (seen === FREE) return;
+		const seen = Atomics.compareExchange(lock, 0, UNLOCKED, 1);
+		if (seen === UNLOCKED) return;
 		const isSilent = Atomics.wait(lock, 0, seen, LOCK_TIMEOUT_MS) === "timed-out";
 		if (isSilent && Atomics.compareExchange(lock, 0, seen, seen + 1) === seen) return;
 	}

@@ -7,18 +7,16 @@
  * H2  no reply waits for a call that is expected to take longer than that.
  */
 
-/** In milliseconds. */
 const MIN_HOLD_MS = 0.25;
-/** In milliseconds. */
 const MAX_HOLD_MS = 2.5;
 /** The share of the time that calls wait. */
-const SHARE = 1 / 4;
+const HOLD_SHARE = 1 / 4;
 
 /**
- * The expected microseconds of a call that has never run. The number is so high that finished replies are always sent
+ * The expected duration of a call that has never run. The number is so high that finished replies are always sent
  * first.
  */
-export const UNKNOWN_WORK: number = 2 * MAX_HOLD_MS * 1000;
+export const UNKNOWN_WORK_US: number = 2 * MAX_HOLD_MS * 1000;
 
 export class ReplyHold {
 	/**
@@ -44,7 +42,7 @@ export class ReplyHold {
 	reached(position: number, now: number): void {
 		if (position !== this.#mark) return;
 		this.#mark = -1;
-		this.#maxHoldMs = Math.min(Math.max(MIN_HOLD_MS, (now - this.#markedAt) * SHARE), MAX_HOLD_MS);
+		this.#maxHoldMs = Math.min(Math.max(MIN_HOLD_MS, (now - this.#markedAt) * HOLD_SHARE), MAX_HOLD_MS);
 	}
 
 	/** Called when a call starts that takes about this many microseconds. Returns true if the node must be woken first. */

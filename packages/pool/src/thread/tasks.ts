@@ -30,7 +30,7 @@ import type { RegisteredFunction } from "@skein/registry";
 import { WorkEstimate } from "../work-estimate.js";
 import { createInvoker, invoke, invokeWithExtras, promiseWithin, type StreamEnd } from "./invoke.js";
 import { discardsPartialResult } from "./partial-result.js";
-import { type ReplyHold, UNKNOWN_WORK } from "./reply-hold.js";
+import { type ReplyHold, UNKNOWN_WORK_US } from "./reply-hold.js";
 import { KeptResults, type ReplyCodec, type ReplySender, ReplyWriter, TAKEN } from "./reply-writer.js";
 import { currentTaskStore, RunningTask } from "./running-task.js";
 import type { DirectOrigin, TaskHost } from "./task-host.js";
@@ -40,7 +40,7 @@ import { TasksBySlot } from "./tasks-by-slot.js";
 import type { PlainCall, TasksOptions } from "./tasks-options.js";
 
 /** Half of the default limit. Further tasks report their waits, or parents could take all slots from the calls that they wait for. */
-const MANY_TASKS = 2_048;
+const MAX_UNREPORTED_TASKS = 2_048;
 
 export class Tasks {
 	/** When the last task started or reached its first await, by this thread's clock. */
@@ -62,7 +62,7 @@ export class Tasks {
 	readonly #replies: ReplyWriter;
 	readonly #running: InFlight<RunningTask> | TasksBySlot;
 	readonly #invokePlain: typeof invoke;
-	readonly #estimate = new WorkEstimate(UNKNOWN_WORK);
+	readonly #estimate = new WorkEstimate(UNKNOWN_WORK_US);
 
 	constructor({ node, streams, clock, sender, hold, owner, asksAtOnce = false, ...rest }: TasksOptions) {
 		this.#tasks = rest.tasks;
@@ -242,7 +242,7 @@ export class Tasks {
 	}
 
 	#isLimited({ id, options }: RegisteredFunction): boolean {
-		if (this.#running.size > MANY_TASKS && this.#host.owner === undefined) return true;
+		if (this.#running.size > MAX_UNREPORTED_TASKS && this.#host.owner === undefined) return true;
 		return this.#tasks !== undefined || options.tasks !== undefined || this.#functions[id]?.tasks !== undefined;
 	}
 

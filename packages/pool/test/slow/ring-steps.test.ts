@@ -3,7 +3,7 @@ import { bareFrame, FrameKind, frameIn, HEADER_BYTES, writeHeader } from "@skein
 import { createSeededRandom } from "@skein/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { FrameSender } from "../../src/frame-sender.js";
-import { CAPACITY, openRing } from "../../src/ring/ring-memory.js";
+import { openRing, RING_BYTES } from "../../src/ring/ring-memory.js";
 import { RingWriter } from "../../src/ring/ring-writer.js";
 import { everyWay, SteppedReader } from "../stepped-reader.js";
 
@@ -44,7 +44,7 @@ describe("in every order of the steps of both ends", () => {
 		const ways = everyWay((choose) => {
 			reader.begin("read");
 			const writer = new RingWriter(openRing(reader.ring));
-			writer.write(longCall(1, CAPACITY), CAPACITY);
+			writer.write(longCall(1, RING_BYTES), RING_BYTES);
 			let isWaiting = false;
 			reader.write(() => {
 				writer.publish();

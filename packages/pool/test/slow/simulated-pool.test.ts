@@ -23,7 +23,7 @@ vi.mock("../../src/ring/ring-memory.js", async (original) => {
 	const real = await original<typeof import("../../src/ring/ring-memory.js")>();
 	return {
 		...real,
-		CAPACITY: 4_096,
+		RING_BYTES: 4_096,
 		claim: (memory: RingMemory, at: number, flag: number) =>
 			!(flag === real.IN_RING.started && currentWorld().isDead(memory.shared, "reads")) && real.claim(memory, at, flag),
 	};
