@@ -16,7 +16,7 @@ export class ClusterEvents {
 		this.#onEvent = onEvent;
 	}
 
-	tell(event: ClusterEvent): void {
+	emit(event: ClusterEvent): void {
 		this.#onEvent?.();
 		for (const reader of this.#readers) reader.take(event);
 	}

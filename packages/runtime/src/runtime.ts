@@ -238,7 +238,7 @@ export class Runtime implements AsyncDisposable {
 	 */
 	async changeNode(name: string, change: Partial<NodeChange>): Promise<void> {
 		const none = { addTaints: [], removeTaints: [], setLabels: {}, removeLabels: [] };
-		await this.#asking(({ controlHandler }) => controlHandler.changeNode(name, { ...none, ...change }));
+		await this.#withEngine(({ controlHandler }) => controlHandler.changeNode(name, { ...none, ...change }));
 	}
 
 	/**
@@ -247,7 +247,7 @@ export class Runtime implements AsyncDisposable {
 	 * @throws SKEIN_ACCESS_DENIED if nobody knows the task, and the rules of a node keep it from responding
 	 */
 	async explainTask(id: string): Promise<TaskExplanation | undefined> {
-		return this.#asking(({ controlHandler }) => controlHandler.explain(id));
+		return this.#withEngine(({ controlHandler }) => controlHandler.explain(id));
 	}
 
 	/** The seed addresses (`uri`) that are not connected, each with its last `error`. They are redialled with backoff. */
@@ -311,7 +311,7 @@ export class Runtime implements AsyncDisposable {
 	 * @deprecated Not part of the public API. It stays in the published types because 0.3.0 has it.
 	 */
 	noteReplaced(node: string, reason: string, hasMoved = false): void {
-		this.#events.tell({ kind: hasMoved ? "moved" : "replaced", node, reason });
+		this.#events.emit({ kind: hasMoved ? "moved" : "replaced", node, reason });
 	}
 
 	/**
@@ -361,7 +361,7 @@ export class Runtime implements AsyncDisposable {
 				recycle: (attachments) => this.#caller.recycle(attachments),
 				origin: this.#caller.origin,
 				maps: this.#caller.maps,
-				onEvent: (event) => this.#events.tell(event),
+				onEvent: (event) => this.#events.emit(event),
 			});
 			const joining = await engine.open();
 			this.#engine = engine;
@@ -402,8 +402,8 @@ export class Runtime implements AsyncDisposable {
 		return { calls, log: this.#engine?.log ?? { recent: [] }, origin, made, now: clock.now() };
 	}
 
-	#asking<T>(ask: (engine: Engine) => Promise<T>): Promise<T> {
-		return keepAliveUntil(this.#joined.then(() => ask(this.#engine!)));
+	#withEngine<T>(request: (engine: Engine) => Promise<T>): Promise<T> {
+		return keepAliveUntil(this.#joined.then(() => request(this.#engine!)));
 	}
 
 	async #shutdown(grace: number): Promise<void> {

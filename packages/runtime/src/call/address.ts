@@ -133,7 +133,7 @@ export class LateAddress {
 	/** While one call waits here, all later ones do, too. */
 	readonly #waiting = new LinkedQueue<AddressCallback>();
 	/** Calls that are retried, with their original sequence numbers. */
-	#again: { readonly sequence: number; readonly use: AddressCallback }[] | undefined;
+	#retries: { readonly sequence: number; readonly use: AddressCallback }[] | undefined;
 	#onKnown: (() => void)[] | undefined;
 	/** Set while the address is UNMADE. */
 	#makeError: (() => Error) | undefined;
@@ -152,8 +152,8 @@ export class LateAddress {
 	/** Like `use`, for a call that is retried. It comes before all new calls, and in the order of `sequence`. */
 	useAgain(sequence: number, use: AddressCallback): void {
 		if (this.#address === undefined) {
-			this.#again ??= [];
-			this.#again.push({ sequence, use });
+			this.#retries ??= [];
+			this.#retries.push({ sequence, use });
 		} else {
 			this.#waiting.unshift(use);
 			this.#serve();
@@ -236,8 +236,8 @@ export class LateAddress {
 	}
 
 	#order(): void {
-		if (this.#again === undefined) return;
-		for (const { use } of this.#again
+		if (this.#retries === undefined) return;
+		for (const { use } of this.#retries
 			.splice(0)
 			.sort((a, b) => a.sequence - b.sequence)
 			.reverse())
@@ -249,15 +249,15 @@ export class LateAddress {
 		if (this.#isServing) return;
 		this.#isServing = true;
 		for (let served = 0; this.#address !== undefined && this.#waiting.size > 0; served += 1) {
-			if (served === MAX_PER_TURN && this.#again !== undefined && this.#address instanceof Address) {
+			if (served === MAX_PER_TURN && this.#retries !== undefined && this.#address instanceof Address) {
 				nextTurn(() => this.#serve());
 				break;
 			}
 			const first = this.#waiting.head!;
 			const late = first.value(this.address!);
 			if (late !== undefined) {
-				const goOn = (): void => this.#serve();
-				late.then(goOn, goOn);
+				const resume = (): void => this.#serve();
+				late.then(resume, resume);
 				break;
 			}
 			this.#waiting.remove(first);

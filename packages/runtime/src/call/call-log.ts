@@ -42,7 +42,7 @@ export class CallLog {
 	now: Timestamp | undefined = undefined;
 	/** The call that ended last, and how many in a row have ended like it in this turn. They are counted together. */
 	#last: Ended | undefined;
-	#alike = 0;
+	#repeats = 0;
 
 	/**
 	 * @param origin the first half of the ids of this runtime's own calls
@@ -83,18 +83,18 @@ export class CallLog {
 
 	/** Must be called before the call is settled, because the memory of the frame is reused after that. */
 	answered(call: OutgoingCall, kind: number, reply: Frame): void {
-		if (kind === FrameKind.ok && !call.abortAsked) this.#ends(call, "ok", reply);
+		if (kind === FrameKind.ok && !call.abortAsked) this.#onEnded(call, "ok", reply);
 		else if (kind === FrameKind.threw && !call.abortAsked)
-			this.#ends(call, isSuspension(reply) ? "ok" : "threw", reply);
+			this.#onEnded(call, isSuspension(reply) ? "ok" : "threw", reply);
 		else {
 			const isLate = !call.abortAsked && frameTarget(reply.view, reply.start) !== CancelCause.abort;
-			this.#ends(call, "cancelled", reply, kind === FrameKind.cancelled && isLate);
+			this.#onEnded(call, "cancelled", reply, kind === FrameKind.cancelled && isLate);
 		}
 	}
 
 	failed(call: OutgoingCall, failure: CallFailure): void {
 		const status = failure.kind === "unplaced" ? "threw" : failure.kind;
-		this.#ends(call, status, failure.error, failure.kind === "cancelled" && failure.deadline);
+		this.#onEnded(call, status, failure.error, failure.kind === "cancelled" && failure.deadline);
 	}
 
 	/** Adds direct calls that a thread has reported. The first of them, which has this id, is retained. */
@@ -104,7 +104,7 @@ export class CallLog {
 		const made = { at: at - counted.ran / calls };
 		this.#count();
 		this.#last = { entry, made, entered: made, status, isLate, at };
-		this.#alike = calls;
+		this.#repeats = calls;
 		const recent = status === "ok" ? this.#ok : this.#others;
 		if (!recent.accepts(at)) return;
 		const error = isLate ? "SKEIN_TASK_DEADLINE: it did not finish in time" : failure?.error;
@@ -113,7 +113,7 @@ export class CallLog {
 		recent.add({ ...first, function: entry.id, status, ...times, ...unknown, error, stack: failure?.stack });
 	}
 
-	#ends(call: OutgoingCall, status: FinalStatus, response: Frame | Error | undefined, isLate = false): void {
+	#onEnded(call: OutgoingCall, status: FinalStatus, response: Frame | Error | undefined, isLate = false): void {
 		const { at } = this.now ?? this.moment;
 		const last = this.#last;
 		if (
@@ -123,11 +123,11 @@ export class CallLog {
 			last.status === status &&
 			last.isLate === isLate
 		)
-			this.#alike += 1;
+			this.#repeats += 1;
 		else {
 			this.#count();
 			this.#last = { entry: call.entry, made: call.made, entered: call.entered, status, isLate, at };
-			this.#alike = 1;
+			this.#repeats = 1;
 		}
 		const accepts = (status === "ok" ? this.#ok : this.#others).accepts(at);
 		// Nearly all calls end here.
@@ -135,17 +135,17 @@ export class CallLog {
 		const shown = this.shown?.take(call);
 		const error = isLate ? outOfTime(call, response) : errorIn(status, response);
 		if (call.extras.span !== undefined) call.extras.span.ended(status, error && errorInLine(error));
-		if (accepts) this.#keep(call, status, { answer: response, error, shown });
+		if (accepts) this.#keep(call, status, { response, error, shown });
 	}
 
 	#keep(
 		call: OutgoingCall,
 		status: FinalStatus,
 		{
-			answer,
+			response,
 			error,
 			shown,
-		}: { answer: Frame | Error | undefined; error: Error | undefined; shown: RetainedBytes | undefined },
+		}: { response: Frame | Error | undefined; error: Error | undefined; shown: RetainedBytes | undefined },
 	): void {
 		const { entry, node, attempt, made, entered, sent } = call;
 		const { at } = this.moment;
@@ -160,9 +160,9 @@ export class CallLog {
 			entered: entered?.at,
 			ended: at,
 			sent,
-			received: answer === undefined || answer instanceof Error ? 0 : answer.end - answer.start,
+			received: response === undefined || response instanceof Error ? 0 : response.end - response.start,
 			error: error && errorInLine(error),
-			stack: error && writeStack(error, call, { id, hasThrown: status === "threw" && error !== answer }),
+			stack: error && writeStack(error, call, { id, hasThrown: status === "threw" && error !== response }),
 			shown,
 		});
 	}
@@ -171,10 +171,10 @@ export class CallLog {
 		if (this.#last === undefined) return;
 		const { entry, made, entered, status, isLate, at } = this.#last;
 		const failed = isLate || status === "threw" || status === "lost";
-		this.#statistics.ends(entry, status, this.#alike);
-		this.#statistics.remember(entry, { made: made?.at ?? at, taken: entered?.at }, at, failed, this.#alike);
+		this.#statistics.ends(entry, status, this.#repeats);
+		this.#statistics.remember(entry, { made: made?.at ?? at, taken: entered?.at }, at, failed, this.#repeats);
 		if (made !== undefined && entered !== undefined)
-			this.#statistics.time(entry, entered.at - made.at, at - entered.at, this.#alike);
+			this.#statistics.time(entry, entered.at - made.at, at - entered.at, this.#repeats);
 		this.#last = undefined;
 	}
 
@@ -207,7 +207,7 @@ function outOfTime({ timeout, plan }: OutgoingCall, response: Frame | Error | un
 }
 
 /** The number of calls that are added per second when more calls end at once than the list can hold. */
-const PER_SECOND = 25;
+const MAX_CALLS_PER_SECOND = 25;
 
 /** The most recently finished calls. Under heavy load it samples some of each second, so that the list covers more than an instant. */
 export class RecentCalls<T> {
@@ -226,7 +226,7 @@ export class RecentCalls<T> {
 	/** Whether the next call that ends should be added. @param now in milliseconds */
 	accepts(now: number): boolean {
 		if (now > this.#since) {
-			this.#left = Math.min(this.#capacity, this.#left + ((now - this.#since) * PER_SECOND) / 1000);
+			this.#left = Math.min(this.#capacity, this.#left + ((now - this.#since) * MAX_CALLS_PER_SECOND) / 1000);
 			this.#since = now;
 		}
 		return this.#left >= 1;
@@ -244,9 +244,9 @@ export class RecentCalls<T> {
 	}
 }
 
-/** The maximum number of characters of an error in one line, and of one with its stack. */
-const LINE = 200;
-const STACK = 4_096;
+/** Limits for an error in one line, and for one with its stack. */
+const MAX_LINE_LENGTH = 200;
+const MAX_STACK_LENGTH = 4_096;
 
 /** Stack frames in Node.js and in Skein, which do not show where the mistake is. */
 const FOREIGN = /^\s+at .*(?:\bnode:|[\\/]node_modules[\\/]skein[\\/]|\(<anonymous>\)$)/;
@@ -254,7 +254,7 @@ const FOREIGN = /^\s+at .*(?:\bnode:|[\\/]node_modules[\\/]skein[\\/]|\(<anonymo
 const titleOf = (error: Error): string => `${isSkeinError(error) ? error.code : error.name}: ${error.message}`;
 
 /** Describes why a call failed, in one line or with its stack. */
-const errorInLine = (error: Error): string => titleOf(error).split("\n", 1)[0]!.slice(0, LINE);
+const errorInLine = (error: Error): string => titleOf(error).split("\n", 1)[0]!.slice(0, MAX_LINE_LENGTH);
 
 /**
  * Returns where the task threw, on whatever nodes, and below that where this program made the call. The task's own thread adds
@@ -272,7 +272,7 @@ const ownFrames = ({ stack }: Error): string =>
 		.split("\n")
 		.filter((line) => !FOREIGN.test(line))
 		.join("\n")
-		.slice(0, STACK);
+		.slice(0, MAX_STACK_LENGTH);
 
 /** Describes the error of a direct call, or the one in its reply. */
 export function describeFailure(response: Frame | Error): NonNullable<CountedCalls["failure"]> {

@@ -14,8 +14,8 @@ import type { OutgoingCall } from "./outgoing-call.js";
 import type { RetainedFrames } from "./retained-frames.js";
 import { isShared } from "./send-frame.js";
 
-/** For this many milliseconds, a node that has refused a moved call gets no further moved calls of that function. */
-const REFUSAL_BACKOFF = 10_000;
+/** For this long, a node that has refused a moved call gets no further moved calls of that function. */
+const REFUSAL_BACKOFF_MS = 10_000;
 
 export interface CallMoverOwner {
 	readonly links: Pick<LinkCalls, "tell" | "leave">;
@@ -32,7 +32,7 @@ export class CallMover {
 	readonly #options: DispatcherOptions;
 	readonly #retained: RetainedFrames;
 	readonly #owner: CallMoverOwner;
-	/** Functions and nodes that are in their `REFUSAL_BACKOFF`. */
+	/** Functions and nodes that are in their `REFUSAL_BACKOFF_MS`. */
 	readonly #refused = new Set<string>();
 
 	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: CallMoverOwner) {
@@ -103,7 +103,7 @@ export class CallMover {
 		const { from, to } = move!;
 		// A link is named after its first call, so that call must not open another link to the same node.
 		const mayMoveAgain = call.state !== "remote" || call.sentAs !== 1;
-		if (!this.#takeOff(call)) return;
+		if (!this.#leaveLink(call)) return;
 		// A call that was detached meanwhile may be meant to outlive this process.
 		if (detached || !this.accepts(call, to)) this.#sendBack(call, from);
 		else {
@@ -122,14 +122,14 @@ export class CallMover {
 		if (move?.state !== "moved" || (frame ?? this.#retained.get(call.call)) === undefined) return false;
 		if (frame !== undefined) this.#retained.keep(call.call, frame);
 		const route = `${call.entry.index} ${move.to}`;
-		if (!this.#refused.has(route)) this.#options.clock.schedule(REFUSAL_BACKOFF, () => this.#refused.delete(route));
+		if (!this.#refused.has(route)) this.#options.clock.schedule(REFUSAL_BACKOFF_MS, () => this.#refused.delete(route));
 		this.#refused.add(route);
-		if (this.#takeOff(call)) this.#sendBack(call, move.from);
+		if (this.#leaveLink(call)) this.#sendBack(call, move.from);
 		return true;
 	}
 
 	/** Returns false if the call has ended, because it was aborted. */
-	#takeOff(call: OutgoingCall): boolean {
+	#leaveLink(call: OutgoingCall): boolean {
 		this.#owner.links.leave(call);
 		if (call.abortAsked) this.#owner.cancel(call);
 		else call.retreat();

@@ -63,7 +63,7 @@ export class CallPlacing {
 	/** Places a call that need not wait for any other. */
 	#placeNow(call: OutgoingCall, frame: Frame, exclude: readonly string[]): void {
 		const { request } = call.plan;
-		const placement = this.#ask(call, exclude.length === 0 ? request : excluding(request, exclude));
+		const placement = this.#schedule(call, exclude.length === 0 ? request : excluding(request, exclude));
 		if (placement === undefined) return;
 		if (!placement.ok) {
 			if (exclude.length === 0) this.#wait(call, frame, placement);
@@ -76,7 +76,7 @@ export class CallPlacing {
 		this.#owner.send(call, frame, placement.node, false);
 	}
 
-	#ask(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
+	#schedule(call: OutgoingCall, request: OutgoingCall["plan"]["request"]): Placement | undefined {
 		try {
 			const placement = this.#options.scheduler.place(request, this.#options.view(call.plan.looks));
 			return placement.ok ? placement : (placeNested(this.#options, call) ?? placement);

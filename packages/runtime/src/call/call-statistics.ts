@@ -20,10 +20,10 @@ export interface FunctionHistory {
 
 type Counted = { -readonly [K in keyof Omit<FunctionFigures, "ran">]: FunctionFigures[K] };
 
-/** The number of functions whose durations are reported. */
-const TIMED = 20;
+/** Durations are reported for only this many functions. */
+const MAX_TIMED_FUNCTIONS = 20;
 /** The number of functions that have a history. Each one takes 10 kB. */
-const REMEMBERED = 500;
+const MAX_HISTORIES = 500;
 
 /** Whether Skein calls the function for its own purposes. A call of `spawnProcess` is the program's. */
 export const isInternalFunction = (id: string): boolean => /^\$?skein\/(?!process\/run$)/.test(id);
@@ -35,7 +35,7 @@ export class CallStatistics {
 	readonly #times: (DurationTally | false)[] = [];
 	/** The functions with their histories, by the same index. */
 	readonly #histories: FunctionHistory[] = [];
-	#remembered = 0;
+	#historyCount = 0;
 	readonly #waited = new DurationTally();
 	readonly #ran = new DurationTally();
 
@@ -57,8 +57,8 @@ export class CallStatistics {
 	remember(entry: RegisteredFunction, times: CallTimes, ended: number, failed: boolean, calls: number): void {
 		let known = this.#histories[entry.index];
 		if (known === undefined) {
-			if (this.#remembered === REMEMBERED) return;
-			this.#remembered += 1;
+			if (this.#historyCount === MAX_HISTORIES) return;
+			this.#historyCount += 1;
 			known = { entry, history: new CallHistory() };
 			this.#histories[entry.index] = known;
 		}
@@ -79,7 +79,7 @@ export class CallStatistics {
 		);
 		all.sort((one, other) => sum(other.counted) - sum(one.counted));
 		return all.map(({ counted, index }, place) => {
-			const times = place < TIMED ? this.#times[index] : undefined;
+			const times = place < MAX_TIMED_FUNCTIONS ? this.#times[index] : undefined;
 			return { ...counted, ...(times && { ran: times.value }) };
 		});
 	}
@@ -109,18 +109,18 @@ export interface Durations {
 }
 
 /** The shortest bucket ends at a quarter of a millisecond, the longest at 18 minutes. */
-const PER_MILLISECOND = 4;
-const CLASSES = 23;
-const UP_TO: readonly number[] = Array.from({ length: CLASSES }, (_, at) => 2 ** at / PER_MILLISECOND / 1000);
+const UNITS_PER_MS = 4;
+const BUCKET_COUNT = 23;
+const BUCKET_BOUNDS: readonly number[] = Array.from({ length: BUCKET_COUNT }, (_, at) => 2 ** at / UNITS_PER_MS / 1000);
 
 /** The index of the bucket for a duration. It is below 32. */
 export const bucketOf = (milliseconds: number): number =>
-	milliseconds === 0 ? 0 : Math.min(CLASSES, 32 - Math.clz32(Math.ceil(milliseconds * PER_MILLISECOND) - 1));
+	milliseconds === 0 ? 0 : Math.min(BUCKET_COUNT, 32 - Math.clz32(Math.ceil(milliseconds * UNITS_PER_MS) - 1));
 
 /** A histogram whose buckets double in width. */
 export class DurationTally {
 	/** The counts of the buckets, then the count of longer durations, and then the sum in milliseconds. */
-	readonly #counts = new Float64Array(CLASSES + 2);
+	readonly #counts = new Float64Array(BUCKET_COUNT + 2);
 
 	/**
 	 * @param milliseconds 0 or more
@@ -129,12 +129,12 @@ export class DurationTally {
 	add(milliseconds: number, times = 1): void {
 		const counts = this.#counts;
 		counts[bucketOf(milliseconds)]! += times;
-		counts[CLASSES + 1]! += milliseconds * times;
+		counts[BUCKET_COUNT + 1]! += milliseconds * times;
 	}
 
 	get value(): Durations {
-		const counts = [...this.#counts.subarray(0, CLASSES)];
-		const count = counts.reduce((all, one) => all + one, this.#counts[CLASSES]!);
-		return { upTo: UP_TO, counts, count, sum: this.#counts[CLASSES + 1]! / 1000 };
+		const counts = [...this.#counts.subarray(0, BUCKET_COUNT)];
+		const count = counts.reduce((all, one) => all + one, this.#counts[BUCKET_COUNT]!);
+		return { upTo: BUCKET_BOUNDS, counts, count, sum: this.#counts[BUCKET_COUNT + 1]! / 1000 };
 	}
 }

@@ -51,17 +51,17 @@ export interface LastFailure {
 }
 
 /** Steps of the history: five minutes, half a minute, and the longest gap between failures that belong together. */
-const [RECENT, NOW, MAX_GAP] = [30, 3, 6];
+const [RECENT_STEPS, CURRENT_STEPS, MAX_GAP_STEPS] = [30, 3, 6];
 
 export function countLately({ ended, failed, ran }: HistoryView): Omit<FunctionState, "function" | "open"> {
 	const sum = (numbers: readonly number[], steps: number): number =>
 		numbers.slice(-steps).reduce((all, one) => all + one, 0);
 	return {
-		ended: sum(ended, RECENT),
-		failed: sum(failed, RECENT),
-		endedNow: sum(ended, NOW),
-		failedNow: sum(failed, NOW),
-		ran: sum(ran, RECENT),
+		ended: sum(ended, RECENT_STEPS),
+		failed: sum(failed, RECENT_STEPS),
+		endedNow: sum(ended, CURRENT_STEPS),
+		failedNow: sum(failed, CURRENT_STEPS),
+		ran: sum(ran, RECENT_STEPS),
 	};
 }
 
@@ -69,7 +69,7 @@ export function countLately({ ended, failed, ran }: HistoryView): Omit<FunctionS
 export function describeFailure({ failed, step }: HistoryView, last: EndedCall | undefined): LastFailure | undefined {
 	if (last === undefined) return undefined;
 	let first = failed.findLastIndex((count) => count > 0);
-	for (let at = first - 1; at >= 0 && at >= first - MAX_GAP; at -= 1) if (failed[at]! > 0) first = at;
+	for (let at = first - 1; at >= 0 && at >= first - MAX_GAP_STEPS; at -= 1) if (failed[at]! > 0) first = at;
 	return { task: last.id, error: last.error ?? last.status, since: (failed.length - first) * step };
 }
 

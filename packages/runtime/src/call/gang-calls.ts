@@ -38,7 +38,7 @@ export class GangCalls {
 	readonly #gangs = new Set<Gang>();
 	/** The gangs that no present nodes could run when they were last placed. */
 	readonly #awaitingNodes = new WeakSet<Gang>();
-	readonly #asked = new Map<number, { gang: Gang; reserved: Reservation }>();
+	readonly #requested = new Map<number, { gang: Gang; reserved: Reservation }>();
 	#ids = 0;
 	#waking = false;
 
@@ -91,17 +91,17 @@ export class GangCalls {
 	}
 
 	onReserved(link: Link, id: number, reason: string): void {
-		const asked = this.#asked.get(id);
-		if (asked === undefined || asked.reserved.link !== link) return;
-		this.#onResponse(asked.gang, asked.reserved, reason);
+		const requested = this.#requested.get(id);
+		if (requested === undefined || requested.reserved.link !== link) return;
+		this.#onResponse(requested.gang, requested.reserved, reason);
 	}
 
 	/** What was reserved on that node is lost with the link. This also affects a gang that is asking another node by now. */
 	onLinkLost(link: Link): void {
 		for (const gang of [...this.#gangs]) {
 			const lost = gang.rooms.flat().filter((reserved) => reserved.link === link && reserved.state !== "wanted");
-			for (const reserved of lost) this.#holdsNothing(reserved);
-			if (lost.length > 0) this.#letGo(gang);
+			for (const reserved of lost) this.#resetReservation(reserved);
+			if (lost.length > 0) this.#backOff(gang);
 		}
 	}
 
@@ -131,7 +131,7 @@ export class GangCalls {
 		}
 		const refused = placements.filter((one): one is FailedPlacement => !one.ok);
 		if (refused.length > 0) this.#wait(gang, refused);
-		else this.#ask(gang, placements as Extract<Placement, { ok: true }>[]);
+		else this.#reserve(gang, placements as Extract<Placement, { ok: true }>[]);
 	}
 
 	#wait(gang: Gang, refused: readonly FailedPlacement[]): void {
@@ -149,7 +149,7 @@ export class GangCalls {
 		else this.#options.clock.schedule(joinTimeout, giveUp);
 	}
 
-	#ask(gang: Gang, placements: readonly Extract<Placement, { ok: true }>[]): void {
+	#reserve(gang: Gang, placements: readonly Extract<Placement, { ok: true }>[]): void {
 		this.#awaitingNodes.delete(gang);
 		const byNode = new Map<string, Reservation[]>();
 		for (const [at, { node, gpus }] of placements.entries()) {
@@ -165,42 +165,42 @@ export class GangCalls {
 			byNode.set(node, [...(byNode.get(node) ?? []), reserved]);
 		}
 		gang.rooms = [...byNode].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, reservations]) => reservations);
-		this.#askNext(gang);
+		this.#reserveNext(gang);
 	}
 
 	/** Asks the first node that was not asked yet. If there is none, sends all members. */
-	#askNext(gang: Gang): void {
+	#reserveNext(gang: Gang): void {
 		const next = gang.rooms.find((reservations) => reservations.some(({ state }) => state === "wanted"));
 		if (next === undefined) this.#send(gang);
-		else if (next[0]!.node === this.#options.node.description.name) this.#askHere(gang, next);
-		else this.#askThere(gang, next);
+		else if (next[0]!.node === this.#options.node.description.name) this.#reserveLocal(gang, next);
+		else this.#reserveRemote(gang, next);
 	}
 
-	#askHere(gang: Gang, reservations: readonly Reservation[]): void {
+	#reserveLocal(gang: Gang, reservations: readonly Reservation[]): void {
 		for (const reserved of reservations) {
 			const claim = claimToReserve(reserved.call.plan.amounts, reserved.gpus);
 			const refusal = this.#options.node.reserve(this.#owner.sink, reserved.id, claim);
 			if (refusal !== undefined) {
-				this.#letGo(gang);
+				this.#backOff(gang);
 				return;
 			}
 			reserved.state = "held";
 		}
-		this.#askNext(gang);
+		this.#reserveNext(gang);
 	}
 
-	#askThere(gang: Gang, reservations: readonly Reservation[]): void {
+	#reserveRemote(gang: Gang, reservations: readonly Reservation[]): void {
 		const peer: Member | undefined = this.#options.peer(reservations[0]!.node);
 		const link = peer?.connection.link;
 		if (link === undefined) {
 			if (peer !== undefined) void this.#options.connect(peer);
-			this.#letGo(gang);
+			this.#backOff(gang);
 			return;
 		}
 		for (const reserved of reservations) {
 			reserved.state = "asked";
 			reserved.link = link;
-			this.#asked.set(reserved.id, { gang, reserved });
+			this.#requested.set(reserved.id, { gang, reserved });
 			const { amounts = {} } = reserved.call.plan;
 			link.control({ kind: "reserve", id: reserved.id, amounts, gpus: reserved.gpus });
 		}
@@ -208,29 +208,29 @@ export class GangCalls {
 
 	#onResponse(gang: Gang, reserved: Reservation, reason: string): void {
 		if (reason !== "") {
-			this.#holdsNothing(reserved);
-			this.#letGo(gang);
+			this.#resetReservation(reserved);
+			this.#backOff(gang);
 			return;
 		}
-		this.#asked.delete(reserved.id);
+		this.#requested.delete(reserved.id);
 		reserved.state = "held";
-		if (!gang.rooms.flat().some(({ state }) => state === "asked")) this.#askNext(gang);
+		if (!gang.rooms.flat().some(({ state }) => state === "asked")) this.#reserveNext(gang);
 	}
 
-	#holdsNothing(reserved: Reservation): void {
-		this.#asked.delete(reserved.id);
+	#resetReservation(reserved: Reservation): void {
+		this.#requested.delete(reserved.id);
 		reserved.state = "wanted";
 	}
 
 	/** Called when a node lacked capacity. Everything is released while the gang waits for a change of the view, or for a short time. */
-	#letGo(gang: Gang): void {
+	#backOff(gang: Gang): void {
 		this.#release(gang);
 		this.#options.clock.schedule(RETRY_DELAY_MS, () => this.wake());
 	}
 
 	#release(gang: Gang): void {
 		for (const reserved of gang.rooms.flat()) {
-			this.#asked.delete(reserved.id);
+			this.#requested.delete(reserved.id);
 			if (reserved.state === "wanted") continue;
 			if (reserved.link === undefined) this.#options.node.release(this.#owner.sink, reserved.id);
 			else reserved.link.control({ kind: "release", id: reserved.id });

@@ -88,7 +88,7 @@ export class InDoubtCalls {
 			lost = { peer, first, cause, calls: [], keys: new Set(), later: [], behind: undefined, timer };
 			this.#lostLinks.set(link, lost);
 			// The node may have dialled again before this link ended.
-			if (peer.connection.link !== undefined) this.#ask(link, lost, peer.name);
+			if (peer.connection.link !== undefined) this.#query(link, lost, peer.name);
 		}
 		lost.calls.push(call);
 		if (to?.key !== undefined) lost.keys.add(to.key);
@@ -126,7 +126,7 @@ export class InDoubtCalls {
 	/** Called when there is a new link to the node. */
 	met({ instance, saidName, name }: Member): void {
 		for (const [link, lost] of this.#lostLinks) {
-			if (lost.peer.instance === instance) this.#ask(link, lost, name);
+			if (lost.peer.instance === instance) this.#query(link, lost, name);
 			else if (lost.peer.saidName === saidName) this.#settle(link);
 		}
 	}
@@ -136,7 +136,7 @@ export class InDoubtCalls {
 		this.#lostLinks.clear();
 	}
 
-	#ask(link: Link, lost: LostLink, name: string): void {
+	#query(link: Link, lost: LostLink, name: string): void {
 		const { first, peer } = lost;
 		const client = this.#options.questions!(name);
 		const read = client.callsRead(first);
@@ -148,7 +148,7 @@ export class InDoubtCalls {
 			() => {
 				const { behind = [] } = lost;
 				lost.behind = undefined;
-				this.#goOn(behind);
+				this.#resume(behind);
 			},
 		);
 	}
@@ -167,10 +167,10 @@ export class InDoubtCalls {
 			if (mayHaveRun || isGone(call)) this.#owner.lost(call, lost.cause, mayHaveRun);
 			else again.push(call);
 		}
-		this.#goOn([...again, ...lost.later, ...(lost.behind?.splice(0) ?? [])]);
+		this.#resume([...again, ...lost.later, ...(lost.behind?.splice(0) ?? [])]);
 	}
 
-	#goOn(calls: OutgoingCall[]): void {
+	#resume(calls: OutgoingCall[]): void {
 		for (const call of calls.sort((one, other) => one.sequence - other.sequence)) {
 			if (!this.#owner.isPending(call)) continue;
 			if (call.state === "inDoubt") {

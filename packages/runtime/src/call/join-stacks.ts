@@ -11,11 +11,11 @@ const JOINED = Symbol("skein.joined");
  */
 export const STACKS_PER_TURN = 4;
 /**
- * In one window of WINDOW milliseconds, only this many spawns record their stack. So calls that are made one after the
+ * In one window of WINDOW_MS, only this many spawns record their stack. So calls that are made one after the
  * other do not pay for it either.
  */
 export const STACKS_PER_WINDOW = 25;
-const WINDOW = 100;
+const WINDOW_MS = 100;
 
 /** Describes the call, for the line between the two stacks. */
 export const placeOf = (id: string, { entry, node }: Pick<OutgoingCall, "entry" | "node">): string =>
@@ -30,7 +30,7 @@ export function joinStacks(error: unknown, spawned: { readonly stack?: string } 
 	const caller =
 		frames.length > 0
 			? frames.join("\n")
-			: `    (only the first ${STACKS_PER_TURN} spawns of an event loop turn, and ${STACKS_PER_WINDOW} in ${WINDOW} ms, record their stack)`;
+			: `    (only the first ${STACKS_PER_TURN} spawns of an event loop turn, and ${STACKS_PER_WINDOW} in ${WINDOW_MS} ms, record their stack)`;
 	Object.defineProperty(error, "stack", {
 		value: `${own}${MARK}${where}, spawned ---\n${caller}`,
 		configurable: true,
@@ -78,7 +78,7 @@ export class SpawnSites {
 		this.#left = STACKS_PER_TURN;
 		const now = this.#clock.now();
 		if (now < this.#windowEnd) return;
-		this.#windowEnd = now + WINDOW;
+		this.#windowEnd = now + WINDOW_MS;
 		this.#leftInWindow = STACKS_PER_WINDOW;
 	};
 }

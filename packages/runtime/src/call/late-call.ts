@@ -20,7 +20,7 @@ export class LateCall implements Follower {
 	readonly #clock: Clock;
 	readonly #begin: AddressCallback;
 	readonly #count: ((change: 1 | -1) => void) | undefined;
-	readonly #made: number;
+	readonly #spawnedAt: number;
 	#losses = 0;
 	#isCounted = false;
 
@@ -42,7 +42,7 @@ export class LateCall implements Follower {
 		this.#to = to;
 		this.#clock = clock;
 		this.#begin = begin;
-		this.#made = now;
+		this.#spawnedAt = now;
 	}
 
 	/** Called when the call has been sent, or waits for its address. */
@@ -79,8 +79,8 @@ export class LateCall implements Follower {
 	 */
 	doubts(loss: CallFailure): boolean {
 		const call = this.#call;
-		const asked = call.extras.hasSpoken ? undefined : this.#to.finder?.findEnd();
-		if (asked === undefined) return false;
+		const lookup = call.extras.hasSpoken ? undefined : this.#to.finder?.findEnd();
+		if (lookup === undefined) return false;
 		const { node } = call;
 		this.ended();
 		call.late = undefined;
@@ -91,10 +91,10 @@ export class LateCall implements Follower {
 			call.settleFailure(failure);
 		};
 		const timer = call.deadline === 0 ? undefined : atDeadline(call.deadline, this.#clock, () => fail(loss));
-		void asked.then((end) => {
+		void lookup.then((end) => {
 			timer?.cancel();
 			// The response took some time, so the end was at this time or before it.
-			const isBefore = end !== undefined && this.#clock.now() - end.ago < this.#made;
+			const isBefore = end !== undefined && this.#clock.now() - end.ago < this.#spawnedAt;
 			fail(isBefore ? { kind: "unplaced", error: end.error } : loss);
 		});
 		return true;

@@ -8,7 +8,7 @@ import type { Member } from "@skein/cluster";
 import type { Timer } from "@skein/kernel";
 
 /** A list is compacted when this many entries at its front are finished, and they are at least half of it. */
-const COMPACT_AT = 1_024;
+const COMPACT_AT_ENTRIES = 1_024;
 
 /** The fields of a call that a window uses. */
 export interface WindowedCall {
@@ -97,7 +97,7 @@ class LinkWindow<C extends WindowedCall> {
 		const call = queue.calls[queue.head]!;
 		queue.head += 1;
 		if (queue.head === queue.calls.length) this.#queues.shift();
-		else if (queue.head >= COMPACT_AT && queue.head >= queue.calls.length / 2) {
+		else if (queue.head >= COMPACT_AT_ENTRIES && queue.head >= queue.calls.length / 2) {
 			queue.calls = queue.calls.slice(queue.head);
 			queue.head = 0;
 		}

@@ -82,7 +82,7 @@ export interface ListedCalls {
 }
 
 /** If there are more calls, only this many are sorted, because a listing must not delay the calls. */
-const SORTED = 10_000;
+const MAX_SORTED_CALLS = 10_000;
 
 export function listTasks({ calls, log, origin, made, now }: ListedCalls, filter: TaskFilter = {}): TaskList {
 	const { most = 100 } = filter;
@@ -92,7 +92,7 @@ export function listTasks({ calls, log, origin, made, now }: ListedCalls, filter
 	const running = listed.filter(isRunning).length;
 	const fits = fitting(filter, isListed);
 	const found = listed.filter((call) => fits({ function: call.entry.id, node: nodeOf(call), status: statusOf(call) }));
-	const oldest = found.slice(0, SORTED).sort((one, other) => one.sequence - other.sequence);
+	const oldest = found.slice(0, MAX_SORTED_CALLS).sort((one, other) => one.sequence - other.sequence);
 	const view = (call: OutgoingCall): TaskView => {
 		const node = nodeOf(call);
 		const since = call.made?.at ?? now;
@@ -176,7 +176,7 @@ export interface TaskExplanation extends Explanation {
 }
 
 /** The longest summary, in characters, if the reasons of the single nodes are left out. */
-const SUMMARY = 4 * 1024;
+const MAX_SUMMARY_LENGTH = 4 * 1024;
 
 /**
  * Finds what a dispatcher knows about a task by its id: where it runs and why, or why it waits.
@@ -204,5 +204,5 @@ export function explainTask(
 	const { summary, remedy, scores, rejections } = explain(call);
 	const whole = { ...basics, summary, ...(remedy === undefined ? {} : { remedy }), scores, rejections };
 	if (JSON.stringify(whole).length <= MAX_EXPLANATION) return whole;
-	return { ...whole, summary: summary.slice(0, SUMMARY), scores: {}, rejections: {} };
+	return { ...whole, summary: summary.slice(0, MAX_SUMMARY_LENGTH), scores: {}, rejections: {} };
 }

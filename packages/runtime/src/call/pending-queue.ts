@@ -14,7 +14,7 @@ import type { RetainedFrames } from "./retained-frames.js";
 import { TenantTurns, WaitingCalls } from "./waiting-calls.js";
 
 /** After this many refusals in a row, a call waits for a change of the view instead of being placed at once. */
-const REFUSALS_IN_A_ROW = 3;
+const MAX_REFUSALS_IN_A_ROW = 3;
 /** How many milliseconds such a call waits if the view does not change. The same is true for a call whose node has just left. */
 const RETRY_DELAY_MS = 20;
 
@@ -35,7 +35,7 @@ export class PendingQueue {
 	readonly #timed = new Set<OutgoingCall>();
 	readonly #warned = new WeakSet<CallPlan>();
 	/** True if the anti-affinity of a running call, which may be on any node, has made a call wait since the last change. */
-	#isRepelled = false;
+	#waitsForAntiAffinity = false;
 
 	constructor(options: DispatcherOptions, retained: RetainedFrames, owner: PendingQueueOwner) {
 		const { scheduler, clock, maxPending, tenants = {} } = options;
@@ -92,7 +92,7 @@ export class PendingQueue {
 		}
 		const { scheduler, view } = this.#options;
 		const { request, looks } = call.plan;
-		this.#isRepelled ||= !looks && view(false).nodes.some((node) => scheduler.mayFit(request, node));
+		this.#waitsForAntiAffinity ||= !looks && view(false).nodes.some((node) => scheduler.mayFit(request, node));
 		call.ownExtras().waiting = () => placement.explain();
 		this.#keep(call, frame, awaitsNode);
 	}
@@ -104,7 +104,7 @@ export class PendingQueue {
 	defers(call: OutgoingCall, frame: Frame, { message }: Error): boolean {
 		call.retreat();
 		call.ownExtras().refusals += 1;
-		if (call.extras.refusals % REFUSALS_IN_A_ROW !== 0) return false;
+		if (call.extras.refusals % MAX_REFUSALS_IN_A_ROW !== 0) return false;
 		call.ownExtras().waiting = () => ({ summary: message, scores: {}, rejections: {} });
 		this.defer(call, frame);
 		return true;
@@ -118,8 +118,8 @@ export class PendingQueue {
 	/** @param changed the node if the change concerns one node only; otherwise any node may have joined, left or changed */
 	wake(changed?: NodeView): void {
 		// The scheduler says that nothing fits a draining node, but the calls of its own tasks may.
-		this.#waiting.wake(this.#options.node.draining || this.#isRepelled ? undefined : changed);
-		this.#isRepelled = false;
+		this.#waiting.wake(this.#options.node.draining || this.#waitsForAntiAffinity ? undefined : changed);
+		this.#waitsForAntiAffinity = false;
 	}
 
 	/** Says where the call runs, or why it waits, or where it would go now and why. */

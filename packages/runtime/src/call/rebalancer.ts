@@ -3,7 +3,7 @@
  * `planMoves` chooses the calls, and the `CallMover` moves them.
  *
  * R1  a round follows an event: a reply, or a change of the view. Nothing polls while calls merely wait.
- * R2  a call moves only after it has waited for MIN_WAIT, so that bursts of short calls stay where they are.
+ * R2  a call moves only after it has waited for MIN_WAIT_MS, so that bursts of short calls stay where they are.
  * R3  rounds take a small share of the main thread: they are further apart with more calls, and after rounds that moved
  *     nothing.
  */
@@ -14,10 +14,9 @@ import type { OutgoingCall } from "./outgoing-call.js";
 import type { PendingCalls } from "./pending-calls.js";
 import { hasQueue, isIdle, type MoveRules, type NodeLoad, planMoves } from "./plan-moves.js";
 
-/** In milliseconds. */
-const MIN_WAIT = 4;
-const MIN_DELAY = 2;
-const MAX_BACKOFF = 64;
+const MIN_WAIT_MS = 4;
+const MIN_DELAY_MS = 2;
+const MAX_BACKOFF_MS = 64;
 /** The delay of a round grows by a millisecond for this many calls, and for this many nodes. */
 const CALLS_PER_MS = 1_000;
 const NODES_PER_MS = 20;
@@ -35,7 +34,7 @@ export class Rebalancer {
 	readonly #options: DispatcherOptions;
 	readonly #owner: RebalancerOwner;
 	#timer: Timer | undefined;
-	#backoff = MIN_DELAY;
+	#backoff = MIN_DELAY_MS;
 	/** The number of other nodes. */
 	#peers = 0;
 
@@ -70,13 +69,13 @@ export class Rebalancer {
 		this.wantsReplies = this.#peers > 0;
 		const loads = this.#loads();
 		if (!loads.some(isIdle) || !loads.some(hasQueue)) {
-			this.#backoff = MIN_DELAY;
+			this.#backoff = MIN_DELAY_MS;
 			return;
 		}
 		const { mover } = this.#owner;
 		const { queues, hasYoung } = this.#findQueues(loads);
 		const moves = planMoves(loads, queues, this.#rules());
-		this.#backoff = moves.length > 0 ? MIN_DELAY : Math.min(MAX_BACKOFF, 2 * this.#backoff);
+		this.#backoff = moves.length > 0 ? MIN_DELAY_MS : Math.min(MAX_BACKOFF_MS, 2 * this.#backoff);
 		// The end of one call may end others, such as those that its task has made.
 		for (const { call, to } of moves.sort((one, other) => byUrgency(one.call, other.call, 1)))
 			if (mover.isMovable(call)) mover.move(call, to);
@@ -103,7 +102,7 @@ export class Rebalancer {
 		const { pending, mover } = this.#owner;
 		const byName = new Map(loads.map((load) => [load.name, load]));
 		const queues = new Map<string, OutgoingCall[]>();
-		const latest = this.#options.clock.now() - MIN_WAIT;
+		const latest = this.#options.clock.now() - MIN_WAIT_MS;
 		let hasYoung = false;
 		for (const call of pending.values()) {
 			const load = call.node === undefined ? undefined : byName.get(call.node);

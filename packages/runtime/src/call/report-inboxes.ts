@@ -3,13 +3,13 @@ import { type Frame, frameTarget, isReportOrLog, type StreamWindow } from "@skei
 import { REPORT_WINDOW, StreamInbox } from "@skein/pool/thread";
 
 export class ReportInboxes {
-	readonly #ask: (stream: number, more: StreamWindow) => void;
+	readonly #grant: (stream: number, more: StreamWindow) => void;
 	readonly #inboxes = new Map<number, StreamInbox>();
 	#isOver: boolean;
 
-	constructor(isOver: boolean, ask: (stream: number, more: StreamWindow) => void) {
+	constructor(isOver: boolean, grant: (stream: number, more: StreamWindow) => void) {
 		this.#isOver = isOver;
-		this.#ask = ask;
+		this.#grant = grant;
 	}
 
 	inbox(stream: number): StreamInbox {
@@ -18,7 +18,7 @@ export class ReportInboxes {
 		const inbox = new StreamInbox({
 			window: REPORT_WINDOW,
 			isOpen: true,
-			grant: (more) => this.#ask(stream, more),
+			grant: (more) => this.#grant(stream, more),
 			dropped: () => undefined,
 		});
 		if (this.#isOver) inbox.end(undefined);

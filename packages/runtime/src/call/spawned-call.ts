@@ -251,7 +251,7 @@ export class SpawnedCall extends OutgoingCall {
 	#finish(status: TaskStatus, value: unknown): void {
 		this.finish();
 		this.late?.ended();
-		if (this.inputs !== undefined && status === "ok") this.kept?.made(this.inputs);
+		if (this.inputs !== undefined && status === "ok") this.kept?.onSucceeded(this.inputs);
 		this.inputs = undefined;
 		this.#reports?.end();
 		this.status = status;

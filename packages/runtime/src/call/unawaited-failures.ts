@@ -13,8 +13,8 @@ export interface FailedCall {
 	readonly entry: { readonly id: string };
 }
 
-/** How many milliseconds a handle may exist before somebody awaits it. */
-const TIME_TO_AWAIT = 2_000;
+/** How long a handle may exist before somebody awaits it. */
+const AWAIT_GRACE_MS = 2_000;
 
 let failed: FailedCall[] = [];
 let timer: Timer | undefined;
@@ -26,7 +26,7 @@ export const unawaitedFailures = {
 	note(call: FailedCall): void {
 		if (failed.length === 0) process.once("exit", report);
 		failed.push(call);
-		timer ??= schedule(TIME_TO_AWAIT, report);
+		timer ??= schedule(AWAIT_GRACE_MS, report);
 	},
 };
 

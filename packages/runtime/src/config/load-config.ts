@@ -110,12 +110,12 @@ const warn = (message: string, code: ErrorCode = "SKEIN_CONFIG_UNKNOWN_KEY"): vo
 	process.emitWarning(message, { type: "SkeinWarning", code });
 
 function findFile({ file, directory = process.cwd() }: LoadOptions): string | undefined {
-	const asked = file ?? environment().SKEIN_CONFIG;
-	if (asked === undefined) {
+	const requested = file ?? environment().SKEIN_CONFIG;
+	if (requested === undefined) {
 		const found = CONFIG_FILES.map((name) => resolve(directory, name)).find((path) => existsSync(path));
 		return found ?? findExecutable()?.config;
 	}
-	const path = resolve(directory, asked);
+	const path = resolve(directory, requested);
 	if (!existsSync(path))
 		throw new SkeinError("SKEIN_CONFIG_LOAD", `there is no configuration file ${path}${nearestFileHint(path)}`);
 	return path;

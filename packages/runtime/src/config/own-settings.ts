@@ -45,7 +45,7 @@ import {
 	warnOfOptions,
 } from "./checked-values.js";
 
-const LARGEST = 0xffff_ffff;
+const MAX_UINT32 = 0xffff_ffff;
 
 export const clusterTable = {
 	/** Nodes of clusters with different names do not connect, even if they have the same secret. Default "skein". */
@@ -279,7 +279,7 @@ export const ownTable = {
 	/** Limits and timeouts of links, streams and pending calls. */
 	limits: {
 		/** The maximum frame size, in bytes or as a string such as `"64Mi"`. Default 2 GiB. */
-		maxFrame: bytes({ default: defaultLinkLimits.maxFrame, min: 64 * 1024, max: LARGEST }),
+		maxFrame: bytes({ default: defaultLinkLimits.maxFrame, min: 64 * 1024, max: MAX_UINT32 }),
 		/** How many calls may wait for a node. Default 1,000,000. */
 		maxPending: whole({ default: 1_000_000 }),
 		/** The maximum number of calls in flight on one link. Further calls wait. Default 16,384. */
@@ -287,7 +287,7 @@ export const ownTable = {
 		/** The flow control window of a stream, in values. Default 1,024. */
 		streamItems: whole({ default: defaultStreamWindow.items, min: 1 }),
 		/** The flow control window of a stream, in bytes or as a string such as `"4Mi"`. It can be exceeded by one value. Default 1 MiB. */
-		streamBytes: bytes({ default: defaultStreamWindow.bytes, min: 1, max: LARGEST }),
+		streamBytes: bytes({ default: defaultStreamWindow.bytes, min: 1, max: MAX_UINT32 }),
 		/** The maximum number of streaming calls that a node runs for one link. Further ones are rejected. Default 1,024. */
 		maxStreams: whole({ default: 1_024 }),
 		/**

@@ -50,7 +50,7 @@ export interface CallerPart {
 }
 
 /** If `node.maxCalls` is lower, the node counts every nested call. */
-const FEW_CALLS = 1_000_000;
+const LOW_CALL_LIMIT = 1_000_000;
 
 export function createCallerPart(
 	config: ResolvedConfig,
@@ -113,7 +113,7 @@ export function createCallerPart(
 		tenants: config.tenants,
 	});
 	const hasRules =
-		addedScores().length > 0 || Object.keys(config.tenants).length > 0 || config.node.maxCalls < FEW_CALLS;
+		addedScores().length > 0 || Object.keys(config.tenants).length > 0 || config.node.maxCalls < LOW_CALL_LIMIT;
 	return {
 		dispatcher,
 		log,

@@ -75,7 +75,7 @@ export class CallsView {
 		const { version, offersVersion } = node;
 		const seen = this.#seen.get(node.name);
 		const isKnown = seen !== undefined && seen.node === node;
-		if (isKnown && this.#isAsSeen(node, seen)) return;
+		if (isKnown && this.#isUnchanged(node, seen)) return;
 		const areSame = isKnown && seen.offersVersion === offersVersion;
 		const functions = areSame ? seen.copy.functions : node.functions && new Set(node.functions);
 		const copy = copyNode(node, functions, this.#options.includesCalls ? node.groups() : undefined);
@@ -83,7 +83,7 @@ export class CallsView {
 		this.#state.set(copy);
 	}
 
-	#isAsSeen(node: ChangingNode, { version, copy }: Seen): boolean {
+	#isUnchanged(node: ChangingNode, { version, copy }: Seen): boolean {
 		if (node.version !== undefined) return node.version === version;
 		return !this.#options.includesCalls && isLike(node, copy);
 	}

@@ -93,7 +93,7 @@ export function createClusterPart(
 	const setup: LinkSetup = {
 		hello: () => introduction.hello(),
 		limits,
-		askPeer: (peer) => heartbeats.ask(peer),
+		askPeer: (peer) => heartbeats.probe(peer),
 		inBackground: true,
 	};
 	const links = new NodeLinks({

@@ -2,8 +2,8 @@
 import type { ClusterEvent, ClusterTable, Membership } from "@skein/cluster";
 import { type Clock, type Timer, wait } from "@skein/kernel";
 
-/** The milliseconds that a node has to start before others warn that it does not respond. */
-const START = 4_000;
+/** How long a node has to start before others warn that it does not respond. */
+const STARTUP_GRACE_MS = 4_000;
 
 /**
  * Warns when a node rejects the link, and when no node responds at a seed address. If no call happens to fail, nothing else would report
@@ -14,7 +14,7 @@ export class ClusterWarnings {
 	readonly #clock: Clock;
 	readonly #warned = new Set<string>();
 	/** The addresses at which a node has responded. It may be gone again, and that is no reason for this warning. */
-	readonly #met = new Set<string>();
+	readonly #reached = new Set<string>();
 	#timer: Timer | undefined;
 
 	constructor(table: () => ClusterTable, clock: Clock) {
@@ -24,10 +24,10 @@ export class ClusterWarnings {
 
 	/** Called when the configured addresses are dialled. */
 	open(): void {
-		this.#timer = this.#clock.schedule(START, () => {
+		this.#timer = this.#clock.schedule(STARTUP_GRACE_MS, () => {
 			this.#timer = undefined;
 			for (const { uri, state, reason = "no response yet" } of this.#table().addresses) {
-				if (this.#met.has(uri)) continue;
+				if (this.#reached.has(uri)) continue;
 				if (state === "known" || state === "silent") this.#warn("SKEIN_TRANSPORT_UNREACHABLE", notMet(uri, reason));
 			}
 		});
@@ -36,7 +36,7 @@ export class ClusterWarnings {
 	onEvent({ kind, reason = "" }: ClusterEvent): void {
 		if (kind === "refused") this.#warn("SKEIN_LINK_HANDSHAKE", `no link to a node: ${reason}`);
 		if (kind !== "met" || this.#timer === undefined) return;
-		for (const { uri, state } of this.#table().addresses) if (state === "met") this.#met.add(uri);
+		for (const { uri, state } of this.#table().addresses) if (state === "met") this.#reached.add(uri);
 	}
 
 	close(): void {
@@ -61,7 +61,7 @@ const MAX_JOIN_WAIT_MS = 1_000;
 /** The interval between two checks for a connected node. */
 const POLL_MS = 100;
 /** Once the first node is connected, the program waits this long for others. */
-const TIME_FOR_OTHERS = 1_000;
+const PEER_WAIT_MS = 1_000;
 
 /** The stages of joining a cluster. An unresponsive node delays neither calls nor the program indefinitely. */
 export interface JoinStages {
@@ -90,7 +90,7 @@ export function join(
 	});
 	const joined = async (): Promise<void> => {
 		while (!isTried && membership.peers().length === 0) await wait(clock, POLL_MS);
-		await wait(clock, TIME_FOR_OTHERS);
+		await wait(clock, PEER_WAIT_MS);
 	};
 	const over = Promise.race([tried, joined()]);
 	const settled = async (): Promise<void> => {

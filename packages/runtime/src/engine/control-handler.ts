@@ -17,7 +17,7 @@ import {
 	type Timer,
 } from "@skein/kernel";
 import type { TaskExplanation } from "../call/list-tasks.js";
-import { type ControlClient, isAskedByCalls } from "./node-control.js";
+import { type ControlClient, handlesControlCalls } from "./node-control.js";
 import type { NodeLinks } from "./node-links.js";
 
 /** The timeout of a request to another node. */
@@ -110,7 +110,7 @@ export class ControlHandler {
 	async explain(task: string): Promise<TaskExplanation | undefined> {
 		const own = this.#options.explain(task);
 		if (own !== undefined) return own;
-		const text = await this.#askAll(task, false, this.#options.membership().peers());
+		const text = await this.#queryAll(task, false, this.#options.membership().peers());
 		return text === "" ? undefined : readExplanation(text);
 	}
 
@@ -121,7 +121,7 @@ export class ControlHandler {
 		const others = this.#options.membership().peers();
 		return relayed
 			? ""
-			: this.#askAll(
+			: this.#queryAll(
 					task,
 					true,
 					others.filter(({ name }) => !known.includes(name)),
@@ -146,15 +146,15 @@ export class ControlHandler {
 		const { questions } = this.#options;
 		if (questions === undefined) return undefined;
 		// Only nodes of 0.2.0 and later can be members without a link.
-		const isAsked = peer.connection.link === undefined || isAskedByCalls((id) => peer.offer(id));
-		return isAsked ? questions(peer.name) : undefined;
+		const usesCalls = peer.connection.link === undefined || handlesControlCalls((id) => peer.offer(id));
+		return usesCalls ? questions(peer.name) : undefined;
 	}
 
 	async #respond(peer: Member, { request, task, relayed }: Extract<NodeRequest, { kind: "explain" }>): Promise<void> {
 		const own = this.#options.explain(task);
 		const others = this.#options.membership().peers();
-		const asked = others.filter((other) => other !== peer);
-		const text = own !== undefined ? JSON.stringify(own) : relayed ? "" : await this.#askAll(task, true, asked);
+		const recipients = others.filter((other) => other !== peer);
+		const text = own !== undefined ? JSON.stringify(own) : relayed ? "" : await this.#queryAll(task, true, recipients);
 		peer.connection.tell({ kind: "explained", request, text });
 	}
 
@@ -162,7 +162,7 @@ export class ControlHandler {
 	 * Resolves with the first response that is not empty, or with an empty one if no node knows the task.
 	 * @throws SKEIN_ACCESS_DENIED if this node asks for itself, no node knows the task, and some node denies access
 	 */
-	#askAll(task: string, relayed: boolean, peers: readonly Member[]): Promise<string> {
+	#queryAll(task: string, relayed: boolean, peers: readonly Member[]): Promise<string> {
 		if (peers.length === 0 || this.#pending.size + peers.length > MAX_PENDING_QUERIES) return Promise.resolve("");
 		const requests: number[] = [];
 		const names = [this.#options.name ?? "", ...peers.map(({ name }) => name)];

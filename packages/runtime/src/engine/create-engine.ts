@@ -158,9 +158,9 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 		},
 		hurry(error) {
 			for (const call of here.node.calls()) {
-				const tell = (): void => (call.host ?? here.pool).hurry(call);
-				if (call.sink === dispatcher) tell();
-				else call.stop(error, tell);
+				const notify = (): void => (call.host ?? here.pool).hurry(call);
+				if (call.sink === dispatcher) notify();
+				else call.stop(error, notify);
 			}
 		},
 		findSent: (first, call) => cluster.links.findSent(first, call),
@@ -187,14 +187,13 @@ export function createEngine(config: ResolvedConfig, environment: Environment, o
 	return engine;
 }
 
-/** The milliseconds between two reports of load. */
-const LOAD_REPORT = 50;
+const LOAD_REPORT_INTERVAL_MS = 50;
 
 /**
  * Decides when a node reports to its peers. Changes of its resources are reported at most once per turn, and mere load
- * at most every LOAD_REPORT ms.
+ * at most every LOAD_REPORT_INTERVAL_MS.
  */
-function createReporter(clock: Clock, tell: () => void): { soon(): void; later(): void } {
+function createReporter(clock: Clock, notify: () => void): { soon(): void; later(): void } {
 	let thisTurn = false;
 	let armed = false;
 	return {
@@ -203,15 +202,15 @@ function createReporter(clock: Clock, tell: () => void): { soon(): void; later()
 			thisTurn = true;
 			queueMicrotask(() => {
 				thisTurn = false;
-				tell();
+				notify();
 			});
 		},
 		later() {
 			if (armed) return;
 			armed = true;
-			clock.schedule(LOAD_REPORT, () => {
+			clock.schedule(LOAD_REPORT_INTERVAL_MS, () => {
 				armed = false;
-				tell();
+				notify();
 			});
 		},
 	};

@@ -8,7 +8,7 @@ export class DirectReports {
 	/** The threads that have direct calls, with the number of those in flight. */
 	readonly #busy = new Map<UpcallOrigin, number>();
 	/** The threads that have tells in flight. */
-	readonly #telling = new Set<UpcallOrigin>();
+	readonly #withTells = new Set<UpcallOrigin>();
 	#alive: KeepAlive | undefined;
 	#onIdle: (() => void)[] = [];
 
@@ -24,8 +24,8 @@ export class DirectReports {
 		for (const { calls } of ended) this.completed += calls;
 		if (isBusy) this.#busy.set(origin, open);
 		else this.#busy.delete(origin);
-		if (hasTells) this.#telling.add(origin);
-		else this.#telling.delete(origin);
+		if (hasTells) this.#withTells.add(origin);
+		else this.#withTells.delete(origin);
 		this.#onChange();
 	}
 
@@ -40,13 +40,13 @@ export class DirectReports {
 
 	close(): void {
 		this.#busy.clear();
-		this.#telling.clear();
+		this.#withTells.clear();
 		this.#onChange();
 	}
 
 	#onChange(): void {
 		if (this.#busy.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
-		if (this.#busy.size + this.#telling.size > 0) {
+		if (this.#busy.size + this.#withTells.size > 0) {
 			this.#alive ??= new KeepAlive();
 			this.#alive.hold();
 		} else {

@@ -29,21 +29,21 @@ export async function discoverByName(
 	clock: Clock,
 	names: Names = machineNames,
 ): Promise<() => void> {
-	const ask = async (): Promise<void> => {
+	const refresh = async (): Promise<void> => {
 		for (const address of await findAddresses(name, names)) if (address !== own) onFound(address);
 	};
 	let isOver = false;
-	let timer = clock.schedule(REFRESH_INTERVAL_MS, again);
+	let timer = clock.schedule(REFRESH_INTERVAL_MS, scheduleRefresh);
 	/** If there is no response, the nodes that were found before stay known. */
-	function again(): void {
-		void ask()
+	function scheduleRefresh(): void {
+		void refresh()
 			.catch(() => undefined)
 			.then(() => {
-				if (!isOver) timer = clock.schedule(REFRESH_INTERVAL_MS, again);
+				if (!isOver) timer = clock.schedule(REFRESH_INTERVAL_MS, scheduleRefresh);
 			});
 	}
 	try {
-		await ask();
+		await refresh();
 	} catch (error) {
 		timer.cancel();
 		throw error;

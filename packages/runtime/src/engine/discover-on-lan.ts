@@ -15,7 +15,7 @@ import type { Bonjour, Browser, Service } from "bonjour-service";
 
 /** The multicast DNS group. */
 const GROUP = "224.0.0.251";
-const PORT = 5353;
+const MDNS_PORT = 5353;
 const TYPE = "skein";
 
 /** How long running nodes have to respond to the first query. */
@@ -49,7 +49,7 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 		if (advertised?.cluster === txt.cluster && name !== offer?.name && referer !== undefined)
 			onFound(`tcp://${referer.address}:${port}`);
 	};
-	const ask = (bonjour: Bonjour): Browser => {
+	const browse = (bonjour: Bonjour): Browser => {
 		const browser = bonjour.find({ type: TYPE }, (service) => {
 			if (browser.services.length <= MAX_OFFERS) find(service);
 			else browser.stop();
@@ -61,7 +61,7 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 		// What cannot be sent now is sent again.
 		const bonjour = new Bonjour({ socket, bind: false, multicast: false } as object, () => undefined);
 		if (offer !== undefined) bonjour.publish({ ...offer, type: TYPE, txt, probe: false });
-		return { bonjour, browser: ask(bonjour) };
+		return { bonjour, browser: browse(bonjour) };
 	};
 	const close = (address: string): void => {
 		const { bonjour } = cards.get(address)!;
@@ -74,7 +74,7 @@ export async function discoverOnLan(cluster: string, { own, onFound }: Discovery
 		for (const address of cards.keys()) if (!here.includes(address)) close(address);
 		for (const card of cards.values()) {
 			card.browser.stop();
-			card.browser = ask(card.bonjour);
+			card.browser = browse(card.bonjour);
 		}
 		let problem: unknown;
 		for (const address of here) {
@@ -132,7 +132,7 @@ async function openSocket(address: string): Promise<Socket> {
 	try {
 		await new Promise<void>((opened, failed) => {
 			socket.once("error", failed);
-			socket.bind(PORT, () => {
+			socket.bind(MDNS_PORT, () => {
 				socket.off("error", failed);
 				opened();
 			});

@@ -3,7 +3,7 @@
  *
  * G1  a task that still runs when a quarter of the time is left sees its signal fire, so that its `finally` blocks run. What it
  *     then returns counts, unless a durable run would store it.
- * G2  a call of another node that does not finish anyway says so, and the node warns of it.
+ * G2  a call of another node that still does not finish reports that, and the node warns of it.
  * G3  without a grace period, services still release their idle resources. Calls end at once.
  * G4  the log of the node names the calls that were cut off, also when there is no grace period.
  * G5  if data is lost with the node, such as states of actors, the node warns of it.
@@ -17,11 +17,11 @@ import { writeNodeLog } from "../service/own-log.js";
 import type { Engine } from "./create-engine.js";
 
 /** The share of the grace period that the node waits for tells before it drains. */
-const FOR_TELLS = 0.25;
+const TELL_FLUSH_SHARE = 0.25;
 /** The share of the grace period after which the signals fire. */
-const BEFORE_SIGNALS = 0.75;
+const ABORT_AFTER_SHARE = 0.75;
 /** How long services have to clean up if there is no grace period. */
-const CLEAN_UP = 5_000;
+const CLEANUP_TIMEOUT_MS = 5_000;
 /** How many milliseconds a drained node waits for a moment without calls, in which it stops reading them. */
 const QUIET_MOMENT_MS = 1_000;
 /** How long it then waits for its last replies to arrive. The calls that it has not read wait, too. */
@@ -52,7 +52,7 @@ export async function closeEngine(engine: Engine, grace: number, owner: Owner, t
 	const { clock } = owner;
 	const start = clock.now();
 	const lastReplies = engine.trackLastReplies();
-	if (grace > 0 && tells.pending > 0) await tells.flush(clock, FOR_TELLS * grace);
+	if (grace > 0 && tells.pending > 0) await tells.flush(clock, TELL_FLUSH_SHARE * grace);
 	engine.membership.broadcast({ kind: "goodbye", reason: "the node is shutting down" });
 	const isDrained = await drainWithin(engine, { start, grace }, owner, tells);
 	const losses = await engine.losses();
@@ -95,17 +95,17 @@ async function drainWithin(
 		const cut = engine.node.calls();
 		const message = `node ${name} is shutting down without a grace period, and aborts ${nameCalls(engine, cut)}`;
 		if (cut.length > 0) writeNodeLog({ node: name, level: "warn", message });
-		await waitAtMost(clock, CLEAN_UP, engine.cleanUp());
+		await waitAtMost(clock, CLEANUP_TIMEOUT_MS, engine.cleanUp());
 		return false;
 	}
 	const outcome = Promise.race([drained, graceEnds.get(owner)?.then(() => false) ?? drained]);
 	const isOver = outcome.then(() => true);
-	if (await waitAtMost(clock, Math.max(0, start + BEFORE_SIGNALS * grace - clock.now()), isOver)) return outcome;
+	if (await waitAtMost(clock, Math.max(0, start + ABORT_AFTER_SHARE * grace - clock.now()), isOver)) return outcome;
 	const message = `node ${name} is shutting down, and the task did not finish within the grace period of ${grace} ms`;
 	const details = { hasStopped: true };
 	const error = new SkeinError("SKEIN_TASK_EVICTED", message, { details });
 	engine.hurry(error);
-	if (await waitAtMost(clock, (1 - BEFORE_SIGNALS) * grace, isOver)) return outcome;
+	if (await waitAtMost(clock, (1 - ABORT_AFTER_SHARE) * grace, isOver)) return outcome;
 	// The remaining calls already hold this error, and their tasks have not stopped at the signal.
 	details.hasStopped = false;
 	const late = engine.node.calls();

@@ -25,7 +25,7 @@ export interface Environment {
 	readonly renewTrust?: (config: ResolvedConfig) => Promise<void>;
 	/** When this node's certificate expires, in milliseconds since 1970. */
 	readonly certificateEnds?: () => number | undefined;
-	/** Runs the start of the node, which has no asynchronous context, in the one that tells a simulated node its machine. */
+	/** Runs the start of the node, which has no asynchronous context, in the context that identifies a simulated node's machine. */
 	readonly enter?: <T>(start: () => T) => T;
 	/** Called for each call that is about to go to another node. */
 	readonly onRemoteCall?: ((entry: RegisteredFunction, peer: Hello) => void) | undefined;

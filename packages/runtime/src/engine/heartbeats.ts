@@ -44,7 +44,7 @@ export class Heartbeats {
 		});
 	}
 
-	async ask(peer: Hello): Promise<PeerLiveness> {
+	async probe(peer: Hello): Promise<PeerLiveness> {
 		const port = this.#options.portOf(peer);
 		if (port === undefined) return undefined;
 		const host = (peer.address === "" ? undefined : hostAt(peer.address)) ?? LOOPBACK;

@@ -9,8 +9,7 @@
 import { type Frame, frameCall, keepFrame, LinkedQueue, type QueueNode, SkeinError } from "@skein/kernel";
 
 const MAX_BYTES = 256 * 1024 * 1024;
-/** The bytes of overhead for each held call. */
-const OVERHEAD = 512;
+const CALL_OVERHEAD_BYTES = 512;
 
 export interface HeldCall {
 	/** The id of the call. */
@@ -24,7 +23,7 @@ export interface HeldCall {
 
 export class HeldCalls {
 	readonly #calls = new Map<number, QueueNode<HeldCall>>();
-	readonly #line = new LinkedQueue<HeldCall>();
+	readonly #queue = new LinkedQueue<HeldCall>();
 	#bytes = 0;
 	/** The number of replies since the peer last read. */
 	#unread = 0;
@@ -49,7 +48,7 @@ export class HeldCalls {
 		const bytes = costOf(frame);
 		if (this.#bytes + bytes > MAX_BYTES) return false;
 		this.#bytes += bytes;
-		this.#calls.set(call, this.#line.push({ call, frame: keepFrame(frame), detached: false, isKept: false }));
+		this.#calls.set(call, this.#queue.push({ call, frame: keepFrame(frame), detached: false, isKept: false }));
 		return true;
 	}
 
@@ -67,14 +66,14 @@ export class HeldCalls {
 		const place = this.#calls.get(call);
 		if (place === undefined) return undefined;
 		this.#calls.delete(call);
-		this.#line.remove(place);
+		this.#queue.remove(place);
 		this.#bytes -= costOf(place.value.frame);
 		return place.value;
 	}
 
 	/** Removes and returns the call that has waited longest. */
 	shift(): HeldCall | undefined {
-		const { first } = this.#line;
+		const { first } = this.#queue;
 		return first && this.remove(first.call);
 	}
 
@@ -97,4 +96,4 @@ export class HeldCalls {
 	}
 }
 
-const costOf = ({ start, end }: Frame): number => end - start + OVERHEAD;
+const costOf = ({ start, end }: Frame): number => end - start + CALL_OVERHEAD_BYTES;

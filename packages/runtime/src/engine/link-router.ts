@@ -29,7 +29,7 @@ import { HeldCalls } from "./held-calls.js";
 import type { RouterOptions } from "./router-options.js";
 
 /** Reserved beyond `maxStreams`, so that a program's streams cannot shut out those of services, such as the events of actors. */
-const SERVICE_STREAMS = 64;
+const RESERVED_STREAMS = 64;
 
 export class LinkRouter implements ReplySink {
 	reserved?: NonNullable<ReplySink["reserved"]>;
@@ -277,7 +277,7 @@ export class LinkRouter implements ReplySink {
 
 	#admitStreams({ bytes, view, start }: Frame, { call, isServed }: AdmittedCall): SkeinError | undefined {
 		if (frameSections(view, start) === 0 || findStreams(bytes, view, start) === undefined) return undefined;
-		const max = this.#options.maxStreams + (isServed ? SERVICE_STREAMS : 0);
+		const max = this.#options.maxStreams + (isServed ? RESERVED_STREAMS : 0);
 		if (this.#streamed.size < max) return void this.#streamed.add(call);
 		const message = `${this.#streamed.size} streaming calls from node ${this.#peer.name} are running here, which is the limit for one link (limits.maxStreams)`;
 		return new SkeinError("SKEIN_NODE_OVERLOADED", message);

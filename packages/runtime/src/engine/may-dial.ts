@@ -65,7 +65,7 @@ function parse(uri: string): Address | undefined {
 }
 
 /** A process that is about to end may still take a connection, which then ends, too. */
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 /** A process is alive if it keeps a connection open for this many milliseconds. */
 const ALIVE_AFTER_MS = 1_000;
 
@@ -81,7 +81,7 @@ const ALIVE_AFTER_MS = 1_000;
 export async function hasEnded(uri: string, clock: Clock, wasBrokenOff = false): Promise<boolean> {
 	const target = findTarget(uri, wasBrokenOff);
 	if (target === undefined) return false;
-	for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
+	for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
 		const result = await probe(target, clock);
 		if (result !== "hung up") return result === "nobody";
 	}

@@ -65,7 +65,8 @@ const callsUnbegun = distributed({ id: "$skein/callsUnbegun", ...own }, (first: 
 );
 
 /** Whether the node handles such calls. Nodes older than 0.2.0 are asked by control messages. */
-export const isAskedByCalls = (offers: (id: string) => unknown): boolean => offers("$skein/explainTask") !== undefined;
+export const handlesControlCalls = (offers: (id: string) => unknown): boolean =>
+	offers("$skein/explainTask") !== undefined;
 
 /** The client of this service on one node. */
 export interface ControlClient {

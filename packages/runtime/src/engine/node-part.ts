@@ -106,11 +106,11 @@ export class Evictor {
 	update(): void {
 		const { node } = this.#options;
 		const drives = node.description.taints.some(({ effect }) => effect === "NoExecute");
-		node.watch(drives ? (call) => this.#judge(call) : undefined);
-		for (const call of node.calls()) this.#judge(call);
+		node.watch(drives ? (call) => this.#evaluate(call) : undefined);
+		for (const call of node.calls()) this.#evaluate(call);
 	}
 
-	#judge(call: AdmittedCall): void {
+	#evaluate(call: AdmittedCall): void {
 		const { node, clock, stays } = this.#options;
 		const delay = evictionDelay(node.description.taints, call.claim?.tolerations ?? [], COMPARE);
 		if (delay === undefined || stays(call)) {
@@ -121,11 +121,11 @@ export class Evictor {
 		this.#since.set(call, since);
 		const left = since + delay * 1_000 - clock.now();
 		if (left <= 0) this.#evict(call);
-		else clock.schedule(left, () => this.#judgeAgain(call));
+		else clock.schedule(left, () => this.#reevaluate(call));
 	}
 
-	#judgeAgain(call: AdmittedCall): void {
-		if (call.phase !== "done" && !call.stopping && this.#since.has(call)) this.#judge(call);
+	#reevaluate(call: AdmittedCall): void {
+		if (call.phase !== "done" && !call.stopping && this.#since.has(call)) this.#evaluate(call);
 	}
 
 	#evict(call: AdmittedCall): void {

@@ -8,8 +8,8 @@ import type { FunctionTable } from "@skein/registry";
 import type { Dispatcher } from "../call/dispatcher.js";
 import { type Holder, RelayCall } from "../call/relay-call.js";
 
-/** After this many milliseconds of waiting, the program is warned. */
-const SILENT_WAIT = 3_000;
+/** The program is warned about a call that has waited this long. */
+const WARN_AFTER_MS = 3_000;
 
 /**
  * Returns the task of the call if it holds any resources. Otherwise returns the nearest task above it that does, as far
@@ -20,8 +20,8 @@ export function findHolder(
 	dispatcher: Dispatcher,
 	functions: FunctionTable,
 ): Holder | undefined {
-	const made = sink === dispatcher ? dispatcher.pending.get(call) : undefined;
-	const above = made instanceof RelayCall ? made.maker : undefined;
+	const outgoing = sink === dispatcher ? dispatcher.pending.get(call) : undefined;
+	const above = outgoing instanceof RelayCall ? outgoing.maker : undefined;
 	const amounts = claim?.amounts;
 	return amounts === undefined ? above : { function: functions.list[target]?.id ?? "", amounts, above };
 }
@@ -50,7 +50,7 @@ export class StarvedCalls {
 			if (shared === undefined) continue;
 			const message = `${call.entry.id} is waiting for ${shared}, but its ancestor task ${holder.function} holds ${shared}: if that task awaits it, they may deadlock; do not let ${holder.function} request ${shared}, or add capacity`;
 			if (this.#warned.has(message)) return;
-			if (this.#suspicions.size === 0) this.#clock.schedule(SILENT_WAIT, this.#check);
+			if (this.#suspicions.size === 0) this.#clock.schedule(WARN_AFTER_MS, this.#check);
 			this.#suspicions.set(call, { since: this.#clock.now(), message });
 			return;
 		}
@@ -60,7 +60,7 @@ export class StarvedCalls {
 		const now = this.#clock.now();
 		let next = Number.POSITIVE_INFINITY;
 		for (const [call, { since, message }] of this.#suspicions) {
-			const left = since + SILENT_WAIT - now;
+			const left = since + WARN_AFTER_MS - now;
 			if (call.isUnplaced && left > 0 && !this.#warned.has(message)) {
 				next = Math.min(next, left);
 				continue;

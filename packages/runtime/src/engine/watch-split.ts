@@ -5,8 +5,8 @@
 import { type ClusterEvent, type LeaseClaim, SplitWatch } from "@skein/cluster";
 import { type Clock, CUT_OFF, errorMessage, type NodeChange } from "@skein/kernel";
 import type { ResolvedConfig } from "../config/resolved-config.js";
-import type { SplitLeaseOptions } from "./ask-for-lease.js";
 import type { SelfView } from "./node-part.js";
+import type { SplitLeaseOptions } from "./request-lease.js";
 
 export interface WatchSplitOptions {
 	readonly self: SelfView;
@@ -64,10 +64,10 @@ function warnCutOff(name: string): void {
  * If the server does not respond, this side does not have the lease. So it ends everything that must be unique.
  */
 export function splitLease(options: SplitLeaseOptions): (claim: LeaseClaim) => Promise<boolean> {
-	const ask = async (claim?: LeaseClaim): Promise<boolean> => {
+	const request = async (claim?: LeaseClaim): Promise<boolean> => {
 		try {
-			const { askForLease } = await import("./ask-for-lease.js");
-			return await askForLease(options, claim);
+			const { requestLease } = await import("./request-lease.js");
+			return await requestLease(options, claim);
 		} catch (error) {
 			const why = errorMessage(error);
 			const message = `could not acquire the split-brain lease from the server in cluster.split.lease: ${why}`;
@@ -75,6 +75,6 @@ export function splitLease(options: SplitLeaseOptions): (claim: LeaseClaim) => P
 			return false;
 		}
 	};
-	void ask();
-	return ask;
+	void request();
+	return request;
 }

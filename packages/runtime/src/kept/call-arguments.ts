@@ -42,7 +42,7 @@ import type { LostArgumentResponse } from "./object-store.js";
 import { findSent, SharedValue, withReferences } from "./shared-value.js";
 
 /** How often a call is retried for each of its shared values. A node may be unable to read them for other reasons. */
-const TRIES = 3;
+const RETRIES_PER_VALUE = 3;
 
 /** What a call retains of its arguments until it has ended, if it may have to be retried. */
 export class CallInputs {
@@ -111,7 +111,11 @@ export class CallInputs {
 	#replace(id: string): boolean {
 		const value = this.values?.get(id);
 		this.#tries += 1;
-		return value !== undefined && this.#tries <= TRIES * new Set(this.values!.values()).size && value.replaceLost(id);
+		return (
+			value !== undefined &&
+			this.#tries <= RETRIES_PER_VALUE * new Set(this.values!.values()).size &&
+			value.replaceLost(id)
+		);
 	}
 }
 

@@ -41,15 +41,15 @@ function copyResult(result: unknown): unknown {
 // Tasks may also run in the main thread.
 sharedInResults.copy = copyResult;
 
-/** In milliseconds. A caller starts to fetch a value as soon as it has the address, and does not say when it is done. */
-const TIME_TO_FETCH = 60_000;
+/** A caller starts to fetch a value as soon as it has the address, and does not say when it is done. */
+const FETCH_GRACE_MS = 60_000;
 
 /** Refers to the shared values inside until a caller that got their addresses has had the time to fetch them. */
 export function holdInside(value: unknown): { sent(): void } {
 	const found = findShared(value);
 	return {
 		sent() {
-			if (found.length > 0) realClock.schedule(TIME_TO_FETCH, () => found.splice(0));
+			if (found.length > 0) realClock.schedule(FETCH_GRACE_MS, () => found.splice(0));
 		},
 	};
 }

@@ -110,7 +110,7 @@ export class KeptCall implements ResultOf {
 	}
 
 	/** Called when the call has succeeded. */
-	made({ args, values }: CallInputs): void {
+	onSucceeded({ args, values }: CallInputs): void {
 		const { entry, plan, to } = this.#call;
 		if (args === undefined || !plan.idempotent || plan.gang || to !== undefined) return;
 		const resources = Object.keys(plan.amounts ?? {});

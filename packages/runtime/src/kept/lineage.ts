@@ -4,7 +4,7 @@
  * L1  it keeps no value in the memory of any node. Of an argument that is a kept result, it has the lineage. If that
  *     argument was freed, it is computed again too, once for all that need it, and is freed when they are done.
  * L2  a loop in which each result is computed from the one before does not fill the caller's memory: a chain of lineages
- *     ends when it has MAX_BYTES bytes.
+ *     ends when it has MAX_BYTES.
  */
 import { isSkeinError, SkeinError } from "@skein/kernel";
 import type { RegisteredFunction } from "@skein/registry";
@@ -15,7 +15,7 @@ const MAX_BYTES = 64 * 1024 * 1024;
 /** About what a lineage takes besides the arguments, in bytes. */
 const OWN_BYTES = 2048;
 /** How often the call is made if it is lost each time, whatever its `retries` are. */
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 const NO_RESOURCES: ReadonlySet<string> = new Set();
 
 export interface LineageOptions {
@@ -102,7 +102,7 @@ export class Lineage implements Recipe {
 					// The program does not know of this call, so it may have freed an argument meanwhile.
 					if ([...values.values()].some(({ isFreed }) => isFreed)) continue;
 					losses += 1;
-					if (!isSkeinError(error, "SKEIN_TASK_LOST") || losses === ATTEMPTS) throw error;
+					if (!isSkeinError(error, "SKEIN_TASK_LOST") || losses === MAX_ATTEMPTS) throw error;
 				}
 			}
 		} finally {

@@ -47,7 +47,7 @@ export interface Making extends ResultOf {
 }
 
 /** How often `value()` has the value computed again if it cannot be read. */
-const TRIES = 3;
+const MAX_RECOMPUTES = 3;
 
 const ignore = (): void => undefined;
 
@@ -56,7 +56,7 @@ export class SharedValue implements AsyncDisposable {
 	static wasMade = false;
 	/** Known when the value is ready. */
 	recipe: Recipe | undefined;
-	#coming: Promise<KeptValue>;
+	#pending: Promise<KeptValue>;
 	#call: ResultOf | undefined;
 	#kept: KeptValue | undefined;
 	#freeing: Promise<void> | undefined;
@@ -67,8 +67,8 @@ export class SharedValue implements AsyncDisposable {
 		SharedValue.wasMade = true;
 		this.#call = call;
 		if (!(kept instanceof Promise)) this.#kept = kept;
-		this.#coming = Promise.resolve(kept);
-		this.#coming.then((value) => this.#arrived(value), ignore);
+		this.#pending = Promise.resolve(kept);
+		this.#pending.then((value) => this.#arrived(value), ignore);
 	}
 
 	get isFreed(): boolean {
@@ -94,7 +94,7 @@ export class SharedValue implements AsyncDisposable {
 		this.#call?.wanted();
 		const object = this.#kept?.object;
 		if (object?.isGone === true) this.replaceLost(object.address.id);
-		return this.#gone ?? this.#coming;
+		return this.#gone ?? this.#pending;
 	}
 
 	async value(): Promise<unknown> {
@@ -104,7 +104,7 @@ export class SharedValue implements AsyncDisposable {
 			try {
 				return await kept.object.read();
 			} catch (error) {
-				const isLost = isSkeinError(error, "SKEIN_OBJECT_GONE") && tries < TRIES;
+				const isLost = isSkeinError(error, "SKEIN_OBJECT_GONE") && tries < MAX_RECOMPUTES;
 				if (!isLost || !this.replaceLost(kept.object.address.id)) throw error;
 			}
 		}
@@ -123,14 +123,14 @@ export class SharedValue implements AsyncDisposable {
 		const making = this.recipe.make();
 		this.#call = making;
 		this.#kept = undefined;
-		this.#coming = making.value.then(
+		this.#pending = making.value.then(
 			(kept) => this.#arrived(kept),
 			(error: unknown) => {
-				this.#coming = Promise.resolve(this.#arrived(lost));
+				this.#pending = Promise.resolve(this.#arrived(lost));
 				throw notComputed(object, error);
 			},
 		);
-		this.#coming.catch(ignore);
+		this.#pending.catch(ignore);
 		return true;
 	}
 
@@ -171,7 +171,7 @@ export class SharedValue implements AsyncDisposable {
 		this.#gone = Promise.reject(new SkeinError("SKEIN_OBJECT_GONE", "the shared value was freed by its owner"));
 		this.#gone.catch(ignore);
 		if (this.#kept === undefined) await this.#call?.stop();
-		const kept = await this.#coming.catch(ignore);
+		const kept = await this.#pending.catch(ignore);
 		await kept?.object?.free();
 	}
 }

@@ -65,7 +65,7 @@ export class ChunkSender {
 	#entry: RegisteredFunction;
 	#packer: ValuePacker | undefined;
 	#isSupported = true;
-	#askedAt = Number.NEGATIVE_INFINITY;
+	#queriedAt = Number.NEGATIVE_INFINITY;
 	/** The encoded size of the arguments of the last call. */
 	#argumentBytes = 0;
 
@@ -134,7 +134,7 @@ export class ChunkSender {
 		const losses = count > 1 ? 1 : keepsRetry ? this.retries : undefined;
 		const overrides = this.#overridesFor(count > 1 ? undefined : retries - Number(keepsRetry));
 		const { budget } = this.#pacer;
-		const asksThreads = caller.threads === undefined && this.#isTimeToAsk();
+		const asksThreads = caller.threads === undefined && this.#isQueryDue();
 		const section = { attempts, budget, omitsItem: this.#omitsItem, asksThreads, captured: this.#captured.part, items };
 		const plan = this.#host.planWith(overrides);
 		const call = new ChunkCall({ entry: this.#entry, plan, section, caller, site, mayHaveRun, onMessage });
@@ -168,10 +168,10 @@ export class ChunkSender {
 		return this.#decoded;
 	}
 
-	#isTimeToAsk(): boolean {
+	#isQueryDue(): boolean {
 		const now = this.#host.caller.clock.now();
-		if (now < this.#askedAt + THREADS_INTERVAL_MS) return false;
-		this.#askedAt = now;
+		if (now < this.#queriedAt + THREADS_INTERVAL_MS) return false;
+		this.#queriedAt = now;
 		return true;
 	}
 

@@ -7,7 +7,7 @@ const TARGET_MS = 1;
 /** After this time a thread hands back the items that have not started. */
 const BUDGET_MS = 4;
 const BUDGET_OF_FIXED_CHUNK_MS = 100;
-const GROWTH = 4;
+const GROWTH_FACTOR = 4;
 const MAX_SHRINKING = 8;
 const MAX_CHUNK_ITEMS = 4_096;
 /** After a chunk whose items could not share a call, this many chunks are no larger than the part that could. */
@@ -25,11 +25,11 @@ const QUEUED_SHARE_OF_TIMEOUT = 0.1;
 /** The default limit for items that are waiting for something. */
 const MAX_WAITING_ITEMS = 1_024;
 /** The limits for items that were pulled and whose results were not read. They grow with what the reader has read. */
-const AHEAD = { ofBusyReader: 64, ofNoReader: 1_024, ofWaitingReader: 4_096, max: 32_768 };
+const MAX_ITEMS_AHEAD = { ofBusyReader: 64, ofNoReader: 1_024, ofWaitingReader: 4_096, max: 32_768 };
 /** The limit for the encoded items and results that a map holds, unless the threads would then be idle. */
 const MAX_BYTES = 64 * 1024 * 1024;
 /** The weight of a new measurement in a mean. */
-const WEIGHT = 0.25;
+const EWMA_WEIGHT = 0.25;
 
 export type ReaderState = "ofBusyReader" | "ofNoReader" | "ofWaitingReader";
 
@@ -109,7 +109,7 @@ export class MapPacer {
 	/** How many items may have been pulled whose results were not read. */
 	ahead(reader: ReaderState, read: number): number {
 		if (this.#concurrency !== undefined && this.#concurrency !== Infinity) return 2 * this.#concurrency;
-		const byCount = Math.min(Math.max(AHEAD[reader], read), AHEAD.max);
+		const byCount = Math.min(Math.max(MAX_ITEMS_AHEAD[reader], read), MAX_ITEMS_AHEAD.max);
 		const byBytes = Math.floor(MAX_BYTES / (this.#itemBytes + this.#resultBytes));
 		return Math.max(Math.min(byCount, byBytes), 2 * this.#minCalls);
 	}
@@ -121,11 +121,11 @@ export class MapPacer {
 		const isGrowing = mayGrow && this.allowsChunks && this.#fixedSize === undefined;
 		this.usedThread(isGrowing ? Math.max(milliseconds, TARGET_MS) : milliseconds);
 		this.tookTime(milliseconds);
-		const limit = Math.min(Math.max(this.#size, GROWTH * items), mayGrow ? Infinity : this.#cutSize);
+		const limit = Math.min(Math.max(this.#size, GROWTH_FACTOR * items), mayGrow ? Infinity : this.#cutSize);
 		const target = this.#fixedSize === undefined ? TARGET_MS : this.budget;
 		const fitting = Math.floor((target * items) / milliseconds);
 		this.#size = Math.max(1, Math.min(limit, fitting, this.#fixedSize ?? MAX_CHUNK_ITEMS));
-		this.#isUndersized = isGrowing && GROWTH * this.#size <= Math.min(fitting, MAX_CHUNK_ITEMS);
+		this.#isUndersized = isGrowing && GROWTH_FACTOR * this.#size <= Math.min(fitting, MAX_CHUNK_ITEMS);
 	}
 
 	/** Called when only this many items could share a call. */
@@ -159,4 +159,4 @@ export class MapPacer {
 }
 
 const mean = (before: number | undefined, value: number): number =>
-	before === undefined ? value : before + WEIGHT * (value - before);
+	before === undefined ? value : before + EWMA_WEIGHT * (value - before);

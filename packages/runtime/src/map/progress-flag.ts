@@ -12,7 +12,7 @@ import { findRunFile } from "../config/run-file.js";
 /** Erases from the cursor to the end of the screen. */
 export const ERASE_BELOW = "\x1b[J";
 
-const MODE = 0o600;
+const FILE_MODE = 0o600;
 const BAR_BIT = 0o100;
 
 let own: BarFlag | undefined;
@@ -28,7 +28,7 @@ export const isNodeOfRun = (): boolean => getBarFlag().file !== undefined;
 export function setBarFlag(isShown: boolean): void {
 	Atomics.store(getBarFlag().word, 0, isShown ? 1 : 0);
 	const file = findRunFile("writeSurroundings");
-	if (file !== undefined) fchmodSync(file, isShown ? MODE | BAR_BIT : MODE);
+	if (file !== undefined) fchmodSync(file, isShown ? FILE_MODE | BAR_BIT : FILE_MODE);
 }
 
 /** A worker thread calls this once. The result says what must precede its next write to a terminal. */

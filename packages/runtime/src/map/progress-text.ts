@@ -1,9 +1,9 @@
 /** Writes the progress of a map as a plain line, or as a bar that fits a terminal. Neither has colours. */
 import type { MapProgress } from "./progress-record.js";
 
-const MIN_BAR = 10;
-const MAX_BAR = 20;
-const MAX_NAME = 24;
+const MIN_BAR_WIDTH = 10;
+const MAX_BAR_WIDTH = 20;
+const MAX_NAME_LENGTH = 24;
 
 /** @example "resize: 450 of 1,000 items (45%), 3 failed, 25/s, 22s left" */
 export function formatLine(map: MapProgress): string {
@@ -22,15 +22,18 @@ export function formatLine(map: MapProgress): string {
  */
 export function formatBar(map: MapProgress, width: number): string {
 	const { done, total } = map;
-	const name = shorten(nameOf(map), MAX_NAME);
+	const name = shorten(nameOf(map), MAX_NAME_LENGTH);
 	const share = total === undefined ? items(map, done) : percent(done, total).padStart(4);
 	const count = total === undefined ? "" : `${whole(done).padStart(whole(total).length)}/${whole(total)}`;
 	const time = total === undefined ? duration(map.elapsed) : timeLeft(map);
 	const join = (...parts: string[]): string => parts.filter(Boolean).join("  ");
 	const numbers = join(share, count, failures(map), rate(map), time);
 	// The width changes in steps, so that the bar does not jitter with the length of the numbers.
-	const cells = Math.min(MAX_BAR, Math.floor((width - name.length - numbers.length - 3) / MIN_BAR) * MIN_BAR);
-	if (total !== undefined && cells >= MIN_BAR) {
+	const cells = Math.min(
+		MAX_BAR_WIDTH,
+		Math.floor((width - name.length - numbers.length - 3) / MIN_BAR_WIDTH) * MIN_BAR_WIDTH,
+	);
+	if (total !== undefined && cells >= MIN_BAR_WIDTH) {
 		const filled = Math.floor(fraction(done, total) * cells);
 		return `${name}  ${"█".repeat(filled)}${"░".repeat(cells - filled)} ${numbers}`;
 	}

@@ -217,8 +217,8 @@ export interface Placer<S extends ClusterSchema = ClusterSchema> extends PlaceVe
 /** The placer without the methods that it inherits. */
 type OwnMethods = Omit<Placer, keyof PlaceVerbs>;
 
-/** How many derived placers a placer caches. */
-const KNOWN = 64;
+/** Each placer caches the placers that are derived from it. */
+const MAX_CACHED_PLACERS = 64;
 
 /**
  * The same options always return the same placer, so that a plan is compiled only once, however often `place()` is
@@ -232,7 +232,7 @@ export function createPlacer(spawns: Spawns, cluster?: Cluster<ClusterSchema>, o
 		if (before !== undefined) return before;
 		if (cluster !== undefined) checkOptions(cluster, more);
 		const placer = createPlacer(spawns, cluster, copyOf(mergeOptions([overrides, more])));
-		if (known.size >= KNOWN) known.clear();
+		if (known.size >= MAX_CACHED_PLACERS) known.clear();
 		if (cacheKey !== undefined) known.set(cacheKey, placer);
 		return placer;
 	};

@@ -7,12 +7,12 @@ interface Call extends Pick<AbortHandle, "abort"> {
 }
 
 /** Finished calls are pruned only from this number of calls on. */
-const FEW = 64;
+const MIN_CALLS_TO_PRUNE = 64;
 
 /** The calls that one signal stops. A signal may live as long as the program, so calls that have ended are forgotten. */
 class CallsOfSignal {
 	readonly #calls = new Set<Call>();
-	#many = FEW;
+	#pruneAt = MIN_CALLS_TO_PRUNE;
 
 	constructor(signal: AbortSignal) {
 		const stop = (): void => {
@@ -24,9 +24,9 @@ class CallsOfSignal {
 
 	add(call: Call): void {
 		this.#calls.add(call);
-		if (this.#calls.size < this.#many) return;
+		if (this.#calls.size < this.#pruneAt) return;
 		for (const one of this.#calls) if (one.status !== "pending" && one.status !== "running") this.#calls.delete(one);
-		this.#many = Math.max(FEW, 2 * this.#calls.size);
+		this.#pruneAt = Math.max(MIN_CALLS_TO_PRUNE, 2 * this.#calls.size);
 	}
 }
 

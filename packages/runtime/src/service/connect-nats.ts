@@ -54,7 +54,7 @@ export async function createShared<T>(create: () => Promise<T>): Promise<T> {
 	}
 }
 
-const COPIES = 3;
+const REPLICAS = 3;
 /** The server's error codes if it has fewer peers than replicas are wanted, or none. */
 const TOO_FEW_PEERS: readonly unknown[] = [10_005, 10_074];
 
@@ -64,7 +64,7 @@ export async function replicated<T>({ info }: NatsConnection, create: (copies: n
 	if (info?.cluster === undefined) return createWith(1);
 	warnOfOld(info.version);
 	try {
-		return await createWith(COPIES);
+		return await createWith(REPLICAS);
 	} catch (error) {
 		if (isFromJetStream(error) && TOO_FEW_PEERS.includes(error.code)) return createWith(1);
 		throw error;

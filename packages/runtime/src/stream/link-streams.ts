@@ -3,18 +3,18 @@
  * replies go first.
  *
  * Y1  the frames of one call are sent in their order, and its reply comes after its values.
- * Y2  what waits is limited by what the readers of the streams have asked for, and in any case by MAX_WAITING. A stream
+ * Y2  what waits is limited by what the readers of the streams have asked for, and in any case by MAX_WAITING_BYTES. A stream
  *     that would exceed it ends with an error.
  */
 import { type Frame, FrameKind, frameCall, frameKind, keepFrame, type Link, SkeinError } from "@skein/kernel";
 import { createTooLongError } from "@skein/transport";
 import { refuseShared, sendFrame } from "../call/send-frame.js";
 
-/** The maximum overhead of an attachment on a link, in bytes: padding, and its entry in the table. */
-const ATTACHMENT_OVERHEAD = 12;
-const TABLE = 16;
+/** The maximum overhead of an attachment on a link: padding, and its entry in the table. */
+const ATTACHMENT_OVERHEAD_BYTES = 12;
+const TABLE_OVERHEAD_BYTES = 16;
 /** The maximum number of bytes of values that wait for a link. */
-const MAX_WAITING = 256 * 1024 * 1024;
+const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 
 interface Waiting {
 	readonly frames: Frame[];
@@ -28,7 +28,7 @@ export class LinkStreams {
 	readonly #full = new Map<Link, Waiting>();
 	readonly #maxBytes: number;
 
-	constructor(maxBytes = MAX_WAITING) {
+	constructor(maxBytes = MAX_WAITING_BYTES) {
 		this.#maxBytes = maxBytes;
 	}
 
@@ -114,7 +114,10 @@ function isItems({ view, start }: Frame): boolean {
 
 /** The length together with the attachments. */
 const lengthOf = ({ start, end, attachments }: Frame): number =>
-	end - start + (attachments?.reduce((sum, { byteLength }) => sum + byteLength + ATTACHMENT_OVERHEAD, TABLE) ?? 0);
+	end -
+	start +
+	(attachments?.reduce((sum, { byteLength }) => sum + byteLength + ATTACHMENT_OVERHEAD_BYTES, TABLE_OVERHEAD_BYTES) ??
+		0);
 
 function createFullError(link: Link, bytes: number): SkeinError {
 	const message = `${bytes} bytes of streams are buffered for node ${link.peer.node.name}, which requested them but is not reading them`;

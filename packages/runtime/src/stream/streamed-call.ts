@@ -52,7 +52,7 @@ export class StreamedCall extends SpawnedCall {
 	readonly #codec: FunctionCodec;
 	/** The senders of the sources that the task reads, by the number of the stream. */
 	readonly #senders = new Map<number, StreamSender>();
-	readonly #asker = new AsyncResource("skein.stream");
+	readonly #callerScope = new AsyncResource("skein.stream");
 
 	constructor({ entry, plan, caller, spawned, isStream, sent }: StreamedCallOptions) {
 		const window = caller.streams;
@@ -129,12 +129,12 @@ export class StreamedCall extends SpawnedCall {
 			stream,
 			clock: this.#caller.clock,
 			send: (frame) => this.#send(frame),
-			enter: (body) => this.#asker.runInAsyncScope(body),
+			enter: (body) => this.#callerScope.runInAsyncScope(body),
 			type: isTyped ? this.#codec.valuesOf(this.#sent.args[stream - 1]!.position + 1) : undefined,
 		});
 		this.#senders.set(stream, sender);
 		const failed = (error: unknown): void => this.#send(failedEnd(this.call, stream, error));
-		this.#asker
+		this.#callerScope
 			.runInAsyncScope(() => sender.run(source))
 			.then(() => this.#send(endFrame(TO_CALLEE.end, this.call, stream)), failed)
 			// If the error itself is longer than the callee accepts, the callee is sent that instead.

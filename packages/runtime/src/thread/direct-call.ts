@@ -23,7 +23,7 @@ export function mayBeDirect({ plan, extras, hasStreams }: OutgoingCall): boolean
 }
 
 /** Longer strings are encoded, so that the limits of the codec apply. */
-const MAX_PLAIN_STRING = 65_536;
+const MAX_PLAIN_LENGTH = 65_536;
 
 /** True if the arguments from `first` on cannot change, and all satisfy the contract. They need no encoding then. */
 export function arePlain({ entry, extras }: OutgoingCall, args: readonly unknown[], first: number): boolean {
@@ -33,7 +33,7 @@ export function arePlain({ entry, extras }: OutgoingCall, args: readonly unknown
 
 const isPlain = (value: unknown): boolean =>
 	typeof value === "number" ||
-	(typeof value === "string" && value.length <= MAX_PLAIN_STRING) ||
+	(typeof value === "string" && value.length <= MAX_PLAIN_LENGTH) ||
 	typeof value === "boolean" ||
 	value === undefined ||
 	value === null;

@@ -37,10 +37,10 @@ export interface RingAccess {
 }
 
 /** A thread gets a ring when this many messages to it have gone through the node within WINDOW_MS. */
-const OPEN_AT = 64;
+const OPEN_AT_MESSAGES = 64;
 const WINDOW_MS = 100;
 /** Under steady load M1 would never allow the ring again. So a new one is opened after this many messages in a row have bypassed it. */
-const REOPEN_AT = 1_024;
+const REOPEN_AT_MESSAGES = 1_024;
 
 /** Another thread of the node. */
 interface Peer {
@@ -84,7 +84,7 @@ export class DirectMessages {
 			return true;
 		}
 		const peer = mayBypass && !isHere && this.#fitsRing(call, args[0], parent) ? this.#connect(call) : undefined;
-		return this.#sendAway(record, args, parent, peer);
+		return this.#sendToPeer(record, args, parent, peer);
 	}
 
 	/** See M2. */
@@ -94,7 +94,7 @@ export class DirectMessages {
 	}
 
 	/** Tries the ring to that thread. Otherwise it counts the message as in flight through the node (M1). */
-	#sendAway(
+	#sendToPeer(
 		record: TaskCall,
 		args: readonly unknown[],
 		parent: RunningTask | undefined,
@@ -138,7 +138,7 @@ export class DirectMessages {
 			this.#peers.set(call.to!.key, peer);
 		}
 		peer.bypassed += 1;
-		if (peer.bypassed < (peer.link === undefined ? OPEN_AT : REOPEN_AT)) return peer;
+		if (peer.bypassed < (peer.link === undefined ? OPEN_AT_MESSAGES : REOPEN_AT_MESSAGES)) return peer;
 		const link = new RingLink(this.#host, rings.serve, call);
 		link.open(rings.channel);
 		peer.link?.ring.close();

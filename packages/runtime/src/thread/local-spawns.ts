@@ -18,7 +18,7 @@ import { Siblings, SpawnOrder } from "./spawn-order.js";
 import type { TaskCall } from "./task-call.js";
 
 /** How many calls of a function go through the node first, and again after two in a row have computed for LONG_MS. */
-const WARM_UP = 32;
+const WARM_UP_CALLS = 32;
 const LONG_MS = 50;
 /** A task that has started cannot move, so a batch ends after this many calls or milliseconds. */
 const [MAX_BATCH, BATCH_MS] = [64, 1];
@@ -95,7 +95,7 @@ export class LocalSpawns implements Delivery {
 			call.deliver();
 			const isLong = tasks.now - before > LONG_MS;
 			// A single call may only have waited for a core.
-			if (isLong && use.wasLong) use.toRelay = WARM_UP;
+			if (isLong && use.wasLong) use.toRelay = WARM_UP_CALLS;
 			use.wasLong = isLong;
 			if (this.#started.push(call) >= use.batch || tasks.now - this.#startedAt > BATCH_MS) break;
 		}
@@ -144,7 +144,7 @@ export class LocalSpawns implements Delivery {
 		if (use?.plan !== plan) {
 			use = {
 				plan,
-				toRelay: needsNode(call, this.#host) ? Number.POSITIVE_INFINITY : WARM_UP,
+				toRelay: needsNode(call, this.#host) ? Number.POSITIVE_INFINITY : WARM_UP_CALLS,
 				batch: 1,
 				wasLong: false,
 			};

@@ -33,11 +33,11 @@ import { RingCall, type RingSender } from "./ring-call.js";
 import { type RingMemories, unwrap, wrap } from "./serve-ring.js";
 import type { DirectRoute, TaskCall } from "./task-call.js";
 
-/** Acknowledgements are read at least this often, and after every COLLECT_AT messages. Only a move or a stop of the sender waits for them. */
+/** Acknowledgements are read at least this often, and after every COLLECT_AT_MESSAGES. Only a move or a stop of the sender waits for them. */
 const COLLECT_MS = 5;
-const COLLECT_AT = 64;
+const COLLECT_AT_MESSAGES = 64;
 /** The link is idle after this many intervals without a message. */
-const IDLE_CHECKS = 4;
+const MAX_IDLE_CHECKS = 4;
 
 /** A tell in a ring has no parent, no deadline and no handle that anybody could use. */
 const ONE_WAY: DirectRoute = { stop: () => undefined, send: () => undefined };
@@ -180,7 +180,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 	#write(frame: Frame, message?: OutgoingCall | RingCall): number {
 		this.#idleChecks = 0;
 		this.#uncollected += 1;
-		if (this.#uncollected >= COLLECT_AT) this.#collect();
+		if (this.#uncollected >= COLLECT_AT_MESSAGES) this.#collect();
 		const position = this.ring.write(frame);
 		if (position >= 0) this.#written.push({ position, message });
 		this.#watch();
@@ -214,7 +214,7 @@ export class RingLink extends OutgoingCall implements RingSender {
 		this.poll();
 		this.#timer = undefined;
 		this.#idleChecks += 1;
-		const isIdle = this.#idleChecks > IDLE_CHECKS;
+		const isIdle = this.#idleChecks > MAX_IDLE_CHECKS;
 		if (isIdle && this.calls.size === 0) this.ring.close();
 		if (!isIdle || this.#written.size > 0) this.#watch();
 	};

@@ -10,7 +10,7 @@
 /** At this depth, a recursion continues as a new one. */
 const MAX_DEPTH = 64;
 /** After this many turns, a recursion gives its oldest calls a turn of their own, unless MAX_SPLITS recursions wait already. */
-const SPLIT_AFTER = 128;
+const SPLIT_AFTER_TURNS = 128;
 const MAX_SPLITS = 16;
 
 export interface Ordered<Call> {
@@ -78,7 +78,7 @@ export class SpawnOrder<Call extends Ordered<Call>> {
 		if (current === undefined || current.stack.length === 0) return;
 		if (isCrowded) return void this.#recursions.unshift(current);
 		current.turns += 1;
-		if (current.turns % SPLIT_AFTER === 0 && current.stack.length > 1 && this.#recursions.length < MAX_SPLITS)
+		if (current.turns % SPLIT_AFTER_TURNS === 0 && current.stack.length > 1 && this.#recursions.length < MAX_SPLITS)
 			this.#recursions.push({ stack: [current.stack.shift()!], turns: 0 });
 		this.#recursions.push(current);
 	}

@@ -4,7 +4,7 @@ import { type RunningTask, type TaskWaits, waitsOf } from "@skein/pool/thread";
 import type { CallFailure, OutgoingCall } from "../call/outgoing-call.js";
 
 /** Stands for the parent of a call to the node if that is a direct task, whose id the node does not know. */
-const OF_DIRECT_TASK: number = NO_CALL - 1;
+const DIRECT_TASK_PARENT: number = NO_CALL - 1;
 
 /** The thread's caller, as its calls see it. */
 export interface CallSettler {
@@ -72,7 +72,7 @@ export class TaskCall {
 		const isOfDirect = parent?.direct !== undefined;
 		if (isOfDirect) this.attach(parent);
 		const maker = parent === undefined || parent.isOver ? NO_CALL : parent.call;
-		setFrameOrigin(view, start, isOfDirect ? OF_DIRECT_TASK : maker);
+		setFrameOrigin(view, start, isOfDirect ? DIRECT_TASK_PARENT : maker);
 	}
 
 	/** Counts the call there until it has ended. */

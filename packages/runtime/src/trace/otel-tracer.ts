@@ -3,7 +3,7 @@ import type { CallSpan, CallTracer } from "@skein/kernel";
 
 /** The values of `SpanKind` and `SpanStatusCode` of the API. */
 const KIND = { internal: 0, server: 1, client: 2 };
-const FAILED = 2;
+const SPAN_STATUS_ERROR = 2;
 
 export class OtelTracer implements CallTracer {
 	readonly #api: OpenTelemetry;
@@ -85,7 +85,8 @@ export class OtelTracer implements CallTracer {
 
 function end(span: Span, status: string, error?: string): void {
 	span.setAttribute("skein.status", status);
-	if (status !== "ok") span.setStatus(error === undefined ? { code: FAILED } : { code: FAILED, message: error });
+	if (status !== "ok")
+		span.setStatus(error === undefined ? { code: SPAN_STATUS_ERROR } : { code: SPAN_STATUS_ERROR, message: error });
 	span.end();
 }
 

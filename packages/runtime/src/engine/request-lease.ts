@@ -27,7 +27,7 @@ const TIMEOUT_SHARE = 0.2;
  * Rejects if the server does not respond.
  * @param claim undefined to find out only whether the server responds
  */
-export async function askForLease(options: SplitLeaseOptions, claim: LeaseClaim | undefined): Promise<boolean> {
+export async function requestLease(options: SplitLeaseOptions, claim: LeaseClaim | undefined): Promise<boolean> {
 	const { address, login, clusterName, detectionMs } = options;
 	const timeout = TIMEOUT_SHARE * detectionMs;
 	const connection = await connectNats({ address, login, timeout });
