@@ -10,8 +10,8 @@ import { type Clock, realClock, realDate, retryWhileOpenSync } from "@skein/kern
 import { parseHttpAddress } from "@skein/kernel/http";
 import type { FunctionState, Runtime } from "@skein/runtime";
 
-export const STEP = 300_000;
-const STEPS = 288;
+export const STEP_MS = 300_000;
+const STEP_COUNT = 288;
 const HEAD = JSON.stringify({ format: "skein-figures", version: 1 });
 
 /** The calls of one function in five minutes: those that ended, that failed, the milliseconds that they ran together, and how many waited and were open at the end. */
@@ -49,7 +49,7 @@ export class DayMetrics {
 		// A crash of the machine can leave the file empty.
 		if (head !== HEAD && head !== "") return;
 		this.#file = file;
-		this.#rows = lines.flatMap(readRow).filter(({ at }) => at > now - STEPS * STEP);
+		this.#rows = lines.flatMap(readRow).filter(({ at }) => at > now - STEP_COUNT * STEP_MS);
 	}
 
 	/** Called every five minutes. @throws if the file cannot be written */
@@ -66,7 +66,7 @@ export class DayMetrics {
 			),
 		};
 		this.#rows.push(row);
-		if (this.#rows.length > STEPS) this.#rows.shift();
+		if (this.#rows.length > STEP_COUNT) this.#rows.shift();
 		if (this.#file !== undefined) this.#write(this.#file, row);
 	}
 
@@ -83,7 +83,7 @@ export class DayMetrics {
 	#write(file: string, row: Row): void {
 		const lines = this.#lines;
 		this.#lines = 0;
-		if (lines > 0 && lines < 2 * STEPS) {
+		if (lines > 0 && lines < 2 * STEP_COUNT) {
 			appendFileSync(file, `${JSON.stringify(row)}\n`);
 			this.#lines = lines + 1;
 			return;
@@ -116,7 +116,7 @@ export function recordDay(runtime: Runtime, control: string, clock: Clock = real
 	days.set(runtime, metrics);
 	let hasWarned = false;
 	const add = (): void => {
-		timer = clock.schedule(STEP, add);
+		timer = clock.schedule(STEP_MS, add);
 		try {
 			const { running, queued } = runtime.metrics();
 			const memory = Math.round(process.memoryUsage.rss() / 2 ** 20);
@@ -127,7 +127,7 @@ export function recordDay(runtime: Runtime, control: string, clock: Clock = real
 			hasWarned = true;
 		}
 	};
-	let timer = clock.schedule(STEP, add);
+	let timer = clock.schedule(STEP_MS, add);
 	return () => timer.cancel();
 }
 
@@ -153,7 +153,7 @@ export const nodeDayOf = (runtime: Runtime): readonly NodeStep[] => days.get(run
 export function mergeDays(days: readonly (readonly DayStep[])[]): readonly DayStep[] {
 	const sums = new Map<number, DayStep>();
 	for (const { at, counts } of days.flat()) {
-		const step = Math.floor(at / STEP) * STEP;
+		const step = Math.floor(at / STEP_MS) * STEP_MS;
 		const sum = sums.get(step)?.counts ?? [0, 0, 0, 0, 0];
 		const add = (index: 0 | 1 | 2 | 3 | 4): number => sum[index] + counts[index];
 		sums.set(step, { at: step, counts: [add(0), add(1), add(2), add(3), add(4)] });

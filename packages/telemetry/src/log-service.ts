@@ -77,12 +77,12 @@ export const readLogs = distributed(
 			const message = `node ${node} does not retain logs; start it with logs: "text" or "json" in its configuration, or with SKEIN_LOGS`;
 			throw new SkeinError("SKEIN_CONFIG_INVALID", message);
 		}
-		const isAsked = (line: string): boolean => task === undefined || (JSON.parse(line) as LogLine).taskId === task;
-		const waiting = kept.lines.filter(isAsked);
+		const matches = (line: string): boolean => task === undefined || (JSON.parse(line) as LogLine).taskId === task;
+		const waiting = kept.lines.filter(matches);
 		let wake = (): void => undefined;
 		signal.addEventListener("abort", () => wake());
 		const leave = kept.follow((line) => {
-			if (waiting.length < MAX_BUFFERED_LINES && isAsked(line)) waiting.push(line);
+			if (waiting.length < MAX_BUFFERED_LINES && matches(line)) waiting.push(line);
 			wake();
 		});
 		try {

@@ -17,7 +17,7 @@ export type QueryHandler = (params: URLSearchParams) => Promise<unknown>;
 export type NodeList = () => Promise<Spawnable<[], unknown>>;
 
 /** The maximum number of lines of one task that a page shows. */
-const LINES = 200;
+const MAX_LOG_LINES = 200;
 /** The maximum number of functions, and of tasks, that a page lists. */
 const MAX_ROWS = 100;
 
@@ -97,5 +97,5 @@ async function logsOf(runtime: Runtime, node: string, task: string): Promise<unk
 	const lines: unknown[] = [];
 	const stream = callAt({ node }, { timeout: "5s" }, runtime.place()).spawnStream(readLogs, false, task);
 	for await (const line of stream) lines.push(JSON.parse(line));
-	return lines.slice(-LINES);
+	return lines.slice(-MAX_LOG_LINES);
 }

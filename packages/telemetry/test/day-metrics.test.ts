@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FunctionState } from "@skein/runtime";
 import { expect, it, onTestFinished } from "vitest";
-import { DayMetrics, STEP } from "../src/day-metrics.js";
+import { DayMetrics, STEP_MS } from "../src/day-metrics.js";
 
 function file(): string {
 	const folder = mkdtempSync(join(tmpdir(), "skein-day-"));
@@ -19,16 +19,16 @@ const state = (ended: number): FunctionState => {
 it("the metrics of a day outlive a restart, and the file stays small", () => {
 	const path = file();
 	const before = new DayMetrics(path, 0);
-	for (let step = 1; step <= 1_000; step += 1) before.add([state(step)], node, step * STEP);
+	for (let step = 1; step <= 1_000; step += 1) before.add([state(step)], node, step * STEP_MS);
 	expect(readFileSync(path, "utf8").split("\n").length).toBeLessThan(580);
 	// Half of a line was written when the disk was full.
 	writeFileSync(path, '{"at":', { flag: "a" });
-	const after = new DayMetrics(path, 1_000 * STEP);
+	const after = new DayMetrics(path, 1_000 * STEP_MS);
 	expect(after.of("my-app/add")).toHaveLength(288);
-	expect(after.of("my-app/add").at(-1)).toEqual({ at: 1_000 * STEP, counts: [1_000, 1, 20, 0, 2] });
+	expect(after.of("my-app/add").at(-1)).toEqual({ at: 1_000 * STEP_MS, counts: [1_000, 1, 20, 0, 2] });
 	expect(after.of("my-app/other")).toEqual([]);
-	after.add([state(7)], node, 1_001 * STEP);
-	expect(new DayMetrics(path, 1_001 * STEP).of("my-app/add").at(-1)?.counts[0]).toBe(7);
+	after.add([state(7)], node, 1_001 * STEP_MS);
+	expect(new DayMetrics(path, 1_001 * STEP_MS).of("my-app/add").at(-1)?.counts[0]).toBe(7);
 });
 
 it("the rows are written again after an append has failed", () => {
