@@ -26,10 +26,15 @@ export function logFile(file: string): void {
 /** Node.js reports only the target of a symbolic link, and that stays as it is when the link gets another one. */
 export function logLink(specifier: string, parentUrl: string | undefined, target: string): void {
 	if (!isLoggingLoads || parentUrl?.startsWith("file:") !== true || !/^(?:\.{0,2}\/|file:)/.test(specifier)) return;
-	const asked = fileURLToPath(new URL(specifier, parentUrl));
+	const requested = fileURLToPath(new URL(specifier, parentUrl));
 	const extension = extname(target);
 	// An import may leave out the extension or `index`, or say `.js` for `.ts`.
-	const paths = [asked, asked + extension, asked.replace(/\.\w+$/, extension), join(asked, `index${extension}`)];
+	const paths = [
+		requested,
+		requested + extension,
+		requested.replace(/\.\w+$/, extension),
+		join(requested, `index${extension}`),
+	];
 	const version = findFileVersion(target);
 	const link = paths.find((path) => findFileVersion(path) === version);
 	if (link !== undefined && !paths.includes(target)) logFile(link);

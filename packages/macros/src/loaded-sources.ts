@@ -7,7 +7,7 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 const TABLE = "skein.loadedSources";
 /** A slot has the hash of a path, and that of its text. A file that finds no slot is not recorded. */
-const SLOTS = 16_384;
+const SLOT_COUNT = 16_384;
 const MAX_PROBES = 64;
 const EMPTY = 0n;
 /** In place of the hash of a text, if the file was loaded in several versions. */
@@ -15,7 +15,7 @@ const MIXED = 1n;
 
 /** Applies to this thread, and to those that it starts from now on. */
 export function recordSources(): void {
-	if (findTable() === undefined) setEnvironmentData(TABLE, new BigUint64Array(new SharedArrayBuffer(16 * SLOTS)));
+	if (findTable() === undefined) setEnvironmentData(TABLE, new BigUint64Array(new SharedArrayBuffer(16 * SLOT_COUNT)));
 }
 
 /** Reads a file whose code is about to run. */
@@ -44,7 +44,7 @@ function findSlot(file: string): BigUint64Array | undefined {
 	if (table === undefined) return undefined;
 	const key = hashOf(file);
 	for (let probe = 0; probe < MAX_PROBES; probe += 1) {
-		const at = 2 * Number((key + BigInt(probe)) % BigInt(SLOTS));
+		const at = 2 * Number((key + BigInt(probe)) % BigInt(SLOT_COUNT));
 		const owner = Atomics.compareExchange(table, at, EMPTY, key);
 		if (owner === EMPTY || owner === key) return table.subarray(at + 1, at + 2);
 	}

@@ -77,7 +77,7 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			const isAlone = build.initialOptions.bundle !== true;
 			const moved = relocate(given, file, build);
 			const code = moved ?? withOwnPath(given, file, build.initialOptions);
-			const made = macro(code, file, {
+			const transformed = macro(code, file, {
 				slice: entries?.files.has(file),
 				isForEffect: entries?.effects.has(file),
 				entries: entries?.files,
@@ -88,14 +88,14 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					return fileForThreads(file, build);
 				},
 			});
-			if (registersClasses(made?.code ?? given)) withClasses.add(file);
+			if (registersClasses(transformed?.code ?? given)) withClasses.add(file);
 			else withClasses.delete(file);
-			if (made === undefined && moved !== undefined) return moved + markOf(build.initialOptions);
-			if (made === undefined) return code === given ? undefined : code;
+			if (transformed === undefined && moved !== undefined) return moved + markOf(build.initialOptions);
+			if (transformed === undefined) return code === given ? undefined : code;
 			// esbuild reads a source as a URL, in which `#` begins a fragment. It resolves a name against the file's directory.
-			made.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
-			if (isAlone || !withFunctions.has(file)) return made;
-			return { ...made, code: made.code + markOf(build.initialOptions) };
+			transformed.map.sources = [basename(file).replace(/[%#]/g, encodeURIComponent)];
+			if (isAlone || !withFunctions.has(file)) return transformed;
+			return { ...transformed, code: transformed.code + markOf(build.initialOptions) };
 		},
 		esbuild: {
 			setup(build) {
@@ -130,8 +130,8 @@ export function functionBuild(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					const entries = { files: new Set(files), effects: new Set(effects), program: options };
 					const plugins = (options.plugins ?? []).map((plugin) => again(plugin, entries));
 					for (const directory of new Set(outputs.map(([file]) => dirname(file)))) {
-						const made = await build.esbuild.build(secondBuild({ ...options, plugins }, modules, directory));
-						outputFiles?.push(...(made.outputFiles ?? []));
+						const transformed = await build.esbuild.build(secondBuild({ ...options, plugins }, modules, directory));
+						outputFiles?.push(...(transformed.outputFiles ?? []));
 						const own = Object.keys(metafile.outputs).map(absolute);
 						warnOfOtherBuilds(absolute(join(directory, fileName(options))), own);
 					}

@@ -170,7 +170,7 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			await bundler.load({ id: file });
 			const code = relocate(sourceOf(bundler, file), file, bundler);
 			const path = normalize(file);
-			const made = macro(code, path, {
+			const transformed = macro(code, path, {
 				isAlone,
 				entries,
 				slice: entries.has(path),
@@ -178,7 +178,10 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 				moduleUrl: () => urlOf(file, bundler),
 			});
 			return (
-				made ?? { code, map: new MagicString(code).generateMap({ source: file, includeContent: true, hires: true }) }
+				transformed ?? {
+					code,
+					map: new MagicString(code).generateMap({ source: file, includeContent: true, hires: true }),
+				}
 			);
 		},
 		transformInclude: (id) => isBuild && (REQUIRED.test(id) || (isAbsolute(id) && mayHoldFunctions(id))),
@@ -195,11 +198,11 @@ export function functionChunks(macro: BundlerMacro, outside: RegExp, printed: Se
 			if (module !== null) module.meta.skeinSource = code;
 			if (module?.isEntry === true) addEntry(path, code);
 			const moved = relocate(code, file, bundler);
-			const made = macro(moved, path, { moduleUrl: () => urlOf(file, bundler), isAlone });
-			if (registersClasses(made?.code ?? "")) withClasses.add(file);
+			const transformed = macro(moved, path, { moduleUrl: () => urlOf(file, bundler), isAlone });
+			if (registersClasses(transformed?.code ?? "")) withClasses.add(file);
 			else withClasses.delete(file);
-			if (made !== undefined) watchPackage(bundler, file);
-			return made ?? (moved === code ? undefined : { code: moved, map: null });
+			if (transformed !== undefined) watchPackage(bundler, file);
+			return transformed ?? (moved === code ? undefined : { code: moved, map: null });
 		},
 		rollup: {
 			...hooks,

@@ -83,7 +83,7 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 			// The imports of the entries decide what a copy runs.
 			if (isApart) for (const entry of program.entries) this.addWatchFile(entry);
 			if (!isApart) withFunctions.delete(file);
-			const made = macro(code, file, {
+			const transformed = macro(code, file, {
 				slice: isApart && program.entries.has(file),
 				isForEffect: isApart && program.effects.has(file),
 				entries: isApart ? program.entries : undefined,
@@ -92,11 +92,11 @@ export function functionEntry(macro: BundlerMacro, outside: RegExp): Partial<Unp
 					return isScript ? relocate("__filename") : moduleUrl;
 				},
 			});
-			if (made === undefined) return relocated;
+			if (transformed === undefined) return relocated;
 			watchPackage(this, file);
 			// Whether threads get the program's arguments depends on all the modules that this one imports.
 			if (isApart) loaderContext!.cacheable(false);
-			return made;
+			return transformed;
 		},
 		webpack: apply,
 		rspack: apply,

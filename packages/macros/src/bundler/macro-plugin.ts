@@ -45,14 +45,15 @@ export const macroPlugin: UnpluginFactory<BundlerOptions | undefined, false> = (
 		const generated = project?.generated;
 		const input = { code, file, packageName, packageDirectory, index, types: generated, isBundled: true, isEntry };
 		const importOf = isAlone ? undefined : (codec: string) => codecs.importOf(codec);
-		const made = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
-		for (const one of made?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
-		for (const one of made?.warnings ?? []) console.warn(formatDiagnostic(one, code));
-		if (made === undefined || entries === undefined) return made && { ...made, code: made.code + made.codecs };
+		const transformed = transformSource({ ...input, ...placing, importOf, isInThread: entries !== undefined });
+		for (const one of transformed?.leftOut ?? []) console.warn(formatDiagnostic(leftOutWarning(file, one), code));
+		for (const one of transformed?.warnings ?? []) console.warn(formatDiagnostic(one, code));
+		if (transformed === undefined || entries === undefined)
+			return transformed && { ...transformed, code: transformed.code + transformed.codecs };
 		// A bundler may prefer a source to the JavaScript next to it, and otherwise that JavaScript was compiled from it.
 		if (markOf === undefined) for (const entry of entries) warnOfSkippedSetUp(entry, printed, createSourceResolver());
 		markOf ??= createArgumentsMarker([...entries]);
-		return { ...made, code: made.code + made.codecs + markOf(file) };
+		return { ...transformed, code: transformed.code + transformed.codecs + markOf(file) };
 	};
 	const parts = partsOf(framework)(macro, RUNTIME, printed);
 	let reading: Promise<void> | undefined;

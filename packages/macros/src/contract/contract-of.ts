@@ -6,11 +6,11 @@ import { createHash } from "node:crypto";
 import type { SignatureModel, TupleModel, TypeModel } from "../types/type-model.js";
 import { typeText } from "../types/type-text.js";
 
-/** The version of the encoding that generated codecs use. In version 1 the keys of objects had no order. */
-export const ENCODING = 2;
+/** The encoding that generated codecs use. In version 1 the keys of objects had no order. */
+export const ENCODING_VERSION = 2;
 
 /** This is part of every hash and must never change, because users' locks contain hashes. */
-const HASHED = 1;
+const HASH_VERSION = 1;
 
 export interface Contract {
 	/** 16 hex digits. */
@@ -28,7 +28,7 @@ export const wireName = (hash: string): string =>
 
 export function contractOf({ parameters, result }: SignatureModel): Contract {
 	const signature = { parameters: canonicalType(parameters) as TupleModel, result: canonicalType(result) };
-	const text = [HASHED, typeText(signature.parameters), typeText(signature.result)].join("\n");
+	const text = [HASH_VERSION, typeText(signature.parameters), typeText(signature.result)].join("\n");
 	return { hash: createHash("sha256").update(text).digest("hex").slice(0, 16), signature };
 }
 

@@ -9,7 +9,7 @@ import { displayText, literalTest, memberName, templatePattern } from "../types/
 import { CodeWriter, resolve, type Scope, type Scoped, target } from "./code-writer.js";
 import { planUnion } from "./union-plan.js";
 
-const SHOWN = 80;
+const MAX_SHOWN_LENGTH = 80;
 
 export class CheckerEmitter {
 	readonly #names = { count: 0 };
@@ -252,5 +252,5 @@ const isNoStream = ({ isReadable }: StreamModel, v: string): string =>
 
 function shown(type: TypeModel): string {
 	const text = displayText(type);
-	return text.length > SHOWN ? `${text.slice(0, SHOWN)}…` : text;
+	return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
 }

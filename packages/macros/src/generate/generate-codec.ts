@@ -1,5 +1,5 @@
 /** Writes the source text of the codec for one function: an expression that creates it from the runtime's codec kit. */
-import { ENCODING } from "../contract/contract-of.js";
+import { ENCODING_VERSION } from "../contract/contract-of.js";
 import type { SignatureModel, TypeModel } from "../types/type-model.js";
 import { CheckerEmitter } from "./emit-checker.js";
 import { DecoderEmitter } from "./emit-decoder.js";
@@ -35,7 +35,7 @@ export function generateCodec({ parameters, result }: SignatureModel): string {
 		...checker.functions,
 		...main,
 		...values,
-		`return { version: ${ENCODING}, encodeArguments, decodeArguments, checkArguments, encodeResult, decodeResult, checkResult${values.length === 0 ? "" : ", valuesOf"} };`,
+		`return { version: ${ENCODING_VERSION}, encodeArguments, decodeArguments, checkArguments, encodeResult, decodeResult, checkResult${values.length === 0 ? "" : ", valuesOf"} };`,
 		"}",
 	].join("\n");
 	return inLatin(source);

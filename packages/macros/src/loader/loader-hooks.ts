@@ -42,7 +42,7 @@ export interface LoaderHooks {
 }
 
 /** `require` needs a path and not a URL. */
-const asAsked = (found: string, kind: "import" | "require"): string =>
+const asRequested = (found: string, kind: "import" | "require"): string =>
 	kind === "require" && found.startsWith("file:") ? fileURLToPath(found) : found;
 
 export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions): LoaderHooks {
@@ -64,11 +64,11 @@ export function createLoaderHooks({ slicedEntries, runtimeParents }: HookOptions
 		const { parentURL, conditions } = context;
 		const kind = conditions?.includes("require") === true ? "require" : "import";
 		return orElse(
-			() => next(asAsked(rules.before(specifier, parentURL, kind), kind), context),
+			() => next(asRequested(rules.before(specifier, parentURL, kind), kind), context),
 			(error) => {
 				const found = rules.after(specifier, parentURL, kind);
 				if (found === undefined) throw error;
-				return next(asAsked(found, kind), context);
+				return next(asRequested(found, kind), context);
 			},
 		);
 	};

@@ -37,7 +37,7 @@ export function readLockOf(config: string): Lock | undefined {
 	return existsSync(file) ? parseLock(decodeText(readFileSync(file)), file) : undefined;
 }
 
-const WIDTH = 100;
+const MAX_LINE_WIDTH = 100;
 const HEAD = [
 	"skein.lock 1",
 	"# What callers may rely on. `skein check` holds the code against it, `skein check --accept` writes it.",
@@ -80,7 +80,7 @@ const typeLines = (word: string, type: TypeModel): string[] =>
 /** Written on one line if it fits, and otherwise with one line for each member. */
 function wrapped(type: TypeModel, indent: number): string {
 	const text = typeLine(type);
-	if (text.length + indent <= WIDTH) return text;
+	if (text.length + indent <= MAX_LINE_WIDTH) return text;
 	const step = " ".repeat(indent - 2);
 	const inner = (one: TypeModel): string => wrapped(one, indent + 2);
 	switch (type.kind) {
@@ -174,9 +174,10 @@ class LockReader {
 		const parameters = this.#type("takes");
 		const result = this.#type("gives");
 		if (parameters.kind !== "tuple") throw this.#refuse("`takes` is not a list of types in brackets");
-		const made = contractOf({ parameters, result });
-		if (made.hash !== hash) throw this.#refuse(`the types do not have the contract ${hash}, but ${made.hash}`, line);
-		return { hash, signature: made.signature };
+		const contract = contractOf({ parameters, result });
+		if (contract.hash !== hash)
+			throw this.#refuse(`the types do not have the contract ${hash}, but ${contract.hash}`, line);
+		return { hash, signature: contract.signature };
 	}
 
 	/** Reads a word and a type. The type continues in the lines that are indented further or close it. */

@@ -142,7 +142,7 @@ export function generateTypes(
 interface Change extends EmittedFile {
 	/** The earlier text. Undefined if there was no file. */
 	readonly before: string | undefined;
-	readonly beside: string;
+	readonly tempPath: string;
 }
 
 /**
@@ -156,7 +156,7 @@ interface Change extends EmittedFile {
  */
 export function writeFiles(files: readonly EmittedFile[]): number {
 	const changes = [...new Map(files.map((file) => [file.path, file])).values()]
-		.map((file): Change => ({ ...file, before: readBefore(file.path), beside: `${file.path}.${process.pid}.tmp` }))
+		.map((file): Change => ({ ...file, before: readBefore(file.path), tempPath: `${file.path}.${process.pid}.tmp` }))
 		.filter(({ text, before }) => text !== before);
 	const renamed: Change[] = [];
 	let file = "";
@@ -167,12 +167,12 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 		}
 		for (const change of changes) {
 			file = change.path;
-			retryWhileOpenSync(() => renameSync(change.beside, change.path));
+			retryWhileOpenSync(() => renameSync(change.tempPath, change.path));
 			renamed.push(change);
 		}
 	} catch (cause) {
 		const lost = renamed.filter((change) => !putBack(change)).map(({ path }) => path);
-		for (const { beside } of changes) attempt(() => rmSync(beside, { force: true }));
+		for (const { tempPath } of changes) attempt(() => rmSync(tempPath, { force: true }));
 		const rest =
 			lost.length === 0
 				? "the previous output is unchanged"
@@ -183,18 +183,18 @@ export function writeFiles(files: readonly EmittedFile[]): number {
 	return changes.length;
 }
 
-function writeTemporary({ path, beside }: Change, text: string): void {
+function writeTemporary({ path, tempPath }: Change, text: string): void {
 	mkdirSync(dirname(path), { recursive: true });
-	writeFileSync(beside, text);
+	writeFileSync(tempPath, text);
 	// npm makes the `bin` of a package executable only when it links it. Some file systems have no permissions.
-	attempt(() => chmodSync(beside, statSync(path).mode));
+	attempt(() => chmodSync(tempPath, statSync(path).mode));
 }
 
 function putBack(change: Change): boolean {
 	return attempt(() => {
 		if (change.before === undefined) return rmSync(change.path);
 		writeTemporary(change, change.before);
-		retryWhileOpenSync(() => renameSync(change.beside, change.path));
+		retryWhileOpenSync(() => renameSync(change.tempPath, change.path));
 	});
 }
 

@@ -71,9 +71,9 @@ export function createSourceResolver(): ImportResolver {
 		const known = resolvers.get(key);
 		if (known !== undefined) return known;
 		const tsconfig = configFile === undefined ? "auto" : ({ configFile, references: "auto" } as const);
-		const made = createFactory({ ...optionsFor(kind), tsconfig });
-		resolvers.set(key, made);
-		return made;
+		const created = createFactory({ ...optionsFor(kind), tsconfig });
+		resolvers.set(key, created);
+		return created;
 	};
 	return (specifier, from, kind = "import") => {
 		// When oxc-resolver searches for the `tsconfig.json` itself, it takes a `#` in the path for a URL fragment.

@@ -113,8 +113,8 @@ export class CodeReader {
 			const imported = source === undefined ? undefined : this.resolve(source, file, kind);
 			const read = imported === undefined ? undefined : this.read(imported);
 			if (read === undefined) continue;
-			const asked = exportedUnits(read.units, importedNames(unit, names));
-			this.#follow(imported!, asked, { used, hasStatements, closures: [], needs: new Set() });
+			const requested = exportedUnits(read.units, importedNames(unit, names));
+			this.#follow(imported!, requested, { used, hasStatements, closures: [], needs: new Set() });
 		}
 	}
 }

@@ -84,14 +84,14 @@ export function serveModules(server: ViteServer, outside: RegExp = RUNTIME): str
 	const isRestarted = (one: Endpoint): boolean =>
 		one.environment !== environment && one.server.environments![THREADS] === environment;
 	const endpoint = endpoints.find(isRestarted) ?? openEndpoint(server, outside);
-	const tell = (payload: object): void => {
+	const broadcast = (payload: object): void => {
 		for (const send of endpoint.threads) send({ payload });
 	};
 	endpoint.environment = environment;
-	environment.hot.api?.outsideEmitter?.on("send", tell);
+	environment.hot.api?.outsideEmitter?.on("send", broadcast);
 	if (server.config.server?.hmr === false)
 		server.watcher.on("all", (_, file) => reloadFor(withSlashes(file), environment));
-	tell({ type: "full-reload" });
+	broadcast({ type: "full-reload" });
 	const loader = new URL("./vite-thread.js", import.meta.url);
 	loader.search = new URLSearchParams({ path: endpoint.path, runner }).toString();
 	return `?skein-by=${encodeURIComponent(loader.href)}`;
@@ -145,9 +145,9 @@ function fileOf(url: string, root: string): string {
 
 /** Only this user can open the sockets in it. */
 function makeDirectory(): string {
-	const made = mkdtempSync(join(tmpdir(), "skein-vite-"));
-	onProcessEvent("exit", () => rmSync(made, { recursive: true, force: true }));
-	return made;
+	const created = mkdtempSync(join(tmpdir(), "skein-vite-"));
+	onProcessEvent("exit", () => rmSync(created, { recursive: true, force: true }));
+	return created;
 }
 
 /** The URL of the part of vite that runs modules. */

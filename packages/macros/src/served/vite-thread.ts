@@ -22,7 +22,7 @@ const { searchParams } = new URL(import.meta.url);
 const { ModuleRunner, ESModulesEvaluator } = (await import(searchParams.get("runner")!)) as RunnerModule;
 const socket = connect(searchParams.get("path")!).unref();
 const waiting = new Map<number, (settle: object) => void>();
-let asked = 0;
+let lastRequestId = 0;
 /** The files that were loaded, and the end of their loading. */
 const loaded = new Map<string, Promise<unknown>>();
 
@@ -45,10 +45,10 @@ socket.on("close", () => {
 const transport = {
 	invoke: (payload: object): Promise<object> =>
 		new Promise((resolve) => {
-			asked += 1;
-			waiting.set(asked, resolve);
+			lastRequestId += 1;
+			waiting.set(lastRequestId, resolve);
 			if (socket.destroyed) socket.emit("close");
-			else socket.write(`${JSON.stringify({ id: asked, payload })}\n`);
+			else socket.write(`${JSON.stringify({ id: lastRequestId, payload })}\n`);
 		}),
 };
 const runner = new ModuleRunner({ transport, hmr: false }, new ESModulesEvaluator());
