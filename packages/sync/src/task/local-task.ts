@@ -20,7 +20,7 @@ interface Stoppable {
 const isStoppable = (value: unknown): value is Stoppable =>
 	typeof value === "object" && value !== null && "abort" in value && typeof value.abort === "function";
 
-let made = 0;
+let lastId = 0;
 
 /**
  * Asynchronous work in this thread that can be awaited and aborted, like a `JoinHandle`. Aborting is cooperative: it
@@ -40,8 +40,8 @@ export class LocalTask<T> implements PromiseLike<T>, AsyncDisposable {
 	constructor(work: Work<T>) {
 		if (typeof work !== "function")
 			throw new TypeError("the work must be a function that takes an AbortSignal, not a promise");
-		made += 1;
-		this.id = `local-${made}`;
+		lastId += 1;
+		this.id = `local-${lastId}`;
 		this.#done = this.#run(work);
 		// Whoever awaits the task gets its error. For tasks that nobody awaited, their set or scope reports it.
 		this.#done.catch(() => undefined);

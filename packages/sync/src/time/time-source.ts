@@ -18,7 +18,7 @@ import {
 	TimerHeap,
 } from "@skein/kernel";
 
-const IDLE_TURNS = 3;
+const MAX_IDLE_TURNS = 3;
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -148,7 +148,7 @@ export class TimeSource {
 			if (first === undefined || this.#stoppedAt === undefined) break;
 			turns = seen === this.#changes && this.#moves === 0 ? turns + 1 : 0;
 			seen = this.#changes;
-			if (turns >= IDLE_TURNS) await this.advance(Math.max(0, first.at - this.#stoppedAt));
+			if (turns >= MAX_IDLE_TURNS) await this.advance(Math.max(0, first.at - this.#stoppedAt));
 		}
 		this.#isWatching = false;
 	}
