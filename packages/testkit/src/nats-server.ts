@@ -104,8 +104,7 @@ function createAbsent(missing: string): NatsServer {
 
 const RELEASE = "unstable";
 const KEYS = "/usr/share/keyrings/debian-archive-keyring.gpg";
-/** In milliseconds. */
-const STEP_TIMEOUT = 120_000;
+const STEP_TIMEOUT_MS = 120_000;
 
 /**
  * Finds the program `nats-server`: the one that is installed, and one of version 2.11 or later. Debian 12 has 2.9. There,
@@ -162,4 +161,4 @@ function unpackInto(directory: string): void {
 }
 
 const run = (program: string, options: readonly string[], cwd?: string): string =>
-	spawnSync(program, options, { cwd, encoding: "utf8", timeout: STEP_TIMEOUT }).stdout ?? "";
+	spawnSync(program, options, { cwd, encoding: "utf8", timeout: STEP_TIMEOUT_MS }).stdout ?? "";

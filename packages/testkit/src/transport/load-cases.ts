@@ -5,7 +5,7 @@ import { createSampleFrame, readFrames } from "./samples.js";
 import { createCase } from "./stage.js";
 import type { TransportCase } from "./suite-options.js";
 
-const SMALL_LIMIT = 100_000;
+const SMALL_LIMIT_BYTES = 100_000;
 const refusesFrame = (act: () => void): void =>
 	assert.throws(act, (error) => isSkeinError(error, "SKEIN_LINK_FRAME"), "not refused with SKEIN_LINK_FRAME");
 
@@ -63,15 +63,15 @@ export const sizeCases: readonly TransportCase[] = [
 		);
 	}),
 	createCase("a frame over the limit of the peer is refused before any of its run is sent", async (stage) => {
-		const { near, far } = await stage.pair({}, { limits: { maxFrame: SMALL_LIMIT } });
+		const { near, far } = await stage.pair({}, { limits: { maxFrame: SMALL_LIMIT_BYTES } });
 		const [atNear, atFar] = [stage.recorder(), stage.recorder()];
 		near.attach(atNear);
 		far.attach(atFar);
-		const tooLong = createSampleFrame(1, SMALL_LIMIT - HEADER_BYTES + 1);
+		const tooLong = createSampleFrame(1, SMALL_LIMIT_BYTES - HEADER_BYTES + 1);
 		refusesFrame(() => send(near, tooLong));
 		refusesFrame(() => send(near, Buffer.concat([createSampleFrame(2), tooLong])));
-		send(near, createSampleFrame(3, SMALL_LIMIT - HEADER_BYTES));
-		send(far, createSampleFrame(4, SMALL_LIMIT));
+		send(near, createSampleFrame(3, SMALL_LIMIT_BYTES - HEADER_BYTES));
+		send(far, createSampleFrame(4, SMALL_LIMIT_BYTES));
 		await atFar.until("one frame", () => atFar.frames.length > 0);
 		await atNear.until("one frame", () => atNear.frames.length > 0);
 		assert.deepEqual(
@@ -84,28 +84,28 @@ export const sizeCases: readonly TransportCase[] = [
 		);
 	}),
 	createCase("a run that is longer than the limit passes when each of its frames is not", async (stage) => {
-		const { near, far } = await stage.pair({}, { limits: { maxFrame: SMALL_LIMIT } });
+		const { near, far } = await stage.pair({}, { limits: { maxFrame: SMALL_LIMIT_BYTES } });
 		const atFar = stage.recorder();
 		far.attach(atFar);
-		const frames = Array.from({ length: 5 }, (_, call) => createSampleFrame(call, SMALL_LIMIT / 2));
+		const frames = Array.from({ length: 5 }, (_, call) => createSampleFrame(call, SMALL_LIMIT_BYTES / 2));
 		send(near, Buffer.concat(frames));
 		await atFar.until("5 frames", () => atFar.frames.length === 5);
 		assert.ok(atFar.frames.every((frame) => frame.isIntact));
 	}),
 ];
 
-const PAYLOAD = 8_000;
+const PAYLOAD_BYTES = 8_000;
 /** More than any transport buffers below a link. */
-const FULL_AT = 3_000;
+const MAX_UNREAD_FRAMES = 3_000;
 
 /** Sends in several turns until the link says to wait. Returns how many frames that took. */
 async function fill(link: Link): Promise<number> {
-	for (let call = 0; call < FULL_AT; call += 1) {
-		const frame = createSampleFrame(call, PAYLOAD);
+	for (let call = 0; call < MAX_UNREAD_FRAMES; call += 1) {
+		const frame = createSampleFrame(call, PAYLOAD_BYTES);
 		if (!link.send(frame, 0, frame.length)) return call + 1;
 		if (call % 10 === 0) await new Promise((resolve) => setImmediate(resolve));
 	}
-	throw new Error(`send never signalled backpressure, after ${FULL_AT} unread frames`);
+	throw new Error(`send never signalled backpressure, after ${MAX_UNREAD_FRAMES} unread frames`);
 }
 
 /** Cases about batches, back-pressure, and what arrives before a link is attached. */

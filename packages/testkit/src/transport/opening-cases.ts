@@ -6,7 +6,7 @@ import { createSampleFrame, createSampleHello, createSampleSetup } from "./sampl
 import { createCase, type Stage } from "./stage.js";
 import type { TransportCase } from "./suite-options.js";
 
-const LINKS = 50;
+const LINK_COUNT = 50;
 
 const rejectsWith = (code: ErrorCode, promise: Promise<unknown>): Promise<void> =>
 	assert.rejects(promise, (error) => {
@@ -17,7 +17,7 @@ const rejectsWith = (code: ErrorCode, promise: Promise<unknown>): Promise<void> 
 export const addressCases: readonly TransportCase[] = [
 	createCase("one listener takes many links and mixes none of them up", async (stage) => {
 		const server = await stage.open("hub");
-		const names = Array.from({ length: LINKS }, (_, index) => `spoke ${index}`);
+		const names = Array.from({ length: LINK_COUNT }, (_, index) => `spoke ${index}`);
 		const dials = names.map((name) => stage.dial(server.listener.address, createSampleSetup(name)));
 		const spokes = await Promise.all(dials);
 		const atSpokes = spokes.map((link) => {
@@ -99,7 +99,7 @@ export const addressCases: readonly TransportCase[] = [
 	}),
 ];
 
-const FUNCTIONS = 10_000;
+const FUNCTION_COUNT = 10_000;
 
 /** A dial whose hello has one mistake must fail, and the listener must continue as before. */
 async function expectRefusal(stage: Stage, hello: Partial<Hello>, message: RegExp): Promise<void> {
@@ -131,7 +131,7 @@ function expectHello(actual: Hello, expected: Hello): void {
 /** Cases about what nodes learn of each other before they are linked, and who is refused. */
 export const handshakeCases: readonly TransportCase[] = [
 	createCase("each side learns the other's hello, with 10,000 functions (W25)", async (stage) => {
-		const functions = Array.from({ length: FUNCTIONS }, (_, index) => ({
+		const functions = Array.from({ length: FUNCTION_COUNT }, (_, index) => ({
 			id: `my-app/Module.function${index}`,
 			contract: index % 2 === 0 ? index.toString(16).padStart(16, "0") : "",
 			serves: [],

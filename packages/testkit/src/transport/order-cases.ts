@@ -6,26 +6,26 @@ import type { Recorder } from "./stage.js";
 import { createCase } from "./stage.js";
 import type { TransportCase } from "./suite-options.js";
 
-const MANY = 10_000;
-const PER_TURN = 97;
+const FRAME_COUNT = 10_000;
+const FRAMES_PER_TURN = 97;
 /** The sizes of payloads, from empty to more than a socket takes at once. */
 const SIZES = [0, 1, 8, 100, 0, 1_000, 20_000, 3, 70_000];
 
 async function sendMany(link: Link): Promise<void> {
-	for (let call = 0; call < MANY; call += 1) {
+	for (let call = 0; call < FRAME_COUNT; call += 1) {
 		const frame = createSampleFrame(call, call % 50 === 0 ? SIZES[(call / 50) % SIZES.length]! : call % 40);
 		link.send(frame, 0, frame.length);
-		if (call % PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
+		if (call % FRAMES_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
 	}
 }
 
 async function expectMany(recorder: Recorder): Promise<void> {
-	await recorder.until(`${MANY} frames`, () => recorder.frames.length >= MANY);
+	await recorder.until(`${FRAME_COUNT} frames`, () => recorder.frames.length >= FRAME_COUNT);
 	recorder.frames.forEach((frame, index) => {
 		assert.equal(frame.call, index, `frame ${index} is frame ${frame.call}`);
 		assert.ok(frame.isIntact, `frame ${index} is damaged`);
 	});
-	assert.equal(recorder.frames.length, MANY);
+	assert.equal(recorder.frames.length, FRAME_COUNT);
 }
 
 const messages: readonly ControlMessage[] = [

@@ -42,7 +42,7 @@ export interface Stage {
 	within<T>(what: string, promise: Promise<T>): Promise<T>;
 }
 
-const STEP_TIMEOUT = 10_000;
+const STEP_TIMEOUT_MS = 10_000;
 
 export interface CaseText {
 	readonly name: string;
@@ -62,10 +62,10 @@ export function createCase(text: CaseText | string, act: (stage: Stage) => Promi
 			});
 			const resources = { harness, cleanups, writes: () => writes };
 			try {
-				await act(createStage(options.stepTimeout ?? STEP_TIMEOUT, resources));
+				await act(createStage(options.stepTimeout ?? STEP_TIMEOUT_MS, resources));
 			} finally {
 				const swept = Promise.all(cleanups.map((clean) => clean()));
-				await within(options.stepTimeout ?? STEP_TIMEOUT, "closing", swept).catch(() => {});
+				await within(options.stepTimeout ?? STEP_TIMEOUT_MS, "closing", swept).catch(() => {});
 			}
 		},
 	};
