@@ -43,9 +43,9 @@ export async function causeFaults({ wanted, time, clock, random, stopped }: Faul
 		const together = fault === "partition" && names.length > 0 ? drawTime() : undefined;
 		return names.map((name) => ({ fault, name, ...(together ?? drawTime()) }));
 	});
-	await withFaults({ clock, stopped }, async ({ pause, strike }) => {
+	await withFaults({ clock, stopped }, async ({ sleep, strike }) => {
 		const cause = async ({ fault, name, begin, end }: (typeof faults)[number]): Promise<void> => {
-			await pause(begin);
+			await sleep(begin);
 			await strike(fault, name, end - begin);
 		};
 		await Promise.all(faults.map(cause));
@@ -64,7 +64,7 @@ export function refuseMissingFaults(faults: readonly string[]): void {
 export interface Striker {
 	/** Returns true when all faults are to end early. Then the other two return at once. */
 	readonly isOver: () => boolean;
-	readonly pause: (milliseconds: number) => Promise<unknown>;
+	readonly sleep: (milliseconds: number) => Promise<unknown>;
 	/** Resolves when the fault has ended. A node that is killed restarts by itself. @param lasts in milliseconds */
 	readonly strike: (fault: Fault, node: string, lasts: number) => Promise<void>;
 	/** Asks a node to stop. Resolves when it has ended, after which it restarts by itself. @param grace in milliseconds */
@@ -94,7 +94,7 @@ export async function withFaults(
 	const over = Promise.race([stopped, hungUp]).then(() => {
 		isOver = true;
 	});
-	const pause = (milliseconds: number): Promise<unknown> => Promise.race([wait(clock, milliseconds), over]);
+	const sleep = (milliseconds: number): Promise<unknown> => Promise.race([wait(clock, milliseconds), over]);
 	const aim = (words: string, name: string): number | undefined => {
 		if (isOver) return undefined;
 		const pid = requireCluster().nodes.find((node) => node.name === name)?.pid;
@@ -117,21 +117,21 @@ export async function withFaults(
 		const until = clock.now() + lasts;
 		if (fault === "partition" || fault === "corrupt") {
 			beginFault(fault, name);
-			await pause(lasts);
+			await sleep(lasts);
 			endFault(fault, name);
 			return;
 		}
 		while (!isOver && clock.now() < until) {
 			send(pid, "SIGSTOP");
 			frozen.add(pid);
-			await pause(fault === "freeze" ? until - clock.now() : FROZEN_MS);
+			await sleep(fault === "freeze" ? until - clock.now() : FROZEN_MS);
 			send(pid, "SIGCONT");
 			frozen.delete(pid);
-			if (fault === "slow") await pause(RUNNING_MS);
+			if (fault === "slow") await sleep(RUNNING_MS);
 		}
 	};
 	try {
-		await cause({ isOver: () => isOver, pause, strike, stop });
+		await cause({ isOver: () => isOver, sleep, strike, stop });
 	} finally {
 		process.off("exit", endFaults).off("SIGHUP", hangUp);
 		endFaults();

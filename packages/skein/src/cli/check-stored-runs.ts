@@ -29,7 +29,7 @@ import { askStore } from "./stored-runs.js";
 import { plainText } from "./terminal.js";
 
 /** The maximum number of runs that one line names. */
-const NAMED = 5;
+const MAX_NAMED_RUNS = 5;
 const OPEN = ["sleeping", "waiting", "running"] as const;
 
 /** Returns a warning for each function and each reason. */
@@ -97,9 +97,9 @@ const aliasesOf = ({ aliases }: Readonly<Record<string, unknown>>): readonly str
 
 const namesOf = (keys: readonly string[]): string =>
 	keys
-		.slice(0, NAMED)
+		.slice(0, MAX_NAMED_RUNS)
 		.map((key) => plainText(truncate(key)))
-		.join(", ") + (keys.length > NAMED ? ` and ${keys.length - NAMED} others` : "");
+		.join(", ") + (keys.length > MAX_NAMED_RUNS ? ` and ${keys.length - MAX_NAMED_RUNS} others` : "");
 
 const GROUPS: ReadonlySet<string> = new Set<WorkflowAsk["group"]>(["step", "signal", "sleep", "call"]);
 

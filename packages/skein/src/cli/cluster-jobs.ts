@@ -54,7 +54,7 @@ export interface Measured {
 /** How many calls are in flight at once. */
 const CONCURRENCY = 1_000;
 /** The text whose words are counted, in pieces of 64 KB. */
-const PIECES = 200;
+const PIECE_COUNT = 200;
 const PIECE = "the quick brown fox jumps over the lazy dog and runs away from it\n".repeat(1_000).slice(0, 65_536);
 
 /** Measures how fast the nodes respond and work. Each part takes `time` milliseconds. The job may take longer. */
@@ -93,12 +93,12 @@ async function callFor(
 
 async function countFor(runtime: Runtime): Promise<Measured> {
 	const job = defineJob({
-		split: () => Array.from({ length: PIECES }, () => [PIECE]),
+		split: () => Array.from({ length: PIECE_COUNT }, () => [PIECE]),
 		work: countWords,
 		merge: addCounts,
 	});
 	const began = realClock.now();
 	await runtime.run(() => diffuse(job, undefined));
-	const megabytes = (PIECES * PIECE.length) / 1e6;
+	const megabytes = (PIECE_COUNT * PIECE.length) / 1e6;
 	return { what: "a word-count job", perSecond: (megabytes / (realClock.now() - began)) * 1_000, unit: "MB" };
 }

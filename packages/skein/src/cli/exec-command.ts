@@ -27,12 +27,12 @@ const FLAGS = {
 const USAGE = "usage: skein exec [options] -- program [arguments]";
 
 /** The exit codes that shells use: not allowed, not found, timed out. */
-const DENIED = 126;
-const NOT_STARTED = 127;
-const TIMEOUT = 124;
+const EXIT_DENIED = 126;
+const EXIT_NOT_STARTED = 127;
+const EXIT_TIMED_OUT = 124;
 
-/** After this many milliseconds, a user at a terminal is informed why nothing happens. */
-const EXPLAIN_AFTER = 1_000;
+/** After this time, a user at a terminal is informed why nothing happens. */
+const EXPLAIN_AFTER_MS = 1_000;
 
 export async function execCommand(args: string[]): Promise<number> {
 	const split = args.indexOf("--");
@@ -77,7 +77,7 @@ function placerOf(placer: Placer, flags: FlagValues): Placer {
 
 /** @returns the exit code of this command */
 async function follow(run: ProcessRun): Promise<number> {
-	realClock.schedule(EXPLAIN_AFTER, () => {
+	realClock.schedule(EXPLAIN_AFTER_MS, () => {
 		if (run.status === "pending" && process.stderr.isTTY)
 			printError(`skein: waiting for a node: ${run.explain().summary}`);
 	});
@@ -94,7 +94,7 @@ async function follow(run: ProcessRun): Promise<number> {
 		// The reader of the output has left, as in `… | head`.
 		await run[Symbol.asyncDispose]();
 		if (!known) return 128 + constants.signals.SIGPIPE;
-		return error.code === "SKEIN_PROCESS_DENIED" ? DENIED : NOT_STARTED;
+		return error.code === "SKEIN_PROCESS_DENIED" ? EXIT_DENIED : EXIT_NOT_STARTED;
 	}
 }
 
@@ -107,6 +107,6 @@ async function copy(output: ProcessOutput, to: Writable): Promise<void> {
 }
 
 function codeOf({ code, signal, status }: ProcessEnd): number {
-	if (status === "timeout") return TIMEOUT;
+	if (status === "timeout") return EXIT_TIMED_OUT;
 	return code ?? 128 + constants.signals[signal!];
 }

@@ -112,11 +112,11 @@ export async function warmCommand(args: string[]): Promise<number> {
 	return 0;
 }
 
-const WIDTH = 30;
+const BAR_WIDTH = 30;
 
 function draw({ done, total }: WarmProgress): void {
 	const part = done / total;
-	const bar = "█".repeat(Math.round(part * WIDTH)).padEnd(WIDTH, "░");
+	const bar = "█".repeat(Math.round(part * BAR_WIDTH)).padEnd(BAR_WIDTH, "░");
 	process.stderr.write(`\r${bar} ${Math.floor(part * 100)} % of ${amountOf(total)}\x1b[K`);
 }
 

@@ -104,10 +104,10 @@ export async function nodeCommand(args: string[]): Promise<number> {
 	const callGrace = needsTime && !hasActors && programArgs !== undefined ? LOCAL_GRACE_MS : grace;
 	const isLocal = programArgs !== undefined || flags.faults !== undefined;
 	if (isLocal && process.connected) {
-		const askForTime = (): void => void process.send?.({ needsTime, grace: callGrace }, () => undefined);
-		askForTime();
+		const requestTime = (): void => void process.send?.({ needsTime, grace: callGrace }, () => undefined);
+		requestTime();
 		// A service manager signals all processes at once, so the command's own SIGTERM may still come.
-		process.on("SIGTERM", askForTime);
+		process.on("SIGTERM", requestTime);
 	}
 	const notified = manager.stopping();
 	const why = cause === "disconnect" ? "its parent process exited" : `it received ${cause}`;

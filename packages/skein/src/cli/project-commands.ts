@@ -24,13 +24,13 @@ import { type FlagValues, listOf } from "./parse-flags.js";
 import { print, printError } from "./terminal.js";
 
 /** More problems than this would not tell the user more. */
-const SHOWN_PROBLEMS = 20;
+const MAX_SHOWN_PROBLEMS = 20;
 
 /** `skein build` writes JavaScript with the macro applied, declarations, and `skein.manifest.json`. */
 export async function compileProject(flags: FlagValues): Promise<number> {
 	const projects = await openProjects(flags.project as string | undefined);
 	const problems = new Set(projects.flatMap(({ engine }) => engine.problems().map(({ message }) => message)));
-	for (const message of [...problems].slice(0, SHOWN_PROBLEMS)) printError(message);
+	for (const message of [...problems].slice(0, MAX_SHOWN_PROBLEMS)) printError(message);
 	if (problems.size > 0) return refuse(problems.size);
 	const entries = await entriesOf(flags.entry);
 	let wrong = 0;

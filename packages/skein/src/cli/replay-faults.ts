@@ -44,10 +44,10 @@ export async function replayFaults(
 	/** The real nodes by the simulated ones. */
 	const struck = new Map<string, string>();
 	const missed: string[] = [];
-	const choose = async ({ node, isAtWork }: NodeFault, { isOver, pause }: Striker): Promise<string> => {
+	const choose = async ({ node, isAtWork }: NodeFault, { isOver, sleep }: Striker): Promise<string> => {
 		const others = [...struck].flatMap(([simulated, real]) => (simulated === node ? [] : [real]));
 		const liked = [struck.get(node) ?? node, ...names].filter((name) => names.includes(name) && !others.includes(name));
-		for (const until = clock.now() + time; isAtWork && !isOver(); await pause(POLL_MS)) {
+		for (const until = clock.now() + time; isAtWork && !isOver(); await sleep(POLL_MS)) {
 			const working = await nodesAtWork(runtime);
 			const found = [...liked, ...others].find((name) => working.has(name));
 			if (found !== undefined) return found;
@@ -61,7 +61,7 @@ export async function replayFaults(
 		const lasting: Promise<void>[] = [];
 		if (faults[0]!.isAtWork) print("waiting for a node to run a call; start the program now");
 		for (const [index, fault] of faults.entries()) {
-			await striker.pause(fault.at - (faults[index - 1] ?? fault).at);
+			await striker.sleep(fault.at - (faults[index - 1] ?? fault).at);
 			const name = await choose(fault, striker);
 			struck.set(fault.node, name);
 			const { kind, lasts } = fault;

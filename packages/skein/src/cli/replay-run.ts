@@ -137,7 +137,7 @@ function refuseConnection(): never {
 
 const SOURCE = /(?<!\.d)\.[cm]?[jt]sx?$/;
 /** Sources come before their build output. */
-const isMade = (file: string): boolean => /(?:^|\/)(?:dist|build|out)\//.test(withSlashes(file));
+const isBuildOutput = (file: string): boolean => /(?:^|\/)(?:dist|build|out)\//.test(withSlashes(file));
 
 /**
  * Returns the URL of the module that has the function of a stored run. It looks in the entries of the program, or else
@@ -145,7 +145,7 @@ const isMade = (file: string): boolean => /(?:^|\/)(?:dist|build|out)\//.test(wi
  */
 function findRunModule(id: string, entries: readonly string[]): string | undefined {
 	if (entries.length > 0) return moduleOf(id, knownFunctions(entries.map(entryFile)).functions);
-	const files = sourcesIn(".").sort((a, b) => Number(isMade(a)) - Number(isMade(b)));
+	const files = sourcesIn(".").sort((a, b) => Number(isBuildOutput(a)) - Number(isBuildOutput(b)));
 	for (const file of files) {
 		if (!readFileSync(file, "utf8").includes("distributed")) continue;
 		const found = moduleOf(id, functionsOf(file));

@@ -127,8 +127,8 @@ function endWithMe(pid: number): () => Promise<void> {
 	};
 }
 
-/** How many milliseconds it may take until the end of a process is noticed, even on a busy machine. */
-const EXIT_TIMEOUT = 250;
+/** How long it may take until the end of a process is noticed, even on a busy machine. */
+const EXIT_TIMEOUT_MS = 250;
 
 /**
  * Finds out whether a signal was sent to the whole process group, like Ctrl-C in a terminal, or only to this process.
@@ -146,7 +146,7 @@ class GroupWitness {
 		if (witness?.pid === undefined) return false;
 		if (witness.signalCode === null && witness.exitCode === null) {
 			const waiting = new AbortController();
-			const timer = realClock.schedule(EXIT_TIMEOUT, () => waiting.abort());
+			const timer = realClock.schedule(EXIT_TIMEOUT_MS, () => waiting.abort());
 			await once(witness, "exit", { signal: waiting.signal }).catch(() => undefined);
 			timer.cancel();
 		}

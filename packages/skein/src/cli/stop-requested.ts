@@ -29,7 +29,6 @@ export function onStopSignal(signal: NodeJS.Signals, stop: (signal: NodeJS.Signa
 /** With a terminal, SIGHUP says that it was closed, and ends the command. */
 export const hasTerminal = (): boolean => [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
 
-/** In milliseconds. */
 const POLL_MS = 1_000;
 
 /**
@@ -51,12 +50,12 @@ const PS_TIMEOUT_MS = 30_000;
 
 /** The parent is 0 if it cannot be found. */
 function describeProcess(pid: number): { readonly ppid: number; readonly isNpm: boolean } {
-	const line = platform.isLinux ? `${readProcessStat(pid)?.[1]} ${readProc(`${pid}/cmdline`)}` : askPs(pid);
+	const line = platform.isLinux ? `${readProcessStat(pid)?.[1]} ${readProc(`${pid}/cmdline`)}` : runPs(pid);
 	const [, ppid = 0, npm] = /^\s*(\d+) +(npm )?/.exec(line) ?? [];
 	return { ppid: Number(ppid), isNpm: npm !== undefined };
 }
 
-function askPs(pid: number): string {
+function runPs(pid: number): string {
 	if (platform.isWindows || process.env.npm_execpath === undefined) return "";
 	const args = ["-o", "ppid=", "-o", "args=", "-p", String(pid)];
 	return spawnSync("/bin/ps", args, { encoding: "utf8", timeout: PS_TIMEOUT_MS }).stdout ?? "";

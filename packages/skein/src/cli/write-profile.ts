@@ -6,7 +6,7 @@ import { type HotFunction, hottestFunctions, mergeProfiles, type ThreadProfile }
 import { UsageError } from "./parse-flags.js";
 import { printTable, writeTime } from "./printing.js";
 
-const HOTTEST = 10;
+const MAX_HOT_FUNCTIONS = 10;
 
 /**
  * Returns the name of the file. It is checked first, so that no profile is taken in vain.
@@ -30,7 +30,7 @@ export function writeProfile(threads: readonly ThreadProfile[], file: string, pr
 	} catch (cause) {
 		throw new UsageError(`cannot write ${file}: ${(cause as Error).message}`, { cause });
 	}
-	printTable(hottestFunctions(profile, HOTTEST).map(rowOf), print);
+	printTable(hottestFunctions(profile, MAX_HOT_FUNCTIONS).map(rowOf), print);
 	const nodes = new Set(threads.map(({ node }) => node));
 	print(`\nwrote ${file}: ${countOf(threads.length, "thread")} in ${countOf(nodes.size, "process", "es")}`);
 }
