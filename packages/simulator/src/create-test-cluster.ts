@@ -28,9 +28,9 @@ export function createTestCluster(options: TestClusterOptions = {}): TestCluster
 	const { nodes = 3, seed = 1, loss = 0, repeats = 0 } = options;
 	if (!Number.isInteger(nodes) || nodes < 1) throw invalid(`nodes must be a whole number of 1 or more, not ${nodes}`);
 	if (!Number.isInteger(seed)) throw invalid(`seed must be a whole number, not ${seed}`);
-	for (const [name, share] of Object.entries({ loss, repeats })) {
-		if (!(share >= 0 && share < 100))
-			throw invalid(`${name} must be a percentage of at least 0 and below 100, not ${share}`);
+	for (const [name, percentage] of Object.entries({ loss, repeats })) {
+		if (!(percentage >= 0 && percentage < 100))
+			throw invalid(`${name} must be a percentage of at least 0 and below 100, not ${percentage}`);
 	}
 	const warnOfOptions = unknownOptionCheck<TestClusterOptions>({
 		nodes: true,

@@ -1,5 +1,5 @@
 /**
- * One incarnation of a simulated node, or of the program. It has the time of the node, and knows which code runs there.
+ * One incarnation of a simulated node, or of the program. It has the node's clock, and tracks which code runs on the node.
  *
  * M1  code that a node runs, and what follows from it after its awaits, finds its machine with `Machine.here()`.
  * M2  time stands still while the machine is paused, and its wall clock may be skewed.
@@ -12,24 +12,24 @@ import { LocalValues } from "@skein/pool/thread";
 /** The date at which simulated time begins. */
 const START_DATE = Date.UTC(2026, 0, 1);
 
-const running = new AsyncLocalStorage<Machine>();
+const currentMachine = new AsyncLocalStorage<Machine>();
 
 export class Machine implements Clock {
 	/** The machine that runs the calling code. */
 	static here(): Machine | undefined {
-		return running.getStore();
+		return currentMachine.getStore();
 	}
 
 	readonly name: string;
 	readonly random: Random;
 	/** The clock skew, in milliseconds. */
-	ahead = 0;
+	skewMs = 0;
 	isOver = false;
 	/** The values of `threadLocal`. */
 	readonly values = new LocalValues((body) => this.enter(body));
 	readonly #time: Clock;
-	/** What was due while the machine was paused. Undefined while it runs. */
-	#held: (() => void)[] | undefined;
+	/** The timer callbacks that became due while the machine was paused. Undefined while it runs. */
+	#deferred: (() => void)[] | undefined;
 
 	constructor(name: string, time: Clock, random: Random) {
 		this.name = name;
@@ -38,12 +38,12 @@ export class Machine implements Clock {
 	}
 
 	get isPaused(): boolean {
-		return this.#held !== undefined;
+		return this.#deferred !== undefined;
 	}
 
 	/** Runs `body` as code of this machine. */
 	enter<T>(body: () => T): T {
-		return running.run(this, body);
+		return currentMachine.run(this, body);
 	}
 
 	now(): number {
@@ -52,7 +52,7 @@ export class Machine implements Clock {
 
 	/** In milliseconds since 1970. */
 	date(): number {
-		return START_DATE + Math.floor(this.now() + this.ahead);
+		return START_DATE + Math.floor(this.now() + this.skewMs);
 	}
 
 	schedule(milliseconds: number, callback: () => void): Timer {
@@ -60,8 +60,8 @@ export class Machine implements Clock {
 		let isCancelled = false;
 		const run = (): void => {
 			if (isCancelled || this.isOver) return;
-			if (this.#held === undefined) running.run(this, callback);
-			else this.#held.push(run);
+			if (this.#deferred === undefined) currentMachine.run(this, callback);
+			else this.#deferred.push(run);
 		};
 		const timer = this.#time.schedule(milliseconds, run);
 		return {
@@ -73,20 +73,20 @@ export class Machine implements Clock {
 	}
 
 	pause(): void {
-		this.#held ??= [];
+		this.#deferred ??= [];
 	}
 
-	/** What is overdue runs now, in the order in which it was due. */
+	/** Runs the deferred callbacks in the order in which they became due. */
 	resume(): void {
-		const held = this.#held ?? [];
-		this.#held = undefined;
-		for (const run of held) this.#time.schedule(0, run);
+		const deferred = this.#deferred ?? [];
+		this.#deferred = undefined;
+		for (const run of deferred) this.#time.schedule(0, run);
 	}
 
 	/** Ends it like a process that is killed. */
 	end(): void {
 		this.isOver = true;
-		this.#held = undefined;
+		this.#deferred = undefined;
 	}
 }
 

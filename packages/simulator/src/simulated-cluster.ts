@@ -22,7 +22,7 @@ import { SimulatedTime } from "./simulated-time.js";
 import type { TestCluster, TestClusterOptions } from "./test-cluster.js";
 
 export const PROGRAM = "program";
-/** The machine with what is outside of the cluster: stores and services. */
+/** The machine that hosts the stores and the fake services. No fault is injected into it. */
 const OUTSIDE = "outside";
 
 export interface SimulationOptions extends TestClusterOptions {
@@ -31,9 +31,9 @@ export interface SimulationOptions extends TestClusterOptions {
 	/** Whether a workflow is replayed at each wake, although its node could keep it in memory. */
 	readonly isCold?: boolean;
 	/** Whether simulated time must wait for something that happens in real time. */
-	readonly isHeld?: () => boolean;
+	readonly hasPendingIo?: () => boolean;
 	/** The maximum latency of a packet in milliseconds. Default: 1. */
-	readonly slowest?: number;
+	readonly maxLatencyMs?: number;
 	/** Called with the name of a node when it gets a call. */
 	readonly onCall?: (node: string) => void;
 	readonly onClosed?: () => void;
@@ -59,8 +59,8 @@ export class SimulatedCluster implements TestCluster {
 	readonly #processes = new Map<string, Process>();
 	/** The last machine of each node, also after it was killed. */
 	readonly #machines = new Map<string, Machine>();
-	/** All machines that there have been. */
-	readonly #everyMachine: Machine[] = [];
+	/** The machines of all incarnations, including those that were killed. */
+	readonly #allMachines: Machine[] = [];
 	readonly #random: SeededRandom;
 	readonly #network: SimulatedNetwork;
 	/** Resolves when the program can make calls. */
@@ -68,19 +68,19 @@ export class SimulatedCluster implements TestCluster {
 	readonly #options: SimulationOptions;
 	/** The address of the memory in which actors save their states. Each cluster has its own. */
 	readonly #store = `memory:${randomUUID()}`;
-	/** True while the cluster starts or ends, which takes time. */
-	#isMoving = true;
+	/** True while nodes start or shut down, for which simulated time must advance. */
+	#isInTransition = true;
 	#closing: Promise<void> | undefined;
 
 	constructor(options: SimulationOptions) {
-		const { nodes = 3, seed = 1, loss = 0, repeats = 0, slowest = 1 } = options;
+		const { nodes = 3, seed = 1, loss = 0, repeats = 0, maxLatencyMs = 1 } = options;
 		this.#options = options;
 		objectCache.clear?.();
-		this.time = new SimulatedTime(() => this.#isAwaited(), options.isHeld);
+		this.time = new SimulatedTime(() => this.#isAwaited(), options.hasPendingIo);
 		this.#random = createSeededRandom(seed);
 		this.outside = this.#machineOf(OUTSIDE);
-		const shares = { loss: loss / 100, repeats: repeats / 100, slowest };
-		this.#network = new SimulatedNetwork((node) => this.#machineOf(node), this.#random, shares);
+		const networkOptions = { loss: loss / 100, repeats: repeats / 100, maxLatencyMs };
+		this.#network = new SimulatedNetwork((node) => this.#machineOf(node), this.#random, networkOptions);
 		this.runs = new SimulatedRuns(this.outside, this.#random);
 		this.names = Array.from({ length: nodes }, (_, index) => `node-${index + 1}`);
 		// One address is enough for the nodes. The program has all addresses, so that its first calls can go to any
@@ -90,13 +90,13 @@ export class SimulatedCluster implements TestCluster {
 		for (const name of others) this.#start(name, [first]);
 		this.program = this.#start(PROGRAM, this.names);
 		this.started = this.program.ready.then(() => {
-			this.#isMoving = false;
+			this.#isInTransition = false;
 		});
 	}
 
 	partition(nodes: readonly string[]): void {
 		for (const node of nodes) this.#check(node, [PROGRAM]);
-		this.#network.part(nodes);
+		this.#network.partition(nodes);
 	}
 
 	cut(from: string, to: string): void {
@@ -116,12 +116,12 @@ export class SimulatedCluster implements TestCluster {
 	resume(node: string): void {
 		this.#check(node);
 		this.#machineOf(node).resume();
-		this.#network.flow();
+		this.#network.flush();
 	}
 
 	skew(node: string, time: Duration): void {
 		this.#check(node);
-		this.#machineOf(node).ahead = parseDuration(time, "skew");
+		this.#machineOf(node).skewMs = parseDuration(time, "skew");
 	}
 
 	runtimeOf(node: string): Runtime | undefined {
@@ -132,7 +132,7 @@ export class SimulatedCluster implements TestCluster {
 	kill(node: string): void {
 		this.#check(node);
 		this.#machineOf(node).end();
-		this.#network.lose(node);
+		this.#network.disconnect(node);
 		this.#processes.get(node)?.environment.abandon();
 		this.#processes.delete(node);
 	}
@@ -150,11 +150,11 @@ export class SimulatedCluster implements TestCluster {
 		const stopped = Promise.all(
 			this.names.map((node) => this.enter(node, () => this.runtimeOf(node)?.shutdown({ grace: DEPLOY_GRACE_MS }))),
 		);
-		this.#isMoving = true;
+		this.#isInTransition = true;
 		// Time must advance until they have stopped.
 		this.time.schedule(0, () => undefined);
 		await stopped;
-		this.#isMoving = false;
+		this.#isInTransition = false;
 		change?.();
 		for (const node of this.names) this.restart(node);
 	}
@@ -168,7 +168,7 @@ export class SimulatedCluster implements TestCluster {
 
 	/** Changes all wall clocks, and no timer. */
 	setClocksForward(milliseconds: number): void {
-		for (const machine of this.#machines.values()) machine.ahead += milliseconds;
+		for (const machine of this.#machines.values()) machine.skewMs += milliseconds;
 	}
 
 	delay(one: string, other: string, time: Duration): void {
@@ -189,15 +189,15 @@ export class SimulatedCluster implements TestCluster {
 
 	async #close(): Promise<void> {
 		await this.started;
-		this.#isMoving = true;
+		this.#isInTransition = true;
 		for (const machine of this.#machines.values()) machine.resume();
-		this.#network.flow();
+		this.#network.flush();
 		const closed = Promise.all([...this.#processes.values()].map(({ runtime }) => runtime.shutdown()));
 		// Time must advance until they are closed.
 		this.time.schedule(0, () => undefined);
 		await closed;
-		const holding = this.#everyMachine.filter(({ isOver, values }) => !isOver && !values.isEmpty);
-		if (holding.length > 0) await Promise.all(holding.map(({ values }) => values.end()));
+		const withValues = this.#allMachines.filter(({ isOver, values }) => !isOver && !values.isEmpty);
+		if (withValues.length > 0) await Promise.all(withValues.map(({ values }) => values.end()));
 		this.#releaseValues();
 		this.time.stop();
 		forgetMemoryStore(this.#store);
@@ -205,13 +205,13 @@ export class SimulatedCluster implements TestCluster {
 	}
 
 	/** Resolves when all nodes know each other, as they do in a cluster that has run for a while. */
-	async met(): Promise<void> {
+	async converged(): Promise<void> {
 		await this.started;
-		const isMet = ({ runtime }: Process): boolean => {
+		const knowsAllNodes = ({ runtime }: Process): boolean => {
 			const known = new Set(runtime.nodes().map(({ name }) => name));
 			return this.names.every((name) => known.has(name));
 		};
-		while (![...this.#processes.values()].every(isMet)) await wait(this.outside, POLL_MS);
+		while (![...this.#processes.values()].every(knowsAllNodes)) await wait(this.outside, POLL_MS);
 	}
 
 	/** Runs `body` as code of that node, or of the program. */
@@ -236,7 +236,7 @@ export class SimulatedCluster implements TestCluster {
 
 	/** A killed node disposes of nothing, but its sockets and child processes are real, and must not outlive the cluster. */
 	#releaseValues(): void {
-		for (const { values } of this.#everyMachine) values.atExit();
+		for (const { values } of this.#allMachines) values.atExit();
 	}
 
 	/** The machine that runs the calling code. A task may have been started by code outside. */
@@ -253,14 +253,15 @@ export class SimulatedCluster implements TestCluster {
 
 	#newMachine(name: string): Machine {
 		const machine = new Machine(name, this.time, this.#random);
-		machine.ahead = this.#machines.get(name)?.ahead ?? 0;
+		machine.skewMs = this.#machines.get(name)?.skewMs ?? 0;
 		this.#machines.set(name, machine);
-		this.#everyMachine.push(machine);
+		this.#allMachines.push(machine);
 		return machine;
 	}
 
 	#isAwaited(): boolean {
-		if (this.#isMoving || this.#options.isExplored === true || this.program.insight?.hasOpenCalls === true) return true;
+		if (this.#isInTransition || this.#options.isExplored === true || this.program.insight?.hasOpenCalls === true)
+			return true;
 		// A test may await a shutdown together with a call. The node ends only after the program has that reply.
 		return [...this.#processes].some(
 			([name, { runtime }]) => runtime.isClosingLinks && !this.#machineOf(name).isPaused,

@@ -9,39 +9,39 @@ import type { Machine } from "./machine.js";
 /** The minimum one-way latency. */
 const MIN_LATENCY_MS = 0.1;
 /** The retransmission timeout of a lost packet. It doubles with each further loss. */
-const RETRANSMIT_MS = 200;
+const RETRANSMIT_TIMEOUT_MS = 200;
 
 export const addressOf = (node: string): string => `memory://${node}`;
 
-export class SimulatedNetwork implements Road {
+export class SimulatedNetwork implements PacketRouter {
 	readonly #machineOf: (node: string) => Machine;
 	readonly #random: SeededRandom;
 	/** The listeners by name. */
 	readonly #listeners = new Map<string, (stream: ByteStream) => void>();
 	#streams: SimulatedStream[] = [];
 	/** Groups of nodes that reach only each other. */
-	#parts: ReadonlySet<string>[] = [];
+	#partitions: ReadonlySet<string>[] = [];
 	/** Directions in which nothing arrives. */
 	readonly #cuts = new Set<string>();
 	readonly #delays = new Map<string, number>();
 	/** The share of packets that are lost. */
-	readonly #loss: number;
+	readonly #lossRate: number;
 	/** The share of packets that arrive twice. */
-	readonly #repeats: number;
+	readonly #duplicationRate: number;
 	/** The maximum one-way latency in milliseconds, unless a test changes it. */
-	readonly #slowest: number;
+	readonly #maxLatencyMs: number;
 
-	/** @param machineOf the present machine of a node */
+	/** @param machineOf returns the current incarnation of a node */
 	constructor(
 		machineOf: (node: string) => Machine,
 		random: SeededRandom,
-		{ loss, repeats, slowest }: Readonly<Record<"loss" | "repeats" | "slowest", number>>,
+		{ loss, repeats, maxLatencyMs }: Readonly<Record<"loss" | "repeats" | "maxLatencyMs", number>>,
 	) {
 		this.#machineOf = machineOf;
 		this.#random = random;
-		this.#loss = loss;
-		this.#repeats = repeats;
-		this.#slowest = slowest;
+		this.#lossRate = loss;
+		this.#duplicationRate = repeats;
+		this.#maxLatencyMs = maxLatencyMs;
 	}
 
 	transportOf(machine: Machine): Transport {
@@ -62,8 +62,8 @@ export class SimulatedNetwork implements Road {
 		});
 	}
 
-	part(nodes: readonly string[]): void {
-		this.#parts.push(new Set(nodes));
+	partition(nodes: readonly string[]): void {
+		this.#partitions.push(new Set(nodes));
 	}
 
 	/** What one node sends does not arrive at the other one. */
@@ -72,14 +72,14 @@ export class SimulatedNetwork implements Road {
 	}
 
 	heal(): void {
-		this.#parts = [];
+		this.#partitions = [];
 		this.#cuts.clear();
-		this.flow();
+		this.flush();
 	}
 
 	/** Delivers the packets that were held back. */
-	flow(): void {
-		for (const stream of this.#streams) stream.flowSoon();
+	flush(): void {
+		for (const stream of this.#streams) stream.scheduleFlush();
 	}
 
 	delay(one: string, other: string, milliseconds: number): void {
@@ -87,33 +87,33 @@ export class SimulatedNetwork implements Road {
 	}
 
 	/** The node has ended like a process that was killed: nobody listens there, and its peers see their connections end. */
-	lose(node: string): void {
+	disconnect(node: string): void {
 		this.#listeners.delete(node);
 		for (const stream of this.#streams) if (stream.machine.name === node) stream.destroy();
 	}
 
-	isOpen(from: string, to: string): boolean {
+	isReachable(from: string, to: string): boolean {
 		if (this.#machineOf(to).isPaused || this.#cuts.has(directionOf(from, to))) return false;
-		return !this.#parts.some((part) => part.has(from) !== part.has(to));
+		return !this.#partitions.some((group) => group.has(from) !== group.has(to));
 	}
 
-	carry(from: string, to: Machine, arrive: () => void): void {
-		let latency = MIN_LATENCY_MS + this.#random.next() * (this.#slowest - MIN_LATENCY_MS);
-		for (let delayMs = RETRANSMIT_MS; this.#loss > 0 && this.#random.next() < this.#loss; delayMs *= 2)
+	transmit(from: string, to: Machine, arrive: () => void): void {
+		let latency = MIN_LATENCY_MS + this.#random.next() * (this.#maxLatencyMs - MIN_LATENCY_MS);
+		for (let delayMs = RETRANSMIT_TIMEOUT_MS; this.#lossRate > 0 && this.#random.next() < this.#lossRate; delayMs *= 2)
 			latency += delayMs;
 		to.schedule((this.#delays.get(routeKey(from, to.name)) ?? 0) + latency, arrive);
 	}
 
-	isRepeated(): boolean {
-		return this.#repeats > 0 && this.#random.next() < this.#repeats;
+	shouldDuplicate(): boolean {
+		return this.#duplicationRate > 0 && this.#random.next() < this.#duplicationRate;
 	}
 
 	#connect(from: Machine, uri: string): Promise<ByteStream> {
 		const { name } = parseAddress(uri, "memory");
 		return new Promise((resolve, reject) => {
-			this.carry(name, from, () => {
+			this.transmit(name, from, () => {
 				// Nothing responds, so the dial times out.
-				if (!this.isOpen(from.name, name) || !this.isOpen(name, from.name)) return;
+				if (!this.isReachable(from.name, name) || !this.isReachable(name, from.name)) return;
 				const accept = this.#listeners.get(name);
 				if (accept === undefined) {
 					reject(new SkeinError("SKEIN_TRANSPORT_UNREACHABLE", `cannot reach ${uri}: nothing is listening there`));
@@ -132,18 +132,18 @@ export class SimulatedNetwork implements Road {
 const directionOf = (from: string, to: string): string => `${from} ${to}`;
 const routeKey = (one: string, other: string): string => [one, other].sort().join(" ");
 
-export interface Road {
+export interface PacketRouter {
 	/** Whether anything can get from one node to the other now. */
-	isOpen(from: string, to: string): boolean;
+	isReachable(from: string, to: string): boolean;
 	/** Calls back on the other machine, after the latency of this direction. */
-	carry(from: string, to: Machine, arrive: () => void): void;
+	transmit(from: string, to: Machine, arrive: () => void): void;
 	/** Whether the next packet arrives twice. */
-	isRepeated(): boolean;
+	shouldDuplicate(): boolean;
 }
 
 interface Packet {
-	readonly content: Uint8Array | "end" | "gone";
-	/** Whether it had enough time to arrive. */
+	readonly content: Uint8Array | "end" | "reset";
+	/** True once its latency has passed. */
 	isDue: boolean;
 }
 
@@ -153,20 +153,20 @@ class SimulatedStream implements ByteStream {
 	readonly machine: Machine;
 	isClosed = false;
 	#peer!: SimulatedStream;
-	readonly #road: Road;
+	readonly #router: PacketRouter;
 	#handlers: ByteStreamHandlers | undefined;
 	/** The packets in flight to this end, in order. */
 	#packets: Packet[] = [];
 	#isPaused = false;
 	#hasEnded = false;
 
-	private constructor(machine: Machine, road: Road) {
+	private constructor(machine: Machine, router: PacketRouter) {
 		this.machine = machine;
-		this.#road = road;
+		this.#router = router;
 	}
 
-	static pair(from: Machine, to: Machine, road: Road): readonly [SimulatedStream, SimulatedStream] {
-		const [here, there] = [new SimulatedStream(from, road), new SimulatedStream(to, road)];
+	static pair(from: Machine, to: Machine, router: PacketRouter): readonly [SimulatedStream, SimulatedStream] {
+		const [here, there] = [new SimulatedStream(from, router), new SimulatedStream(to, router)];
 		here.#peer = there;
 		there.#peer = here;
 		return [here, there];
@@ -174,14 +174,14 @@ class SimulatedStream implements ByteStream {
 
 	attach(handlers: ByteStreamHandlers): void {
 		this.#handlers = handlers;
-		this.flowSoon();
+		this.scheduleFlush();
 	}
 
 	write(chunks: readonly Uint8Array[]): void {
 		if (this.#hasEnded || this.isClosed) return;
 		const bytes = new Uint8Array(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks));
 		this.#send(bytes);
-		if (this.#road.isRepeated()) this.#send(bytes.slice());
+		if (this.#router.shouldDuplicate()) this.#send(bytes.slice());
 	}
 
 	pause(): void {
@@ -190,7 +190,7 @@ class SimulatedStream implements ByteStream {
 
 	resume(): void {
 		this.#isPaused = false;
-		this.flowSoon();
+		this.scheduleFlush();
 	}
 
 	end(): void {
@@ -201,36 +201,36 @@ class SimulatedStream implements ByteStream {
 
 	destroy(): void {
 		if (this.isClosed) return;
-		this.#send("gone");
+		this.#send("reset");
 		this.#close();
 	}
 
 	hold(): void {}
 
 	/** Delivers pending packets, if the network allows it. */
-	flowSoon(): void {
-		this.machine.schedule(0, () => this.#flow());
+	scheduleFlush(): void {
+		this.machine.schedule(0, () => this.#flush());
 	}
 
 	#send(content: Packet["content"]): void {
 		const peer = this.#peer;
 		const packet: Packet = { content, isDue: false };
 		peer.#packets.push(packet);
-		this.#road.carry(this.machine.name, peer.machine, () => {
+		this.#router.transmit(this.machine.name, peer.machine, () => {
 			packet.isDue = true;
-			peer.#flow();
+			peer.#flush();
 		});
 	}
 
-	#flow(): void {
+	#flush(): void {
 		while (this.#packets[0]?.isDue === true && this.#handlers !== undefined && !this.#isPaused && !this.isClosed) {
-			if (!this.#road.isOpen(this.#peer.machine.name, this.machine.name)) return;
+			if (!this.#router.isReachable(this.#peer.machine.name, this.machine.name)) return;
 			this.#receive(this.#packets.shift()!.content, this.#handlers);
 		}
 	}
 
 	#receive(content: Packet["content"], handlers: ByteStreamHandlers): void {
-		if (content === "gone") this.#close();
+		if (content === "reset") this.#close();
 		else if (content !== "end") handlers.onData(content);
 		else {
 			handlers.onEnd();

@@ -16,19 +16,19 @@ import type { Machine } from "./machine.js";
 import { ports } from "./simulated-time.js";
 
 type Callback = (...args: unknown[]) => void;
-type Find = () => Machine | undefined;
-/** The same as a function of the realm, with the machine before its arguments. */
+type FindMachine = () => Machine | undefined;
+/** Replaces a built-in function. It gets the calling machine, and then the original arguments. */
 type Simulated = (machine: Machine, ...args: never[]) => unknown;
 
 class SimulatedTimer {
 	readonly #machine: Machine;
 	readonly #run: () => void;
-	readonly #pause: number;
+	readonly #delayMs: number;
 	#timer: Timer | undefined;
 
 	constructor(machine: Machine, run: () => void, delayMs: number, repeats: boolean) {
 		this.#machine = machine;
-		this.#pause = Math.max(1, Number(delayMs) || 0);
+		this.#delayMs = Math.max(1, Number(delayMs) || 0);
 		this.#run = () => {
 			if (repeats) this.refresh();
 			run();
@@ -38,7 +38,7 @@ class SimulatedTimer {
 
 	refresh(): this {
 		this.#timer?.cancel();
-		if (this.#pause < MAX_TIMER_MS) this.#timer = this.#machine.schedule(this.#pause, this.#run);
+		if (this.#delayMs < MAX_TIMER_MS) this.#timer = this.#machine.schedule(this.#delayMs, this.#run);
 		return this;
 	}
 
@@ -63,7 +63,7 @@ class SimulatedTimer {
 	}
 }
 
-const start =
+const timerFunction =
 	(repeats: boolean): Simulated =>
 	(machine, callback: Callback, delayMs = 0, ...args: unknown[]) => {
 		// The callback belongs to the task that has set the timer.
@@ -103,9 +103,9 @@ async function* tick<T>(
 
 function abortAfter(machine: Machine, delayMs: number): AbortSignal {
 	const controller = new AbortController();
-	const late = (): void =>
+	const onTimeout = (): void =>
 		controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
-	machine.schedule(delayMs, late);
+	machine.schedule(delayMs, onTimeout);
 	return controller.signal;
 }
 
@@ -115,7 +115,7 @@ let isSimulated = false;
  * @returns a function that restores the originals
  * @throws SKEIN_CONFIG_INVALID if the realm is simulated already
  */
-export function simulateRealm(find: Find): () => void {
+export function simulateRealm(find: FindMachine): () => void {
 	if (isSimulated) {
 		const message =
 			"this process already has a test cluster; dispose of it first. It may belong to a concurrent test, or to one that has timed out";
@@ -123,7 +123,7 @@ export function simulateRealm(find: Find): () => void {
 	}
 	isSimulated = true;
 	const restores: (() => void)[] = [];
-	const put = (owner: object, key: string, value: unknown): void => {
+	const patch = (owner: object, key: string, value: unknown): void => {
 		const before = Object.getOwnPropertyDescriptor(owner, key);
 		Object.defineProperty(owner, key, {
 			value,
@@ -142,16 +142,16 @@ export function simulateRealm(find: Find): () => void {
 			const machine = find();
 			return machine === undefined ? Reflect.apply(real, this, args) : simulated(machine, ...(args as never[]));
 		}
-		put(owner, key, Object.defineProperties(swapped, Object.getOwnPropertyDescriptors(real)));
+		patch(owner, key, Object.defineProperties(swapped, Object.getOwnPropertyDescriptors(real)));
 	};
 	const swapClear = (owner: object, key: string): void => {
 		const real = Reflect.get(owner, key) as (timer: unknown) => void;
-		put(owner, key, (timer: unknown) => (timer instanceof SimulatedTimer ? timer.close() : real(timer)));
+		patch(owner, key, (timer: unknown) => (timer instanceof SimulatedTimer ? timer.close() : real(timer)));
 	};
 
 	for (const owner of [globalThis, timers]) {
-		swap(owner, "setTimeout", start(false));
-		swap(owner, "setInterval", start(true));
+		swap(owner, "setTimeout", timerFunction(false));
+		swap(owner, "setInterval", timerFunction(true));
 		swapClear(owner, "clearTimeout");
 		swapClear(owner, "clearInterval");
 	}
@@ -176,20 +176,21 @@ export function simulateRealm(find: Find): () => void {
 	for (const key of ["randomUUID", "randomBytes", "randomInt"] as const) swap(crypto, key, simulatedRandomness[key]);
 	for (const key of ["postMessage", "close"] as const) {
 		const real = MessagePort.prototype[key];
-		put(MessagePort.prototype, key, function (this: MessagePort, ...args: unknown[]): unknown {
-			ports.isStirred = true;
+		patch(MessagePort.prototype, key, function (this: MessagePort, ...args: unknown[]): unknown {
+			ports.wasUsed = true;
 			return Reflect.apply(real, this, args);
 		});
 	}
-	put(simulatedValues, "find", () => find()?.values);
+	patch(simulatedValues, "find", () => find()?.values);
 	const RealDate = Date;
 	const now = (): number => find()?.date() ?? RealDate.now();
 	const SimulatedDate = new Proxy(RealDate, {
-		construct: (target, args, made) => Reflect.construct(target, args.length === 0 ? [now()] : args, made) as Date,
+		construct: (target, args, newTarget) =>
+			Reflect.construct(target, args.length === 0 ? [now()] : args, newTarget) as Date,
 		apply: (target) => new target(now()).toString(),
 		get: (target, key) => (key === "now" ? now : Reflect.get(target, key)),
 	});
-	put(globalThis, "Date", SimulatedDate);
+	patch(globalThis, "Date", SimulatedDate);
 	// Now modules that have imported these functions by their names have the simulated ones, too.
 	syncBuiltinESMExports();
 	return () => {
@@ -199,14 +200,14 @@ export function simulateRealm(find: Find): () => void {
 	};
 }
 
-type Done<T> = (error: null, value: T) => void;
+type ResultCallback<T> = (error: null, value: T) => void;
 
 const fill = ({ random }: Machine, bytes: Uint8Array): void => {
 	for (let at = 0; at < bytes.length; at += 1) bytes[at] = random.next() * 256;
 };
 
-/** With a callback, the value comes in a later turn, as from the machine. */
-function give<T>(value: T, done: Done<T> | undefined): T | undefined {
+/** With a callback, the value comes in a later turn of the event loop, as it does from the real function. */
+function returnOrCallBack<T>(value: T, done: ResultCallback<T> | undefined): T | undefined {
 	if (done === undefined) return value;
 	setImmediate(done, null, value);
 	return undefined;
@@ -227,17 +228,17 @@ const simulatedRandomness = {
 		return values;
 	},
 
-	randomBytes(machine: Machine, size: number, done?: Done<Buffer>): Buffer | undefined {
+	randomBytes(machine: Machine, size: number, done?: ResultCallback<Buffer>): Buffer | undefined {
 		const bytes = Buffer.alloc(size);
 		fill(machine, bytes);
-		return give(bytes, done);
+		return returnOrCallBack(bytes, done);
 	},
 
-	/** Takes `(most)`, `(least, most)`, and a callback after them. */
-	randomInt({ random }: Machine, ...args: readonly (number | Done<number>)[]): number | undefined {
+	/** Takes `(max)` or `(min, max)`, and an optional callback. */
+	randomInt({ random }: Machine, ...args: readonly (number | ResultCallback<number>)[]): number | undefined {
 		const numbers = args.filter((arg) => typeof arg === "number");
 		const done = args.find((arg) => typeof arg === "function");
 		const [min, max] = numbers.length > 1 ? [numbers[0]!, numbers[1]!] : [0, numbers[0]!];
-		return give(min + Math.floor(random.next() * (max - min)), done);
+		return returnOrCallBack(min + Math.floor(random.next() * (max - min)), done);
 	},
 };

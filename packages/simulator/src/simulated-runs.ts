@@ -20,11 +20,11 @@ const MAX_LATENCY_MS = 1;
 export class SimulatedRuns {
 	readonly #machine: Machine;
 	readonly #random: Random;
-	readonly #starts = new Set<() => void>();
+	readonly #pendingStarts = new Set<() => void>();
 	#memory: RunMemory | undefined;
 	#store: Promise<RunStore> | undefined;
 
-	/** @param machine that of the store */
+	/** @param machine the machine that hosts the store */
 	constructor(machine: Machine, random: Random) {
 		this.#machine = machine;
 		this.#random = random;
@@ -35,7 +35,7 @@ export class SimulatedRuns {
 		const { lease, keep } = durable!;
 		const open = () => {
 			this.#memory ??= new RunMemory({ now: () => this.#machine.date(), lease, keep });
-			return this.#memory.open(realClock, this.#roadOf(node));
+			return this.#memory.open(realClock, this.#connectionOf(node));
 		};
 		const service = new DurableService({ durable: durable!, functions, leavesMachine: false }, open);
 		return {
@@ -44,14 +44,14 @@ export class SimulatedRuns {
 			module: service.module,
 			startsLater: (_, start) => {
 				const enter = (): void => node.enter(start);
-				if (this.#memory === undefined) this.#starts.add(enter);
+				if (this.#memory === undefined) this.#pendingStarts.add(enter);
 				else enter();
-				return () => this.#starts.delete(enter);
+				return () => this.#pendingStarts.delete(enter);
 			},
 			load: async () => {
-				const starts = [...this.#starts];
-				this.#starts.clear();
-				// This one counts as started when this has returned.
+				const starts = [...this.#pendingStarts];
+				this.#pendingStarts.clear();
+				// The other nodes start in a microtask, because this one counts as started only when `load` has returned.
 				queueMicrotask(() => {
 					for (const start of starts) start();
 				});
@@ -86,7 +86,7 @@ export class SimulatedRuns {
 	}
 
 	/** Messages of one direction arrive in their order. */
-	#roadOf(node: Machine): StoreRoad {
+	#connectionOf(node: Machine): StoreRoad {
 		const route = (to: Machine) => {
 			let last = 0;
 			return (deliver: () => void): void => {

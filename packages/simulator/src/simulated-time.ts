@@ -4,7 +4,7 @@
  *
  * T1  time does not move before all work of the present instant is done.
  * T2  one advance begins where the one before it ends.
- * T3  an instant at which nothing is sent to a thread takes one turn of the event loop. Most instants are such.
+ * T3  an instant at which nothing is sent to a thread takes one turn of the event loop. That is the common case.
  */
 import { AsyncResource } from "node:async_hooks";
 import { type Clock, lazyImports, type Timer } from "@skein/kernel";
@@ -16,17 +16,17 @@ import { createVirtualClock } from "@skein/testkit";
  */
 const TICKS_PER_MS = 1024;
 /** A call needs three turns of the event loop to reach a thread, and so does its response. */
-const TURNS = 6;
+const ROUND_TRIP_TURNS = 6;
 /** Code that yields in a loop until a timer has fired gets its timer after this many turns. */
 const MAX_TURNS = 1_000;
 
 /** Simulated time may advance by less than this while real I/O is in progress. */
 const NEGLIGIBLE_MS = 1;
 
-/** `isStirred` is set when a port of a thread was used. What follows from that cannot be seen before it arrives. */
-export const ports = { isStirred: false };
+/** `wasUsed` is set when a `MessagePort` was used. A message in transit is invisible, so time then waits `ROUND_TRIP_TURNS` for it. */
+export const ports = { wasUsed: false };
 
-interface Goal {
+interface PendingAdvance {
 	readonly at: number;
 	readonly reached: () => void;
 }
@@ -34,19 +34,19 @@ interface Goal {
 export class SimulatedTime implements Clock {
 	readonly #clock = createVirtualClock();
 	readonly #isAwaited: () => boolean;
-	readonly #isHeld: () => boolean;
-	readonly #goals: Goal[] = [];
-	readonly #outside = new AsyncResource("SimulatedTime");
+	readonly #hasPendingIo: () => boolean;
+	readonly #advances: PendingAdvance[] = [];
+	readonly #rootContext = new AsyncResource("SimulatedTime");
 	#isRunning = false;
 	#isOver = false;
 
 	/**
-	 * @param isAwaited whether somebody waits for something that only time brings
-	 * @param isHeld whether something must end first that happens in real time
+	 * @param isAwaited whether code waits for something that needs simulated time to advance
+	 * @param hasPendingIo whether real I/O is in flight, which must finish first
 	 */
-	constructor(isAwaited: () => boolean, isHeld: () => boolean = () => false) {
+	constructor(isAwaited: () => boolean, hasPendingIo: () => boolean = () => false) {
 		this.#isAwaited = isAwaited;
-		this.#isHeld = isHeld;
+		this.#hasPendingIo = hasPendingIo;
 	}
 
 	now(): number {
@@ -60,9 +60,9 @@ export class SimulatedTime implements Clock {
 	}
 
 	advance(milliseconds: number): Promise<void> {
-		const from = this.#goals.at(-1)?.at ?? this.now();
+		const from = this.#advances.at(-1)?.at ?? this.now();
 		return new Promise((reached) => {
-			this.#goals.push({ at: from + milliseconds, reached });
+			this.#advances.push({ at: from + milliseconds, reached });
 			this.#wake();
 		});
 	}
@@ -70,42 +70,42 @@ export class SimulatedTime implements Clock {
 	/** Stops the time permanently. */
 	stop(): void {
 		this.#isOver = true;
-		for (const { reached } of this.#goals.splice(0)) reached();
+		for (const { reached } of this.#advances.splice(0)) reached();
 	}
 
 	#wake(): void {
 		if (this.#isRunning || this.#isOver) return;
 		this.#isRunning = true;
 		// Timer callbacks belong to no task, even if a task has triggered the advance.
-		this.#outside.runInAsyncScope(() => void this.#run());
+		this.#rootContext.runInAsyncScope(() => void this.#run());
 	}
 
 	async #run(): Promise<void> {
 		for (;;) {
-			await new Promise<void>((resolve) => whenQuiet(resolve));
+			await new Promise<void>((resolve) => whenIdle(resolve));
 			if (this.#isOver) break;
 			if (lazyImports.pending > 0) continue;
-			if (this.#clock.next - this.now() > NEGLIGIBLE_MS && this.#isHeld()) continue;
-			const [goal] = this.#goals;
-			if (goal === undefined) {
+			if (this.#clock.next - this.now() > NEGLIGIBLE_MS && this.#hasPendingIo()) continue;
+			const [advance] = this.#advances;
+			if (advance === undefined) {
 				if (!this.#isAwaited()) break;
 				this.#clock.step(Number.POSITIVE_INFINITY);
-			} else if (!this.#clock.step(goal.at)) {
-				this.#goals.shift();
-				goal.reached();
+			} else if (!this.#clock.step(advance.at)) {
+				this.#advances.shift();
+				advance.reached();
 			}
 		}
 		this.#isRunning = false;
 	}
 }
 
-/** Calls back when nobody else waits for the next turn of the loop. A replay, for example, takes a turn for each stored outcome. */
-function whenQuiet(callback: () => void, turns = 0): void {
-	if (turns === 1 && !ports.isStirred) ports.isStirred = hasImmediate();
-	const isBusy = turns === 0 || (ports.isStirred && (turns < TURNS || (turns < MAX_TURNS && hasImmediate())));
-	if (isBusy) setImmediate(whenQuiet, callback, turns + 1);
+/** Calls back when no other code waits for the next turn of the event loop. A replay, for example, takes a turn for each stored outcome. */
+function whenIdle(callback: () => void, turns = 0): void {
+	if (turns === 1 && !ports.wasUsed) ports.wasUsed = hasImmediate();
+	const isBusy = turns === 0 || (ports.wasUsed && (turns < ROUND_TRIP_TURNS || (turns < MAX_TURNS && hasImmediate())));
+	if (isBusy) setImmediate(whenIdle, callback, turns + 1);
 	else {
-		ports.isStirred = false;
+		ports.wasUsed = false;
 		callback();
 	}
 }

@@ -12,7 +12,7 @@ export interface Operation {
 	readonly method: string;
 	readonly args: readonly unknown[];
 	/** The interval in which it took effect. `repliedAt` is infinite if it may also have had no effect. */
-	readonly sent: number;
+	readonly sentAt: number;
 	readonly repliedAt: number;
 	/** Undefined if any response is acceptable. */
 	readonly reply: Reply | undefined;
@@ -21,8 +21,8 @@ export interface Operation {
 export interface History {
 	/** Such as `Cart "ann"`. */
 	readonly name: string;
-	readonly make: () => object;
-	/** In the order in which they have begun. */
+	readonly createInstance: () => object;
+	/** In the order in which they started. */
 	readonly operations: readonly Operation[];
 }
 
@@ -30,11 +30,11 @@ interface StartedMessage extends Initiator {
 	readonly message: WatchedMessage;
 	/** Undefined if they cannot be copied. */
 	readonly args: readonly unknown[] | undefined;
-	readonly begun: number;
+	readonly startedAt: number;
 	/** Set when it has ended, if the result can be copied. */
 	reply?: Reply | undefined;
 	/** The other messages that ran concurrently in its instance. */
-	readonly beside: StartedMessage[];
+	readonly concurrent: StartedMessage[];
 }
 
 export class ActorHistories {
@@ -44,30 +44,31 @@ export class ActorHistories {
 	readonly #startedMessages = new Map<string, StartedMessage[]>();
 	/** By instance. */
 	readonly #running = new Map<object, Set<StartedMessage>>();
-	/** The ids of the actors that also change without a message. */
-	readonly #timed = new Set<string>();
+	/** The ids of the actors with timers, whose state can change without a message. */
+	readonly #withTimers = new Set<string>();
 
 	constructor(calls: ProgramCalls, deadlocks: Deadlocks) {
 		this.#calls = calls;
 		this.#deadlocks = deadlocks;
 	}
 
-	/** Returns what is called in place of the method. */
-	arrives(message: WatchedMessage, method: Method): Method {
+	/** Called when a message arrives. Returns a wrapper of the method that records the message and its response. */
+	onMessage(message: WatchedMessage, method: Method): Method {
 		const by = currentInitiator();
 		const { cell } = message;
-		let hasBegun = false;
+		let hasStarted = false;
 		this.#calls.names.set(idOf(by), `${shortName(cell.name)}.${message.method}`);
-		const first = (): StartedMessage[] => [...(this.#running.get(cell) ?? [])].filter((one) => isOrdinary(one.message));
-		if (isOrdinary(message) && first().length > 0)
-			this.#deadlocks.begin({
+		const blockers = (): StartedMessage[] =>
+			[...(this.#running.get(cell) ?? [])].filter((one) => isOrdinary(one.message));
+		if (isOrdinary(message) && blockers().length > 0)
+			this.#deadlocks.addWait({
 				by,
-				targets: () => first().map(idOf),
-				text: () => `waits for ${first().map((one) => this.#calls.nameOf(one))} of the same actor to finish`,
-				isOpen: () => !hasBegun && by.task?.isOver === false && !by.task.aborted,
+				targets: () => blockers().map(idOf),
+				describe: () => `waits for ${blockers().map((one) => this.#calls.nameOf(one))} of the same actor to finish`,
+				isPending: () => !hasStarted && by.task?.isOver === false && !by.task.aborted,
 			});
 		const begin = (run: () => unknown): unknown => {
-			hasBegun = true;
+			hasStarted = true;
 			return this.#run(by, message, run);
 		};
 		return function (this: unknown, ...args) {
@@ -76,30 +77,32 @@ export class ActorHistories {
 	}
 
 	/** The histories of keyed actors whose messages did not run sequentially in one instance. */
-	doubtful(): readonly History[] {
-		const made = new Map(this.#calls.all.map((one) => [one.call.id, one]));
+	historiesToCheck(): readonly History[] {
+		const callsById = new Map(this.#calls.all.map((one) => [one.call.id, one]));
 		return [...this.#startedMessages].flatMap(([id, all]) => {
 			const { cell, key } = all[0]!.message;
 			const hasMoved = all.some(({ message }) => message.cell !== cell);
 			// An actor without a saved state is expected to restart from scratch.
-			if (hasMoved ? !all.some(({ message }) => message.hasState) : all.every(({ beside }) => beside.length === 0))
+			if (
+				hasMoved ? !all.some(({ message }) => message.hasState) : all.every(({ concurrent }) => concurrent.length === 0)
+			)
 				return [];
-			if (key === undefined || this.#timed.has(id) || all.some(({ args }) => args === undefined)) return [];
-			const operations = all.map(({ message, args, begun, reply, beside, ...doer }): Operation => {
-				const call = message.kind === "call" ? made.get(idOf(doer)) : undefined;
+			if (key === undefined || this.#withTimers.has(id) || all.some(({ args }) => args === undefined)) return [];
+			const operations = all.map(({ message, args, startedAt, reply, concurrent, ...initiator }): Operation => {
+				const call = message.kind === "call" ? callsById.get(idOf(initiator)) : undefined;
 				const hasReply = call !== undefined && isAlive(call) && isOwnOutcome(call.call) && reply !== undefined;
 				// A reentrant method is meant to see the partial effects of an ordinary one.
-				const isSeen = hasReply && !beside.some((other) => isOrdinary(other.message));
+				const isReplyChecked = hasReply && !concurrent.some((other) => isOrdinary(other.message));
 				return {
 					method: message.method,
 					args: args!,
-					sent: call?.sent ?? (message.kind === "tell" ? 0 : begun),
+					sentAt: call?.sentAt ?? (message.kind === "tell" ? 0 : startedAt),
 					repliedAt: hasReply ? call.repliedAt : Number.POSITIVE_INFINITY,
-					reply: isSeen ? reply : undefined,
+					reply: isReplyChecked ? reply : undefined,
 				};
 			});
-			const make = (): object => new (cell.of as new (key: string) => object)(key);
-			return [{ name: `${shortName(cell.name)} ${JSON.stringify(key)}`, make, operations }];
+			const createInstance = (): object => new (cell.of as new (key: string) => object)(key);
+			return [{ name: `${shortName(cell.name)} ${JSON.stringify(key)}`, createInstance, operations }];
 		});
 	}
 
@@ -108,24 +111,24 @@ export class ActorHistories {
 		const running = this.#running.get(cell) ?? new Set();
 		this.#running.set(cell, running);
 		const args = kind === "stream" ? undefined : copyOf(message.args)?.value;
-		const one: StartedMessage = { ...by, message, args, begun: this.#calls.now(), beside: [...running] };
-		for (const other of running) other.beside.push(one);
+		const one: StartedMessage = { ...by, message, args, startedAt: this.#calls.now(), concurrent: [...running] };
+		for (const other of running) other.concurrent.push(one);
 		running.add(one);
 		if (this.#startedMessages.get(cell.id)?.push(one) === undefined) this.#startedMessages.set(cell.id, [one]);
 		const end = (reply: Reply | undefined): void => {
 			running.delete(one);
 			one.reply = reply;
-			if (cell.timers > 0) this.#timed.add(cell.id);
+			if (cell.timers > 0) this.#withTimers.add(cell.id);
 		};
-		const gave = (value: unknown): void => end(copyOf(value));
-		const threw = (error: unknown): void => end({ error: errorMessage(error) });
+		const onResult = (value: unknown): void => end(copyOf(value));
+		const onError = (error: unknown): void => end({ error: errorMessage(error) });
 		try {
 			const result = run();
-			if (result instanceof Promise) result.then(gave, threw);
-			else gave(result);
+			if (result instanceof Promise) result.then(onResult, onError);
+			else onResult(result);
 			return result;
 		} catch (error) {
-			threw(error);
+			onError(error);
 			throw error;
 		}
 	}
@@ -133,7 +136,7 @@ export class ActorHistories {
 
 const isOrdinary = ({ kind, isReentrant }: WatchedMessage): boolean => kind !== "stream" && !isReentrant;
 
-/** Whether the caller has got what the method has returned or thrown. */
+/** Whether the caller received the method's own result or error, and not an error of the runtime. */
 const isOwnOutcome = ({ status, value }: { readonly status: string; readonly value: unknown }): boolean =>
 	status === "ok" || (status === "threw" && !isSkeinError(value));
 

@@ -14,9 +14,9 @@ export interface Wait {
 	readonly by: Initiator;
 	/** The ids of the tasks. The wait can end if one of them makes progress. */
 	targets(): readonly string[];
-	/** Such as `waits for the lock "stock", which sell has`. */
-	text(): string;
-	isOpen(): boolean;
+	/** Such as `waits for the lock "stock", which is held by sell`. */
+	describe(): string;
+	isPending(): boolean;
 	readonly call?: WatchedCall;
 }
 
@@ -29,29 +29,29 @@ export const idOf = ({ task, machine }: Initiator): string => task?.id ?? machin
 export class Deadlocks {
 	readonly #calls: ProgramCalls;
 	readonly #clock: Clock;
-	readonly #lasts: (text: string) => void;
-	/** Those for locks and for actors. */
+	readonly #onDeadlock: (text: string) => void;
+	/** The waits for locks and for mailboxes. Waits for calls are derived from `ProgramCalls`. */
 	#waits: Wait[] = [];
 	readonly #holders = new Map<string | object, Holder[]>();
-	readonly #circles: { readonly waits: readonly Wait[]; readonly text: string }[] = [];
+	readonly #cycles: { readonly waits: readonly Wait[]; readonly text: string }[] = [];
 
-	/** @param lasts is called with the description of a cycle that does not end */
-	constructor(calls: ProgramCalls, clock: Clock, lasts: (text: string) => void) {
+	/** @param onDeadlock is called with the description of a cycle that does not end */
+	constructor(calls: ProgramCalls, clock: Clock, onDeadlock: (text: string) => void) {
 		this.#calls = calls;
 		this.#clock = clock;
-		this.#lasts = lasts;
+		this.#onDeadlock = onDeadlock;
 	}
 
 	/** Called when a task asks for a lock. */
-	locks(lock: string | object, permit: Promise<WatchedPermit>): void {
+	onLockRequest(lock: string | object, permit: Promise<WatchedPermit>): void {
 		const by = currentInitiator();
 		const holders = (): Holder[] =>
 			(this.#holders.get(lock) ?? []).filter(
 				(one) => isAlive(one) && one.permit.numPermits() > 0 && one.permit.lost?.aborted !== true,
 			);
-		let isOpen = true;
+		let isPending = true;
 		const end = (held?: WatchedPermit): void => {
-			isOpen = false;
+			isPending = false;
 			if (held === undefined) return;
 			this.#holders.set(lock, [...holders(), { ...by, permit: held }]);
 			// The lock's waiters now wait for another task.
@@ -60,49 +60,49 @@ export class Deadlocks {
 		permit.then(end, () => end());
 		const name = typeof lock === "string" ? `the lock ${JSON.stringify(lock)}` : "a lock";
 		const names = (): string[] => holders().map((one) => this.#calls.nameOf(one));
-		this.begin({
+		this.addWait({
 			by,
 			targets: () => holders().map(idOf),
-			text: () => `waits for ${name}, which is held by ${names().join(" and ")}`,
-			isOpen: () => isOpen,
+			describe: () => `waits for ${name}, which is held by ${names().join(" and ")}`,
+			isPending: () => isPending,
 		});
 	}
 
-	begin(wait: Wait): void {
-		this.#waits = [...this.#waits.filter((one) => one.isOpen()), wait];
+	addWait(wait: Wait): void {
+		this.#waits = [...this.#waits.filter((one) => one.isPending()), wait];
 		if (wait.targets().length > 0) this.#search(wait.by);
 	}
 
 	/** Describes a cycle that a timeout has ended. */
-	findEnded(): string | undefined {
-		const isLate = ({ call }: Wait): boolean => isSkeinError(call?.value, "SKEIN_TASK_DEADLINE");
-		return this.#circles.find(({ waits }) => waits.some(isLate))?.text;
+	findTimedOut(): string | undefined {
+		const hasTimedOut = ({ call }: Wait): boolean => isSkeinError(call?.value, "SKEIN_TASK_DEADLINE");
+		return this.#cycles.find(({ waits }) => waits.some(hasTimedOut))?.text;
 	}
 
 	#search(from: Initiator): void {
 		const waits = findCycle(idOf(from), this.#waitsByTask());
 		if (waits === undefined) return;
-		const text = `a deadlock: ${waits.map((wait) => `${this.#calls.nameOf(wait.by)} ${wait.text()}`).join("; ")}`;
-		this.#circles.push({ waits, text });
+		const text = `a deadlock: ${waits.map((wait) => `${this.#calls.nameOf(wait.by)} ${wait.describe()}`).join("; ")}`;
+		this.#cycles.push({ waits, text });
 		this.#clock.schedule(DEADLOCK_AFTER_MS, () => {
-			if (waits.every((wait) => wait.isOpen() && isAlive(wait.by))) this.#lasts(text);
+			if (waits.every((wait) => wait.isPending() && isAlive(wait.by))) this.#onDeadlock(text);
 		});
 	}
 
 	#waitsByTask(): ReadonlyMap<string, readonly Wait[]> {
 		const calls = this.#calls;
-		const forCalls = [...calls.open].map(
-			(made): Wait => ({
-				by: made,
-				call: made.call,
-				targets: () => [made.call.id],
-				text: () => `waits for its call of ${calls.calledBy(made)}`,
-				isOpen: () => made.call.awaited && calls.open.has(made),
+		const forCalls = [...calls.pending].map(
+			(tracked): Wait => ({
+				by: tracked,
+				call: tracked.call,
+				targets: () => [tracked.call.id],
+				describe: () => `waits for its call of ${calls.calleeOf(tracked)}`,
+				isPending: () => tracked.call.awaited && calls.pending.has(tracked),
 			}),
 		);
 		const found = new Map<string, Wait[]>();
 		for (const wait of [...this.#waits, ...forCalls]) {
-			if (!wait.isOpen() || !isAlive(wait.by)) continue;
+			if (!wait.isPending() || !isAlive(wait.by)) continue;
 			const id = idOf(wait.by);
 			if (found.get(id)?.push(wait) === undefined) found.set(id, [wait]);
 		}

@@ -4,16 +4,16 @@ import { findCurrentTask, type RunningTask } from "@skein/runtime/seam";
 import { Machine } from "../machine.js";
 import { PROGRAM } from "../simulated-cluster.js";
 
-/** The code that does something: a task, or the program. */
+/** Who makes a call or takes a lock: a task, or the program. */
 export interface Initiator {
 	readonly machine: Machine | undefined;
 	readonly task: RunningTask | undefined;
 }
 
-export interface MadeCall extends Initiator {
+export interface TrackedCall extends Initiator {
 	readonly call: WatchedCall;
 	/** Logical timestamps, which count the starts and ends of all calls. `repliedAt` is infinite while there is no outcome. */
-	readonly sent: number;
+	readonly sentAt: number;
 	repliedAt: number;
 }
 
@@ -22,17 +22,17 @@ export const isAlive = ({ machine }: Initiator): boolean => machine?.isOver !== 
 /** The ids of functions begin with their package and module. */
 export const shortName = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 
-const RUN_WAITS = /^skein\/durable\/(?:end|hold|output)$/;
+const RUN_WAIT_IDS = /^skein\/durable\/(?:end|hold|output)$/;
 
 export class ProgramCalls {
-	readonly all: MadeCall[] = [];
-	readonly open = new Set<MadeCall>();
+	readonly all: TrackedCall[] = [];
+	readonly pending = new Set<TrackedCall>();
 	/** The names of the tasks that are messages of actors, such as `Cart.add`, by their ids. */
 	readonly names = new Map<string, string>();
 	/** Requests to services whose responses have not been awaited. */
 	readonly #unawaited = new Set<Initiator & { readonly method: string }>();
 	#runWaits = 0;
-	#moment = 0;
+	#logicalTime = 0;
 
 	/** Whether the program waits for the result or the stream of a run. */
 	get awaitsRun(): boolean {
@@ -43,19 +43,19 @@ export class ProgramCalls {
 		return task === undefined ? "the program" : (this.names.get(task.id) ?? shortName(task.function));
 	}
 
-	calledBy({ call }: MadeCall): string {
+	calleeOf({ call }: TrackedCall): string {
 		return this.names.get(call.id) ?? shortName(call.entry.id);
 	}
 
 	/** Returns a number that is greater than all earlier ones. */
 	now(): number {
-		this.#moment += 1;
-		return this.#moment;
+		this.#logicalTime += 1;
+		return this.#logicalTime;
 	}
 
-	spawned(call: WatchedCall): void {
+	onSpawn(call: WatchedCall): void {
 		const { entry, plan } = call;
-		if (RUN_WAITS.test(entry.id) && Machine.here()?.name === PROGRAM) {
+		if (RUN_WAIT_IDS.test(entry.id) && Machine.here()?.name === PROGRAM) {
 			this.#runWaits += 1;
 			onSettled(call, () => {
 				this.#runWaits -= 1;
@@ -63,17 +63,17 @@ export class ProgramCalls {
 		}
 		// Skein itself makes these.
 		if (entry.service !== undefined || /^\$?skein\//.test(entry.id) || plan.overrides?.fence !== undefined) return;
-		const made = { ...currentInitiator(), call, sent: this.now(), repliedAt: Number.POSITIVE_INFINITY };
-		this.all.push(made);
-		this.open.add(made);
+		const tracked = { ...currentInitiator(), call, sentAt: this.now(), repliedAt: Number.POSITIVE_INFINITY };
+		this.all.push(tracked);
+		this.pending.add(tracked);
 		onSettled(call, () => {
-			made.repliedAt = this.now();
-			this.open.delete(made);
+			tracked.repliedAt = this.now();
+			this.pending.delete(tracked);
 		});
 	}
 
 	/** Returns a promise of the same response, which records whether it is awaited. */
-	asked<T>(method: string, response: Promise<T>): Promise<T> {
+	trackRequest<T>(method: string, response: Promise<T>): Promise<T> {
 		const request = { ...currentInitiator(), method };
 		this.#unawaited.add(request);
 		response.catch(() => undefined);
@@ -86,22 +86,24 @@ export class ProgramCalls {
 		});
 	}
 
-	/** Says what nobody has awaited. Undefined if there is nothing. */
+	/** Describes a request or a failed call that was never awaited. Undefined if there is none. */
 	findUnawaited(): string | undefined {
 		const request = [...this.#unawaited].find(isAlive);
 		if (request !== undefined)
 			return `${this.nameOf(request)} calls ${request.method} and does not await it. Await it, or add .catch(…) if its outcome does not matter`;
 		const failed = this.all.find(
-			({ call, ...doer }) =>
-				call.status === "threw" && !call.awaited && !call.detached && !isSkeinError(call.value) && isAlive(doer),
+			({ call, ...initiator }) =>
+				call.status === "threw" && !call.awaited && !call.detached && !isSkeinError(call.value) && isAlive(initiator),
 		);
 		if (failed === undefined) return undefined;
-		return `${this.nameOf(failed)} calls ${this.calledBy(failed)} and does not await it, so its error is unhandled (${String(failed.call.value)}). Await it, or call detach() on its handle`;
+		return `${this.nameOf(failed)} calls ${this.calleeOf(failed)} and does not await it, so its error is unhandled (${String(failed.call.value)}). Await it, or call detach() on its handle`;
 	}
 
 	/** The calls without an outcome that are not meant to keep running. */
-	unsettled(): readonly MadeCall[] {
-		return [...this.open].filter(({ call, ...doer }) => !call.detached && !call.plan.background && isAlive(doer));
+	unsettled(): readonly TrackedCall[] {
+		return [...this.pending].filter(
+			({ call, ...initiator }) => !call.detached && !call.plan.background && isAlive(initiator),
+		);
 	}
 }
 

@@ -4,7 +4,7 @@ import { Machine } from "../machine.js";
 import type { SimulatedCluster } from "../simulated-cluster.js";
 import { ActorHistories, type History } from "./actor-histories.js";
 import { Deadlocks } from "./deadlocks.js";
-import { findViolation } from "./find-order.js";
+import { findViolation } from "./linearizability.js";
 import { ProgramCalls } from "./program-calls.js";
 
 /** The built-in checks of `explore`. Each one is on unless it is set to false. */
@@ -35,7 +35,7 @@ export const CHECKS: readonly string[] = [
 /** In simulated milliseconds. */
 const SETTLE_TIMEOUT_MS = 600_000;
 
-export const mistake = (check: keyof Checks, text: string, cause?: unknown): Error =>
+export const checkFailure = (check: keyof Checks, text: string, cause?: unknown): Error =>
 	new Error(
 		`${text}.\nIf this is intended: explore(program, { checks: { ${check}: false } })`,
 		cause === undefined ? {} : { cause },
@@ -43,71 +43,71 @@ export const mistake = (check: keyof Checks, text: string, cause?: unknown): Err
 
 /** The machine on which the model of an actor runs. It detects when the model uses something non-deterministic. */
 class ModelMachine extends Machine {
-	giveUp = (): void => undefined;
+	invalidate = (): void => undefined;
 
 	override date(): number {
-		this.giveUp();
+		this.invalidate();
 		return super.date();
 	}
 }
 
 export class RunChecks {
 	/** Resolves with a failure that is found before the program has ended. */
-	readonly early: Promise<Error>;
+	readonly earlyFailure: Promise<Error>;
 	readonly calls = new ProgramCalls();
 	readonly #cluster: SimulatedCluster;
-	readonly #wanted: Checks;
+	readonly #enabled: Checks;
 	readonly #deadlocks: Deadlocks;
 	readonly #actors: ActorHistories;
 	readonly #emit = process.emit;
 
-	/** It watches until `close` is called. */
-	constructor(cluster: SimulatedCluster, wanted: Checks) {
+	/** Installs the hooks of the checks, until `close` is called. */
+	constructor(cluster: SimulatedCluster, enabled: Checks) {
 		this.#cluster = cluster;
-		this.#wanted = wanted;
-		let found: (error: Error) => void;
-		this.early = new Promise((resolve) => {
-			found = resolve;
+		this.#enabled = enabled;
+		let report: (error: Error) => void;
+		this.earlyFailure = new Promise((resolve) => {
+			report = resolve;
 		});
 		this.#deadlocks = new Deadlocks(this.calls, cluster.outside, (text) => {
-			if (wanted.deadlocks !== false) found(mistake("deadlocks", text));
+			if (enabled.deadlocks !== false) report(checkFailure("deadlocks", text));
 		});
 		this.#actors = new ActorHistories(this.calls, this.#deadlocks);
 		exploreWatch.spawned = (call) => {
-			if (!leavesModel()) this.calls.spawned(call);
+			if (!invalidateIfModel()) this.calls.onSpawn(call);
 		};
-		exploreWatch.locks = (lock, permit) => this.#deadlocks.locks(lock, permit);
-		exploreWatch.arrives = (message, method) => this.#actors.arrives(message, method);
+		exploreWatch.locks = (lock, permit) => this.#deadlocks.onLockRequest(lock, permit);
+		exploreWatch.arrives = (message, method) => this.#actors.onMessage(message, method);
 		process.emit = ((event: string, ...args: unknown[]): boolean => {
 			const machine = event === "unhandledRejection" ? Machine.here() : undefined;
 			if (machine === undefined) return Reflect.apply(this.#emit, process, [event, ...args]);
-			if (wanted.unawaited !== false && !machine.isOver && !leavesModel())
-				found(mistake("unawaited", `an unhandled promise rejection: ${String(args[0])}`, args[0]));
+			if (enabled.unawaited !== false && !machine.isOver && !invalidateIfModel())
+				report(checkFailure("unawaited", `an unhandled promise rejection: ${String(args[0])}`, args[0]));
 			return true;
 		}) as typeof process.emit;
 	}
 
 	/** Called with each request to a service. */
-	asked<T>(method: string, ask: () => Promise<T>): Promise<T> {
-		return leavesModel() ? new Promise(() => undefined) : this.calls.asked(method, ask());
+	trackRequest<T>(method: string, send: () => Promise<T>): Promise<T> {
+		return invalidateIfModel() ? new Promise(() => undefined) : this.calls.trackRequest(method, send());
 	}
 
 	/** A deadlock that a timeout has ended. It is also the reason if the program has failed meanwhile. */
 	findDeadlock(): Error | undefined {
-		const text = this.#wanted.deadlocks === false ? undefined : this.#deadlocks.findEnded();
-		return text === undefined ? undefined : mistake("deadlocks", text);
+		const text = this.#enabled.deadlocks === false ? undefined : this.#deadlocks.findTimedOut();
+		return text === undefined ? undefined : checkFailure("deadlocks", text);
 	}
 
 	/** Called when the program succeeded. */
 	async atEnd(): Promise<Error | undefined> {
-		const { unawaited = true, unsettled = true, order = true } = this.#wanted;
-		const endless = unsettled ? await this.#findUnsettled() : undefined;
-		if (endless !== undefined) return mistake("unsettled", endless);
-		const forgotten = unawaited ? this.calls.findUnawaited() : undefined;
-		if (forgotten !== undefined) return mistake("unawaited", forgotten);
-		for (const history of order ? this.#actors.doubtful() : []) {
-			const disorder = await this.#findDisorder(history);
-			if (disorder !== undefined) return mistake("order", disorder);
+		const { unawaited = true, unsettled = true, order = true } = this.#enabled;
+		const neverSettled = unsettled ? await this.#findUnsettled() : undefined;
+		if (neverSettled !== undefined) return checkFailure("unsettled", neverSettled);
+		const neverAwaited = unawaited ? this.calls.findUnawaited() : undefined;
+		if (neverAwaited !== undefined) return checkFailure("unawaited", neverAwaited);
+		for (const history of order ? this.#actors.historiesToCheck() : []) {
+			const violation = await this.#checkLinearizability(history);
+			if (violation !== undefined) return checkFailure("order", violation);
 		}
 		return this.findDeadlock();
 	}
@@ -129,33 +129,33 @@ export class RunChecks {
 		) {
 			const [call] = calls.unsettled();
 			if (waited >= SETTLE_TIMEOUT_MS)
-				return `${calls.nameOf(call!)} calls ${calls.calledBy(call!)}, which has not settled ten minutes after the program ended. Abort it, or call detach() on its handle`;
+				return `${calls.nameOf(call!)} calls ${calls.calleeOf(call!)}, which has not settled ten minutes after the program ended. Abort it, or call detach() on its handle`;
 			await wait(outside, delayMs);
 		}
 		return undefined;
 	}
 
-	#findDisorder(history: History): Promise<string | undefined> {
+	#checkLinearizability(history: History): Promise<string | undefined> {
 		const { time, program } = this.#cluster;
 		const random = {
 			next() {
-				machine.giveUp();
+				machine.invalidate();
 				return 0;
 			},
 		};
 		const machine: ModelMachine = new ModelMachine("model", time, random);
 		return new Promise<string | undefined>((resolve, reject) => {
-			machine.giveUp = () => resolve(undefined);
+			machine.invalidate = () => resolve(undefined);
 			// A method may wait for another message.
-			machine.schedule(SETTLE_TIMEOUT_MS, machine.giveUp);
+			machine.schedule(SETTLE_TIMEOUT_MS, machine.invalidate);
 			machine.enter(() => program.run(() => findViolation(history)).then(resolve, reject));
 		}).finally(() => machine.end());
 	}
 }
 
-/** Called when code uses something outside of itself. Returns true if it is the model of an actor, which is then invalid. */
-function leavesModel(): boolean {
+/** Called when code has a side effect. Returns true if that code is the model of an actor, which cannot serve as a model then. */
+function invalidateIfModel(): boolean {
 	const machine = Machine.here();
-	if (machine instanceof ModelMachine) machine.giveUp();
+	if (machine instanceof ModelMachine) machine.invalidate();
 	return machine instanceof ModelMachine;
 }

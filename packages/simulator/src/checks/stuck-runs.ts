@@ -1,12 +1,12 @@
-/** Finds workflow runs that wait for other code, such as those that stopped with SKEIN_DURABLE_CHANGED. */
+/** Finds workflow runs that cannot continue until different code is deployed, such as those that stopped with SKEIN_DURABLE_CHANGED. */
 import type { FoundRun } from "@skein/durable/service";
 import { wait } from "@skein/kernel";
 import type { SimulatedCluster } from "../simulated-cluster.js";
 import { shortName } from "./program-calls.js";
-import { mistake } from "./run-checks.js";
+import { checkFailure } from "./run-checks.js";
 
 const POLL_MS = 30_000;
-/** Slow code can look changed. Its second replay starts after a minute, and may take another. */
+/** A slow replay can be mistaken for changed code. Its second replay starts after a minute, and may take another. */
 const GRACE_MS = 150_000;
 
 export const problemsOf = (runs: readonly FoundRun[]): readonly string[] => [
@@ -21,7 +21,7 @@ export async function findStuckRun({ outside, runs }: SimulatedCluster): Promise
 		const now = outside.now();
 		since = new Map(stopped.map(({ id }) => [id, since.get(id) ?? now]));
 		const stuck = stopped.find(({ id, status }) => status !== "running" && now - since.get(id)! >= GRACE_MS);
-		if (stuck !== undefined) return mistake("replay", describe(stuck));
+		if (stuck !== undefined) return checkFailure("replay", describe(stuck));
 	}
 }
 

@@ -3,13 +3,13 @@ import { lazyImports, SkeinError, unknownOptionCheck } from "@skein/kernel";
 import { unawaitedFailures } from "@skein/runtime/environment";
 import { createSeededRandom } from "@skein/testkit";
 import { LeakCheck } from "../checks/leak-check.js";
-import { CHECKS, type Checks, mistake } from "../checks/run-checks.js";
+import { CHECKS, type Checks, checkFailure } from "../checks/run-checks.js";
 import { Machine } from "../machine.js";
 import { releaseAtTimeout } from "../release-at-timeout.js";
 import { simulateRealm } from "../simulated-realm.js";
-import { describeExcuse, describeFailure } from "./describe-failure.js";
-import { createRealWorkWatch, noteRealWork } from "./real-work.js";
-import { type Explored, endOf, kindOf, type RunResult, runOnce } from "./run-once.js";
+import { describeFailure, describeFlakyRun } from "./describe-failure.js";
+import { createRealWorkWatch, recordRealWork } from "./real-work.js";
+import { type Explored, failureMessage, failureSignature, type RunResult, runOnce } from "./run-once.js";
 import { type RunSeed, readSeed, writeSeed } from "./run-seed.js";
 import { checkWorkflowOptions, kindsOf, WORKFLOW_OPTIONS, type WorkflowExploreOptions } from "./workflow-faults.js";
 
@@ -32,7 +32,7 @@ export interface ExploreOptions {
 /** The first run has no faults. It also loads the modules that the program loads lazily. */
 const NO_FAULTS: RunSeed = { number: 0, faults: [] };
 /** Seeds of runs have six hexadecimal digits. */
-const SEEDS = 2 ** 24;
+const SEED_COUNT = 2 ** 24;
 
 /**
  * Deterministic simulation testing: runs `program` many times on a simulated cluster, each time with a different
@@ -70,23 +70,23 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 	warnOfOptions(options, "explore");
 	const hasFaults = faults || kindsOf(workflows).length > 0;
 	const restore = simulateRealm(() => Machine.here());
-	const speak = silence();
-	let isOver = false;
+	const unmuteWarnings = muteWarnings();
+	let hasTimedOut = false;
 	const release = releaseAtTimeout(() => {
-		isOver = true;
-		speak();
+		hasTimedOut = true;
+		unmuteWarnings();
 		restore();
 	});
-	const excused: string[] = [];
+	const flakyWarnings: string[] = [];
 	try {
 		const random = createSeededRandom(seed);
 		const given = process.env.SKEIN_TEST_SEED;
-		const draw = (): RunSeed => ({ number: random.integer(SEEDS), faults: hasFaults ? undefined : [] });
+		const draw = (): RunSeed => ({ number: random.integer(SEED_COUNT), faults: hasFaults ? undefined : [] });
 		const seeds = given ? [givenSeed(given)] : Array.from({ length: runs - 1 }, draw);
-		const surroundings = { nodes, checks, workflows, hasNodeFaults: faults, isHeld: createRealWorkWatch() };
-		const memory = checks.memory === false ? undefined : new LeakCheck();
+		const runOptions = { nodes, checks, workflows, hasNodeFaults: faults, hasPendingIo: createRealWorkWatch() };
+		const leakCheck = checks.memory === false ? undefined : new LeakCheck();
 		const run = (next: RunSeed): Promise<RunResult> =>
-			isOver ? Promise.reject(new Error("explore: the test has timed out")) : runOnce(program, next, surroundings);
+			hasTimedOut ? Promise.reject(new Error("explore: the test has timed out")) : runOnce(program, next, runOptions);
 		for (const [index, next] of [NO_FAULTS, ...seeds].entries()) {
 			const { started } = lazyImports;
 			let result = await run(next);
@@ -95,50 +95,50 @@ export async function explore(program: Explored, options: ExploreOptions = {}): 
 			if (lazyImports.started > started && (next !== NO_FAULTS || result.failure !== undefined))
 				result = await run(next);
 			if (result.failure === undefined) {
-				if (first.failure !== undefined) excused.push(describeExcuse(index + 1, first.failure.error));
-				const kept = await memory?.after(index + 1, () => run(next));
-				if (kept === undefined) continue;
-				throw mistake("memory", kept);
+				if (first.failure !== undefined) flakyWarnings.push(describeFlakyRun(index + 1, first.failure.error));
+				const leak = await leakCheck?.afterRun(index + 1, () => run(next));
+				if (leak === undefined) continue;
+				throw checkFailure("memory", leak);
 			}
-			const realWork = noteRealWork();
-			const again = [await run(next), await run(next)];
+			const realWork = recordRealWork();
+			const reruns = [await run(next), await run(next)];
 			realWork.stop();
 			// Modules that are loaded in the first run take real time.
-			if (next === NO_FAULTS && again.every(({ failure }) => failure === undefined)) {
-				excused.push(describeExcuse(1, result.failure.error));
+			if (next === NO_FAULTS && reruns.every(({ failure }) => failure === undefined)) {
+				flakyWarnings.push(describeFlakyRun(1, result.failure.error));
 				continue;
 			}
-			const isRepeatable = again.every((other) => endOf(other) === endOf(result));
+			const isReproducible = reruns.every((other) => failureMessage(other) === failureMessage(result));
 			const failed = { seed: next, result };
-			const least = isRepeatable ? await shrinkRun(failed, run) : failed;
+			const shrunk = isReproducible ? await shrinkRun(failed, run) : failed;
 			throw describeFailure(result.failure.error, {
 				run: index + 1,
 				runs: given ? undefined : runs,
-				seed: next === NO_FAULTS ? undefined : writeSeed(least.seed, least.result),
-				hasFaults: least.result.struck.length > 0,
-				story: least.result.story,
-				isRepeatable,
+				seed: next === NO_FAULTS ? undefined : writeSeed(shrunk.seed, shrunk.result),
+				hasFaults: shrunk.result.nodeFaults.length > 0,
+				events: shrunk.result.events,
+				isReproducible,
 				realWork: [...realWork.found],
 			});
 		}
 	} finally {
 		release();
 		// A run may have replaced `emitWarning`, which is restored now.
-		for (const message of excused) process.emitWarning(message, { type: "SkeinWarning" });
+		for (const message of flakyWarnings) process.emitWarning(message, { type: "SkeinWarning" });
 	}
 }
 
-/** Nodes and calls are lost in most runs, and only what happened in a failed run is reported. */
-function silence(): () => void {
+/** Mutes the warnings of simulated machines, because most runs lose nodes and calls on purpose. Returns a function that undoes this. */
+function muteWarnings(): () => void {
 	const { note } = unawaitedFailures;
 	const { emitWarning } = process;
-	const outside =
-		<A extends unknown[]>(tell: (...args: A) => void) =>
+	const unlessSimulated =
+		<A extends unknown[]>(emit: (...args: A) => void) =>
 		(...args: A): void => {
-			if (Machine.here() === undefined) tell(...args);
+			if (Machine.here() === undefined) emit(...args);
 		};
-	unawaitedFailures.note = outside(note);
-	process.emitWarning = outside(emitWarning as (...args: unknown[]) => void);
+	unawaitedFailures.note = unlessSimulated(note);
+	process.emitWarning = unlessSimulated(emitWarning as (...args: unknown[]) => void);
 	return () => {
 		unawaitedFailures.note = note;
 		process.emitWarning = emitWarning;
@@ -167,7 +167,11 @@ async function shrinkRun(failed: FailedRun, run: (seed: RunSeed) => Promise<RunR
 		const seed = { ...failed.seed, faults: failed.result.faults.filter((other) => other !== fault) };
 		const result = await run(seed);
 		// Removing a fault may change the faults after it, so only those that actually occurred count.
-		if (kindOf(result) !== kindOf(failed.result) || result.faults.length >= failed.result.faults.length) continue;
+		if (
+			failureSignature(result) !== failureSignature(failed.result) ||
+			result.faults.length >= failed.result.faults.length
+		)
+			continue;
 		return shrinkRun({ seed: { ...seed, faults: result.faults }, result }, run);
 	}
 	return { ...failed, seed: { ...failed.seed, faults: failed.result.faults } };

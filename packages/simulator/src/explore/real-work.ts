@@ -3,8 +3,8 @@ import { createHook } from "node:async_hooks";
 import { realClock } from "@skein/kernel";
 import { Machine } from "../machine.js";
 
-/** The names that Node gives to requests. `CloseReq` closes a `FileHandle`. */
-const REQUESTS = new Set([
+/** The names of I/O requests in `process.getActiveResourcesInfo()`. `CloseReq` closes a `FileHandle`. */
+const IO_REQUESTS = new Set([
 	"FSReqCallback",
 	"FSReqPromise",
 	"CloseReq",
@@ -12,7 +12,7 @@ const REQUESTS = new Set([
 	"TCPConnectWrap",
 	"PipeConnectWrap",
 ]);
-const KINDS: Readonly<Record<string, string>> = {
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
 	FSREQCALLBACK: "uses a file",
 	FSREQPROMISE: "uses a file",
 	GETADDRINFOREQWRAP: "resolves a host name",
@@ -29,38 +29,38 @@ const MAX_HOLD_MS = 10_000;
 export function createRealWorkWatch(): () => boolean {
 	const socketsIn = (kinds: readonly string[]): number => kinds.filter((kind) => kind === "TCPSocketWrap").length;
 	/** Open connections that nobody waits for. */
-	let usual = socketsIn(process.getActiveResourcesInfo());
+	let idleSockets = socketsIn(process.getActiveResourcesInfo());
 	let since: number | undefined;
 	return () => {
 		const kinds = process.getActiveResourcesInfo();
 		const sockets = socketsIn(kinds);
-		if (sockets <= usual && !kinds.some((kind) => REQUESTS.has(kind))) {
+		if (sockets <= idleSockets && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
 			since = undefined;
 			return false;
 		}
 		since ??= realClock.now();
 		if (realClock.now() - since < MAX_HOLD_MS) return true;
-		usual = sockets;
+		idleSockets = sockets;
 		return false;
 	};
 }
 
 /** Collects what code of simulated machines does in real time, and where, until `stop` is called. */
-export function noteRealWork(): { readonly found: ReadonlySet<string>; readonly stop: () => void } {
+export function recordRealWork(): { readonly found: ReadonlySet<string>; readonly stop: () => void } {
 	const found = new Set<string>();
-	const note = (what: string): void => {
-		const place = Machine.here() && placeOf(new Error().stack ?? "");
-		if (place !== undefined) found.add(`${what} in ${place}`);
+	const record = (what: string): void => {
+		const location = Machine.here() && locationOf(new Error().stack ?? "");
+		if (location !== undefined) found.add(`${what} in ${location}`);
 	};
 	const hook = createHook({
 		init(_, type) {
-			const what = KINDS[type];
-			if (what !== undefined) note(what);
+			const what = DESCRIPTIONS[type];
+			if (what !== undefined) record(what);
 		},
 	}).enable();
 	const { fetch } = globalThis;
 	globalThis.fetch = (...args) => {
-		note("calls fetch");
+		record("calls fetch");
 		return fetch(...args);
 	};
 	return {
@@ -73,7 +73,7 @@ export function noteRealWork(): { readonly found: ReadonlySet<string>; readonly 
 }
 
 /** The first stack frame that is neither in Node nor in an installed package. Undefined if there is none. */
-function placeOf(stack: string): string | undefined {
+function locationOf(stack: string): string | undefined {
 	const line = stack
 		.split("\n")
 		.slice(1)

@@ -13,23 +13,23 @@ export interface Action {
 	readonly name: string;
 	/** The same for each attempt. */
 	readonly id: string;
-	readonly isAgain: boolean;
-	/** The methods of services that it has called, and those of them that have not got the call yet. */
-	readonly asked: Set<string>;
+	readonly isRetry: boolean;
+	/** The methods of services that it has called, and those of the calls that have not arrived yet. */
+	readonly calledMethods: Set<string>;
 	readonly inFlight: string[];
 	/** How many responses of services may still be lost, because the step is retried after an error. */
-	spare: number;
-	readonly lost: string[];
+	retriesLeft: number;
+	readonly lostResponses: string[];
 	/** Whether the result of the step is stored. */
 	isStored: boolean;
 }
 
 /** A node fault, or the recovery from it. */
-interface Fault {
+interface FaultEvent {
 	readonly text: string;
-	readonly isEnd: boolean;
-	/** What it has cut short. */
-	readonly cut: readonly Action[];
+	readonly isRecovery: boolean;
+	/** The actions that were in flight on the affected nodes. */
+	readonly interrupted: readonly Action[];
 }
 
 /** One call of a service. */
@@ -39,32 +39,32 @@ export interface ServiceCall {
 	isLost(): boolean;
 }
 
-const doing = new AsyncLocalStorage<Action>();
-const isAction = (event: Action | Fault): event is Action => "task" in event;
+const currentStep = new AsyncLocalStorage<Action>();
+const isAction = (event: Action | FaultEvent): event is Action => "task" in event;
 
 export class RunLog {
-	readonly #events: (Action | Fault)[] = [];
+	readonly #events: (Action | FaultEvent)[] = [];
 	readonly #tasks = new WeakMap<RunningTask, Action>();
 	/** Called at each opportunity for a fault, with the node that is active. */
-	onMoment: (node: string) => void = () => undefined;
+	onFaultPoint: (node: string) => void = () => undefined;
 	/** Whether the next response of a service is lost. */
-	mayLose: () => boolean = () => false;
+	shouldLoseResponse: () => boolean = () => false;
 
 	/** Called when code of the program calls a service. */
-	asks(method: string): ServiceCall | undefined {
-		const action = this.#actionHere();
+	onServiceCall(method: string): ServiceCall | undefined {
+		const action = this.#currentAction();
 		if (action === undefined) return undefined;
-		action.asked.add(method);
+		action.calledMethods.add(method);
 		action.inFlight.push(method);
 		return {
 			arrived: () => {
 				action.inFlight.splice(action.inFlight.indexOf(method), 1);
-				this.onMoment(action.task.node);
+				this.onFaultPoint(action.task.node);
 			},
 			isLost: () => {
-				if (action.spare === 0 || !this.mayLose()) return false;
-				action.spare -= 1;
-				action.lost.push(method);
+				if (action.retriesLeft === 0 || !this.shouldLoseResponse()) return false;
+				action.retriesLeft -= 1;
+				action.lostResponses.push(method);
 				return true;
 			},
 		};
@@ -74,54 +74,54 @@ export class RunLog {
 	step(name: string, body: () => unknown, retries: number): unknown {
 		const task = findCurrentTask()!;
 		const action = this.#begin(task, `step ${JSON.stringify(name)} of ${nameOf(task)}`, `${task.fence!.run} ${name}`);
-		action.spare = retries;
-		this.onMoment(task.node);
-		return doing.run(action, body);
+		action.retriesLeft = retries;
+		this.onFaultPoint(task.node);
+		return currentStep.run(action, body);
 	}
 
 	/** The result of a step of the current run is stored. */
-	stored(name: string): void {
+	recordStored(name: string): void {
 		const task = findCurrentTask()!;
 		const action = this.#events.findLast((event) => isAction(event) && event.id === `${task.fence!.run} ${name}`);
 		(action as Action).isStored = true;
-		this.onMoment(task.node);
+		this.onFaultPoint(task.node);
 	}
 
 	/** @param running what runs on the node */
-	killed(node: string, running: readonly RunningCall[], how = "is killed"): void {
-		const cut = this.#inFlight().filter(({ task }) => task.node === node);
-		const isInStep = cut.some(({ task }) => task.fence !== undefined);
+	recordKill(node: string, running: readonly RunningCall[], how = "is killed"): void {
+		const interrupted = this.#inFlight().filter(({ task }) => task.node === node);
+		const isInStep = interrupted.some(({ task }) => task.fence !== undefined);
 		const functions = new Set(running.flatMap(({ id, isActor }) => (isActor ? [] : [nameOf({ function: id })])));
 		const calls = functions.size === 0 ? "" : ` while it runs ${[...functions].join(", ")}`;
 		const actors = running.some(({ isActor }) => isActor) ? `${calls && ","} where actors live` : "";
 		const when = isInStep ? " before the result is stored" : `${calls}${actors}`;
-		this.#events.push({ text: `${node} ${how}${when}`, isEnd: false, cut });
+		this.#events.push({ text: `${node} ${how}${when}`, isRecovery: false, interrupted });
 	}
 
-	allStopped(text: string): void {
-		this.#events.push({ text, isEnd: false, cut: this.#inFlight() });
+	recordOutage(text: string): void {
+		this.#events.push({ text, isRecovery: false, interrupted: this.#inFlight() });
 	}
 
-	/** @param isEnd whether this is the recovery from a fault */
-	happened(text: string, isEnd: boolean): void {
-		this.#events.push({ text, isEnd, cut: [] });
+	/** @param isRecovery whether this is the recovery from a fault */
+	record(text: string, isRecovery: boolean): void {
+		this.#events.push({ text, isRecovery, interrupted: [] });
 	}
 
 	/** The relevant events, oldest first. */
-	tell(): readonly string[] {
-		const cutBy = (event: Action | Fault): readonly Action[] =>
-			isAction(event) ? (event.lost.length > 0 ? [event] : []) : event.cut;
-		const cut = new Set(this.#events.flatMap(cutBy).map(({ id }) => id));
-		const all = this.#events.filter((event) => cut.size === 0 || !isAction(event) || cut.has(event.id));
-		// These had no further effects.
-		while (all.at(-1) !== undefined && "isEnd" in all.at(-1)! && (all.at(-1) as Fault).isEnd) all.pop();
+	format(): readonly string[] {
+		const interruptedBy = (event: Action | FaultEvent): readonly Action[] =>
+			isAction(event) ? (event.lostResponses.length > 0 ? [event] : []) : event.interrupted;
+		const interrupted = new Set(this.#events.flatMap(interruptedBy).map(({ id }) => id));
+		const all = this.#events.filter((event) => interrupted.size === 0 || !isAction(event) || interrupted.has(event.id));
+		// Recoveries at the end of the log had no effect on the outcome.
+		while (all.at(-1) !== undefined && "isRecovery" in all.at(-1)! && (all.at(-1) as FaultEvent).isRecovery) all.pop();
 		const isRepeated = (step: Action): boolean => all.findLast((one) => isAction(one) && one.id === step.id) !== step;
 		// The node that has claimed a run may be lost while another one runs its step.
 		const isWasted = (step: Action): boolean =>
-			cut.size === 0 && step.name.startsWith("step ") && !step.isStored && isRepeated(step);
+			interrupted.size === 0 && step.name.startsWith("step ") && !step.isStored && isRepeated(step);
 		const shown = all
 			.slice(-MAX_LINES)
-			.map((event) => textOf(event) + (isAction(event) && isWasted(event) ? "; its result is not stored" : ""));
+			.map((event) => describeEvent(event) + (isAction(event) && isWasted(event) ? "; its result is not stored" : ""));
 		return all.length > MAX_LINES ? [`(${all.length - MAX_LINES} earlier events)`, ...shown] : shown;
 	}
 
@@ -129,10 +129,10 @@ export class RunLog {
 		return this.#events.filter(isAction).filter(({ task, isStored }) => !task.isOver && !isStored);
 	}
 
-	#actionHere(): Action | undefined {
+	#currentAction(): Action | undefined {
 		const task = findCurrentTask();
 		if (task === undefined) return undefined;
-		const step = doing.getStore();
+		const step = currentStep.getStore();
 		if (step !== undefined) return step;
 		let action = this.#tasks.get(task);
 		if (action === undefined) {
@@ -143,9 +143,19 @@ export class RunLog {
 	}
 
 	#begin(task: RunningTask, name: string, id: string): Action {
-		const isAgain = this.#events.some((event) => isAction(event) && event.id === id);
-		const asked = new Set<string>();
-		const action = { task, name, id, isAgain, asked, inFlight: [], spare: 0, lost: [], isStored: false };
+		const isRetry = this.#events.some((event) => isAction(event) && event.id === id);
+		const calledMethods = new Set<string>();
+		const action = {
+			task,
+			name,
+			id,
+			isRetry,
+			calledMethods,
+			inFlight: [],
+			retriesLeft: 0,
+			lostResponses: [],
+			isStored: false,
+		};
 		this.#events.push(action);
 		return action;
 	}
@@ -154,12 +164,12 @@ export class RunLog {
 /** The ids of functions begin with their package and module. */
 const nameOf = ({ function: id }: Pick<RunningTask, "function">): string => id.slice(id.lastIndexOf("/") + 1);
 
-function textOf(event: Action | Fault): string {
+function describeEvent(event: Action | FaultEvent): string {
 	if (!isAction(event)) return event.text;
-	const { task, name, isAgain, asked, inFlight, lost } = event;
-	const again = isAgain ? " again" : "";
-	const calls = asked.size === 0 ? "" : `, which calls ${[...asked].join(", ")}${again}`;
+	const { task, name, isRetry, calledMethods, inFlight, lostResponses } = event;
+	const again = isRetry ? " again" : "";
+	const calls = calledMethods.size === 0 ? "" : `, which calls ${[...calledMethods].join(", ")}${again}`;
 	const late = inFlight.length === 0 ? "" : `; the call of ${inFlight.join(", ")} was still in flight at the end`;
-	const lostReplies = lost.length === 0 ? "" : `; the reply of ${lost.join(", ")} is lost`;
+	const lostReplies = lostResponses.length === 0 ? "" : `; the reply of ${lostResponses.join(", ")} is lost`;
 	return `${task.node} runs ${name}${again}${calls}${lostReplies}${late}`;
 }

@@ -8,10 +8,10 @@ import { findStuckRun, problemsOf } from "../checks/stuck-runs.js";
 import { releaseAtTimeout } from "../release-at-timeout.js";
 import { PROGRAM, SimulatedCluster } from "../simulated-cluster.js";
 import type { TestCluster } from "../test-cluster.js";
+import { FakeServices, type NestedServiceClient, type ServiceClient, type ServiceMethods } from "./fake-services.js";
 import { Faults } from "./faults.js";
-import { type NestedServiceClient, OutsideWorld, type ServiceClient, type ServiceMethods } from "./outside-world.js";
 import { RunLog } from "./run-log.js";
-import type { Harm, NodeFault, RunSeed } from "./run-seed.js";
+import type { InjectedFaults, NodeFault, RunSeed } from "./run-seed.js";
 import { skipTime } from "./skip-time.js";
 import { type WorkflowExploreOptions, type WorkflowFault, WorkflowFaults } from "./workflow-faults.js";
 
@@ -58,75 +58,76 @@ export interface World {
 
 export type Explored = (world: World) => unknown;
 
-export interface RunResult extends Harm {
+export interface RunResult extends InjectedFaults {
 	/** Undefined if the program succeeded. */
 	readonly failure: { readonly error: unknown } | undefined;
 	/** The numbers of the faults that have happened. */
 	readonly faults: readonly number[];
-	readonly story: readonly string[];
+	readonly events: readonly string[];
 }
 
-/** How the program has ended. Undefined if it succeeded. Runs with other numbers may show the same bug. */
-export const kindOf = (result: RunResult): string | undefined => endOf(result)?.replaceAll(/\d+/g, "0");
+/** The error message without its numbers, which may differ between runs that show the same bug. Undefined if the program succeeded. */
+export const failureSignature = (result: RunResult): string | undefined =>
+	failureMessage(result)?.replaceAll(/\d+/g, "0");
 
-/** How the program has ended. Undefined if it succeeded. */
-export function endOf({ failure }: RunResult): string | undefined {
+/** The message of the program's error. Undefined if it succeeded. */
+export function failureMessage({ failure }: RunResult): string | undefined {
 	if (failure === undefined) return undefined;
 	return errorMessage(failure.error);
 }
 
-export interface Surroundings {
+export interface RunOptions {
 	readonly nodes: number;
 	readonly checks: Checks;
 	readonly hasNodeFaults: boolean;
 	readonly workflows: WorkflowExploreOptions;
 	/** Whether simulated time must wait for something that happens in real time. */
-	readonly isHeld: () => boolean;
+	readonly hasPendingIo: () => boolean;
 }
 
 export async function runOnce(
 	program: Explored,
 	seed: RunSeed,
-	{ nodes, isHeld, checks: wanted, hasNodeFaults, workflows: options }: Surroundings,
+	{ nodes, hasPendingIo, checks: enabled, hasNodeFaults, workflows: options }: RunOptions,
 ): Promise<RunResult> {
 	const random = createSeededRandom(~seed.number);
-	const story = new RunLog();
+	const log = new RunLog();
 	const cluster = new SimulatedCluster({
 		nodes,
 		seed: seed.number,
 		isExplored: true,
 		isCold: options.cache === undefined ? seed.number % 2 === 0 : options.cache === "cold",
-		isHeld,
-		slowest: 100 ** random.next(),
-		onCall: (node) => story.onMoment(node),
+		hasPendingIo,
+		maxLatencyMs: 100 ** random.next(),
+		onCall: (node) => log.onFaultPoint(node),
 	});
 	let fail = (_: unknown): void => undefined;
 	const failed = new Promise<RunResult["failure"]>((resolve) => {
 		fail = (error) => resolve({ error });
 	});
-	const workflows = new WorkflowFaults(cluster, story, options);
+	const workflows = new WorkflowFaults(cluster, log, options);
 	const faults = new Faults({
 		cluster,
-		story,
+		log,
 		seed: seed.number + 2 ** 24,
-		only: seed.faults,
+		allowed: seed.faults,
 		hasNodeFaults,
 		workflows,
 		fail,
 	});
-	const checks = new RunChecks(cluster, wanted);
-	const outside = new OutsideWorld({ machine: cluster.outside, random, story, checks, program: cluster.program });
+	const checks = new RunChecks(cluster, enabled);
+	const services = new FakeServices({ machine: cluster.outside, random, log, checks, program: cluster.program });
 	const world: World = {
 		program: cluster.program,
 		cluster,
-		service: outside.service.bind(outside) as World["service"],
-		calls: (method) => outside.calls(method),
-		faults: () => faults.struck.map(({ kind, node }) => ({ kind, node })),
+		service: services.service.bind(services) as World["service"],
+		calls: (method) => services.calls(method),
+		faults: () => faults.nodeFaults.map(({ kind, node }) => ({ kind, node })),
 		workflowFaults: () => [...workflows.injected],
-		onDeploy: (change) => void workflows.changes.push(change),
+		onDeploy: (change) => void workflows.deployCallbacks.push(change),
 	};
-	stepWatch.around = (name, body, retries) => story.step(name, body, retries);
-	stepWatch.stored = (name) => story.stored(name);
+	stepWatch.around = (name, body, retries) => log.step(name, body, retries);
+	stepWatch.stored = (name) => log.recordStored(name);
 	const release = releaseAtTimeout(() => {
 		stepWatch.around = undefined;
 		stepWatch.stored = undefined;
@@ -134,17 +135,18 @@ export async function runOnce(
 		cluster.abandon();
 	});
 	try {
-		await cluster.met();
+		await cluster.converged();
 		faults.start();
-		void checks.early.then(fail);
+		void checks.earlyFailure.then(fail);
 		if (options.skipTime === true) cluster.outside.enter(() => skipTime(cluster, checks.calls)).catch(fail);
-		if (wanted.replay ?? Object.keys(options).length > 0)
+		if (enabled.replay ?? Object.keys(options).length > 0)
 			cluster.outside.enter(() => findStuckRun(cluster)).then(fail, fail);
 		const timeout = cluster.outside.schedule(RUN_TIMEOUT_MS, () => {
 			cluster.runs
 				.openRuns()
 				.then(
-					(runs) => fail(checks.findDeadlock() ?? endless(world.program, checks.calls.awaitsRun, problemsOf(runs))),
+					(runs) =>
+						fail(checks.findDeadlock() ?? timeoutError(world.program, checks.calls.awaitsRun, problemsOf(runs))),
 					fail,
 				);
 		});
@@ -156,11 +158,11 @@ export async function runOnce(
 		const failure = await Promise.race([checked, failed]);
 		return {
 			failure,
-			faults: faults.happened,
-			struck: faults.struck,
-			lostAnswers: faults.lostAnswers,
+			faults: faults.injected,
+			nodeFaults: faults.nodeFaults,
+			lostResponses: faults.lostResponses,
 			workflowFaults: faults.workflowFaults,
-			story: failure === undefined ? [] : story.tell(),
+			events: failure === undefined ? [] : log.format(),
 		};
 	} finally {
 		release();
@@ -178,7 +180,7 @@ function outcomeOf(program: Explored, world: World, cluster: SimulatedCluster): 
 	);
 }
 
-function endless(program: Runtime, awaitsRun: boolean, problems: readonly string[]): Error {
+function timeoutError(program: Runtime, awaitsRun: boolean, problems: readonly string[]): Error {
 	const names = program
 		.tasks()
 		.tasks.flatMap(({ function: id }) => (id.startsWith("skein/durable/") ? [] : [id.slice(id.lastIndexOf("/") + 1)]));

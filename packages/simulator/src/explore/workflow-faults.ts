@@ -28,7 +28,7 @@ export interface WorkflowFault {
 
 const KINDS = ["deploy", "downtime", "cancel"] as const;
 export const WORKFLOW_OPTIONS: readonly string[] = [...KINDS, "cache", "skipTime"];
-/** So much of a downtime passes in simulated time, in which the program continues. The wall clocks jump over the rest. */
+/** At most this much of a downtime passes in simulated time, in which the program continues. The wall clocks jump over the rest. */
 const MAX_SIMULATED_DOWNTIME_MS = 20_000;
 
 export const kindsOf = (options: WorkflowExploreOptions): readonly WorkflowFault["kind"][] =>
@@ -51,16 +51,16 @@ export class WorkflowFaults {
 	readonly kinds: readonly WorkflowFault["kind"][];
 	readonly injected: WorkflowFault[] = [];
 	/** The callbacks of `World.onDeploy`. */
-	readonly changes: (() => void)[] = [];
+	readonly deployCallbacks: (() => void)[] = [];
 	readonly #cluster: SimulatedCluster;
-	readonly #story: RunLog;
-	readonly #maxDowntime: number;
+	readonly #log: RunLog;
+	readonly #maxDowntimeMs: number;
 
-	constructor(cluster: SimulatedCluster, story: RunLog, options: WorkflowExploreOptions) {
+	constructor(cluster: SimulatedCluster, log: RunLog, options: WorkflowExploreOptions) {
 		this.kinds = kindsOf(options);
 		this.#cluster = cluster;
-		this.#story = story;
-		this.#maxDowntime = parseDuration(options.downtime ?? 0, "downtime");
+		this.#log = log;
+		this.#maxDowntimeMs = parseDuration(options.downtime ?? 0, "downtime");
 	}
 
 	/** Resolves when the fault is over. @param choice from 0 to 1. It selects the run, or the length of the downtime */
@@ -71,21 +71,21 @@ export class WorkflowFaults {
 	}
 
 	#deploy(): Promise<void> {
-		this.#story.allStopped("all nodes are shut down for a deploy");
+		this.#log.recordOutage("all nodes are shut down for a deploy");
 		return this.#cluster.deploy(() => {
-			for (const change of this.changes) change();
+			for (const change of this.deployCallbacks) change();
 		});
 	}
 
 	async #downtime(choice: number): Promise<void> {
 		const cluster = this.#cluster;
 		// Half of the lengths are spread over all orders of magnitude, and the others are near the maximum.
-		const lasts = Math.floor(choice < 0.5 ? this.#maxDowntime ** (2 * choice) : this.#maxDowntime * choice);
-		const simulated = Math.min(lasts, MAX_SIMULATED_DOWNTIME_MS);
-		this.#story.allStopped(`all nodes are killed, and are down for ${describeTime(lasts)}`);
+		const durationMs = Math.floor(choice < 0.5 ? this.#maxDowntimeMs ** (2 * choice) : this.#maxDowntimeMs * choice);
+		const simulated = Math.min(durationMs, MAX_SIMULATED_DOWNTIME_MS);
+		this.#log.recordOutage(`all nodes are killed, and are down for ${describeTime(durationMs)}`);
 		for (const node of cluster.names) cluster.kill(node);
 		await wait(cluster.outside, simulated);
-		cluster.downtime(lasts - simulated);
+		cluster.downtime(durationMs - simulated);
 	}
 
 	async #cancel(choice: number): Promise<void> {
@@ -95,7 +95,7 @@ export class WorkflowFaults {
 		const run = roots[Math.floor(choice * roots.length)];
 		if (run === undefined || !(await runs.cancel(run.id))) return;
 		this.injected.push({ kind: "cancel", run: run.id });
-		this.#story.happened(`a ${run.status} run of ${shortName(run.function)} is cancelled`, false);
+		this.#log.record(`a ${run.status} run of ${shortName(run.function)} is cancelled`, false);
 	}
 }
 

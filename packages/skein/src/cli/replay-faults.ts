@@ -6,7 +6,7 @@
  * R3  the command says at its end which parts of the run it has not replayed.
  */
 import type { Runtime } from "@skein/runtime";
-import { type Harm, type NodeFault, readSeed, STOP_GRACE } from "@skein/simulator";
+import { type InjectedFaults, type NodeFault, readSeed, STOP_GRACE_MS } from "@skein/simulator";
 import { inspectCluster } from "@skein/telemetry/introspection";
 import { type FaultPlan, refuseMissingFaults, type Striker, withFaults } from "./cause-faults.js";
 import { requireCluster } from "./cluster-file.js";
@@ -18,24 +18,25 @@ const POLL_MS = 5;
 const WORKFLOW_FAULTS = "deploys, downtime of all nodes or cancels";
 
 /** Returns the faults in their order. @throws UsageError */
-export function faultsOf(text: string): Harm {
+export function faultsOf(text: string): InjectedFaults {
 	const seed = readSeed(text);
 	if (seed === undefined)
 		throw new UsageError(`--replay takes the seed that explore() printed, such as 9f3a1c.135k3w12f500, not "${text}"`);
-	if (seed.struck.length > 0) return { ...seed, struck: seed.struck.toSorted((one, other) => one.at - other.at) };
+	if (seed.nodeFaults.length > 0)
+		return { ...seed, nodeFaults: seed.nodeFaults.toSorted((one, other) => one.at - other.at) };
 	if (seed.workflowFaults.length > 0)
 		throw new UsageError(`the run ${text} has only ${WORKFLOW_FAULTS}, which are not replayed on real nodes`);
 	throw new UsageError(
 		seed.faults === undefined
 			? `${text} contains no faults; give the whole seed that explore() printed, including the parts after the dots`
-			: `the run ${text} has no node faults: its failure comes from ${seed.lostAnswers.length > 0 ? "a lost response from a service" : "the order of events"}, which cannot be reproduced on real nodes`,
+			: `the run ${text} has no node faults: its failure comes from ${seed.lostResponses.length > 0 ? "a lost response from a service" : "the order of events"}, which cannot be reproduced on real nodes`,
 	);
 }
 
 /** `plan.time` is how long a fault waits for a busy node. */
 export async function replayFaults(
 	runtime: Runtime,
-	{ struck: faults, lostAnswers, workflowFaults }: Harm,
+	{ nodeFaults: faults, lostResponses, workflowFaults }: InjectedFaults,
 	plan: Pick<FaultPlan, "time" | "clock" | "stopped">,
 ): Promise<void> {
 	refuseMissingFaults(faults.map(({ kind }) => kind));
@@ -67,13 +68,13 @@ export async function replayFaults(
 			const { kind, lasts } = fault;
 			if (kind === "kill" || kind === "stop")
 				missed.push(`the ${lasts} ms for which ${name} was down: it restarts immediately`);
-			lasting.push(kind === "stop" ? striker.stop(name, STOP_GRACE) : striker.strike(kind, name, lasts));
+			lasting.push(kind === "stop" ? striker.stop(name, STOP_GRACE_MS) : striker.strike(kind, name, lasts));
 		}
 		await Promise.all(lasting);
 	});
-	if (lostAnswers.length > 0)
+	if (lostResponses.length > 0)
 		missed.push(
-			`${lostAnswers.length === 1 ? "a response" : `${lostAnswers.length} responses`} that a world.service lost`,
+			`${lostResponses.length === 1 ? "a response" : `${lostResponses.length} responses`} that a world.service lost`,
 		);
 	if (workflowFaults.length > 0) missed.push(WORKFLOW_FAULTS);
 	missed.push("the delays of the network and of services");

@@ -33,21 +33,21 @@ export type NestedServiceClient<S extends object> = {
 const MIN_LATENCY_MS = 0.1;
 const MAX_LATENCY_MS = 2_000;
 
-export interface OutsideOptions {
+export interface FakeServicesOptions {
 	readonly machine: Machine;
 	readonly random: Random;
-	readonly story: RunLog;
-	readonly checks: Pick<RunChecks, "asked">;
-	/** Calls that a service makes go through this one. */
+	readonly log: RunLog;
+	readonly checks: Pick<RunChecks, "trackRequest">;
+	/** The runtime for the calls that a service makes. */
 	readonly program: Runtime;
 }
 
-export class OutsideWorld {
-	readonly #options: OutsideOptions;
+export class FakeServices {
+	readonly #options: FakeServicesOptions;
 	/** The arguments of each call, by service and method. */
 	readonly #calls = new Map<string, (readonly unknown[])[]>();
 
-	constructor(options: OutsideOptions) {
+	constructor(options: FakeServicesOptions) {
 		this.#options = options;
 	}
 
@@ -66,7 +66,8 @@ export class OutsideWorld {
 					throw new SkeinError("SKEIN_CONFIG_INVALID", `explore: two services are named "${name}"`);
 				this.#calls.set(full, []);
 				const { checks } = this.#options;
-				client[key] = (...args: unknown[]) => checks.asked(full, () => this.#ask(full, member.bind(fake), args));
+				client[key] = (...args: unknown[]) =>
+					checks.trackRequest(full, () => this.#request(full, member.bind(fake), args));
 			} else if (isNamespace(member)) client[key] = clients.get(member) ?? this.#clientOf(full, member, clients);
 		}
 		return client;
@@ -82,12 +83,12 @@ export class OutsideWorld {
 		);
 	}
 
-	#ask(method: string, respond: (...args: unknown[]) => unknown, given: readonly unknown[]): Promise<unknown> {
-		const { machine, program, story } = this.#options;
+	#request(method: string, respond: (...args: unknown[]) => unknown, given: readonly unknown[]): Promise<unknown> {
+		const { machine, program, log } = this.#options;
 		const caller = Machine.here() ?? machine;
 		if (caller.isOver) return new Promise(() => undefined);
 		const args = given.map(copyOf);
-		const call = story.asks(method);
+		const call = log.onServiceCall(method);
 		return new Promise((resolve, reject) => {
 			machine.schedule(this.#latency(), () => {
 				this.#calls.get(method)!.push(args);
@@ -96,7 +97,7 @@ export class OutsideWorld {
 				response.then(
 					(value) => {
 						const isLost = call?.isLost() === true;
-						caller.schedule(this.#latency(), () => (isLost ? reject(lost(method)) : resolve(copyOf(value))));
+						caller.schedule(this.#latency(), () => (isLost ? reject(connectionReset(method)) : resolve(copyOf(value))));
 					},
 					(error: unknown) => caller.schedule(this.#latency(), () => reject(error)),
 				);
@@ -122,8 +123,8 @@ function membersOf(fake: object): Map<string, unknown> {
 	return members;
 }
 
-/** The same as for a connection that breaks. */
-const lost = (method: string): Error =>
+/** A lost response looks like a connection reset. */
+const connectionReset = (method: string): Error =>
 	Object.assign(new Error(`the connection was closed before ${method} responded`), { code: "ECONNRESET" });
 
 function copyOf<T>(value: T): T {

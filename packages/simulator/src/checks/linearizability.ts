@@ -10,40 +10,42 @@ import { errorMessage, exploreWatch, isSkeinError } from "@skein/kernel";
 import { copyOf, type History, type Operation, type Reply } from "./actor-histories.js";
 
 /** The search gives up after this many method calls. */
-const MAX_CALLS = 20_000;
+const MAX_MODEL_CALLS = 20_000;
 /** How many messages are shown. */
 const MAX_SHOWN_MESSAGES = 8;
 
 type Instance = Record<string, (...args: unknown[]) => unknown>;
 
-/** Nothing can be said about the history. */
-class Undecided extends Error {}
+/** Thrown if the check cannot decide whether the history is linearizable. */
+class UndecidableError extends Error {}
 
 /** Describes the violation. Undefined if the history is linearizable, or if that cannot be decided. */
 export async function findViolation(history: History): Promise<string | undefined> {
 	const search = new Search(history);
 	try {
-		if (await search.from([], search.make())) return undefined;
+		if (await search.extend([], search.createInstance())) return undefined;
 		// A module may hold state, for example.
 		if (!isDeepStrictEqual(await search.replies(), await search.replies())) return undefined;
 	} catch (error) {
-		if (error instanceof Undecided) return undefined;
+		if (error instanceof UndecidableError) return undefined;
 		throw error;
 	}
-	const { order, operation, reply } = search.furthest!;
+	const { order, operation, reply } = search.longestPrefix!;
 	const before = order
 		.slice(-MAX_SHOWN_MESSAGES)
-		.map((one) => `${callOf(one)}${one.reply ? ` ${endOf(one.reply)}` : ""}`);
+		.map((one) => `${describeCall(one)}${one.reply ? ` ${describeReply(one.reply)}` : ""}`);
 	const after =
 		order.length === 0
 			? "As its first message"
 			: `After ${order.length > MAX_SHOWN_MESSAGES ? "…, " : ""}${before.join(", ")}`;
-	return `no single order of its messages explains the replies of ${history.name}. ${after}: ${callOf(operation)} ${endOf(operation.reply!)}, but an actor that loses nothing ${endOf(reply)}. Save what a method changes before it replies, and do not let reentrant methods change the same data`;
+	return `no single order of its messages explains the replies of ${history.name}. ${after}: ${describeCall(operation)} ${describeReply(operation.reply!)}, but an actor that loses nothing ${describeReply(reply)}. Save what a method changes before it replies, and do not let reentrant methods change the same data`;
 }
 
 class Search {
-	/** The longest order that fits, and the first response after it that does not. */
-	furthest: { readonly order: readonly Operation[]; readonly operation: Operation; readonly reply: Reply } | undefined;
+	/** The longest order whose responses match the model, and the next response, which does not. */
+	longestPrefix:
+		| { readonly order: readonly Operation[]; readonly operation: Operation; readonly reply: Reply }
+		| undefined;
 	readonly #history: History;
 	#calls = 0;
 
@@ -51,64 +53,65 @@ class Search {
 		this.#history = history;
 	}
 
-	/** Whether the other messages can follow in some order. @param given an instance that has got those of `order` */
-	async from(order: readonly Operation[], given: Instance): Promise<boolean> {
+	/** Whether the other messages can follow in some order. @param given an instance that has handled those of `order` */
+	async extend(order: readonly Operation[], given: Instance): Promise<boolean> {
 		const done = new Set(order);
-		const left = this.#history.operations.filter((one) => !done.has(one));
-		const limit = Math.min(...left.map(({ repliedAt }) => repliedAt));
+		const remaining = this.#history.operations.filter((one) => !done.has(one));
+		const limit = Math.min(...remaining.map(({ repliedAt }) => repliedAt));
 		if (limit === Number.POSITIVE_INFINITY) return true;
 		let unused: Instance | undefined = given;
-		for (const operation of left.filter(({ sent }) => sent < limit)) {
-			const instance: Instance = unused ?? (await this.#after(order));
+		for (const operation of remaining.filter(({ sentAt }) => sentAt < limit)) {
+			const instance: Instance = unused ?? (await this.#replay(order));
 			unused = undefined;
-			const reply = await this.#ask(instance, operation);
+			const reply = await this.#invoke(instance, operation);
 			if (operation.reply === undefined || isDeepStrictEqual(reply, operation.reply)) {
-				if (await this.from([...order, operation], instance)) return true;
-			} else if (order.length > (this.furthest?.order.length ?? -1)) this.furthest = { order, operation, reply };
+				if (await this.extend([...order, operation], instance)) return true;
+			} else if (order.length > (this.longestPrefix?.order.length ?? -1))
+				this.longestPrefix = { order, operation, reply };
 		}
 		return false;
 	}
 
 	/** The responses of a new instance, in the order in which the messages started. */
 	async replies(): Promise<readonly Reply[]> {
-		const instance = this.make();
+		const instance = this.createInstance();
 		const replies: Reply[] = [];
-		for (const operation of this.#history.operations) replies.push(await this.#ask(instance, operation));
+		for (const operation of this.#history.operations) replies.push(await this.#invoke(instance, operation));
 		return replies;
 	}
 
-	make(): Instance {
+	createInstance(): Instance {
 		exploreWatch.model = {};
 		try {
-			return this.#history.make() as Instance;
+			return this.#history.createInstance() as Instance;
 		} catch {
-			throw new Undecided();
+			throw new UndecidableError();
 		} finally {
 			exploreWatch.model = undefined;
 		}
 	}
 
-	async #after(order: readonly Operation[]): Promise<Instance> {
-		const instance = this.make();
-		for (const operation of order) await this.#ask(instance, operation);
+	async #replay(order: readonly Operation[]): Promise<Instance> {
+		const instance = this.createInstance();
+		for (const operation of order) await this.#invoke(instance, operation);
 		return instance;
 	}
 
-	async #ask(instance: Instance, { method, args }: Operation): Promise<Reply> {
+	async #invoke(instance: Instance, { method, args }: Operation): Promise<Reply> {
 		this.#calls += 1;
 		let reply: Reply | undefined;
 		try {
-			if (this.#calls <= MAX_CALLS) reply = copyOf(await instance[method]!(...structuredClone(args)));
+			if (this.#calls <= MAX_MODEL_CALLS) reply = copyOf(await instance[method]!(...structuredClone(args)));
 		} catch (error) {
 			// A SkeinError means that the method needs a real actor.
 			if (!isSkeinError(error)) reply = { error: errorMessage(error) };
 		}
-		if (reply === undefined) throw new Undecided();
+		if (reply === undefined) throw new UndecidableError();
 		return reply;
 	}
 }
 
 const show = (value: unknown): string => inspect(value, { breakLength: Number.POSITIVE_INFINITY, maxArrayLength: 12 });
-const callOf = ({ method, args }: Operation): string => `${method}(${args.map(show).join(", ")})`;
-const endOf = (reply: Reply): string =>
+const describeCall = ({ method, args }: Operation): string => `${method}(${args.map(show).join(", ")})`;
+const describeReply = (reply: Reply): string =>
 	"error" in reply ? `throws ${show(reply.error)}` : `returns ${show(reply.value)}`;
