@@ -1,8 +1,13 @@
-/** The messages that the entry function of an actor's class receives, and the functions that read them. */
+/**
+ * The messages that the entry function of an actor's class receives, and the functions that read them.
+ *
+ * An actor's home is the node that supervises it, and its host is the node on which it runs. A session connects a home to one thread of
+ * a host. A cell is one instance with its mailbox. The strings and keys in this file are part of the protocol between releases.
+ */
 import { errorMessage, SkeinError } from "@skein/kernel";
 import { findFunctionById, learnFunction, type RegisteredFunction } from "@skein/registry";
 
-/** The first argument of each such call. It names the request and the actor. The other arguments follow it. */
+/** The header, which is the first argument of each such call. It names the request and the actor. The other arguments follow it. */
 export type ActorHead =
 	/** Asks on which node a call for such an actor would run. */
 	| readonly ["locate"]
@@ -24,7 +29,7 @@ export type ActorHead =
 	  ]
 	/** Creates the first instances of several actors. Only the home on the same node sends this and the next. */
 	| readonly ["makeAll", session: string, actors: readonly NewActor[]]
-	/** Asks for the outcome of one of them that had not started by the response. */
+	/** Asks for the outcome of an actor that was still starting when `makeAll` responded. */
 	| readonly ["made", session: string, actor: string]
 	| MessageHead
 	/**
@@ -42,7 +47,7 @@ export type ActorHead =
 	| readonly ["kill", actor: string, epoch?: number]
 	/** Ends the actor between two messages, with its states saved, unless something would be lost with it. */
 	| readonly ["move", actor: string]
-	/** The node drains: these actors end with their states saved, or stay if that fails. The response is a `Vacated`. */
+	/** The node drains: these actors end with their states saved, or stay if that fails. The response is a `VacateResult`. */
 	| readonly ["vacate", actors: readonly string[], options: EvacuationOptions]
 	/** The node is drained or stops: these spawned actors of the session, or all, leave as with `leave`. */
 	| readonly ["dismiss", session: string, actors?: readonly string[] | undefined]
@@ -122,7 +127,7 @@ export interface Unsaved {
 	readonly reason?: string | undefined;
 }
 
-export interface Vacated extends Unsaved {
+export interface VacateResult extends Unsaved {
 	/** True if all the actors have ended. */
 	readonly isComplete: boolean;
 }
@@ -186,7 +191,7 @@ export interface ActorExit {
 	readonly replaced?: string;
 	/** Set if a spawned actor that may restart has tells in flight. Releases before 0.4.0 neither set nor read it. */
 	readonly tells?: TellsLeft;
-	/** The one with which the instance was created. See `HomeActor`. */
+	/** The epoch in which the instance was created. See `HomeActor`. */
 	readonly epoch?: number;
 }
 
@@ -237,15 +242,15 @@ export const hasLink = (chain: CallChain | undefined, id: string, matches: (mess
 	chain?.some(([actor, , message]) => actor === id && matches(message)) === true;
 
 /** The pool of `internString`, so that ten thousand actors of a class do not each hold a copy of its name. */
-const known = new Map<string, string>();
+const internedStrings = new Map<string, string>();
 /** How many strings are cached. They are names of classes, modules and nodes, which are few. */
 const MAX_CACHED_STRINGS = 1_000;
 
 export function internString(string: string): string {
-	const shared = known.get(string);
+	const shared = internedStrings.get(string);
 	if (shared !== undefined) return shared;
-	if (known.size >= MAX_CACHED_STRINGS) known.clear();
-	known.set(string, string);
+	if (internedStrings.size >= MAX_CACHED_STRINGS) internedStrings.clear();
+	internedStrings.set(string, string);
 	return string;
 }
 

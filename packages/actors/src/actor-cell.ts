@@ -18,7 +18,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 import { type ActorEnd, type CallChain, deadlockOf, hasLink } from "./actor-call.js";
 import { mayEnterMailbox } from "./callbacks.js";
 import { calledByOwnDisposer, endedDuringCall, mailboxFull } from "./cell-errors.js";
-import { ConcurrentTasks, hasRunningTells, type Message, MessageQueue, startQueued } from "./cell-messages.js";
+import { ConcurrentTasks, hasRunningTells, Mailbox, type Message, startQueued } from "./cell-messages.js";
 import { awaitNextActivation, dispose } from "./dispose-actor.js";
 import { refusalBy } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
@@ -93,7 +93,7 @@ export class ActorCell {
 	lastUsed: number | undefined = undefined;
 	/** Settles when the pending writes of its state are done. Undefined if there are none. */
 	writes: Promise<void> | undefined = undefined;
-	#waiting: MessageQueue<Message<ActorTurn>> | undefined;
+	#mailbox: Mailbox<Message<ActorTurn>> | undefined;
 	#running: ActorTurn | undefined;
 	#concurrent: ConcurrentTasks | undefined;
 	#stopping: Promise<void> | undefined;
@@ -103,8 +103,8 @@ export class ActorCell {
 	outcome: ActorEnd | undefined = undefined;
 	/** True if the grace period of the running message is over. */
 	#isOverdue = false;
-	/** True if a caller waits for the next instance of an actor that stops. */
-	#isMissed = false;
+	/** True if the actor is stopping, and a caller waits for its next activation. */
+	#isNextAwaited = false;
 	/** True if another instance has replaced this one although its method is still running. */
 	isReplaced = false;
 	#controller: AbortController | undefined;
@@ -147,16 +147,16 @@ export class ActorCell {
 
 	/** The number of messages that run or wait. */
 	get messages(): number {
-		return (this.#running === undefined ? 0 : 1) + (this.#waiting?.size ?? 0);
+		return (this.#running === undefined ? 0 : 1) + (this.#mailbox?.size ?? 0);
 	}
 
 	/** True if a call or a `tell` waits in the mailbox. */
 	get hasCallers(): boolean {
-		return this.#waiting?.messages().some(({ turn }) => turn.method !== undefined) === true;
+		return this.#mailbox?.messages().some(({ turn }) => turn.method !== undefined) === true;
 	}
 
 	get queuedTells(): number {
-		return this.#waiting?.messages().filter(({ turn }) => turn.isTell).length ?? 0;
+		return this.#mailbox?.messages().filter(({ turn }) => turn.isTell).length ?? 0;
 	}
 
 	/** Runs the method when all earlier messages are done. */
@@ -168,7 +168,7 @@ export class ActorCell {
 	/** Runs the method concurrently with other messages, bypassing the mailbox. */
 	beside(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
 		if (this.waitsFor(turn.chain)) return this.#runConcurrently(turn, method, args);
-		if (!this.isOpen) throw this.#missed(turn);
+		if (!this.isOpen) throw this.#refusal(turn);
 		if (this.isStarting || this.#hook !== undefined) return this.#enqueue({ turn, method, args, isConcurrent: true });
 		return this.#runConcurrently(turn, method, args);
 	}
@@ -186,7 +186,7 @@ export class ActorCell {
 	 * @param beforeDispose runs after the last message, and must not reject
 	 */
 	stop(drain: boolean, task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
-		if (!drain) this.#waiting?.refuse(({ turn }) => this.#missed(undefined, turn));
+		if (!drain) this.#mailbox?.refuse(({ turn }) => this.#refusal(undefined, turn));
 		this.#stopping ??= this.outcome !== undefined ? Promise.resolve() : this.#stop(task.successor(), beforeDispose);
 		return this.#stopping;
 	}
@@ -203,8 +203,8 @@ export class ActorCell {
 
 	/** Called when a caller finds the actor stopping. A keyed one then blocks its next activation only within its time limits. */
 	onMissed(): void {
-		this.#isMissed = identityOf(this.id) !== undefined;
-		if (this.#isMissed) awaitNextActivation(this);
+		this.#isNextAwaited = identityOf(this.id) !== undefined;
+		if (this.#isNextAwaited) awaitNextActivation(this);
 		if (this.#isOverdue) this.#handleOverdue();
 	}
 
@@ -221,12 +221,12 @@ export class ActorCell {
 		this.birth = undefined;
 		this.#hook = undefined;
 		this.#next();
-		for (const next of this.#waiting?.takeConcurrent() ?? []) startQueued(next, (message) => this.#runQueued(message));
+		for (const next of this.#mailbox?.takeConcurrent() ?? []) startQueued(next, (message) => this.#runQueued(message));
 	}
 
 	/** Ends an instance whose `onStart` has failed. The queued messages get the error. */
 	failStart(error: unknown): void {
-		this.#waiting?.refuse(() => error);
+		this.#mailbox?.refuse(() => error);
 		this.isReplaced = true;
 		this.end({ reason: "crashed", error });
 	}
@@ -240,8 +240,8 @@ export class ActorCell {
 	end(end: ActorEnd, next?: NextCell): void {
 		if (this.outcome !== undefined) return;
 		this.outcome = end;
-		this.#waiting?.refuse(({ turn }) => this.gone(turn.task));
-		this.#waiting?.release();
+		this.#mailbox?.refuse(({ turn }) => this.gone(turn.task));
+		this.#mailbox?.release();
 		this.#running?.task.fail(endedDuringCall(this, end));
 		this.#concurrent?.fail(endedDuringCall(this, end));
 		this.#controller?.abort();
@@ -257,7 +257,7 @@ export class ActorCell {
 
 	/** A reentrant method may need an ordinary one before it can end. The disposer then waits for both. */
 	#sendToStopping(turn: ActorTurn, method: ActorMethod, args: unknown[]): unknown {
-		if (!mayEnterMailbox(turn, this.#running?.number)) throw this.#missed(turn);
+		if (!mayEnterMailbox(turn, this.#running?.number)) throw this.#refusal(turn);
 		const result = this.#running === undefined ? this.#run(turn, method, args) : this.#enqueue({ turn, method, args });
 		return this.#concurrent!.add(turn.task, result, false);
 	}
@@ -266,17 +266,17 @@ export class ActorCell {
 		const { chain, method } = message.turn;
 		const deadlock = chain && deadlockOf(chain, this, this.#running!.number);
 		if (deadlock !== undefined) throw deadlock;
-		this.#waiting ??= new MessageQueue(this.stay.queuedTells);
+		this.#mailbox ??= new Mailbox(this.stay.queuedTells);
 		const { mailbox } = classLimits(this.of);
 		// Timers and moves must work under any load, and each of them queues only one message.
-		if (this.#waiting.size >= mailbox && method !== undefined) throw mailboxFull(this, mailbox);
-		const response = this.#waiting.push(message);
+		if (this.#mailbox.size >= mailbox && method !== undefined) throw mailboxFull(this, mailbox);
+		const response = this.#mailbox.push(message);
 		if (this.#isOverdue) this.#handleOverdue();
 		return response;
 	}
 
 	/** Callers of a keyed actor wait for its next activation, which its own disposer must not do. */
-	#missed(turn?: ActorTurn, refused = turn): SkeinError {
+	#refusal(turn?: ActorTurn, refused = turn): SkeinError {
 		const isOwn = this.#hook && turn?.chain && deadlockOf(turn.chain, this, this.#hook.number);
 		if (isOwn && identityOf(this.id)) return this.#running === undefined ? calledByOwnDisposer(this) : isOwn;
 		// Nobody sends a timer's tick or a move to the next activation.
@@ -286,7 +286,7 @@ export class ActorCell {
 
 	/** Called when the running message is overdue. Nothing happens as long as nobody waits. */
 	#handleOverdue(): void {
-		if (!this.#isMissed && (this.#waiting?.messages() ?? []).every(({ turn }) => turn.task.aborted)) return;
+		if (!this.#isNextAwaited && (this.#mailbox?.messages() ?? []).every(({ turn }) => turn.task.aborted)) return;
 		// Handle this only once for each message.
 		this.#isOverdue = false;
 		replaceOrWarn(this, this.#running!, (task) => this.#createNext(task));
@@ -297,16 +297,16 @@ export class ActorCell {
 		const next = new ActorCell({ ...this, generation: this.generation + 1, isReplaceable: true });
 		next.isStarting = true;
 		next.#running = new ActorTurn(next, task.successor());
-		next.#waiting = this.#waiting ?? new MessageQueue(this.stay.queuedTells);
-		this.#waiting = undefined;
-		for (const { turn } of next.#waiting.messages()) turn.cell = next;
+		next.#mailbox = this.#mailbox ?? new Mailbox(this.stay.queuedTells);
+		this.#mailbox = undefined;
+		for (const { turn } of next.#mailbox.messages()) turn.cell = next;
 		return next;
 	}
 
 	async #stop(task: RunningTask, beforeDispose?: () => Promise<void>): Promise<void> {
 		if (this.#running !== undefined) {
-			this.#waiting ??= new MessageQueue(this.stay.queuedTells);
-			await this.#waiting.emptied();
+			this.#mailbox ??= new Mailbox(this.stay.queuedTells);
+			await this.#mailbox.emptied();
 		}
 		if (this.outcome !== undefined) return;
 		this.#hook = new ActorTurn(this, task);
@@ -328,22 +328,22 @@ export class ActorCell {
 		this.#running = turn;
 		if (turn.task.aborted) this.stopping(turn);
 		// A result reaches its encoder through several promises (A7).
-		const over = (value: unknown) =>
+		const onSettled = (value: unknown) =>
 			this.#mayChange(turn, value, wasQueued) ? afterMicrotasks(() => this.#next()) : this.#next();
-		if (isThenable(result)) result.then(over, over);
-		else over(result);
+		if (isThenable(result)) result.then(onSettled, onSettled);
+		else onSettled(result);
 	}
 
 	/** Whether what follows the message could change a result that its caller waits for. A direct message may follow a queued one at once. */
 	#mayChange(turn: ActorTurn, result: unknown, wasQueued: boolean): boolean {
-		return typeof result === "object" && turn.hasCaller && (wasQueued || this.isStopping || !!this.#waiting?.size);
+		return typeof result === "object" && turn.hasCaller && (wasQueued || this.isStopping || !!this.#mailbox?.size);
 	}
 
 	#next(): void {
 		this.#running = undefined;
 		this.#isOverdue = false;
 		while (this.#running === undefined && this.outcome === undefined) {
-			const next = this.#waiting?.take();
+			const next = this.#mailbox?.take();
 			if (next === undefined) return;
 			startQueued(next, (message) => this.#runQueued(message));
 		}

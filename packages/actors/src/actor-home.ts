@@ -30,7 +30,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const isHandled = (signal: NodeJS.Signals): boolean => !process.listeners(signal).every(isExitOnly);
 
 /** Actors without rules or arguments of their own share these values. */
-const ANYWHERE = {};
+const NO_PLACEMENT = {};
 const NO_ARGUMENTS: readonly unknown[] = [];
 
 export class ActorHome implements ProgramActors {
@@ -43,7 +43,7 @@ export class ActorHome implements ProgramActors {
 	/** Exists from the first actor on. */
 	#programEnd: ProgramEnd | undefined;
 	/** The number of actors for which the program may keep running. Keyed actors do not count, because nobody stops them. */
-	#awaited = 0;
+	#spawnedCount = 0;
 	#areRestartsDisabled = false;
 
 	constructor(runtime: Runtime, home: string, clock: Clock) {
@@ -59,10 +59,10 @@ export class ActorHome implements ProgramActors {
 	}
 
 	/** Resolves when the actor has started; rejects with the error of its constructor. */
-	async make(request: ActorRequest, args: readonly unknown[], renew?: HomeActor["renew"]): Promise<ActorAddress> {
+	async make(request: ActorRequest, args: readonly unknown[], reload?: HomeActor["reload"]): Promise<ActorAddress> {
 		const { restart, entry, thread } = request;
 		const actor = this.add(request, args, restart && new RestartBudget(restart, entry));
-		actor.renew = renew;
+		actor.reload = reload;
 		return await this.#startFirst(actor, { threads: this.#instances.threadsNear(thread) });
 	}
 
@@ -109,11 +109,11 @@ export class ActorHome implements ProgramActors {
 			id,
 			entry: internString(entry),
 			module: module && internString(module),
-			words: Object.keys(words).length === 0 ? ANYWHERE : words,
+			words: Object.keys(words).length === 0 ? NO_PLACEMENT : words,
 		};
 		const actor = new HomeActor(request, args.length === 0 ? NO_ARGUMENTS : args, budget);
 		this.#actors.set(id, actor);
-		if (actor.isAwaited) this.#awaited += 1;
+		if (actor.isSpawned) this.#spawnedCount += 1;
 		this.#programEnd ??= new ProgramEnd(this);
 		return actor;
 	}
@@ -134,23 +134,23 @@ export class ActorHome implements ProgramActors {
 		actor.enter("halting");
 		this.#instances.stop(actor, drain);
 		const timer = this.clock.schedule(limit, () => this.#instances.abandon(actor, move));
-		await actor.left("halting");
+		await actor.waitWhile("halting");
 		timer.cancel();
 	}
 
 	/**
 	 * Resolves with the current address of the actor. It waits while the actor restarts.
-	 * @param left the instance that the caller did not reach. The home may not know yet that this instance has ended
+	 * @param unreached the instance that the caller did not reach. The home may not know yet that this instance has ended
 	 * @throws SKEIN_ACTOR_GONE, or the error of its constructor if it never started
 	 */
-	async find(id: string, left?: number): Promise<ActorAddress> {
+	async find(id: string, unreached?: number): Promise<ActorAddress> {
 		const actor = this.#actors.get(id);
-		if (actor?.phase === "running" && actor.generation === left) {
+		if (actor?.phase === "running" && actor.generation === unreached) {
 			let timer: Timer | undefined;
-			const late = new Promise<void>((resolve) => {
+			const timeout = new Promise<void>((resolve) => {
 				timer = this.clock.schedule(NODE_LOSS_TIMEOUT_MS, resolve);
 			});
-			await Promise.race([actor.changed(), late]);
+			await Promise.race([actor.changed(), timeout]);
 			timer?.cancel();
 		}
 		while (actor?.phase === "starting" || actor?.phase === "halting") await actor.changed();
@@ -207,19 +207,19 @@ export class ActorHome implements ProgramActors {
 			running.push(actor);
 		}
 		let timer: Timer | undefined;
-		let left = running.length;
+		let remaining = running.length;
 		await new Promise<void>((resolve) => {
-			if (left === 0) return resolve();
+			if (remaining === 0) return resolve();
 			timer = this.clock.schedule(STOP_BATCH_MS, resolve);
 			const onEnd = (): void => {
-				left -= 1;
-				if (left === 0) resolve();
+				remaining -= 1;
+				if (remaining === 0) resolve();
 			};
 			for (const actor of running) actor.watch(onEnd);
 			this.#instances.stopAll(running);
 		});
 		timer?.cancel();
-		return left === 0 && running.length === ids.length ? [] : ids.filter((id) => this.#actors.has(id));
+		return remaining === 0 && running.length === ids.length ? [] : ids.filter((id) => this.#actors.has(id));
 	}
 
 	/** The actor stops itself. This is an end like any other for its supervisor, which may restart it. */
@@ -240,12 +240,12 @@ export class ActorHome implements ProgramActors {
 		const { id } = actor.request;
 		this.#actors.delete(id);
 		this.#ends.set(id, { end, at: this.clock.now() });
-		if (actor.isAwaited) this.#awaited -= 1;
+		if (actor.isSpawned) this.#spawnedCount -= 1;
 		actor.supervisor?.close(end);
-		actor.over(end);
+		actor.finish(end);
 		for (const listener of this.#endListeners) listener(id);
 		// An instance that is still starting is abandoned when it has started.
-		if (phase !== "starting" || actor.isAwaitedInThread) this.#instances.abandon(actor);
+		if (phase !== "starting" || actor.hasMailboxInThread) this.#instances.abandon(actor);
 		onExit?.(end);
 	}
 
@@ -258,11 +258,11 @@ export class ActorHome implements ProgramActors {
 	}
 
 	async isNeeded(): Promise<boolean> {
-		if (this.#awaited === 0) return false;
+		if (this.#spawnedCount === 0) return false;
 		// Other nodes may call them. Or the program waits for a signal, which does not keep it running by itself.
 		if (this.runtime.address !== "" || SIGNALS.some(isHandled)) return true;
-		const isBetween = [...this.#actors.values()].some(({ isAwaited, phase }) => isAwaited && phase !== "running");
-		return isBetween || !(await this.#instances.isIdle());
+		const isInTransition = [...this.#actors.values()].some(({ isSpawned, phase }) => isSpawned && phase !== "running");
+		return isInTransition || !(await this.#instances.isIdle());
 	}
 
 	async endAll(): Promise<void> {
@@ -290,14 +290,14 @@ export class ActorHome implements ProgramActors {
 			actor.enter("starting");
 			onExit(end);
 		} else if (end.reason === "stopped") this.end(actor, end);
-		else if (actor.isAwaitedInThread && actor.renew !== undefined) void this.#renew(actor, actor.renew);
+		else if (actor.hasMailboxInThread && actor.reload !== undefined) void this.#replace(actor, actor.reload);
 		else this.#restart(actor, end);
 	}
 
-	async #renew(actor: HomeActor, renew: NonNullable<HomeActor["renew"]>): Promise<void> {
+	async #replace(actor: HomeActor, reload: NonNullable<HomeActor["reload"]>): Promise<void> {
 		actor.enter("starting");
 		try {
-			actor.args = await renew(actor.request.id);
+			actor.args = await reload(actor.request.id);
 			if (!actor.isOver) await this.start(actor);
 		} catch (error) {
 			if (!actor.isOver) this.end(actor, { reason: "crashed", error });

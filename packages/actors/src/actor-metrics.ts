@@ -54,8 +54,11 @@ export class ActorMetrics {
 		const node = this.#runtime.nodes()[0]!.name;
 		const here = callAt({ node }, { timeout: TIMEOUT_MS, background: true }, this.#runtime.place());
 		const { messages, actors, silent } = await here.spawnFn(listActors);
-		const isWhole = silent.length === 0;
-		counts.mailboxMessages = Math.max(isWhole ? 0 : counts.mailboxMessages, messages);
-		counts.mailboxMaxMessages = Math.max(isWhole ? 0 : counts.mailboxMaxMessages, ...actors.map((one) => one.messages));
+		const isComplete = silent.length === 0;
+		counts.mailboxMessages = Math.max(isComplete ? 0 : counts.mailboxMessages, messages);
+		counts.mailboxMaxMessages = Math.max(
+			isComplete ? 0 : counts.mailboxMaxMessages,
+			...actors.map((one) => one.messages),
+		);
 	}
 }

@@ -43,7 +43,7 @@ import { createMethods, REMOTE } from "./method-proxy.js";
 import { isThreadLoss, isUnreached } from "./refusals.js";
 import { askToLiftFences } from "./sender-fences.js";
 
-const WATCH = {};
+const DEFAULT_OPTIONS = {};
 /** Limits how long a lost call waits for the home to report whether the actor had ended. */
 const END_QUERY = { timeout: 1_000 };
 
@@ -80,7 +80,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	/** The query about the end that is in flight to the home. All calls that are lost together share it. */
 	#endQuery: ReturnType<AddressFinder["findEnd"]>;
 	/** The instance that calls did not reach although its home says that it lives. */
-	#missed: number | undefined;
+	#unreachedGeneration: number | undefined;
 
 	constructor({ id, entry, streams, limits, by }: RemoteOptions) {
 		this.id = id;
@@ -199,7 +199,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 
 	/** Makes calls to the node that supervises the actor. Until that node is known, it is the one on which the reference was created. */
 	atHome(): AddressedSpawns | Promise<AddressedSpawns> {
-		return this.home === undefined ? callHere(this.by) : callAt({ node: this.home }, WATCH, this.by);
+		return this.home === undefined ? callHere(this.by) : callAt({ node: this.home }, DEFAULT_OPTIONS, this.by);
 	}
 
 	/**
@@ -208,7 +208,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	 */
 	async reached(address: CallAddress, refusal?: () => unknown): Promise<void> {
 		if (refusal !== undefined) this.busy.pauseAll(address, refusal);
-		await askToLiftFences(callAt(address, WATCH, this.by), this.entry, this.id);
+		await askToLiftFences(callAt(address, DEFAULT_OPTIONS, this.by), this.entry, this.id);
 	}
 
 	/** Only the thread can report that it does not have the actor. */
@@ -223,12 +223,12 @@ export class RemoteActor implements AddressFinder, Receiver {
 		const [, found] = await Promise.all([
 			// Further calls may still be returning from there, and no new one may overtake them.
 			(isGone || isThreadLoss(error)) && this.reached(address, () => (isGone ? error : actorGone(this.id))),
-			callAt({ node: this.home! }, WATCH, this.by).spawnFn(findActor, this.id, left),
+			callAt({ node: this.home! }, DEFAULT_OPTIONS, this.by).spawnFn(findActor, this.id, left),
 		]);
 		if (!isGone && found.generation === left) {
 			// The first time, the node of this caller may just have joined, and know the other one by now.
-			const isSecond = this.#missed === left;
-			this.#missed = isSecond ? undefined : left;
+			const isSecond = this.#unreachedGeneration === left;
+			this.#unreachedGeneration = isSecond ? undefined : left;
 			if (isSecond) throw error;
 		}
 		this.generation = found.generation;

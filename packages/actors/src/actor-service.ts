@@ -16,7 +16,7 @@ import { Identities } from "./identity/identities.js";
 import "./identity/identity-calls.js";
 import "./list-actors.js";
 import { isLastNode, NodeNames } from "./identity/node-names.js";
-import { PAGE } from "./page-of-actors.js";
+import { PAGE_ID } from "./page-of-actors.js";
 import { warnOfDiscarded, warnOfMailboxes } from "./program-end.js";
 import "./topics/topic-calls.js";
 import { Topics } from "./topics/topics.js";
@@ -113,7 +113,7 @@ export class ActorService implements NodeService {
 	}
 
 	hosts(): readonly string[] {
-		const nodes = new NodeNames(this.#runtime!, PAGE);
+		const nodes = new NodeNames(this.#runtime!, PAGE_ID);
 		// A program that uses nodes may have actors in its own threads, too.
 		return [...new Set([nodes.self, ...nodes.members()])].flatMap((member) => nodes.nameOf(member) ?? []);
 	}

@@ -11,15 +11,15 @@ export interface Message<T> {
 	readonly isConcurrent?: boolean;
 }
 
-interface Waiting<M> {
+interface QueuedMessage<M> {
 	readonly message: M;
 	readonly resolve: (value: unknown) => void;
 	readonly reject: (error: unknown) => void;
 }
 
 /** The mailbox: a FIFO queue of messages. */
-export class MessageQueue<M extends Message<{ readonly isTell: boolean }>> {
-	readonly #messages = new LinkedQueue<Waiting<M>>();
+export class Mailbox<M extends Message<{ readonly isTell: boolean }>> {
+	readonly #messages = new LinkedQueue<QueuedMessage<M>>();
 	readonly #onEmpty: (() => void)[] = [];
 	readonly #tells: Int32Array | undefined;
 
@@ -44,7 +44,7 @@ export class MessageQueue<M extends Message<{ readonly isTell: boolean }>> {
 	}
 
 	/** Returns undefined if the queue is empty. */
-	take(): Waiting<M> | undefined {
+	take(): QueuedMessage<M> | undefined {
 		const next = this.#messages.shift();
 		if (next === undefined) this.release();
 		else this.#count(next.message, -1);
@@ -52,8 +52,8 @@ export class MessageQueue<M extends Message<{ readonly isTell: boolean }>> {
 	}
 
 	/** Removes the messages that have waited only for the instance, and returns them in order. */
-	takeConcurrent(): Waiting<M>[] {
-		const taken: Waiting<M>[] = [];
+	takeConcurrent(): QueuedMessage<M>[] {
+		const taken: QueuedMessage<M>[] = [];
 		for (let left = this.size; left > 0; left -= 1) {
 			const next = this.#messages.shift()!;
 			if (next.message.isConcurrent === true) {
@@ -88,7 +88,7 @@ export class MessageQueue<M extends Message<{ readonly isTell: boolean }>> {
 
 /** Runs a message that has left the mailbox in its task, and passes on its result. */
 export function startQueued<M extends Message<{ readonly task: RunningTask }>>(
-	{ message, resolve, reject }: Waiting<M>,
+	{ message, resolve, reject }: QueuedMessage<M>,
 	run: (message: M) => unknown,
 ): void {
 	const { task } = message.turn;
@@ -110,7 +110,7 @@ export class ConcurrentTasks {
 	/** The numbers of the tells whose methods still run. `isEmpty` removes their tasks. */
 	#tells: Set<number> | undefined;
 	/** At this size, finished tasks are removed. */
-	#limit = 16;
+	#pruneAtSize = 16;
 	#added = 0;
 	#onFail = (): void => undefined;
 
@@ -119,17 +119,17 @@ export class ConcurrentTasks {
 	 * @param isStream the result may then be a promise of the generator, which settles long before the stream ends
 	 */
 	add(task: RunningTask, result: unknown, isStream: boolean): unknown {
-		if (this.#tasks.size >= this.#limit) this.#prune();
+		if (this.#tasks.size >= this.#pruneAtSize) this.#prune();
 		this.#tasks.set(task, result);
 		this.#added += 1;
 		if (isStream || !isThenable(result)) return result;
 		const { isTell, number } = task.heir as Turn<never>;
 		if (isTell) this.#tells = (this.#tells ?? new Set<number>()).add(number);
-		const over = (): void => {
+		const onSettled = (): void => {
 			this.#tasks.delete(task);
 			this.#tells?.delete(number);
 		};
-		result.then(over, over);
+		result.then(onSettled, onSettled);
 		return result;
 	}
 
@@ -176,7 +176,7 @@ export class ConcurrentTasks {
 	#prune(): void {
 		for (const [task, result] of this.#tasks)
 			if (task.isOver && !((task.heir as Turn<never>).isTell && isThenable(result))) this.#tasks.delete(task);
-		this.#limit = 16 + 2 * this.#tasks.size;
+		this.#pruneAtSize = 16 + 2 * this.#tasks.size;
 	}
 }
 

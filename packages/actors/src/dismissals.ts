@@ -1,4 +1,4 @@
-/** Collects on a drained or stopping node what the supervisors of its actors drop while these move. Only their homes know that (planned-moves.ts). */
+/** Counts the tells that supervisors drop while the actors of a drained or stopping node move away. Only their homes know the numbers (planned-moves.ts). */
 import { wait } from "@skein/kernel";
 import { distributed } from "@skein/registry";
 import type { Runtime } from "@skein/runtime";
@@ -29,7 +29,7 @@ export class Dismissals {
 		const dismissal = this.sessions.get(session);
 		if (dismissal === undefined) return false;
 		const response = await home.spawnFn(takeMoveLosses, session, dismissal.ids).outcome();
-		// Otherwise the home has ended with its supervisors, or has a release that cannot say. It warns of its kills, too.
+		// Otherwise the home has ended with its supervisors, or its release lacks this function. The home also warns of its kills itself.
 		const { dropped, isPending = false } = response.status === "ok" ? response.value : ({} as Partial<MoveLosses>);
 		if (dropped?.tells !== undefined || dropped?.isPartial === true) this.#dropped.push(dropped);
 		if (!isPending && this.sessions.get(session) === dismissal) this.sessions.delete(session);

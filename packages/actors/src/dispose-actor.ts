@@ -35,20 +35,20 @@ interface PendingWork {
 	readonly beforeDispose: (() => Promise<void>) | undefined;
 }
 
-const ABANDONED =
+const ABANDONED_ADVICE =
 	". It is abandoned, and changes that it has not saved yet are lost. To give it more time, raise `stopGrace` of the class";
 
 /** For each keyed actor that stops, fires when a message waits for its next activation. */
-const awaited = new WeakMap<object, AbortController>();
+const activationWaits = new WeakMap<object, AbortController>();
 
-function awaitedOf(actor: object): AbortController {
-	const controller = awaited.get(actor) ?? new AbortController();
-	awaited.set(actor, controller);
+function activationWaitOf(actor: object): AbortController {
+	const controller = activationWaits.get(actor) ?? new AbortController();
+	activationWaits.set(actor, controller);
 	return controller;
 }
 
 /** Starts the `timeout` of the clean-up, because it blocks the key. */
-export const awaitNextActivation = (actor: object): void => awaitedOf(actor).abort();
+export const awaitNextActivation = (actor: object): void => activationWaitOf(actor).abort();
 
 /** Returns how the actor has ended. */
 export function dispose(actor: StoppingActor, task: RunningTask, work: PendingWork): ActorEnd | Promise<ActorEnd> {
@@ -81,7 +81,7 @@ async function cleanUp(
 		try {
 			if (actor.outcome === undefined) await runDisposer(actor, task);
 		} catch (error) {
-			// After a timeout nothing may delay the end. Another error must not cost the pending saves.
+			// After a timeout nothing may delay the end. After any other error, the pending saves must still finish.
 			if (task.aborted) throw error;
 			end = { reason: "crashed", error };
 		}
@@ -116,7 +116,7 @@ async function runDisposer(actor: StoppingActor, task: RunningTask): Promise<voi
 	const disposer = disposerOf(actor);
 	if (disposer === undefined) return;
 	const { hookTimeout, stopGrace, hasRunTimeout } = classLimits(actor.of);
-	const limits = { what: "the disposer", timeout: hookTimeout, stopGrace, advice: ABANDONED };
+	const limits = { what: "the disposer", timeout: hookTimeout, stopGrace, advice: ABANDONED_ADVICE };
 	if (hasRunTimeout) return runHook(task, limits, () => disposer.call(instance));
 	const result = task.enter(() => toPromise(disposer.call(instance)));
 	if (!isThenable(result)) return;
@@ -130,7 +130,7 @@ async function runDisposer(actor: StoppingActor, task: RunningTask): Promise<voi
 
 /** Resolves when the limits of the class start to count, which may be never. */
 async function untilLimited(actor: StoppingActor): Promise<void> {
-	if (!classLimits(actor.of).hasRunTimeout) await untilAborted(awaitedOf(actor).signal);
+	if (!classLimits(actor.of).hasRunTimeout) await untilAborted(activationWaitOf(actor).signal);
 }
 
 function warnOfTells(actor: StoppingActor, task: RunningTask, count: number): void {

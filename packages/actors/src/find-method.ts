@@ -15,7 +15,7 @@ export interface FoundMethod {
 	readonly tellLimit: number;
 }
 
-const known = new WeakMap<ActorClass, Map<string, FoundMethod>>();
+const methodsByClass = new WeakMap<ActorClass, Map<string, FoundMethod>>();
 
 /** The last result of `findMethod`, because messages often repeat. */
 let lastClass: ActorClass | undefined;
@@ -25,10 +25,10 @@ let lastFound: FoundMethod | undefined;
 /** @throws SKEIN_ACTOR_METHOD */
 export function findMethod(of: ActorClass, name: string): FoundMethod {
 	if (of === lastClass && name === lastName) return lastFound!;
-	let methods = known.get(of);
+	let methods = methodsByClass.get(of);
 	if (methods === undefined) {
 		methods = new Map();
-		known.set(of, methods);
+		methodsByClass.set(of, methods);
 	}
 	let found = methods.get(name);
 	if (found === undefined) {

@@ -44,25 +44,25 @@ export class HomeActor {
 	readonly request: ActorRequest;
 	args: readonly unknown[];
 	/** Returns the arguments for an instance that replaces an unresponsive one. Undefined: they are the same, and `budget` counts. */
-	renew: ((id: string) => Promise<readonly unknown[]>) | undefined = undefined;
+	reload: ((id: string) => Promise<readonly unknown[]>) | undefined = undefined;
 	readonly budget: RestartBudget | undefined;
 	/** The session of the thread in which its instance lives, or is being created. */
 	session: HomeSession<HomeActor> | undefined = undefined;
 	phase: Phase = "starting";
-	/** True if the program keeps running as long as the actor lives. */
-	readonly isAwaited: boolean;
+	/** False for a keyed actor. Only a spawned one can keep the program running. */
+	readonly isSpawned: boolean;
 	/** The number of instances that the actor has had. */
 	generation = 0;
 	/**
-	 * Tells the exit of its instance from that of a killed activation with the same id, which its thread may report much later. Set only for
+	 * Distinguishes the exit of its instance from that of a killed activation with the same id, which its thread may report much later. Set only for
 	 * a keyed actor, whose thread is on the home's node, and only once the home has killed one.
 	 */
 	epoch: number | undefined = undefined;
 	/** Set if the instance ended before its thread had reported that it was created. */
 	earlyExit: { readonly end: ActorEnd; readonly replaced: string | undefined } | undefined = undefined;
 	/** True if the thread of the last instance holds the mailbox for the next one. */
-	isAwaitedInThread = false;
-	/** The error because of which the actor never started. */
+	hasMailboxInThread = false;
+	/** The error that prevented the actor from starting. */
 	failure: unknown = undefined;
 	/** Set by its supervisor, which decides what follows the exit of its instance. Undefined: its own restart rule decides. */
 	onExit: ((end: ActorEnd) => void) | undefined = undefined;
@@ -77,11 +77,11 @@ export class HomeActor {
 	/** Most actors have one watcher, which needs no set. */
 	#firstWatcher: ((end: ActorEnd) => void) | undefined = undefined;
 	#watchers: Set<(end: ActorEnd) => void> | undefined = undefined;
-	#waiting: (() => void)[] | undefined = undefined;
+	#phaseWaiters: (() => void)[] | undefined = undefined;
 
 	constructor(request: ActorRequest, args: readonly unknown[], budget: RestartBudget | undefined) {
 		this.request = request;
-		this.isAwaited = identityOf(request.id) === undefined;
+		this.isSpawned = identityOf(request.id) === undefined;
 		this.args = args;
 		this.budget = budget;
 	}
@@ -108,26 +108,26 @@ export class HomeActor {
 	beginInstance(epoch: number | undefined): void {
 		this.earlyExit = undefined;
 		this.generation += 1;
-		if (!this.isAwaited) this.epoch = epoch;
+		if (!this.isSpawned) this.epoch = epoch;
 	}
 
 	enter(phase: Phase): void {
 		this.phase = phase;
-		const waiting = this.#waiting;
-		this.#waiting = undefined;
+		const waiting = this.#phaseWaiters;
+		this.#phaseWaiters = undefined;
 		if (waiting !== undefined) for (const resolve of waiting) resolve();
 	}
 
 	/** Resolves when the actor is in another phase. */
-	async left(phase: Phase): Promise<void> {
+	async waitWhile(phase: Phase): Promise<void> {
 		while (this.phase === phase) await this.changed();
 	}
 
 	/** Resolves when the actor enters another phase. */
 	changed(): Promise<void> {
 		return new Promise((resolve) => {
-			this.#waiting ??= [];
-			this.#waiting.push(resolve);
+			this.#phaseWaiters ??= [];
+			this.#phaseWaiters.push(resolve);
 		});
 	}
 
@@ -144,7 +144,7 @@ export class HomeActor {
 		return () => watchers.delete(listener);
 	}
 
-	over(end: ActorEnd): void {
+	finish(end: ActorEnd): void {
 		this.enter("over");
 		this.#firstWatcher?.(end);
 		if (this.#watchers !== undefined) for (const listener of this.#watchers) listener(end);

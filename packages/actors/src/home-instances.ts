@@ -82,7 +82,7 @@ export class HomeInstances {
 		const isNear = hints?.isBatched === true && hints.threads !== undefined;
 		let node: string | undefined;
 		if (isNear && this.#ranHere.has(entry) && this.#hasNoChoice()) node = home;
-		else if (!actor.isAwaitedInThread) node = await this.#locate(actor, entry);
+		else if (!actor.hasMailboxInThread) node = await this.#locate(actor, entry);
 		if (isNear && node === home) this.#ranHere.add(entry);
 		if (actor.isOver) return;
 		const local = node === home ? hints : undefined;
@@ -103,21 +103,21 @@ export class HomeInstances {
 				await session.ask(entry.fn, isShort ? head : [...head, predecessors, epoch], ...args);
 			}
 		} catch (error) {
-			// The thread has refused those messages.
-			actor.isAwaitedInThread = false;
+			// The thread has refused the messages that waited for this instance.
+			actor.hasMailboxInThread = false;
 			this.#detach(actor);
 			// The thread has disappeared since it was chosen.
 			if ((!isOpen || isNotCreated(error, actor)) && attempts > 1) return this.start(actor, undefined, attempts - 1);
 			throw error;
 		}
-		actor.isAwaitedInThread = false;
-		// They hold the state that was loaded, and the next instance gets its own.
-		if (actor.renew !== undefined) actor.args = NO_ARGUMENTS;
+		actor.hasMailboxInThread = false;
+		// The arguments hold the state that was loaded, and the next instance gets its own.
+		if (actor.reload !== undefined) actor.args = NO_ARGUMENTS;
 		if (actor.isOver) this.abandon(actor);
 		else {
 			actor.enter("running");
 			this.#handleEarlyExit(actor);
-			if (actor.isAwaited) this.#dismissIfDraining(actor, session);
+			if (actor.isSpawned) this.#dismissIfDraining(actor, session);
 		}
 	}
 
@@ -141,7 +141,7 @@ export class HomeInstances {
 	abandon(actor: HomeActor, move?: PlannedMove): void {
 		const { session } = actor;
 		if (session === undefined) return;
-		if (!actor.isAwaited) this.#epoch = (this.#epoch ?? 0) + 1;
+		if (!actor.isSpawned) this.#epoch = (this.#epoch ?? 0) + 1;
 		const killed = session.kill(entryOf(actor).fn, actor.request.id, this.#options.clock, actor.epoch);
 		move?.countKill(actor.request.entry, killed);
 		void killed.then(() => {
@@ -161,7 +161,7 @@ export class HomeInstances {
 
 	/** The number of sessions that host only keyed actors. Each of them counts as a running call of this node. */
 	get keyedSessions(): number {
-		const isRunningKeyed = ({ isAwaited, phase }: HomeActor): boolean => !isAwaited && phase === "running";
+		const isRunningKeyed = ({ isSpawned, phase }: HomeActor): boolean => !isSpawned && phase === "running";
 		return [...this.#sessions.values()].filter(({ actors }) => [...actors].every(isRunningKeyed)).length;
 	}
 
@@ -267,7 +267,7 @@ export class HomeInstances {
 	#onLost(session: Session, error: unknown): void {
 		this.#forget(session);
 		for (const actor of [...session.actors]) {
-			actor.isAwaitedInThread = false;
+			actor.hasMailboxInThread = false;
 			this.#ended(actor, { reason: "lost", error });
 		}
 	}
@@ -278,8 +278,8 @@ export class HomeInstances {
 			actor.earlyExit = { end, replaced };
 			return;
 		}
-		actor.isAwaitedInThread = replaced !== undefined;
-		if (!actor.isAwaitedInThread) this.#detach(actor);
+		actor.hasMailboxInThread = replaced !== undefined;
+		if (!actor.hasMailboxInThread) this.#detach(actor);
 		if (!actor.isOver) this.#options.onEnd(actor, end);
 	}
 

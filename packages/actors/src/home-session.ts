@@ -83,7 +83,7 @@ export class HomeSession<A> {
 	}
 
 	/**
-	 * Resolves when the instance has ended, or its thread. That is ended, with all that runs there, if it is blocked. The result is the
+	 * Resolves when the instance has ended, or its thread. A blocked thread is terminated, with all that runs there. The result is the
 	 * number of queued tells that were dropped, or undefined if the thread does not say.
 	 */
 	kill(entry: AnyFunction, actor: string, clock: Clock, epoch?: number): Promise<number | undefined> {

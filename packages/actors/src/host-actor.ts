@@ -108,7 +108,7 @@ async function* exitsOf(
 }
 
 /** A thread counts as blocked if its event loop does not turn for this long. */
-const BLOCKED_MS = 2_000;
+const BLOCKED_AFTER_MS = 2_000;
 
 /** Terminates a thread if it is blocked. One that drains a backlog is spared. */
 export const endThread = distributed(
@@ -120,7 +120,7 @@ export const endThread = distributed(
 		const thread = threads[session.key % threads.length];
 		const before = thread?.ring.heartbeat;
 		thread?.nudge();
-		await wait(findCurrentTask()!.clock, BLOCKED_MS);
+		await wait(findCurrentTask()!.clock, BLOCKED_AFTER_MS);
 		if (thread?.ring.heartbeat === before) session.endThread();
 	},
 );
@@ -195,7 +195,9 @@ export class HostedSessions extends Map<string, HostedSession> {
 
 	/** Counts the changed states and the queued tells that the actors have now. */
 	async countLeft(clock: Clock): Promise<Unsaved> {
-		return sumUnsaved(await Promise.all(Array.from(this, ([name, one]) => askInTime(one, ["unsaved", name], clock))));
+		return sumUnsaved(
+			await Promise.all(Array.from(this, ([name, one]) => askWithTimeout(one, ["unsaved", name], clock))),
+		);
 	}
 
 	/** Keeps the thread reachable for the tells of an actor that ends, and makes a stopping node wait for them, even if it has no actors by then. */
@@ -215,7 +217,7 @@ export class HostedSessions extends Map<string, HostedSession> {
 
 	/** Called when the time is over. Counts the tells that still wait in mailboxes, or for their receivers. */
 	async abandon(clock: Clock): Promise<Unsaved> {
-		const askSender = (session: HostedSession) => askInTime(session, ["undelivered"], clock);
+		const askSender = (session: HostedSession) => askWithTimeout(session, ["undelivered"], clock);
 		const undelivered = Promise.all(Array.from(this.#sending.values(), askSender));
 		const left = await this.countLeft(clock);
 		this.#isAbandoned = true;
@@ -238,7 +240,7 @@ export class HostedSessions extends Map<string, HostedSession> {
 	}
 }
 
-const askInTime = (session: HostedSession, head: ActorHead, clock: Clock): Promise<Unsaved | undefined> =>
+const askWithTimeout = (session: HostedSession, head: ActorHead, clock: Clock): Promise<Unsaved | undefined> =>
 	Promise.race([askUnsaved(session, head), wait(clock, COUNT_TIMEOUT_MS).then(() => UNKNOWN_UNSAVED)]);
 
 async function askUnsaved(session: HostedSession, head: ActorHead): Promise<Unsaved | undefined> {

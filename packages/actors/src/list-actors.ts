@@ -66,10 +66,10 @@ function ask({ pendingLists }: HostedSessions, node: string, key: number): Promi
 
 async function withinTimeout<T>(response: Promise<T>, clock: Clock): Promise<T | undefined> {
 	let timer: Timer | undefined;
-	const late = new Promise<undefined>((over) => {
-		timer = clock.schedule(RESPONSE_TIMEOUT_MS, () => over(undefined));
+	const timeout = new Promise<undefined>((resolve) => {
+		timer = clock.schedule(RESPONSE_TIMEOUT_MS, () => resolve(undefined));
 	});
-	const first = await Promise.race([response, late]);
+	const first = await Promise.race([response, timeout]);
 	timer?.cancel();
 	return first;
 }

@@ -2,14 +2,14 @@
  * Constructs many actors with one call from a home to a thread of its own node. This file has both ends of that call.
  *
  * B1  each actor has its own outcome. One that fails, or has an `onStart`, neither fails nor delays the others.
- * B2  slow constructors do not hold the thread: after SLICE_MS it responds, and the home sends the rest again.
+ * B2  slow constructors do not hold the thread: after TIME_SLICE_MS it responds, and the home sends the rest again.
  */
 import { afterMicrotasks } from "@skein/kernel";
 import type { RunningTask } from "@skein/runtime/seam";
 import type { ActorHead, NewActor } from "./actor-call.js";
 
-const SLICE_MS = 5;
-const MAX_BATCH = 256;
+const TIME_SLICE_MS = 5;
+const MAX_BATCH_SIZE = 256;
 
 interface BatchResponse {
 	/** How many constructors have run. */
@@ -42,7 +42,7 @@ export class MakeBatches {
 	}
 
 	readonly #flush = (): void => {
-		while (this.#queued.length > 0) void this.#send(this.#queued.splice(0, MAX_BATCH));
+		while (this.#queued.length > 0) void this.#send(this.#queued.splice(0, MAX_BATCH_SIZE));
 	};
 
 	async #send(batch: Queued[]): Promise<void> {
@@ -69,7 +69,7 @@ export class BatchedStarts {
 		actors: readonly NewActor[],
 		make: (task: RunningTask, actor: NewActor) => Promise<void> | undefined,
 	): BatchResponse {
-		const until = task.clock.now() + SLICE_MS;
+		const until = task.clock.now() + TIME_SLICE_MS;
 		const unsettled: number[] = [];
 		let count = 0;
 		do {

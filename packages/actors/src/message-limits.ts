@@ -15,7 +15,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** The grace period of a method if its class sets none. */
 const DEFAULT_STOP_GRACE_MS = 5_000;
-const DEFAULT_MAILBOX = 10_000;
+const DEFAULT_MAILBOX_CAPACITY = 10_000;
 
 /** The options of a class that limit its messages. */
 export interface LimitOptions {
@@ -74,10 +74,10 @@ export interface CallLimits {
 export const withRestarts = (limits: CallLimits | undefined, restarts = true): CallLimits | undefined =>
 	restarts ? { ...limits, restarts } : limits;
 
-const known = new WeakMap<ActorClass, ClassLimits>();
+const limitsByClass = new WeakMap<ActorClass, ClassLimits>();
 
 export function classLimits(of: ActorClass): ClassLimits {
-	let limits = known.get(of);
+	let limits = limitsByClass.get(of);
 	if (limits === undefined) {
 		const options = requireActor(of).options as LimitOptions;
 		const { timeout: given, runTimeout = 0, stopGrace = DEFAULT_STOP_GRACE_MS } = readLimits(of.name, options);
@@ -88,9 +88,9 @@ export function classLimits(of: ActorClass): ClassLimits {
 			hookTimeout,
 			hasRunTimeout: runTimeout > 0,
 			stopGrace,
-			mailbox: options.mailbox ?? DEFAULT_MAILBOX,
+			mailbox: options.mailbox ?? DEFAULT_MAILBOX_CAPACITY,
 		};
-		known.set(of, limits);
+		limitsByClass.set(of, limits);
 		for (const method of [options.reentrant ?? []].flat())
 			if (!(method in of.prototype))
 				warnOnce(
@@ -121,7 +121,7 @@ export function readLimits(
 	name: string,
 	options: LimitOptions,
 ): Readonly<Record<"timeout" | "runTimeout" | "stopGrace", number | undefined>> {
-	const { timeout, runTimeout, stopGrace, mailbox = DEFAULT_MAILBOX } = options;
+	const { timeout, runTimeout, stopGrace, mailbox = DEFAULT_MAILBOX_CAPACITY } = options;
 	warnOfOptions(options, `actor(${name})`);
 	if (!(mailbox >= 1 && (Number.isInteger(mailbox) || mailbox === Number.POSITIVE_INFINITY)))
 		throw new SkeinError("SKEIN_CONFIG_INVALID", `${name}: mailbox must be an integer from 1, but is ${mailbox}`);
@@ -174,18 +174,18 @@ interface CallOptions {
 }
 
 /** The same limits always give the same object, because a plan is compiled once for each. */
-const shared = new Map<string, CallOptions>();
-const MAX_SHARED = 64;
+const cachedOptions = new Map<string, CallOptions>();
+const MAX_CACHED_OPTIONS = 64;
 const DEFAULT_CALLS: CallOptions = { timeout: DEFAULT_TIMEOUT_MS };
 
-function share(
+function internOptions(
 	timeout: number,
 	stopGrace: number | undefined,
 	flag: "countsWaiting" | "oneWay" | false,
 	runTimeout = 0,
 ): CallOptions {
 	const key = `${timeout} ${stopGrace} ${flag} ${runTimeout}`;
-	let options = shared.get(key);
+	let options = cachedOptions.get(key);
 	if (options === undefined) {
 		options = {
 			timeout,
@@ -193,8 +193,8 @@ function share(
 			...(flag && { [flag]: true }),
 			...(stopGrace === undefined ? {} : { stopGrace }),
 		};
-		if (shared.size >= MAX_SHARED) shared.clear();
-		shared.set(key, options);
+		if (cachedOptions.size >= MAX_CACHED_OPTIONS) cachedOptions.clear();
+		cachedOptions.set(key, options);
 	}
 	return options;
 }
@@ -206,7 +206,7 @@ function share(
 export function ordinaryCalls(limits: CallLimits | undefined): CallOptions {
 	if (limits === undefined) return DEFAULT_CALLS;
 	const { timeout, others = 0, runTimeout = 0, stopGrace } = limits;
-	return share(
+	return internOptions(
 		timeout ?? (runTimeout > 0 ? 0 : DEFAULT_TIMEOUT_MS),
 		stopGrace,
 		others > 0 && "countsWaiting",
@@ -216,17 +216,17 @@ export function ordinaryCalls(limits: CallLimits | undefined): CallOptions {
 
 /** For streams and reentrant methods. */
 export const otherCalls = ({ others = 0, otherRunTimeout, stopGrace }: CallLimits = {}): CallOptions =>
-	share(others, stopGrace, others > 0 && "countsWaiting", otherRunTimeout);
+	internOptions(others, stopGrace, others > 0 && "countsWaiting", otherRunTimeout);
 
 /** For `tell`. Nobody would learn that such a message was dropped, so it waits for the actor however long that takes. */
 export const tellMessages = ({ others = 0, stopGrace }: CallLimits = {}): CallOptions =>
-	share(others, stopGrace, "oneWay");
+	internOptions(others, stopGrace, "oneWay");
 
 /** Runs a message that has no caller who would end it. After `limit` milliseconds its signal fires. */
 export function runWithin(task: RunningTask, limit: number, body: () => unknown): unknown {
 	const isDone = task.goesOn(limit);
 	const timer = task.clock.schedule(limit, () => task.abort());
-	const over = (): void => {
+	const onSettled = (): void => {
 		timer.cancel();
 		isDone();
 	};
@@ -234,11 +234,11 @@ export function runWithin(task: RunningTask, limit: number, body: () => unknown)
 	try {
 		result = body();
 	} catch (error) {
-		over();
+		onSettled();
 		throw error;
 	}
-	if (isThenable(result)) result.then(over, over);
-	else over();
+	if (isThenable(result)) result.then(onSettled, onSettled);
+	else onSettled();
 	return result;
 }
 

@@ -5,23 +5,23 @@ import { warnOnce } from "@skein/kernel";
 export const REMOTE: unique symbol = Symbol("skein.remote");
 
 /** Programs probe any object for these members. A reference does not have them, because it is neither a promise nor convertible to JSON. */
-const NO_METHODS: ReadonlySet<string | symbol> = new Set(["then", "constructor", "toJSON"]);
+const RESERVED_NAMES: ReadonlySet<string | symbol> = new Set(["then", "constructor", "toJSON"]);
 
 /** Returns an object that has every method. Each method is created on first access. */
-export const createMethods = (of: object, make: MakeMethod): object => new Proxy(of, new Methods(make));
+export const createMethods = (of: object, create: MethodFactory): object => new Proxy(of, new Methods(create));
 
-type MakeMethod = (method: string) => (...args: unknown[]) => unknown;
+type MethodFactory = (method: string) => (...args: unknown[]) => unknown;
 
 /** This is a class because each reference has one, and closures would take more memory. */
 class Methods implements ProxyHandler<object> {
-	readonly #make: MakeMethod;
-	#made: Record<string, unknown> | undefined = undefined;
+	readonly #create: MethodFactory;
+	#cache: Record<string, unknown> | undefined = undefined;
 	/** The first method that was read. Many references need no other. */
 	#name: string | undefined = undefined;
 	#method: unknown = undefined;
 
-	constructor(make: MakeMethod) {
-		this.#make = make;
+	constructor(create: MethodFactory) {
+		this.#create = create;
 	}
 
 	/** A function gets no warning, because tests replace methods with stubs. */
@@ -37,17 +37,17 @@ class Methods implements ProxyHandler<object> {
 	get(own: object, name: string | symbol): unknown {
 		if (name === REMOTE) return (own as { readonly [REMOTE]?: unknown })[REMOTE];
 		if (name === this.#name) return this.#method;
-		if (this.#made !== undefined && Object.hasOwn(this.#made, name)) return this.#made[name as string];
+		if (this.#cache !== undefined && Object.hasOwn(this.#cache, name)) return this.#cache[name as string];
 		if (Object.hasOwn(own, name)) return Reflect.get(own, name);
-		if (typeof name !== "string" || NO_METHODS.has(name)) return undefined;
-		const method = this.#make(name);
+		if (typeof name !== "string" || RESERVED_NAMES.has(name)) return undefined;
+		const method = this.#create(name);
 		if (this.#name === undefined) {
 			this.#name = name;
 			this.#method = method;
 			return method;
 		}
-		this.#made ??= {};
-		this.#made[name] = method;
+		this.#cache ??= {};
+		this.#cache[name] = method;
 		return method;
 	}
 }

@@ -12,14 +12,14 @@ const newPrefix = (): string => Buffer.from(randomUUID().slice(-12), "hex").toSt
 
 // Drawn at load time, because a draw inside `explore()` would make its first run differ from later ones with that seed.
 let prefix = newPrefix();
-let made = 0;
+let count = 0;
 
 /** Returns an id that no other actor or supervisor has. */
 export function nextId(): string {
-	if (made === IDS_PER_PREFIX) {
+	if (count === IDS_PER_PREFIX) {
 		prefix = newPrefix();
-		made = 0;
+		count = 0;
 	}
-	made += 1;
-	return prefix + (made - 1).toString(36);
+	count += 1;
+	return prefix + (count - 1).toString(36);
 }

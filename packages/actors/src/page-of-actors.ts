@@ -28,7 +28,7 @@ interface Host extends NodeService {
 }
 
 /** All nodes that list their actors offer this function. */
-export const PAGE = "skein/actors/page";
+export const PAGE_ID = "skein/actors/page";
 const MAX_ENTRIES = 1_000;
 const service = { module: import.meta.url, service: "actors" };
 
@@ -40,7 +40,7 @@ export const hostsOfActors = distributed({ id: "skein/actors/hosts", ...service 
 
 /** The actors on one node, in the order of their ids. */
 export const pageOfActors = distributed(
-	{ id: PAGE, ...service },
+	{ id: PAGE_ID, ...service },
 	async (request: PageRequest): Promise<readonly ListedActor[]> => {
 		currentCaller().checkCall(request.entry);
 		const { node } = findCurrentTask()!;

@@ -3,7 +3,7 @@
  *
  * E1  Node emits `beforeExit` when the program itself has nothing left to do. While an actor is busy, the program keeps running, and the
  *     actors are polled with backoff.
- * E2  when all actors are idle, they are stopped gracefully. The program waits at most `GRACE_MS` for that.
+ * E2  when all actors are idle, they are stopped gracefully. The program waits at most `GRACE_PERIOD_MS` for that.
  * E3  it warns of unsaved states and queued tells that are lost. A thread that does not respond never counts as having none.
  * E4  `process.exit()` leaves time only for a warning.
  */
@@ -31,7 +31,7 @@ export interface ProgramActors {
 }
 
 /** The same as the grace period of a node's shutdown. */
-const GRACE_MS = 10_000;
+const GRACE_PERIOD_MS = 10_000;
 /** How long a thread then has to count what is lost. */
 const COUNT_TIMEOUT_MS = 2_000;
 /** The bounds of the backoff between two polls. */
@@ -39,9 +39,9 @@ const MIN_POLL_MS = 10;
 const MAX_POLL_MS = 1_000;
 
 /** This process has one of these for each of its runtimes. */
-const all = new Set<ProgramEnd>();
+const programEnds = new Set<ProgramEnd>();
 const onBeforeExit = (): void => {
-	for (const one of all) void one.beforeExit();
+	for (const one of programEnds) void one.beforeExit();
 };
 
 /** True once the end of the program has reported queued tells. They are still in their mailboxes at the exit. */
@@ -57,13 +57,13 @@ export class ProgramEnd {
 		this.#actors = actors;
 		// The nodes of an explored run end with it, and nobody closes them.
 		if (exploreWatch.arrives !== undefined) return;
-		if (all.size === 0) process.on("beforeExit", onBeforeExit);
-		all.add(this);
+		if (programEnds.size === 0) process.on("beforeExit", onBeforeExit);
+		programEnds.add(this);
 	}
 
 	close(): void {
-		all.delete(this);
-		if (all.size === 0) process.off("beforeExit", onBeforeExit);
+		programEnds.delete(this);
+		if (programEnds.size === 0) process.off("beforeExit", onBeforeExit);
 		this.#alive.close();
 	}
 
@@ -92,8 +92,8 @@ export async function endSessions(
 	const end = async (session: EndingSession): Promise<Unsaved | undefined> => {
 		const unknown = session.hasKeyedActors ? UNKNOWN_UNSAVED : undefined;
 		const left = session.leave().catch(() => unknown);
-		const isLate = await Promise.race([left.then(() => false), wait(clock, GRACE_MS).then(() => true)]);
-		if (!isLate) return left;
+		const hasTimedOut = await Promise.race([left.then(() => false), wait(clock, GRACE_PERIOD_MS).then(() => true)]);
+		if (!hasTimedOut) return left;
 		// If the session has ended meanwhile, `left` has the count.
 		const counted = session.countUnsaved().then(
 			(unsaved) => unsaved ?? left,
@@ -107,7 +107,7 @@ export async function endSessions(
 	if (tells === 0) return;
 	hasReportedTells = true;
 	for (let left = tells; left > 0; left -= 1) runtime.countDeadLetter();
-	const message = `the program has ended, and its actors did not handle ${tells} ${tells === 1 ? "tell" : "tells"} within ${GRACE_MS} ms; await a call to each actor before the end`;
+	const message = `the program has ended, and its actors did not handle ${tells} ${tells === 1 ? "tell" : "tells"} within ${GRACE_PERIOD_MS} ms; await a call to each actor before the end`;
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
 }
 

@@ -1,4 +1,4 @@
-/** Tells a node's refusal from its loss, and from the loss of one of its threads. */
+/** Distinguishes a node's refusal of a request from the loss of that node, and from the loss of one of its threads. */
 import { isSkeinError, JoinError, type SkeinError, warnOnce } from "@skein/kernel";
 
 /** True for an error that a retry would only repeat. All others mean that the node has gone or is stopping. */

@@ -18,15 +18,15 @@ const warnOfRule = unknownOptionCheck<RestartRule>({ limit: true, within: true }
 /** @throws SKEIN_CONFIG_INVALID */
 export class RestartBudget {
 	readonly #limit: number;
-	readonly #within: number;
-	#spent: number[] = [];
+	readonly #windowMs: number;
+	#restartTimes: number[] = [];
 
 	constructor(rule: RestartRule, of: string) {
 		warnOfRule(rule, `${of}: restart`);
 		const { limit, within } = rule;
 		this.#limit = limit;
-		this.#within = parseDuration(within, `${of}: restart.within`);
-		if (!Number.isInteger(limit) || limit < 0 || this.#within <= 0) {
+		this.#windowMs = parseDuration(within, `${of}: restart.within`);
+		if (!Number.isInteger(limit) || limit < 0 || this.#windowMs <= 0) {
 			const message = `${of}: restart.limit must be a whole number and restart.within a duration above 0, not ${JSON.stringify({ limit, within })}`;
 			throw new SkeinError("SKEIN_CONFIG_INVALID", message);
 		}
@@ -38,15 +38,15 @@ export class RestartBudget {
 
 	/** Returns the number of restarts in the window that ends now. */
 	spent(now: number): number {
-		this.#spent = this.#spent.filter((at) => now - at < this.#within);
-		return this.#spent.length;
+		this.#restartTimes = this.#restartTimes.filter((at) => now - at < this.#windowMs);
+		return this.#restartTimes.length;
 	}
 
 	/** Returns false if no restart is left after that end. */
 	spend(now: number, end?: ActorEnd): boolean {
 		if (end === DRAINED) return this.allowsRestarts;
 		if (this.spent(now) >= this.#limit) return false;
-		this.#spent.push(now);
+		this.#restartTimes.push(now);
 		return true;
 	}
 
@@ -56,7 +56,7 @@ export class RestartBudget {
 	 */
 	delay(now: number): number {
 		const before = this.spent(now);
-		return before === 0 ? 0 : backoff(before - 1, INITIAL_BACKOFF_MS, this.#within / (2 * this.#limit));
+		return before === 0 ? 0 : backoff(before - 1, INITIAL_BACKOFF_MS, this.#windowMs / (2 * this.#limit));
 	}
 }
 

@@ -139,7 +139,7 @@ function runLate(of: ActorClass, task: RunningTask, [, head, whole]: LateHead): 
 			return handleMessage(of, task, head, whole);
 		case "tell":
 			tell(of, task, head, whole);
-			// The sender retains its shared values until the call has ended, and has lost ones recomputed.
+			// The sender retains its shared values until the call has ended, and recomputes any that are lost.
 			return whole.then(ignore, ignore);
 		default:
 			return whole.then(([, ...args]) => (task.aborted ? undefined : task.enter(() => runActor(of, head, ...args))));
@@ -230,9 +230,9 @@ function make(
 	const { 1: id, 2: name, 3: generation, 4: mayRestart = false, 5: predecessors, 6: epoch } = head;
 	const session = sessionsOf(task).get(name);
 	if (session === undefined) throw actorGone(id);
-	const isIdentity = identityOf(id) !== undefined;
+	const isKeyed = identityOf(id) !== undefined;
 	const awaited = cellsOn(task).get(id);
-	const isReplaceable = isIdentity || mayRestart;
+	const isReplaceable = isKeyed || mayRestart;
 	const options = { id, name: requireActor(of).id, node: task.node, generation, of, stay: session, isReplaceable };
 	const cell = awaited?.isStarting === true ? awaited : new ActorCell(options);
 	new ActorTurn(cell, task);
@@ -240,7 +240,7 @@ function make(
 	if (epoch !== undefined) session.epochs.set(cell, epoch);
 	if (predecessors !== undefined) holdMessages(cell, predecessors);
 	try {
-		const hooks = construct(cell, () => (isIdentity ? activateInstance(of, cell, args as never) : new of(...args)));
+		const hooks = construct(cell, () => (isKeyed ? activateInstance(of, cell, args as never) : new of(...args)));
 		session.add(cell);
 		if (hooks.length > 0) return runStartHooks(cell, task, hooks);
 	} catch (error) {
@@ -268,10 +268,10 @@ async function* runSession(
 	[, name, home, key, queuedTells]: HeadOf<"stay">,
 ): ReturnType<ThreadSession["exits"]> {
 	inheritFences(task);
-	const made = new ThreadSession(home, key, task, queuedTells);
-	sessionsOf(task).set(name, made);
+	const session = new ThreadSession(home, key, task, queuedTells);
+	sessionsOf(task).set(name, session);
 	try {
-		yield* made.exits(task);
+		yield* session.exits(task);
 	} finally {
 		sessionsOf(task).delete(name);
 	}

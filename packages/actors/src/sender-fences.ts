@@ -14,7 +14,7 @@ import type { ActorEntry } from "./actor-call.js";
 import { ByClock } from "./by-clock.js";
 
 /** A sender that has crashed never lifts its fences, but one that is blocked does so late. So they expire only if there are many. */
-const MANY_FENCES = 10_000;
+const MAX_FENCES_BEFORE_SWEEP = 10_000;
 const FENCE_TIMEOUT_MS = 60_000;
 
 interface Fence {
@@ -39,7 +39,7 @@ class Fences {
 		else {
 			this.byActor.set(actor, senders.set(caller, { neededAt: now, release: callers?.retain(caller) }));
 			this.#size += 1;
-			if (this.#size > MANY_FENCES && now - this.#sweptAt >= FENCE_TIMEOUT_MS) this.#sweep(now);
+			if (this.#size > MAX_FENCES_BEFORE_SWEEP && now - this.#sweptAt >= FENCE_TIMEOUT_MS) this.#sweep(now);
 		}
 	}
 

@@ -140,7 +140,7 @@ export function killActor(ref: ActorRef<unknown>): void {
 	if (!refuseActivation(remote.id)) end(remote, "kill").catch((error) => warnOfRefusal("killActor", error));
 }
 
-/** True for what is left of an instance that has ended. It must not stop the next one. */
+/** True for code that still runs in an instance that has ended. It must not stop the next one. */
 const isReplaced = ({ heir }: { readonly heir: unknown }): boolean =>
 	heir instanceof ActorTurn && heir.cell.outcome !== undefined;
 
@@ -178,7 +178,7 @@ async function untilArrived(remote: RemoteActor): Promise<void> {
 
 type End = IteratorResult<ActorEnd, void>;
 
-const NOTHING: End = { done: true, value: undefined };
+const DONE: End = { done: true, value: undefined };
 
 /**
  * Monitors an actor. Yields exactly one value, when the actor has ended permanently; a restart does not count.
@@ -194,20 +194,20 @@ class Watch implements AsyncGenerator<ActorEnd, void, undefined> {
 	readonly #remote: RemoteActor;
 	#call: JoinHandle<ActorEnd> | undefined;
 	#isOver = false;
-	#isLeft = false;
+	#hasReturned = false;
 
 	constructor(remote: RemoteActor) {
 		this.#remote = remote;
 	}
 
 	async next(): Promise<End> {
-		if (this.#isOver) return NOTHING;
+		if (this.#isOver) return DONE;
 		this.#isOver = true;
 		flushSpawns();
 		try {
 			const hasStarted = this.#remote.home !== undefined;
 			const home = await this.#remote.atHome();
-			if (this.#isLeft) return NOTHING;
+			if (this.#hasReturned) return DONE;
 			this.#call = home.spawnFn(awaitEnd, this.#remote.id);
 			const value = await this.#call;
 			if (hasStarted) this.#remote.ended();
@@ -215,15 +215,15 @@ class Watch implements AsyncGenerator<ActorEnd, void, undefined> {
 		} catch (error) {
 			return this.#call === undefined || this.#call.status !== "cancelled"
 				? { done: false, value: { reason: "lost", error } }
-				: NOTHING;
+				: DONE;
 		}
 	}
 
 	async return(): Promise<End> {
 		this.#isOver = true;
-		this.#isLeft = true;
+		this.#hasReturned = true;
 		this.#call?.abort();
-		return NOTHING;
+		return DONE;
 	}
 
 	async throw(error: unknown): Promise<End> {

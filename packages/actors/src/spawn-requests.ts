@@ -12,12 +12,12 @@ import { findRemote, type RemoteActor } from "./actor-refs.js";
 import { ByClock } from "./by-clock.js";
 import type { ActorRequest } from "./home-actor.js";
 import { makeActor, makeActors } from "./home-calls.js";
-import { BURST_MS } from "./thread-choice.js";
+import { MAX_BURST_GAP_MS } from "./thread-choice.js";
 
 /** The first spawns of a burst are sent at once, so that these actors start even if their task keeps computing. */
-const UNBATCHED = 16;
-export const MAX_BATCH = 256;
-/** Together with MAX_BATCH, this bounds the size of a call. */
+const MAX_UNBATCHED_SPAWNS = 16;
+export const MAX_BATCH_SIZE = 256;
+/** Together with MAX_BATCH_SIZE, this bounds the size of a call. */
 const MAX_STRING_LENGTH = 1_024;
 
 interface Spawn {
@@ -45,7 +45,7 @@ export function requestSpawn(by: Placer, remote: RemoteActor, request: ActorRequ
 		remote.settleBy(callHere(by).spawnFn(makeActor, request, ...args));
 		return;
 	}
-	if (batch?.by !== by || batch.request.entry !== request.entry || batch.spawns.length === MAX_BATCH) {
+	if (batch?.by !== by || batch.request.entry !== request.entry || batch.spawns.length === MAX_BATCH_SIZE) {
 		flushSpawns();
 		batch = { by, request, task, spawns: [] };
 		atTurnEnd(flushSpawns);
@@ -72,13 +72,13 @@ const mayDefer = (task: RunningTask): boolean =>
 export function isInBurst(clock: Clock): boolean {
 	const now = clock.now();
 	let burst = bursts.get(clock);
-	if (burst === undefined || now - burst.at > BURST_MS) {
+	if (burst === undefined || now - burst.at > MAX_BURST_GAP_MS) {
 		burst = { count: 0, at: now };
 		bursts.set(clock, burst);
 	}
 	burst.at = now;
 	burst.count += 1;
-	return burst.count > UNBATCHED;
+	return burst.count > MAX_UNBATCHED_SPAWNS;
 }
 
 /** Such a value can be encoded later, and that neither fails nor waits. */

@@ -4,7 +4,7 @@ import { callHere, findCurrentTask, type RunningTask } from "@skein/runtime/seam
 import type { RemoteActor } from "./actor-refs.js";
 import { stopActors } from "./home-calls.js";
 import { identityOf } from "./identity/identity.js";
-import { isInBurst, MAX_BATCH } from "./spawn-requests.js";
+import { isInBurst, MAX_BATCH_SIZE } from "./spawn-requests.js";
 
 interface Batch {
 	readonly task: RunningTask;
@@ -24,7 +24,7 @@ export function stopInBatch({ id, home }: RemoteActor): Promise<boolean> | undef
 	const task = findCurrentTask();
 	if (task?.thread === undefined || task.aborted || task.fence !== undefined || home !== task.node) return undefined;
 	if (identityOf(id) !== undefined || !isInBurst(task.clock)) return undefined;
-	if (batch?.task.thread !== task.thread || batch.ids.length === MAX_BATCH) {
+	if (batch?.task.thread !== task.thread || batch.ids.length === MAX_BATCH_SIZE) {
 		flushStops();
 		batch = openBatch(task);
 		atTurnEnd(flushStops);

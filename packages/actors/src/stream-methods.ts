@@ -1,13 +1,13 @@
 import { type ActorClass, requireActor } from "@skein/registry";
 
-const known = new WeakMap<ActorClass, readonly string[]>();
+const streamsByClass = new WeakMap<ActorClass, readonly string[]>();
 
 /** Finds the generator methods of a class. Calls of these methods are streams. */
 export function streamsOf(of: ActorClass): readonly string[] {
-	let names = known.get(of);
+	let names = streamsByClass.get(of);
 	if (names === undefined) {
 		names = lookUp(of);
-		known.set(of, names);
+		streamsByClass.set(of, names);
 	}
 	return names;
 }

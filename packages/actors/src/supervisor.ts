@@ -4,7 +4,7 @@
  * S1  children start one after the other, in their order, and stop in the opposite order.
  * S2  `oneForOne` restarts the child that failed, `oneForAll` all of them, `restForOne` that child and those after it.
  * S3  exactly `limit` restarts happen within any `within`. A start that fails counts as one, too. At the next failure the supervisor stops
- *     its children and fails itself, which its own supervisor takes for the failure of a child.
+ *     its children and fails itself, which its own supervisor treats as the failure of a child.
  * S4  failures are handled one at a time. A child that was restarted meanwhile has no failure any longer.
  */
 import type { Clock } from "@skein/kernel";
@@ -139,7 +139,7 @@ export class Supervisor implements SupervisedChild {
 			}
 			this.#restarts += 1;
 			const group = this.#groupOf(failed);
-			// A planned move must not cost the other children their messages.
+			// A planned move must not drop the queued messages of the other children.
 			await this.#stopAll(group, end === why ? move : undefined);
 			// The start may wait for a node, and those that have left meanwhile cause no further stop.
 			for (const member of group) member.move?.end();

@@ -8,10 +8,10 @@
 import type { Clock, ThreadState } from "@skein/kernel";
 
 /** Spawns belong to one burst if at most this many milliseconds are between them. */
-export const BURST_MS = 100;
+export const MAX_BURST_GAP_MS = 100;
 
 /** For how long a thread counts as idle after it was seen to be (T1). It may have to start, and to import the class. */
-export const IDLE_MS = 5_000;
+export const IDLE_RETENTION_MS = 5_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class ThreadChoice {
@@ -40,9 +40,9 @@ export class ThreadChoice {
 		const keys = new Set([own]);
 		this.#spawnedAt[own] = now;
 		for (const [key, thread] of threads.entries()) {
-			if (now - (this.#spawnedAt[key] ?? NEVER) <= BURST_MS) this.#idleAt[key] = NEVER;
+			if (now - (this.#spawnedAt[key] ?? NEVER) <= MAX_BURST_GAP_MS) this.#idleAt[key] = NEVER;
 			else if (thread?.isIdle === true) this.#idleAt[key] = now;
-			if (now - (this.#idleAt[key] ?? NEVER) <= IDLE_MS) keys.add(key);
+			if (now - (this.#idleAt[key] ?? NEVER) <= IDLE_RETENTION_MS) keys.add(key);
 		}
 		return keys;
 	}

@@ -11,7 +11,7 @@ import {
 	MAX_CONCURRENT_MOVES,
 	type SentExit,
 	type Unsaved,
-	type Vacated,
+	type VacateResult,
 } from "./actor-call.js";
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
 import { logCrash, sendableEnd, warnOfUnsavedIdle } from "./cell-errors.js";
@@ -230,7 +230,11 @@ export async function stopAll(ids: readonly string[], task: RunningTask): Promis
 }
 
 /** Resolves when each of these actors has ended, or has to stay. */
-export async function vacate(ids: readonly string[], options: EvacuationOptions, task: RunningTask): Promise<Vacated> {
+export async function vacate(
+	ids: readonly string[],
+	options: EvacuationOptions,
+	task: RunningTask,
+): Promise<VacateResult> {
 	const evacuation = new Evacuation(task);
 	const left = (await evacuation.run(ids, options)).flatMap((id) => cellsOn(task).get(id) ?? []);
 	const states = left.filter(hasUnsavedState).length + evacuation.lost;

@@ -100,21 +100,25 @@ const findMovable = distributed({ id: "skein/actors/movable", ...service }, asyn
 	const home = currentService<Host>().ownHome;
 	// A home that stops restarts no actor.
 	const session = home?.runtime.nodes()[0]?.draining ? undefined : home?.sessions.findSession(name);
-	const spawned = [...(session?.actors ?? [])].filter(({ isAwaited }) => isAwaited);
+	const spawned = [...(session?.actors ?? [])].filter(({ isSpawned }) => isSpawned);
 	const hasStarting = spawned.some(({ phase }) => phase === "starting");
 	const restarting = spawned.filter((actor) => actor.phase === "running" && actor.outlivesDrain);
 	const fits = new Map<string, Promise<boolean>>();
 	const actors: [string, string][] = [];
 	const check = async (request: ActorRequest): Promise<void> => {
 		const kind = `${request.entry}\n${JSON.stringify(request.words)}`;
-		if (!fits.has(kind)) fits.set(kind, fitsElsewhere(home!.runtime, request, session!.node));
+		if (!fits.has(kind)) fits.set(kind, canPlaceElsewhere(home!.runtime, request, session!.node));
 		if (await fits.get(kind)) actors.push([request.id, request.entry]);
 	};
 	await Promise.all(restarting.map(({ request }) => check(request)));
 	return { actors, hasStarting };
 });
 
-async function fitsElsewhere(runtime: Runtime, { entry, module, words }: ActorRequest, node: string): Promise<boolean> {
+async function canPlaceElsewhere(
+	runtime: Runtime,
+	{ entry, module, words }: ActorRequest,
+	node: string,
+): Promise<boolean> {
 	const by = withOptions(runtime.place(), { ...words, pendingTimeout: PENDING_TIMEOUT_MS, timeout: LOCATE_TIMEOUT_MS });
 	const located = await by.spawnFn(learnClass(entry, module).fn as ActorEntry, ["locate"]).outcome();
 	return located.status === "ok" && located.value !== node;

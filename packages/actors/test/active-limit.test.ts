@@ -8,13 +8,13 @@ vi.mock("../src/identity/identity.js", () => ({ entryOf: () => undefined }));
 it("a blocked thread does not keep the idle actors of other threads active, and its late response counts (L4)", async () => {
 	const clock = createVirtualClock();
 	/** By actor, the number of its thread. */
-	const living = new Map(Object.entries({ a: 0, b: 1, c: 0, d: 1 }));
+	const activations = new Map(Object.entries({ a: 0, b: 1, c: 0, d: 1 }));
 	const scans = [0, 0];
 	const respond = async (thread: number, [kind, id]: [string, string]): Promise<unknown> => {
-		if (kind === "evict") return living.delete(id);
+		if (kind === "evict") return activations.delete(id);
 		scans[thread]! += 1;
 		if (thread === 0) await wait(clock, 10_000);
-		return [...living].flatMap(([id, at]) => (at === thread ? [{ id, lastUsed: 0 }] : []));
+		return [...activations].flatMap(([id, at]) => (at === thread ? [{ id, lastUsed: 0 }] : []));
 	};
 	const thread = (key: number) => ({
 		spawnFn: (_: unknown, head: [string, string]) => ({
@@ -28,7 +28,7 @@ it("a blocked thread does not keep the idle actors of other threads active, and 
 		},
 	};
 	const nodes = { thread, isLeaving: () => false };
-	const limit = new ActiveLimit({ max: 1, clock, living, home: home as never, nodes: nodes as never });
+	const limit = new ActiveLimit({ max: 1, clock, activations, home: home as never, nodes: nodes as never });
 	const advanceTo = async (time: number): Promise<void> => {
 		do await new Promise(setImmediate);
 		while (clock.step(time));
@@ -36,7 +36,7 @@ it("a blocked thread does not keep the idle actors of other threads active, and 
 	limit.enforce("a", 0);
 	limit.enforce("b", 1);
 	await advanceTo(5_000);
-	expect([[...living.keys()], scans[0]]).toEqual([["a", "c"], 1]);
+	expect([[...activations.keys()], scans[0]]).toEqual([["a", "c"], 1]);
 	await advanceTo(15_000);
-	expect(living.size).toBe(1);
+	expect(activations.size).toBe(1);
 });

@@ -1,10 +1,10 @@
 // Tests that a late message never makes the directory forget a live actor (I5). It would then activate a second one.
 import { expect, it } from "vitest";
-import { Directory, type DirectoryOptions, type Entry, type Spot } from "../src/identity/directory.js";
+import { type ActivationAddress, Directory, type DirectoryOptions, type Entry } from "../src/identity/directory.js";
 import { ownersAmong } from "../src/identity/node-names.js";
 
-const ON_B: Spot = { host: "b", key: 0 };
-const ON_C: Spot = { host: "c", key: 0 };
+const ON_B: ActivationAddress = { host: "b", key: 0 };
+const ON_C: ActivationAddress = { host: "c", key: 0 };
 /** Node `a` owns it, whichever of the others are there. */
 const ID = [..."klmnopqrstuvwxyz"].find((id) => ownersAmong(["a", "b", "c", "d"])(id) === "a")!;
 
@@ -22,13 +22,13 @@ function directoryOfA(options: Partial<DirectoryOptions>): Directory {
 	});
 }
 
-const lookUp = async (directory: Directory): Promise<Spot | undefined> =>
+const lookUp = async (directory: Directory): Promise<ActivationAddress | undefined> =>
 	(await directory.find(ID, undefined, false)).spot;
 
 it("the end of an activation does not remove its successor in the same thread", async () => {
 	let isActive = false;
 	const directory = directoryOfA({ hasLeft: async () => !isActive });
-	const activate = async (): Promise<Spot> => {
+	const activate = async (): Promise<ActivationAddress> => {
 		isActive = true;
 		return ON_B;
 	};

@@ -1,7 +1,7 @@
 // Tests the directory of keyed actors, by the numbers of its invariants. The nodes have nothing but their directories.
 import { createSeededRandom } from "@skein/testkit";
 import { describe, expect, it } from "vitest";
-import { Directory, type Spot } from "../src/identity/directory.js";
+import { type ActivationAddress, Directory } from "../src/identity/directory.js";
 import { ownersAmong, planMoves } from "../src/identity/node-names.js";
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -25,7 +25,7 @@ class Cluster {
 	}
 
 	/** Asks for an actor as a node does for its callers. */
-	async find(id: string): Promise<Spot> {
+	async find(id: string): Promise<ActivationAddress> {
 		for (let isMissed = false; ; isMissed = true) {
 			const owner = ownersAmong([...this.nodes.keys()])(id)!;
 			const directory = this.nodes.get(owner)!;
@@ -60,7 +60,7 @@ class Cluster {
 		});
 	}
 
-	async #activate(id: string): Promise<Spot> {
+	async #activate(id: string): Promise<ActivationAddress> {
 		const names = [...this.nodes.keys()];
 		const host = names[this.made % names.length]!;
 		this.made += 1;
@@ -90,7 +90,7 @@ describe("a directory", () => {
 			end: () => undefined,
 			clock: { now: () => 0 },
 		});
-		const fail = (): Promise<Spot> => Promise.reject(new RangeError("no room"));
+		const fail = (): Promise<ActivationAddress> => Promise.reject(new RangeError("no room"));
 		const both = [directory.find("x", fail, false), directory.find("x", fail, false)];
 		for (const one of both) await expect(one).rejects.toThrow("no room");
 		expect(await directory.find("x", async () => ({ host: "a", key: 3 }), false)).toEqual({

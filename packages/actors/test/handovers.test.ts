@@ -2,7 +2,7 @@ import { createVirtualClock } from "@skein/testkit";
 import { expect, it, vi } from "vitest";
 import { Handovers } from "../src/topics/handovers.js";
 
-vi.mock("../src/topics/handover-calls.js", () => ({ TAKE_PARKED: "take", listParked: undefined }));
+vi.mock("../src/topics/handover-calls.js", () => ({ TAKE_PARKED_ID: "take", listParked: undefined }));
 const asked = vi.hoisted((): string[] => []);
 vi.mock("@skein/runtime/seam", async (importOriginal) => ({
 	...(await importOriginal<object>()),

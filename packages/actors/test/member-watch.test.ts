@@ -7,14 +7,14 @@ import { MemberWatch, type MemberWatchOptions } from "../src/identity/member-wat
 it("kills the activations that have not stopped in time, and not their successors", async () => {
 	const clock = createVirtualClock();
 	const killed: string[] = [];
-	const living = new Map(["slow", "quick"].map((id) => [id, {}]));
+	const activations = new Map(["slow", "quick"].map((id) => [id, {}]));
 	const runtime = { events: () => [{ kind: "left" }] };
 	await new Promise((onChange) => {
 		const home = { clock, stop: () => undefined, kill: (id: string) => killed.push(id) };
-		const options = { home, living, onChange, nodes: { members: () => [] }, partition: { isCutOff: true } };
+		const options = { home, activations, onChange, nodes: { members: () => [] }, partition: { isCutOff: true } };
 		new MemberWatch(runtime as unknown as Runtime, options as unknown as MemberWatchOptions);
 	});
-	living.set("quick", {});
+	activations.set("quick", {});
 	clock.advance(1_000);
 	expect(killed).toEqual(["slow"]);
 });

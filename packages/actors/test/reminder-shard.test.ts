@@ -8,7 +8,7 @@ import { StoredReminders } from "../src/reminders/stored-reminders.js";
 import { openMemoryStore } from "../src/state/open-store.js";
 
 // It registers functions whose ids the installed package has taken.
-vi.mock("../src/reminders/reminder-delivery.js", () => ({ RETRY_MS: 5_000, warn: vi.fn() }));
+vi.mock("../src/reminders/reminder-delivery.js", () => ({ RETRY_DELAY_MS: 5_000, warn: vi.fn() }));
 
 const actor = "shop/Cart\nann";
 const page = pageOf(actor);

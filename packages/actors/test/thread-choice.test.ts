@@ -1,6 +1,6 @@
 import type { Clock } from "@skein/kernel";
 import { expect, it } from "vitest";
-import { IDLE_MS, ThreadChoice } from "../src/thread-choice.js";
+import { IDLE_RETENTION_MS, ThreadChoice } from "../src/thread-choice.js";
 
 function setUp() {
 	const time = { now: 0 };
@@ -16,7 +16,7 @@ it("T1: a thread that was idle gets further actors for a while", () => {
 	const { time, spawn } = setUp();
 	expect(spawn(0, [2])).toEqual([0, 0, 2, 2]);
 	expect(spawn(0, [])).toEqual([0, 0, 2, 2]);
-	time.now += IDLE_MS + 1;
+	time.now += IDLE_RETENTION_MS + 1;
 	expect(spawn(0, [])).toEqual([0, 0, 0, 0]);
 });
 

@@ -13,7 +13,7 @@ import { fieldsOf } from "../state/saved-fields.js";
 import { encodeState } from "../state/state-record.js";
 import { fitsBatch } from "../topics/subscriptions.js";
 import { appendEvents } from "./event-calls.js";
-import { ENTRY_OVERHEAD, type LogEntry, MAX_EVENT_BYTES } from "./event-log.js";
+import { ENTRY_OVERHEAD_BYTES, type LogEntry, MAX_EVENT_BYTES } from "./event-log.js";
 import { type EventOutbox, outboxes } from "./open-outboxes.js";
 
 const MAX_UNSENT_BYTES = 64 * 2 ** 20;
@@ -70,7 +70,7 @@ class Outbox implements EventOutbox {
 		}
 		const unsent: Unsent = { bytes, state: cell.writes === undefined ? "ready" : "held" };
 		this.#queue.push(unsent);
-		this.#bytes += ENTRY_OVERHEAD + bytes.length;
+		this.#bytes += ENTRY_OVERHEAD_BYTES + bytes.length;
 		if (cell.writes === undefined) this.#schedule();
 		else void this.#hold(unsent, cell.writes);
 	}
@@ -111,9 +111,9 @@ class Outbox implements EventOutbox {
 			const entries: LogEntry[] = [];
 			for (const before = this.#bytes; hasNext(); ) {
 				const { bytes, state } = this.#queue.first!;
-				if (!fitsBatch(before - this.#bytes, ENTRY_OVERHEAD + bytes.length)) break;
+				if (!fitsBatch(before - this.#bytes, ENTRY_OVERHEAD_BYTES + bytes.length)) break;
 				this.#queue.shift();
-				this.#bytes -= ENTRY_OVERHEAD + bytes.length;
+				this.#bytes -= ENTRY_OVERHEAD_BYTES + bytes.length;
 				entries.push(state === "ready" ? bytes : undefined);
 			}
 			void this.#sendBatch(entries);

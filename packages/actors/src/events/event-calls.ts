@@ -82,11 +82,11 @@ export const adoptEventLogs = distributed(
 	(logs: readonly NamedLog[]): boolean => here(logs.map(([id]) => id)).logs.adopt(logs),
 );
 
-export const EVENT_FEED = "skein/actors/open-event-feed";
+export const EVENT_FEED_ID = "skein/actors/open-event-feed";
 
 /** The first batch is empty, and says that the feed is open. Access is checked when an actor is followed. */
 export const openEventFeed = distributed(
-	{ id: EVENT_FEED, ...service },
+	{ id: EVENT_FEED_ID, ...service },
 	(feed: string): AsyncGenerator<FeedBatch, void, never> => here([]).openFeed(feed, currentTask().signal),
 );
 

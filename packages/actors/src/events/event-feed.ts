@@ -2,11 +2,12 @@
 import { LinkedQueue } from "@skein/kernel";
 import { fitsBatch } from "../topics/subscriptions.js";
 import type { FeedBatch, FeedUpdate } from "./event-calls.js";
-import { ENTRY_OVERHEAD, sizeOf } from "./event-log.js";
+import { ENTRY_OVERHEAD_BYTES, sizeOf } from "./event-log.js";
 
 const MAX_QUEUED_BYTES = 32 * 2 ** 20;
 
-const sizeOfUpdate = ({ id, slice }: FeedUpdate): number => ENTRY_OVERHEAD + id.length + sizeOf(slice?.entries ?? []);
+const sizeOfUpdate = ({ id, slice }: FeedUpdate): number =>
+	ENTRY_OVERHEAD_BYTES + id.length + sizeOf(slice?.entries ?? []);
 
 export class EventFeed {
 	readonly followed: Set<string> = new Set();

@@ -16,12 +16,12 @@ const MAX_REPLAYED_EVENTS = 1_000;
 const MAX_REPLAYED_BYTES = 2 ** 20;
 const MAX_TOTAL_BYTES = 64 * 2 ** 20;
 /** About the memory of an empty typed array. */
-export const ENTRY_OVERHEAD = 200;
+export const ENTRY_OVERHEAD_BYTES = 200;
 
 export const lastOf = ({ first, entries }: LogSlice): number => first + entries.length - 1;
 
 export const sizeOf = (entries: readonly LogEntry[]): number =>
-	entries.reduce((sum, entry) => sum + ENTRY_OVERHEAD + (entry?.length ?? 0), 0);
+	entries.reduce((sum, entry) => sum + ENTRY_OVERHEAD_BYTES + (entry?.length ?? 0), 0);
 
 export class EventLog {
 	readonly series: string;
@@ -49,7 +49,7 @@ export class EventLog {
 				this.#bytes -= entries.shift()?.length ?? 0;
 		}
 		this.last = lastOf(slice);
-		this.#budget.charge(this, this.#bytes + entries.length * ENTRY_OVERHEAD);
+		this.#budget.charge(this, this.#bytes + entries.length * ENTRY_OVERHEAD_BYTES);
 	}
 
 	snapshot(): LogSlice {

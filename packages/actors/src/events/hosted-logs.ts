@@ -12,8 +12,15 @@ import { BoundedMap, realDate, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { NodeNames } from "../identity/node-names.js";
 import { fitsBatch } from "../topics/subscriptions.js";
-import { adoptEventLogs, EVENT_FEED, eventLogsAge, type NamedLog, type TakenLog, takeEventLog } from "./event-calls.js";
-import { ENTRY_OVERHEAD, EventLog, LogBudget, type LogEntry, type LogSlice, sizeOf } from "./event-log.js";
+import {
+	adoptEventLogs,
+	EVENT_FEED_ID,
+	eventLogsAge,
+	type NamedLog,
+	type TakenLog,
+	takeEventLog,
+} from "./event-calls.js";
+import { ENTRY_OVERHEAD_BYTES, EventLog, LogBudget, type LogEntry, type LogSlice, sizeOf } from "./event-log.js";
 import type { SavedNumbering } from "./saved-numbering.js";
 
 const MAX_LOGS = 100_000;
@@ -60,7 +67,7 @@ export class HostedLogs {
 
 	constructor(runtime: Runtime, options: HostedLogsOptions) {
 		this.#runtime = runtime;
-		this.#nodes = new NodeNames(runtime, EVENT_FEED);
+		this.#nodes = new NodeNames(runtime, EVENT_FEED_ID);
 		this.#options = options;
 		this.#startedAt = runtime.clock.now();
 		this.epoch = this.#createSeries();
@@ -71,10 +78,10 @@ export class HostedLogs {
 		return this.#runtime.clock.now() - this.#startedAt;
 	}
 
-	/** Resolves when the node has what the last one to stop has left. */
+	/** Resolves when the node has loaded the numbering that the last node to stop has saved. */
 	restore(): Promise<void> {
 		const { epoch } = this;
-		this.#restored ??= this.#within(this.#options.numbering.take()).then((saved) => {
+		this.#restored ??= this.#withTimeout(this.#options.numbering.take()).then((saved) => {
 			for (const [id, series, last] of saved?.logs ?? []) this.#receive(id, { series, first: last + 1, entries: [] });
 			if (this.epoch === epoch && this.#others().length === 0) this.epoch = saved?.epoch ?? epoch;
 		});
@@ -85,7 +92,7 @@ export class HostedLogs {
 	async save(): Promise<void> {
 		if (this.#restored === undefined || this.#pending.size > 0 || !this.#isLast) return;
 		const logs = Array.from(this.#logs, ([id, { series, last }]) => [id, series, last] as const);
-		await this.#within(this.#options.numbering.save({ epoch: this.#transfer ? undefined : this.epoch, logs }));
+		await this.#withTimeout(this.#options.numbering.save({ epoch: this.#transfer ? undefined : this.epoch, logs }));
 	}
 
 	noteActivation(id: string): void {
@@ -207,12 +214,12 @@ export class HostedLogs {
 		const logs: NamedLog[] = [];
 		let bytes = 0;
 		for (const [id, log] of this.#logs) {
-			const size = ENTRY_OVERHEAD + id.length + sizeOf(log.snapshot().entries);
+			const size = ENTRY_OVERHEAD_BYTES + id.length + sizeOf(log.snapshot().entries);
 			if (!fitsBatch(bytes, size)) break;
 			logs.push([id, this.#release(id)]);
 			bytes += size;
 		}
-		const response = await this.#within(this.#nodes.at(node).spawnFn(adoptEventLogs, logs).outcome());
+		const response = await this.#withTimeout(this.#nodes.at(node).spawnFn(adoptEventLogs, logs).outcome());
 		// Without a response the node may have the logs (L1).
 		if (response?.status !== "ok") return false;
 		if (!response.value) for (const [id, slice] of logs) this.#receive(id, slice);
@@ -244,7 +251,7 @@ export class HostedLogs {
 			else if (typeof response.value === "object") this.#receive(id, response.value);
 			if (this.has(id)) onFound();
 		};
-		await this.#within(Promise.race([found, Promise.all(this.#others().map(ask))]));
+		await this.#withTimeout(Promise.race([found, Promise.all(this.#others().map(ask))]));
 		return mayHaveMoved;
 	}
 
@@ -293,7 +300,7 @@ export class HostedLogs {
 		return this.#nodes.members().filter((node) => node !== self);
 	}
 
-	#within<T>(response: Promise<T>): Promise<T | undefined> {
+	#withTimeout<T>(response: Promise<T>): Promise<T | undefined> {
 		return Promise.race([response, wait(this.#runtime.clock, PEER_TIMEOUT_MS).then(() => undefined)]);
 	}
 }

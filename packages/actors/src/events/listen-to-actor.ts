@@ -9,7 +9,7 @@ import { callAt } from "@skein/runtime/seam";
 import { identityOf, idOf } from "../identity/identity.js";
 import { NodeNames, UndiscoveredNodes } from "../identity/node-names.js";
 import type { EventBatch } from "./event-batches.js";
-import { EVENT_FEED, type FeedUpdate } from "./event-calls.js";
+import { EVENT_FEED_ID, type FeedUpdate } from "./event-calls.js";
 import { LogBudget } from "./event-log.js";
 import { FeedReader } from "./feed-reader.js";
 import { type Listener, LogMirror, type MirrorContext } from "./log-mirror.js";
@@ -38,9 +38,9 @@ const RECONNECT_DELAY_MS = 500;
 const DISCOVERY_POLL_MS = 50;
 const BACKGROUND = { background: true };
 /** The errors that a retry would only repeat. */
-const REFUSALS = /^SKEIN_(ACCESS_DENIED|CODEC_\w+)$/;
+const REFUSAL_CODES = /^SKEIN_(ACCESS_DENIED|CODEC_\w+)$/;
 /** The errors that may last until somebody raises a limit. */
-const LIMITS = /^SKEIN_(NODE_OVERLOADED|LINK_FRAME)$/;
+const LIMIT_CODES = /^SKEIN_(NODE_OVERLOADED|LINK_FRAME)$/;
 
 const byRuntime = new WeakMap<Runtime, FollowedActors>();
 
@@ -92,7 +92,7 @@ class FollowedActors implements MirrorContext {
 	constructor(runtime: Runtime) {
 		this.#runtime = runtime;
 		this.clock = runtime.clock;
-		this.#nodes = new NodeNames(runtime, EVENT_FEED);
+		this.#nodes = new NodeNames(runtime, EVENT_FEED_ID);
 		this.#discovered = this.#discover();
 		void this.#watchNodes();
 	}
@@ -186,12 +186,12 @@ class FollowedActors implements MirrorContext {
 		for (const id of this.#actors.keys()) feed.follow(id);
 		const error = await feed.closed;
 		this.#feeds.set(node, undefined);
-		if (isSkeinError(error) && LIMITS.test(error.code) && !this.#warned.has(error.code)) {
+		if (isSkeinError(error) && LIMIT_CODES.test(error.code) && !this.#warned.has(error.code)) {
 			this.#warned.add(error.code);
 			process.emitWarning(`events of actors are delayed: ${error.message}`, { type: "SkeinWarning", code: error.code });
 		}
 		for (const [id, { mirror }] of [...this.#actors]) {
-			if (isSkeinError(error) && REFUSALS.test(error.code)) this.#onRefused(node, id, error);
+			if (isSkeinError(error) && REFUSAL_CODES.test(error.code)) this.#onRefused(node, id, error);
 			else mirror.onDisconnected(node);
 			this.#startIfComplete(id);
 		}

@@ -13,7 +13,7 @@ export class NodeEvents {
 	readonly #runtime: Runtime;
 	readonly #hosts: (id: string) => boolean;
 	readonly #feeds = new Map<string, EventFeed>();
-	#marked: Promise<void> = Promise.resolve();
+	#gapsAppended: Promise<void> = Promise.resolve();
 
 	/** @param hosts whether the actor is active or activating on this node */
 	constructor(runtime: Runtime, hosts: (id: string) => boolean, numbering: SavedNumbering) {
@@ -42,7 +42,7 @@ export class NodeEvents {
 		this.logs.noteActivation(id);
 		if (isLost && (this.logs.has(id) || this.#isFollowed(id))) void this.logs.append(id, [undefined]);
 		// A listener may be reconnecting. Each of these asks all nodes for a log, so they take turns.
-		else if (isLost) this.#marked = this.#marked.then(() => this.logs.append(id, [undefined]));
+		else if (isLost) this.#gapsAppended = this.#gapsAppended.then(() => this.logs.append(id, [undefined]));
 		else this.#send({ id, isActive: this.#isActive(id) });
 	}
 
@@ -79,7 +79,7 @@ export class NodeEvents {
 		await Promise.all([this.logs.handOver(), Promise.race([flushed, wait(this.#runtime.clock, PEER_TIMEOUT_MS)])]);
 	}
 
-	/** Events that wait for their numbers are older than the listener, so they belong into the snapshot. */
+	/** Events that wait for their numbers are older than the listener, so they belong in the snapshot. */
 	#awaitLog(id: string): Promise<unknown> {
 		return Promise.all([this.logs.restore(), this.logs.findPending(id)]);
 	}

@@ -16,7 +16,7 @@ const MAX_RECORD_BYTES = 900_000;
 
 export class SavedNumbering {
 	/** True once a record was found, or an actor has saved its state. Otherwise the node leaves no trace in the store. */
-	#isWanted = false;
+	#shouldSave = false;
 	#hasFailed = false;
 	#hasWarned = false;
 	readonly #runtime: () => Runtime;
@@ -29,7 +29,7 @@ export class SavedNumbering {
 
 	/** Called when an actor saves its state. A record that could not be taken is outdated by now, so it is removed. */
 	noteSave(): void {
-		this.#isWanted = true;
+		this.#shouldSave = true;
 		if (this.#hasFailed) void this.take();
 	}
 
@@ -39,7 +39,7 @@ export class SavedNumbering {
 			const store = await this.#store();
 			const saved = await store.load(this.#name);
 			if (saved === undefined || !(await store.delete(this.#name, saved.revision))) return undefined;
-			this.#isWanted = true;
+			this.#shouldSave = true;
 			const record = JSON.parse(Buffer.from(saved.bytes).toString()) as Numbering & { version: number };
 			return record.version === 1 ? record : undefined;
 		} catch (error) {
@@ -50,7 +50,7 @@ export class SavedNumbering {
 
 	/** Of several nodes that stop together, the first one succeeds. */
 	async save({ epoch, logs }: Numbering): Promise<void> {
-		if (!this.#isWanted) return;
+		if (!this.#shouldSave) return;
 		const bytes = Buffer.from(JSON.stringify({ version: 1, epoch, logs }));
 		if (bytes.length > MAX_RECORD_BYTES)
 			return this.save({ epoch: undefined, logs: logs.slice(Math.ceil(logs.length / 4)) });
@@ -61,7 +61,7 @@ export class SavedNumbering {
 		}
 	}
 
-	/** A program is by itself while its only node restarts, and must not take that node's record. */
+	/** A program is the only member while its only node restarts, and must not take that node's record. */
 	get #name(): string {
 		return isClusterNode(this.#runtime().nodes()[0]!) ? "numbering" : "programnumbering";
 	}

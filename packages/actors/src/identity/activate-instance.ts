@@ -30,11 +30,11 @@ export function activateInstance(
 	const { idleTimeout = "15m" } = requireActor(of).options as ActorOptions;
 	const timeout = parseDuration(idleTimeout, `${cell.name}: idleTimeout`);
 	if (predecessors !== undefined) holdMessages(cell, predecessors);
-	const birth = { isUnwanted: false };
-	cell.birth = birth;
+	const activation = { isUnwanted: false };
+	cell.birth = activation;
 	const instance = withStored(cell, saved, () => new of(key), refusal);
 	cell.birth = undefined;
-	if (birth.isUnwanted)
+	if (activation.isUnwanted)
 		throw new SkeinError("SKEIN_ACTOR_GONE", `${cell.name} "${key}" stopped itself in its constructor`);
 	const task = findCurrentTask()!;
 	if (hasMaxActive === true) cell.lastUsed = task.clock.now() + FIRST_MESSAGE_MS;

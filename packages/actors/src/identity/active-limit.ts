@@ -17,11 +17,11 @@ export interface ActiveLimitOptions {
 	readonly clock: Clock;
 	readonly nodes: NodeNames;
 	readonly home: ActorHome;
-	readonly living: ReadonlyMap<string, unknown>;
+	readonly activations: ReadonlyMap<string, unknown>;
 }
 
-const MAX_BATCH = 64;
-const SCANNED_SHARE = 0.01;
+const MAX_BATCH_SIZE = 64;
+const SCAN_FRACTION = 0.01;
 const RETRY_DELAY_MS = 1_000;
 
 export class ActiveLimit {
@@ -47,17 +47,17 @@ export class ActiveLimit {
 	}
 
 	get #excess(): number {
-		return this.#options.living.size - this.#evicting - this.#options.max;
+		return this.#options.activations.size - this.#evicting - this.#options.max;
 	}
 
 	async #run(): Promise<void> {
-		const { living, max, clock, nodes } = this.#options;
+		const { activations, max, clock, nodes } = this.#options;
 		this.#isRunning = true;
 		// A node that stops ends all its actors anyway.
-		while (living.size > max && !nodes.isLeaving(nodes.self)) {
+		while (activations.size > max && !nodes.isLeaving(nodes.self)) {
 			const isFresh = this.#candidates.length === 0;
-			if (isFresh && this.#excess > 0) await this.#scan(Math.max(this.#excess, Math.ceil(max * SCANNED_SHARE)));
-			const count = Math.min(this.#excess, MAX_BATCH);
+			if (isFresh && this.#excess > 0) await this.#scan(Math.max(this.#excess, Math.ceil(max * SCAN_FRACTION)));
+			const count = Math.min(this.#excess, MAX_BATCH_SIZE);
 			const batch = count > 0 ? this.#candidates.splice(-count) : [];
 			const delay = wait(clock, RETRY_DELAY_MS);
 			const evicted = Promise.all(batch.map((candidate) => this.#evict(candidate)));

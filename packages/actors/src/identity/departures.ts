@@ -14,7 +14,7 @@ import {
 	MAX_CONCURRENT_MOVES,
 	sumUnsaved,
 	type Unsaved,
-	type Vacated,
+	type VacateResult,
 } from "../actor-call.js";
 import type { ActorHome } from "../actor-home.js";
 import { entryOf, identityOf } from "./identity.js";
@@ -40,7 +40,7 @@ export interface DeparturesOptions {
 	readonly releases: Releases;
 	readonly here: Pick<IdentityHandlers, "find" | "move">;
 	/** The actors that are active or activating here, with the numbers of their threads. */
-	readonly living: ReadonlyMap<string, Promise<number>>;
+	readonly activations: ReadonlyMap<string, Promise<number>>;
 	/** False if that member has another actor store, to which no state would follow. */
 	readonly sharesStore: (member: string) => boolean;
 	readonly ownerOf: (id: string) => string;
@@ -60,7 +60,7 @@ const ACTIVATION_TIMEOUT_MS = 2_000;
 interface ClassProgress {
 	moved: number;
 	/** True if the node no longer waits for actors of the class. */
-	isLate: boolean;
+	hasTimedOut: boolean;
 }
 
 export class Departures {
@@ -68,13 +68,13 @@ export class Departures {
 	readonly #options: DeparturesOptions;
 
 	constructor(options: DeparturesOptions) {
-		const { clock, nodes, living } = options;
+		const { clock, nodes, activations } = options;
 		this.#options = options;
 		this.rebalancer = new Rebalancer({
 			clock,
 			self: nodes.self,
 			members: () => nodes.members().filter(options.sharesStore),
-			living: () => living.keys(),
+			activeIds: () => activations.keys(),
 			count: (member) => nodes.at(member).spawnFn(countIdentities),
 			move: (id, to) => this.#moveTo(id, to),
 		});
@@ -100,7 +100,7 @@ export class Departures {
 
 	/** The node ends, and its actors do. Resolves when they live on other nodes. */
 	async follow(): Promise<void> {
-		const ids = [...(await this.#byThread([...this.#options.living.keys()])).values()].flat();
+		const ids = [...(await this.#byThread([...this.#options.activations.keys()])).values()].flat();
 		await this.#activateElsewhere(ids);
 	}
 
@@ -114,7 +114,7 @@ export class Departures {
 		const exclude = [...unfit.map((member) => nodes.nameOf(member)!), ...nodes.others()];
 		const taken = new Set<string>();
 		for (const entry of new Set(ids.map((id) => identityOf(id)!.entry))) {
-			if (await this.#fits(entry, exclude)) taken.add(entry);
+			if (await this.#canPlace(entry, exclude)) taken.add(entry);
 		}
 		const threads = await this.#byThread(ids.filter((id) => taken.has(identityOf(id)!.entry)));
 		const options = {
@@ -124,7 +124,7 @@ export class Departures {
 		};
 		const ended = Promise.all(
 			[...threads].map(([key, here]) => nodes.thread(key).spawnFn(entryOf(here[0]!), ["vacate", here, options])),
-		) as Promise<Vacated[]>;
+		) as Promise<VacateResult[]>;
 		// If some actors stay, those whose ends are reported later are activated by their next call.
 		const givenUp = ended.then((all) =>
 			all.every(({ isComplete }) => isComplete) ? new Promise(() => undefined) : undefined,
@@ -134,8 +134,12 @@ export class Departures {
 	}
 
 	get remains(): Remains {
-		const { runtime, home, living } = this.#options;
-		return { actors: living.size, calls: runtime.nodes()[0]!.running - home.sessions.keyedSessions, honorsGrace: true };
+		const { runtime, home, activations } = this.#options;
+		return {
+			actors: activations.size,
+			calls: runtime.nodes()[0]!.running - home.sessions.keyedSessions,
+			honorsGrace: true,
+		};
 	}
 
 	/** Groups those of the actors that live here by the numbers of their threads. */
@@ -189,9 +193,9 @@ export class Departures {
 	async #activate(id: string, classes: Map<string, ClassProgress>): Promise<void> {
 		const { nodes, here, clock } = this.#options;
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
-		const progress = classes.get(entry) ?? { moved: 0, isLate: false };
+		const progress = classes.get(entry) ?? { moved: 0, hasTimedOut: false };
 		classes.set(entry, progress);
-		if (progress.isLate || !nodes.hasOthers) return;
+		if (progress.hasTimedOut || !nodes.hasOthers) return;
 		const activated = here.find({ id, module, isMissed: true }).then(
 			(address) => {
 				progress.moved += 1;
@@ -206,7 +210,7 @@ export class Departures {
 			if (await Promise.race([activated, wait(clock, POLL_MS)])) return;
 			waited = moved === progress.moved ? waited + POLL_MS : 0;
 		}
-		progress.isLate = true;
+		progress.hasTimedOut = true;
 	}
 
 	/** Asks the owner of the id to let the actor move from here to another node, if the scheduler would place it there. */
@@ -217,7 +221,7 @@ export class Departures {
 		const { id: entry, module } = learnClass(identityOf(id)!.entry);
 		if ((await releases.outdated(entry, module)).includes(nodes.nameOf(to)!)) return false;
 		const exclude = runtime.nodes().flatMap(({ name }) => (name === nodes.nameOf(to) ? [] : [name]));
-		if (!(await this.#fits(entry, exclude))) return false;
+		if (!(await this.#canPlace(entry, exclude))) return false;
 		const hasMoved = await this.#move({ id, module, from: { host: nodes.self, key }, to });
 		return hasMoved && this.#reportMove(id, nodes.nameOf(to) ?? to);
 	}
@@ -229,7 +233,7 @@ export class Departures {
 	}
 
 	/** Whether the scheduler would place an actor of the class on a node without one of these names. */
-	async #fits(entry: string, exclude: readonly string[]): Promise<boolean> {
+	async #canPlace(entry: string, exclude: readonly string[]): Promise<boolean> {
 		// A node that accepts the call may still have to start a thread and load the class.
 		const by = withOptions(this.#options.runtime.place(), {
 			exclude,
@@ -241,7 +245,7 @@ export class Departures {
 
 	/** Undefined if the actor does not live here. */
 	#threadOf(id: string): Promise<number | undefined> | undefined {
-		return this.#options.living.get(id)?.catch(() => undefined);
+		return this.#options.activations.get(id)?.catch(() => undefined);
 	}
 
 	#reportMove(id: string, node: string): true {

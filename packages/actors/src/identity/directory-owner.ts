@@ -3,7 +3,7 @@ import { backoff, type Clock, isSkeinError, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, type PartitionGuard, type PlacerOptions, withOptions } from "@skein/runtime/seam";
 import { type ActorEntry, learnClass } from "../actor-call.js";
-import { Directory, type Entry, type OwnerResponse, type Spot } from "./directory.js";
+import { type ActivationAddress, Directory, type Entry, type OwnerResponse } from "./directory.js";
 import type { EarlierTells } from "./earlier-tells.js";
 import { identityOf } from "./identity.js";
 import {
@@ -23,7 +23,7 @@ import type { Releases } from "./releases.js";
 import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
 
 /** The errors of a call whose node shut down before it responded. */
-const INTERRUPTED = /^SKEIN_(LINK_.*|NODE_DRAINING|RUNTIME_CLOSED|TASK_(CANCELLED|EVICTED|LOST)|UNSCHEDULABLE)$/;
+const INTERRUPTED_CODES = /^SKEIN_(LINK_.*|NODE_DRAINING|RUNTIME_CLOSED|TASK_(CANCELLED|EVICTED|LOST)|UNSCHEDULABLE)$/;
 /** The milliseconds between two checks whether this node has discovered another one. */
 const DISCOVERY_POLL_MS = 50;
 
@@ -34,7 +34,7 @@ export interface DirectoryOwnerOptions {
 	readonly releases: Releases;
 	readonly earlierTells: EarlierTells;
 	/** The actors that are active or activating on this node. */
-	readonly living: ReadonlyMap<string, unknown>;
+	readonly activations: ReadonlyMap<string, unknown>;
 }
 
 export class DirectoryOwner {
@@ -47,7 +47,10 @@ export class DirectoryOwner {
 	readonly #partition: PartitionGuard;
 	readonly #earlierTells: EarlierTells;
 
-	constructor(runtime: Runtime, { clock, nodes, partition, releases, earlierTells, living }: DirectoryOwnerOptions) {
+	constructor(
+		runtime: Runtime,
+		{ clock, nodes, partition, releases, earlierTells, activations }: DirectoryOwnerOptions,
+	) {
 		this.#runtime = runtime;
 		this.#clock = clock;
 		this.#nodes = nodes;
@@ -59,7 +62,7 @@ export class DirectoryOwner {
 			self: this.#nodes.self,
 			members: () => this.#nodes.members(),
 			ask: (member, members) => this.#fetchEntries(member, members),
-			hasLeft: async (id, spot) => (spot.host === nodes.self && !living.has(id)) || this.#hasLeft(id, spot),
+			hasLeft: async (id, spot) => (spot.host === nodes.self && !activations.has(id)) || this.#hasLeft(id, spot),
 			end: (id, { host }) => void this.#nodes.at(host).spawnFn(endIdentity, id).outcome(),
 			clock,
 		});
@@ -119,7 +122,7 @@ export class DirectoryOwner {
 		return this.#askUntilGone(member, (node) => node.spawnFn(handOverEntries, this.#nodes.self, members));
 	}
 
-	async #hasLeft(id: string, { host, key }: Spot): Promise<boolean> {
+	async #hasLeft(id: string, { host, key }: ActivationAddress): Promise<boolean> {
 		try {
 			return await this.#askUntilGone(host, (node) => node.spawnFn(hasLeft, id, key));
 		} catch (error) {
@@ -147,7 +150,7 @@ export class DirectoryOwner {
 			member !== this.#nodes.self &&
 			this.#nodes.isLeaving(member) &&
 			isSkeinError(error) &&
-			INTERRUPTED.test(error.code)
+			INTERRUPTED_CODES.test(error.code)
 		);
 	}
 
@@ -161,11 +164,11 @@ export class DirectoryOwner {
 	}
 
 	/** Activates the actor where the scheduler places it. */
-	#activate(lookup: ActorLookup): Promise<Spot> {
+	#activate(lookup: ActorLookup): Promise<ActivationAddress> {
 		return this.#choice.activate(lookup, (placement) => this.#place(lookup, placement));
 	}
 
-	async #place(lookup: ActorLookup, placement: PlacerOptions): Promise<Spot> {
+	async #place(lookup: ActorLookup, placement: PlacerOptions): Promise<ActivationAddress> {
 		const { id, module } = lookup;
 		const { entry } = identityOf(id)!;
 		const { fn } = learnClass(entry, module);
@@ -190,7 +193,7 @@ export class DirectoryOwner {
 		}
 	}
 
-	async #activateAt(host: string, id: string, module: string | undefined): Promise<Spot> {
+	async #activateAt(host: string, id: string, module: string | undefined): Promise<ActivationAddress> {
 		const tells = this.#earlierTells.reportsOf(id);
 		try {
 			return { host, key: await this.#nodes.at(host).spawnFn(hostIdentity, id, module, this.#nodes.self, tells) };

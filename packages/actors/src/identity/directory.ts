@@ -14,21 +14,23 @@ import type { Clock } from "@skein/kernel";
 import { ownersAmong } from "./node-names.js";
 
 /** The address of an actor. */
-export interface Spot {
+export interface ActivationAddress {
 	/** The instance of the node. */
 	readonly host: string;
 	/** The number of the thread there. */
 	readonly key: number;
 }
 
-const isAt = (spot: Spot | undefined, { host, key }: Spot): boolean => spot?.host === host && spot.key === key;
+const isAt = (address: ActivationAddress | undefined, { host, key }: ActivationAddress): boolean =>
+	address?.host === host && address.key === key;
 
-export type Entry = readonly [id: string, spot: Spot];
+export type Entry = readonly [id: string, spot: ActivationAddress];
 
 export interface OwnerResponse {
 	/** False if another node owns the id by now. That node has to be asked. */
 	readonly isOwner: boolean;
-	readonly spot?: Spot;
+	/** The name of the field is part of the protocol. */
+	readonly spot?: ActivationAddress;
 	/** True if this request has activated the actor. Releases before 0.4.0 do not send it. */
 	readonly isNew?: true;
 }
@@ -41,8 +43,8 @@ export interface DirectoryOptions {
 	/** Asks `member`, which may be this node, what it knows of the ids that this node owns among `members`. Rejects if that node is gone. */
 	readonly ask: (member: string, members: readonly string[]) => PromiseLike<readonly Entry[]>;
 	/** Resolves with true if the actor is no longer there. If it is stopping, this starts the timeout of its disposer and waits for the end. */
-	readonly hasLeft: (id: string, spot: Spot) => PromiseLike<boolean>;
-	readonly end: (id: string, spot: Spot) => void;
+	readonly hasLeft: (id: string, address: ActivationAddress) => PromiseLike<boolean>;
+	readonly end: (id: string, address: ActivationAddress) => void;
 	readonly clock: Pick<Clock, "now">;
 }
 
@@ -52,26 +54,26 @@ export interface DirectoryOptions {
  */
 const HANDOVER_RETENTION_MS = 60_000;
 
-interface Moving {
-	readonly from: Spot;
+interface PendingMove {
+	readonly from: ActivationAddress;
 	isReported: boolean;
 	/** While it is `waiting` for the end at `from`, which takes as long as the running message, a synchronization must not wait for it. */
 	phase: "waiting" | "handedOver" | "activating";
 }
 
-interface Known {
-	readonly spot: Promise<Spot>;
+interface Registration {
+	readonly address: Promise<ActivationAddress>;
 	/** Set while the node of the actor is asked whether the actor is still there. */
 	check?: Promise<void> | undefined;
 	/** Set while the actor moves. */
-	move?: Moving | undefined;
+	move?: PendingMove | undefined;
 	/** The time at which the entry was handed over to another owner. */
 	handedOverAt?: number;
 }
 
 export class Directory {
 	readonly #options: DirectoryOptions;
-	readonly #known = new Map<string, Known>();
+	readonly #registrations = new Map<string, Registration>();
 	/** The nodes that have reported their entries since a node last left. It is replaced then, so that late reports do not count. */
 	#synced = new Set<string>();
 	#members: readonly string[] = [];
@@ -91,32 +93,40 @@ export class Directory {
 	 * Finds the address of the actor. If it is not active, `activate` is called. Without `activate` the response then has no address.
 	 * @param isMissed true if the caller did not find the actor at its last known address
 	 */
-	async find(id: string, activate: (() => Promise<Spot>) | undefined, isMissed: boolean): Promise<OwnerResponse> {
+	async find(
+		id: string,
+		activate: (() => Promise<ActivationAddress>) | undefined,
+		isMissed: boolean,
+	): Promise<OwnerResponse> {
 		await this.sync();
-		const from = isMissed ? undefined : this.#known.get(id)?.move?.from;
+		const from = isMissed ? undefined : this.#registrations.get(id)?.move?.from;
 		// The move waits for the running message, which may wait for this caller or for its kill. If the actor refuses a message, its sender asks again.
 		if (from !== undefined) return { isOwner: true, spot: from };
 		if (activate !== undefined) void this.#reportWait(id);
 		if (isMissed) await this.#check(id).then(() => this.sync());
 		if (this.ownerOf(id) !== this.#options.self) return { isOwner: false };
-		const isNew = !this.#known.has(id);
-		const known = this.#known.get(id) ?? (activate && this.#remember(id, activate()));
-		if (known === undefined) return { isOwner: true };
-		delete known.handedOverAt;
-		return { isOwner: true, spot: await known.spot, ...(isNew && { isNew }) };
+		const isNew = !this.#registrations.has(id);
+		const entry = this.#registrations.get(id) ?? (activate && this.#remember(id, activate()));
+		if (entry === undefined) return { isOwner: true };
+		delete entry.handedOverAt;
+		return { isOwner: true, spot: await entry.address, ...(isNew && { isNew }) };
 	}
 
 	/**
 	 * Moves an actor. Callers that have missed it wait meanwhile. Nothing happens if the actor does not live at `from`.
 	 * @param move resolves with the address that the actor has then. It activates the actor only if `claim` returns true
 	 */
-	async move(id: string, from: Spot, move: (claim: () => boolean) => Promise<Spot>): Promise<boolean> {
+	async move(
+		id: string,
+		from: ActivationAddress,
+		move: (claim: () => boolean) => Promise<ActivationAddress>,
+	): Promise<boolean> {
 		await this.sync();
-		const known = this.#known.get(id);
-		const spot = await known?.spot.catch(() => undefined);
-		const isThere = isAt(spot, from) && this.#known.get(id) === known;
+		const entry = this.#registrations.get(id);
+		const address = await entry?.address.catch(() => undefined);
+		const isThere = isAt(address, from) && this.#registrations.get(id) === entry;
 		if (!isThere || this.ownerOf(id) !== this.#options.self) return false;
-		const state: Moving = { from, isReported: false, phase: "waiting" };
+		const state: PendingMove = { from, isReported: false, phase: "waiting" };
 		const claim = (): boolean => {
 			if (state.phase === "waiting") state.phase = "activating";
 			return state.phase === "activating";
@@ -124,42 +134,42 @@ export class Directory {
 		const moving = this.#remember(id, move(claim));
 		moving.move = state;
 		try {
-			return (await moving.spot).host !== from.host;
+			return (await moving.address).host !== from.host;
 		} finally {
 			moving.move = undefined;
 		}
 	}
 
 	/** Removes the entry of an actor that has ended, once its node confirms that no successor is there. */
-	async forget(id: string, ended: Spot): Promise<void> {
-		const known = this.#known.get(id);
-		const spot = await known?.spot.catch(() => undefined);
+	async forget(id: string, ended: ActivationAddress): Promise<void> {
+		const entry = this.#registrations.get(id);
+		const address = await entry?.address.catch(() => undefined);
 		// Without a response the entry stays until a caller does not find the actor.
-		if (isAt(spot, ended) && this.#known.get(id) === known) await this.#check(id).catch(() => undefined);
+		if (isAt(address, ended) && this.#registrations.get(id) === entry) await this.#check(id).catch(() => undefined);
 	}
 
-	/** Hands over the entries that `owner` has now. */
+	/** Hands over the entries whose ids now belong to `owner`. */
 	async handOver(owner: string, members: readonly string[]): Promise<Entry[]> {
 		if (owner === this.#options.self) return [];
 		const now = this.#options.clock.now();
 		const ownerAmong = ownersAmong(members);
-		const spots: Promise<Entry | undefined>[] = [];
-		for (const [id, known] of this.#known) {
+		const entries: Promise<Entry | undefined>[] = [];
+		for (const [id, entry] of this.#registrations) {
 			if (ownerAmong(id) !== owner) continue;
-			known.handedOverAt ??= now;
-			if (now - known.handedOverAt > HANDOVER_RETENTION_MS) this.#known.delete(id);
-			else if (known.move !== undefined && known.move.phase !== "activating") {
-				known.move.phase = "handedOver";
-				spots.push(Promise.resolve([id, known.move.from]));
+			entry.handedOverAt ??= now;
+			if (now - entry.handedOverAt > HANDOVER_RETENTION_MS) this.#registrations.delete(id);
+			else if (entry.move !== undefined && entry.move.phase !== "activating") {
+				entry.move.phase = "handedOver";
+				entries.push(Promise.resolve([id, entry.move.from]));
 			} else
-				spots.push(
-					known.spot.then(
-						(spot) => [id, spot],
+				entries.push(
+					entry.address.then(
+						(address) => [id, address],
 						() => undefined,
 					),
 				);
 		}
-		return (await Promise.all(spots)).filter((entry) => entry !== undefined);
+		return (await Promise.all(entries)).filter((entry) => entry !== undefined);
 	}
 
 	/** Returns a function that reports whether a new synchronization has started since this call. */
@@ -178,7 +188,7 @@ export class Directory {
 		for (;;) {
 			const members = [...this.#options.members()].sort();
 			if (members.join() !== this.#members.join()) {
-				// The other nodes are asked for what only a node that has gone knew.
+				// The entries of a node that has gone are rebuilt from the other nodes.
 				if (this.#members.some((member) => !members.includes(member))) this.#forgetLost(members);
 				// While it was partitioned it owned nothing, so it received no entries.
 				if (!this.#members.includes(this.#options.self)) this.#synced = new Set();
@@ -193,10 +203,10 @@ export class Directory {
 
 	#forgetLost(members: readonly string[]): void {
 		this.#synced = new Set();
-		for (const [id, known] of this.#known) {
-			known.spot.then(
+		for (const [id, entry] of this.#registrations) {
+			entry.address.then(
 				({ host }) => {
-					if (!members.includes(host) && this.#known.get(id) === known) this.#known.delete(id);
+					if (!members.includes(host) && this.#registrations.get(id) === entry) this.#registrations.delete(id);
 				},
 				() => undefined,
 			);
@@ -210,7 +220,7 @@ export class Directory {
 			members.map(async (member) => {
 				if (synced.has(member)) return;
 				try {
-					await Promise.all((await ask(member, members)).map(([id, spot]) => this.#learn(id, spot)));
+					await Promise.all((await ask(member, members)).map(([id, address]) => this.#learn(id, address)));
 					synced.add(member);
 				} catch (error) {
 					// If the node lives, it has to be asked again.
@@ -223,35 +233,35 @@ export class Directory {
 		});
 	}
 
-	async #learn(id: string, spot: Spot): Promise<void> {
+	async #learn(id: string, address: ActivationAddress): Promise<void> {
 		const { hasLeft, end } = this.#options;
-		const known = this.#known.get(id);
-		if (known?.move?.phase !== "activating" && isAt(known?.move?.from, spot)) return;
-		const before = await known?.spot.catch(() => undefined);
-		if (before !== undefined && !isAt(before, spot) && !(await hasLeft(id, before))) {
+		const entry = this.#registrations.get(id);
+		if (entry?.move?.phase !== "activating" && isAt(entry?.move?.from, address)) return;
+		const before = await entry?.address.catch(() => undefined);
+		if (before !== undefined && !isAt(before, address) && !(await hasLeft(id, before))) {
 			// The report may be older than the end of that actor.
-			if (await hasLeft(id, spot)) return;
+			if (await hasLeft(id, address)) return;
 			// Nodes that reconnect may both be the owner for a moment, and have to choose the same one.
-			const stays = before.host < spot.host;
-			end(id, stays ? spot : before);
+			const stays = before.host < address.host;
+			end(id, stays ? address : before);
 			if (stays) return;
 		}
-		if (this.#known.get(id) !== known) return this.#learn(id, spot);
-		this.#remember(id, Promise.resolve(spot));
+		if (this.#registrations.get(id) !== entry) return this.#learn(id, address);
+		this.#remember(id, Promise.resolve(address));
 	}
 
-	#remember(id: string, spot: Promise<Spot>): Known {
-		const known: Known = { spot };
-		this.#known.set(id, known);
-		spot.catch(() => {
-			if (this.#known.get(id) === known) this.#known.delete(id);
+	#remember(id: string, address: Promise<ActivationAddress>): Registration {
+		const entry: Registration = { address };
+		this.#registrations.set(id, entry);
+		address.catch(() => {
+			if (this.#registrations.get(id) === entry) this.#registrations.delete(id);
 		});
-		return known;
+		return entry;
 	}
 
 	/** A lookup that waits for a move has to start the timeout of the disposer, as a message does. `hasLeft` has that effect. */
 	async #reportWait(id: string): Promise<void> {
-		const move = this.#known.get(id)?.move;
+		const move = this.#registrations.get(id)?.move;
 		if (move === undefined || move.isReported) return;
 		move.isReported = true;
 		// If the actor does not stop yet, or the request fails, the next lookup asks again.
@@ -260,17 +270,18 @@ export class Directory {
 
 	/** Asks the node of the actor once, however many callers did not find the actor. */
 	#check(id: string): Promise<void> {
-		const known = this.#known.get(id);
-		if (known === undefined) return Promise.resolve();
-		known.check ??= this.#ask(id, known);
-		return known.check;
+		const entry = this.#registrations.get(id);
+		if (entry === undefined) return Promise.resolve();
+		entry.check ??= this.#ask(id, entry);
+		return entry.check;
 	}
 
-	async #ask(id: string, known: Known): Promise<void> {
+	async #ask(id: string, entry: Registration): Promise<void> {
 		try {
-			if ((await this.#options.hasLeft(id, await known.spot)) && this.#known.get(id) === known) this.#known.delete(id);
+			if ((await this.#options.hasLeft(id, await entry.address)) && this.#registrations.get(id) === entry)
+				this.#registrations.delete(id);
 		} finally {
-			known.check = undefined;
+			entry.check = undefined;
 		}
 	}
 }

@@ -1,8 +1,8 @@
-/** Records which activations may have an outdated state. `withRevisionCheck` resolves these doubts. */
+/** Records which activations are in doubt: their state may be stale, so `withRevisionCheck` compares its revision with the store. */
 import type { Clock } from "@skein/kernel";
 
 /** For this long after the store has confirmed its revision, an actor with `staleReads: false` responds without a check. */
-const CONFIRMATION_MS = 5_000;
+const CONFIRMATION_TTL_MS = 5_000;
 
 export interface Doubt {
 	/** When the doubt begins, if that is not at once. */
@@ -25,7 +25,7 @@ export function doubt(cell: object, until: number): void {
 
 /** Lets the doubt return after a while, because a node that this one knows nothing of may activate the same key. */
 export function expireConfirmation(cell: object, confirmedAt: number): void {
-	doubts.set(cell, { from: confirmedAt + CONFIRMATION_MS, until: 0, arrived: 0, checked: 0 });
+	doubts.set(cell, { from: confirmedAt + CONFIRMATION_TTL_MS, until: 0, arrived: 0, checked: 0 });
 }
 
 /** Returns the doubt that applies now. */

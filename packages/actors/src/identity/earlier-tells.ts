@@ -12,7 +12,7 @@ import { NodeNames } from "./node-names.js";
 import { retryWithOwner } from "./retry-with-owner.js";
 import {
 	ARRIVAL_TIMEOUT_MS,
-	NOTE_TELLS,
+	NOTE_TELLS_ID,
 	noteTells,
 	RETENTION_MS,
 	type ReportHandlers,
@@ -40,7 +40,7 @@ export class EarlierTells implements ReportHandlers {
 
 	constructor(runtime: Runtime, options: EarlierTellsOptions) {
 		this.#runtime = runtime;
-		this.#nodes = new NodeNames(runtime, NOTE_TELLS);
+		this.#nodes = new NodeNames(runtime, NOTE_TELLS_ID);
 		this.#options = options;
 	}
 
@@ -88,7 +88,7 @@ export class EarlierTells implements ReportHandlers {
 		const { self } = this.#nodes;
 		const all = [...this.#retained.values()].flat().map(({ report }) => report);
 		const reports = all.filter(({ actor, host }) => host === self && owns(actor));
-		// A failure must not keep the owner from its entries. It costs at most the order of these tells.
+		// A failure must not prevent the handover of the entries. At worst, later messages overtake these tells.
 		if (reports.length > 0) await this.#send(owner, reports).catch((error) => this.#warn(owner, reports, error));
 	}
 

@@ -14,7 +14,7 @@ import { Turn } from "../turn.js";
 import { identityOf } from "./identity.js";
 
 /** How long a thread remembers a crash for the messages in flight. */
-const REMEMBER_MS = 30_000;
+const CRASH_RETENTION_MS = 30_000;
 
 interface Activation {
 	readonly id: string;
@@ -37,7 +37,7 @@ interface SentTell {
 }
 
 /** By the clocks of their nodes, because simulated nodes share a thread. */
-const recent = new WeakMap<Clock, Map<string, ActorEnd>>();
+const recentCrashes = new WeakMap<Clock, Map<string, ActorEnd>>();
 
 /** The activations that have stopped or killed themselves early. */
 const ownEnds = new WeakMap<Activation, ActorEnd>();
@@ -83,16 +83,16 @@ function earlyCrashOf(activation: Activation): ActorEnd | undefined {
 export function recordEnd(activation: Activation, clock: Clock): void {
 	const { id } = activation;
 	const crash = earlyCrashOf(activation);
-	recent.get(clock)?.delete(id);
+	recentCrashes.get(clock)?.delete(id);
 	if (crash === undefined) return;
-	const here = recent.get(clock) ?? new Map<string, ActorEnd>();
-	recent.set(clock, here.set(id, crash));
-	clock.schedule(REMEMBER_MS, () => {
+	const here = recentCrashes.get(clock) ?? new Map<string, ActorEnd>();
+	recentCrashes.set(clock, here.set(id, crash));
+	clock.schedule(CRASH_RETENTION_MS, () => {
 		if (here.get(id) === crash) here.delete(id);
 	});
 }
 
-export const findRecentCrash = (id: string, clock: Clock): ActorEnd | undefined => recent.get(clock)?.get(id);
+export const findRecentCrash = (id: string, clock: Clock): ActorEnd | undefined => recentCrashes.get(clock)?.get(id);
 
 /** Returns the error that refuses a message after an early crash, or undefined if there was none. */
 export function refusalOf(actor: string, end: ActorEnd | undefined): SkeinError | undefined {

@@ -1,4 +1,4 @@
-/** One node's part in keyed actors. It locates them for callers on this node, owns a share of the directory, and hosts some of the actors. */
+/** The keyed (virtual) actors of one node. It locates them for callers on this node, owns a share of the directory, and hosts some of the actors. */
 import { backoff, type Clock, isClusterNode, SkeinError, type StateStore, wait } from "@skein/kernel";
 import type { Runtime } from "@skein/runtime";
 import { PartitionGuard } from "@skein/runtime/seam";
@@ -8,14 +8,14 @@ import type { StoreCheck } from "../state/store-check.js";
 import type { Handovers } from "../topics/handovers.js";
 import { ActiveLimit } from "./active-limit.js";
 import { Departures } from "./departures.js";
-import type { Directory, Entry, OwnerResponse, Spot } from "./directory.js";
+import type { ActivationAddress, Directory, Entry, OwnerResponse } from "./directory.js";
 import { DirectoryOwner } from "./directory-owner.js";
 import { EarlierTells, type EarlierTellsOptions } from "./earlier-tells.js";
-import { entryOf, identityOf, unseen } from "./identity.js";
+import { entryOf, identityOf, unreachableActor } from "./identity.js";
 import {
 	type ActorLookup,
 	askOwner,
-	FIND,
+	FIND_ID,
 	type FoundActor,
 	forgetIdentity,
 	type IdentityHandlers,
@@ -31,7 +31,7 @@ import { MAX_ATTEMPTS, MAX_DELAY_MS } from "./retry-with-owner.js";
 import type { TellsReport } from "./tell-reports.js";
 
 /** Activations that share this object also share the check that the node can take them. */
-const HERE = { local: true };
+const LOCAL_PLACEMENT = { local: true };
 
 export interface IdentitiesOptions extends Pick<EarlierTellsOptions, "onTellsLeft"> {
 	/** The home that creates and supervises the actors of this node. */
@@ -70,8 +70,8 @@ export class Identities implements IdentityHandlers {
 	readonly #limit: ActiveLimit | undefined;
 	readonly #claims = new OwnerClaims();
 	readonly #memberWatch: MemberWatch;
-	/** The actors that are active or activating here, with the numbers of their threads. */
-	readonly #living = new Map<string, Promise<number>>();
+	/** The actors that are active or activating here, with the numbers of their threads. Orleans calls this the catalog. */
+	readonly #activations = new Map<string, Promise<number>>();
 
 	constructor(runtime: Runtime, options: IdentitiesOptions) {
 		const { home, clock, store, storeCheck, handovers, doubt, onMoved, onTellsLeft, maxActive } = options;
@@ -82,9 +82,10 @@ export class Identities implements IdentityHandlers {
 		this.#onActivation = options.onActivation;
 		this.#onChange = options.onChange;
 		this.#clock = clock;
-		this.#nodes = new NodeNames(runtime, FIND);
+		this.#nodes = new NodeNames(runtime, FIND_ID);
 		this.#storeCheck = storeCheck;
 		this.#partition = new PartitionGuard(runtime, "it hosts no keyed actors");
+		const activations = this.#activations;
 		const releases = new Releases(runtime);
 		this.earlierTells = new EarlierTells(runtime, { ownerOf: (id) => this.#directory.ownerOf(id), onTellsLeft });
 		this.#owner = new DirectoryOwner(runtime, {
@@ -93,7 +94,7 @@ export class Identities implements IdentityHandlers {
 			partition: this.#partition,
 			releases,
 			earlierTells: this.earlierTells,
-			living: this.#living,
+			activations,
 		});
 		this.#directory = this.#owner.directory;
 		this.departures = new Departures({
@@ -105,12 +106,12 @@ export class Identities implements IdentityHandlers {
 			releases,
 			here: this,
 			sharesStore: (member) => storeCheck.isSharedWith(member),
-			living: this.#living,
+			activations,
 			ownerOf: (id) => this.#directory.ownerOf(id),
 		});
 		if (maxActive !== undefined)
-			this.#limit = new ActiveLimit({ max: maxActive, clock, home, nodes: this.#nodes, living: this.#living });
-		const watched = { home, nodes: this.#nodes, partition: this.#partition, living: this.#living };
+			this.#limit = new ActiveLimit({ max: maxActive, clock, home, nodes: this.#nodes, activations });
+		const watched = { home, nodes: this.#nodes, partition: this.#partition, activations };
 		this.#memberWatch = new MemberWatch(runtime, { ...watched, doubt, onChange: () => this.#onMembersChanged() });
 	}
 
@@ -135,7 +136,7 @@ export class Identities implements IdentityHandlers {
 				const mayRetry = !this.#nodes.members().includes(owner) || this.#owner.wasInterrupted(owner, error);
 				if (attempt >= MAX_ATTEMPTS || !mayRetry) throw error;
 			}
-			if (attempt >= MAX_ATTEMPTS) throw unseen(lookup.id);
+			if (attempt >= MAX_ATTEMPTS) throw unreachableActor(lookup.id);
 			await wait(this.#clock, backoff(attempt, 1, MAX_DELAY_MS));
 		}
 	}
@@ -147,21 +148,21 @@ export class Identities implements IdentityHandlers {
 	async host(id: string, module: string | undefined, owner?: string, tells?: readonly TellsReport[]): Promise<number> {
 		if (owner !== undefined) this.#claims.check(id, owner);
 		if (tells !== undefined) this.earlierTells.add(tells);
-		let living = this.#living.get(id);
-		if (living === undefined) {
+		let activation = this.#activations.get(id);
+		if (activation === undefined) {
 			// The node may stop before the activation has failed, and listeners would take the actor for lost.
 			this.#refuseIfDraining();
-			living = this.#make(id, module);
-			this.#living.set(id, living);
-			this.#onActivation(living);
+			activation = this.#activate(id, module);
+			this.#activations.set(id, activation);
+			this.#onActivation(activation);
 			this.#onChange(id, false);
-			living.catch(() => this.#remove(id));
+			activation.catch(() => this.#remove(id));
 		}
-		return living;
+		return activation;
 	}
 
 	async hasLeft(id: string, key: number): Promise<boolean> {
-		if ((await this.#living.get(id)?.catch(() => undefined)) !== key) return true;
+		if ((await this.#activations.get(id)?.catch(() => undefined)) !== key) return true;
 		const isOpen = await this.#nodes.thread(key).spawnFn(entryOf(id), ["holds", id, true]);
 		if (isOpen === true) return false;
 		await new Promise((resolve) => this.#home.watch(id, resolve));
@@ -179,11 +180,11 @@ export class Identities implements IdentityHandlers {
 	}
 
 	hosts(id: string): boolean {
-		return this.#living.has(id);
+		return this.#activations.has(id);
 	}
 
 	get ids(): readonly string[] {
-		return [...this.#living.keys()];
+		return [...this.#activations.keys()];
 	}
 
 	get members(): readonly string[] {
@@ -191,14 +192,14 @@ export class Identities implements IdentityHandlers {
 	}
 
 	get count(): number {
-		return this.#living.size;
+		return this.#activations.size;
 	}
 
 	end(id: string): Promise<void> {
 		return this.#home.stop(id, true);
 	}
 
-	forget(id: string, spot: Spot): Promise<void> {
+	forget(id: string, spot: ActivationAddress): Promise<void> {
 		return this.#directory.forget(id, spot);
 	}
 
@@ -207,9 +208,9 @@ export class Identities implements IdentityHandlers {
 		this.#claims.add(owner, members, (other) => this.#nodes.nameOf(other) !== undefined);
 		const entries = new Map(await this.#directory.handOver(owner, members));
 		const ownerAmong = ownersAmong(members);
-		for (const [id, living] of this.#living) {
+		for (const [id, activation] of this.#activations) {
 			if (ownerAmong(id) !== owner) continue;
-			const key = await living.catch(() => undefined);
+			const key = await activation.catch(() => undefined);
 			if (key !== undefined) entries.set(id, { host, key });
 		}
 		await this.earlierTells.handOver(owner, (id) => ownerAmong(id) === owner);
@@ -230,9 +231,9 @@ export class Identities implements IdentityHandlers {
 		return [identity.key, saved, refusal, this.#limit !== undefined, this.earlierTells.predecessorsOf(id)];
 	};
 
-	async #make(id: string, module: string | undefined): Promise<number> {
+	async #activate(id: string, module: string | undefined): Promise<number> {
 		const { entry, key } = identityOf(id)!;
-		const request = { id, entry, module, words: HERE, restart: undefined };
+		const request = { id, entry, module, words: LOCAL_PLACEMENT, restart: undefined };
 		const { changes } = this.#memberWatch;
 		await this.#handovers.takeOver(id);
 		const saved = await this.#load(id);
@@ -264,13 +265,13 @@ export class Identities implements IdentityHandlers {
 	}
 
 	#remove(id: string, isLost = false): void {
-		this.#living.delete(id);
+		this.#activations.delete(id);
 		this.#onChange(id, isLost);
 		// It may not have continued the subscriptions that were taken over for it.
 		void this.#handovers.announce(id);
 	}
 
-	async #ended(id: string, spot: Spot, isLost: boolean): Promise<void> {
+	async #ended(id: string, spot: ActivationAddress, isLost: boolean): Promise<void> {
 		this.#remove(id, isLost);
 		const owner = this.#directory.ownerOf(id);
 		// If this notification is lost, the owner learns of the end when a caller does not find the actor.

@@ -11,7 +11,7 @@ import {
 import type { Unsaved } from "../actor-call.js";
 import type { ActorAddress } from "../home-actor.js";
 import { type MoveReport, moveSpawned } from "../vacate-spawned.js";
-import type { Entry, OwnerResponse, Spot } from "./directory.js";
+import type { ActivationAddress, Entry, OwnerResponse } from "./directory.js";
 import { checkAccess, identityOf } from "./identity.js";
 import type { TellsReport } from "./tell-reports.js";
 
@@ -41,7 +41,7 @@ export interface FoundActor extends ActorAddress {
 export interface Move {
 	readonly id: string;
 	readonly module: string | undefined;
-	readonly from: Spot;
+	readonly from: ActivationAddress;
 	/** The instance of the node to which it moves. */
 	readonly to: string;
 }
@@ -70,10 +70,10 @@ export interface IdentityHandlers {
 	host(id: string, module: string | undefined, owner?: string, tells?: readonly TellsReport[]): Promise<number>;
 	/** Resolves with true if the actor does not live in that thread of this node. If it is stopping, this waits for the end. */
 	hasLeft(id: string, key: number): Promise<boolean>;
-	/** Ends the actor, because another one has the same identity. */
+	/** Ends a duplicate activation. */
 	end(id: string): Promise<void>;
-	/** Called when the actor has ended at `spot`. */
-	forget(id: string, spot: Spot): Promise<void>;
+	/** Called when the activation at that address has ended. */
+	forget(id: string, spot: ActivationAddress): Promise<void>;
 	/** Lets the actor move to another node. Resolves with true if it has. */
 	move(move: Move): Promise<boolean>;
 	/** Ends the actor between two messages, with its states saved. Resolves with false if it has to stay. */
@@ -108,11 +108,11 @@ function hereFor(id: string): IdentityHandlers {
 	return here();
 }
 
-export const FIND = "skein/actors/identity";
+export const FIND_ID = "skein/actors/identity";
 
 /** References call this function on their own node. It first waits for `delay` milliseconds. */
 export const findIdentity = distributed(
-	{ id: FIND, ...service },
+	{ id: FIND_ID, ...service },
 	async (lookup: ActorLookup, delay = 0): Promise<FoundActor> => {
 		const identities = hereFor(lookup.id);
 		if (delay > 0) await wait(findCurrentTask()!.clock, delay);
@@ -155,7 +155,7 @@ export const endIdentity = distributed(
 
 export const forgetIdentity = distributed(
 	{ id: "skein/actors/forget", ...service },
-	(id: string, spot: Spot): Promise<void> => hereFor(id).forget(id, spot),
+	(id: string, spot: ActivationAddress): Promise<void> => hereFor(id).forget(id, spot),
 );
 
 export const moveIdentity = distributed(

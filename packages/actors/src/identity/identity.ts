@@ -36,7 +36,7 @@ export const checkAccess = (id: string): void => currentCaller().checkCall(ident
 export const entryOf = (id: string): ActorEntry => learnClass(identityOf(id)!.entry).fn as ActorEntry;
 
 /** The error for an actor that lives on a node without a link. */
-export function unseen(id: string): SkeinError {
+export function unreachableActor(id: string): SkeinError {
 	const { entry, key } = identityOf(id)!;
 	return new SkeinError(
 		"SKEIN_UNSCHEDULABLE",

@@ -4,7 +4,7 @@ import type { RunningTask } from "@skein/runtime/seam";
 import { isReadingTopic } from "../topics/actor-readers.js";
 
 /** An actor is checked this many times per timeout, so a call only has to set a flag. It ends at most one interval late. */
-const CHECKS = 8;
+const CHECKS_PER_TIMEOUT = 8;
 /** The call that has activated an actor is sent only afterwards. With a shorter timeout alone, a slow caller would miss every activation. */
 const FIRST_MESSAGE_TIMEOUT_MS = 5_000;
 
@@ -34,12 +34,12 @@ export class IdleWatch {
 	readonly #activatedAt: number;
 	#node: QueueNode<IdleWatch> | undefined;
 	#wasCalled = true;
-	#quiet = 0;
+	#idleChecks = 0;
 
 	/** @param timeout in milliseconds */
 	constructor(cell: WatchedActor, timeout: number, task: RunningTask) {
 		const byClass = queues.get(cell.stay) ?? new Map<object, CheckQueue>();
-		this.#queue = byClass.get(cell.of) ?? new CheckQueue(timeout / CHECKS, task.successor());
+		this.#queue = byClass.get(cell.of) ?? new CheckQueue(timeout / CHECKS_PER_TIMEOUT, task.successor());
 		queues.set(cell.stay, byClass.set(cell.of, this.#queue));
 		this.#cell = cell;
 		this.#context = task.context;
@@ -61,12 +61,13 @@ export class IdleWatch {
 	check(now: number): void {
 		this.#node = undefined;
 		if (!this.#cell.isOpen) return;
-		const isQuiet = !this.#wasCalled && this.#cell.isIdle;
+		const wasIdle = !this.#wasCalled && this.#cell.isIdle;
 		this.#wasCalled = false;
-		this.#quiet = isQuiet ? this.#quiet + 1 : 0;
+		this.#idleChecks = wasIdle ? this.#idleChecks + 1 : 0;
 		const expectsMessage = !this.#cell.hasHandledMessage && now < this.#activatedAt + FIRST_MESSAGE_TIMEOUT_MS;
 		// The check that found the last flag came up to one interval after the call.
-		if (this.#quiet < CHECKS || expectsMessage || isReadingTopic(this.#cell)) this.#node = this.#queue.add(this, now);
+		if (this.#idleChecks < CHECKS_PER_TIMEOUT || expectsMessage || isReadingTopic(this.#cell))
+			this.#node = this.#queue.add(this, now);
 		else {
 			const task = this.#queue.task.successor();
 			task.context = this.#context;

@@ -8,18 +8,18 @@ import type { NodeNames } from "./node-names.js";
 /** How long an actor has to stop when its node is cut off by a network partition. */
 const STOP_GRACE_MS = 1_000;
 /** A node that joins may bring duplicate activations. Within this time the directory has ended one of each pair. */
-const DOUBT_MS = 5_000;
+const DOUBT_AFTER_JOIN_MS = 5_000;
 /** How often the doubt is renewed while a lost or unreached node may be running the same actors. */
-const RENEW_MS = 5_000;
+const RENEW_INTERVAL_MS = 5_000;
 /** How long a node that has reached nobody checks each message. Its seeds may be gone for good. */
-const ALONE_MS = 600_000;
+const MAX_ALONE_MS = 600_000;
 
 export interface MemberWatchOptions {
 	readonly home: ActorHome;
 	readonly nodes: NodeNames;
 	readonly partition: PartitionGuard;
 	/** The actors that are active or activating here, with a value of its own for each activation. */
-	readonly living: ReadonlyMap<string, unknown>;
+	readonly activations: ReadonlyMap<string, unknown>;
 	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
 	readonly doubt: (duration: number, id?: string) => void;
 	/** Called when nodes may have joined or left. */
@@ -30,7 +30,7 @@ export class MemberWatch {
 	/** How often the members have changed. */
 	changes = 0;
 	readonly #options: MemberWatchOptions;
-	/** Whether a node has joined since the last one has gone. */
+	/** True if the last change of the members included a join. */
 	#hasGrown = false;
 	#renewal: Timer | undefined;
 	#firstActivationAt: number | undefined;
@@ -48,8 +48,9 @@ export class MemberWatch {
 			// No event reports that a seed does not respond.
 			if (this.#renewal === undefined) this.#renewDoubt();
 		}
-		if (this.#renewal !== undefined && (partition.mayBeSplit || this.#hasStartedAlone)) doubt(2 * RENEW_MS, id);
-		else if (changes !== this.changes) doubt(DOUBT_MS, id);
+		if (this.#renewal !== undefined && (partition.mayBeSplit || this.#hasStartedAlone))
+			doubt(2 * RENEW_INTERVAL_MS, id);
+		else if (changes !== this.changes) doubt(DOUBT_AFTER_JOIN_MS, id);
 	}
 
 	async #watch(runtime: Runtime): Promise<void> {
@@ -70,26 +71,30 @@ export class MemberWatch {
 
 	/**
 	 * Where both sides of a partition continue, only the store knows what the other side has saved, so each message is checked. A dead
-	 * machine looks the same and never returns. So once another node has joined, one check in each interval must do.
+	 * machine looks the same and never returns. So once another node has joined, there is only one check in each interval.
 	 */
 	#renewDoubt(): void {
 		const { home, partition, doubt } = this.#options;
 		this.#renewal?.cancel();
 		this.#renewal = undefined;
-		if (!partition.mayBeSplit && !this.#missesSeed) return;
-		this.#renewal = home.clock.schedule(RENEW_MS, () => this.#renewDoubt());
-		doubt((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_MS : 0);
+		if (!partition.mayBeSplit && !this.#hasUnreachedSeed) return;
+		this.#renewal = home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewDoubt());
+		doubt((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_INTERVAL_MS : 0);
 	}
 
 	/** A node that has never had a keyed actor has nothing to check. */
-	get #missesSeed(): boolean {
+	get #hasUnreachedSeed(): boolean {
 		return this.#firstActivationAt !== undefined && this.#options.partition.hasUnreachedSeeds;
 	}
 
 	/** Whether an unreached seed is worth a check of each message. Many healthy clusters list a seed that is down. */
 	get #hasStartedAlone(): boolean {
 		const { home, nodes } = this.#options;
-		return this.#missesSeed && home.clock.now() < this.#firstActivationAt! + ALONE_MS && nodes.members().length === 1;
+		return (
+			this.#hasUnreachedSeed &&
+			home.clock.now() < this.#firstActivationAt! + MAX_ALONE_MS &&
+			nodes.members().length === 1
+		);
 	}
 
 	/** Puts the actors here in doubt if the members have changed. Returns the current members. */
@@ -99,19 +104,19 @@ export class MemberWatch {
 		if (hasJoined || members.length !== before.size) {
 			this.changes += 1;
 			this.#hasGrown = hasJoined;
-			this.#options.doubt(hasJoined ? DOUBT_MS : 0);
+			this.#options.doubt(hasJoined ? DOUBT_AFTER_JOIN_MS : 0);
 		}
 		return new Set(members);
 	}
 
 	/** The surviving side of the partition may activate them again soon. */
 	#endAll(): void {
-		const { home, living } = this.#options;
-		for (const [id, activation] of living) {
+		const { home, activations } = this.#options;
+		for (const [id, activation] of activations) {
 			void home.stop(id, false);
 			home.clock.schedule(STOP_GRACE_MS, () => {
 				// If the partition has healed, the key may have another activation here.
-				if (living.get(id) === activation) home.kill(id);
+				if (activations.get(id) === activation) home.kill(id);
 			});
 		}
 	}

@@ -25,7 +25,7 @@ const retryDelay = (retry: number): number => backoff(retry, 100, 2_000);
 const MAX_BACKLOG = 100;
 /** A generator that was ended still runs until its next `yield`, and then its `finally`. */
 const MAX_SAVES_AFTER_STREAMS = 3;
-const CHANGED_LATE =
+const CHANGED_AFTER_SAVE =
 	"it was changed after the last save, while a stream was open; end the stream and call save() in the disposer";
 
 /** Only its instance can tell whether a keyed actor has states. */
@@ -164,7 +164,7 @@ export class Evacuation {
 			if (!(await this.#save(cell))) return;
 		}
 		const onEnd = (): void => {
-			if (needsSave(cell)) this.#lose(cell, CHANGED_LATE);
+			if (needsSave(cell)) this.#lose(cell, CHANGED_AFTER_SAVE);
 		};
 		cell.signal.addEventListener("abort", onEnd, { once: true });
 	}

@@ -22,7 +22,7 @@ export const NEWEST_TIMEOUT_MS = 2_000;
 /** How long an actor that was refused waits for another node. */
 const REFUSED_TIMEOUT_MS = 5_000;
 /** A pending actor checks this often whether the excluded nodes still should be, and whether all nodes are stopping. */
-const RECHECK_MS = 100;
+const POLL_MS = 100;
 
 /** Whether an activation has failed because all nodes are stopping (N5). */
 export const isLastNodeError = (error: unknown): boolean =>
@@ -56,7 +56,7 @@ export class NodeChoice {
 		for (;;) {
 			const exclude = [...outdated, ...remembered, ...refusals.keys()];
 			try {
-				return await place(exclude.length === 0 ? {} : { exclude, pendingTimeout: RECHECK_MS });
+				return await place(exclude.length === 0 ? {} : { exclude, pendingTimeout: POLL_MS });
 			} catch (error) {
 				const refuser = this.findRefuser(error);
 				const isPending = isSkeinError(error, "SKEIN_PENDING_TIMEOUT");
@@ -96,13 +96,13 @@ export class NodeChoice {
 		return new Promise((resolve, reject) => {
 			const check = (): void => {
 				const finalError = this.#findLastNodeError(lookup);
-				if (finalError === undefined) timer = clock.schedule(RECHECK_MS, check);
+				if (finalError === undefined) timer = clock.schedule(POLL_MS, check);
 				else {
 					reject(finalError);
 					located.abort();
 				}
 			};
-			let timer = clock.schedule(RECHECK_MS, check);
+			let timer = clock.schedule(POLL_MS, check);
 			void located.outcome().then((outcome) => {
 				timer.cancel();
 				resolve(outcome);

@@ -24,12 +24,12 @@ export class NodeNames {
 		return instanceOf(this.#nodes()[0]);
 	}
 
-	/** Returns the nodes that others can find, but no programs. A program without nodes is by itself. Nodes that are cut off count only if all are. */
+	/** Returns the cluster's nodes, without programs. A program without nodes is its own only member. Nodes that are cut off count only if all are. */
 	members(): string[] {
 		const nodes = this.#nodes();
 		const members = nodes.filter((node, at) => (at === 0 ? isClusterNode(node) : this.#takesPart(node)));
-		const whole = members.filter(({ labels }) => labels[CUT_OFF] === undefined);
-		return ([whole, members].find(({ length }) => length > 0) ?? nodes.slice(0, 1)).map(instanceOf);
+		const connected = members.filter(({ labels }) => labels[CUT_OFF] === undefined);
+		return ([connected, members].find(({ length }) => length > 0) ?? nodes.slice(0, 1)).map(instanceOf);
 	}
 
 	/** Returns the names of the nodes on which no such actor may live. */
@@ -97,8 +97,8 @@ const DISCOVERY_TIMEOUT_MS = 3_000;
 export class UndiscoveredNodes {
 	readonly #runtime: Pick<Runtime, "nodes" | "cluster">;
 	readonly #clock: Pick<Clock, "now">;
-	/** When this node first missed each of them, by its instance or its name. */
-	readonly #missedAt = new Map<string, number>();
+	/** Since when this node has waited for each of them, by its instance or its name. */
+	readonly #awaitedSince = new Map<string, number>();
 
 	constructor(runtime: Pick<Runtime, "nodes" | "cluster">, clock: Pick<Clock, "now">) {
 		this.#runtime = runtime;
@@ -112,11 +112,11 @@ export class UndiscoveredNodes {
 		// Others may still report a node that this one has lost.
 		const gone = new Set(nodes.flatMap(({ name, ago }) => (ago === undefined ? [] : [name])));
 		const reported = nodes.flatMap(({ name, state }) => (state === "known" && !gone.has(name) ? [name] : []));
-		for (const node of this.#missedAt.keys()) if (known.has(node)) this.#missedAt.delete(node);
+		for (const node of this.#awaitedSince.keys()) if (known.has(node)) this.#awaitedSince.delete(node);
 		const now = this.#clock.now();
 		const missed = [...seen, ...reported].filter((node) => !known.has(node));
-		for (const node of missed) if (!this.#missedAt.has(node)) this.#missedAt.set(node, now);
-		return missed.some((node) => now - this.#missedAt.get(node)! < DISCOVERY_TIMEOUT_MS);
+		for (const node of missed) if (!this.#awaitedSince.has(node)) this.#awaitedSince.set(node, now);
+		return missed.some((node) => now - this.#awaitedSince.get(node)! < DISCOVERY_TIMEOUT_MS);
 	}
 }
 
@@ -155,9 +155,9 @@ export function planMoves(counts: ReadonlyMap<string, number>, self: string): re
 	const slots = nodes.flatMap(([node, count]) => Array<string>(Math.max(0, Math.floor(average) - count)).fill(node));
 	let taken = 0;
 	for (const [node, count] of nodes) {
-		const gives = Math.max(0, count - Math.ceil(average));
-		if (node === self) return slots.slice(taken, taken + gives);
-		taken += gives;
+		const surplus = Math.max(0, count - Math.ceil(average));
+		if (node === self) return slots.slice(taken, taken + surplus);
+		taken += surplus;
 	}
 	return [];
 }

@@ -14,7 +14,7 @@ export interface RebalancerOptions {
 	readonly members: () => readonly string[];
 	readonly self: string;
 	/** Returns the ids of the actors that live here. */
-	readonly living: () => Iterable<string>;
+	readonly activeIds: () => Iterable<string>;
 	/** Resolves with the number of actors on that node. */
 	readonly count: (member: string) => PromiseLike<number>;
 	/** Resolves with true if the actor has moved. */
@@ -22,18 +22,18 @@ export interface RebalancerOptions {
 }
 
 /** Several nodes often join together, so the first round waits this long. */
-const SETTLE_MS = 2_000;
+const INITIAL_DELAY_MS = 2_000;
 const MAX_CONCURRENT_MOVES = 4;
 /** The last of these rounds is about an hour after the first. The actors that are left then probably can never move. */
-const MAX_FRUITLESS_ROUNDS = 10;
+const MAX_ROUNDS_WITHOUT_MOVE = 10;
 
 export class Rebalancer {
 	readonly #options: RebalancerOptions;
 	#members: ReadonlySet<string>;
-	#isPlanned = false;
+	#isScheduled = false;
 	#retry: Timer | undefined;
 	/** The number of rounds since a node joined or an actor moved. */
-	#fruitless = 0;
+	#roundsWithoutMove = 0;
 
 	constructor(options: RebalancerOptions) {
 		this.#options = options;
@@ -47,40 +47,40 @@ export class Rebalancer {
 		this.#members = new Set(members());
 		const hasJoined = [...this.#members].some((member) => !before.has(member));
 		if (!hasJoined) return;
-		this.#fruitless = 0;
+		this.#roundsWithoutMove = 0;
 		// A retry that is far off must not delay this.
-		if (this.#retry === undefined && this.#isPlanned) return;
+		if (this.#retry === undefined && this.#isScheduled) return;
 		this.#retry?.cancel();
 		this.#retry = undefined;
-		this.#isPlanned = true;
-		clock.schedule(SETTLE_MS, () => void this.#run());
+		this.#isScheduled = true;
+		clock.schedule(INITIAL_DELAY_MS, () => void this.#run());
 	}
 
 	async #run(): Promise<void> {
-		this.#isPlanned = false;
+		this.#isScheduled = false;
 		this.#retry = undefined;
 		// After an error, a node has gone or did not respond in time.
-		const isEven = await this.#round().catch(() => false);
-		this.#fruitless += 1;
-		if (isEven || this.#isPlanned || this.#fruitless > MAX_FRUITLESS_ROUNDS) return;
-		this.#isPlanned = true;
-		const delay = backoff(this.#fruitless, SETTLE_MS, Number.POSITIVE_INFINITY);
+		const isBalanced = await this.#round().catch(() => false);
+		this.#roundsWithoutMove += 1;
+		if (isBalanced || this.#isScheduled || this.#roundsWithoutMove > MAX_ROUNDS_WITHOUT_MOVE) return;
+		this.#isScheduled = true;
+		const delay = backoff(this.#roundsWithoutMove, INITIAL_DELAY_MS, Number.POSITIVE_INFINITY);
 		this.#retry = this.#options.clock.schedule(delay, () => void this.#run());
 	}
 
 	/** Resolves with true if this node has moved away its share. */
 	async #round(): Promise<boolean> {
-		const { members, count, self, living, move } = this.#options;
+		const { members, count, self, activeIds, move } = this.#options;
 		const counts = await Promise.all(members().map(async (member) => [member, await count(member)] as const));
 		const slots = planMoves(new Map(counts), self).toReversed();
 		if (slots.length === 0) return true;
-		const ids = [...living()].values();
+		const ids = [...activeIds()].values();
 		const moveSome = async (): Promise<void> => {
 			while (slots.length > 0) {
 				const { value: id } = ids.next();
 				if (id === undefined) return;
 				const to = slots.pop()!;
-				if (await move(id, to)) this.#fruitless = 0;
+				if (await move(id, to)) this.#roundsWithoutMove = 0;
 				// Another actor may take the slot.
 				else slots.push(to);
 			}

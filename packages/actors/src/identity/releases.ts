@@ -34,7 +34,7 @@ export class Releases {
 		this.#byClass.set(entry, releases);
 		const present = new Set(nodes.map(({ instance }) => instance));
 		for (const map of [asked, known, failedAt]) for (const node of map.keys()) if (!present.has(node)) map.delete(node);
-		// Only threads load the class. A node that would not run it is not made to.
+		// Only threads load the class. A node that would not run it is not asked, so that it need not load it.
 		const hosts = nodes.filter(
 			({ threads, taints, functions }) => threads > 0 && taints.length === 0 && (functions?.has(entry) ?? true),
 		);

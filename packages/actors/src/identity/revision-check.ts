@@ -2,7 +2,7 @@
  * Prevents an activation from responding from an outdated state when another one may have existed concurrently, as after a network partition.
  * While it is in doubt, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
  * For a class with `staleReads: false`, a confirmation also expires.
- * If the store does not respond, the doubt stays. The message then starts with a warning, or fails if the class has `staleReads: false`.
+ * If the store does not respond, the activation stays in doubt. The message then starts with a warning, or fails if the class has `staleReads: false`.
  */
 import { type Clock, errorMessage, SkeinError, waitAtMost } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
@@ -20,18 +20,18 @@ const warnedAt = new WeakMap<Clock, Map<ActorClass, number>>();
 
 /** Returns the method for a message that arrives now. If the state is outdated, the activation ends and the caller finds the next one. */
 export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMethod {
-	const known = findDoubt(turn.cell, turn.task.clock);
-	return known === undefined ? method : withCheck(turn, method, known);
+	const doubt = findDoubt(turn.cell, turn.task.clock);
+	return doubt === undefined ? method : withCheck(turn, method, doubt);
 }
 
-function withCheck(turn: ActorTurn, method: ActorMethod, known: Doubt): ActorMethod {
-	known.arrived += 1;
-	const number = known.arrived;
+function withCheck(turn: ActorTurn, method: ActorMethod, doubt: Doubt): ActorMethod {
+	doubt.arrived += 1;
+	const number = doubt.arrived;
 	// If the check used up the time limit of a tell, nobody would learn that the method has not run. So each gets the whole limit.
 	const { task, limit } = turn;
 	turn.limit = 0;
 	return async function (this: unknown, ...args: unknown[]) {
-		if (number > known.checked) await check(turn, known, limit);
+		if (number > doubt.checked) await check(turn, doubt, limit);
 		if (task.aborted) return undefined;
 		return limit === 0 ? method.apply(this, args) : runWithin(task, limit, () => toPromise(method.apply(this, args)));
 	};
@@ -45,10 +45,10 @@ async function compare({ cell, task }: ActorTurn, limit: number): Promise<boolea
 	return response === false ? { error: `no response within ${limit} ms` } : response[0];
 }
 
-async function check(turn: ActorTurn, known: Doubt, limit: number): Promise<void> {
+async function check(turn: ActorTurn, doubt: Doubt, limit: number): Promise<void> {
 	const { cell } = turn;
 	const task = findCurrentTask()!;
-	const [{ arrived }, startedAt] = [known, task.clock.now()];
+	const [{ arrived }, startedAt] = [doubt, task.clock.now()];
 	const isCurrent = await compare(turn, limit);
 	if (isCurrent === false) {
 		void cell.stop(false, task);
@@ -56,8 +56,8 @@ async function check(turn: ActorTurn, known: Doubt, limit: number): Promise<void
 	}
 	if (isCurrent === undefined || (isCurrent !== true && task.aborted)) return;
 	if (isCurrent !== true) return onUnconfirmed(turn, isCurrent.error);
-	known.checked = Math.max(known.checked, arrived);
-	if (startedAt < known.until || doubts.get(cell) !== known) return;
+	doubt.checked = Math.max(doubt.checked, arrived);
+	if (startedAt < doubt.until || doubts.get(cell) !== doubt) return;
 	if (allowsStaleReads(cell.of)) doubts.delete(cell);
 	else expireConfirmation(cell, startedAt);
 }

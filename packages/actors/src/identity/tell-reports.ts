@@ -2,7 +2,7 @@
 import { distributed } from "@skein/registry";
 import { currentService, findCurrentTask, type NodeService, type RunningTask } from "@skein/runtime/seam";
 import type { TellsLeft } from "../actor-call.js";
-import type { Spot } from "./directory.js";
+import type { ActivationAddress } from "./directory.js";
 import { checkAccess } from "./identity.js";
 
 /** The limit of each wait for the tells of an earlier activation, or for a report of them. */
@@ -10,7 +10,7 @@ export const ARRIVAL_TIMEOUT_MS = 5_000;
 /** How long a report is retained. A tell that waits longer for the activation of its receiver fails. */
 export const RETENTION_MS = 30_000;
 
-export interface TellsReport extends Spot, TellsLeft {
+export interface TellsReport extends ActivationAddress, TellsLeft {
 	readonly actor: string;
 }
 
@@ -36,10 +36,10 @@ export const reportTells = distributed(
 	(report: Omit<TellsReport, "host">): Promise<void> => hereFor([report]).report(report),
 );
 
-export const NOTE_TELLS = "skein/actors/note-tells";
+export const NOTE_TELLS_ID = "skein/actors/note-tells";
 
 /** Gives reports to the owner of their ids. */
 export const noteTells = distributed(
-	{ id: NOTE_TELLS, module: import.meta.url, service: "actors" },
+	{ id: NOTE_TELLS_ID, module: import.meta.url, service: "actors" },
 	(reports: readonly TellsReport[]): void => hereFor(reports).add(reports),
 );

@@ -3,7 +3,7 @@ import { BoundedMap } from "@skein/kernel";
 import { nextTick } from "@skein/kernel/next-tick";
 import type { Repetition } from "./reminder-record.js";
 
-const MINUTE = 60_000;
+const MINUTE_MS = 60_000;
 /** A tick takes milliseconds to compute, and many actors have the same expression. */
 const ticks = new BoundedMap<string, number>(100);
 
@@ -16,7 +16,7 @@ export function nextDue(repeat: Repetition, after: number): number {
 		const { every, from } = repeat;
 		return from + (Math.floor((after - from) / every) + 1) * every;
 	}
-	const key = JSON.stringify([repeat.cron, repeat.timeZone, Math.floor(after / MINUTE)]);
+	const key = JSON.stringify([repeat.cron, repeat.timeZone, Math.floor(after / MINUTE_MS)]);
 	const tick = ticks.get(key) ?? nextTick(repeat.cron, repeat.timeZone, after);
 	ticks.set(key, tick);
 	return tick;

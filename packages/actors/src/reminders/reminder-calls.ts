@@ -21,9 +21,9 @@ interface HasReminders extends NodeService {
 }
 
 /** All nodes that fire reminders offer this function. */
-export const REMIND = "skein/actors/remind";
+export const REMIND_ID = "skein/actors/remind";
 /** The nodes that know version 2 offer this function. */
-export const POLL_BUCKET = "skein/actors/look-at-reminder-bucket";
+export const POLL_BUCKET_ID = "skein/actors/look-at-reminder-bucket";
 
 const service = { module: import.meta.url, service: "actors" };
 
@@ -34,7 +34,7 @@ function here(actor: string): HasReminders {
 
 /** Stores the reminder, which replaces another one for the same method. One that repeats is first due after its `due`. */
 export const setReminder = distributed(
-	{ id: REMIND, ...service },
+	{ id: REMIND_ID, ...service },
 	(reminder: StoredReminder): Promise<number> => here(reminder.actor).waker.add(reminder),
 );
 
@@ -55,14 +55,14 @@ export const pollReminders = distributed({ id: "skein/actors/look-at-reminders",
 );
 
 /** The same for version 2. */
-export const pollBucket = distributed({ id: POLL_BUCKET, ...service }, (actor: string): void =>
+export const pollBucket = distributed({ id: POLL_BUCKET_ID, ...service }, (actor: string): void =>
 	here(actor).waker.poll(pageOf(actor)),
 );
 
-export const TAKE_SHARDS = "skein/actors/take-reminder-shards";
+export const TAKE_SHARDS_ID = "skein/actors/take-reminder-shards";
 
 /** Called on the other nodes when one starts to stop. Releases before 0.4.0 do not have it. */
 export const takeShards = distributed(
-	{ id: TAKE_SHARDS, ...service },
+	{ id: TAKE_SHARDS_ID, ...service },
 	(): void => void currentService<HasReminders>().waker.pollAll(),
 );

@@ -19,18 +19,18 @@ import type { StoredReminder } from "./reminder-record.js";
 import { chainOfReminder, isWithdrawn } from "./withdrawn-reminders.js";
 
 /** Milliseconds until the next attempt if the store or the actor was not reached. */
-export const RETRY_MS = 5_000;
+export const RETRY_DELAY_MS = 5_000;
 /** The delay after the first error of a method. It is four times as long after each further one: 6 hours together. */
-const BACKOFF_MS = 1_000;
+const INITIAL_BACKOFF_MS = 1_000;
 const MAX_FAILURES = 8;
 
 /** The errors after which the method may not have started. */
-const NOT_REACHED =
+const NOT_REACHED_CODES =
 	/^SKEIN_(ACTOR_GONE|CLUSTER_SPLIT|FUNCTION_UNKNOWN|LINK_.*|NODE_DRAINING|RUNTIME_CLOSED|TASK_EVICTED|TASK_LOST|UNSCHEDULABLE)$/;
 
 /** The error of a call that the method has made to an actor that has ended is an error of the method. */
 const wasNotReached = (error: unknown, actor: string): boolean =>
-	isSkeinError(error) && NOT_REACHED.test(error.code) && (error.details.actor ?? actor) === actor;
+	isSkeinError(error) && NOT_REACHED_CODES.test(error.code) && (error.details.actor ?? actor) === actor;
 
 /** The same error may come from a call that the method has made. */
 const lacksMethod = (error: unknown, entry: string, method: string): boolean =>
@@ -67,8 +67,9 @@ export class ReminderDelivery {
 		} catch (error) {
 			if (isWithdrawn(error)) return undefined;
 			this.counts.failures += 1;
-			if (wasNotReached(error, id)) return postponed(reminder, RETRY_MS, failures);
-			const retry = failures < MAX_FAILURES ? postponed(reminder, BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
+			if (wasNotReached(error, id)) return postponed(reminder, RETRY_DELAY_MS, failures);
+			const retry =
+				failures < MAX_FAILURES ? postponed(reminder, INITIAL_BACKOFF_MS * 4 ** failures, failures + 1) : undefined;
 			const regular = repeated(reminder);
 			const next = retry === undefined || (regular !== undefined && regular.due <= retry.due) ? regular : retry;
 			if (regular !== undefined && lacksMethod(error, entry, method)) {

@@ -1,7 +1,7 @@
 /**
  * The stored form of reminders. A page holds the reminders of some actors: a line of JSON, followed by the encoded arguments in the same order.
  *
- * Version 1, which 0.3.0 reads, has one page for each of `SHARDS` shards. Version 2 divides a shard into buckets, each with a page, and has an
+ * Version 1, which 0.3.0 reads, has one page for each of `SHARD_COUNT` shards. Version 2 divides a shard into buckets, each with a page, and has an
  * index that says when each bucket is due. Later versions are rejected.
  */
 
@@ -55,23 +55,23 @@ export interface ShardIndex {
 	readonly entries: readonly (readonly [bucket: number, due: number, stamp: number])[];
 }
 
-const LINE_END = 10;
+const NEWLINE = 10;
 
 /** Nodes share the work by shards. */
-export const SHARDS = 64;
+export const SHARD_COUNT = 64;
 /** Of all shards together. With a million reminders, a bucket has about 60. */
-const BUCKETS = SHARDS * 256;
+const BUCKET_COUNT = SHARD_COUNT * 256;
 /** This record exists as soon as there was a reminder. So a cluster without any reads nothing else. */
-export const MARK = "reminders";
+export const MARKER_RECORD = "reminders";
 
 export function pageOf(actor: string): Required<Page> {
-	const bucket = mixHash(hashText(actor)) % BUCKETS;
-	return { shard: bucket % SHARDS, bucket };
+	const bucket = mixHash(hashText(actor)) % BUCKET_COUNT;
+	return { shard: bucket % SHARD_COUNT, bucket };
 }
 
 export const nameOfPage = ({ shard, bucket }: Page): string =>
-	bucket === undefined ? `${MARK}${shard}` : `${MARK}bucket${bucket}`;
-export const nameOfIndex = (shard: number): string => `${MARK}index${shard}`;
+	bucket === undefined ? `${MARKER_RECORD}${shard}` : `${MARKER_RECORD}bucket${bucket}`;
+export const nameOfIndex = (shard: number): string => `${MARKER_RECORD}index${shard}`;
 
 /** Infinity if there is no reminder. */
 export const earliestOf = (all: readonly StoredReminder[]): number =>
@@ -85,7 +85,7 @@ export function writeReminders(all: readonly StoredReminder[], version: 1 | 2): 
 
 /** @throws SKEIN_ACTOR_STATE_FORMAT */
 export function readReminders(bytes: Uint8Array): StoredReminder[] {
-	const end = bytes.indexOf(LINE_END);
+	const end = bytes.indexOf(NEWLINE);
 	type Head = Omit<StoredReminder, "args"> & { readonly length: number };
 	const { reminders } = readJson<{ readonly reminders: readonly Head[] }>(bytes.subarray(0, end));
 	let at = end + 1;
@@ -117,6 +117,6 @@ export function mayHaveReminders(settings: ServiceSettings["actors"]): boolean {
 	return (
 		typeof store !== "string" ||
 		!store.startsWith("file:") ||
-		existsSync(join(directoryOf(store), prefixOf(settings?.namespace) + MARK))
+		existsSync(join(directoryOf(store), prefixOf(settings?.namespace) + MARKER_RECORD))
 	);
 }

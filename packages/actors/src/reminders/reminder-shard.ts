@@ -8,7 +8,7 @@
  * R4  a page or index that cannot be read or written is retried, and does not hold up the other pages.
  */
 import { type Clock, errorMessage, realDate, type Timer, wait } from "@skein/kernel";
-import { postponed, RETRY_MS, warn } from "./reminder-delivery.js";
+import { postponed, RETRY_DELAY_MS, warn } from "./reminder-delivery.js";
 import { earliestOf, nameOfIndex, nameOfPage, type Page, type StoredReminder } from "./reminder-record.js";
 import type { StoredReminders } from "./stored-reminders.js";
 
@@ -16,9 +16,9 @@ const LEASE_MS = 60_000;
 /** The interval at which the store is polled without a notification. */
 export const POLL_MS = 20_000;
 /** The time until the store is read again when a method has finished and others still run. */
-const SOON_MS = 50;
+const REPOLL_DELAY_MS = 50;
 /** How many methods of one shard are called at the same time. */
-const MAX_CALLS = 100;
+const MAX_CONCURRENT_CALLS = 100;
 /** The node warns when a record has failed in this many polls in a row. */
 export const WARN_AFTER_POLLS = 3;
 
@@ -69,7 +69,7 @@ export class ReminderShard {
 			.then(() => this.#poll())
 			.then(
 				(next) => this.#pollIn(next === undefined ? undefined : Math.max(0, next - realDate())),
-				() => this.#pollIn(RETRY_MS),
+				() => this.#pollIn(RETRY_DELAY_MS),
 			);
 	}
 
@@ -89,7 +89,7 @@ export class ReminderShard {
 	#pollIn(delay: number | undefined): void {
 		this.#timer?.cancel();
 		// A call may have finished during the poll.
-		const actual = this.#changed.size > 0 ? Math.min(SOON_MS, delay ?? SOON_MS) : delay;
+		const actual = this.#changed.size > 0 ? Math.min(REPOLL_DELAY_MS, delay ?? REPOLL_DELAY_MS) : delay;
 		if (actual !== undefined && !this.#isClosed) this.#timer = this.#options.clock.schedule(actual, () => this.poll());
 	}
 
@@ -100,9 +100,9 @@ export class ReminderShard {
 		this.#isQueued = false;
 		for (const bucket of this.#changed) this.#idleUntil.delete(bucket);
 		this.#changed.clear();
-		const [ownsFirst, ownsSecond] = [owns(shard, 1), owns(shard, 2)];
+		const [ownsV1, ownsV2] = [owns(shard, 1), owns(shard, 2)];
 		const busy = new Set(Array.from(this.#calls.values(), ({ bucket }) => bucket));
-		if (this.#isClosed || !(ownsFirst || ownsSecond || busy.size > 0)) {
+		if (this.#isClosed || !(ownsV1 || ownsV2 || busy.size > 0)) {
 			this.#report(undefined);
 			return undefined;
 		}
@@ -114,16 +114,14 @@ export class ReminderShard {
 			failure ??= `${record} of the actor store: ${errorMessage(error)}`;
 			return [];
 		};
-		const entries = ownsSecond
-			? await stored.index(shard).catch((error) => noteFailure(nameOfIndex(shard), error))
-			: [];
+		const entries = ownsV2 ? await stored.index(shard).catch((error) => noteFailure(nameOfIndex(shard), error)) : [];
 		const due = entries.filter((entry) => entry[1] <= now).sort((one, other) => one[1] - other[1]);
 		const stamps = new Map<Bucket, number>(due.map(([bucket, , stamp]) => [bucket, stamp]));
 		let next = Math.min(now + POLL_MS, ...entries.flatMap(([, at]) => (at > now ? [at] : [])));
-		for (const bucket of new Set([...(ownsFirst ? [undefined] : []), ...stamps.keys(), ...busy])) {
+		for (const bucket of new Set([...(ownsV1 ? [undefined] : []), ...stamps.keys(), ...busy])) {
 			if (this.#isClosed) break;
-			if (this.#calls.size >= MAX_CALLS && !busy.has(bucket)) continue;
-			const isOwner = bucket === undefined ? ownsFirst : ownsSecond;
+			if (this.#calls.size >= MAX_CONCURRENT_CALLS && !busy.has(bucket)) continue;
+			const isOwner = bucket === undefined ? ownsV1 : ownsV2;
 			try {
 				next = Math.min(next, this.#idleUntil.get(bucket) ?? (await this.#visit(bucket, isOwner, stamps.get(bucket))));
 			} catch (error) {
@@ -131,7 +129,7 @@ export class ReminderShard {
 			}
 		}
 		this.#report(failure);
-		return failure === undefined ? next : Math.min(next, realDate() + RETRY_MS);
+		return failure === undefined ? next : Math.min(next, realDate() + RETRY_DELAY_MS);
 	}
 
 	#report(failure: string | undefined): void {
@@ -159,7 +157,7 @@ export class ReminderShard {
 			this.#calls.has(number) && call?.by === by && call.until - now < LEASE_MS - POLL_MS / 2;
 		let taken: readonly StoredReminder[] = [];
 		const all = await stored.pages.change(page, (before) => {
-			taken = before.filter(isReady).slice(0, Math.max(0, MAX_CALLS - this.#calls.size));
+			taken = before.filter(isReady).slice(0, Math.max(0, MAX_CONCURRENT_CALLS - this.#calls.size));
 			const leased = new Set([...taken, ...before.filter(needsRenewal)]);
 			if (leased.size === 0) return before;
 			return before.map((one) => (leased.has(one) ? { ...one, call: { by, until: realDate() + LEASE_MS } } : one));
@@ -193,7 +191,7 @@ export class ReminderShard {
 				break;
 			} catch {
 				if (this.#isClosed) break;
-				await wait(clock, RETRY_MS);
+				await wait(clock, RETRY_DELAY_MS);
 			}
 		}
 		const version = bucket === undefined ? 1 : 2;
@@ -204,7 +202,7 @@ export class ReminderShard {
 		const isPlanned = this.#changed.size > 0;
 		this.#changed.add(bucket);
 		// Many methods may finish together.
-		if (this.#calls.size === 0 || !isPlanned) this.#pollIn(this.#calls.size === 0 ? 0 : SOON_MS);
+		if (this.#calls.size === 0 || !isPlanned) this.#pollIn(this.#calls.size === 0 ? 0 : REPOLL_DELAY_MS);
 	}
 
 	/** If the store cannot be read, the reminder counts as unchanged. */

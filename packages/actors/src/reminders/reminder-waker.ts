@@ -11,16 +11,16 @@ import { identityOf } from "../identity/identity.js";
 import { NodeNames, ownersAmong } from "../identity/node-names.js";
 import { nextDue } from "./next-due.js";
 import {
-	POLL_BUCKET,
+	POLL_BUCKET_ID,
 	pollBucket,
 	pollReminders,
-	REMIND,
-	TAKE_SHARDS,
+	REMIND_ID,
+	TAKE_SHARDS_ID,
 	takeShards,
 	type Waker,
 } from "./reminder-calls.js";
-import { RETRY_MS, ReminderDelivery, relativeModule, warn } from "./reminder-delivery.js";
-import { nameOfPage, type Page, pageOf, SHARDS, type StoredReminder } from "./reminder-record.js";
+import { RETRY_DELAY_MS, ReminderDelivery, relativeModule, warn } from "./reminder-delivery.js";
+import { nameOfPage, type Page, pageOf, SHARD_COUNT, type StoredReminder } from "./reminder-record.js";
 import { POLL_MS, ReminderShard, type ShardOptions, WARN_AFTER_POLLS } from "./reminder-shard.js";
 import type { StoredReminders } from "./stored-reminders.js";
 import { VersionChoice } from "./version-choice.js";
@@ -39,13 +39,13 @@ export class ReminderWaker implements Waker {
 	#failedPolls = 0;
 	#isClosed = false;
 
-	/** @param mayOpen whether the store costs nothing. A program without nodes opens another one only when an actor needs it */
+	/** @param mayOpen whether the store is open, or needs no connection. A program without nodes connects only when an actor needs it */
 	constructor(runtime: Runtime, stored: StoredReminders, mayOpen: () => boolean) {
 		this.#runtime = runtime;
 		this.#clock = runtime.clock;
 		this.#stored = stored;
 		this.#mayOpen = mayOpen;
-		this.#nodes = { 1: new NodeNames(runtime, REMIND), 2: new NodeNames(runtime, POLL_BUCKET) };
+		this.#nodes = { 1: new NodeNames(runtime, REMIND_ID), 2: new NodeNames(runtime, POLL_BUCKET_ID) };
 		this.#version = new VersionChoice(this.#clock, () => this.#findOldNodes());
 		this.delivery = new ReminderDelivery(runtime);
 		const options: ShardOptions = {
@@ -59,7 +59,7 @@ export class ReminderWaker implements Waker {
 			onHandover: (actor, version) => this.#notify(actor, version),
 			deliver: (reminder, isStored) => this.delivery.deliver(reminder, isStored),
 		};
-		this.#shards = Array.from({ length: SHARDS }, (_, shard) => new ReminderShard(shard, options));
+		this.#shards = Array.from({ length: SHARD_COUNT }, (_, shard) => new ReminderShard(shard, options));
 		this.#clock.schedule(0, () => void this.#watch());
 	}
 
@@ -77,7 +77,7 @@ export class ReminderWaker implements Waker {
 		const node = this.#nodes[version].nameOf(this.#owners(version)(pageOf(actor).shard) ?? "");
 		// If the notification is lost, that node finds the reminder at its next poll.
 		if (node !== undefined)
-			await callAt({ node }, { timeout: RETRY_MS, background: true }, this.#runtime.place())
+			await callAt({ node }, { timeout: RETRY_DELAY_MS, background: true }, this.#runtime.place())
 				.spawnFn(version === 1 ? pollReminders : pollBucket, actor)
 				.outcome();
 	}
@@ -98,7 +98,7 @@ export class ReminderWaker implements Waker {
 			this.#failedPolls += 1;
 			if (this.#failedPolls === WARN_AFTER_POLLS)
 				warn(`cannot read the actor store: ${errorMessage(error)}; reminders do not fire until that succeeds`);
-			this.#pollIn(RETRY_MS);
+			this.#pollIn(RETRY_DELAY_MS);
 		}
 	}
 
@@ -106,7 +106,7 @@ export class ReminderWaker implements Waker {
 	async drain(): Promise<void> {
 		this.close();
 		// Other tasks may keep this node for long. A node that misses the notification takes its shards when this one has left.
-		const nodes = new NodeNames(this.#runtime, TAKE_SHARDS);
+		const nodes = new NodeNames(this.#runtime, TAKE_SHARDS_ID);
 		const members = nodes.members();
 		if (members.includes(nodes.self))
 			for (const node of members) if (node !== nodes.self) void nodes.at(node).spawnFn(takeShards).outcome();

@@ -79,7 +79,7 @@ async function store(cell: ActorCell, method: string, timing: Timing, args: unkn
 	const turn = findCurrentTask()?.heir;
 	const isInMethod = turn instanceof ActorTurn && turn.method !== undefined;
 	if (isInMethod && timing.repeat === undefined) withdraw(cell, method, stored.number);
-	return readable(cell, { ...stored, due: await outliveReader(() => callHere().spawnFn(setReminder, stored)) });
+	return toReminder(cell, { ...stored, due: await outliveReader(() => callHere().spawnFn(setReminder, stored)) });
 }
 
 function timingOf(when: Duration | ReminderSchedule, now: number): Timing {
@@ -104,10 +104,10 @@ export async function remindersOf(cell: ActorCell): Promise<readonly Reminder[]>
 	const { id } = cell;
 	checkIdentity(id);
 	const all = await outliveReader(() => callHere().spawnFn(listReminders, id));
-	return all.sort((one, other) => one.due - other.due).map((one) => readable(cell, one));
+	return all.sort((one, other) => one.due - other.due).map((one) => toReminder(cell, one));
 }
 
-const readable = (cell: ActorCell, { actor, method, number, due, repeat, args }: StoredReminder): Reminder => ({
+const toReminder = (cell: ActorCell, { actor, method, number, due, repeat, args }: StoredReminder): Reminder => ({
 	method,
 	due: new Date(due),
 	...(repeat && { schedule: scheduleOf(repeat) }),

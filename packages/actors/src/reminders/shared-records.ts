@@ -19,7 +19,7 @@ export interface RecordKind<K, T> {
 	prepare?(key: K, before: T, after: T): Promise<void>;
 }
 
-interface Waiting<T> {
+interface QueuedChange<T> {
 	readonly change: Change<T>;
 	resolve(after: T): void;
 	reject(error: unknown): void;
@@ -29,7 +29,7 @@ export class SharedRecords<K, T> {
 	readonly #store: () => Promise<StateStore>;
 	readonly #kind: RecordKind<K, T>;
 	/** The changes that wait for the next write of each record. */
-	readonly #waiting = new Map<string, Waiting<T>[]>();
+	readonly #waiting = new Map<string, QueuedChange<T>[]>();
 
 	constructor(store: () => Promise<StateStore>, kind: RecordKind<K, T>) {
 		this.#store = store;

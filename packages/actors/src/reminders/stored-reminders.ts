@@ -11,14 +11,14 @@
 import type { StateStore } from "@skein/kernel";
 import {
 	earliestOf,
-	MARK,
+	MARKER_RECORD,
 	nameOfIndex,
 	nameOfPage,
 	type Page,
 	pageOf,
 	readIndex,
 	readReminders,
-	SHARDS,
+	SHARD_COUNT,
 	type ShardIndex,
 	type StoredReminder,
 	writeIndex,
@@ -72,13 +72,13 @@ export class StoredReminders {
 
 	/** Resolves with true if anybody has stored a reminder yet. */
 	async exist(): Promise<boolean> {
-		this.#isMarked ||= (await (await this.#store()).load(MARK)) !== undefined;
+		this.#isMarked ||= (await (await this.#store()).load(MARKER_RECORD)) !== undefined;
 		return this.#isMarked;
 	}
 
 	/** Stores the reminder in that version, and removes an earlier one for the same method in either version. */
 	async set(reminder: StoredReminder, version: 1 | 2): Promise<void> {
-		if (!(await this.exist())) await (await this.#store()).save(MARK, writeReminders([], 1), 0);
+		if (!(await this.exist())) await (await this.#store()).save(MARKER_RECORD, writeReminders([], 1), 0);
 		this.#isMarked = true;
 		const owner = this.#owner();
 		const cluster = owner === undefined ? reminder.cluster : owner.reminderMark;
@@ -115,7 +115,7 @@ export class StoredReminders {
 	/** Reads all reminders, a page at a time. */
 	async *all(): AsyncIterable<StoredReminder> {
 		if (!(await this.exist())) return;
-		for (let shard = 0; shard < SHARDS; shard += 1) {
+		for (let shard = 0; shard < SHARD_COUNT; shard += 1) {
 			yield* await this.pages.read({ shard });
 			for (const [bucket] of await this.index(shard)) yield* await this.pages.read({ shard, bucket });
 		}

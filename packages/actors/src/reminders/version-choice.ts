@@ -5,7 +5,7 @@
 import type { Clock } from "@skein/kernel";
 
 /** A node of 0.3.0 that has left may return, after a crash or in a rollback. Version 1 is only slower, so it stays in use for this long. */
-const RETURN_MS = 3_600_000;
+const ROLLBACK_WINDOW_MS = 3_600_000;
 
 export class VersionChoice {
 	readonly #clock: Pick<Clock, "now">;
@@ -35,7 +35,7 @@ export class VersionChoice {
 
 	choose(): 1 | 2 {
 		this.update();
-		if (this.#hasOldNodes || this.#clock.now() - this.#oldNodesLeftAt < RETURN_MS) return 1;
+		if (this.#hasOldNodes || this.#clock.now() - this.#oldNodesLeftAt < ROLLBACK_WINDOW_MS) return 1;
 		this.#hasChosenNew = true;
 		return 2;
 	}

@@ -11,7 +11,7 @@ import { deleteRecords, eventRecordsOf, inUse, remindersIn } from "./stored-acto
 
 const FORMAT = "skein-actors";
 /** How many actors are read or written at the same time. */
-const CONCURRENCY = 32;
+const MAX_CONCURRENT_ACTORS = 32;
 const STATE_NAME = /^[\da-f]{64}$/;
 
 interface Line {
@@ -29,8 +29,8 @@ export interface ImportCounts {
 	kept: number;
 }
 
-const toText = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
-const toBytes = (text: string): Uint8Array => Buffer.from(text, "base64");
+const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+const fromBase64 = (text: string): Uint8Array => Buffer.from(text, "base64");
 const invalid = (message: string): SkeinError => new SkeinError("SKEIN_ACTOR_STATE_FORMAT", message);
 
 /** Yields the lines for all actors, those of one class, or one actor. Each actor is consistent, but not all of them together. */
@@ -45,7 +45,7 @@ export async function* exportActors(store: StateStore, { entry, key }: Partial<I
 	const reminders = remindersIn(store);
 	for await (const { actor, args, call: _, ...rest } of one ? await reminders.list(idOf(one)) : reminders.all()) {
 		const owner = identityOf(actor)!;
-		const line: Line = { class: owner.entry, key: owner.key, reminder: { ...rest, args: toText(args) } };
+		const line: Line = { class: owner.entry, key: owner.key, reminder: { ...rest, args: toBase64(args) } };
 		if (entry === undefined || owner.entry === entry) yield JSON.stringify(line);
 	}
 	yield JSON.stringify({ complete: true });
@@ -71,9 +71,9 @@ async function lineOf(store: StateStore, name: string, wanted: string | undefine
 	for (const part of eventRecordsOf({ entry, key }, bytes)) {
 		const found = await store.load(part);
 		if (found === undefined) throw invalid(`the store lacks some events of the actor ${entry} ${JSON.stringify(key)}`);
-		events[part] = toText(found.bytes);
+		events[part] = toBase64(found.bytes);
 	}
-	return { class: entry, key, state: toText(bytes), ...(Object.keys(events).length > 0 && { events }) };
+	return { class: entry, key, state: toBase64(bytes), ...(Object.keys(events).length > 0 && { events }) };
 }
 
 /**
@@ -95,7 +95,7 @@ export async function importActors(
 			({ method, cluster }) => method === reminder.method && cluster === reminder.cluster,
 		);
 		if (known !== undefined && !replaces) return known.number === reminder.number;
-		await reminders.set({ ...reminder, actor, args: toBytes(reminder.args) }, 2);
+		await reminders.set({ ...reminder, actor, args: fromBase64(reminder.args) }, 2);
 		return true;
 	};
 	for await (const batch of inBatches(readLines(lines)))
@@ -106,13 +106,13 @@ export async function importActors(
 async function importState(store: StateStore, line: Line, replaces: boolean): Promise<boolean> {
 	const { class: entry, key, state = "", events = {} } = line;
 	const identity = { entry, key };
-	const bytes = toBytes(state);
+	const bytes = fromBase64(state);
 	readRecord(identity, bytes);
 	const known = await store.load(nameOf(identity));
 	if (known !== undefined && Buffer.from(bytes).equals(known.bytes)) return true;
 	if (known !== undefined && !replaces) return false;
 	// These records never change, so a conflict means that the store has them.
-	for (const [name, text] of Object.entries(events)) await store.save(name, toBytes(text), 0);
+	for (const [name, text] of Object.entries(events)) await store.save(name, fromBase64(text), 0);
 	if ((await store.save(nameOf(identity), bytes, known?.revision ?? 0)) === undefined) throw inUse(identity);
 	const former = known === undefined ? [] : eventRecordsOf(identity, known.bytes);
 	await deleteRecords(
@@ -161,6 +161,6 @@ function parse(text: string): Readonly<Record<string, unknown>> | undefined {
 
 async function* inBatches<T>(items: AsyncIterable<T> | Iterable<T>): AsyncIterable<readonly T[]> {
 	const batch: T[] = [];
-	for await (const item of items) if (batch.push(item) === CONCURRENCY) yield batch.splice(0);
+	for await (const item of items) if (batch.push(item) === MAX_CONCURRENT_ACTORS) yield batch.splice(0);
 	yield batch;
 }

@@ -36,8 +36,8 @@ export interface ActorLog<T, E> {
 export type Reduce<T, E> = (value: T, event: E) => T | undefined;
 
 /** When the events since the snapshot reach this number or size, they move into a record of their own. */
-const MAX_EVENTS = 100;
-const MAX_BYTES = 65_536;
+const SNAPSHOT_AFTER_EVENTS = 100;
+const SNAPSHOT_AFTER_BYTES = 65_536;
 
 const EMPTY_LOG: LogRecord = { value: undefined, events: [], earlier: [] };
 
@@ -75,11 +75,11 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	}
 
 	get value(): T {
-		this.begin();
+		this.initialize();
 		return this.#value as T;
 	}
 
-	begin(): void {
+	initialize(): void {
 		if (this.#record === undefined) this.restore();
 	}
 
@@ -92,7 +92,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	}
 
 	encode(): Uint8Array {
-		this.begin();
+		this.initialize();
 		const { value, events, earlier } = this.#record!;
 		return encodeState([VERSION, value, events, earlier]);
 	}
@@ -109,7 +109,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 		const encoded = encodeWithFiles(() => encodeState(event));
 		await fields.update(async () => {
 			const bytes = await encoded;
-			this.begin();
+			this.initialize();
 			await this.#snapshotIfFull();
 			this.#apply(bytes);
 			this.#record = { ...this.#record!, events: [...this.#record!.events, bytes] };
@@ -117,13 +117,13 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	}
 
 	events(): AsyncIterableIterator<E> {
-		this.begin();
+		this.initialize();
 		return this.#read(this.#record!);
 	}
 
 	async clear(): Promise<void> {
 		const fields = this.#requireFields();
-		this.begin();
+		this.initialize();
 		const earlier = new Set<string>();
 		await fields.clear(this.#number, () => {
 			for (const name of this.#record!.earlier) earlier.add(name);
@@ -165,7 +165,7 @@ class SavedLog<T, E> implements ActorLog<T, E>, SavedField {
 	async #snapshotIfFull(): Promise<void> {
 		const { events, earlier } = this.#record!;
 		const size = events.reduce((sum, { length }) => sum + length, 0);
-		if (events.length < MAX_EVENTS && size < MAX_BYTES) return;
+		if (events.length < SNAPSHOT_AFTER_EVENTS && size < SNAPSHOT_AFTER_BYTES) return;
 		const name = `events${randomUUID().replaceAll("-", "")}`;
 		await callHere().spawnFn(saveState, name, encodeState([VERSION, events]), 0);
 		const value = await encodeWithFiles(() => encodeState(this.#value));

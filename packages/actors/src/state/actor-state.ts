@@ -77,7 +77,7 @@ class SavedState<T> implements ActorState<T>, SavedField {
 	}
 
 	get value(): T {
-		this.begin();
+		this.initialize();
 		return this.#value as T;
 	}
 
@@ -86,7 +86,7 @@ class SavedState<T> implements ActorState<T>, SavedField {
 		this.#hasValue = true;
 	}
 
-	begin(): void {
+	initialize(): void {
 		if (!this.#hasValue) this.restore();
 	}
 

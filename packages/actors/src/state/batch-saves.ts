@@ -19,7 +19,7 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 /** The contract of `saveMany` states these. A pool of `pg` has ten connections. */
 const BATCHED = { maxSaves: 500, maxInFlight: 10 };
 /** A burst of up to this many saves is not split. */
-const MIN_SPLIT = 100;
+const MAX_UNSPLIT_SAVES = 100;
 const MAX_BATCH_BYTES = 1024 * 1024;
 /** Without `saveMany`. Redis and NATS pipeline these saves, and SQLite commits them together. */
 const UNBATCHED = { maxSaves: 1, maxInFlight: 256 };
@@ -96,7 +96,7 @@ class SaveQueue {
 	#takeBatch(): readonly QueuedSave[] {
 		const batch = new Map<string, QueuedSave>();
 		const { maxSaves, maxInFlight } = this.#limits;
-		const share = Math.min(maxSaves, Math.max(MIN_SPLIT, Math.ceil(this.#pending / maxInFlight)));
+		const share = Math.min(maxSaves, Math.max(MAX_UNSPLIT_SAVES, Math.ceil(this.#pending / maxInFlight)));
 		let size = 0;
 		while (this.#queue.first !== undefined && batch.size < share && !batch.has(this.#queue.first.name)) {
 			size += this.#queue.first.bytes.length;

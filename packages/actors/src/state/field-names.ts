@@ -55,7 +55,7 @@ export const nameIn = (instance: object, field: object): string | undefined =>
  */
 export function withTrialCell(
 	{ id, name, node, generation, of, stay }: ActorCell,
-	use: (trial: ActorCell, make: () => object) => void,
+	use: (trial: ActorCell, create: () => object) => void,
 ): void {
 	const { home, key } = stay;
 	const trial = new ActorCell({ id, name, node, generation, of, stay: { home, key, ended: () => undefined } });

@@ -30,10 +30,10 @@ import {
 	withJitter,
 } from "@skein/kernel";
 
-const DELETED = ".deleted";
-const CLAIM = "claim-";
+const DELETED_DIRECTORY = ".deleted";
+const CLAIM_PREFIX = "claim-";
 /** The name of a deleted state in the claim. */
-const REMAINS = "deleted";
+const DELETED_STATE_FILE = "deleted";
 /** The delays add up to about 4 s. */
 const MAX_ATTEMPTS = 20;
 const MAX_DELAY_MS = 500;
@@ -58,7 +58,7 @@ export function openFileStore(root: string): StateStore {
 				if (isCode(error, "ENOENT")) return [];
 				throw error;
 			});
-			for (const entry of entries) if (entry.isDirectory() && entry.name !== DELETED) yield entry.name;
+			for (const entry of entries) if (entry.isDirectory() && entry.name !== DELETED_DIRECTORY) yield entry.name;
 		},
 		close: async () => undefined,
 	};
@@ -77,13 +77,13 @@ async function load(directory: string): Promise<StoredState | undefined> {
 	}
 }
 
-/** Resolves with 0 if there is no state, and then does F7. */
+/** Resolves with 0 if there is no state, after it has removed what a killed delete has left (F7). */
 async function currentRevision(directory: string): Promise<number> {
 	const names = await namesIn(directory);
 	const revision = revisionsOf(names).at(-1);
 	if (revision !== undefined) return revision;
 	for (const name of names) {
-		if (!name.startsWith(CLAIM) || !existsSync(join(directory, name, REMAINS))) continue;
+		if (!name.startsWith(CLAIM_PREFIX) || !existsSync(join(directory, name, DELETED_STATE_FILE))) continue;
 		await remove(join(directory, name)).catch((error: unknown) => {
 			// A reader needs no right to write.
 			if (!isCode(error, "EROFS", "EACCES", "EPERM")) throw error;
@@ -94,7 +94,7 @@ async function currentRevision(directory: string): Promise<number> {
 }
 
 async function save(directory: string, bytes: Uint8Array, revision: number): Promise<number | undefined> {
-	const write = (claim: string) => writeWhole(directory, claim, bytes);
+	const write = (claim: string) => writeAndSync(directory, claim, bytes);
 	const saved = await withClaim(directory, revision, write, (claim) => linkNext(claim, revision));
 	if (saved === undefined) return undefined;
 	await Promise.all([syncUnlessDeleted(directory), revision === 0 && syncDirectory(dirname(directory))]);
@@ -105,17 +105,18 @@ async function save(directory: string, bytes: Uint8Array, revision: number): Pro
 /** Resolves with undefined after a conflict with 0.3.0, which ignores claims. */
 async function linkNext(claim: string, revision: number): Promise<{ next: number; older: number[] } | undefined> {
 	const directory = dirname(claim);
-	const next = (revision || ((await revisionsIn(join(dirname(directory), DELETED))).at(-1) ?? 0)) + 1;
+	const next = (revision || ((await revisionsIn(join(dirname(directory), DELETED_DIRECTORY))).at(-1) ?? 0)) + 1;
 	try {
 		await retryWhileOpen(() => link(claim, join(directory, String(next))));
 	} catch (error) {
 		if (isCode(error, "EEXIST")) return undefined;
 		throw error;
 	}
-	const there = await revisionsIn(directory);
-	const isUndisturbed = there.at(-1) === next && (revision === 0 ? there.length === 1 : there.includes(revision));
+	const revisions = await revisionsIn(directory);
+	const isUndisturbed =
+		revisions.at(-1) === next && (revision === 0 ? revisions.length === 1 : revisions.includes(revision));
 	// A writer that has removed the claim has seen this save, and follows it.
-	if (isUndisturbed || !existsSync(claim)) return { next, older: there.filter((one) => one < next) };
+	if (isUndisturbed || !existsSync(claim)) return { next, older: revisions.filter((one) => one < next) };
 	await removeRevision(directory, next);
 	return undefined;
 }
@@ -123,12 +124,12 @@ async function linkNext(claim: string, revision: number): Promise<{ next: number
 async function deleteState(directory: string, revision: number): Promise<boolean> {
 	if ((await currentRevision(directory)) !== revision) return false;
 	if (revision === 0) return true;
-	await noteDeleted(join(dirname(directory), DELETED), revision);
+	await noteDeleted(join(dirname(directory), DELETED_DIRECTORY), revision);
 	const create = (claim: string) => mkdir(claim).catch(ignoreGone);
 	const isDeleted = await withClaim(directory, revision, create, async (claim) => {
 		// The older ones go first, so that they never become the current state again.
 		for (const one of await revisionsIn(directory)) if (one < revision) await removeRevision(directory, one);
-		await retryWhileOpen(() => rename(join(directory, String(revision)), join(claim, REMAINS)));
+		await retryWhileOpen(() => rename(join(directory, String(revision)), join(claim, DELETED_STATE_FILE)));
 		return true;
 	}).catch((error: unknown) => {
 		if (!isCode(error, "ENOSPC", "EDQUOT")) throw error;
@@ -155,15 +156,15 @@ async function withClaim<T>(
 	commit: (claim: string) => Promise<T>,
 ): Promise<T | undefined> {
 	for (let attempt = 1; ; attempt += 1) {
-		const claim = join(directory, CLAIM + randomUUID());
+		const claim = join(directory, CLAIM_PREFIX + randomUUID());
 		try {
 			await create(claim);
 			if (!(await removeOtherClaims(claim, revision))) break;
 			return await commit(claim);
 		} catch (error) {
 			// `mkdir` fails this way only if the store's own directory cannot be created.
-			const mayPass = isGone(error) && (error as NodeJS.ErrnoException).syscall !== "mkdir";
-			if (!mayPass || attempt === MAX_ATTEMPTS) throw error;
+			const isTransient = isGone(error) && (error as NodeJS.ErrnoException).syscall !== "mkdir";
+			if (!isTransient || attempt === MAX_ATTEMPTS) throw error;
 		} finally {
 			// Also after a failed write: on a full disk, the part that was written would keep the remaining space.
 			await remove(claim);
@@ -182,7 +183,7 @@ async function removeOtherClaims(claim: string, revision: number): Promise<boole
 	const isCurrent = (revisions: readonly number[]): boolean => (revisions.at(-1) ?? 0) === revision;
 	const names = await namesIn(directory);
 	if (!isCurrent(revisionsOf(names))) return false;
-	const others = names.filter((name) => name.startsWith(CLAIM) && name !== own);
+	const others = names.filter((name) => name.startsWith(CLAIM_PREFIX) && name !== own);
 	if (others.length === 0 || !names.includes(own)) return true;
 	await Promise.all(others.map((name) => remove(join(directory, name))));
 	return isCurrent(await revisionsIn(directory));
@@ -210,7 +211,7 @@ const removeIfEmpty = (directory: string): Promise<void> => rmdir(directory).cat
 const syncUnlessDeleted = (directory: string): Promise<void> => syncDirectory(directory).catch(ignoreGone);
 
 /** Resolves when the file is on the disk. */
-async function writeWhole(directory: string, path: string, bytes: Uint8Array): Promise<void> {
+async function writeAndSync(directory: string, path: string, bytes: Uint8Array): Promise<void> {
 	const create = () => open(path, "wx");
 	const file = await create().catch(async (error: unknown) => {
 		if (!isCode(error, "ENOENT")) throw error;

@@ -10,7 +10,7 @@ import { type ActorStateOptions, migrateValue, type VersionedValue } from "./sta
 
 type Shape = ActorStateOptions<unknown> | undefined;
 
-/** The constructor has read the stored value of another field. The thread knows the names now, so a second instance gets the right one. */
+/** Thrown if the constructor has read the stored value of the wrong field. The thread knows the names now, so a second instance gets the right one. */
 export class MisreadState extends SkeinError {
 	constructor({ name }: ActorCell) {
 		super("SKEIN_ACTOR_STATE", `${name}: the constructor must create its states in the same order each time`);

@@ -7,12 +7,12 @@ import { connectNats, replicated, unlessOtherWrote } from "@skein/runtime/seam";
 
 const BUCKET = "skein-state";
 /** In milliseconds. */
-const CONNECT_TIMEOUT = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 /** How long a request is retried while a cluster elects a leader, and the delay between attempts. */
 const ELECTION_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 250;
 /** The error code of a cluster that has no leader. */
-const NO_LEADER = 10_008;
+const NO_LEADER_CODE = 10_008;
 
 type Server = Omit<Parameters<typeof connectNats>[0], "timeout">;
 
@@ -88,8 +88,8 @@ class NatsStore implements StateStore {
 			try {
 				return await request(await this.#open());
 			} catch (error) {
-				const mayReturn = this.#info?.cluster !== undefined && isNoResponse(error);
-				if (!mayReturn || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
+				const isTransient = this.#info?.cluster !== undefined && isNoResponse(error);
+				if (!isTransient || this.#isClosed || realClock.now() - since > ELECTION_TIMEOUT_MS) throw error;
 			}
 			await wait(realClock, RETRY_DELAY_MS);
 		}
@@ -110,7 +110,7 @@ class NatsStore implements StateStore {
 			this.#bucket = undefined;
 		};
 		const also = this.#info?.connect_urls ?? [];
-		const connecting = connectNats({ ...this.#server, also, timeout: CONNECT_TIMEOUT });
+		const connecting = connectNats({ ...this.#server, also, timeout: CONNECT_TIMEOUT_MS });
 		connecting.then((connection) => connection.closed()).then(forget, forget);
 		const connection = await connecting;
 		this.#info = connection.info;
@@ -130,4 +130,4 @@ function openBucket(connection: NatsConnection): Promise<KV> {
 const NO_RESPONSE = /^(?:TimeoutError|RequestError|ClosedConnectionError|NoResponders(?:Error)?|JetStreamNotEnabled)$/;
 
 const isNoResponse = (error: unknown): boolean =>
-	error instanceof JetStreamApiError ? error.code === NO_LEADER : NO_RESPONSE.test((error as Error).name);
+	error instanceof JetStreamApiError ? error.code === NO_LEADER_CODE : NO_RESPONSE.test((error as Error).name);

@@ -14,7 +14,7 @@ export const openStore = async (settings: ActorSettings): Promise<StateStore> =>
 async function openBackend({ store, login }: ActorSettings): Promise<StateStore> {
 	if (typeof store !== "string") return store;
 	warnOfStoreInTest("actor", store);
-	const kind = stateStores.find(store) ?? ownKinds(login).find(({ scheme }) => store.startsWith(`${scheme}:`));
+	const kind = stateStores.find(store) ?? builtInKinds(login).find(({ scheme }) => store.startsWith(`${scheme}:`));
 	return kind!.open(store);
 }
 
@@ -25,7 +25,7 @@ export async function openDatabaseStore(address: string): Promise<StateStore> {
 	return (await import("./postgres-store.js")).openPostgresStore(address);
 }
 
-const ownKinds = (login: ActorSettings["login"]): readonly StateStoreKind[] => [
+const builtInKinds = (login: ActorSettings["login"]): readonly StateStoreKind[] => [
 	{ scheme: "memory", open: openMemoryStore },
 	{
 		scheme: "file",
@@ -51,17 +51,17 @@ export const forgetMemoryStore = (address: string): void => void stores.delete(a
 export function openMemoryStore(address: string): StateStore {
 	const states = stores.get(address) ?? new Map<string, StoredState>();
 	stores.set(address, states);
-	const isThere = (name: string, revision: number): boolean => (states.get(name)?.revision ?? 0) === revision;
+	const hasRevision = (name: string, revision: number): boolean => (states.get(name)?.revision ?? 0) === revision;
 	return {
 		load: async (name) => states.get(name),
 		async save(name, bytes, revision) {
-			if (!isThere(name, revision)) return undefined;
+			if (!hasRevision(name, revision)) return undefined;
 			revisions += 1;
 			states.set(name, { bytes, revision: revisions });
 			return revisions;
 		},
 		async delete(name, revision) {
-			if (!isThere(name, revision)) return false;
+			if (!hasRevision(name, revision)) return false;
 			states.delete(name);
 			return true;
 		},

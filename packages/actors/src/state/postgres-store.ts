@@ -42,7 +42,7 @@ FROM locked WHERE s.name = locked.name AND s.name = ANY($1) RETURNING s.name, s.
 const LOAD_MANY =
 	"SELECT name, revision::text, encode(bytes, 'base64') AS bytes FROM skein_states WHERE name = ANY($1)";
 /** Nobody knows the sizes of the states beforehand, and they all come in one response. */
-const MAX_LOADS = 32;
+const MAX_LOADS_PER_QUERY = 32;
 
 /** The revisions of all states are counted together, so that a state which was deleted and created again gets a new one. */
 export async function openPostgresStore(address: string): Promise<StateStore> {
@@ -101,13 +101,13 @@ export async function openPostgresStore(address: string): Promise<StateStore> {
 }
 
 /** The SQLSTATEs of lost connections, of too many, and of a server that stops or starts. */
-const OUTAGES = /^(?:08|53300|57P0[1-3])/;
+const OUTAGE_CODES = /^(?:08|53300|57P0[1-3])/;
 
 /** Programs may check the driver's errors, so those of an outage only get a hidden field, which the gateway reads. */
 async function openPool(address: string): Promise<Pool> {
 	const pool = await createPool<Row>(address, "actors.store");
 	const fail = (error: Error & { severity?: string; code?: string }): never => {
-		const isOutage = error.severity === undefined || OUTAGES.test(error.code ?? "");
+		const isOutage = error.severity === undefined || OUTAGE_CODES.test(error.code ?? "");
 		throw isOutage ? Object.defineProperty(error, "isActorStoreOutage", { value: true }) : error;
 	};
 	return { query: (text, values) => pool.query(text, values).catch(fail), end: () => pool.end() };
@@ -122,7 +122,7 @@ function batchLoads(pool: Pool): (name: string) => Promise<Row | undefined> {
 		return (await pool.query(LOAD_MANY, [names])).rows;
 	};
 	return async (name) => {
-		if (open === undefined || open.names.length >= MAX_LOADS) {
+		if (open === undefined || open.names.length >= MAX_LOADS_PER_QUERY) {
 			const names: string[] = [];
 			open = { names, rows: send(names) };
 		}

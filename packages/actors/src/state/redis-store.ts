@@ -47,7 +47,7 @@ const keyOf = (name: string): string => `skein:state:${name}`;
  * The server runs a script atomically. The revision is the time in microseconds, because a state that was deleted and created again must get a
  * new one, and nothing remains of a deleted one.
  */
-const CHANGE = `
+const COMPARE_AND_SET_SCRIPT = `
 local now = redis.call('HGET', KEYS[1], 'revision') or '0'
 if now ~= ARGV[1] then return false end
 if #ARGV == 1 then
@@ -155,7 +155,7 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 	// An ACL may forbid `INFO`, which the store does not need. Any other fault shows in the next command.
 	warnOfEviction(address, String(await send(["INFO", "memory"]).catch(() => "")));
 	const change = async (name: string, ...values: readonly (string | Uint8Array)[]): Promise<number | undefined> => {
-		const revision = await send(["EVAL", CHANGE, "1", keyOf(name), ...values]);
+		const revision = await send(["EVAL", COMPARE_AND_SET_SCRIPT, "1", keyOf(name), ...values]);
 		return revision === null ? undefined : Number(String(revision));
 	};
 	return {

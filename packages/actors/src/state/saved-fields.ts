@@ -34,7 +34,7 @@ export interface SavedField {
 	/** Returns what is to be stored for the value as it is now. */
 	encode(): Uint8Array;
 	/** Takes the value from the store, unless the constructor of the actor has used the field already. */
-	begin(): void;
+	initialize(): void;
 	/** True if the value as it is now is not in the store. */
 	isChanged(stored: Uint8Array | undefined): boolean;
 	/** Takes the value from the store. */
@@ -48,10 +48,10 @@ type Encoded = Values | Promise<Values>;
 
 const NO_OTHERS = [] as const;
 const NO_WRITE = Promise.resolve();
-const all = new WeakMap<ActorCell, SavedFields>();
+const fieldsByCell = new WeakMap<ActorCell, SavedFields>();
 
 /** Returns undefined for an actor that is not keyed. */
-export const fieldsOf = (cell: ActorCell): SavedFields | undefined => all.get(cell);
+export const fieldsOf = (cell: ActorCell): SavedFields | undefined => fieldsByCell.get(cell);
 
 /**
  * Creates the instance of a keyed actor. Its fields find their saved values meanwhile.
@@ -60,12 +60,12 @@ export const fieldsOf = (cell: ActorCell): SavedFields | undefined => all.get(ce
 export function withStored<T extends object>(
 	cell: ActorCell,
 	saved: StoredState | undefined,
-	make: () => T,
+	create: () => T,
 	refused?: Refusal,
 ): T {
 	const fields = new SavedFields(cell, saved, refused);
-	all.set(cell, fields);
-	return fields.construct(make);
+	fieldsByCell.set(cell, fields);
+	return fields.construct(create);
 }
 
 export class SavedFields {
@@ -84,14 +84,14 @@ export class SavedFields {
 	#stored: (CompactBytes | undefined)[] = [];
 	/** Undefined if the callbacks of all updates have finished. */
 	#updates: PendingUpdates | undefined;
-	/** Set when a change was undone. */
-	#undone: { readonly why: unknown } | undefined;
+	/** Set when a change was rolled back. */
+	#lastRollback: { readonly why: unknown } | undefined;
 
 	constructor(cell: ActorCell, saved: StoredState | undefined, refused?: Refusal) {
 		this.#refused = refused;
 		this.#cell = cell;
 		this.#revision = saved?.revision ?? 0;
-		const runTrial = (): void => withTrialCell(cell, (trial, make) => withStored(trial, undefined, make));
+		const runTrial = (): void => withTrialCell(cell, (trial, create) => withStored(trial, undefined, create));
 		this.#loaded = saved && new LoadedRecord(cell, saved.bytes, runTrial);
 	}
 
@@ -99,9 +99,9 @@ export class SavedFields {
 		return identityOf(this.#cell.id)!;
 	}
 
-	/** Another object after each change that was undone. */
+	/** A new object after each rollback, so that callers can detect one. */
 	get lastRollback(): object | undefined {
-		return this.#undone;
+		return this.#lastRollback;
 	}
 
 	get all(): readonly SavedField[] {
@@ -122,20 +122,20 @@ export class SavedFields {
 		return this.#fields.length - 1;
 	}
 
-	construct<T extends object>(make: () => T): T {
+	construct<T extends object>(create: () => T): T {
 		let instance: T;
 		try {
-			instance = make();
+			instance = create();
 		} catch (error) {
 			throw this.#loaded?.wasMisread() ? new MisreadState(this.#cell) : error;
 		}
 		this.#isConstructed = true;
-		if (this.#fields.length > 0) this.#begin(instance);
+		if (this.#fields.length > 0) this.#initialize(instance);
 		return instance;
 	}
 
 	/** The instance reveals the names of its fields. */
-	#begin(instance: object): void {
+	#initialize(instance: object): void {
 		const [cell, loaded] = [this.#cell, this.#loaded];
 		const own = this.#fields.map((field) => nameIn(instance, field));
 		const usual = knownNames.get(cell.of);
@@ -148,7 +148,7 @@ export class SavedFields {
 		if (loaded?.contradicts(names)) throw new MisreadState(cell);
 		loaded?.checkOwner(names);
 		this.#stored = this.#fields.map(({ shape }, at) => this.#stored[at] ?? loaded?.load(shape, at, names));
-		for (const field of this.#fields) field.begin();
+		for (const field of this.#fields) field.initialize();
 		const others = loaded?.othersThan(names) ?? NO_OTHERS;
 		if (others.length > 0) {
 			this.#others = others;
@@ -192,7 +192,7 @@ export class SavedFields {
 		let isCurrent = await compare();
 		// If this activation has written meanwhile, that may be the difference. Then it is confirmed between two writes.
 		if (isCurrent === false)
-			await this.#inTurn(async () => {
+			await this.#enqueue(async () => {
 				if (this.#stored !== before) isCurrent = await compare();
 			});
 		return isCurrent;
@@ -210,7 +210,7 @@ export class SavedFields {
 		};
 		// Which fields are stored is known only after the earlier writes.
 		const select = (values: Values): Values => values.map((bytes, one) => (isPersisted(one) ? bytes : undefined));
-		await this.#saveLater(encode, select, (error) => this.#undo(error, [this.#fields[at]!]));
+		await this.#saveLater(encode, select, (error) => this.#rollBack(error, [this.#fields[at]!]));
 	}
 
 	/** Saves the values after `change`, or undoes it. */
@@ -226,7 +226,7 @@ export class SavedFields {
 				await runChange(this, change);
 				values = await this.#encode();
 			} catch (error) {
-				this.#undo(error);
+				this.#rollBack(error);
 				throw error;
 			} finally {
 				onDone();
@@ -234,12 +234,12 @@ export class SavedFields {
 			try {
 				await this.#write(values);
 			} catch (error) {
-				this.#undo(error);
+				this.#rollBack(error);
 				await this.#compare();
 				throw error;
 			}
 		};
-		return this.#inTurn(write, onDone);
+		return this.#enqueue(write, onDone);
 	}
 
 	#encode(): Encoded {
@@ -248,22 +248,22 @@ export class SavedFields {
 
 	/** Saves the values as they are now, or as the pending updates leave them. */
 	#saveLater(encode: () => Encoded, select = (all: Values) => all, onFailure?: (why: unknown) => void): Promise<void> {
-		const undone = this.#undone;
-		const values = afterUpdates(this.#updates, () => (this.#undone === undone ? encode() : []));
+		const lastRollback = this.#lastRollback;
+		const values = afterUpdates(this.#updates, () => (this.#lastRollback === lastRollback ? encode() : []));
 		const write = async (): Promise<void> => {
 			try {
 				const taken = await values.take();
-				if (this.#undone !== undone) throw this.#undone!.why;
+				if (this.#lastRollback !== lastRollback) throw this.#lastRollback!.why;
 				await this.#write(select(taken));
 			} catch (error) {
 				onFailure?.(error);
 				throw error;
 			}
 		};
-		return this.#inTurn(write, values.cancel);
+		return this.#enqueue(write, values.cancel);
 	}
 
-	#inTurn(write: () => Promise<void>, onRejected?: () => void): Promise<void> {
+	#enqueue(write: () => Promise<void>, onRejected?: () => void): Promise<void> {
 		return queueUnlessNested(this, write, onRejected, (next) => {
 			const run = async (): Promise<void> => {
 				try {
@@ -309,8 +309,8 @@ export class SavedFields {
 		return recordOf(this.#identity, [...own, ...this.#others], values.length + this.#others.length === 1);
 	}
 
-	#undo(why: unknown, fields = this.#fields): void {
-		this.#undone = { why };
+	#rollBack(why: unknown, fields = this.#fields): void {
+		this.#lastRollback = { why };
 		for (const field of fields) field.restore();
 	}
 

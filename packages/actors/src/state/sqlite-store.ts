@@ -44,25 +44,25 @@ interface StoreThread {
 async function startThread(address: string, file: string): Promise<StoreThread> {
 	const worker = startSqliteThread(new URL("./sqlite-thread.js", import.meta.url), "skein-states", file);
 	warnOfLostLog(worker, file);
-	const waiting = new Map<number, { onReply(value: unknown): void; fail(error: unknown): void }>();
+	const pending = new Map<number, { onReply(value: unknown): void; fail(error: unknown): void }>();
 	let lastNumber = 0;
 	let fault: unknown = new Error("its thread has exited");
 	let isOver = false;
 	worker.on("error", (error) => {
 		fault = error;
 	});
-	const closed = new Promise<void>((over) => {
+	const closed = new Promise<void>((resolve) => {
 		worker.once("exit", () => {
 			isOver = true;
-			for (const { fail } of waiting.values()) fail(unreachable(address, fault));
-			over();
+			for (const { fail } of pending.values()) fail(unreachable(address, fault));
+			resolve();
 		});
 	});
 	const opened = await new Promise<Opened>((onOpened, reject) => {
 		worker.on("message", (message: Opened | Reply) => {
 			if (typeof message === "string" || "why" in message) return onOpened(message);
-			const one = waiting.get(message.number)!;
-			waiting.delete(message.number);
+			const one = pending.get(message.number)!;
+			pending.delete(message.number);
 			if (message.failed === undefined) one.onReply(message.reply);
 			else one.fail(unreachable(address, message.failed));
 		});
@@ -76,7 +76,7 @@ async function startThread(address: string, file: string): Promise<StoreThread> 
 		new Promise<unknown>((onReply, fail) => {
 			if (isOver) throw unreachable(address, fault);
 			lastNumber += 1;
-			waiting.set(lastNumber, { onReply, fail });
+			pending.set(lastNumber, { onReply, fail });
 			worker.postMessage({ number: lastNumber, ...request });
 		}) as Promise<T>;
 	const close = (): Promise<void> => {

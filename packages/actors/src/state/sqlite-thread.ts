@@ -48,14 +48,14 @@ const port = parentPort!;
 
 const explain = (error: unknown): string => errorMessage(error) + fullDiskHint(dirname(workerData as string));
 
-class Missing extends Error {}
+class MissingClientError extends Error {}
 
 function open(file: string): Database {
 	const directory = dirname(file);
 	mkdirSync(directory, { recursive: true });
 	const network = networkOf(directory);
 	if (network !== undefined) throw new Error(`it is on a network file system (${network}), which would corrupt it`);
-	const database = openSqlite(file, { sync: "full", missing: () => new Missing() });
+	const database = openSqlite(file, { sync: "full", missing: () => new MissingClientError() });
 	database.exec(TABLE);
 	return database;
 }
@@ -108,6 +108,6 @@ try {
 	serve(workerData as string);
 	port.postMessage("open");
 } catch (error) {
-	port.postMessage({ missing: error instanceof Missing, why: explain(error) });
+	port.postMessage({ missing: error instanceof MissingClientError, why: explain(error) });
 	port.close();
 }

@@ -29,7 +29,7 @@ interface Head {
 	readonly versions?: readonly number[];
 }
 
-const LINE_END = 10;
+const NEWLINE = 10;
 const NO_NAMED: ReadonlyMap<string, Uint8Array> = new Map();
 
 /** The name is a hash of the UTF-16 code units, so that strings which differ in anything have different names. */
@@ -70,7 +70,7 @@ export function recordOf(
 
 /** @throws SKEIN_ACTOR_STATE_FORMAT */
 export function readRecord({ entry, key }: Identity, bytes: Uint8Array): SavedParts {
-	const end = bytes.indexOf(LINE_END);
+	const end = bytes.indexOf(NEWLINE);
 	const head = readHead(Buffer.from(bytes.subarray(0, Math.max(0, end))).toString("utf8"));
 	if (head?.version === 1 || head?.version === 2 || head?.version === 3) {
 		const { field, fields, versions } = head;

@@ -26,12 +26,12 @@ interface Comparison {
 	expiresAt?: number;
 }
 
-const COMPARE = "skein/actors/compare-stores";
+const COMPARE_ID = "skein/actors/compare-stores";
 /** How long a node has to respond, and how long a comparison holds if one did not. */
 const TIMEOUT_MS = 5_000;
 
 const compareStores = distributed(
-	{ id: COMPARE, module: import.meta.url, service: "actors" },
+	{ id: COMPARE_ID, module: import.meta.url, service: "actors" },
 	(from: string, view: StoreView): Promise<StoreView> =>
 		currentService<NodeService & { readonly storeCheck: StoreCheck }>().storeCheck.respond(from, view),
 );
@@ -53,7 +53,7 @@ export class StoreCheck {
 	constructor(runtime: Runtime, claim: () => Promise<StoreRecord>) {
 		this.#runtime = runtime;
 		this.#claim = claim;
-		this.#nodes = new NodeNames(runtime, COMPARE);
+		this.#nodes = new NodeNames(runtime, COMPARE_ID);
 	}
 
 	/** Called before an activation on this node. Resolves with a refusal if the actor must not save here. */

@@ -52,7 +52,7 @@ export class StoreIdentity {
 					? this.claim().then(() => store.save(name, bytes, revision))
 					: store.save(name, bytes, revision),
 		};
-		// Whoever has read or written a record of reminders knows whose they are.
+		// The store's record says to which cluster the reminders belong, so it is read with the first of them.
 		this.reminders = {
 			...store,
 			save: this.states.save,

@@ -13,7 +13,7 @@ import {
 	MAX_TOPIC_BATCH_BYTES,
 	type Subscriber,
 	type Subscribers,
-	VALUE_OVERHEAD,
+	VALUE_OVERHEAD_BYTES,
 } from "./subscriptions.js";
 import type { Delivery, FeedItem, Position } from "./topic-calls.js";
 
@@ -140,7 +140,7 @@ export class Feed {
 				if (followed?.open === next) followed.open = undefined;
 				let count = 0;
 				for (; count < deliveries.length; count += 1) {
-					const length = (deliveries[count]![0]?.length ?? 0) + VALUE_OVERHEAD;
+					const length = (deliveries[count]![0]?.length ?? 0) + VALUE_OVERHEAD_BYTES;
 					if (!fitsBatch(bytes, length, MAX_TOPIC_BATCH_BYTES)) break;
 					bytes += length;
 				}
@@ -150,7 +150,7 @@ export class Feed {
 				next.dropped = 0;
 				if (deliveries.length > 0) break;
 			}
-			bytes += VALUE_OVERHEAD + (next instanceof Segment ? next.topic.length : 0);
+			bytes += VALUE_OVERHEAD_BYTES + (next instanceof Segment ? next.topic.length : 0);
 			this.#queue.delete(next);
 		}
 		return batch;

@@ -71,9 +71,9 @@ export const listParked = distributed(
 	(actor: string): readonly ParkedView[] => hereFor(actor).list(actor),
 );
 
-export const TAKE_PARKED = "skein/actors/take-parked";
+export const TAKE_PARKED_ID = "skein/actors/take-parked";
 
 export const takeParked = distributed(
-	{ id: TAKE_PARKED, ...service },
+	{ id: TAKE_PARKED_ID, ...service },
 	(id: SubscriptionId, positions: readonly Position[]): Handover => hereFor(id.actor, id.topic).give(id, positions),
 );

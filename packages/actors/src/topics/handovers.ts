@@ -20,7 +20,7 @@ import {
 	type HandoverHandlers,
 	listParked,
 	type ParkedView,
-	TAKE_PARKED,
+	TAKE_PARKED_ID,
 	takeParked,
 } from "./handover-calls.js";
 import type { Positions } from "./positions.js";
@@ -80,7 +80,7 @@ export class Handovers implements HandoverHandlers {
 
 	constructor(runtime: Runtime, receivers: Receivers) {
 		this.#runtime = runtime;
-		this.#nodes = new NodeNames(runtime, TAKE_PARKED);
+		this.#nodes = new NodeNames(runtime, TAKE_PARKED_ID);
 		this.#receivers = receivers;
 	}
 

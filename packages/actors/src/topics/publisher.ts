@@ -4,8 +4,8 @@ import type { Runtime } from "@skein/runtime";
 import { type AddressedSpawns, callAt } from "@skein/runtime/seam";
 import type { NodeNames } from "../identity/node-names.js";
 import { warnOfRefusal } from "../refusals.js";
-import { fitsBatch, MAX_TOPIC_BATCH_BYTES, VALUE_OVERHEAD } from "./subscriptions.js";
-import { announcePositions, deliverValue, FEED, type Position } from "./topic-calls.js";
+import { fitsBatch, MAX_TOPIC_BATCH_BYTES, VALUE_OVERHEAD_BYTES } from "./subscriptions.js";
+import { announcePositions, deliverValue, FEED_ID, type Position } from "./topic-calls.js";
 
 /** A topic that is evicted starts a new series with its next value. */
 const MAX_TOPICS = 10_000;
@@ -17,7 +17,7 @@ interface Series {
 }
 
 /** False for nodes of 0.3.0. */
-const takesPositions = ({ functions }: NodeView): boolean => functions?.has(FEED) !== false;
+const takesPositions = ({ functions }: NodeView): boolean => functions?.has(FEED_ID) !== false;
 
 export class Publisher {
 	readonly #runtime: Runtime;
@@ -70,7 +70,7 @@ export class Publisher {
 		let batch: (readonly [string, Position])[] = [];
 		let bytes = 0;
 		for (const [topic, series] of this.#series) {
-			const length = Buffer.byteLength(topic) + VALUE_OVERHEAD;
+			const length = Buffer.byteLength(topic) + VALUE_OVERHEAD_BYTES;
 			if (!fitsBatch(bytes, length, MAX_TOPIC_BATCH_BYTES)) {
 				yield batch;
 				[batch, bytes] = [[], 0];

@@ -7,7 +7,7 @@ import { FeedReceiver } from "./feed-receiver.js";
 import type { Subscription } from "./subscriptions.js";
 import {
 	endFeed,
-	FEED,
+	FEED_ID,
 	type FeedValues,
 	followTopic,
 	openFeed,
@@ -21,7 +21,7 @@ import { openFeedUpstream, openStreamsUpstream, type TopicNode, type Upstream } 
 const RECONNECT_DELAY_MS = 100;
 
 /** What a node offers is unknown until it is linked. */
-const hasFeeds = ({ functions }: NodeView): boolean => functions?.has(FEED) ?? true;
+const hasFeeds = ({ functions }: NodeView): boolean => functions?.has(FEED_ID) ?? true;
 
 export class Relay {
 	readonly receiver: FeedReceiver;

@@ -7,7 +7,7 @@ export const MAX_BATCH_BYTES: number = 256 * 1_024;
 /** The size of a batch of topic values: half of the smallest `limits.maxFrame`, because sizes are estimated and a frame may begin with other batches. */
 export const MAX_TOPIC_BATCH_BYTES: number = 32 * 1_024;
 /** About what a value takes in a batch besides its own bytes, with its position. */
-export const VALUE_OVERHEAD = 64;
+export const VALUE_OVERHEAD_BYTES = 64;
 
 /** Whether a value may join a batch of that many bytes. A large one goes alone, because `limits.maxFrame` may allow no more. */
 export const fitsBatch = (bytes: number, length: number, max: number = MAX_BATCH_BYTES): boolean =>
@@ -17,7 +17,7 @@ export const fitsBatch = (bytes: number, length: number, max: number = MAX_BATCH
 export function countBatch(values: readonly Uint8Array[]): number {
 	let count = 0;
 	for (let bytes = 0; count < values.length; count += 1) {
-		const length = values[count]!.length + VALUE_OVERHEAD;
+		const length = values[count]!.length + VALUE_OVERHEAD_BYTES;
 		if (!fitsBatch(bytes, length, MAX_TOPIC_BATCH_BYTES)) break;
 		bytes += length;
 	}

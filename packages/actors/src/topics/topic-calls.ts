@@ -81,10 +81,10 @@ export const publishValue = distributed(
 );
 
 /** All nodes that pass on values offer this function. */
-export const DELIVER = "skein/actors/hear-topic";
+export const DELIVER_ID = "skein/actors/hear-topic";
 
 export const deliverValue = distributed(
-	{ id: DELIVER, ...service },
+	{ id: DELIVER_ID, ...service },
 	(name: string, value: Uint8Array, position?: Position): void => here(name).deliver(name, value, position),
 );
 
@@ -97,7 +97,7 @@ export const subscribeTopic = distributed(
 );
 
 /** Releases before 0.4.0 have neither this function nor those below. */
-export const FEED = "skein/actors/open-feed";
+export const FEED_ID = "skein/actors/open-feed";
 
 /** Reports to a node how far a publisher has got, so that it can count what it has missed. */
 export const announcePositions = distributed(
@@ -116,7 +116,7 @@ export const announcePositions = distributed(
 
 /** A new feed carries nothing, so access is checked when a topic is added to it. */
 export const openFeed = distributed(
-	{ id: FEED, ...service },
+	{ id: FEED_ID, ...service },
 	(feed: string, isPaused?: boolean): AsyncGenerator<readonly FeedItem[], void, never> =>
 		currentService<HasTopics>().topics.openFeed(feed, currentTask().signal, isPaused),
 );

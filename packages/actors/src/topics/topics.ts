@@ -21,7 +21,14 @@ import { countMissed, Positions } from "./positions.js";
 import { Publisher } from "./publisher.js";
 import { Relay } from "./relay.js";
 import { Subscribers, Subscription } from "./subscriptions.js";
-import { DELIVER, FEED, type FeedItem, type Position, type SubscriptionId, type TopicBatch } from "./topic-calls.js";
+import {
+	DELIVER_ID,
+	FEED_ID,
+	type FeedItem,
+	type Position,
+	type SubscriptionId,
+	type TopicBatch,
+} from "./topic-calls.js";
 
 /** How long a program that does not move its feed delays a drain. It is longer than a node waits to catch up with another. */
 const FEED_TIMEOUT_MS = 7_000;
@@ -30,7 +37,7 @@ const POLL_MS = 20;
 export class Topics {
 	/** The open feeds of programs, by their ids. */
 	readonly feeds: Map<string, Feed> = new Map();
-	/** Those of keyed actors. */
+	/** The handovers of keyed actors. */
 	readonly handovers: Handovers;
 	/** Those of spawned actors are separate, so that a restart makes no activation of a keyed actor ask another node. */
 	readonly #restarts: Handovers;
@@ -68,7 +75,7 @@ export class Topics {
 
 	constructor(runtime: Runtime) {
 		this.#runtime = runtime;
-		this.#nodes = new NodeNames(runtime, DELIVER);
+		this.#nodes = new NodeNames(runtime, DELIVER_ID);
 		this.#relay = new Relay(runtime, this.#nodes);
 		this.#publisher = new Publisher(runtime, this.#nodes);
 		this.#positions = new Positions(runtime.clock);
@@ -172,7 +179,7 @@ export class Topics {
 	}
 
 	get #hasSuccessor(): boolean {
-		return new NodeNames(this.#runtime, FEED).hasOthers;
+		return new NodeNames(this.#runtime, FEED_ID).hasOthers;
 	}
 
 	async *#read(subscription: Subscription, id: SubscriptionId | undefined): AsyncGenerator<TopicBatch, void, never> {
