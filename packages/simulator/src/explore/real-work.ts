@@ -34,7 +34,8 @@ export function createRealWorkWatch(): () => boolean {
 	return () => {
 		const kinds = process.getActiveResourcesInfo();
 		const sockets = socketsIn(kinds);
-		if (sockets <= idleSockets && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
+		idleSockets = Math.min(idleSockets, sockets);
+		if (sockets === idleSockets && !kinds.some((kind) => IO_REQUESTS.has(kind))) {
 			since = undefined;
 			return false;
 		}
