@@ -16,7 +16,16 @@ const LIBRARIES = [
 ];
 
 /** The other files need symbolic links, or watch several directories, where rolldown misses edits under Wine even without Skein. */
-const FILES = ["bundlers", "framework-set-up", "libraries", "on-demand", "own-modules", "shared-codecs", "vite-server"];
+const FILES = [
+	"bundlers",
+	"compiler-options",
+	"framework-set-up",
+	"libraries",
+	"on-demand",
+	"own-modules",
+	"shared-codecs",
+	"vite-server",
+];
 
 /** Wine creates no links to packages, so the tests' projects must be below this one. */
 const CONFIG = String.raw`import { skein } from "skein/vitest";
