@@ -1,6 +1,7 @@
-/** Sends several statements to PostgreSQL in one round trip. They are unnamed, so they leave nothing behind in a pooler's connection. */
+/** Sends several statements to PostgreSQL in one round trip. */
 import type { Socket } from "node:net";
 import type { PostgresClient } from "@skein/kernel/postgres-pool";
+import { type PreparedStatements, UNNAMED } from "./prepared-statements.js";
 import type { TransferWatch, Upload } from "./transfer-watch.js";
 import { type Parameter, parserOf, type Scalar } from "./wire-values.js";
 
@@ -17,46 +18,61 @@ export type Row = Record<string, Scalar>;
  */
 const MAX_ROUND_TRIP_BYTES = 128 * 1024;
 
+export interface SendOptions {
+	readonly transfers?: TransferWatch | undefined;
+	/** Without it, the statements are unnamed and leave nothing behind in the connection. */
+	readonly prepared?: PreparedStatements | undefined;
+}
+
 /** Returns the rows of each statement. After an error, the later ones do not run. Several statements need a `BEGIN`. */
 export async function sendAll(
 	client: PostgresClient,
 	statements: readonly Statement[],
-	transfers?: TransferWatch,
+	{ transfers, prepared }: SendOptions = {},
 ): Promise<Row[][]> {
 	const results: Row[][] = [];
 	let steps: Step[] = [];
 	let bytes = 0;
 	const flush = async (): Promise<void> => {
-		if (steps.length > 0) results.push(...(await roundTrip(client, steps, transfers)));
+		try {
+			if (steps.length > 0) results.push(...(await roundTrip(client, steps, transfers)));
+		} catch (error) {
+			prepared?.forget(steps.flatMap(({ name, parse }) => (parse ? [name] : [])));
+			throw error;
+		}
 		steps = [];
 		bytes = 0;
 	};
 	for (const statement of statements) {
 		const size = (statement.parameters ?? []).reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
 		if (size > MAX_ROUND_TRIP_BYTES) {
-			steps.push({ parse: statement });
+			steps.push({ name: "", parse: statement });
 			await flush();
-			steps.push({ run: statement });
+			steps.push({ name: "", run: statement, isLarge: true });
 			continue;
 		}
-		if (bytes + size > MAX_ROUND_TRIP_BYTES) await flush();
-		steps.push({ parse: statement, run: statement });
-		bytes += size;
+		const sent = size + statement.text.length;
+		if (bytes + sent > MAX_ROUND_TRIP_BYTES) await flush();
+		const { name, isParsed } = prepared?.nameOf(statement) ?? UNNAMED;
+		steps.push(isParsed ? { name, run: statement } : { name, parse: statement, run: statement });
+		bytes += sent;
 	}
 	await flush();
 	return results;
 }
 
 interface Step {
+	readonly name: string;
 	readonly parse?: Statement;
 	readonly run?: Statement;
+	readonly isLarge?: true;
 }
 
 /** What `pg` passes to a custom query, as it does for `pg-cursor`. */
 interface Connection {
 	readonly stream: Pick<Socket, "cork" | "uncork" | "on" | "off">;
-	parse(message: { text: string; types: readonly number[] }): void;
-	bind(message: { values: readonly Parameter["value"][] }): void;
+	parse(message: { name: string; text: string; types: readonly number[] }): void;
+	bind(message: { statement: string; values: readonly Parameter["value"][] }): void;
 	describe(message: { type: "P" }): void;
 	execute(message: object): void;
 	flush(): void;
@@ -90,12 +106,13 @@ function roundTrip(
 				if (heartbeats !== undefined) return;
 				if (transfers !== undefined) heartbeats = sendHeartbeats(connection, transfers.beginDownload());
 				connection.stream.cork();
-				for (const { parse, run } of steps) {
-					if (parse) connection.parse({ text: parse.text, types: (parse.parameters ?? []).map(({ type }) => type) });
+				for (const { name, parse, run, isLarge } of steps) {
+					if (parse)
+						connection.parse({ name, text: parse.text, types: (parse.parameters ?? []).map(({ type }) => type) });
 					if (run === undefined) continue;
-					connection.bind({ values: (run.parameters ?? []).map(({ value }) => value) });
-					// Only a large statement is parsed in the round trip before. The server confirms its arrival before it runs it.
-					if (parse === undefined && transfers !== undefined) {
+					connection.bind({ statement: name, values: (run.parameters ?? []).map(({ value }) => value) });
+					// The server confirms the arrival of a large value before it runs the statement.
+					if (isLarge && transfers !== undefined) {
 						upload = transfers.beginUpload();
 						connection.once("bindComplete", upload.arrived);
 						connection.flush();

@@ -13,7 +13,7 @@ import { InboxLimit, inboxStatements, lockInbox, NOW, SkippedRows } from "./inbo
 import { Listener } from "./listener.js";
 import type { Statement } from "./pipeline.js";
 import { isConflict, isRejected, storeError } from "./postgres-errors.js";
-import { PostgresTransaction } from "./postgres-transaction.js";
+import { PostgresTransaction, queriesOf } from "./postgres-transaction.js";
 import { inSchema, prepareSchema, type StoreIdentity, schemaOf } from "./schema.js";
 import { beginning, Session } from "./session.js";
 import { TransferWatch } from "./transfer-watch.js";
@@ -75,7 +75,7 @@ class PostgresLink implements SqlLink {
 		this.#transfers = new TransferWatch(clock, idle);
 		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT);
 		this.#beginScan = beginning("REPEATABLE READ", RESPONSE_TIMEOUT, true);
-		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby,
+		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby, pg_backend_pid() AS pid,
 			coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0) AS inbox`;
 		this.#start = { text: inSchema(start, this.#schema) };
 	}
@@ -106,8 +106,8 @@ class PostgresLink implements SqlLink {
 	async read(requests: readonly Request[]): Promise<readonly Reply[]> {
 		const begin = requests.some(({ operation }) => isScan(operation)) ? this.#beginScan : this.#beginRead;
 		const work = async (session: Session): Promise<readonly Reply[]> => {
-			const { now } = await this.#begin(session);
-			const replies = await runReads(new PostgresTransaction(session, this.#schema, now), now, requests);
+			const now = this.#begin(session).then((start) => start.now);
+			const [, replies] = await Promise.all([now, runReads(queriesOf(session, this.#schema), now, requests)]);
 			await session.commit();
 			return replies;
 		};
@@ -132,7 +132,10 @@ class PostgresLink implements SqlLink {
 		const { owner, number } = exchange;
 		// An earlier transaction of the owner holds this lock until it has committed or failed.
 		const key = createHash("sha256").update(owner).digest().readBigInt64BE();
-		const begin = [...this.#beginWrite, { text: `SELECT pg_advisory_xact_lock('${key}'::bigint)` }];
+		const begin = [
+			...this.#beginWrite,
+			{ text: "SELECT pg_advisory_xact_lock($1::bigint)", parameters: [parameterOf(`${key}`)] },
+		];
 		/** Rows that reach the inbox later are left to the next exchange, so that this one is not put off for ever. */
 		let last: number | undefined;
 		for (;;) {
@@ -199,9 +202,10 @@ class PostgresLink implements SqlLink {
 	}
 
 	async #begin(session: Session): Promise<Start> {
-		const [start] = await session.send<Start & { readonly standby: number }>(this.#start);
+		const [start] = await session.send<Start & Record<"standby" | "pid", number>>(this.#start);
 		// After a failover the old server may be a standby. A new connection looks the host up again.
 		if (start!.standby === 1) throw new Error("the server is read-only");
+		session.reusePlans(start!.pid, this.#clock.now());
 		return start!;
 	}
 }

@@ -10,12 +10,25 @@ type Rows = readonly (readonly Value[])[];
 
 /** A parameter can have a gigabyte, so larger batches are split. */
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
+/** If the table was empty when it was analysed, the planner would compare each row of a batch with every other. */
+const MAX_LOOPED_ROWS = 16;
 /** The first half of the key of the advisory lock for `queues`. The number has no meaning. */
 const QUEUES_LOCK = 5392019;
+
+/** The part of a transaction that can be used before its first round trip has returned. */
+export const queriesOf = (session: Session, schema: string): Queries => ({
+	async all<Row>(sql: string, ...values: Parameters<Queries["all"]>[1][]): Promise<Row[]> {
+		const statement = { text: inSchema(numbered(sql), schema), parameters: values.map(parameterOf) };
+		if (/^\s*(?:SELECT|WITH)\b|\bRETURNING\b/i.test(sql)) return session.send<Row>(statement);
+		session.defer(statement);
+		return [];
+	},
+});
 
 export class PostgresTransaction implements Transaction {
 	readonly now: number;
 	readonly inbox: readonly InboxRun[];
+	readonly all: Queries["all"];
 	readonly #session: Session;
 	readonly #schema: string;
 
@@ -24,13 +37,7 @@ export class PostgresTransaction implements Transaction {
 		this.#session = session;
 		this.#schema = schema;
 		this.inbox = inbox;
-	}
-
-	async all<Row>(sql: string, ...values: Parameters<Queries["all"]>[1][]): Promise<Row[]> {
-		const statement = this.#statement(numbered(sql), values.map(parameterOf));
-		if (/^\s*(?:SELECT|WITH)\b|\bRETURNING\b/i.test(sql)) return this.#session.send<Row>(statement);
-		this.#session.defer(statement);
-		return [];
+		this.all = queriesOf(session, schema).all;
 	}
 
 	async insert(table: TableName, columns: readonly string[], rows: Rows): Promise<void> {
@@ -53,10 +60,10 @@ export class PostgresTransaction implements Transaction {
 		const sql = `UPDATE skein.runs AS r SET ${columns.map((column) => `${column} = u.${column}`).join(", ")}
 			FROM ${unnest(all)} AS u (${all.join(", ")}) WHERE r.seq = ANY($${all.length}) AND r.seq = u.seq`;
 		for (const batch of batchesOf(rows)) {
-			const update = this.#statement(sql, arraysOf(TABLES.runs, all, batch));
-			// If the table was empty when it was analysed, the planner would compare each row of the batch with every other.
-			if (batch.length > 16) this.#session.defer(nestedLoops("off"), update, nestedLoops("on"));
-			else this.#session.defer(update);
+			const arrays = arraysOf(TABLES.runs, all, batch);
+			if (batch.length <= MAX_LOOPED_ROWS) this.#session.defer(this.#statement(sql, arrays));
+			// The comment gives it a plan of its own.
+			else this.#session.defer(nestedLoops("off"), this.#statement(`${sql} -- batch`, arrays), nestedLoops("on"));
 		}
 	}
 

@@ -3,7 +3,11 @@ import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
 import { type Row, type Statement, sendAll } from "./pipeline.js";
 import { isConflict } from "./postgres-errors.js";
+import { PreparedStatements } from "./prepared-statements.js";
 import type { TransferWatch } from "./transfer-watch.js";
+
+/** Of the connections that are known to lead straight to the server. */
+const preparedIn = new WeakMap<PostgresClient, PreparedStatements>();
 
 export class Session {
 	readonly #client: PostgresClient;
@@ -55,6 +59,17 @@ export class Session {
 		}
 	}
 
+	/**
+	 * Lets the connection reuse statements and their plans, unless it leads to a pooler.
+	 * @param pid of the server's process. A pooler gives its clients another one
+	 */
+	reusePlans(pid: number, now: number): void {
+		if (pid !== this.#client.processID) return;
+		const prepared = preparedIn.get(this.#client);
+		if (prepared === undefined) preparedIn.set(this.#client, new PreparedStatements(now));
+		else this.defer(...prepared.expirePlans(now));
+	}
+
 	/** If one of the statements fails, the next `send` rejects. */
 	defer(...statements: readonly Statement[]): void {
 		this.#unsent.push(...statements);
@@ -68,7 +83,7 @@ export class Session {
 			this.#unsent = [];
 			this.#next = undefined;
 			if (this.#fault !== undefined) throw this.#fault;
-			return sendAll(this.#client, statements, this.#transfers);
+			return sendAll(this.#client, statements, { transfers: this.#transfers, prepared: preparedIn.get(this.#client) });
 		});
 		this.#last = this.#next;
 		return (await this.#next)[index] as Result[];

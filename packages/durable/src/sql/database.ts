@@ -29,6 +29,11 @@ export interface Queries {
 	all<Row>(sql: string, ...values: readonly (Value | readonly string[] | readonly number[])[]): Promise<Row[]>;
 }
 
+export interface Reader extends Queries {
+	/** The time of the store. A read that does not need it first shares a round trip with the start of its transaction. */
+	readonly now: Promise<number>;
+}
+
 export interface Transaction extends Queries {
 	/** The time of the store at the start, in whole milliseconds since 1970. */
 	readonly now: number;

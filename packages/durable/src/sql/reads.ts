@@ -3,17 +3,13 @@ import { NOTHING } from "../journal/stored-journal.js";
 import { endedHead, isReceipt, isRunId, type RunStatus, runId, shownHead } from "../run-records.js";
 import type { FoundRun, QueueCounts, Report, RunEnd, RunHistory, RunPage, RunQuery, Signal } from "../run-store.js";
 import { earlierIds, pointerId } from "./add-runs.js";
-import type { Queries } from "./database.js";
+import type { Queries, Reader } from "./database.js";
 import type { Reply, Request } from "./exchange.js";
 import { OUTPUT_READS } from "./output-reads.js";
 import { readItems, readJournal } from "./run-items.js";
 import { headOf, isOpen, type RunRow } from "./run-rows.js";
 import { ITEM, ifSmall, STATE } from "./tables.js";
 import { TRANSFER_READS } from "./whole-runs.js";
-
-interface Reader extends Queries {
-	readonly now: number;
-}
 
 type Shown = Pick<RunRow, "seq" | "id" | "state" | "due" | "since" | "head">;
 
@@ -54,7 +50,7 @@ export const READS = {
 		const sql = `SELECT waiters FROM skein.runs WHERE id = ? AND state = ${STATE.pointer}`;
 		const [receipt] = isRunId(id) && isReceipt(id) ? await db.all<Pick<RunRow, "waiters">>(sql, id) : [];
 		const row = await rowOf(db, receipt?.waiters ?? id);
-		return row && viewOf(row, db.now);
+		return row && viewOf(row, await db.now);
 	},
 
 	async findByKey(db: Reader, key: string, functions: readonly string[] | undefined): Promise<readonly string[]> {
@@ -79,12 +75,13 @@ export const READS = {
 	},
 
 	async list(db: Reader, { status, limit, after }: RunQuery): Promise<RunPage> {
-		const [state = STATE[status], due = -1, seq = 0, until = db.now] = after?.split(" ").map(Number) ?? [];
+		const now = await db.now;
+		const [state = STATE[status], due = -1, seq = 0, until = now] = after?.split(" ").map(Number) ?? [];
 		const rows = await db.all<Shown>(
 			`${SHOWN} WHERE state = ? AND (due, seq) > (?, ?) AND since <= ? ORDER BY due, seq LIMIT ?`,
 			...[state, due, seq, until, Math.min(limit, Number.MAX_SAFE_INTEGER)],
 		);
-		const runs = rows.map((row) => viewOf(row, db.now));
+		const runs = rows.map((row) => viewOf(row, now));
 		const last = rows.at(-1);
 		if (last !== undefined && rows.length >= limit) return { runs, next: `${state} ${last.due} ${last.seq} ${until}` };
 		return { runs, next: state === STATE.waiting ? `${STATE.ranked} -1 0 ${until}` : undefined };
@@ -97,7 +94,8 @@ export const READS = {
 			(SELECT count(*) ${queued} = ${STATE.sleeping}) AS sleeping, (SELECT count(*) ${queued} = ${STATE.failed}) AS failed,
 			(SELECT min(due) ${queued} IN (${waiting})) AS oldest`);
 		const { oldest, ...others } = counts!;
-		return { ...others, oldestSeconds: Math.max(0, (db.now - (oldest ?? db.now)) / 1_000) } as QueueCounts;
+		const now = await db.now;
+		return { ...others, oldestSeconds: Math.max(0, (now - (oldest ?? now)) / 1_000) } as QueueCounts;
 	},
 
 	async isDrained(db: Reader): Promise<boolean> {
@@ -168,16 +166,19 @@ export const READS = {
 	},
 };
 
-/** @param now the time of the store */
-export async function runReads(queries: Queries, now: number, requests: readonly Request[]): Promise<readonly Reply[]> {
+/** The reads run concurrently, so their statements share round trips. None is still running when this settles. */
+export async function runReads(
+	queries: Queries,
+	now: Reader["now"],
+	requests: readonly Request[],
+): Promise<readonly Reply[]> {
 	const db: Reader = { now, all: (sql, ...values) => queries.all(sql, ...values) };
-	const replies: Reply[] = [];
-	for (const { number, operation, values } of requests)
-		replies.push({
-			number,
-			value: await Reflect.apply(READS[operation as keyof typeof READS], undefined, [db, ...values]),
-		});
-	return replies;
+	const replies = requests.map(async ({ number, operation, values }) => ({
+		number,
+		value: await Reflect.apply(READS[operation as keyof typeof READS], undefined, [db, ...values]),
+	}));
+	await Promise.allSettled(replies);
+	return Promise.all(replies);
 }
 
 function viewOf(row: Shown, now: number): FoundRun {

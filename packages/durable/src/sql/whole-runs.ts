@@ -14,7 +14,7 @@ import {
 	type WholeRunPage,
 } from "../whole-run.js";
 import { setSetting } from "./control-writes.js";
-import type { Queries } from "./database.js";
+import type { Queries, Reader } from "./database.js";
 import { headOf, isOpen, type RunRows, waitersOf } from "./run-rows.js";
 import { ITEM, STATE } from "./tables.js";
 
@@ -22,11 +22,9 @@ const PAGE_RUNS = 500;
 /** The condition for runs whose node has renewed its lease in time. It takes the time. */
 const LEASED = `state = ${STATE.running} AND owner IN (SELECT id FROM skein.owners WHERE until > ?)`;
 
-type Reader = Queries & { readonly now: number };
-
 export const TRANSFER_READS = {
 	async isBusy(db: Reader): Promise<boolean> {
-		return (await db.all(`SELECT seq FROM skein.runs WHERE ${LEASED} LIMIT 1`, db.now)).length > 0;
+		return (await db.all(`SELECT seq FROM skein.runs WHERE ${LEASED} LIMIT 1`, await db.now)).length > 0;
 	},
 
 	async hasMark(db: Reader, mark: string): Promise<boolean> {
@@ -43,7 +41,7 @@ export const TRANSFER_READS = {
 		const page: number[] = [];
 		for (let bytes = 0; page.length < sizes.length && bytes < PAGE_BYTES; bytes += sizes[page.length - 1]!.size)
 			page.push(sizes[page.length]!.seq);
-		const leased = await db.all<{ id: string }>(`SELECT id FROM skein.runs WHERE ${LEASED}`, db.now);
+		const leased = await db.all<{ id: string }>(`SELECT id FROM skein.runs WHERE ${LEASED}`, await db.now);
 		const ids = new Set(leased.map(({ id }) => id));
 		const runs = (await readWhole(db, page)).map(({ run }) =>
 			run.state === STATE.running && !ids.has(run.id) ? asLost(run) : run,

@@ -53,7 +53,7 @@ export class SqliteHost {
 	}
 
 	read(requests: readonly Request[]): Promise<readonly Reply[]> {
-		return this.#inTransaction("read", (now) => runReads(this.#queries, now, requests));
+		return this.#inTransaction("read", (now) => runReads(this.#queries, Promise.resolve(now), requests));
 	}
 
 	all<Row>(sql: string, ...values: Parameters<Queries["all"]>[1][]): Row[] {

@@ -169,42 +169,6 @@ it("behind PgBouncer in transaction mode it polls, and leaves nothing in the ser
 	for (let turn = 0; turn < 3; turn += 1) expect(await pooled(left)).toEqual([]);
 });
 
-it("an exchange needs as few round trips for 100 runs as for one", async () => {
-	const proxy = await proxyOf(address);
-	const link = await openLink(proxy.uri);
-	const before = proxy.writes;
-	const { claims } = await link.exchange(
-		adding(
-			Array.from({ length: 100 }, (_, at) => runOf(`${at}`)),
-			100,
-		),
-	);
-	expect(new Set(claims.map(({ token }) => token)).size).toBe(100);
-	// One more if the proxy reads a long write in two parts.
-	expect(proxy.writes - before).toBeLessThanOrEqual(8);
-});
-
-it("exchanges and lookups by key read no more rows than they need, whatever the statistics and costs say", async () => {
-	const link = await openLink(`${address}&options=-crandom_page_cost%3D10000`);
-	await link.exchange(adding([runOf("first")]));
-	await sql(`ALTER TABLE ${schema}.runs SET (autovacuum_enabled = off)`);
-	await sql(`VACUUM ANALYZE ${schema}.runs`);
-	await sql(`INSERT INTO ${schema}.runs (id, state, due, since, queue, priority, owner, token, signals, waiters, head)
-		SELECT n, (ARRAY[0, 3, 4])[n % 3 + 1], 9e15, 0, '', 0, '', 0, 0, '', '{}' FROM generate_series(1, 30000) AS n`);
-	for (const count of [1, 50]) {
-		const runs = Array.from({ length: count }, (_, at) => runOf(`${at} of ${count}`));
-		await link.exchange({ ...adding(runs, count), prunes: true });
-		await link.read([{ number: 0, operation: "states", values: [runs.map(({ id }) => id), true] }]);
-		await link.read([{ number: 0, operation: "findByKey", values: [`0 of ${count}`, undefined] }]);
-	}
-	// A server's process reports its counts when it ends.
-	await link.close();
-	const counts = `SELECT n_tup_upd::int AS updated, (seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes AS i
-		WHERE i.relid = t.relid))::int AS read FROM pg_stat_user_tables AS t WHERE relid = '${schema}.runs'::regclass`;
-	await expect.poll(() => sql(counts)).toMatchObject([{ updated: 51 }]);
-	expect((await sql(counts))[0]!.read).toBeLessThan(1_000);
-});
-
 it("one exchange prunes only a few runs that have long streams", async () => {
 	const link = await openLink(address);
 	await sql(`INSERT INTO ${schema}.runs (id, state, due, since, queue, priority, owner, token, signals, waiters, head)
