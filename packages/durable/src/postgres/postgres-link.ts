@@ -8,7 +8,8 @@ import { InboxFault } from "../sql/damaged-rows.js";
 import type { ChangeHints, Exchange, Outcome, Reply, Request, SqlLink, StoreTimes } from "../sql/exchange.js";
 import { isScan, MAX_DOUBT_MS } from "../sql/exchange.js";
 import { runReads } from "../sql/reads.js";
-import { runExchange } from "../sql/run-exchange.js";
+import { runExchange, targetsOf } from "../sql/run-exchange.js";
+import { lockRuns } from "../sql/run-rows.js";
 import { InboxLimit, inboxStatements, lockInbox, NOW, SkippedRows } from "./inbox.js";
 import { Listener } from "./listener.js";
 import type { Statement } from "./pipeline.js";
@@ -21,6 +22,8 @@ import { parameterOf } from "./wire-values.js";
 
 /** After this many conflicts in a row, the exchange fails as in an outage. */
 const MAX_CONFLICTS = 20;
+/** A setting of the transaction, with which later statements of the first round trip see `Start.inbox`. */
+const INBOX_SETTING = "skein_link.inbox";
 
 /** @throws SKEIN_TRANSPORT_UNREACHABLE, SKEIN_CONFIG_INVALID, SKEIN_DURABLE_FORMAT */
 export async function openPostgresLink(address: string, times: StoreTimes, clock: Clock = realClock): Promise<SqlLink> {
@@ -76,7 +79,7 @@ class PostgresLink implements SqlLink {
 		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT);
 		this.#beginScan = beginning("REPEATABLE READ", RESPONSE_TIMEOUT, true);
 		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby, pg_backend_pid() AS pid,
-			coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0) AS inbox`;
+			set_config('${INBOX_SETTING}', coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0)::text, true)::bigint AS inbox`;
 		this.#start = { text: inSchema(start, this.#schema) };
 	}
 
@@ -138,11 +141,17 @@ class PostgresLink implements SqlLink {
 		];
 		/** Rows that reach the inbox later are left to the next exchange, so that this one is not put off for ever. */
 		let last: number | undefined;
+		const targets = targetsOf(exchange);
 		for (;;) {
 			/** How many rows of the inbox the transaction has, or has asked for. */
 			let rows = 0;
 			const work = async (session: Session): Promise<Outcome | undefined> => {
-				const start = await this.#begin(session);
+				// This saves a round trip. But the inbox must be locked before any run, or two nodes could deadlock.
+				const guard = `current_setting('${INBOX_SETTING}') = '0'`;
+				const [start, locked] = await Promise.all([
+					this.#begin(session),
+					targets.length > 0 && !last ? lockRuns(queriesOf(session, this.#schema), targets, guard) : undefined,
+				]);
 				if (commit.inDoubt !== undefined) {
 					const text = inSchema("SELECT exchange FROM skein.owners WHERE id = $1", this.#schema);
 					const [stored] = await session.send({ text, parameters: [parameterOf(owner)] });
@@ -162,7 +171,7 @@ class PostgresLink implements SqlLink {
 				rows = taken?.runs.length ?? 0;
 				const transaction = new PostgresTransaction(session, this.#schema, start.now, taken?.runs);
 				if (taken?.isFull) return this.#storeInbox(session, transaction, exchange);
-				const outcome = await runExchange(transaction, exchange, this.#times);
+				const outcome = await runExchange(transaction, exchange, this.#times, start.inbox === 0 ? locked : undefined);
 				session.defer(...this.#listener.notices(outcome.hints));
 				try {
 					await session.commit();

@@ -9,7 +9,7 @@ import type { AddedRun, Transaction } from "./database.js";
 import type { Exchange, Outcome, Reply, Request, StoreTimes } from "./exchange.js";
 import { pruneRuns } from "./prune-runs.js";
 import { openQueues } from "./ranked-queues.js";
-import { RunRows } from "./run-rows.js";
+import { type RunRow, RunRows } from "./run-rows.js";
 import { TRANSFER_WRITES } from "./whole-runs.js";
 
 /** The first value of each names the runs that are locked for it. */
@@ -22,14 +22,23 @@ const REFUSALS: ReadonlySet<string> = new Set([
 	"SKEIN_FUNCTION_OPTIONS",
 ]);
 
-export async function runExchange(tx: Transaction, exchange: Exchange, { lease, keep }: StoreTimes): Promise<Outcome> {
+/** The runs that an exchange locks first, besides those of the inbox. */
+export const targetsOf = ({ requests }: Exchange): string[] => requests.flatMap(targetsOfRequest);
+
+/** @param locked the rows of `targetsOf`, if the transaction has locked them and has no inbox */
+export async function runExchange(
+	tx: Transaction,
+	exchange: Exchange,
+	{ lease, keep }: StoreTimes,
+	locked?: readonly RunRow[],
+): Promise<Outcome> {
 	const { owner, number, requests, demand } = exchange;
 	const rows = new RunRows(tx);
 	const inbox = tx.inbox ?? [];
 	const adds = requests.filter(({ operation }) => operation === "add");
 	const writes = requests.filter(({ operation }) => operation !== "add");
 	const runs = [...inbox, ...adds.map(({ values }) => values[0] as AddedRun)];
-	await rows.load([...runs.flatMap(idsOf), ...writes.flatMap(targetsOf)]);
+	await rows.load([...inbox.flatMap(idsOf), ...targetsOf(exchange)], locked);
 
 	const ids = await addRuns(rows, runs, keep);
 	const taken = inbox.map(({ seq }) => seq);
@@ -68,7 +77,8 @@ export async function runExchange(tx: Transaction, exchange: Exchange, { lease, 
 	};
 }
 
-function targetsOf({ values }: Request): readonly string[] {
+function targetsOfRequest({ operation, values }: Request): readonly string[] {
+	if (operation === "add") return idsOf(values[0] as AddedRun);
 	const { id, others = [] } = (values[0] ?? {}) as Partial<Attempt>;
 	return id === undefined || !isRunId(id) ? [] : [id, ...others];
 }

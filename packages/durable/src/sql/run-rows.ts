@@ -4,7 +4,7 @@
  */
 import { type RunHead, rankOf } from "../run-records.js";
 import { damagedRun, parseHead, RECHECK_MS } from "./damaged-rows.js";
-import type { ArgsSource, RunArgs, Transaction, Value } from "./database.js";
+import type { ArgsSource, Queries, RunArgs, Transaction, Value } from "./database.js";
 import type { ShortResult } from "./exchange.js";
 import { RunItems } from "./run-items.js";
 import { STATE } from "./tables.js";
@@ -52,6 +52,10 @@ const columnValue = (value: RunRow[keyof RunRow]): Value => (isSource(value) ? n
 const copyArgs = ({ table }: ArgsSource): string =>
 	`UPDATE skein.runs SET args = (SELECT source.args FROM skein.${table} AS source WHERE source.seq = ?) WHERE seq = ?`;
 
+/** Locks the runs in the order of their ids, so that two transactions rarely deadlock. @param guard a condition for all of them */
+export const lockRuns = (queries: Queries, ids: readonly string[], guard = "true"): Promise<RunRow[]> =>
+	queries.all(`SELECT ${ROW_COLUMNS} FROM skein.runs WHERE id IN (?) AND ${guard} ORDER BY id FOR UPDATE`, ids);
+
 export class RunRows {
 	readonly tx: Transaction;
 	readonly now: number;
@@ -83,12 +87,12 @@ export class RunRows {
 		return this.#hasWritten || this.items.hasWritten;
 	}
 
-	/** Locks the runs in the order of their ids, so that two transactions rarely deadlock. */
-	async load(ids: Iterable<string>): Promise<void> {
+	/** @param locked the result of `lockRuns` for these ids, if the transaction already has it */
+	async load(ids: Iterable<string>, locked?: readonly RunRow[]): Promise<void> {
 		const unknown = [...new Set(ids)].filter((id) => !this.#rows.has(id));
 		if (unknown.length === 0) return;
 		for (const id of unknown) this.#rows.set(id, null);
-		await this.select("id IN (?) ORDER BY id FOR UPDATE", unknown);
+		for (const row of locked ?? (await lockRuns(this.tx, unknown))) this.adopt(row);
 	}
 
 	/** The run must have been loaded. */

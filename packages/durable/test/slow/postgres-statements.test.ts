@@ -2,7 +2,7 @@
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it } from "vitest";
 import type { SqlLink } from "../../src/sql/exchange.js";
-import { adding, newSchema, openClient, openLink, proxyOf, runOf, type Sql } from "./postgres-fixture.js";
+import { adding, newSchema, openClient, openLink, proxyOf, runOf, type Sql, waitsForLock } from "./postgres-fixture.js";
 
 const server = await startPostgres();
 afterAll(() => server.stop());
@@ -45,7 +45,36 @@ it("an exchange needs as few round trips for 100 runs as for one", async () => {
 	const { claims } = await link.exchange(adding(runs, 100));
 	expect(new Set(claims.map(({ token }) => token)).size).toBe(100);
 	// One more if the proxy reads a long write in two parts.
-	expect(proxy.writes - before).toBeLessThanOrEqual(8);
+	expect(proxy.writes - before).toBeLessThanOrEqual(7);
+});
+
+it("a step is stored in three round trips", async () => {
+	const proxy = await proxyOf(address);
+	const link = await openLink(proxy.uri);
+	const first = adding([runOf("a")], 1);
+	const { id, token } = (await link.exchange(first)).claims[0]!;
+	const values = [{ id, token }, [{ group: "step", name: "charge", bytes: Buffer.alloc(1) }], 0];
+	const before = proxy.writes;
+	const { replies } = await link.exchange({
+		...first,
+		number: 2,
+		requests: [{ number: 0, operation: "addEntries", values }],
+	});
+	expect([replies, proxy.writes - before]).toEqual([[{ number: 0, value: true }], 3]);
+});
+
+it("an exchange that waits for the inbox has not locked a run, and then finds it", async () => {
+	const [link, rival] = [await openLink(address), await openClient(address)];
+	await link.exchange(adding([runOf("a")]));
+	const { text, values } = link.addStatement!(runOf("b"));
+	await sql(text, values);
+	await rival(`BEGIN; SELECT FROM ${schema}.inbox FOR UPDATE`);
+	const requests = [{ number: 0, operation: "cancel", values: [{ id: runOf("a").id }] }];
+	const outcome = link.exchange({ ...adding([]), requests });
+	await expect.poll(() => waitsForLock(sql)).toBe(true);
+	expect(await rival(`SELECT FROM ${schema}.runs FOR UPDATE SKIP LOCKED`)).toHaveLength(1);
+	await rival("COMMIT");
+	expect((await outcome).replies).toEqual([{ number: 0, value: true }]);
 });
 
 it("a batch of lookups needs one round trip, and one for its commit", async () => {
