@@ -80,9 +80,9 @@ export const navigation = [
 	{
 		title: "Concepts and guarantees",
 		pages: [
-			["docs/SEMANTICS.md", "What a call promises", "delivery, outcomes, aborts and deadlines"],
-			["docs/ACTOR-SEMANTICS.md", "What an actor promises", "order, direct messages, crashes, saves and events"],
-			["docs/WORKFLOW-SEMANTICS.md", "What a workflow promises", "retries, replay, suspension and concurrency"],
+			["docs/SEMANTICS.md", "Call guarantees", "delivery, outcomes, aborts and deadlines"],
+			["docs/ACTOR-SEMANTICS.md", "Actor guarantees", "order, direct messages, crashes, saves and events"],
+			["docs/WORKFLOW-SEMANTICS.md", "Workflow guarantees", "retries, replay, suspension and concurrency"],
 			["docs/VALUES.md", "Values", "what functions can take and return"],
 			["docs/RUNNING.md", "Which code runs where", "entry files, worker threads, nodes, bundles, Deno and Bun"],
 			["docs/IMPORTS.md", "Imports", "how modules are resolved"],

@@ -1,7 +1,7 @@
 import { distributed, spawnFn, spawnStream } from "skein";
 import { openFile } from "skein/files";
 
-/** The lines of a file that have a word. */
+/** Yields the lines of a file that contain `word`. */
 export const search = distributed(async function* (address: string, word: string): AsyncGenerator<string> {
 	await using file = await openFile(address);
 	for await (const line of file.lines()) if (line.includes(word)) yield line;
