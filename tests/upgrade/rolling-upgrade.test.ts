@@ -9,7 +9,7 @@ const [FROM = "", TO = ""] = (process.env.SKEIN_TEST_UPGRADE ?? `${RELEASES.at(-
 /** A node that misreads a value of the other release may only print this, if a retry on another node then succeeds. */
 const MISREAD = /Cannot (read|destructure) propert|is not (a function|iterable)/;
 /** New nodes give the store of the old ones an id, and must all take it for their own. */
-const OTHER_STORE = /has another actor store|actor store belongs to/;
+const OTHER_STORE = /uses a different actor store|actor store belongs to/;
 
 // The first test may have to build the release. Each wait inside a test has its own, shorter timeout.
 describe(`from ${FROM} to ${TO}`, { timeout: 1_200_000 }, () => {

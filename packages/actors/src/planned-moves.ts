@@ -62,6 +62,6 @@ export class PlannedMoves {
 }
 
 function warnOfKill(entry: string, tells: number | undefined): void {
-	const message = `the actor ${entry} was killed after its \`shutdown\` time, when its supervisor restarted it with a sibling from a draining node. This dropped ${tells ?? "any"} of its queued tells`;
+	const message = `the actor ${entry} was killed after its \`shutdown\` time, when its supervisor restarted it with a sibling from a draining node. This dropped ${tells ?? "an unknown number"} of its queued tells`;
 	process.emitWarning(message, { type: "SkeinWarning", code: "SKEIN_ACTOR_GONE" });
 }

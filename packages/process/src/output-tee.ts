@@ -169,7 +169,7 @@ export class OutputTee {
 	#warnOfLateReader(): void {
 		if (this.#hasWarned) return;
 		this.#hasWarned = true;
-		const message = `${this.#source.name} has a reader that lacks its beginning; start all readers at the same time`;
+		const message = `${this.#source.name} has a reader that started late and missed the first chunks; start all readers at the same time`;
 		process.emitWarning(message, "SkeinWarning");
 	}
 }

@@ -42,7 +42,11 @@ export async function startProgram(request: ProgramRequest, options: StartOption
 	if (!isAllowed(allow, file ?? resolve(cwd, program))) throw denied(program, node, allow);
 	// Starting a program blocks this thread, which could not reply to the requests for its mount.
 	if (mounted !== undefined || (await isInOwnMount(cwd).catch(fail)))
-		throw failed(program, node, "it or its directory is in a mount that this process serves; use `sh -c` to go there");
+		throw failed(
+			program,
+			node,
+			"the executable or its working directory is in a mount that this process serves, which would deadlock; start `sh -c` outside the mount, and let the shell run it",
+		);
 	if (file === undefined) throw failed(program, node, "no such executable was found");
 	if (entersOwnMount(cwd) || !existsSync(cwd)) throw failed(program, node, `the directory ${cwd} does not exist`);
 	const lack = findLack(file, request, limits);

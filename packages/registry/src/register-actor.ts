@@ -109,7 +109,7 @@ export function registerActor<C extends ActorClass>(
 /** The id is not applied, because states may be stored under the one that the macro gave. */
 function warnOfIgnoredId(used: string, given: string): void {
 	process.emitWarning(
-		`the actor class ${used} does not get the id "${given}", because Skein's source transform reads an id only from an object literal in the call of actor(). Write it there; states and reminders that are stored under ${used} are then no longer found`,
+		`the actor class ${used} does not get the id "${given}", because Skein's source transform reads an id only from an object literal in the call of actor(). Move the id there, but note that states and reminders stored under ${used} are then no longer found`,
 		{ type: "SkeinWarning", code: "SKEIN_FUNCTION_OPTIONS" },
 	);
 }

@@ -65,7 +65,7 @@ it("K1, K3: a node that joins with another store warns, and takes only actors th
 	const visit = () => b.run(() => Promise.all(KEYS.map(() => actorOf(Visitor, String(visitors++)).node())));
 	await expect.poll(visit, { timeout: 60_000 }).toContain("b");
 	expect(warnings()).toEqual([
-		expect.stringMatching(/^node b has another actor store than node a, so it takes no keyed/),
+		expect.stringMatching(/^node b uses a different actor store than node a, so it does not host keyed/),
 	]);
 
 	const drained = await runCommand(process.execPath, [CLI, "drain", "a", "--seed", a.address]);
@@ -74,7 +74,7 @@ it("K1, K3: a node that joins with another store warns, and takes only actors th
 	await expect.poll(() => b.nodes(), { timeout: 60_000 }).toHaveLength(1);
 	expect(await b.run(() => actorOf(Cart, "last").add("tea"))).toBe("b: tea");
 	expect(warnings().slice(1)).toEqual([
-		expect.stringMatching(/^node b finds no node with the cluster's earlier actor store/),
+		expect.stringMatching(/^node b no longer finds a node with the cluster's earlier actor store/),
 	]);
 });
 

@@ -80,7 +80,9 @@ it("uses a node in another directory whose file was rewritten, and notices if it
 	});
 	const run = await project.node("--import", "skein/register", "app.ts");
 	expect(run, run.stderr).toMatchObject({ code: 0, stdout: "2\nSKEIN_FUNCTION_UNKNOWN\nSKEIN_FUNCTION_UNKNOWN\n" });
-	expect(run.stderr.match(/far, which has other code for my-app\/\w+/g)).toEqual([expect.stringContaining("edited")]);
+	expect(run.stderr.match(/far, which has different code for my-app\/\w+/g)).toEqual([
+		expect.stringContaining("edited"),
+	]);
 });
 
 it("runs in threads that are replaced after each task, but not once the code was edited", async () => {

@@ -109,7 +109,7 @@ export const tidy = distributed(() => [migrate.optsWithGlobals(), migrate.getOpt
 	const globals = { dryRun: true, limit: 3 };
 	expect([JSON.parse(stdout), stderr]).toEqual([[{ ...globals, to: "v2" }, "v2", globals], ""]);
 	const withInstance = await project.node("app.js", ...ARGS, "--url", "file:///a");
-	expect(withInstance.stderr).toMatch(/: jobs\.js:2:\d+ reads a parser's results/);
+	expect(withInstance.stderr).toMatch(/: jobs\.js:2:\d+ reads parsed command-line options/);
 });
 
 it("in a bundle and on a node, a function that reads these options is named, and gets them after following the warning", async () => {
@@ -127,7 +127,7 @@ await program.parseAsync();`,
 	expect(await project.node("build.js")).toMatchObject({ code: 0 });
 	for (const command of [["out/app.js"], [CLI, "run", "app.js", "--nodes", "1", "--"]]) {
 		const { stderr } = await project.node(...command, ...ARGS);
-		expect(stderr).toMatch(/: jobs\.js:2:46 reads a parser's results.*spawnFn\(fn, options\)/);
+		expect(stderr).toMatch(/: jobs\.js:2:46 reads parsed command-line options.*spawnFn\(fn, options\)/);
 	}
 	writeFileSync(join(project.folder, "jobs.js"), jobs.replace("program.opts()", "options"));
 	expect(await project.node("app.js", ...ARGS)).toMatchObject({ stdout: "true\n", stderr: "" });

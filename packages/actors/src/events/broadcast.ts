@@ -32,7 +32,7 @@ export function broadcast(cell: ActorCell, task: RunningTask, event: unknown): v
 		throw new SkeinError("SKEIN_ACTOR_EVENTS", `${describeActor(cell)} has ended, so it cannot broadcast`);
 	const bytes = encodeState(event, "the event");
 	if (bytes.length > MAX_EVENT_BYTES) {
-		const message = `${describeActor(cell)}: the event has ${bytes.length} bytes, and the limit is 1 MiB; broadcast an id, and let listeners call for the data`;
+		const message = `${describeActor(cell)}: the event has ${bytes.length} bytes, and the limit is 1 MiB; broadcast an id, and let listeners fetch the data with a call`;
 		throw new SkeinError("SKEIN_ACTOR_EVENTS", message);
 	}
 	if (!outboxes.has(cell)) {

@@ -54,6 +54,6 @@ function endedEachTime(id: string): SkeinError {
 	const actor = describeActor({ id, name: identityOf(id)!.entry });
 	return new SkeinError(
 		"SKEIN_ACTOR_GONE",
-		`${actor} was activated ${MAX_ACTIVATIONS} times for this call, and ended each time before the call could start; look for code that its constructor or onStart triggers, and that stops it`,
+		`${actor} was activated ${MAX_ACTIVATIONS} times for this call, and ended each time before the call could start; check whether its constructor or onStart causes it to be stopped`,
 	);
 }

@@ -37,7 +37,10 @@ const invalid = (message: string): SkeinError => new SkeinError("SKEIN_ACTOR_STA
 export async function* exportActors(store: StateStore, { entry, key }: Partial<Identity>): AsyncIterable<string> {
 	const one = entry === undefined || key === undefined ? undefined : { entry, key };
 	if (one === undefined && store.names === undefined)
-		throw new SkeinError("SKEIN_CONFIG_INVALID", "the actor store has no method names(); give a class and a key");
+		throw new SkeinError(
+			"SKEIN_CONFIG_INVALID",
+			"the actor store cannot list its actors, because it does not implement names(); give a class and a key",
+		);
 	yield JSON.stringify({ format: FORMAT, version: 1 });
 	for await (const names of inBatches(one === undefined ? stateNames(store) : [nameOf(one)]))
 		for (const line of await Promise.all(names.map((name) => lineOf(store, name, entry))))

@@ -164,7 +164,7 @@ export class StoreCheck {
 		if (this.#otherId === undefined) return;
 		this.#otherId = undefined;
 		process.emitWarning(
-			`node ${this.#runtime.nodes()[0]!.name} finds no node with the cluster's earlier actor store any more, so keyed actors continue with what its own store has, and may look empty; their states are still in the earlier store: set actors.store to it, or copy them with \`skein actors export\` and \`import\``,
+			`node ${this.#runtime.nodes()[0]!.name} no longer finds a node with the cluster's earlier actor store, so keyed actors now use this node's store, and may start empty. Their states are still in the earlier store: set actors.store to it, or copy them with \`skein actors export\` and \`import\``,
 			{ type: "SkeinWarning" },
 		);
 	}
@@ -196,4 +196,4 @@ const byPrecedence = (one: StoreView, other: StoreView): number =>
 	Number(other.isInUse) - Number(one.isInUse) || one.createdAt - other.createdAt || (one.id < other.id ? -1 : 1);
 
 const describe = (self: string, other: string): string =>
-	`node ${self} has another actor store than node ${other}, so it takes no keyed actors that save their state; give all nodes the same actors.store and actors.namespace`;
+	`node ${self} uses a different actor store than node ${other}, so it does not host keyed actors with persistent state; give all nodes the same actors.store and actors.namespace`;

@@ -71,7 +71,7 @@ function encode({ RecordBatch, RecordBatchStreamWriter }: Arrow, batch: Values<u
 	// A batch from the package's other build (CommonJS or ESM) would be encoded without its columns.
 	if (Object.getPrototypeOf(Object(batch)) !== RecordBatch.prototype) {
 		const message =
-			"this channel takes a RecordBatch of apache-arrow, loaded once; a Table has them as `table.batches`";
+			"this channel takes a RecordBatch from the same build of apache-arrow (ESM or CommonJS) that it uses; for a Table, send each of `table.batches`";
 		throw new SkeinError("SKEIN_CHANNEL_MESSAGE", message);
 	}
 	const writer = new RecordBatchStreamWriter();

@@ -49,7 +49,7 @@ export interface DatasetRunOptions {
 	readonly signal?: AbortSignal;
 	/** Where the tasks run, except those of a `mapBatches` that has its own `place`. Default: on all nodes. */
 	readonly place?: Placer;
-	/** Leaves out nodes that have other code for a function, or for what it calls, than the program. Default true. */
+	/** Leaves out nodes whose code for a function, or for what it calls, differs from the program's. Default true. */
 	readonly checkCode?: boolean;
 }
 
@@ -102,7 +102,7 @@ export class Job {
 		if (findGlobalFlag("skein.thread") === true && findCurrentTask() === undefined)
 			throw invalid(
 				method,
-				"a worker thread runs this dataset outside of a task, probably because a function uses a module-level variable that holds its result; move the code into a function, whose variables closures capture",
+				"a worker thread runs this dataset outside of a task, probably because a function uses a module-level variable that holds its result; move the code into a function, so that closures capture the result as a local variable",
 			);
 		this.method = method;
 		this.isPartial = method === "take" || method === "for await";

@@ -67,7 +67,7 @@ export class Placement {
 			// If the program's code cannot be compared, the nodes must at least agree with the first of them.
 			const allowed = { ...hash, ...this.code[id], ...own };
 			if (!isDeepStrictEqual(allowed, { ...allowed, ...hash })) {
-				const problem = `has other code for ${id}, or a file of that code was edited after the node or the program started; ${ADVICE}, or ${OPT_OUT}`;
+				const problem = `has different code for ${id}, or a file of that code was edited after the node or the program started; ${ADVICE}, or ${OPT_OUT}`;
 				this.#warn(node, `the dataset leaves out node ${node}, which ${problem}`);
 				return unknown(id, problem);
 			}

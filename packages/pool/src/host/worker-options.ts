@@ -45,7 +45,7 @@ export function withWorkerOptions<T>(
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ERR_WORKER_INVALID_EXEC_ARGV") throw error;
 		const message =
-			"worker threads repeat the file writes of preloaded modules unchecked, because of a flag in NODE_OPTIONS; give that flag on the command line";
+			"a flag in NODE_OPTIONS is not allowed for worker threads, so Skein cannot keep preloaded modules from overwriting their files in each thread; pass that flag on the command line instead";
 		warnAtOnce("SKEIN_NODE_SURROUNDINGS", message, (error as Error).message);
 		return startWithFlags(options, start);
 	}

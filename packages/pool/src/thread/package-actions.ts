@@ -59,7 +59,7 @@ function check(action: string): void {
 	if (!files.some(mentionsArguments)) return;
 	warnAtOnce(
 		"SKEIN_NODE_SURROUNDINGS",
-		`${module} ${action} each time a worker thread imports it, and may repeat what the program's arguments ask for. Remove them in the entry before the first call, with \`const args = process.argv.splice(2)\`, and pass the functions what they need`,
+		`${module} ${action} each time a worker thread imports it, and may act on the program's arguments again. Remove the arguments in the entry before the first call, with \`const args = process.argv.splice(2)\`, and pass the functions what they need`,
 	);
 }
 

@@ -13,7 +13,7 @@ export function discardsPartialResult({
 	if (isForRun) return isInterrupted;
 	if (!isInterrupted || aborted || isOver || id.startsWith("skein/")) return false;
 	warnOnce(
-		`${id} returned after the shutdown of its node had fired its signal, and its caller gets that result as a success; if the function stops early, let it throw with signal.throwIfAborted()`,
+		`${id} returned after its abort signal had fired for the shutdown of its node, so its caller gets a result that may be partial; if the function stops early, throw with signal.throwIfAborted()`,
 	);
 	return false;
 }

@@ -136,7 +136,7 @@ export class Evictor {
 		const { name, taints } = this.#options.node.description;
 		const which = taints.filter(({ effect }) => effect === "NoExecute").map(formatTaint);
 		const hint = which.includes(`${UNSCHEDULABLE}:NoExecute`) ? "; `skein drain` sets it when its --grace is over" : "";
-		const message = `node ${name} has the taint ${which.join(", ")}, which the call does not tolerate (any longer)${hint}`;
+		const message = `node ${name} has the taint ${which.join(", ")}, which the call does not tolerate, or no longer tolerates${hint}`;
 		return new SkeinError("SKEIN_TASK_EVICTED", message);
 	}
 }

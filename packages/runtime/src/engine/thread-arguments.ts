@@ -70,7 +70,7 @@ export class ThreadArguments {
 		const why = "only the main thread parses the command line, so functions see no flags there";
 		const advice =
 			"Read the options in the handler of the command, and pass them to the function: spawnFn(fn, options)";
-		warn(`${fresh.join(", ")} reads a parser's results, but ${why}. ${advice}`);
+		warn(`${fresh.join(", ")} reads parsed command-line options, but ${why}. ${advice}`);
 	}
 
 	#examine(modules: readonly string[], how: "inProgram" | "inModules"): Names.ArgumentFindings {
