@@ -99,7 +99,7 @@ export class ActorCell {
 	#stopping: Promise<void> | undefined;
 	/** `onStart` or the disposer, while it runs. */
 	#hook: ActorTurn | undefined;
-	/** How the instance has ended. Undefined while it lives. */
+	/** How the instance has ended. Undefined while it is alive. */
 	outcome: ActorEnd | undefined = undefined;
 	/** True if the grace period of the running message is over. */
 	#isOverdue = false;

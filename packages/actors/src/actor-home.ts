@@ -159,7 +159,7 @@ export class ActorHome implements ProgramActors {
 		throw actorGone(id);
 	}
 
-	/** The milliseconds since the final end of the actor. Undefined if it lives, or if its end is forgotten. */
+	/** The milliseconds since the final end of the actor. Undefined if it is alive, or if its end is forgotten. */
 	endedAgo(id: string): number | undefined {
 		const at = this.#ends.get(id)?.at;
 		return at === undefined ? undefined : this.clock.now() - at;

@@ -79,7 +79,7 @@ export class RemoteActor implements AddressFinder, Receiver {
 	#tells: AddressedSpawns | undefined;
 	/** The query about the end that is in flight to the home. All calls that are lost together share it. */
 	#endQuery: ReturnType<AddressFinder["findEnd"]>;
-	/** The instance that calls did not reach although its home says that it lives. */
+	/** The instance that calls did not reach although its home reports it as alive. */
 	#unreachedGeneration: number | undefined;
 
 	constructor({ id, entry, streams, limits, by }: RemoteOptions) {

@@ -86,7 +86,7 @@ async function cleanUp(
 			end = { reason: "crashed", error };
 		}
 		if (hasSubscriptions(actor)) await endSubscriptions(actor);
-		// The next activation must load what was saved without `await`, too. Errors go to whoever has asked for the write.
+		// The next activation must load what was saved without `await`, too. Errors go to the code that requested the write.
 		const writes = actor.outcome === undefined ? actor.writes?.catch(() => undefined) : undefined;
 		if (writes !== undefined) await waitWithin(task, { what: "a save", timeout: hookTimeout, stopGrace }, writes);
 		const events = outboxes.get(actor)?.flush();

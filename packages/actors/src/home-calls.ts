@@ -47,7 +47,7 @@ export const findActor = distributed(
 	(id: string, left?: number): Promise<ActorAddress> => home().find(id, left),
 );
 
-/** Responds at once. Undefined if the actor lives, or if its end is forgotten. Releases before 0.3.0 do not have this function. */
+/** Responds at once. Undefined if the actor is alive, or if its end is forgotten. Releases before 0.3.0 do not have this function. */
 export const endedAgo = distributed({ id: "skein/actors/ended-ago", ...service }, (id: string): number | undefined =>
 	home().endedAgo(id),
 );

@@ -107,7 +107,7 @@ async function* exitsOf(
 	}
 }
 
-/** A thread counts as blocked if its event loop does not turn for this long. */
+/** A thread counts as blocked if its event loop is unresponsive for this long. */
 const BLOCKED_AFTER_MS = 2_000;
 
 /** Terminates a thread if it is blocked. One that drains a backlog is spared. */

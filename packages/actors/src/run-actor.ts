@@ -55,7 +55,7 @@ export function runActor(of: ActorClass, head: ActorHead | LateHead, ...args: un
 	}
 }
 
-/** Handles what the runtime itself asks. With these cases, `runActor` would be too large for V8 to inline. */
+/** Handles the runtime's own requests. With these cases, `runActor` would be too large for V8 to inline. */
 function handleRequest(
 	of: ActorClass,
 	task: RunningTask,

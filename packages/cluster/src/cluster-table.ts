@@ -2,9 +2,9 @@
  * The one table of what this node knows of its cluster: what has become of each node, and of each configured address.
  * `/ready`, `skein nodes`, the metrics, the logs and the dashboard read it, and none of them keeps a list of its own.
  *
- * T1  living nodes stand here as the membership knows them at the moment. Only nodes that are gone are retained.
+ * T1  live nodes are read from the current membership. Only nodes that are gone are retained.
  * T2  a node that is gone is retained for an hour, or until a node with its name is there again.
- * T3  programs are no part of the table, because nobody can dial them.
+ * T3  programs are not in the table, because they cannot be dialled.
  */
 import { BoundedMap, type Clock, errorMessage, isClusterNode, isSkeinError, type MemberUpdate } from "@skein/kernel";
 import type { Member } from "./member.js";
@@ -27,7 +27,7 @@ export interface Reachability {
 export interface KnownNode extends Reachability {
 	readonly name: string;
 	readonly address: string;
-	/** The milliseconds since it was lost or left. It is absent if it lives. */
+	/** The milliseconds since it was lost or left. Absent for a live node. */
 	readonly ago?: number;
 }
 
@@ -60,7 +60,7 @@ interface Gone {
 }
 
 export interface TableSources {
-	/** This node, which is no part of the table. */
+	/** This node, which is not in the table. */
 	readonly instance: string;
 	readonly members: { all(): readonly Member[] };
 	/** The nodes that live according to others. */

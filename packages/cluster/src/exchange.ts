@@ -1,9 +1,9 @@
 /**
- * Compares now and then what two nodes know of all nodes. A node that has missed an update gets it in this way, though nobody
- * sends that update again.
+ * Anti-entropy: periodically compares the member lists of two nodes. A node that has missed an update gets it in this way,
+ * because gossip does not send it again.
  *
- * X1  A node asks one of its peers about twice a minute, however many nodes there are, and sends only a number.
- * X2  If that peer knows something else, each of the two sends the other all that it knows.
+ * X1  A node queries one of its peers about twice a minute, however many nodes there are, and sends only a digest.
+ * X2  If the peer's digest differs, each of the two sends the other its whole list.
  * X3  Some differences stay, such as a node that only one of the two can dial. They are not sent again over the same
  *     link.
  */

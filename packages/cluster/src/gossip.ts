@@ -1,9 +1,9 @@
 /**
- * Makes nodes known to each other. Each node reports to its peers which nodes it knows, and what has changed about
- * them. So one address is enough to find all nodes. The roster decides what is new, and which nodes live.
+ * Spreads membership by gossip. Each node reports to its peers which nodes it knows, and what has changed about
+ * them. So one address is enough to find all nodes. The roster decides what is new, and which nodes are alive.
  *
- * G1  A node with a new link first receives the list of all other nodes. Later updates are collected and sent in rounds. What a node
- *     has missed all the same it gets by an `Exchange`.
+ * G1  A node with a new link first receives the list of all other nodes. Later updates are collected and sent in rounds. If a node
+ *     still misses one, anti-entropy repairs that (`Exchange`).
  * G4  A program that nobody can dial announces no node to others. It may call nodes of two clusters, and these must
  *     stay separate.
  * G5  Nodes older than 0.2.0 receive only live nodes, because they want a link to each node that they
@@ -191,8 +191,8 @@ export class Gossip {
 	}
 
 	/**
-	 * A peer was lost. If most links were lost at once, this node may be cut off, and nobody can inform it any more which
-	 * of the other nodes live. So it suspects them all. A node that lives contradicts.
+	 * A peer was lost. If most links were lost at once, this node may be cut off, and can no longer learn which
+	 * of the other nodes are alive. So it suspects them all, and the live ones refute the suspicion.
 	 */
 	#lost({ instance }: Member): void {
 		const { clock, peers, findPeer } = this.#options;

@@ -171,7 +171,7 @@ export interface LeaseStore {
 	/** The result is undefined if there is no record, or if its time is over. */
 	read(): Promise<LeaseRecord | undefined>;
 	/**
-	 * Returns false if somebody else has written a record meanwhile.
+	 * Returns false if another node has written a record meanwhile.
 	 * @param revision the revision of the record that is replaced; 0 if there was none
 	 */
 	write(members: readonly string[], revision: number): Promise<boolean>;

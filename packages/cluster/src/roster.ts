@@ -1,13 +1,13 @@
 /**
- * Decides which nodes live, by what nodes report to each other. It follows the rules of SWIM, with the suspicions of
- * Lifeguard. It sends nothing, dials nobody and has no clock. The pings of the links are the direct probes, and tell
+ * The failure detector: decides from gossip which nodes are alive. It follows the rules of SWIM, with the suspicions of
+ * Lifeguard. It does no I/O and has no clock. The pings of the links are the direct probes, and distinguish
  * busy nodes from dead ones. The loss of a link is a suspicion. It is the indirect probe, too: it reaches the suspected
  * node through others, and the response comes back through them.
  *
- * R1  Only a node itself raises its incarnation number. So it has the last word on whether it lives.
- * R2  A suspected node that does not contradict in time is dead. The more nodes suspect it, the shorter this time is.
- * R3  All nodes come to the same result, in whatever order the updates arrive.
- * R4  A node that was late itself, or that others suspect, takes longer to find others dead.
+ * R1  Only a node itself raises its incarnation number. So it is the authority on whether it is alive.
+ * R2  A suspected node that does not refute the suspicion in time is dead. The more nodes suspect it, the shorter this time is.
+ * R3  All nodes converge on the same result, in whatever order the updates arrive.
+ * R4  A node that was late itself, or that others suspect, takes longer to declare others dead.
  */
 import type { MemberStatus, MemberUpdate } from "@skein/kernel";
 import { Suspicion, suspicionTimeout } from "./suspicion.js";
@@ -72,13 +72,13 @@ export class Roster {
 		return living;
 	}
 
-	/** The latest update about a node that lives. */
+	/** The latest update about a live node. */
 	find(instance: string): MemberUpdate | undefined {
 		const known = this.#known.get(instance);
 		return known?.goneAt === undefined ? known?.update : undefined;
 	}
 
-	/** The latest update about a node, whether it lives or not. */
+	/** The latest update about a node, alive or not. */
 	last(instance: string): MemberUpdate | undefined {
 		return this.#known.get(instance)?.update;
 	}
@@ -97,7 +97,7 @@ export class Roster {
 	/** Applies an update from another node. If this node knows better, it returns the correction for the sender. */
 	learn(received: MemberUpdate, now: number): MemberUpdate | undefined {
 		if (received.instance === this.#instance) {
-			this.#contradict(received, now);
+			this.#refute(received, now);
 			return undefined;
 		}
 		const known = this.#known.get(received.instance);
@@ -114,15 +114,15 @@ export class Roster {
 		}
 		const { status, incarnation = 0 } = known.update;
 		const isAlive = (received.status ?? "alive") === "alive";
-		// The sender has missed that the node contradicted.
+		// The sender has missed the node's refutation.
 		if (status === "alive") return !isAlive && (received.incarnation ?? 0) < incarnation ? known.update : undefined;
 		if (!isAlive) return undefined;
-		// The node was found dead some time ago, perhaps because of a partition. As a suspected node, it can
-		// contradict.
+		// The node was declared dead some time ago, perhaps because of a partition. As a suspected node, it can
+		// refute that.
 		return status === "dead" ? { ...known.update, status: "suspect", from: this.#instance } : known.update;
 	}
 
-	/** Treats nodes as dead if they did not contradict in time, and forgets those that were lost long ago. */
+	/** Declares nodes dead that did not refute a suspicion in time, and forgets nodes that were lost long ago. */
 	advance(now: number): void {
 		const late = now - this.nextAt;
 		// While this node was stalled, it could not receive a refutation. One may arrive now.
@@ -172,7 +172,7 @@ export class Roster {
 		});
 	}
 
-	#contradict({ status = "alive", incarnation = 0 }: MemberUpdate, now: number): void {
+	#refute({ status = "alive", incarnation = 0 }: MemberUpdate, now: number): void {
 		const own = this.self;
 		if (own === undefined || status === "alive" || incarnation < (own.incarnation ?? 0)) return;
 		this.#health.doubt(now);
@@ -202,8 +202,8 @@ const HEALTH_WINDOW_MS = 30_000;
 const MAX_HEALTH_MULTIPLIER = 3;
 
 /**
- * Estimates how reliably this node itself receives messages. If it was late, or if others had to ask whether it lives, then
- * what it misses says less about the other nodes. It gives them more time, as Lifeguard does.
+ * Estimates how reliably this node itself receives messages. If it was late, or was suspected by others, then
+ * a missing response is weaker evidence against another node. It gives them more time, as Lifeguard does.
  */
 class LocalHealth {
 	#doubts: number[] = [];

@@ -94,7 +94,7 @@ export class Seed {
 			this.#hasConnected = true;
 			this.failures = 0;
 			this.#refusals = 0;
-			// This comes before `onLink`, so that an owner who learns that the peer is gone already finds the seed
+			// This runs before `onLink`, so that an owner who learns that the peer is gone already finds the seed
 			// missing.
 			void link.closed.then(({ error }) => {
 				this.connected = false;

@@ -56,7 +56,7 @@ const FOLLOWS = "follows";
  * a partition and decided.
  */
 const NEW_NODE_PERIODS = 4;
-/** By this part of a waiting period the smaller side asks later for the lease. A response may take as long. */
+/** The smaller side delays its request for the lease by this fraction of a waiting period. A response may take as long. */
 const HEAD_START_SHARE = 0.2;
 /**
  * The number of waiting periods after the first loss in which a side may ask for the lease. Later, the server may have
@@ -70,7 +70,7 @@ interface Known {
 	readonly since: number;
 	/** The time at which it stopped responding. */
 	readonly lostAt?: number;
-	/** It is true if the node does not respond, and may still contradict that it is lost. */
+	/** It is true if the node does not respond, and may still refute the suspicion. */
 	readonly isSilent?: boolean;
 	/** It is true if this side has decided to continue without the node, and is in its second waiting period. */
 	readonly isOutvoted?: boolean;

@@ -44,7 +44,7 @@ export class Suspicion {
 }
 
 /**
- * Returns how many milliseconds a suspected node has to contradict. It has more time in larger clusters, because gossip
+ * Returns how many milliseconds a node has to refute a suspicion. It has more time in larger clusters, because gossip
  * takes longer there. The formula is that of memberlist.
  */
 export function suspicionTimeout({

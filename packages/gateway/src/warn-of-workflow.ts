@@ -1,4 +1,4 @@
-/** Warns when a client calls a workflow, which then is not durable. Exposing one is no mistake, because signals need that. */
+/** Warns when a client calls a workflow, which then is not durable. Exposing one is valid, because signals need that. */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { decodeText, warnOnce } from "@skein/kernel";

@@ -4,7 +4,7 @@ import { join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /**
- * Whoever can write to this directory decides what the program runs, so it lies in the `node_modules` from which the code comes.
+ * Write access to this directory allows code execution, so it is inside the `node_modules` that the code is loaded from.
  * Undefined before Node 22.10, and while coverage is collected, which is less exact for cached code.
  */
 export function findCompileCache(): string | undefined {

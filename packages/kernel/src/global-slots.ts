@@ -5,7 +5,7 @@
  * Preloaded files and the setup files for test runners write their flags directly, so that they need not import this package.
  */
 
-/** Slots with state that the first module to ask creates. That module declares the type. */
+/** Slots whose state is created at the first access. That module declares the type. */
 type StateKey =
 	// kernel
 	| "skein.call-clock"

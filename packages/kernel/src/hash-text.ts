@@ -13,7 +13,7 @@ export function hashText(text: string, seed = 0): number {
 	return hash >>> 0;
 }
 
-/** Makes each bit of a hash change half of the result. This is the last step of MurmurHash3. */
+/** The finalizer of MurmurHash3, for avalanche: each bit of the input affects about half of the output bits. */
 export function mixHash(hash: number): number {
 	let bits = hash ^ (hash >>> 16);
 	bits = Math.imul(bits, 0x85ebca6b);

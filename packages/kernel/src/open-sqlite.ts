@@ -16,7 +16,7 @@ export interface Database {
 		setReturnArrays?(isOn: boolean): void;
 		columns?(): readonly { readonly name: string }[];
 	};
-	/** Copies a large write-ahead log into the database. Absent if SQLite does that by itself. */
+	/** Copies a large write-ahead log into the database. Absent if SQLite does that automatically. */
 	checkpoint?(): void;
 	close(): void;
 }

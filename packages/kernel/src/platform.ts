@@ -1,5 +1,5 @@
 /**
- * The operating system and the JavaScript runtime. All code that differs between them asks here, so tests can set
+ * The operating system and the JavaScript runtime. All code that differs between them reads this, so tests can set
  * `SKEIN_TEST_PLATFORM=darwin` to run Skein on Linux without `/proc`, `/dev/shm` and control groups.
  */
 import { readFileSync } from "node:fs";

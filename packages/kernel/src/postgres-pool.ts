@@ -20,7 +20,7 @@ export interface PostgresPool<Row = unknown> {
 
 /** The subset of a `PoolClient` of `pg` that is used. */
 export interface PostgresClient {
-	/** The id of the server's process. A pooler makes one up. */
+	/** The id of the server's process. A connection pooler reports a fake one. */
 	readonly processID: number;
 	readonly connection: { readonly stream: { destroy(): void; unref(): void } };
 	on(event: "error" | "end", listener: (error?: Error) => void): void;

@@ -9,7 +9,7 @@ export interface HeapTimer {
 	position: number;
 }
 
-/** Timers in the order in which they are due. For the same time, the one that was set first comes first. */
+/** Timers in the order in which they are due. Timers with the same time are in FIFO order. */
 export class TimerHeap {
 	readonly #timers: HeapTimer[] = [];
 	#added = 0;

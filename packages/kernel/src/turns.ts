@@ -25,7 +25,7 @@ let end = 0;
 
 /**
  * Runs a step once the synchronous work of this turn is over, such as sending the frames that were written in it. One
- * microtask runs all steps, in the order in which they were asked for, also those that another step asks for. When a
+ * microtask runs all steps, in the order in which they were scheduled, including steps that another step schedules. When a
  * step throws, the others still run.
  */
 export function atTurnEnd(step: () => void): void {

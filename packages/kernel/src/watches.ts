@@ -122,7 +122,7 @@ export interface CallTracer {
 	 * outcome.
 	 */
 	runs(id: string, node: string, within: Uint8Array): { readonly trace: Uint8Array; ended(status: string): void };
-	/** Runs `body`. The spans that it makes belong to this trace. */
+	/** Runs `body`. The spans that it creates belong to this trace. */
 	inside<T>(trace: Uint8Array, body: () => T): T;
 	/** Runs work that is not a call in a span of its own. Without `within`, the span begins a new trace. */
 	around<T>(span: WorkSpan, work: () => Promise<T>): Promise<T>;

@@ -32,7 +32,7 @@ export interface DiagnosticSnapshot {
 /** The calls in the threads of a node, from any caller. */
 export interface ThreadsState {
 	readonly threads: number;
-	/** Those that wait for a thread, and for how many milliseconds the longest one has waited. */
+	/** The calls that wait for a thread, and for how many milliseconds the longest one has waited. */
 	readonly queued: readonly { readonly function: string; readonly count: number; readonly longest: number }[];
 	readonly running: readonly { readonly function: string; readonly count: number }[];
 }

@@ -45,13 +45,13 @@ export interface ByteStream {
 	/** Whether the stream keeps the process alive. The result is true until this is called. */
 	hold(on: boolean): void;
 	/**
-	 * Tells a stream through a server whom to ask about a peer that has no connection to the server. `askPeer` never
+	 * Gives a stream through a server a liveness probe for a peer that has no connection to the server. `askPeer` never
 	 * rejects. Other streams do not need this.
 	 */
 	askBeforeLoss?(askPeer: () => Promise<PeerLiveness>): void;
 	/**
-	 * This is called with each ping to a peer that has not responded to the one before, if nobody else can tell whether
-	 * it lives. A stream through a server then asks over the server. It never rejects. Other streams do not need this.
+	 * This is called with each ping to a peer that has not responded to the one before, if there is no other liveness
+	 * probe. A stream through a server then probes through the server. It never rejects. Other streams do not need this.
 	 */
 	askPeer?(): Promise<PeerLiveness>;
 }

@@ -39,7 +39,7 @@ const DISCOVERY_POLL_MS = 50;
 const BACKGROUND = { background: true };
 /** The errors that a retry would only repeat. */
 const REFUSAL_CODES = /^SKEIN_(ACCESS_DENIED|CODEC_\w+)$/;
-/** The errors that may last until somebody raises a limit. */
+/** The errors that may last until an operator raises a limit. */
 const LIMIT_CODES = /^SKEIN_(NODE_OVERLOADED|LINK_FRAME)$/;
 
 const byRuntime = new WeakMap<Runtime, FollowedActors>();

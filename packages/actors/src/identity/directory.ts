@@ -223,7 +223,7 @@ export class Directory {
 					await Promise.all((await ask(member, members)).map(([id, address]) => this.#learn(id, address)));
 					synced.add(member);
 				} catch (error) {
-					// If the node lives, it has to be asked again.
+					// If the node is alive, it has to be queried again.
 					if (this.#options.members().includes(member)) throw error;
 				}
 			}),

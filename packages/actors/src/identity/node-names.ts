@@ -145,7 +145,7 @@ export function ownersAmong(members: readonly string[]): (id: string) => string 
 const hashOf = (text: string): number => mixHash(hashText(text));
 
 /**
- * Plans how many actors a node moves to which others. Nodes that know the same numbers make the same plan, so two of them do not fill the same slot.
+ * Plans how many actors a node moves to which others. Nodes that know the same numbers compute the same plan, so two of them do not fill the same slot.
  * @param counts the number of actors of each node
  * @returns the node for each actor that `self` moves away
  */

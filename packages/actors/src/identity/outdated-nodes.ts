@@ -31,7 +31,7 @@ type Candidate = Pick<NodeView, "name" | "instance" | "address" | "draining" | "
 const cache = new WeakMap<Offers, { readonly size: number; readonly methods: Map<string, readonly string[]> }>();
 
 /**
- * Returns the names of the outdated nodes. A node that may not take the actor makes no other one outdated.
+ * Returns the names of the outdated nodes. Only a node that may host the actor can make another one outdated.
  * @param nodes this node, and then the others
  * @param entry the id of the class
  * @param releases by instance. U2 ignores nodes that are missing

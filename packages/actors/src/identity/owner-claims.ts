@@ -2,7 +2,7 @@
  * Fences the directory owners that activate actors on this node. While nodes see different members, two of them may take themselves for the
  * owner of one id.
  *
- * F1  before an owner activates anything, it asks every node what lives there. That request is its claim to its ids.
+ * F1  before an owner activates anything, it queries every node for its activations. That request is its claim to its ids.
  * F2  a node activates an id only for the owner with the latest claim to it. So an activation is either in the response to a claim, or refused.
  *     A refused owner asks all nodes again, and so learns what the other one has activated.
  */

@@ -51,7 +51,7 @@ export interface Page {
 export interface ShardIndex {
 	/** The last stamp that an entry got. */
 	readonly stamp: number;
-	/** No reminder of a bucket is due before `due`. Whoever is about to store an earlier one changes `stamp`. */
+	/** No reminder of a bucket is due before `due`. A writer changes `stamp` before it stores an earlier one. */
 	readonly entries: readonly (readonly [bucket: number, due: number, stamp: number])[];
 }
 

@@ -3,8 +3,8 @@
  *
  * The store has no transactions, and a node may die between any two writes. Still, an index never has a later time than its bucket:
  *
- * S1  whoever makes a bucket due earlier first reads the bucket, then lowers and stamps its entry, and then writes the bucket.
- * S2  whoever raises an entry first reads its stamp, then rewrites the bucket, and raises the entry only if the stamp is unchanged. So a
+ * S1  to make a bucket due earlier, a writer first reads the bucket, then lowers and stamps its entry, and then writes the bucket.
+ * S2  to raise an entry, a writer first reads its stamp, then rewrites the bucket, and raises the entry only if the stamp is unchanged. So a
  *     concurrent writer either has changed the stamp, or gets a conflict and starts over.
  * S3  buckets and indexes are never deleted, because a revision or stamp could then occur twice.
  */

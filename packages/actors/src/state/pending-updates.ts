@@ -7,7 +7,7 @@ export class PendingUpdates {
 		this.#count += 1;
 	}
 
-	/** Returns true if that was the last update. Those who wait are then called in order. */
+	/** Returns true if that was the last update. The waiters are then called in order. */
 	finish(): boolean {
 		this.#count -= 1;
 		if (this.#count > 0) return false;

@@ -20,7 +20,7 @@ interface Series {
 
 export class Positions {
 	readonly #clock: Clock;
-	/** The one that advanced last comes last. */
+	/** The most recently advanced one is last. */
 	readonly #series = new Map<string, Series>();
 	readonly #byTopic = new Map<string, Set<Series>>();
 	/** An unknown series that started after this time was missed. An earlier one may have been evicted, or be older than this node. */

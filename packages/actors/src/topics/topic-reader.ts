@@ -62,7 +62,7 @@ export class TopicReader<T> implements ActorReader {
 			const here = callHere(undefined, { background: isKeyed });
 			return typeof topic === "string" ? here.spawnStream(subscribeTopic, topic, this.#id) : topic(here);
 		};
-		// A subscription of an actor lasts longer than the message that makes it, and ends with the instance.
+		// A subscription of an actor lasts longer than the message that creates it, and ends with the instance.
 		this.#task = cell && task!.successor();
 		this.#batches = this.#task?.enter(subscribe) ?? subscribe();
 		this.ready = this.#fetch().then((isOpen) => {

@@ -39,7 +39,7 @@ export class Topics {
 	readonly feeds: Map<string, Feed> = new Map();
 	/** The handovers of keyed actors. */
 	readonly handovers: Handovers;
-	/** Those of spawned actors are separate, so that a restart makes no activation of a keyed actor ask another node. */
+	/** Spawned actors have their own, so that a restart does not cause activations of keyed actors to query another node. */
 	readonly #restarts: Handovers;
 	readonly #runtime: Runtime;
 	readonly #nodes: NodeNames;
@@ -67,7 +67,7 @@ export class Topics {
 		},
 	};
 	readonly #publisher: Publisher;
-	/** The subscriptions that a program has made while it has no node. */
+	/** The subscriptions that a program has created while it has no node. */
 	#withoutNode: Set<Subscription> | undefined;
 	#isStopping = false;
 	/** Resolves when the subscriptions that were requested here have started. */

@@ -1,7 +1,7 @@
 /**
  * Messages that are record batches of Apache Arrow. The package `apache-arrow` is loaded when the first channel has them.
  *
- * A message is a whole stream in Arrow's IPC format: the schema, dictionaries, and the batch. So each one can be read by itself,
+ * A message is a whole stream in Arrow's IPC format: the schema, dictionaries, and the batch. So each one can be read independently,
  * and by other programs that know the format.
  */
 import { createRequire } from "node:module";

@@ -6,16 +6,16 @@
  * NEXT    the position of the message that it reads next
  * HELD    the position of the oldest message that it has not released, or NONE
  * MISSED  how many messages were overwritten before it had read them
- * PROCESS for people only: if the reader is a connection, the process at its other end, or NONE if that is not known
- * AWAY    for people only: how many messages that connection has got and not released
+ * PROCESS for diagnostics: if the reader is a connection, the process at its other end, or NONE if that is not known
+ * AWAY    for diagnostics: how many messages that connection has got and not released
  * ```
  *
  * B1  A message stays READY while it is read, and its slot is free for the next one when all readers have released it. So
  *     what an ended reader held is free as soon as its record is.
- * B2  A producer that overwrites a message moves NEXT of all who have not read it. A reader moves NEXT, too, to take the
+ * B2  A producer that overwrites a message moves NEXT of all readers that have not read it. A reader moves NEXT, too, to take the
  *     message. Only one of them succeeds.
- * B3  A reader writes HELD before it moves NEXT, and a producer reads NEXT before HELD. So it never takes a message that
- *     somebody is about to read for one that is released.
+ * B3  A reader writes HELD before it moves NEXT, and a producer reads NEXT before HELD. So it never treats a message as
+ *     released while a reader is about to read it.
  * B4  A producer that has found all readers past a message locks its slot, and checks whether another reader
  *     has joined since. One that joins later sees that the message is gone.
  * B5  A reader starts with the oldest message that is still in the ring. While there is no reader, messages that nobody has read
@@ -157,7 +157,7 @@ export class BroadcastRing extends Ring {
 		return isOver;
 	}
 
-	/** Whether no reader needs the message any more. With `overwrites`, those who have not started to read it miss it. */
+	/** Whether no reader needs the message any more. With `overwrites`, readers that have not started to read it miss it. */
 	#isOver(position: number, overwrites: boolean): boolean {
 		const { words } = this;
 		const joins = Atomics.load(words, WORD.joins);

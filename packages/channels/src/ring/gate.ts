@@ -1,8 +1,8 @@
 /**
- * At a gate, threads sleep until another thread has something for them.
+ * A wait queue in shared memory, like a condition variable: threads sleep at a gate until another thread wakes them.
  *
  * ROUND counts the wake-ups, and ASLEEP names the round for which the last thread went to sleep. If that is the next
- * round, somebody sleeps. A third word, WAITS, is only a statistic: it counts the waits.
+ * round, there is a sleeper. A third word, WAITS, is only a statistic: it counts the waits.
  *
  * G1  Only a thread that goes to sleep writes ASLEEP, and only a thread that wakes others changes ROUND. If a waking
  *     thread reset ASLEEP, it could also erase the entry of the next sleeper, whom nobody would then wake.
@@ -27,7 +27,7 @@ export class Gate {
 		this.#doorbell = bell;
 	}
 
-	/** How often somebody had to wait here. */
+	/** How often a thread had to wait here. */
 	get waits(): number {
 		return Atomics.load(this.#words, this.#waits) >>> 0;
 	}
@@ -45,7 +45,7 @@ export class Gate {
 		}
 	}
 
-	/** Blocks the thread. Returns at once if somebody has woken it since `announce`. */
+	/** Blocks the thread. Returns at once if it was woken since `announce`. */
 	sleep(announced: number): void {
 		this.#doorbell.sleep(this.#words, this.#round, (announced - 1) | 0);
 	}

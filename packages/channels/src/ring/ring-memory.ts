@@ -11,19 +11,19 @@
  * HEAD    the position that the next consumer takes, or one before it   consumers
  * WRITING twice the turn in which messages are written; and 1 more      see ring.ts, R7
  *         after the end, when nothing more is claimed
- * END     who wants the end, if the memory belongs to another process     see END
+ * END     the close state, if the memory belongs to another process     see END
  * DROPPED messages that were dropped while the ring was full: 64 bits  producers
- * WRITER  0 for many producers; else the only one, or FREE              whoever is it, and whoever sees it end
+ * WRITER  0 for many producers; else the only one, or FREE              that producer, or a thread that sees it exit
  * READER  the same for consumers; or ALL_CONSUMERS for a broadcast      the same
  * READING the turn from which messages are taken                        consumers
  * FEWEST  how many slots are used while few messages wait; 0 for all    nobody
- * HEARD   if each consumer gets each message: how far those came that    see broadcast-ring.ts
- *         have left
- * JOINS   how often a consumer came                                     the same
- * PLACES  how many consumer slots were used                        the same
+ * HEARD   for a broadcast: the position up to which departed consumers  see broadcast-ring.ts
+ *         have released messages
+ * JOINS   how many consumers have joined                                the same
+ * PLACES  how many consumer slots were used                             the same
  * ITEMS   the gate at which consumers sleep                             see gate.ts
  * ROOM    the gate at which producers sleep                             see gate.ts
- * PEERS   by peer, from 1: the thread that it is, counted from 1; or 0  whoever enters, and whoever sees that thread end
+ * PEERS   by peer, from 1: the thread that it is, counted from 1; or 0  that thread, or one that sees it exit
  * ```
  *
  * Each slot has two words and then its message: its state, and the length of the message in bytes. If each consumer gets
@@ -95,7 +95,7 @@ export type WhenFull = "wait" | "fail" | "drop-newest" | "drop-oldest";
 /** The number of words from one slot to the next. Messages begin at multiples of 8 bytes. */
 const strideOf = (messageBytes: number): number => SLOT_WORDS + 2 * Math.ceil(messageBytes / 8);
 
-/** A range of slots that is a ring by itself, with a TAIL and a HEAD of its own. */
+/** A range of slots that is an independent ring, with a TAIL and a HEAD of its own. */
 export interface Part {
 	readonly first: number;
 	readonly last: number;

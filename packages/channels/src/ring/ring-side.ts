@@ -27,7 +27,7 @@ export class RingSide {
 		return this.#waiting === 0 ? this.#attempt() : NONE;
 	}
 
-	/** Like `now`, but sometimes the event loop must turn first, so that it can do its other work. */
+	/** Like `now`, but sometimes yields to the event loop first, so that other work can run. */
 	onLoop(): number {
 		return isTurnDue() ? NONE : this.now();
 	}

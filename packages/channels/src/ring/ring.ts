@@ -110,7 +110,7 @@ export class Ring {
 
 	/**
 	 * Returns the next slot for a message. NONE if all are full, and CLOSED after `close`. With `overwrites`, the oldest
-	 * message is dropped to free a slot, unless somebody holds its slot.
+	 * message is dropped to free a slot, unless a thread holds its slot.
 	 */
 	claim(overwrites = false): number {
 		const words = this.words;

@@ -1,6 +1,6 @@
 /**
- * The ring of a socket channel, in the hosting thread. It decides which reader gets which message. As long as no
- * reader and no option asks for more, it does what every ring does.
+ * The ring of a socket channel, in the hosting thread. It decides which reader gets which message. Unless a reader
+ * or an option needs more, it behaves like a plain ring.
  *
  * D1  A message that its reader has not released is still in its slot. If the reader ends, another one gets it before
  *     all newer messages.
@@ -27,7 +27,7 @@ export interface Delivering extends Ring {
 	readonly isOccupied: boolean;
 	/** Whether no other reader could have what this one gets. */
 	readonly hasOneReader: boolean;
-	/** Whether there are messages that somebody may still get. */
+	/** Whether there are messages that a reader may still get. */
 	readonly hasMessages: boolean;
 	/**
 	 * The sequence number of the message after the last one that the program itself took. Undefined if there is no history.

@@ -1,6 +1,6 @@
 /**
  * Sends messages of the ring to a connected reader. A reader gets as many messages as it has free slots, and asks for one more
- * with each slot that it releases. So whatever it asks for after the first time says that it has released its oldest
+ * with each slot that it releases. So each request after the first means that it has released its oldest
  * message.
  */
 

@@ -1,4 +1,4 @@
-/** The line that a heartbeat thread writes to whoever connects. */
+/** The line that a heartbeat thread writes to each client. */
 
 /** The maximum number of bytes in a response. */
 export const MAX_HEARTBEAT_BYTES = 256;

@@ -1,9 +1,9 @@
 /**
- * A separate thread that notifies others that its node lives, and whether the main loop of the node turns. It can do so
+ * A separate thread that reports that its node is alive, and whether the main event loop is responsive. It can do so
  * while long synchronous work blocks the main loop and the links of the node are silent.
  *
- * Whoever connects gets one line, and then the connection closes. The thread ignores whatever it receives. It asks the
- * main loop only when somebody connects, so otherwise it costs nothing.
+ * Each client gets one line, and then the connection closes. The thread ignores its input. It probes the main loop only
+ * when a client connects, so otherwise it costs nothing.
  */
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { parentPort, workerData } from "node:worker_threads";

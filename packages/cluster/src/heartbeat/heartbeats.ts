@@ -1,4 +1,4 @@
-/** A node starts the thread that sends its heartbeats here, and other nodes ask that thread whether the node lives. */
+/** Starts the heartbeat thread of this node, and probes the heartbeat threads of other nodes. */
 
 import { createConnection } from "node:net";
 import { type Clock, type PeerLiveness, scheduleResponseTimeout, startServiceThread } from "@skein/kernel";
@@ -16,7 +16,7 @@ export interface Heartbeat {
 }
 
 /**
- * Starts the thread that notifies others that this node lives, and responds to its probes of the main loop.
+ * Starts the thread that reports that this node is alive, and responds to its probes of the main loop.
  * The thread never keeps the process alive. If it cannot start, `onListening` is never called, and the node works
  * without it.
  * @param onListening gets the port
@@ -43,7 +43,7 @@ export interface HeartbeatProbe {
 }
 
 /**
- * Asks the heartbeat thread of a node that is silent.
+ * Probes the heartbeat thread of a silent node.
  * The response is `gone` if nobody listens on the port. It never rejects.
  */
 export function probeHeartbeat({ host, port, instance, clock }: HeartbeatProbe): Promise<PeerLiveness> {

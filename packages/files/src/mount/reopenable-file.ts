@@ -62,7 +62,7 @@ export class ReopenableFile {
 	#evict(): void {
 		ReopenableFile.#closable.delete(this);
 		try {
-			// Only its descriptor leads to a file that somebody has moved or removed.
+			// Only its descriptor leads to a file that was moved or removed.
 			if (fs.existsSync(this.#path)) this.#closeDescriptor();
 		} catch (error) {
 			// A network file system reports a failed write only now.

@@ -114,7 +114,7 @@ export class WorkingFile {
 		}
 	}
 
-	/** False if the path is on another file system, or if somebody has removed the working directory. */
+	/** False if the path is on another file system, or if the working directory was removed. */
 	#moveTo(path: string): boolean {
 		try {
 			fs.renameSync(this.#content, path);

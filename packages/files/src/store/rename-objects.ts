@@ -61,7 +61,7 @@ export async function removeUnchanged(address: StoreAddress, tag: string, idleTi
 
 function isRewritten({ key }: StoreAddress, tag: string | undefined, current: StoredObject | undefined): boolean {
 	const [before, after] = [tag, current?.tag].map((one) => one?.replace(/^W\/|"/g, ""));
-	// Stores make up the ETags of directory markers.
+	// Stores synthesize the ETags of directory markers.
 	return Boolean(before && after) && before !== after && !key.endsWith("/");
 }
 

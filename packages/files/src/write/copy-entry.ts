@@ -28,7 +28,7 @@ export async function copyFile(
 	const mode = object === undefined ? await findMode(from, reading) : modeIn(object.headers);
 	// Otherwise the whole object would have to fit into a temporary file.
 	const isEncoded = !isInStore(to) && object?.headers["content-encoding"] === "gzip";
-	// A store that decompresses an object by itself sends no ranges of it.
+	// A store that decompresses an object automatically sends no ranges of it.
 	const stored =
 		object && (isInStore(to) || isEncoded) ? await open(from, reading, object).catch(absentOn("EFBIG")) : undefined;
 	await using file = stored ?? (await open(from, reading));

@@ -59,7 +59,7 @@ function collect(request: IncomingMessage, maxBytes: number, setting: string): P
 	});
 }
 
-/** Makes the checks that are possible before the body is sent. */
+/** Runs the checks that are possible before the body is sent. */
 export function checkHeaders({ headers }: IncomingMessage, maxBytes: number, setting = "maxBody"): void {
 	if (Number(headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes, setting);
 	const encoding = headers["content-encoding"] ?? "identity";

@@ -4,7 +4,7 @@ import { LongInteger, readBigint, withNumber } from "./parse-json.js";
 import type { ReadState } from "./read-state.js";
 import { findBuffer, isBuiltIn } from "./write-json.js";
 
-/** Whether reading has made a value of another type. */
+/** Whether reading has created a value of another type. */
 export const isConverted = (json: unknown, value: unknown): boolean =>
 	typeof json !== typeof value || isBuiltIn(json) !== isBuiltIn(value);
 

@@ -55,7 +55,7 @@ export class SocketConnection {
 	#bytesRead = 0;
 	#missedHeartbeats = 0;
 	#unservedHeartbeats = 0;
-	/** When the messages so far would have ended, had they come at the allowed rate. */
+	/** The leaky bucket of the rate limit: when the messages so far would have ended at the allowed rate. */
 	#paidUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(upgraded: Upgraded, options: ConnectionOptions) {

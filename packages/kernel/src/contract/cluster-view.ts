@@ -11,7 +11,7 @@ export interface GpuDevice {
 	readonly island?: string;
 }
 
-/** What does not change while a node lives. */
+/** What does not change during the lifetime of a node. */
 export interface NodeDescription {
 	/**
 	 * The name of the node, unique within a view. If several nodes use one name, later ones get a suffix, as in

@@ -8,11 +8,11 @@ export interface Abortable {
 	abort(): void;
 }
 
-/** One admitted call. Whoever makes this object must not write the fields below the line: they belong to the pool. */
+/** One admitted call. The creator of this object must not write the fields below the line: they belong to the pool. */
 export interface PoolCall {
 	/** Index of the function in the node's function table. */
 	readonly target: number;
-	/** Calls that the task of this call has made. They are aborted together with it. Set by whoever relays them. */
+	/** Calls that the task of this call has made. They are aborted together with it. Set by the code that relays them. */
 	children?: Abortable | undefined;
 	/** True if one of them is a call of a distributed function, and not of an actor or a service. */
 	hasSpawned?: boolean;
@@ -145,7 +145,7 @@ export interface ThreadState {
 	readonly origin: number;
 	/** True if no call is known to compute there, or to wait for it. */
 	readonly isIdle: boolean;
-	/** `heartbeat` changes when the event loop of the thread has turned after `nudge`. */
+	/** `heartbeat` changes when the event loop of the thread has run after `nudge`. */
 	readonly ring: { readonly heartbeat: number };
 	nudge(): void;
 }

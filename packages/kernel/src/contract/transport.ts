@@ -77,7 +77,7 @@ export interface Transport {
 	dial(uri: string, setup: LinkSetup): Promise<Link>;
 	/**
 	 * Announces this node on the server at `uri` and looks for other nodes there, until the function that it resolves
-	 * with is called. It neither makes nor ends links. It resolves when nodes that are already there have had time to
+	 * with is called. It neither opens nor closes links. It resolves when nodes that are already there have had time to
 	 * respond, and rejects as `dial` does. The result is absent if the transport finds a node only by the node's own
 	 * address.
 	 */

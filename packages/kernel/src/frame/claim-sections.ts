@@ -127,9 +127,9 @@ const UNCHOSEN = 0xffff_ffff;
 const NONE: readonly number[] = Object.freeze([]);
 
 /**
- * Makes the section for a call that asks for this many GPUs, or for a share of one. It is empty if the call asks for
- * none. The section has its full length from the beginning, so that whoever chooses the devices can write them in place
- * and nobody encodes the call again.
+ * Encodes the section for a call that requests this many GPUs, or a fraction of one. It is empty if the call requests
+ * none. The section has its full length from the start, so that the chosen devices can be written in place, without
+ * encoding the call again.
  */
 function encodeDevices(gpu: number | undefined): Uint8Array {
 	if (gpu === undefined || gpu === 0 || gpu > MAX_DEVICES) return new Uint8Array();
@@ -167,7 +167,7 @@ function devicesIn(section: Uint8Array): readonly number[] {
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView => new DataView(buffer, byteOffset, length);
 
 /**
- * This flag of a call's priority says that other calls may be preempted for it. Whoever places the call writes it
+ * This flag of a call's priority says that other calls may be preempted for it. The node that places the call writes it
  * in place.
  */
 const PREEMPTS = 2;

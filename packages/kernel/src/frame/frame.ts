@@ -9,7 +9,7 @@ export type Attachment = ArrayBuffer | SharedArrayBuffer;
 
 /**
  * A frame with more bytes than this has an ArrayBuffer of its own, which it fills from the beginning, and belongs to
- * whoever receives it, as attachments do. The receiver of a smaller frame may use it only until the receiving function
+ * its receiver, as attachments do. The receiver of a smaller frame may use it only until the receiving function
  * returns.
  */
 export const LARGE_FRAME: number = 16 * 1024;

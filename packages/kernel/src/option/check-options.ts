@@ -134,7 +134,7 @@ const CHECKS: Readonly<Record<keyof DistributedOptions, Check>> = {
 };
 
 /**
- * Refuses options that are unknown or have the wrong type, each by itself. `checkOptions` checks whether they fit
+ * Refuses options that are unknown or have the wrong type, one at a time. `checkOptions` checks whether they fit
  * together, and the scheduler checks labels, operators and effects.
  * The message names the field and shows the value.
  * @throws SKEIN_FUNCTION_OPTIONS, SKEIN_CONFIG_INVALID; `details.option` or `details.where` names the option

@@ -26,7 +26,7 @@ export interface SampledChannel {
 	readonly keyed: number;
 	/** For how many milliseconds the thread's event loop has idled so far. */
 	readonly idleMs: number;
-	/** Changes when the event loop of the thread has turned after `nudge`. */
+	/** Changes when the event loop of the thread has run after `nudge`. */
 	readonly ring: { readonly heartbeat: number };
 	activeOf(target: number): number;
 	nudge(): void;

@@ -1,7 +1,7 @@
 /**
  * A thread that asks other threads which task each of them runs. It uses the inspector within the process, and opens no port.
  *
- * The main thread cannot ask by itself. Node would call its listener while it goes through the list of threads, and would change this
+ * The main thread cannot do this itself. Node would call its listener while it iterates over the list of threads, and would change this
  * list if a thread started or ended at that moment. The process then ends with a segmentation fault.
  */
 import { Session } from "node:inspector";

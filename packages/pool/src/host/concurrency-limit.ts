@@ -5,7 +5,7 @@
  * C1  The thread may start a window of work, in milliseconds. The limit is that window divided by the cost of a task,
  *     which is the thread's busy time per finished task. The window grows by the time that the thread idles while calls
  *     are held back, and shrinks slowly while it is busy.
- * C2  If the limit is reached and no task finishes although the event loop idles or turns, the tasks are parked: they no
+ * C2  If the limit is reached and no task finishes although the event loop is idle or responsive, the tasks are parked: they no
  *     longer count, and the limit multiplies until one finishes. So tasks that wait for each other never deadlock.
  * C3  A thread that is blocked gets no higher limit.
  * C4  Other work in the thread makes tasks look expensive. So a busy thread tries a higher limit now and then, and
@@ -49,7 +49,7 @@ const [RESTART_SHARE, MAX_RESTART_MS] = [0.1, 20];
 export interface LoadSample {
 	readonly busyMs: number;
 	readonly idleMs: number;
-	/** Whether its event loop has turned. It only matters while `needsTurns` is true. */
+	/** Whether its event loop has run. It only matters while `needsTurns` is true. */
 	readonly hasTurned: boolean;
 	/** Whether a call had to wait for this limit. */
 	readonly isHeld: boolean;
@@ -93,7 +93,7 @@ export class ConcurrencyLimit {
 		this.#finished = -unmeasured;
 	}
 
-	/** Whether the next sample should say if the event loop turns. */
+	/** Whether the next sample should report if the event loop is responsive. */
 	get needsTurns(): boolean {
 		return this.#quiet.busyMs >= BUSY_STALL_MS / 4;
 	}

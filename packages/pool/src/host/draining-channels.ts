@@ -30,7 +30,7 @@ export class DrainingChannels<L extends DrainingChannel> {
 	readonly channels = new Set<L>();
 	readonly #owner: LeavingOwner<L>;
 	readonly #clock: Clock;
-	/** Those that have finished their own calls. */
+	/** The channels that have finished their own calls. */
 	readonly #drained = new WeakSet<L>();
 
 	constructor(owner: LeavingOwner<L>, clock: Clock) {

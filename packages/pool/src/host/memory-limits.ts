@@ -33,7 +33,7 @@ interface Limits {
 export const waitLong = ({ isPaced, lowered }: Limits): boolean => isPaced || lowered !== undefined;
 
 export class MemoryLimits {
-	/** By the index of the function. Those that have never awaited or held anything have none. */
+	/** By the index of the function. A function that has never awaited or held anything has no entry. */
 	readonly of: (Limits | undefined)[] = [];
 	readonly #measures: boolean;
 

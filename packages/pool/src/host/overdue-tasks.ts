@@ -2,9 +2,8 @@
  * Reclaims threads from tasks that do not stop. A task that was asked to stop has a grace period, and its call is
  * completed at the end of it.
  *
- * O1  if the event loop of the thread turns, the thread completes the call, and nobody waits for the function any
- *     longer.
- * O2  if it does not turn, the thread is ended. This happens only if the task that blocks it was asked to stop, and its
+ * O1  if the event loop of the thread is responsive, the thread completes the call, and abandons the function.
+ * O2  if it is blocked, the thread is ended. This happens only if the task that blocks it was asked to stop, and its
  *     grace period is over. So a long calculation that nobody has stopped is safe in the same thread.
  * O3  nothing here costs a call that ends in time.
  * O4  if another task blocks the thread, or native code does and nobody can say for which task, the call completes
@@ -61,7 +60,7 @@ export interface OverdueChannel extends PoolCallChannel {
 	readonly worker: { readonly threadId: number } | undefined;
 	readonly closed: boolean;
 	readonly ring: {
-		/** Changes when the event loop of the thread has turned after `nudge`. */
+		/** Changes when the event loop of the thread has run after `nudge`. */
 		readonly heartbeat: number;
 		/** The number of abandoned tasks in the thread: their calls have settled, but their functions still run. */
 		readonly left: number;
@@ -190,7 +189,7 @@ export class OverdueTasks<L extends OverdueChannel> {
 			const blocks = begun.find(({ id, phase }) =>
 				task === undefined ? phase === "sent" || id === channel.nestedRoot : id === task.call,
 			);
-			// If the thread cannot say what blocks it, or if that is no call, it must be idle otherwise.
+			// If the thread cannot report what blocks it, or if that is not a call, it must be idle otherwise.
 			const isEnough =
 				blocks === undefined
 					? (task?.left ?? 0) >= ABANDONED_GRACE_MS || (begun.length > 0 && begun.every(isOver))

@@ -77,7 +77,7 @@ export class ThreadDisposal implements ValueHolder {
 		if (!(await within(TIMEOUT_MS, disposed))) warnOfDisposal(BLOCKED);
 	}
 
-	/** Like `dispose`, and the thread makes no value afterwards. Idempotent. */
+	/** Like `dispose`, and the thread creates no value afterwards. Idempotent. */
 	finish(): Promise<void> {
 		this.#ended ??= within(TIMEOUT_MS, this.#finish()).then((isInTime) => {
 			if (!isInTime) this.#warnOfTimeout();

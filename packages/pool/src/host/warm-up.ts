@@ -2,7 +2,7 @@
  * Loads the modules of functions in every thread before their first call.
  *
  * U1  a thread that starts later loads them, too, so that a replacement is as warm as the thread that it replaces.
- * U2  a module that fails to load fails those who wait for it, and later threads do not try it.
+ * U2  if a module fails to load, its waiters get the error, and later threads do not try it.
  * U3  if threads keep failing outside of any task before a call has finished, the modules may be the cause, and U1 ends.
  */
 import { SkeinError } from "@skein/kernel";

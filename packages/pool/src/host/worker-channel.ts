@@ -184,7 +184,7 @@ export class WorkerChannel extends ChannelLoad implements UpcallOrigin {
 		return phase === "started" || (phase === "sent" && position >= 0 && this.ring.hasStarted(position, id));
 	}
 
-	/** Wakes the thread. If its event loop turns, `ring.heartbeat` changes. */
+	/** Wakes the thread. If its event loop is responsive, `ring.heartbeat` changes. */
 	nudge(): void {
 		this.#sender.nudge();
 	}

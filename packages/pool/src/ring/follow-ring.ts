@@ -2,7 +2,7 @@
  * Waits for the frames of a ring between two worker threads.
  *
  * F1  the reader says that it sleeps before it polls for the last time, and the writer publishes before it calls `wakePeer`.
- * F2  the event loop turns between two rounds, however fast the writer is.
+ * F2  the reader yields to the event loop between two rounds, however fast the writer is.
  */
 import { nextTurn } from "@skein/kernel";
 import { WORD } from "./ring-memory.js";

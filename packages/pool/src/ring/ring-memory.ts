@@ -86,7 +86,7 @@ export const paddedSize = (length: number): number => (length + 7) & ~7;
 export const ringFlags = (view: DataView, at: number): number => view.getUint8(at + 5);
 
 /**
- * A frame belongs to whoever claims it first: its reader with `started`, or its writer with `withdrawn`. Returns false
+ * A frame belongs to the side that claims it first: its reader with `started`, or its writer with `withdrawn`. Returns false
  * if the other side was first.
  */
 export function claim({ integers, view }: RingMemory, at: number, flag: number): boolean {

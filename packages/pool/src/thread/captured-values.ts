@@ -49,12 +49,12 @@ export class Captured {
 		this.changes = new ChangeCheck(decoded, encoded);
 	}
 
-	/** Those of the function's arguments that have come with the call. */
+	/** Returns the arguments of the function that were sent with the call. */
 	inGaps(args: readonly unknown[]): unknown[] {
 		return this.#gaps.map((position) => args[position]);
 	}
 
-	/** The arguments of the function. Those of the call fill the gaps, and then comes the item. */
+	/** The arguments of the function. The call's arguments fill the gaps, followed by the item. */
 	join(own: readonly unknown[]): unknown[] {
 		const args = [...this.#values, ...own.slice(this.#gaps.length)];
 		for (const [at, position] of this.#gaps.entries()) args[position] = own[at];
@@ -63,7 +63,7 @@ export class Captured {
 }
 
 class CapturedCache {
-	/** The one that was used last comes last. */
+	/** In LRU order: the most recently used entry is last. */
 	readonly #kept = new Map<string, Captured>();
 	readonly #loading = new Map<string, Promise<Captured>>();
 	readonly #clock: Clock;

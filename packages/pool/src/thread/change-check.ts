@@ -44,7 +44,7 @@ export class ChangeCheck {
 		flushesAtExit = true;
 	}
 
-	/** Makes a pending comparison now. */
+	/** Runs a pending comparison now. */
 	flush(): void {
 		const due = pending.get(this);
 		if (due === undefined) return;

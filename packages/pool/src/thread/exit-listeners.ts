@@ -55,7 +55,7 @@ interface Destination extends EventEmitter {
 	flush(): void;
 }
 
-/** Those that may have data. The others can be garbage-collected. */
+/** The destinations that may have buffered data. The others can be garbage-collected. */
 const buffering = new Set<Destination>();
 
 export const flushedAtExit = (SonicBoom: new () => Destination): unknown =>

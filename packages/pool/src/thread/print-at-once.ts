@@ -32,7 +32,7 @@ const STAYS_OPEN = {
 /**
  * Makes a worker thread write its output itself, at once.
  *
- * Normally the main thread writes it: a thread posts its first text, and buffers the following ones until its own event
+ * Normally the main thread writes it: a thread posts its first write, and buffers the following ones until its own event
  * loop turns. So the output of a long task would come late, and could be lost when the program exits.
  * @param prefix returns the text that precedes a write to that output
  * @param locks a word for each output, shared by the threads. A pipe takes a long line in parts, and without the lock another

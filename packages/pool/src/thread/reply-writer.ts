@@ -15,7 +15,7 @@ import {
 import { sharedInResults } from "../stream/stream-sender.js";
 import type { RunningTask } from "./running-task.js";
 
-/** Sends to whoever made the call. */
+/** Sends to the caller. */
 export interface ReplySender {
 	/** Unless the frame is large, it is valid only until this returns. */
 	send(frame: Frame): unknown;

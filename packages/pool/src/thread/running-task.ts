@@ -83,7 +83,7 @@ export class RunningTask implements CurrentTask {
 	declare unschedulable: string | undefined;
 	/** Set while the task of a direct call runs. */
 	direct: DirectOrigin<RunningTask> | undefined = undefined;
-	/** Those of its calls in flight that the node would not abort with it. */
+	/** Its calls in flight that the node would not abort with it. */
 	children: { position: number; abort(): void }[] | undefined = undefined;
 	/** The resources of the node that the call holds. Set only for calls to services, because nothing else needs it. */
 	amounts: ResourceAmounts = NOTHING;
@@ -257,8 +257,8 @@ export class RunningTask implements CurrentTask {
 	}
 
 	/**
-	 * Says that work without a call continues for at most `limit` milliseconds. If it blocks its thread after that, the node ends the thread, as for
-	 * a function whose call has settled. The returned function says that the work is done.
+	 * Declares that work without a call continues for at most `limit` milliseconds. If it blocks its thread after that, the node ends the thread, as for
+	 * a function whose call has settled. Call the returned function when the work is done.
 	 */
 	goesOn(limit: number): () => void {
 		this.leftAt = this.clock.now() + limit;

@@ -45,9 +45,9 @@ export class TaskPrograms {
 	/** How many the task has started in all. */
 	started = 0;
 	readonly #running = new Map<number, RunningProgram>();
-	/** Those that were sent SIGTERM, with their descendants at that time. */
+	/** The processes that were sent SIGTERM, with their descendants at that time. */
 	#stopped: readonly Program[] = [];
-	/** Those that the abort has ended. */
+	/** The processes that the abort has ended. */
 	readonly #ended = new Set<number>();
 
 	add(pid: number, program: RunningProgram): void {

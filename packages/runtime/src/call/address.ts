@@ -213,7 +213,7 @@ export class LateAddress {
 		this.#onSettled();
 	}
 
-	/** @internal Like `settle` with an error, which is created only if somebody needs it. */
+	/** @internal Like `settle` with an error, which is created only on demand. */
 	end(makeError: () => Error): void {
 		if (this.open === undefined) return void this.settle(makeError());
 		this.#address = UNMADE;

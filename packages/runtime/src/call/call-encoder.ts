@@ -91,7 +91,7 @@ export const FOR_RUN: Uint8Array = encodeSection(SectionTag.runFacts, new Uint8A
 export const sectionsOf = (call: OutgoingCall, node: string): Uint8Array | undefined =>
 	joinSections(call.plan.sections, ownSections(call, node));
 
-/** Those that other calls with the same plan may not have. */
+/** The sections that can differ between calls with the same plan. */
 export function ownSections(
 	{ to, extras: { span, context, isForRun } }: OutgoingCall,
 	node: string,
@@ -106,7 +106,7 @@ export function ownSections(
 	);
 }
 
-/** Writes the frame of a call with new sections, because its plan has changed since the frame was made. */
+/** Writes the frame of a call with new sections, because its plan has changed since the frame was encoded. */
 export function withSections(frame: Frame, sections: Uint8Array | undefined): Frame {
 	const before = frameSections(frame.view, frame.start);
 	const added = sections?.length ?? 0;

@@ -24,7 +24,7 @@ export interface HistoryView {
 	readonly step: number;
 	/** Calls that ended, with any outcome. */
 	readonly ended: readonly number[];
-	/** Those of them that threw, were lost, or timed out. */
+	/** The ended calls that threw, were lost, or timed out. */
 	readonly failed: readonly number[];
 	/** How many calls waited for a node at the end of the step. */
 	readonly waiting: readonly number[];

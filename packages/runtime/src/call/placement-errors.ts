@@ -11,7 +11,7 @@ export interface MissingSeed {
 	readonly error: unknown;
 }
 
-/** Says that no present node could ever take the call. Only nodes that are not connected yet could. */
+/** The error for a call that no present node could ever take. Only nodes that are not connected yet could. */
 export function permanentFailure(
 	call: OutgoingCall,
 	placement: FailedPlacement,
@@ -39,7 +39,7 @@ export function permanentFailure(
 /** An error lists at most this many names of nodes. */
 const MAX_NAMES = 20;
 
-/** Says that the only node which the call may use is not there. @param others the nodes that are there */
+/** The error for a call whose only permitted node is absent. @param others the nodes that are there */
 export function noNode(
 	id: string,
 	name: string,

@@ -8,7 +8,7 @@ export interface NodeLoad {
 	readonly threads: number;
 	/** The calls that the node has not completed, of all callers. */
 	running: number;
-	/** Those of them that wait for a thread or use one. The others have started, and await something. */
+	/** The running calls that wait for a thread or use one. The others have started, and await something. */
 	active: number;
 }
 
@@ -25,7 +25,7 @@ export interface MoveRules<Call> {
 }
 
 /**
- * @param queues the calls that may move, by their node. Those that should move first come first
+ * @param queues the calls that may move, by their node. Each list is in the order in which they should move
  * @returns the moves from each node, in the order of its queue
  */
 export function planMoves<Call>(

@@ -52,7 +52,7 @@ export class SpawnedCall extends OutgoingCall {
 	kept: KeptCall | undefined = undefined;
 	/** Set while the call runs, if it has shared values or may have to be retried. */
 	inputs: CallInputs | undefined = undefined;
-	/** The task's reports and logs. Created when something arrives, or when somebody asks for them. */
+	/** The task's reports and logs. Created when something arrives, or at the first access. */
 	#reports: ReportInboxes | undefined = undefined;
 	readonly #spawned: { stack?: string } | undefined;
 
@@ -190,7 +190,7 @@ export class SpawnedCall extends OutgoingCall {
 		const late = this.abortAsked ? undefined : this.late;
 		if (failure.kind === "unplaced") {
 			if (late?.follows(failure.error, false) === true) return;
-			// The call waited for the result of another one, which somebody has aborted.
+			// The call waited for the result of another one, which was aborted.
 			const isAborted = failure.error instanceof JoinError && failure.error.code === "SKEIN_TASK_CANCELLED";
 			const error = joinStacks(failure.error, this.#spawned, placeOf(this.id, this));
 			this.#finish(isAborted ? "cancelled" : "threw", error);

@@ -145,7 +145,7 @@ const keepEnds = (resolve: (value: never) => void, reject: (error: unknown) => v
 
 class TaskHandle<T> extends Promise<T> implements JoinHandle<T> {
 	static {
-		// `await` and `then` read this property, which shows that somebody will handle the outcome of the call. It must
+		// `await` and `then` read this property, which shows that the caller will handle the outcome of the call. It must
 		// be the constructor of a plain promise, so that the handle is awaited directly.
 		Object.defineProperty(TaskHandle.prototype, "constructor", {
 			get(this: object) {
@@ -256,7 +256,7 @@ function failureOf({ status, value }: SpawnedCall, error: unknown): Outcome<neve
 }
 
 /**
- * Makes a promise fetch a kept result only for those who want it. The promise that its `catch` returns does the same.
+ * Makes a promise fetch a kept result lazily, when the value is needed. The promise that its `catch` returns does the same.
  * @param end settles with the promise, without the result
  */
 function fetchOnDemand(promise: Promise<unknown>, fetch: () => Promise<unknown>, end: () => Promise<unknown>): void {
@@ -273,7 +273,7 @@ function fetchOnDemand(promise: Promise<unknown>, fetch: () => Promise<unknown>,
 	Object.defineProperty(promise, "then", { value: then });
 }
 
-/** Returns a function that makes such a call again and keeps its result. It does not refer to the first call. */
+/** Returns a function that repeats such a call and keeps its result. It does not refer to the first call. */
 function spawnLike(
 	owner: HandleOwner,
 	{ entry, plan, extras: { context } }: SpawnedCall,

@@ -13,7 +13,7 @@ export interface FailedCall {
 	readonly entry: { readonly id: string };
 }
 
-/** How long a handle may exist before somebody awaits it. */
+/** How long a handle may exist before it is awaited. */
 const AWAIT_GRACE_MS = 2_000;
 
 let failed: FailedCall[] = [];

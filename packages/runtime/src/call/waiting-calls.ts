@@ -3,14 +3,14 @@
  * calls that it can help, once per turn.
  *
  * W1  at most `limit` calls wait.
- * W2  a woken call no longer waits. Whoever places it adds it again if it still fits nowhere, and it keeps its position.
+ * W2  a woken call no longer waits. It is added again if it still fits nowhere, and it keeps its position.
  * W3  among calls with equal requests, none is placed after one that had to wait again in the same turn. So a change
  *     costs as much as the calls that it helps, however many wait.
  * W4  a call that joins the queue is placed in the same turn, after those that go before it.
- * W5  calls that wait for a node to join have a line of their own. So each call in a line learns that no present node
+ * W5  calls that wait for a node to join have a queue of their own. So each call in a queue learns that no present node
  *     can run it, or that one can now.
  * W6  calls that have come back from a node are older than those that were never sent. So they go first, in the order in
- *     which they were made, and have lines of their own.
+ *     which they were made, and have queues of their own.
  */
 import { type Clock, type NodeView, type PlacementRequest, type ResourceAmounts, warnOnce } from "@skein/kernel";
 import {
@@ -41,7 +41,7 @@ type NextCall = (unplaceable: Set<string>) => Waiting | undefined;
 
 interface Waiting {
 	readonly call: OutgoingCall;
-	/** The key of its line. Calls that `place()` made have equal requests, but not the same object. */
+	/** The key of its queue. Calls from `place()` have equal requests, but not the same object. */
 	readonly request: string;
 	readonly priority: number;
 	readonly awaitsNode: boolean;

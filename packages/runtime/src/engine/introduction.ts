@@ -114,7 +114,7 @@ export class Introduction {
 		return messages;
 	}
 
-	/** The messages that make up for all that may have been lost with a link. */
+	/** The messages that resynchronize a peer, which may have missed updates when its link was lost. */
 	everything(): readonly ControlMessage[] {
 		const { node, functions, services } = this.#options;
 		// One message with all functions could exceed the peer's `maxFrame`.

@@ -1,4 +1,4 @@
-/** The links of a node: the address at which each one was made, and the router that sorts its frames. */
+/** The links of a node: the address at which each one was opened, and the router that sorts its frames. */
 import type { Member, Membership } from "@skein/cluster";
 import { type Clock, type Link, SkeinError } from "@skein/kernel";
 import type { AdmittedCall } from "@skein/node";

@@ -59,8 +59,8 @@ function warnCutOff(name: string): void {
 }
 
 /**
- * Creates the function that asks for the lease of `lease-majority`. The client for NATS is loaded only when somebody
- * asks, and once when a node starts, to find out whether the server responds.
+ * Creates the function that requests the lease of `lease-majority`. The client for NATS is loaded only for such a
+ * request, and once when a node starts, to find out whether the server responds.
  * If the server does not respond, this side does not have the lease. So it ends everything that must be unique.
  */
 export function splitLease(options: SplitLeaseOptions): (claim: LeaseClaim) => Promise<boolean> {

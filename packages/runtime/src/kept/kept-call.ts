@@ -1,8 +1,8 @@
 /**
  * The result of one call whose caller has asked for it to stay where it is computed.
  *
- * K1  the node offers a large result while its task still runs, and the caller takes it over. So somebody always owns
- *     the memory: if the caller ends, so do the task and its offer.
+ * K1  the node offers a large result while its task still runs, and the caller takes it over. So the memory always has
+ *     an owner: if the caller ends, so do the task and its offer.
  * K2  a node that does not know `keep`, or learned of it too late, sends the value. This node then keeps it.
  * K3  a failed call is printed like any other if nobody needed its value and nobody has awaited it.
  */
@@ -18,13 +18,13 @@ import { type KeptValue, type ResultOf, SharedValue, SMALL } from "./shared-valu
 const LENGTH_BYTES = 4;
 const ignore = (): void => undefined;
 
-/** Says that the caller does not take over the result where it is, and wants the value. */
+/** The frame with which the caller declines the offered result, and requests the value instead. */
 export const declineFrame = (call: number): Frame =>
 	creditFrame(TO_CALLEE.credit, call, KEPT_STREAM, { items: 1, bytes: 0 });
 
 /**
- * What a task says in a frame of KEPT_STREAM: where its result is, or the id of an object among its arguments that is lost.
- * Undefined if the frame cannot be read. The caller then asks for the value itself.
+ * What a task reports in a frame of KEPT_STREAM: where its result is, or the id of an object among its arguments that is lost.
+ * Undefined if the frame cannot be read. The caller then requests the value itself.
  */
 export function readKeptFrame(frame: Frame): KeptOffer | string | undefined {
 	try {
@@ -48,7 +48,7 @@ export class KeptCall implements ResultOf {
 	readonly shared: SharedValue;
 	readonly #call: AwaitedCall;
 	readonly #owner: HandleOwner;
-	/** True if somebody has awaited the call before, who then gets the value itself. */
+	/** True if the call was awaited before it was kept. That waiter gets the value itself. */
 	readonly #isAwaited: boolean;
 	#taken: Promise<StoredObject> | undefined;
 	/** True if the reply of the call was that the result stays. */
@@ -96,7 +96,7 @@ export class KeptCall implements ResultOf {
 		});
 	}
 
-	/** Resolves with the value of the call, for those who have awaited it before it was kept. */
+	/** Resolves with the value of the call, for code that awaited it before it was kept. */
 	async taken(): Promise<unknown> {
 		this.#isTaken = true;
 		const object = await this.#taken!;

@@ -35,7 +35,7 @@ export interface StoredObject {
 type OfferingTask = Readonly<Record<"id" | "node" | "function", string>>;
 
 export interface ObjectStore {
-	/** Offers a value of the current task, and resolves with the offer's id when somebody has taken it over. */
+	/** Offers a value of the current task, and resolves with the offer's id when a new owner has taken it over. */
 	offer(task: OfferingTask, value: unknown, announce: (offer: KeptOffer) => void): Promise<string>;
 	/** Takes over a result that a node offers. `by` is the placer that makes the calls for that. */
 	take(offer: KeptOffer, by: object | undefined): Promise<StoredObject>;

@@ -3,8 +3,8 @@
  *
  * V1  a call with a value that is not ready waits here, at its caller, and is in no queue.
  * V2  if the value will never be ready, the reason is the error of everything that needs it.
- * V3  a value that was lost is computed again when somebody needs it, if it has a recipe. If that fails, those who have
- *     waited get the error, and the call that needs the value next tries again.
+ * V3  a value that was lost is recomputed on demand, if it has a recipe. If that fails, the current
+ *     waiters get the error, and the call that needs the value next tries again.
  */
 import {
 	ByteWriter,
@@ -29,7 +29,7 @@ export type KeptValue =
 export interface ResultOf {
 	/** The id of the function. */
 	readonly name: string;
-	/** Called when somebody needs the value, and so gets the error of the call. */
+	/** Called when the value gets a consumer, which then receives any error of the call. */
 	wanted(): void;
 	/** Resolves when the call has ended. */
 	stop(): Promise<void>;

@@ -5,7 +5,7 @@ import { openAsyncInput } from "./async-input.js";
 import { closeItems } from "./close-items.js";
 import { type Batch, PulledItems } from "./pulled-items.js";
 
-/** After this time the event loop gets a turn, so that a slow iterator does not hold up chunks, replies and heartbeats. */
+/** After this time it yields to the event loop, so that a slow iterator does not hold up chunks, replies and heartbeats. */
 const PULL_BUDGET_MS = 2;
 /** Past this many items the clock is read only once for as many, because that costs more than a fast iterator. */
 const ITEMS_PER_CLOCK_READ = 16;

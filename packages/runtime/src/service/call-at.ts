@@ -30,7 +30,7 @@ export function callAt(
 }
 
 /**
- * Calls that this node handles itself: those of its services, whoever asks.
+ * Calls that this node handles itself: those of its services, from any caller.
  *
  * @param by the placer whose runtime calls; default: the current one
  * @param options with `background`, the process may end while the call runs

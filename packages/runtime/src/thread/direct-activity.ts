@@ -2,7 +2,7 @@
  * Reports to the node what it has to know of the direct calls of a thread, which it does not see: that there are some,
  * so that it neither exits nor replaces the thread, and how they have ended, for its metrics.
  *
- * The counts also leave before each reply to the node. So whoever has the result of a task finds its calls in the metrics.
+ * The counts also leave before each reply to the node. So the metrics include the calls of a task by the time its result arrives.
  */
 import { type Clock, type Frame, FrameKind, frameKind } from "@skein/kernel";
 import { type ChannelServer, type DirectTasks, encodeJsonFrame } from "@skein/pool/thread";

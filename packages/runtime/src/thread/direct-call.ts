@@ -1,4 +1,4 @@
-/** A call that runs in the thread that has made it. Whoever queues it calls `deliver` when its turn has come. */
+/** A call that runs in the thread that has made it. The code that queues it calls `deliver` when its turn has come. */
 import { type Clock, type Frame, FrameKind, frameKind, setFrameRemaining } from "@skein/kernel";
 import type { Delivery, DirectRequest, DirectTasks, PlainCall, RunningTask } from "@skein/pool/thread";
 import type { RegisteredFunction } from "@skein/registry";

@@ -152,7 +152,7 @@ class ServedRing implements RingReceiver {
 	}
 }
 
-/** Makes a frame of a message the payload of a stream frame of the call that serves the ring. */
+/** Wraps the frame of a message in a stream frame of the call that serves the ring. */
 export function wrap({ bytes, start, end, attachments }: Frame, kind: FrameKind, call: number): Frame {
 	const frame = frameIn(new Uint8Array(HEADER_BYTES + end - start), attachments);
 	// A task gets the frames of this stream without having opened it.

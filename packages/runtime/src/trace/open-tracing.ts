@@ -38,7 +38,7 @@ function findApi(files: readonly (string | undefined)[]): OpenTelemetry | undefi
 	return undefined;
 }
 
-/** The trace that somebody outside has sent, while calls are made for it. */
+/** The trace context of an external request, while calls are made for it. */
 export let givenTrace: Uint8Array | undefined;
 
 /** The calls that `spawn` makes before it returns belong to the trace, also in a program without a tracer. */

@@ -1,4 +1,4 @@
-/** Makes a span for each traced call that this node runs. The spans of the task belong to it. */
+/** Creates a span for each traced call that this node runs. The spans of the task belong to it. */
 import {
 	callTracing,
 	type Frame,

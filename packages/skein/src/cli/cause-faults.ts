@@ -65,9 +65,9 @@ export interface Striker {
 	/** Returns true when all faults are to end early. Then the other two return at once. */
 	readonly isOver: () => boolean;
 	readonly sleep: (milliseconds: number) => Promise<unknown>;
-	/** Resolves when the fault has ended. A node that is killed restarts by itself. @param lasts in milliseconds */
+	/** Resolves when the fault has ended. A node that is killed restarts automatically. @param lasts in milliseconds */
 	readonly strike: (fault: Fault, node: string, lasts: number) => Promise<void>;
-	/** Asks a node to stop. Resolves when it has ended, after which it restarts by itself. @param grace in milliseconds */
+	/** Asks a node to stop. Resolves when it has ended, after which it restarts automatically. @param grace in milliseconds */
 	readonly stop: (node: string, grace: number) => Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 /**
  * For `skein check --durable`: finds the stored calls that the functions of the project can no longer run, because the arguments
- * do not fit, or no longer continue, because the code asks for other steps than the run has.
+ * do not fit, or no longer continue, because the code calls different steps than the run has recorded.
  */
 import {
 	awaitedSignal,

@@ -110,7 +110,7 @@ export function beginFault(fault: InjectedFault, node: string, text = ""): void 
 
 export const endFault = (fault: InjectedFault, node: string): void => rmSync(fileOf(fault, node), { force: true });
 
-/** The grace period of a node that is stopped as a fault. Undefined if somebody else has stopped it. */
+/** The grace period of a node that is stopped as a fault. Undefined if another process has stopped it. */
 export function findStopGrace(directory: string, node: string): number | undefined {
 	const file = join(directory, `stop ${node}`);
 	return existsSync(file) ? Number(readFileSync(file, "utf8")) : undefined;

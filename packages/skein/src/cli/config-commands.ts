@@ -37,7 +37,7 @@ const ACCESS_FLAGS = {
 } as const;
 
 /**
- * `skein access test` says whether the rules of the configuration let somebody do something, and which rule decides.
+ * `skein access test` says whether the rules of the configuration allow an operation for a peer, and which rule decides.
  */
 export async function accessCommand(args: string[]): Promise<number> {
 	const { flags, positionals, help } = parseFlags(args, ACCESS_FLAGS, ACCESS_USAGE);

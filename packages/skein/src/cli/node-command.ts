@@ -159,7 +159,7 @@ interface ServiceManager {
 /**
  * Reports a node's state to systemd, if it is a service with `Type=notify`. Node.js has no Unix datagram sockets, so each message is sent
  * with `systemd-notify`. That is another process, so the unit needs `NotifyAccess=all`. Without systemd this does nothing. While the event
- * loop of the main thread turns, the watchdog is notified at the interval that systemd asks for.
+ * loop of the main thread is responsive, the watchdog is notified at the interval that systemd asks for.
  */
 function findServiceManager(environment: NodeJS.ProcessEnv, clock: Clock): ServiceManager {
 	const { NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID = String(process.pid) } = environment;

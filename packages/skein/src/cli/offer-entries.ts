@@ -1,5 +1,5 @@
 /**
- * Makes the functions of entry files known to the node in this process. It runs no module: the node's threads import a
+ * Registers the functions of entry files with the node in this process. It runs no module: the node's threads import a
  * module when one of its functions is called.
  */
 import { realpathSync, statSync } from "node:fs";
@@ -53,7 +53,7 @@ export function warnOfProgramReads(node: string, { files, functions }: Omit<Offe
 	for (const file of files) warnOfSkippedStatements(file);
 }
 
-/** The real path of a module that somebody has named. @throws UsageError */
+/** The real path of a module that the user has named. @throws UsageError */
 export function entryFile(entry: string): string {
 	try {
 		return realpathSync(resolveModulePath(entry));

@@ -36,7 +36,7 @@ const DASHBOARD = "127.0.0.1:7400";
 
 const USAGE = "usage: skein run app.ts [options] [flags of Node.js] [-- arguments of the program]";
 
-/** What the command line asks for. */
+/** The parsed command line. */
 interface Run {
 	readonly entry: string;
 	readonly args: readonly string[];

@@ -36,7 +36,7 @@ export function askStore<T>(durable: Settings, query: (store: RunStore) => Promi
 	});
 }
 
-/** The same for a command that changes runs, and so must run once. It may only call methods, and each call is repeated by itself. */
+/** The same for a command that changes runs, and so must run once. It may only call methods, and each call is retried individually. */
 export function useStore<T>(durable: Settings, command: (store: RunStore) => Promise<T>): Promise<T> {
 	return withConnection(durable, (connection) => {
 		const get =

@@ -64,7 +64,7 @@ export async function superviseNode(
 	const watch = (): void => {
 		const since = clock.now();
 		child.once("exit", (code: number | null, signal: NodeJS.Signals | null) => {
-			// With exit code 0, somebody has stopped the process on purpose.
+			// With exit code 0, the process was stopped on purpose.
 			if (code !== 0) restart(causeOf(code, signal), clock.now() - since);
 		});
 	};

@@ -1,4 +1,4 @@
-/** Reads a value that somebody has typed on a command line or into the dashboard. */
+/** Reads a value that a user has typed on a command line or into the dashboard. */
 import { parseUntypedJson } from "@skein/gateway/json";
 
 /**

@@ -2,7 +2,7 @@
  * Collects the frames of a turn and writes them to a stream together.
  *
  * W1 All frames of one turn are sent in one write, in the order of `append`. If there are more than FLUSH_AT_BYTES or
- *    FLUSH_AT_FRAMES they are sent earlier, so that the peer can work on them while the next ones are made.
+ *    FLUSH_AT_FRAMES they are sent earlier, so that the peer can work on them while the next ones are encoded.
  * W2 Small frames are copied into one buffer, which is 2.5 times cheaper than a list of small chunks. Of a frame above
  *    MAX_COPY_BYTES only the header is copied, because copying all of it would cost more than an entry in the list.
  * W3 Bytes that the stream has not taken yet are never overwritten: memory is used again only when nothing is pending.

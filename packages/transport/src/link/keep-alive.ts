@@ -7,7 +7,7 @@
  * K2 If the timer fires late by more than `pingInterval`, this process was stopped or blocked. The silence then says
  *    nothing about the peer, and the waiting starts again.
  * K3 Silence does not count while the link is suspended, which means that this side does not read.
- * K4 After an unanswered ping, it asks with each further one whether the peer lives and is busy. Such a peer has
+ * K4 After an unanswered ping, each further one also probes whether the peer is alive but busy. Such a peer has
  *    `idleTimeout` from the latest response, and at most `busyTimeout` of silence.
  * K5 A peer whose process has ended is reported at once.
  */

@@ -6,9 +6,9 @@
  * L2 After `close`, or after the peer has ended the link, no handler is called, and whatever is sent is dropped.
  * L3 Handlers run in turns of the link, never inside `send`, `control`, `attach` or `close`. If a handler throws, the
  *    link ends with that error, because the two sides may no longer agree about each other's state.
- * L4 Before `attach`, at most `highWaterMark` bytes are buffered. After that the peer is made to wait.
+ * L4 Before `attach`, at most `highWaterMark` bytes are buffered. After that, backpressure stops the peer.
  * L5 A link ends with a CLOSE message. If a stream ends without one, its peer was lost.
- * L6 Whoever closes the link waits for the peer to take what was sent, but at most for `idleTimeout`, and then one
+ * L6 The side that closes the link waits for the peer to take what was sent, but at most for `idleTimeout`, and then one
  *    second for the peer's end.
  */
 import {

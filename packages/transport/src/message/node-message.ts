@@ -183,7 +183,7 @@ function toGroup(group: wire.CallGroup): CallGroup {
 	};
 }
 
-/** On the wire selectors are strings. Whoever makes a claim writes them as strings. */
+/** On the wire selectors are strings. The creator of a claim formats them. */
 function fromTerm({ topologyKey, selector }: CallAffinityTerm): wire.CallTerm {
 	const labels = selector?.labels;
 	return { topologyKey, function: selector?.function, labels: typeof labels === "string" ? labels : undefined };

@@ -19,8 +19,8 @@ export function createSocketStream(make: (onread: OnRead) => Socket, accepted?: 
 }
 
 /**
- * All sockets of this thread read into this memory, one after the other: whoever gets the bytes must have finished with
- * them when it returns. The memory does not start at the beginning of its ArrayBuffer, so that nobody mistakes it for a
+ * All sockets of this thread read into this memory, one after the other: a receiver must have finished with the bytes
+ * when it returns. The memory does not start at the beginning of its ArrayBuffer, so that no receiver mistakes it for a
  * buffer of its own.
  */
 const CHUNK = Buffer.allocUnsafeSlow(8 + 128 * 1024).subarray(8);

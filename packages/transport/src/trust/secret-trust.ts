@@ -1,6 +1,6 @@
 /**
  * TLS 1.3 with a pre-shared key. Only nodes with the secret of the cluster get a link, and nobody else can read or
- * change its bytes. Each link has its own keys. So if the secret becomes known later, earlier recordings stay closed.
+ * change its bytes. Each link has its own keys. So if the secret becomes known later, recorded traffic stays confidential (forward secrecy).
  *
  * S1 A session counts only if its own handshake has asked for the key. A session that OpenSSL resumes by itself gets no
  *    link.
@@ -41,7 +41,7 @@ const KEY_NAME = "skein";
 
 interface Key {
 	readonly key: Buffer;
-	/** Identifies to a peer with several secrets which one this is. Whoever guesses the secret must work as hard as for the key. */
+	/** Identifies to a peer with several secrets which one this is. Guessing the secret from it is as hard as from the key. */
 	readonly name: string;
 }
 
@@ -156,7 +156,7 @@ export class SecretTrust implements Trust {
 
 	createServer(options: TlsOptions, onSocket: OnTrusted): Server {
 		const proved = new WeakSet<TLSSocket>();
-		/** Those that have another secret, as they say. */
+		/** The peers that claim to have a different secret. */
 		const others = new WeakSet<TLSSocket>();
 		const server = createTlsServer(
 			{
