@@ -22,7 +22,7 @@ export const protobufFileName = "skein/v1/link.proto";
 export const MemberStatus = {
   MEMBER_STATUS_UNSPECIFIED: 0,
   MEMBER_STATUS_ALIVE: 1,
-  /** MEMBER_STATUS_SUSPECT - Other nodes have lost their links to it. If it does not contradict in time, it counts as dead. */
+  /** MEMBER_STATUS_SUSPECT - Other nodes have lost their links to it. If it does not refute that in time, it counts as dead. */
   MEMBER_STATUS_SUSPECT: 2,
   MEMBER_STATUS_DEAD: 3,
   /** MEMBER_STATUS_LEFT - It has left on purpose, and does not come back. */
@@ -55,7 +55,7 @@ export namespace TaintEffect {
   export type TAINT_EFFECT_NO_EXECUTE = typeof TaintEffect.TAINT_EFFECT_NO_EXECUTE;
 }
 
-/** The first frame in each direction. The side that dials sends it first. The other side answers with Hello or Reject. */
+/** The first frame in each direction. The side that dials sends it first. The other side responds with Hello or Reject. */
 export interface Hello {
   /** The version of the protocol. It is read first, because it decides what the other fields mean. */
   protocol: number;
@@ -73,7 +73,7 @@ export interface Hello {
   maxFrame: number;
   /** The address at which others can dial the sender. Empty if it does not listen. */
   address: string;
-  /** How many calls without an answer the sender accepts on the link. 0 if it does not say. */
+  /** How many calls in flight the sender accepts on the link. 0 if unspecified. */
   window: number;
   /** The sender announces the nodes that it knows. It does this first after its hello. */
   tellsMembers: boolean;
@@ -86,7 +86,7 @@ export interface Hello {
   enforcesRunTimeout: boolean;
 }
 
-/** The answer to a hello that cannot be accepted. The link closes after it. */
+/** The response to a hello that cannot be accepted. The link closes after it. */
 export interface Reject {
   reason: string;
   /** The version that the sender speaks. */
@@ -117,10 +117,7 @@ export interface Control {
 /** The nodes that the sender knows, so that the receiver can dial them. The sender itself comes first. */
 export interface Members {
   members: Member[];
-  /**
-   * A number that stands for all nodes that the sender knows. A receiver that gets another number for those that it knows
-   * tells the sender about them.
-   */
+  /** A hash of all nodes that the sender knows. A receiver whose own hash differs sends its list to the sender. */
   digest?: number | undefined;
 }
 
@@ -130,26 +127,26 @@ export interface Member {
   /** The address at which others can dial the node. */
   address: string;
   /**
-   * This field and the following ones are only for receivers that set dials_late. Other receivers are told only about
+   * This field and the following ones are only for receivers that set dials_late. Other receivers get only the
    * nodes that are alive.
    */
   status: MemberStatus;
   /**
-   * Only the node itself raises this number, to announce a change or to contradict what others say about it. The
-   * highest number counts. If two messages have the same number, the worse status counts.
+   * Only the node itself raises this number, to announce a change or to refute a suspicion. The highest number
+   * wins. If two messages have the same number, the worse status wins.
    */
   incarnation: number;
   /** How the node describes itself. Absent if it wants a link from every node. */
   node:
     | NodeDescription
     | undefined;
-  /** A short text that identifies its list of functions. Equal lists have equal texts. */
+  /** A short string that identifies its list of functions. Equal lists have equal strings. */
   functions: string;
   /** The instance of the node that suspects it. */
   from: string;
 }
 
-/** Asks the receiver to change its labels or taints. The receiver answers with its new description. */
+/** Asks the receiver to change its labels or taints. The receiver responds with its new description. */
 export interface Manage {
   addTaints: Taint[];
   /** If a taint has no effect here, all taints with its key are removed. */
@@ -165,10 +162,10 @@ export interface Manage_SetLabelsEntry {
 
 /** Asks why a task runs where it runs, or why it waits. */
 export interface Explain {
-  /** The number that the sender gives to the question. */
+  /** The id of the request, which the sender chooses. */
   request: number;
   task: string;
-  /** True if the sender asks for another node. The receiver must then not ask further nodes. */
+  /** True if the sender relays the request of another node. The receiver must then not relay it further. */
   relayed: boolean;
 }
 
@@ -178,7 +175,7 @@ export interface Explained {
   text: string;
 }
 
-/** Asks the receiver to reserve room for a call. The call is sent when there is room for all members of its gang. */
+/** Asks the receiver to reserve resources for a call. The call is sent when all members of its gang have reservations. */
 export interface Reserve {
   /** The number that the sender gives to the reservation. The CALL contains it. */
   id: number;
@@ -194,11 +191,11 @@ export interface Reserve_AmountsEntry {
 
 export interface Reserved {
   id: number;
-  /** Empty if the room is reserved. Otherwise the reason why it is not. */
+  /** Empty if the resources are reserved. Otherwise the reason why they are not. */
   reason: string;
 }
 
-/** Says that the reserved room is no longer needed. */
+/** Releases a reservation. */
 export interface Release {
   id: number;
 }
@@ -216,8 +213,8 @@ export interface Goodbye {
 }
 
 /**
- * When the sender's links are silent, others can ask at this port whether it is busy. A separate thread of the sender
- * answers there.
+ * When the sender's links are silent, others can probe this port to find out whether it is busy. Its heartbeat thread
+ * responds there.
  */
 export interface Beat {
   port: number;
@@ -294,7 +291,7 @@ export interface NodeState {
   gpuFree: number[];
   /** The accepted calls, in groups of similar calls. */
   calls: CallGroup[];
-  /** How many of the running calls have begun and await something. A node that sets it answers withdrawals. */
+  /** How many of the running calls have begun and await something. A node that sets it responds to withdrawals. */
   suspended?: number | undefined;
 }
 
@@ -311,7 +308,7 @@ export interface CallGroup {
   labels: Map<string, string>;
   tenant: string;
   priority: number;
-  /** True if a call of higher priority may take their place. */
+  /** True if a call of higher priority may preempt them. */
   preemptible: boolean;
   /** The resources that each call uses. */
   amounts: Map<string, number>;

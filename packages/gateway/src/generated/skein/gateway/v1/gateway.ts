@@ -13,11 +13,11 @@ export const protobufPackage = "skein.gateway.v1";
 export const protobufFileName = "skein/gateway/v1/gateway.proto";
 
 /**
- * Calls of functions by their ids, for clients that are written once for all programs. What fails has the status that fits, and in its
- * trailer `skein-problem-bin` the problem as JSON, as over HTTP.
+ * Calls functions by their ids, for generic clients that work with any program. A failed call has a gRPC status, and its
+ * trailer `skein-problem-bin` has the problem details as JSON, as over HTTP.
  */
 
-/** A value as JSON. Bytes and arrays of numbers may stand beside it: in their place is {"@buffer": 0}, which is the first one. */
+/** A value as JSON. Bytes and arrays of numbers may be sent in `buffers`: the placeholder {"@buffer": 0} refers to the first. */
 export interface Value {
   json: string;
   /** Numbers in them are little-endian. */
@@ -30,7 +30,7 @@ export interface CallRequest {
   arguments:
     | Value
     | undefined;
-  /** Nothing, or for each argument: the id of a held value that stands in its place, or empty text. */
+  /** Empty, or for each argument: the id of a held value that replaces it, or an empty string. */
   shared: string[];
 }
 
@@ -52,13 +52,13 @@ export interface StreamResponse {
   value:
     | Value
     | undefined;
-  /** It is what the function returns. */
+  /** True if the value is the function's return value. */
   isEnd: boolean;
 }
 
-/** It has one of the two. */
+/** Set exactly one of the two fields. */
 export interface HoldRequest {
-  /** It has objects with one member for what JSON does not know, such as {"@date": "…"}. */
+  /** Types that JSON lacks are tagged objects with one member, such as {"@date": "…"}. */
   value: Value | undefined;
   call: CallRequest | undefined;
 }
@@ -113,11 +113,11 @@ export interface GetStatusRequest {
 }
 
 export interface GetStatusResponse {
-  /** The functions that are offered. */
+  /** The number of exposed functions. */
   functions: number;
-  /** The nodes that take calls. */
+  /** The number of nodes that accept calls. */
   nodes: number;
-  /** The calls that are running on them, also those of others. */
+  /** The number of calls running on all nodes, from any caller. */
   running: number;
 }
 
@@ -144,46 +144,46 @@ export interface ServeFunctionsRequest {
    * labels, resources and gpus, as in the configuration of a node. With `readsMemory: true`, its calls may have `memories`.
    */
   process: string;
-  /** The call that this message answers. */
+  /** The call that this message responds to. */
   call: number;
   /** Its result, or one value of its stream. */
   value:
     | Value
     | undefined;
-  /** In place of a result: JSON with `name` and `message`, and maybe `code`, `stack` and `retryable`. */
+  /** Instead of a result: JSON with `name` and `message`, and maybe `code`, `stack` and `retryable`. */
   error: string;
-  /** The answer belongs to a stream, and another one follows. The first one has no value: it says that there is a stream. */
+  /** The message belongs to a stream, and another one follows. The first one has no value: it announces the stream. */
   isItem: boolean;
-  /** In place of an answer: asks for a part of this memory of the call. */
+  /** Instead of a result: requests a part of the call's memory with this id. */
   memory: string;
   /** The number of that part, counted from 0. */
   part: number;
 }
 
 export interface ServeFunctionsResponse {
-  /** Only in the first message: the name of the node that stands for the process. */
+  /** Only in the first message: the name of the node that represents the process. */
   node: string;
   /** The number of the call that this message is about. */
   call: number;
-  /** Begins the call. */
+  /** The id of the function. It starts the call. */
   function: string;
-  /** A list. In addition to arrays of numbers, it has objects with one member for what JSON does not know, such as {"@date": "…"}. */
+  /** A list. In addition to arrays of numbers, it has tagged objects for types that JSON lacks, such as {"@date": "…"}. */
   arguments:
     | Value
     | undefined;
   /** The indexes of the GPUs that the call holds. */
   gpus: number[];
-  /** Nobody waits for the result any longer. */
+  /** The call was aborted, and its result is no longer needed. */
   isAborted: boolean;
-  /** So many further values of the stream may be sent. */
+  /** Flow control credit: how many further values of the stream may be sent. */
   wanted: number;
-  /** Only in the first message: the most bytes that an answer may have. A longer one would end the connection. */
+  /** Only in the first message: the maximum size of a message from the process, in bytes. A longer one would end the connection. */
   longest: number;
   /** The milliseconds that the call has left. 0 if it has no deadline. */
   timeout: number;
-  /** How often the call was made before. */
+  /** The number of earlier attempts. */
   attempt: number;
-  /** The `traceparent` of W3C, and behind a line feed the `tracestate` if there is one. Empty if the call is not traced. */
+  /** The W3C `traceparent`, followed by a line feed and the `tracestate` if there is one. Empty if the call is not traced. */
   trace: string;
   /**
    * Empty, or JSON with a list of the shared values and kept results whose arrays are not in the message. In the place of such an
@@ -192,7 +192,7 @@ export interface ServeFunctionsResponse {
    * `start` on, when that begins with the `id` of the file.
    */
   memories: string;
-  /** The part of a memory that was asked for. */
+  /** The requested part of a memory. */
   part: Buffer;
   /** The memory with this id has left the node, so the process should release it, too. */
   gone: string;
