@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite, realClock } from "@skein/kernel";
-import { KEEP_ALIVE_DELAY, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { KEEP_ALIVE_DELAY_MS, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
 import {
 	createVirtualClock,
 	startNatsServer,
@@ -259,7 +259,7 @@ it.for(["Redis", "PostgreSQL"])("%s: an idle connection has TCP keep-alive", asy
 	const store = await openDatabaseStore(uri);
 	await store.load("absent");
 	// Linux shows the retransmission timer instead while a segment is unacknowledged.
-	const isProbed = async () => new Set((await keepAliveTimers(uri)).map((delay) => delay <= KEEP_ALIVE_DELAY));
+	const isProbed = async () => new Set((await keepAliveTimers(uri)).map((delay) => delay <= KEEP_ALIVE_DELAY_MS));
 	await expect.poll(isProbed).toEqual(new Set([true]));
 	await store.close();
 });

@@ -1,6 +1,6 @@
 // Tests how a program receives topics from a node. The node's functions are called directly.
 import { ByteWriter, encodeValue } from "@skein/codec";
-import { LARGE_FRAME, SkeinError } from "@skein/kernel";
+import { LARGE_FRAME_BYTES, SkeinError } from "@skein/kernel";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { Feed } from "../src/topics/feed.js";
@@ -87,7 +87,7 @@ it.each([
 		const writer = new ByteWriter(1_024);
 		encodeValue(writer, (await batches.next()).value, "a batch");
 		// A stream puts up to half a large frame of earlier values into the same frame.
-		expect(writer.position).toBeLessThan(65_536 - LARGE_FRAME);
+		expect(writer.position).toBeLessThan(65_536 - LARGE_FRAME_BYTES);
 	},
 );
 

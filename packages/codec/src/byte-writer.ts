@@ -1,5 +1,5 @@
 /** The growing buffer that values are encoded into. One writer is used for many messages. */
-import { type Attachment, type Frame, frameIn, LARGE_FRAME, realClock, SkeinError } from "@skein/kernel";
+import { type Attachment, type Frame, frameIn, LARGE_FRAME_BYTES, realClock, SkeinError } from "@skein/kernel";
 
 const INITIAL_BYTES = 4096;
 /** `reset` releases a buffer that is larger than this, so that one huge message does not hold its memory permanently. */
@@ -91,8 +91,8 @@ export class ByteWriter {
 	/** The message as a frame. Unless it is large or has attachments, the frame is valid only until the next message. */
 	takeFrame(): Frame {
 		const { bytes, view, position: end, attachments } = this;
-		if (end > LARGE_FRAME || (attachments !== undefined && attachments.length > 0)) {
-			if (end > LARGE_FRAME) this.give();
+		if (end > LARGE_FRAME_BYTES || (attachments !== undefined && attachments.length > 0)) {
+			if (end > LARGE_FRAME_BYTES) this.give();
 			return { bytes, view, start: 0, end, attachments: this.takeAttachments() };
 		}
 		const lent = this.#lent;

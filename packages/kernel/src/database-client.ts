@@ -7,10 +7,9 @@ import { errorMessage, SkeinError, withoutStack } from "./skein-error.js";
  * closed, and the next request opens another. This is less than the default timeout of an actor's call.
  */
 export const RESPONSE_TIMEOUT = 20_000;
-/** In milliseconds. */
-export const CONNECT_TIMEOUT = 5_000;
-/** Idle milliseconds before TCP keep-alive probes start. They keep a NAT's entry alive, and find a server that is gone. */
-export const KEEP_ALIVE_DELAY = 5_000;
+export const CONNECT_TIMEOUT_MS = 5_000;
+/** The idle time before TCP keep-alive probes start. They keep a NAT's entry alive, and find a server that is gone. */
+export const KEEP_ALIVE_DELAY_MS = 5_000;
 
 /** The setting that has the address of a store. */
 export type StoreSetting = "actors.store" | "durable.store";

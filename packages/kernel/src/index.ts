@@ -125,7 +125,7 @@ export {
 	type Frame,
 	frameIn,
 	keepFrame,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 } from "./frame/frame.js";
 export {
 	AbortMode,

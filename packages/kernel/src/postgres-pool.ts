@@ -1,8 +1,8 @@
 /** Opens connections to PostgreSQL with the client `pg`, for the stores of actors and workflows. */
 import type { Timer } from "./contract/clock.js";
 import {
-	CONNECT_TIMEOUT,
-	KEEP_ALIVE_DELAY,
+	CONNECT_TIMEOUT_MS,
+	KEEP_ALIVE_DELAY_MS,
 	loadClient,
 	RESPONSE_TIMEOUT,
 	type StoreSetting,
@@ -57,7 +57,7 @@ export async function createPool<Row = unknown>(address: string, key: StoreSetti
 		#timer: Timer | undefined;
 
 		constructor(options: object) {
-			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT });
+			super({ ...options, connectionTimeoutMillis: CONNECT_TIMEOUT_MS });
 			// The query in flight gets the error. Without a listener, a dropped connection would end the process.
 			this.on("error", () => undefined);
 			for (const event of ["drain", "end"] as const) this.on(event, () => this.#stopTimer());
@@ -88,7 +88,7 @@ export async function createPool<Row = unknown>(address: string, key: StoreSetti
 		// In the pool, this limits the wait for a free connection.
 		connectionTimeoutMillis: RESPONSE_TIMEOUT,
 		keepAlive: true,
-		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY,
+		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
 		// An idle connection does not keep a program running.
 		allowExitOnIdle: true,
 		// The type parsers and the binary mode of `pg` are global, and the application may have changed them. So every

@@ -1,4 +1,12 @@
-import { FrameKind, findPayload, frameIn, HEADER_BYTES, LARGE_FRAME, splitTail, writeHeader } from "@skein/kernel";
+import {
+	FrameKind,
+	findPayload,
+	frameIn,
+	HEADER_BYTES,
+	LARGE_FRAME_BYTES,
+	splitTail,
+	writeHeader,
+} from "@skein/kernel";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -37,7 +45,9 @@ describe("a frame with attachments", () => {
 	});
 
 	it("has them at multiples of 8 in its own buffer, which they share", () => {
-		const whole = joined(splitTail(frameWith(new Uint8Array(3), [new ArrayBuffer(LARGE_FRAME), new ArrayBuffer(5)])));
+		const whole = joined(
+			splitTail(frameWith(new Uint8Array(3), [new ArrayBuffer(LARGE_FRAME_BYTES), new ArrayBuffer(5)])),
+		);
 		for (const part of findPayload(frameIn(whole)).attachments as Uint8Array[]) {
 			expect(part.buffer).toBe(whole.buffer);
 			expect(part.byteOffset % 8).toBe(0);

@@ -3,7 +3,7 @@
  * actor could change it. So every thread loads this module at its start, and it imports little.
  */
 import { ValueNotReady } from "@skein/codec";
-import { fetchInside, type RunningTask, SMALL } from "@skein/runtime/seam";
+import { fetchInside, type RunningTask, SMALL_VALUE_BYTES } from "@skein/runtime/seam";
 import type { offerResult } from "./keep-result.js";
 import { storeBytes } from "./object-memory.js";
 import { storeAroundOutput } from "./output-file.js";
@@ -30,7 +30,7 @@ export function keepResult(task: RunningTask, value: unknown, load: LoadOffers):
 
 function offerIfLarge(task: RunningTask, value: unknown, load: LoadOffers): Promise<boolean> | false {
 	const packing = encode(value);
-	return packing !== undefined && packing.byteLength > SMALL && storeAndOffer(task, packing, load);
+	return packing !== undefined && packing.byteLength > SMALL_VALUE_BYTES && storeAndOffer(task, packing, load);
 }
 
 async function storeAndOffer(task: RunningTask, packing: Packing, load: LoadOffers): Promise<boolean> {

@@ -20,7 +20,7 @@ import {
 	frameKind,
 	HEADER_BYTES,
 	keepFrame,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	setFrameLength,
 	setFrameSections,
 } from "@skein/kernel";
@@ -238,6 +238,6 @@ export class FrameSender {
 }
 
 const isCall = ({ view, start }: Frame): boolean => frameKind(view, start) === FrameKind.call;
-const isLarge = ({ start, end }: Frame): boolean => end - start > LARGE_FRAME;
+const isLarge = ({ start, end }: Frame): boolean => end - start > LARGE_FRAME_BYTES;
 const isPosted = (frame: Frame): boolean => frame.attachments !== undefined || isLarge(frame);
 const inlineLength = (frame: Frame): number => (isLarge(frame) ? HEADER_BYTES : frame.end - frame.start);

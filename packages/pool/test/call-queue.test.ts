@@ -1,5 +1,5 @@
 // Tests the order of waiting calls, the memory that they use, and the cost of taking them out.
-import { type Frame, FrameKind, frameIn, HEADER_BYTES, LARGE_FRAME, writeHeader } from "@skein/kernel";
+import { type Frame, FrameKind, frameIn, HEADER_BYTES, LARGE_FRAME_BYTES, writeHeader } from "@skein/kernel";
 import fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
 import { CallQueue } from "../src/host/call-queue.js";
@@ -32,7 +32,7 @@ function shift(queue: CallQueue): { call: SimulatedCall; bytes: Buffer } | undef
 }
 
 const step = fc.oneof(
-	{ weight: 4, arbitrary: fc.record({ push: fc.integer({ min: HEADER_BYTES, max: 2 * LARGE_FRAME }) }) },
+	{ weight: 4, arbitrary: fc.record({ push: fc.integer({ min: HEADER_BYTES, max: 2 * LARGE_FRAME_BYTES }) }) },
 	{ weight: 2, arbitrary: fc.record({ shift: fc.integer({ min: 1, max: 5 }) }) },
 	{ weight: 1, arbitrary: fc.record({ abort: fc.nat(1_000) }) },
 );

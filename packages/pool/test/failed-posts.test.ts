@@ -1,6 +1,14 @@
 // A posted frame is sent in two steps: its header in the ring, and then a message. These tests make the second step fail.
 import { MessageChannel, type MessagePort } from "node:worker_threads";
-import { type Frame, FrameKind, findPayload, frameIn, HEADER_BYTES, LARGE_FRAME, writeHeader } from "@skein/kernel";
+import {
+	type Frame,
+	FrameKind,
+	findPayload,
+	frameIn,
+	HEADER_BYTES,
+	LARGE_FRAME_BYTES,
+	writeHeader,
+} from "@skein/kernel";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { FrameReceiver } from "../dist/frame-receiver.js";
 import { FrameSender } from "../dist/frame-sender.js";
@@ -53,7 +61,7 @@ afterEach(() => vi.restoreAllMocks());
 
 describe.each([
 	["a small frame", 64, [2]],
-	["a large frame", 2 * LARGE_FRAME, []],
+	["a large frame", 2 * LARGE_FRAME_BYTES, []],
 ])("%s with an attachment (S5)", (_kind, size, payload) => {
 	it("is copied if Node refuses to transfer its memory", () => {
 		const refuse: Post = (post, transfers) => {

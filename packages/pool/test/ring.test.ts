@@ -6,7 +6,7 @@ import {
 	frameIn,
 	frameLength,
 	HEADER_BYTES,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	writeHeader,
 } from "@skein/kernel";
 import fc from "fast-check";
@@ -58,8 +58,8 @@ type Step =
 
 const length = fc.oneof(
 	fc.integer({ min: HEADER_BYTES, max: 200 }),
-	fc.integer({ min: HEADER_BYTES, max: LARGE_FRAME }),
-	fc.integer({ min: LARGE_FRAME, max: RING_BYTES }),
+	fc.integer({ min: HEADER_BYTES, max: LARGE_FRAME_BYTES }),
+	fc.integer({ min: LARGE_FRAME_BYTES, max: RING_BYTES }),
 );
 const most = fc.integer({ min: 1, max: 8 });
 const step: fc.Arbitrary<Step> = fc.oneof(
@@ -249,8 +249,8 @@ describe("frames through a sender", () => {
 
 	const sending = fc.record({
 		length: fc.oneof(
-			{ weight: 4, arbitrary: fc.integer({ min: HEADER_BYTES, max: LARGE_FRAME }) },
-			{ weight: 1, arbitrary: fc.integer({ min: LARGE_FRAME + 1, max: 3 * RING_BYTES }) },
+			{ weight: 4, arbitrary: fc.integer({ min: HEADER_BYTES, max: LARGE_FRAME_BYTES }) },
+			{ weight: 1, arbitrary: fc.integer({ min: LARGE_FRAME_BYTES + 1, max: 3 * RING_BYTES }) },
 		),
 		attached: fc.oneof(
 			{ weight: 4, arbitrary: fc.constant(0) },
@@ -323,7 +323,7 @@ describe("frames through a sender", () => {
 	it("can be taken back as long as they are in the ring, and not when they wait for space", () => {
 		const { sender } = createEnds();
 		const first = sender.send(frameOf(1, 64));
-		while (!sender.blocked) sender.send(frameOf(2, LARGE_FRAME));
+		while (!sender.blocked) sender.send(frameOf(2, LARGE_FRAME_BYTES));
 		const waiting = sender.send(frameOf(3, 64));
 		expect(waiting).toBe(-1);
 		expect(sender.withdraw(waiting, 3, true)).toBe(false);

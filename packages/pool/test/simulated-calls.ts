@@ -11,7 +11,7 @@ import {
 	frameIn,
 	frameKind,
 	HEADER_BYTES,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	type Pool,
 	type PoolCall,
 	type PoolCallChannel,
@@ -189,7 +189,7 @@ let run: SimulatedCalls;
 const MAX_LENGTH = 700;
 
 /** In characters. This is more than what goes through a ring. */
-const LARGE = LARGE_FRAME + 1;
+const LARGE = LARGE_FRAME_BYTES + 1;
 
 /** In milliseconds of the simulated clock. */
 const MOMENT = 0.002;

@@ -47,7 +47,7 @@ export {
 	provideObjectStore,
 	type StoredObject,
 } from "./kept/object-store.js";
-export { SharedValue, SMALL } from "./kept/shared-value.js";
+export { SharedValue, SMALL_VALUE_BYTES } from "./kept/shared-value.js";
 export { callerOf } from "./map/caller-of.js";
 export { unwrapClosure } from "./map/check-map.js";
 export { type MapTracker, trackMap } from "./map/map-progress.js";

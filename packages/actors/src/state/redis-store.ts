@@ -8,8 +8,8 @@ import {
 	withoutLogin,
 } from "@skein/kernel";
 import {
-	CONNECT_TIMEOUT,
-	KEEP_ALIVE_DELAY,
+	CONNECT_TIMEOUT_MS,
+	KEEP_ALIVE_DELAY_MS,
 	loadClient,
 	RESPONSE_TIMEOUT,
 	unreachable,
@@ -31,9 +31,9 @@ interface Redis {
 }
 
 const SOCKET = {
-	connectTimeout: CONNECT_TIMEOUT,
+	connectTimeout: CONNECT_TIMEOUT_MS,
 	keepAlive: true,
-	keepAliveInitialDelay: KEEP_ALIVE_DELAY,
+	keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
 	reconnectStrategy: false,
 };
 /**

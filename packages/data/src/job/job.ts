@@ -20,7 +20,7 @@ import {
 	type Placer,
 	place,
 	SharedValue,
-	SMALL,
+	SMALL_VALUE_BYTES,
 	trackMap,
 } from "@skein/runtime/seam";
 import { invalid } from "../check-arguments.js";
@@ -120,7 +120,7 @@ export class Job {
 		const encoded: number[] = [];
 		for (const value of captured) {
 			const bytes = hasReference(value) ? undefined : encode(value, `a variable that ${entry.id} captures`);
-			if (bytes === undefined || bytes.length <= SMALL) sent.push(value);
+			if (bytes === undefined || bytes.length <= SMALL_VALUE_BYTES) sent.push(value);
 			else {
 				// A shared object is frozen, and code in sloppy mode would lose its changes to it without an error.
 				const isCopied = typeof value === "object";
@@ -144,7 +144,7 @@ export class Job {
 		stage?: Stage,
 	): Promise<TaskResult<BlockReference>> {
 		// Smaller blocks would travel through the program.
-		const blockBytes = Math.max(2 * SMALL, Math.min(RANGE_BYTES, this.rangeBytes));
+		const blockBytes = Math.max(2 * SMALL_VALUE_BYTES, Math.min(RANGE_BYTES, this.rangeBytes));
 		const check = this.#options.checkCode === false ? undefined : { program: PROCESS_ID, code: this.#placement.code };
 		const task = { ...work, blockBytes, check };
 		return withLineage(async () => {

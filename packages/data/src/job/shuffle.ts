@@ -5,7 +5,7 @@
  * S1  the blocks of a range stay in the order of the input. So the sort is stable, and groups are merged in order.
  * S2  each split separates the first key of a range from its last, so the recursion ends.
  */
-import { SMALL } from "@skein/runtime/seam";
+import { SMALL_VALUE_BYTES } from "@skein/runtime/seam";
 import { type Compare, comparerOf } from "../task/keys.js";
 import type { Cut, OutputBlock, Shuffle } from "../task/task.js";
 import type { Job, StageProgress } from "./job.js";
@@ -20,7 +20,7 @@ const MAX_RANGES = 32;
 /** Samples are inexact, and a range that is a little too large would cost another pass. */
 const FILL_FACTOR = 0.6;
 /** A small block from each partition of a usual input. Merging those takes less time than another pass. */
-const MAX_FEW_GROUPS_BYTES = TARGET_PARTITIONS * SMALL;
+const MAX_FEW_GROUPS_BYTES = TARGET_PARTITIONS * SMALL_VALUE_BYTES;
 
 export class Shuffler {
 	readonly #job: Job;
@@ -65,7 +65,7 @@ export class Shuffler {
 	/** Small blocks cannot be lost, so `MAX_INLINE_BYTES` does not apply to a task that has no others. */
 	#areFewGroups(blocks: readonly StoredBlock[]): boolean {
 		const fits = bytesOf(blocks) <= Math.min(this.#job.rangeBytes, MAX_FEW_GROUPS_BYTES);
-		return this.#shuffle.fold !== undefined && fits && blocks.every(({ bytes }) => bytes <= SMALL);
+		return this.#shuffle.fold !== undefined && fits && blocks.every(({ bytes }) => bytes <= SMALL_VALUE_BYTES);
 	}
 
 	async #split(bundle: readonly StoredBlock[], cuts: readonly Cut[]): Promise<readonly StoredBlock[]> {
@@ -95,7 +95,9 @@ export class Shuffler {
 
 	/** The share of one task's input that the block takes. Small blocks are sent inside the call. */
 	#loadOf({ bytes }: StoredBlock): number {
-		return bytes / (bytes > SMALL ? this.#job.rangeBytes : Math.min(this.#job.rangeBytes, MAX_INLINE_BYTES));
+		return (
+			bytes / (bytes > SMALL_VALUE_BYTES ? this.#job.rangeBytes : Math.min(this.#job.rangeBytes, MAX_INLINE_BYTES))
+		);
 	}
 
 	#pieceOf(blocks: readonly StoredBlock[]): Piece {

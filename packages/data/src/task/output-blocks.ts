@@ -3,7 +3,7 @@
  * is full, so the memory of a task does not grow with its partition.
  */
 import { crc32 } from "node:zlib";
-import { findCurrentTask, openObjectStore, SMALL } from "@skein/runtime/seam";
+import { findCurrentTask, openObjectStore, SMALL_VALUE_BYTES } from "@skein/runtime/seam";
 import { BATCH_VALUES, BlockWriter, suitsJson } from "./blocks.js";
 import { type Compare, comparerOf } from "./keys.js";
 import type { Batches, Block, Cut, OfferReport, Output, OutputBlock } from "./task.js";
@@ -78,7 +78,7 @@ async function finish(writer: BlockWriter, isKept = true): Promise<OutputBlock> 
 	const block = writer.finish();
 	const bytes = block.bytes.length;
 	const known = { count: writer.count, bytes, checksum: crc32(block.bytes), range: 0, keys: [] };
-	return { ...known, data: isKept && bytes > SMALL ? await keep(block) : block };
+	return { ...known, data: isKept && bytes > SMALL_VALUE_BYTES ? await keep(block) : block };
 }
 
 /** Only older reports can be dropped, and the task waits until the job has acted on this one. */

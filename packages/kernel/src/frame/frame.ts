@@ -12,7 +12,7 @@ export type Attachment = ArrayBuffer | SharedArrayBuffer;
  * its receiver, as attachments do. The receiver of a smaller frame may use it only until the receiving function
  * returns.
  */
-export const LARGE_FRAME: number = 16 * 1024;
+export const LARGE_FRAME_BYTES: number = 16 * 1024;
 
 /**
  * The whole frame is `bytes[start, end)`. Its owner reuses the object for the next frame, so the receiver must not
@@ -38,7 +38,7 @@ export const frameIn = (bytes: Uint8Array, attachments?: Attachment[]): Frame =>
 
 /** Copies the frame so that it can be retained. A large frame has memory of its own already. */
 export function keepFrame({ bytes, start, end, attachments }: Frame): Frame {
-	const whole = end - start > LARGE_FRAME ? bytes.subarray(start, end) : copyBytes(bytes, start, end);
+	const whole = end - start > LARGE_FRAME_BYTES ? bytes.subarray(start, end) : copyBytes(bytes, start, end);
 	return frameIn(whole, attachments);
 }
 
@@ -56,7 +56,7 @@ export function eachFrame(bytes: Uint8Array, start: number, end: number, receive
 	while (frame.start < end) {
 		const next = frame.start + frameLength(view, frame.start);
 		frame.end = next;
-		receive(next - frame.start > LARGE_FRAME ? alone(frame) : frame);
+		receive(next - frame.start > LARGE_FRAME_BYTES ? alone(frame) : frame);
 		frame.start = next;
 	}
 }

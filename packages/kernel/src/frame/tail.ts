@@ -11,7 +11,7 @@
  */
 
 import { SkeinError } from "../skein-error.js";
-import { type Attachment, copyBytes, type Frame, frameIn, LARGE_FRAME } from "./frame.js";
+import { type Attachment, copyBytes, type Frame, frameIn, LARGE_FRAME_BYTES } from "./frame.js";
 import { payloadStart, setFrameLength } from "./frame-header.js";
 
 const TAILED = 1;
@@ -79,7 +79,8 @@ const lent = frameIn(new Uint8Array());
 export function findPayload({ bytes, view, start, end, attachments }: Frame): FramePayload {
 	const from = payloadStart(view, start);
 	if ((view.getUint8(start + FLAGS_OFFSET) & TAILED) === 0) {
-		if (attachments !== undefined || end - start > LARGE_FRAME) return { bytes, view, start: from, end, attachments };
+		if (attachments !== undefined || end - start > LARGE_FRAME_BYTES)
+			return { bytes, view, start: from, end, attachments };
 		lent.bytes = bytes;
 		lent.view = view;
 		lent.start = from;
@@ -91,7 +92,7 @@ export function findPayload({ bytes, view, start, end, attachments }: Frame): Fr
 	const table = end - 8 - 4 * count;
 	const payloadEnd = start + view.getUint32(end - 8, true);
 	if (table < from || payloadEnd < from || payloadEnd > table) malformed();
-	const alone = end - start > LARGE_FRAME;
+	const alone = end - start > LARGE_FRAME_BYTES;
 	const parts: Uint8Array[] = [];
 	let at = start + aligned(payloadEnd - start);
 	for (let i = 0; i < count; i += 1) {

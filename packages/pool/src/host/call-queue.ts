@@ -10,13 +10,13 @@ import {
 	frameOrigin,
 	frameRemaining,
 	keepFrame,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	type PoolCall,
 	setFrameRemaining,
 } from "@skein/kernel";
 
 /** A buffer that fills up is followed by one of twice its size, within these bounds. */
-const [MIN_CHUNK_BYTES, MAX_CHUNK_BYTES] = [LARGE_FRAME, 256 * 1024];
+const [MIN_CHUNK_BYTES, MAX_CHUNK_BYTES] = [LARGE_FRAME_BYTES, 256 * 1024];
 /** The list is compacted when this many entries at its front are finished, and they are at least half of it. */
 const COMPACT_AT_ENTRIES = 4_096;
 
@@ -118,7 +118,7 @@ export class CallQueue {
 
 	#store(frame: Frame): { home: Chunk | Frame; start: number } {
 		const length = frame.end - frame.start;
-		if (frame.attachments !== undefined || length > LARGE_FRAME) return { home: keepFrame(frame), start: 0 };
+		if (frame.attachments !== undefined || length > LARGE_FRAME_BYTES) return { home: keepFrame(frame), start: 0 };
 		const chunk = this.#chunkFor(length);
 		const start = chunk.used;
 		chunk.bytes.set(frame.bytes.subarray(frame.start, frame.end), start);

@@ -5,7 +5,7 @@
  * P1  a frame is visible as soon as it is written, and a sleeping reader is woken once for a batch.
  * P2  either side may close the ring. The reader sees each frame that `write` has accepted.
  */
-import { atTurnEnd, type Frame, FrameKind, frameLength, LARGE_FRAME } from "@skein/kernel";
+import { atTurnEnd, type Frame, FrameKind, frameLength, LARGE_FRAME_BYTES } from "@skein/kernel";
 import { followRing, wakePeer } from "./follow-ring.js";
 import { allocateRing, around, claim, IN_RING, isRingClosed, openRing, paddedSize, WORD } from "./ring-memory.js";
 import { RingReader } from "./ring-reader.js";
@@ -37,7 +37,7 @@ export class PeerWriter {
 	write(frame: Frame): number {
 		const ring = this.#ring;
 		const length = frame.end - frame.start;
-		if (frame.attachments !== undefined || length > LARGE_FRAME || !ring.fits(length)) return -1;
+		if (frame.attachments !== undefined || length > LARGE_FRAME_BYTES || !ring.fits(length)) return -1;
 		const position = ring.write(frame, length);
 		ring.publish();
 		if (this.isClosed && this.withdraw(position)) return -1;

@@ -1,5 +1,5 @@
 /** The ring that carries replies from one worker thread back to another. `peer-ring.ts` has the one for the calls. */
-import { type Frame, LARGE_FRAME } from "@skein/kernel";
+import { type Frame, LARGE_FRAME_BYTES } from "@skein/kernel";
 import { followRing, wakePeer } from "./follow-ring.js";
 import { allocateRing, openRing } from "./ring-memory.js";
 import { RingReader } from "./ring-reader.js";
@@ -16,7 +16,7 @@ export class ReplyRingWriter {
 	write(frame: Frame): boolean {
 		const ring = this.#ring;
 		const length = frame.end - frame.start;
-		if (frame.attachments !== undefined || length > LARGE_FRAME || !ring.fits(length)) return false;
+		if (frame.attachments !== undefined || length > LARGE_FRAME_BYTES || !ring.fits(length)) return false;
 		ring.write(frame, length);
 		ring.publish();
 		// The writer may block from now on.

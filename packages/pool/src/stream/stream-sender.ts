@@ -16,7 +16,7 @@ import {
 	type Frame,
 	type FrameKind,
 	HEADER_BYTES,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	nextTurn,
 	RESULT_STREAM,
 	type StreamWindow,
@@ -33,7 +33,7 @@ const TIME_SLICE_MS = 5;
  * A frame of this many bytes is sent without waiting for more values. It is half of what goes through a ring between
  * threads.
  */
-const FULL_BATCH_BYTES = LARGE_FRAME / 2;
+const FULL_BATCH_BYTES = LARGE_FRAME_BYTES / 2;
 const INITIAL_BYTES = 512;
 const LENGTH_BYTES = 4;
 

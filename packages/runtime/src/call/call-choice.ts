@@ -6,7 +6,7 @@ import type { ResourceHold } from "@skein/cluster";
 import {
 	type CallClaim,
 	type Frame,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	type PlacementRequest,
 	type ResourceAmounts,
 	writeDevices,
@@ -43,7 +43,7 @@ export function mayComeAgain({ plan, attempt, extras }: OutgoingCall, frame: Fra
 	if (extras.move !== undefined) return true;
 	if (plan.idempotent || plan.retries > attempt - extras.evictions) return true;
 	// A call that waits for a thread may have to leave. A large one stays, because retaining its frame would cost a copy.
-	return plan.amounts !== undefined && frame.attachments === undefined && frame.end - frame.start <= LARGE_FRAME;
+	return plan.amounts !== undefined && frame.attachments === undefined && frame.end - frame.start <= LARGE_FRAME_BYTES;
 }
 
 /** The claim of a call on this node, if its plan has one. A call on another node has it in its frame. */

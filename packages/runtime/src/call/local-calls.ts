@@ -2,7 +2,7 @@
  * The calls of this node that run on its own threads. `LinkCalls` has those that run elsewhere. The dispatcher places
  * them.
  */
-import { AbortMode, type Frame, LARGE_FRAME, type SkeinError, setFrameTarget } from "@skein/kernel";
+import { AbortMode, type Frame, LARGE_FRAME_BYTES, type SkeinError, setFrameTarget } from "@skein/kernel";
 import { AdmittedCall, type ReplySink } from "@skein/node";
 import { claimOfCall, mayComeAgain } from "./call-choice.js";
 import type { DispatcherOptions } from "./dispatcher-options.js";
@@ -42,7 +42,8 @@ export class LocalCalls {
 		call.enterHere(this.#name, frame, moment, admitted);
 		if (again) this.#retained.keep(call.call, frame);
 		// The thread takes the memory of such a frame, which a frame that was retained earlier shares.
-		else if (frame.attachments !== undefined || frame.end - frame.start > LARGE_FRAME) this.#retained.drop(call.call);
+		else if (frame.attachments !== undefined || frame.end - frame.start > LARGE_FRAME_BYTES)
+			this.#retained.drop(call.call);
 		setFrameTarget(frame.view, frame.start, call.entry.index);
 		// The frame of a call that was made just now says how much time it has.
 		if (call.deadline !== 0 && call.made !== moment) stampRemaining(frame, call.deadline, clock);

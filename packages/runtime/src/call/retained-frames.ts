@@ -13,7 +13,7 @@ import {
 	frameIn,
 	frameLength,
 	keepFrame,
-	LARGE_FRAME,
+	LARGE_FRAME_BYTES,
 	SLOT_MASK,
 } from "@skein/kernel";
 
@@ -75,7 +75,7 @@ const slabOf = (call: number): number => Math.floor((call & SLOT_MASK) / CELLS_P
  */
 export function copyToMove(frame: Frame): Frame {
 	const { bytes, start, end, attachments } = frame;
-	if (attachments === undefined && end - start <= LARGE_FRAME) return frame;
+	if (attachments === undefined && end - start <= LARGE_FRAME_BYTES) return frame;
 	return frameIn(
 		copyBytes(bytes, start, end),
 		attachments?.map((part) => (part instanceof ArrayBuffer ? part.slice(0) : part)),

@@ -12,7 +12,7 @@ import type { HandleOwner, OutgoingCall } from "../call/outgoing-call.js";
 import type { CallInputs } from "./call-arguments.js";
 import { Lineage, type LineageOptions } from "./lineage.js";
 import { type KeptOffer, openObjectStore, type StoredObject } from "./object-store.js";
-import { type KeptValue, type ResultOf, SharedValue, SMALL } from "./shared-value.js";
+import { type KeptValue, type ResultOf, SharedValue, SMALL_VALUE_BYTES } from "./shared-value.js";
 
 /** Each value in a frame has a length prefix. */
 const LENGTH_BYTES = 4;
@@ -133,7 +133,7 @@ export class KeptCall implements ResultOf {
 
 	async #keepHere(value: unknown): Promise<KeptValue> {
 		const byteLength = sizeOf(value);
-		if (byteLength <= SMALL) return { object: undefined, value, byteLength };
+		if (byteLength <= SMALL_VALUE_BYTES) return { object: undefined, value, byteLength };
 		const of = `${this.name} (task ${this.#call.id})`;
 		const object = await (await openObjectStore()).store(value, this.#owner.placer?.(), of);
 		// It is not lost here, but it may be freed, and a result that was made from it may be lost.

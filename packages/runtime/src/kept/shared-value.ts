@@ -19,7 +19,7 @@ import { errorMessage, isSkeinError, SkeinError } from "@skein/kernel";
 import type { StoredObject } from "./object-store.js";
 
 /** Larger results stay on the node where they were computed. */
-export const SMALL = 64 * 1024;
+export const SMALL_VALUE_BYTES = 64 * 1024;
 
 export type KeptValue =
 	| { readonly object: StoredObject; readonly recipe?: Recipe | undefined }
