@@ -138,7 +138,7 @@ export class ActorService implements NodeService {
 			storeCheck: this.storeCheck,
 			handovers: this.topics.handovers,
 			maxActive: this.#settings.maxActive,
-			doubt: (duration, id) => this.hosted.doubt(duration, id),
+			revalidate: (duration, id) => this.hosted.revalidate(duration, id),
 			onTellsLeft: (key, actor) => this.hosted.onTellsLeft(key, actor),
 			onMoved: (node, reason) => this.replaced.add({ node, reason, hasMoved: true }),
 		});

@@ -210,7 +210,7 @@ export class HostedSessions extends Map<string, HostedSession> {
 	}
 
 	/** Makes the actors, or one of them, check their revisions. It takes effect before each message that arrives from now on. */
-	doubt(duration: number, actor?: string): void {
+	revalidate(duration: number, actor?: string): void {
 		// If this fails, the thread has ended with its actors.
 		for (const [name, session] of this) session.ask(["doubt", name, duration, actor]).then(undefined, () => undefined);
 	}

@@ -106,7 +106,7 @@ function handleRequest(
 		case "doubt":
 			return sessionsOf(task)
 				.get(head[1])
-				?.doubt(task.clock.now() + head[2], head[3]);
+				?.revalidate(task.clock.now() + head[2], head[3]);
 		case "unsaved":
 			return sessionsOf(task).get(head[1])?.unsaved;
 		case "stay":

@@ -16,10 +16,10 @@ import {
 import type { ActorCell, CellOwner, NextCell } from "./actor-cell.js";
 import { logCrash, sendableEnd, warnOfUnsavedIdle } from "./cell-errors.js";
 import { cellsOn } from "./describe-cells.js";
-import { doubt } from "./identity/doubts.js";
 import { recordEnd } from "./identity/early-crashes.js";
 import { identityOf } from "./identity/identity.js";
 import { Evacuation, hasUnsavedState, mayHaveStates } from "./identity/move-out.js";
+import { requireRevalidation } from "./identity/revalidation.js";
 import { findTellsLeft, reportSentTells } from "./identity/sent-tells.js";
 import { ARRIVAL_TIMEOUT_MS } from "./identity/tell-reports.js";
 import { BatchedStarts } from "./make-batches.js";
@@ -136,9 +136,9 @@ export class ThreadSession implements CellOwner {
 	}
 
 	/** @param id undefined means all actors */
-	doubt(until: number, id: string | undefined): void {
+	revalidate(until: number, id: string | undefined): void {
 		for (const cell of id === undefined ? this.#cells : [this.#all.get(id)])
-			if (cell !== undefined && mayHaveStates(cell)) doubt(cell, until);
+			if (cell !== undefined && mayHaveStates(cell)) requireRevalidation(cell, until);
 	}
 
 	get unsaved(): Unsaved {

@@ -29,10 +29,10 @@ it("asks for one check in 5 s when a node has joined in place of one that may st
 		await new Promise(() => undefined);
 	}
 	await new Promise((onChange) => {
-		const doubt = (duration: number) => durations.push(duration);
+		const revalidate = (duration: number) => durations.push(duration);
 		const options = {
 			home: { clock },
-			doubt,
+			revalidate,
 			onChange,
 			nodes: { members: () => members },
 			partition: { mayBeSplit: true },

@@ -7,8 +7,8 @@ import type { Predecessor } from "../actor-call.js";
 import type { ActorCell } from "../actor-cell.js";
 import { withStored } from "../state/saved-fields.js";
 import type { Refusal } from "../state/store-refusals.js";
-import { doubts, expireConfirmation } from "./doubts.js";
 import { IdleWatch } from "./idle-watch.js";
+import { expireConfirmation, revalidations } from "./revalidation.js";
 import { allowsStaleReads } from "./revision-check.js";
 import { holdMessages } from "./sent-tells.js";
 
@@ -38,7 +38,7 @@ export function activateInstance(
 		throw new SkeinError("SKEIN_ACTOR_GONE", `${cell.name} "${key}" stopped itself in its constructor`);
 	const task = findCurrentTask()!;
 	if (hasMaxActive === true) cell.lastUsed = task.clock.now() + FIRST_MESSAGE_MS;
-	if (!allowsStaleReads(of) && !doubts.has(cell)) expireConfirmation(cell, task.clock.now());
+	if (!allowsStaleReads(of) && !revalidations.has(cell)) expireConfirmation(cell, task.clock.now());
 	if (timeout > 0) cell.idle = new IdleWatch(cell, timeout, task);
 	return instance;
 }

@@ -11,10 +11,10 @@ import { callLimits } from "../message-limits.js";
 import { isThreadLoss } from "../refusals.js";
 import { streamsOf } from "../stream-methods.js";
 import { ActivationBudget } from "./activation-budget.js";
-import { findDoubt } from "./doubts.js";
 import { crashErrorOf } from "./early-crashes.js";
 import { identityOf, idOf } from "./identity.js";
 import { type FoundActor, findIdentity, seekIdentity, upgradeIdentity } from "./identity-calls.js";
+import { findRevalidation } from "./revalidation.js";
 
 /** The address that a reference has before its actor is located. */
 const NOWHERE = { node: "", key: 0, home: "", generation: 0 } as const;
@@ -208,7 +208,8 @@ export class IdentityActor extends RemoteActor {
 	#findNeighbour(): ActorAddress | undefined {
 		const task = findCurrentTask();
 		const cell = task?.thread === undefined ? undefined : cellsOn(task).get(this.id);
-		if (cell === undefined || !cell.isOpen || !cell.hasHandledMessage || findDoubt(cell, task!.clock)) return undefined;
+		if (cell === undefined || !cell.isOpen || !cell.hasHandledMessage || findRevalidation(cell, task!.clock))
+			return undefined;
 		// The oldest reference is the one that may have begun its lookup before the actor was here.
 		const [oldest] = this.busy.all?.values() ?? [];
 		if (oldest !== undefined && oldest.address.open === undefined) return undefined;

@@ -62,7 +62,7 @@ export class DirectoryOwner {
 			self: this.#nodes.self,
 			members: () => this.#nodes.members(),
 			ask: (member, members) => this.#fetchEntries(member, members),
-			hasLeft: async (id, spot) => (spot.host === nodes.self && !activations.has(id)) || this.#hasLeft(id, spot),
+			hasLeft: async (id, at) => (at.host === nodes.self && !activations.has(id)) || this.#hasLeft(id, at),
 			end: (id, { host }) => void this.#nodes.at(host).spawnFn(endIdentity, id).outcome(),
 			clock,
 		});

@@ -24,7 +24,7 @@ export interface ActivationAddress {
 const isAt = (address: ActivationAddress | undefined, { host, key }: ActivationAddress): boolean =>
 	address?.host === host && address.key === key;
 
-export type Entry = readonly [id: string, spot: ActivationAddress];
+export type Entry = readonly [id: string, address: ActivationAddress];
 
 export interface OwnerResponse {
 	/** False if another node owns the id by now. That node has to be asked. */

@@ -47,7 +47,7 @@ export interface IdentitiesOptions extends Pick<EarlierTellsOptions, "onTellsLef
 	/** `actors.maxActive`, if it is set. */
 	readonly maxActive: number | undefined;
 	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
-	readonly doubt: (duration: number, id?: string) => void;
+	readonly revalidate: (duration: number, id?: string) => void;
 	/** Called when an actor has moved from here to that node. */
 	readonly onMoved: (node: string, reason: string) => void;
 }
@@ -74,7 +74,7 @@ export class Identities implements IdentityHandlers {
 	readonly #activations = new Map<string, Promise<number>>();
 
 	constructor(runtime: Runtime, options: IdentitiesOptions) {
-		const { home, clock, store, storeCheck, handovers, doubt, onMoved, onTellsLeft, maxActive } = options;
+		const { home, clock, store, storeCheck, handovers, revalidate, onMoved, onTellsLeft, maxActive } = options;
 		this.#handovers = handovers;
 		this.#runtime = runtime;
 		this.#store = store;
@@ -112,7 +112,7 @@ export class Identities implements IdentityHandlers {
 		if (maxActive !== undefined)
 			this.#limit = new ActiveLimit({ max: maxActive, clock, home, nodes: this.#nodes, activations });
 		const watched = { home, nodes: this.#nodes, partition: this.#partition, activations };
-		this.#memberWatch = new MemberWatch(runtime, { ...watched, doubt, onChange: () => this.#onMembersChanged() });
+		this.#memberWatch = new MemberWatch(runtime, { ...watched, revalidate, onChange: () => this.#onMembersChanged() });
 	}
 
 	async find(lookup: ActorLookup): Promise<FoundActor | undefined> {
@@ -121,16 +121,16 @@ export class Identities implements IdentityHandlers {
 		for (let attempt = 1; ; attempt += 1) {
 			const owner = this.#directory.ownerOf(lookup.id);
 			try {
-				const { isOwner, spot, isNew } = await this.#ask(owner, { ...lookup, isMissed });
-				if (isOwner && spot === undefined) return undefined;
-				const node = spot && this.#nodes.nameOf(spot.host);
+				const { isOwner, spot: address, isNew } = await this.#ask(owner, { ...lookup, isMissed });
+				if (isOwner && address === undefined) return undefined;
+				const node = address && this.#nodes.nameOf(address.host);
 				if (node !== undefined) {
 					const lacks = missingMethods(this.#runtime.nodes(), identityOf(lookup.id)!.entry, node);
 					const more = { ...(lacks.length > 0 && { lacks }), ...(isNew && { isNew }) };
-					return { node, key: spot!.key, home: node, generation: 0, ...more };
+					return { node, key: address!.key, home: node, generation: 0, ...more };
 				}
 				// The node of the actor is gone, and the entry may be older than that.
-				isMissed ||= spot !== undefined;
+				isMissed ||= address !== undefined;
 			} catch (error) {
 				if (isLastNodeError(error) && this.#nodes.isLeaving(this.#nodes.self)) throw error;
 				const mayRetry = !this.#nodes.members().includes(owner) || this.#owner.wasInterrupted(owner, error);
@@ -199,8 +199,8 @@ export class Identities implements IdentityHandlers {
 		return this.#home.stop(id, true);
 	}
 
-	forget(id: string, spot: ActivationAddress): Promise<void> {
-		return this.#directory.forget(id, spot);
+	forget(id: string, address: ActivationAddress): Promise<void> {
+		return this.#directory.forget(id, address);
 	}
 
 	async handOver(owner: string, members: readonly string[]): Promise<Entry[]> {
@@ -250,9 +250,9 @@ export class Identities implements IdentityHandlers {
 			this.#refuseIfDraining();
 		}
 		this.#memberWatch.onActivated(id, changes);
-		const spot = { host: this.#nodes.self, key: address.key };
+		const location = { host: this.#nodes.self, key: address.key };
 		const hasEnded = this.#home.entryOf(id) === undefined;
-		this.#home.watch(id, ({ reason }) => void this.#ended(id, spot, reason === "lost"));
+		this.#home.watch(id, ({ reason }) => void this.#ended(id, location, reason === "lost"));
 		// If it were activated again, it would only end again.
 		if (hasEnded) throw new SkeinError("SKEIN_ACTOR_GONE", `the actor ${entry} "${key}" ended while it was starting`);
 		this.#limit?.enforce(id, address.key);
@@ -271,12 +271,12 @@ export class Identities implements IdentityHandlers {
 		void this.#handovers.announce(id);
 	}
 
-	async #ended(id: string, spot: ActivationAddress, isLost: boolean): Promise<void> {
+	async #ended(id: string, address: ActivationAddress, isLost: boolean): Promise<void> {
 		this.#remove(id, isLost);
 		const owner = this.#directory.ownerOf(id);
 		// If this notification is lost, the owner learns of the end when a caller does not find the actor.
-		if (owner === spot.host) await this.forget(id, spot);
-		else await this.#nodes.at(owner).spawnFn(forgetIdentity, id, spot).outcome();
+		if (owner === address.host) await this.forget(id, address);
+		else await this.#nodes.at(owner).spawnFn(forgetIdentity, id, address).outcome();
 	}
 
 	/** Entries move as soon as nodes join and leave. */

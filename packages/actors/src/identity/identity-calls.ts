@@ -73,7 +73,7 @@ export interface IdentityHandlers {
 	/** Ends a duplicate activation. */
 	end(id: string): Promise<void>;
 	/** Called when the activation at that address has ended. */
-	forget(id: string, spot: ActivationAddress): Promise<void>;
+	forget(id: string, address: ActivationAddress): Promise<void>;
 	/** Lets the actor move to another node. Resolves with true if it has. */
 	move(move: Move): Promise<boolean>;
 	/** Ends the actor between two messages, with its states saved. Resolves with false if it has to stay. */
@@ -155,7 +155,7 @@ export const endIdentity = distributed(
 
 export const forgetIdentity = distributed(
 	{ id: "skein/actors/forget", ...service },
-	(id: string, spot: ActivationAddress): Promise<void> => hereFor(id).forget(id, spot),
+	(id: string, address: ActivationAddress): Promise<void> => hereFor(id).forget(id, address),
 );
 
 export const moveIdentity = distributed(

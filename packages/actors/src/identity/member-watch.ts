@@ -8,8 +8,8 @@ import type { NodeNames } from "./node-names.js";
 /** How long an actor has to stop when its node is cut off by a network partition. */
 const STOP_GRACE_MS = 1_000;
 /** A node that joins may bring duplicate activations. Within this time the directory has ended one of each pair. */
-const DOUBT_AFTER_JOIN_MS = 5_000;
-/** How often the doubt is renewed while a lost or unreached node may be running the same actors. */
+const REVALIDATE_AFTER_JOIN_MS = 5_000;
+/** How often revalidation is required again while a lost or unreached node may be running the same actors. */
 const RENEW_INTERVAL_MS = 5_000;
 /** How long a node that has reached nobody checks each message. Its seeds may be gone for good. */
 const MAX_ALONE_MS = 600_000;
@@ -21,7 +21,7 @@ export interface MemberWatchOptions {
 	/** The actors that are active or activating here, with a value of its own for each activation. */
 	readonly activations: ReadonlyMap<string, unknown>;
 	/** Makes the actors here, or one of them, check their revisions for this many milliseconds and once after that. */
-	readonly doubt: (duration: number, id?: string) => void;
+	readonly revalidate: (duration: number, id?: string) => void;
 	/** Called when nodes may have joined or left. */
 	readonly onChange: () => void;
 }
@@ -42,25 +42,25 @@ export class MemberWatch {
 
 	/** @param changes as it was before the actor's state was loaded */
 	onActivated(id: string, changes: number): void {
-		const { home, partition, doubt } = this.#options;
+		const { home, partition, revalidate } = this.#options;
 		if (this.#firstActivationAt === undefined) {
 			this.#firstActivationAt = home.clock.now();
 			// No event reports that a seed does not respond.
-			if (this.#renewal === undefined) this.#renewDoubt();
+			if (this.#renewal === undefined) this.#renewRevalidation();
 		}
 		if (this.#renewal !== undefined && (partition.mayBeSplit || this.#hasStartedAlone))
-			doubt(2 * RENEW_INTERVAL_MS, id);
-		else if (changes !== this.changes) doubt(DOUBT_AFTER_JOIN_MS, id);
+			revalidate(2 * RENEW_INTERVAL_MS, id);
+		else if (changes !== this.changes) revalidate(REVALIDATE_AFTER_JOIN_MS, id);
 	}
 
 	async #watch(runtime: Runtime): Promise<void> {
 		const { nodes, partition, onChange } = this.#options;
 		let members = new Set(nodes.members());
-		this.#renewDoubt();
+		this.#renewRevalidation();
 		for await (const { kind } of runtime.events()) {
 			const { changes } = this;
 			if (kind !== "replaced" && kind !== "moved") members = this.#compare(members);
-			if (this.#renewal === undefined || changes !== this.changes) this.#renewDoubt();
+			if (this.#renewal === undefined || changes !== this.changes) this.#renewRevalidation();
 			if (partition.isCutOff) this.#endAll();
 			if (kind === "suspected" || kind === "replaced" || kind === "moved") continue;
 			// A node that was cut off becomes a member again by a change of its labels.
@@ -73,13 +73,13 @@ export class MemberWatch {
 	 * Where both sides of a partition continue, only the store knows what the other side has saved, so each message is checked. A dead
 	 * machine looks the same and never returns. So once another node has joined, there is only one check in each interval.
 	 */
-	#renewDoubt(): void {
-		const { home, partition, doubt } = this.#options;
+	#renewRevalidation(): void {
+		const { home, partition, revalidate } = this.#options;
 		this.#renewal?.cancel();
 		this.#renewal = undefined;
 		if (!partition.mayBeSplit && !this.#hasUnreachedSeed) return;
-		this.#renewal = home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewDoubt());
-		doubt((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_INTERVAL_MS : 0);
+		this.#renewal = home.clock.schedule(RENEW_INTERVAL_MS, () => this.#renewRevalidation());
+		revalidate((partition.mayBeSplit && !this.#hasGrown) || this.#hasStartedAlone ? 2 * RENEW_INTERVAL_MS : 0);
 	}
 
 	/** A node that has never had a keyed actor has nothing to check. */
@@ -97,14 +97,14 @@ export class MemberWatch {
 		);
 	}
 
-	/** Puts the actors here in doubt if the members have changed. Returns the current members. */
+	/** Makes the actors here revalidate their states if the members have changed. Returns the current members. */
 	#compare(before: ReadonlySet<string>): Set<string> {
 		const members = this.#options.nodes.members();
 		const hasJoined = members.some((member) => !before.has(member));
 		if (hasJoined || members.length !== before.size) {
 			this.changes += 1;
 			this.#hasGrown = hasJoined;
-			this.#options.doubt(hasJoined ? DOUBT_AFTER_JOIN_MS : 0);
+			this.#options.revalidate(hasJoined ? REVALIDATE_AFTER_JOIN_MS : 0);
 		}
 		return new Set(members);
 	}

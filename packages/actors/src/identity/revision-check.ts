@@ -1,8 +1,8 @@
 /**
  * Prevents an activation from responding from an outdated state when another one may have existed concurrently, as after a network partition.
- * While it is in doubt, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
+ * While it needs revalidation, a message starts only after the store has confirmed the revision. Otherwise this costs no request.
  * For a class with `staleReads: false`, a confirmation also expires.
- * If the store does not respond, the activation stays in doubt. The message then starts with a warning, or fails if the class has `staleReads: false`.
+ * If the store does not respond, the revalidation stays due. The message then starts with a warning, or fails if the class has `staleReads: false`.
  */
 import { type Clock, errorMessage, SkeinError, waitAtMost } from "@skein/kernel";
 import { type ActorClass, requireActor } from "@skein/registry";
@@ -12,7 +12,7 @@ import type { ActorMethod, ActorTurn } from "../actor-cell.js";
 import { describeActor } from "../cell-errors.js";
 import { runWithin, toPromise } from "../message-limits.js";
 import { fieldsOf } from "../state/saved-fields.js";
-import { type Doubt, doubts, expireConfirmation, findDoubt } from "./doubts.js";
+import { expireConfirmation, findRevalidation, type Revalidation, revalidations } from "./revalidation.js";
 
 const WARNING_INTERVAL_MS = 60_000;
 /** When this thread has last warned of a class. By the clocks of the nodes, because simulated nodes share a thread. */
@@ -20,18 +20,18 @@ const warnedAt = new WeakMap<Clock, Map<ActorClass, number>>();
 
 /** Returns the method for a message that arrives now. If the state is outdated, the activation ends and the caller finds the next one. */
 export function withRevisionCheck(turn: ActorTurn, method: ActorMethod): ActorMethod {
-	const doubt = findDoubt(turn.cell, turn.task.clock);
-	return doubt === undefined ? method : withCheck(turn, method, doubt);
+	const revalidation = findRevalidation(turn.cell, turn.task.clock);
+	return revalidation === undefined ? method : withCheck(turn, method, revalidation);
 }
 
-function withCheck(turn: ActorTurn, method: ActorMethod, doubt: Doubt): ActorMethod {
-	doubt.arrived += 1;
-	const number = doubt.arrived;
+function withCheck(turn: ActorTurn, method: ActorMethod, revalidation: Revalidation): ActorMethod {
+	revalidation.arrived += 1;
+	const number = revalidation.arrived;
 	// If the check used up the time limit of a tell, nobody would learn that the method has not run. So each gets the whole limit.
 	const { task, limit } = turn;
 	turn.limit = 0;
 	return async function (this: unknown, ...args: unknown[]) {
-		if (number > doubt.checked) await check(turn, doubt, limit);
+		if (number > revalidation.checked) await check(turn, revalidation, limit);
 		if (task.aborted) return undefined;
 		return limit === 0 ? method.apply(this, args) : runWithin(task, limit, () => toPromise(method.apply(this, args)));
 	};
@@ -45,10 +45,10 @@ async function compare({ cell, task }: ActorTurn, limit: number): Promise<boolea
 	return response === false ? { error: `no response within ${limit} ms` } : response[0];
 }
 
-async function check(turn: ActorTurn, doubt: Doubt, limit: number): Promise<void> {
+async function check(turn: ActorTurn, revalidation: Revalidation, limit: number): Promise<void> {
 	const { cell } = turn;
 	const task = findCurrentTask()!;
-	const [{ arrived }, startedAt] = [doubt, task.clock.now()];
+	const [{ arrived }, startedAt] = [revalidation, task.clock.now()];
 	const isCurrent = await compare(turn, limit);
 	if (isCurrent === false) {
 		void cell.stop(false, task);
@@ -56,9 +56,9 @@ async function check(turn: ActorTurn, doubt: Doubt, limit: number): Promise<void
 	}
 	if (isCurrent === undefined || (isCurrent !== true && task.aborted)) return;
 	if (isCurrent !== true) return onUnconfirmed(turn, isCurrent.error);
-	doubt.checked = Math.max(doubt.checked, arrived);
-	if (startedAt < doubt.until || doubts.get(cell) !== doubt) return;
-	if (allowsStaleReads(cell.of)) doubts.delete(cell);
+	revalidation.checked = Math.max(revalidation.checked, arrived);
+	if (startedAt < revalidation.until || revalidations.get(cell) !== revalidation) return;
+	if (allowsStaleReads(cell.of)) revalidations.delete(cell);
 	else expireConfirmation(cell, startedAt);
 }
 

@@ -13,8 +13,8 @@ import { encodeWithFiles } from "@skein/codec";
 import type { StoredState } from "@skein/kernel";
 import { callHere, findCurrentTask } from "@skein/runtime/seam";
 import type { ActorCell } from "../actor-cell.js";
-import { doubt } from "../identity/doubts.js";
 import { type Identity, identityOf } from "../identity/identity.js";
+import { requireRevalidation } from "../identity/revalidation.js";
 import { outliveReader } from "../outlive-abort.js";
 import { type CompactBytes, compact, expand } from "./compact-bytes.js";
 import { knownNames, nameIn, warnOfRename, withTrialCell } from "./field-names.js";
@@ -318,7 +318,7 @@ export class SavedFields {
 	async #compare(): Promise<void> {
 		const task = findCurrentTask()!;
 		const found = await callHere().spawnFn(loadState, nameOf(this.#identity)).outcome();
-		if (found.status !== "ok") doubt(this.#cell, 0);
+		if (found.status !== "ok") requireRevalidation(this.#cell, 0);
 		else if ((found.value?.revision ?? 0) !== this.#revision) void this.#cell.stop(false, task);
 	}
 }
