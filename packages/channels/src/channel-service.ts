@@ -115,7 +115,7 @@ export const trafficOf = (to: Ring, from: Ring, owner: number = process.pid): Tr
 	sent: to.claimed,
 	received: from.taken,
 	waiting: Math.min(Math.max(0, to.claimed - to.taken), to.memory.slots),
-	waits: to.room.waits,
+	waits: to.space.waits,
 	dropped: to.dropped,
 	...(to.memory.readers > 0 && { readers: readersOf(to, owner) }),
 });

@@ -62,7 +62,7 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		to.onOccupied = () => leaveWithTask(to);
 		this.#overflow = new Overflow({ address, of, ring: to, whenFull });
 		const leave = to.memory.hasOneProducer ? () => to.vacate() : undefined;
-		this.#producing = new TaskSide(to.room, () => (this.#isClosing ? CLOSED : to.claim()), leave);
+		this.#producing = new TaskSide(to.space, () => (this.#isClosing ? CLOSED : to.claim()), leave);
 	}
 
 	/** The memory that threads of this process share. */
@@ -106,7 +106,7 @@ export class RingChannel<T, V = T> implements Channel<T, V> {
 		const { to, close = () => to.close(), arrived } = this.#options;
 		this.#isClosing = true;
 		close();
-		to.room.wake();
+		to.space.wake();
 		return arrived === undefined ? Promise.resolve() : new AwaitedOnly(arrived);
 	}
 

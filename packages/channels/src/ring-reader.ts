@@ -55,7 +55,7 @@ export class RingReader<T, V> {
 				}
 			}
 		} finally {
-			this.ring.room.wake();
+			this.ring.space.wake();
 		}
 		return values;
 	}

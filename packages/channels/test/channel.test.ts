@@ -49,7 +49,7 @@ it("many messages are claimed, sent and received at once, as far as slots are fr
 it("many messages at once cost one signal, however soon the other side sleeps again", async () => {
 	const shape = { slots: 8, messageBytes: 8 };
 	const signals: number[] = [];
-	const sleep = (): void => void [ring.items.announce(), ring.room.announce()];
+	const sleep = (): void => void [ring.items.announce(), ring.space.announce()];
 	const signal = (_: Int32Array, at: number): void => {
 		signals.push(at);
 		sleep();

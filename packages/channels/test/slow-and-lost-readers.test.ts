@@ -239,7 +239,7 @@ it.each(["", "/named"])("`close()` resolves when the program that has the ring h
 	const { numbers: writer } = await connect(numbers.address);
 	for (let i = 0; i < 10; i += 1) await writer.send([i]);
 	const claimed = writer.close().then(() => ring.claimed);
-	await expect.poll(() => ring.room.waits).toBe(1);
+	await expect.poll(() => ring.space.waits).toBe(1);
 	for (let i = 0; i < 10; i += 1) expect(await numbers.receive()).toEqual(Float64Array.of(i));
 	expect(await claimed).toBe(10);
 });

@@ -73,7 +73,7 @@ export class BroadcastRing extends Ring {
 			if (isOfLap && word !== lap << LAP_SHIFT) return NONE;
 			if (isOfLap || word >>> LAP_SHIFT === ((lap - 1) & this.lapMask)) return (writing & 1) === 0 ? NONE : CLOSED;
 			this.catchUp(place + NEXT, position, word);
-			this.room.wake();
+			this.space.wake();
 		}
 		throw broken();
 	}
@@ -85,7 +85,7 @@ export class BroadcastRing extends Ring {
 		if (index !== 0) return;
 		Atomics.store(this.words, this.#record + HELD, this.#held[0] ?? NONE);
 		if (this.#isPausing) this.pause();
-		else if (wakes) this.room.wake();
+		else if (wakes) this.space.wake();
 	}
 
 	/** Once it has released everything, this reader no longer blocks producers. It rejoins with `take`. */
@@ -97,7 +97,7 @@ export class BroadcastRing extends Ring {
 		this.#missed = this.missed();
 		this.#record = 0;
 		this.#clear(place);
-		this.room.wake();
+		this.space.wake();
 	}
 
 	override vacate(): void {
@@ -153,7 +153,7 @@ export class BroadcastRing extends Ring {
 		if (isOver) Atomics.store(words, WORD.head, this.after(position));
 		Atomics.store(words, at, isOver ? this.freed(word) : word);
 		// Others may have found the slot in between.
-		(isOver ? this.room : this.items).wake();
+		(isOver ? this.space : this.items).wake();
 		return isOver;
 	}
 
@@ -244,11 +244,11 @@ export class BroadcastRing extends Ring {
 		const { words } = this;
 		if (Atomics.load(words, place + OWNER) > 0) {
 			const released = this.#unreleased(place);
-			const heard = Atomics.load(words, WORD.heard);
+			const departed = Atomics.load(words, WORD.heard);
 			// The last one may have left many laps ago.
-			const ahead = this.#distance(Atomics.load(words, WORD.head), heard);
-			const isKnown = ahead >= 0 && ahead <= this.memory.slots && this.#distance(heard, released) <= 0;
-			if (!isKnown) Atomics.compareExchange(words, WORD.heard, heard, released);
+			const ahead = this.#distance(Atomics.load(words, WORD.head), departed);
+			const isKnown = ahead >= 0 && ahead <= this.memory.slots && this.#distance(departed, released) <= 0;
+			if (!isKnown) Atomics.compareExchange(words, WORD.heard, departed, released);
 		}
 		words[place + READER_RECORD.process] = words[place + READER_RECORD.away] = 0;
 		Atomics.store(words, place + OWNER, 0);

@@ -64,7 +64,7 @@ export class Ring {
 	/** Opens when there is a message to take. */
 	readonly items: Gate;
 	/** Opens when there is a free slot. */
-	readonly room: Gate;
+	readonly space: Gate;
 	/** Called when this thread acquires a side exclusively (R6). */
 	onOccupied: () => void = () => undefined;
 	protected readonly words: Int32Array;
@@ -92,7 +92,7 @@ export class Ring {
 		const { words, slots, bell, parts } = memory;
 		this.memory = memory;
 		this.items = new Gate(words, WORD.items, bell);
-		this.room = new Gate(words, WORD.room, bell);
+		this.space = new Gate(words, WORD.room, bell);
 		this.words = words;
 		this.#dropped = new BigInt64Array(memory.shared, 4 * WORD.dropped, 1);
 		this.peer = peer << PEER_SHIFT;
@@ -191,7 +191,7 @@ export class Ring {
 			if (Atomics.load(words, at) !== word) continue;
 			if (word === lap << LAP_SHIFT || word >>> LAP_SHIFT === ((lap - 1) & this.lapMask)) {
 				if (leaveTurn(this.memory, this.#reading, writing)) {
-					this.room.wake();
+					this.space.wake();
 					continue;
 				}
 				return (writing & 1) === 0 ? NONE : CLOSED;
@@ -217,7 +217,7 @@ export class Ring {
 	#free(slot: number, wakes = true): void {
 		const at = slotWord(this.memory, slot);
 		Atomics.store(this.words, at, this.freed(this.words[at]!));
-		if (wakes) this.room.wake();
+		if (wakes) this.space.wake();
 	}
 
 	protected get peerNumber(): number {
@@ -266,7 +266,7 @@ export class Ring {
 			if (state === STATE.claimed || state === STATE.taken) Atomics.store(words, at, this.freed(word));
 		}
 		this.items.wakeAll();
-		this.room.wakeAll();
+		this.space.wakeAll();
 	}
 
 	get isClosed(): boolean {
@@ -276,7 +276,7 @@ export class Ring {
 	close(): void {
 		Atomics.or(this.words, WORD.writing, 1);
 		this.items.wake();
-		this.room.wake();
+		this.space.wake();
 	}
 
 	/**

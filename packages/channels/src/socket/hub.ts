@@ -277,7 +277,7 @@ export class Hub {
 			}
 			return slot;
 		};
-		const freeSlots = new RingSide(ring.room, claim, { holds: false });
+		const freeSlots = new RingSide(ring.space, claim, { holds: false });
 		const nextSlot = (): number | Promise<number> => {
 			const slot = freeSlots.onLoop();
 			return slot === NONE ? freeSlots.later() : slot;

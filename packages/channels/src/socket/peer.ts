@@ -151,7 +151,7 @@ export class Peer {
 			if (slot >= 0) this.#claimed += 1;
 			return slot;
 		};
-		const freeSlots = new RingSide(from.room, claim, { holds: false });
+		const freeSlots = new RingSide(from.space, claim, { holds: false });
 		/** How many of the claimed slots have a message. They are next to each other. */
 		let filled = 0;
 		let missed = 0;

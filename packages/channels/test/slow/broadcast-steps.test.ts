@@ -54,7 +54,7 @@ const send =
 	(message: number): Act =>
 	(ring) => {
 		const slot = ring.claim();
-		return write(ring, slot === NONE ? blockUntil(ring.room, () => ring.claim()) : slot, message);
+		return write(ring, slot === NONE ? blockUntil(ring.space, () => ring.claim()) : slot, message);
 	};
 /** Reads so many messages as one reader, and leaves. */
 const receive =

@@ -67,7 +67,7 @@ const send =
 	(message: number): Act =>
 	(ring) => {
 		const slot = ring.claim();
-		return write(ring, slot === NONE ? blockUntil(ring.room, () => ring.claim()) : slot, message);
+		return write(ring, slot === NONE ? blockUntil(ring.space, () => ring.claim()) : slot, message);
 	};
 const receive: Act = (ring) => {
 	const slot = ring.take();

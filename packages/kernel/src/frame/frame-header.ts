@@ -107,8 +107,8 @@ export type CancelCause = (typeof CancelCause)[keyof typeof CancelCause];
  */
 export const TaskEvent = {
 	begins: 0,
-	rests: 1,
-	goesOn: 2,
+	waits: 1,
+	resumes: 2,
 	starts: 3,
 	ended: 4,
 	holds: 5,

@@ -111,7 +111,7 @@ export class ChannelLoad {
 			this.memory.pace(call.target, true);
 			this.#holding.add(call);
 		} else if (event === TaskEvent.releases) this.#holding.delete(call);
-		else this.#setWaiting(call, event === TaskEvent.rests);
+		else this.#setWaiting(call, event === TaskEvent.waits);
 	}
 
 	/** Called when a task starts to wait for a Skein operation, and when it resumes. */

@@ -123,7 +123,7 @@ export class ReplyWriter {
 	/** The value may wait for other calls, which need this thread. So the call releases its concurrency slot. */
 	#later(call: number, value: Promise<unknown>, codec: ReplyCodec, microseconds: number): void {
 		this.bare(FrameKind.started, call, microseconds);
-		this.#sender.send(bareFrame(FrameKind.started, call, TaskEvent.rests));
+		this.#sender.send(bareFrame(FrameKind.started, call, TaskEvent.waits));
 		this.#waiting.set(call, value);
 		// After a cancellation, another call may have the id.
 		const claim = (): boolean => this.#waiting.get(call) === value && this.#waiting.delete(call);

@@ -59,7 +59,7 @@ export function reportWaits(
 ): void {
 	task.waits ??= new TaskWaits();
 	task.waits.tellTo((isWaiting) => {
-		const event = isWaiting ? TaskEvent.rests : TaskEvent.goesOn;
+		const event = isWaiting ? TaskEvent.waits : TaskEvent.resumes;
 		if (!task.isOver) sender.send(bareFrame(FrameKind.started, task.call, event));
 	});
 }
