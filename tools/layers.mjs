@@ -1,11 +1,11 @@
 // @ts-check
 /**
- * The layer table: which package may import which. ARCHITECTURE.md has the picture and the reasons. Stations never
- * import each other, and only the runtime connects them. A new package gets its row here first.
+ * The layer table: which package may import which. ARCHITECTURE.md has the picture and the reasons. Core packages
+ * never import each other, and only the runtime connects them. A new package gets its row here first.
  */
-const words = ["kernel", "codec", "registry"];
+const base = ["kernel", "codec", "registry"];
 const transports = ["transport-memory", "transport-unix", "transport-tcp", "transport-nats"];
-const stations = ["scheduler", "transport", ...transports, "pool", "node", "cluster"];
+const core = ["scheduler", "transport", ...transports, "pool", "node", "cluster"];
 
 /** These packages use the runtime, and the runtime does not know them (docs/CAPABILITIES.md). Some do not exist yet. */
 const capabilities = ["actors", "objects", "process", "files", "channels", "mesh", "durable", "telemetry", "gateway"];
@@ -21,24 +21,24 @@ export const layers = {
 	scheduler: ["kernel"],
 	transport: ["kernel"],
 	...Object.fromEntries(transports.map((name) => [name, ["kernel", "transport"]])),
-	pool: words,
-	node: words,
+	pool: base,
+	node: base,
 	cluster: ["kernel"],
 	macros: ["kernel"],
 	testkit: ["kernel"],
 	settings: ["kernel", "transport", "transport-nats"],
-	runtime: [...words, ...stations, "settings", "macros"],
-	...Object.fromEntries(capabilities.map((name) => [name, [...words, "runtime"]])),
+	runtime: [...base, ...core, "settings", "macros"],
+	...Object.fromEntries(capabilities.map((name) => [name, [...base, "runtime"]])),
 	// The types that the macros read say which JSON is valid.
-	gateway: [...words, "runtime", "macros", "client"],
+	gateway: [...base, "runtime", "macros", "client"],
 	// The macros determine whether the code of a resumed job has changed.
-	data: [...words, "runtime", "files", "macros"],
-	"sync-nodes": [...words, "runtime", "sync"],
+	data: [...base, "runtime", "files", "macros"],
+	"sync-nodes": [...base, "runtime", "sync"],
 	simulator: ["kernel", "sync", "transport", "pool", "runtime", "actors", "durable", "testkit"],
 	skein: [
-		...words,
+		...base,
 		"sync",
-		...stations,
+		...core,
 		"macros",
 		"runtime",
 		...capabilities,

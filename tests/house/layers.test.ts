@@ -22,31 +22,31 @@ interface Violation {
 
 const violations: Violation[] = [
 	{
-		what: "a station that imports a station",
+		what: "a core package that imports a core package",
 		rule: "layer-pool",
 		path: "packages/pool/src/a.ts",
 		text: 'import "@skein/scheduler";',
 	},
 	{
-		what: "a station that imports a station's types",
+		what: "a core package that imports a core package's types",
 		rule: "layer-pool",
 		path: "packages/pool/src/b.ts",
 		text: 'import type { Link } from "@skein/transport";',
 	},
 	{
-		what: "a station that loads a station later",
+		what: "a core package that loads a core package later",
 		rule: "layer-pool",
 		path: "packages/pool/src/c.ts",
 		text: 'export const later = () => import("@skein/node");',
 	},
 	{
-		what: "a station that names a type of a station",
+		what: "a core package that names a type of a core package",
 		rule: "layer-pool",
 		path: "packages/pool/src/d.ts",
 		text: 'export type View = import("@skein/cluster").View;',
 	},
 	{
-		what: "a station that exports a station",
+		what: "a core package that exports a core package",
 		rule: "layer-cluster",
 		path: "packages/cluster/src/a.ts",
 		text: 'export { a } from "@skein/pool";',
@@ -76,13 +76,13 @@ const violations: Violation[] = [
 		text: 'import "@skein/files";',
 	},
 	{
-		what: "a capability that imports a station",
+		what: "a capability that imports a core package",
 		rule: "layer-files",
 		path: "packages/files/src/a.ts",
 		text: 'import "@skein/node";',
 	},
 	{
-		what: "a station's test that imports a station",
+		what: "a core package's test that imports a core package",
 		rule: "layer-pool-test",
 		path: "packages/pool/test/a.test.ts",
 		text: 'import "@skein/scheduler";',

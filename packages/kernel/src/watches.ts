@@ -129,7 +129,7 @@ export interface CallTracer {
 }
 
 /**
- * Connects calls with the spans of a tracer. The stations ask for a tracer in a few cases. A program that traces
+ * Connects calls with the spans of a tracer. The core packages use a tracer in a few cases. A program that traces
  * nothing only pays for reading one field.
  *
  * A *trace* is the section of a frame with the span that a call belongs to, in the format of W3C.

@@ -1,6 +1,6 @@
 /**
  * Creates the engine of one runtime out of three parts: the caller, the node and the cluster. This is the only file in which
- * the stations are connected. It holds no state.
+ * the core packages are connected. It holds no state.
  */
 import type { Membership } from "@skein/cluster";
 import type { Clock, NodeChange, NodeDescription, PoolStats, SkeinError } from "@skein/kernel";
