@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { StateStore, StateWrite } from "@skein/kernel";
-import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 import { createVirtualClock } from "@skein/testkit";
 import { expect, it } from "vitest";
 import { batchSaves } from "../src/state/batch-saves.js";
@@ -66,7 +66,7 @@ it("B2: a queued save outwaits a slow store, and fails with one that does not wo
 	const { store, save, requests, clock } = setUp({ hasSaveMany: false });
 	const saves = Array.from({ length: 258 }, (_, at) => save(at));
 	expect(requests).toHaveLength(256);
-	clock.advance(RESPONSE_TIMEOUT);
+	clock.advance(RESPONSE_TIMEOUT_MS);
 	const [, last] = [save("recent"), save("last")];
 	requests[0]!.answer();
 	await turn();

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StateStore } from "@skein/kernel";
 import { openSqlite, realClock } from "@skein/kernel";
-import { KEEP_ALIVE_DELAY_MS, loadClient, RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { KEEP_ALIVE_DELAY_MS, loadClient, RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 import {
 	createVirtualClock,
 	startNatsServer,
@@ -170,8 +170,8 @@ it.for(["Redis", "PostgreSQL"])("%s: a connection that has gone silent is replac
 	const dropped = proxy.silence();
 	const failure = store.load("silent").catch((error) => error);
 	await dropped;
-	clock.advance(RESPONSE_TIMEOUT);
-	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
+	clock.advance(RESPONSE_TIMEOUT_MS);
+	vi.advanceTimersByTime(RESPONSE_TIMEOUT_MS).useRealTimers();
 	expect(String(await failure)).toMatch(/no response within 20 s|read timeout/);
 	expect(await failure).toHaveProperty(kind === "Redis" ? "retryable" : "isActorStoreOutage", true);
 	expect(await textIn(store, "silent")).toEqual(["one", revision]);
@@ -188,8 +188,8 @@ it.for(["Redis", "PostgreSQL"])("%s: a store closes although a request gets no r
 	const failure = store.load("silent").catch((error) => error);
 	await dropped;
 	const closed = store.close();
-	clock.advance(RESPONSE_TIMEOUT);
-	vi.advanceTimersByTime(RESPONSE_TIMEOUT).useRealTimers();
+	clock.advance(RESPONSE_TIMEOUT_MS);
+	vi.advanceTimersByTime(RESPONSE_TIMEOUT_MS).useRealTimers();
 	expect(String(await failure)).toMatch(/no response within 20 s|read timeout/);
 	await closed;
 });

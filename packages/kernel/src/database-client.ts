@@ -6,7 +6,7 @@ import { errorMessage, SkeinError, withoutStack } from "./skein-error.js";
  * In milliseconds. After a failover, or when a NAT has forgotten it, a connection stays open and never responds. It is then
  * closed, and the next request opens another. This is less than the default timeout of an actor's call.
  */
-export const RESPONSE_TIMEOUT = 20_000;
+export const RESPONSE_TIMEOUT_MS = 20_000;
 export const CONNECT_TIMEOUT_MS = 5_000;
 /** The idle time before TCP keep-alive probes start. They keep a NAT's entry alive, and find a server that is gone. */
 export const KEEP_ALIVE_DELAY_MS = 5_000;

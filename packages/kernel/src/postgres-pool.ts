@@ -4,7 +4,7 @@ import {
 	CONNECT_TIMEOUT_MS,
 	KEEP_ALIVE_DELAY_MS,
 	loadClient,
-	RESPONSE_TIMEOUT,
+	RESPONSE_TIMEOUT_MS,
 	type StoreSetting,
 } from "./database-client.js";
 import { realClock } from "./real-world.js";
@@ -74,7 +74,7 @@ export async function createPool<Row = unknown>(address: string, key: StoreSetti
 		#restartTimer(): void {
 			const expire = (): void => this.connection.stream.destroy(new Error("Query read timeout"));
 			this.#timer?.cancel();
-			this.#timer = scheduleResponseTimeout(realClock, RESPONSE_TIMEOUT, expire);
+			this.#timer = scheduleResponseTimeout(realClock, RESPONSE_TIMEOUT_MS, expire);
 		}
 
 		#stopTimer(): void {
@@ -86,7 +86,7 @@ export async function createPool<Row = unknown>(address: string, key: StoreSetti
 		Client: Connection,
 		connectionString: address,
 		// In the pool, this limits the wait for a free connection.
-		connectionTimeoutMillis: RESPONSE_TIMEOUT,
+		connectionTimeoutMillis: RESPONSE_TIMEOUT_MS,
 		keepAlive: true,
 		keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
 		// An idle connection does not keep a program running.

@@ -14,7 +14,7 @@ import {
 	type StateStore,
 	type StateWrite,
 } from "@skein/kernel";
-import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 
 /** The contract of `saveMany` states these. A pool of `pg` has ten connections. */
 const BATCHED = { maxSaves: 500, maxInFlight: 10 };
@@ -113,7 +113,7 @@ class SaveQueue {
 			for (const [at, { resolve }] of batch.entries()) resolve(revisions[at]);
 		} catch (error) {
 			for (const { reject } of batch) reject(error);
-			const limit = this.#clock.now() - RESPONSE_TIMEOUT;
+			const limit = this.#clock.now() - RESPONSE_TIMEOUT_MS;
 			while (this.#queue.first !== undefined && this.#queue.first.queuedAt <= limit) {
 				this.#queue.shift()!.reject(error);
 				this.#pending -= 1;

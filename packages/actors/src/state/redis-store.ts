@@ -11,7 +11,7 @@ import {
 	CONNECT_TIMEOUT_MS,
 	KEEP_ALIVE_DELAY_MS,
 	loadClient,
-	RESPONSE_TIMEOUT,
+	RESPONSE_TIMEOUT_MS,
 	unreachable,
 } from "@skein/kernel/database-client";
 
@@ -102,8 +102,8 @@ export async function openRedisStore(address: string, clock: Clock = realClock):
 	const { createClient } = await loadClient<Redis>("redis", address);
 	const withinTimeout = (client: Client, response: Promise<unknown>): Promise<unknown> =>
 		new Promise((resolve, reject) => {
-			const timer = scheduleResponseTimeout(clock, RESPONSE_TIMEOUT, () => {
-				reject(unreachable(address, new Error(`no response within ${RESPONSE_TIMEOUT / 1000} s`)));
+			const timer = scheduleResponseTimeout(clock, RESPONSE_TIMEOUT_MS, () => {
+				reject(unreachable(address, new Error(`no response within ${RESPONSE_TIMEOUT_MS / 1000} s`)));
 				if (client.isOpen) client.destroy();
 			});
 			void response.then(resolve, reject).then(() => timer.cancel());

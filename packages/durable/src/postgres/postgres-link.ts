@@ -1,7 +1,7 @@
 /** The way of the SQL store to PostgreSQL: each exchange is one transaction, which is applied once even if the connection breaks. */
 import { createHash } from "node:crypto";
 import { type Clock, realClock, realRandom, reconnectBackoff, SkeinError, wait } from "@skein/kernel";
-import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 import { createPool, type PostgresPool } from "@skein/kernel/postgres-pool";
 import type { AddStatement, NewRun } from "../run-store.js";
 import { InboxFault } from "../sql/damaged-rows.js";
@@ -30,7 +30,7 @@ export async function openPostgresLink(address: string, times: StoreTimes, clock
 	schemaOf(address);
 	const pool = await createPool(address, "durable.store");
 	try {
-		const begin = beginning("READ COMMITTED", RESPONSE_TIMEOUT / 2);
+		const begin = beginning("READ COMMITTED", RESPONSE_TIMEOUT_MS / 2);
 		const identity = await Session.run(pool, begin, (session) => prepareSchema(session, address));
 		return new PostgresLink(pool, address, identity, times, clock);
 	} catch (error) {
@@ -73,11 +73,11 @@ class PostgresLink implements SqlLink {
 		this.#skipped = new SkippedRows(this.#schema, clock);
 		this.addStatement = inboxStatements(this.#schema, identity);
 		// Nodes that wait for the locks of a frozen one must get them in time to renew their own leases.
-		const idle = Math.min(times.lease, RESPONSE_TIMEOUT) / 2;
+		const idle = Math.min(times.lease, RESPONSE_TIMEOUT_MS) / 2;
 		this.#beginWrite = beginning("READ COMMITTED", idle);
 		this.#transfers = new TransferWatch(clock, idle);
-		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT);
-		this.#beginScan = beginning("REPEATABLE READ", RESPONSE_TIMEOUT, true);
+		this.#beginRead = beginning("REPEATABLE READ", RESPONSE_TIMEOUT_MS);
+		this.#beginScan = beginning("REPEATABLE READ", RESPONSE_TIMEOUT_MS, true);
 		const start = `SELECT ${NOW} AS now, current_setting('transaction_read_only')::bool AS standby, pg_backend_pid() AS pid,
 			set_config('${INBOX_SETTING}', coalesce((SELECT seq FROM skein.inbox ORDER BY seq DESC LIMIT 1), 0)::text, true)::bigint AS inbox`;
 		this.#start = { text: inSchema(start, this.#schema) };

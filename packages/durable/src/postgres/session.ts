@@ -1,5 +1,5 @@
 /** One transaction on a connection of the pool. Statements whose result nobody needs are sent with the next one that has a result. */
-import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 import type { PostgresClient, PostgresPool } from "@skein/kernel/postgres-pool";
 import { type Row, type Statement, sendAll } from "./pipeline.js";
 import { isConflict } from "./postgres-errors.js";
@@ -109,8 +109,8 @@ export function beginning(
 		// For a node that freezes while the server sends it a large result.
 		tcp_user_timeout: Math.ceil(idle),
 		// This includes the time to send a large value. Without a scan, it is enough to limit lock waits.
-		statement_timeout: scans ? RESPONSE_TIMEOUT : 0,
-		lock_timeout: RESPONSE_TIMEOUT,
+		statement_timeout: scans ? RESPONSE_TIMEOUT_MS : 0,
+		lock_timeout: RESPONSE_TIMEOUT_MS,
 		bytea_output: "hex",
 		// The statistics of a queue are always out of date, and every statement has an index.
 		enable_seqscan: "off",

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { type Clock, realClock, realRandom } from "@skein/kernel";
-import { RESPONSE_TIMEOUT } from "@skein/kernel/database-client";
+import { RESPONSE_TIMEOUT_MS } from "@skein/kernel/database-client";
 import type { PostgresClient } from "@skein/kernel/postgres-pool";
 import { createVirtualClock, startPostgres } from "@skein/testkit";
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
@@ -124,14 +124,14 @@ it("a connection that has gone silent is an outage, and is replaced", async () =
 	const held = proxy.hold("BEGIN");
 	const failure = link.exchange(adding([runOf("a")])).catch((error) => error);
 	await held;
-	await clock.advance(RESPONSE_TIMEOUT);
+	await clock.advance(RESPONSE_TIMEOUT_MS);
 	expect(await failure).toMatchObject(UNREACHABLE);
 	expect((await link.exchange(adding([runOf("a")], 1))).claims).toHaveLength(1);
 });
 
 it.for([
-	["is read, however long it takes", RESPONSE_TIMEOUT - 1, { claims: [{ isNew: true }] }],
-	["is an outage if it stops halfway", RESPONSE_TIMEOUT, UNREACHABLE],
+	["is read, however long it takes", RESPONSE_TIMEOUT_MS - 1, { claims: [{ isNew: true }] }],
+	["is an outage if it stops halfway", RESPONSE_TIMEOUT_MS, UNREACHABLE],
 ] as const)("a slow response %s", async ([, silence, expected]) => {
 	const proxy = await proxyOf(address);
 	const [link, clock] = [await openLink(proxy.uri), createVirtualClock()];
@@ -143,7 +143,7 @@ it.for([
 	far.write(message);
 	const [response] = await once(far, "data");
 	far.pause();
-	await clock.advance(RESPONSE_TIMEOUT - 1);
+	await clock.advance(RESPONSE_TIMEOUT_MS - 1);
 	near.write(response.subarray(0, 1));
 	await once((queries.mock.contexts.at(-1) as PostgresClient).connection.stream as Socket, "data");
 	await clock.advance(silence);
@@ -173,7 +173,7 @@ it.for(["succeeds", "is a conflict"] as const)(
 		near.pipe(far);
 		for (const at of [0, 1]) {
 			const before = await vi.waitUntil(idleSince);
-			clock.advance(RESPONSE_TIMEOUT / 4);
+			clock.advance(RESPONSE_TIMEOUT_MS / 4);
 			near.write(response.subarray(at, at + 1));
 			await expect.poll(idleSince).not.toBe(before);
 		}
@@ -191,7 +191,7 @@ it("the server does not limit the time to send the journal of a run, but that of
 	const link = await openLink(proxy.uri);
 	for (const [operation, timeout] of [
 		["history", 0],
-		["count", RESPONSE_TIMEOUT],
+		["count", RESPONSE_TIMEOUT_MS],
 	] as const) {
 		const held = proxy.hold("statement_timeout");
 		const read = link.read([{ number: 0, operation, values: [runOf("a").id] }]).catch(() => undefined);
