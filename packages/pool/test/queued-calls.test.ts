@@ -1,4 +1,4 @@
-// Tests which calls the adaptive limit holds back. The thread is a model whose tasks all wait, and no time passes.
+// Tests which calls the pool holds back. The thread is a model, and no time passes.
 import {
 	bareFrame,
 	encodeClaim,
@@ -95,4 +95,27 @@ it("a call that prefers a failing thread counts as one try of it", () => {
 	const tries = vi.spyOn(failing, "tries");
 	queued.submit({ target: 1, thread: 7 } as PoolCall, plainFrame());
 	expect(tries.mock.calls).toEqual([[channel]]);
+});
+
+it.for([
+	["any thread may run", {}],
+	["have a key", { key: 1 }],
+	["have a limit of tasks", { tasks: 1_000 }],
+] as const)("queued calls that %s are sent together once their function has turned out to be short", ([, options]) => {
+	const clock = createVirtualClock();
+	const estimate = new WorkEstimate(MAX_BACKLOG_US);
+	const failing = new FailingRunners<WorkerChannel>(clock);
+	const queued = new QueuedCalls({ threads: 1, clock, failing, estimate, refuse: () => false });
+	const channel = {
+		...{ backlog: 0, inFlight: 0, active: 0 },
+		...{ activeOf: () => 0, holds: () => false, fits: () => true },
+		call: (call: PoolCall): number => (channel.backlog += call.estimate),
+	};
+	queued.channels = [channel as unknown as WorkerChannel];
+	for (let i = 0; i < 100; i += 1) queued.submit({ target: 0, ...options } as PoolCall, plainFrame());
+	expect(queued.size).toBe(99);
+	estimate.learn(0, 5);
+	channel.backlog = 0;
+	queued.pump();
+	expect(queued.size).toBe(0);
 });

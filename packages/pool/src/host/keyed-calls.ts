@@ -10,9 +10,12 @@
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
 import { CallerTable } from "../ring/caller-table.js";
-import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
+import { CallQueue, enterQueue } from "./call-queue.js";
 import { MAX_BACKLOG_US } from "./pick-channel.js";
 import type { WorkerChannel } from "./worker-channel.js";
+
+/** Gives a thread a call that has waited in a queue. */
+export type SendQueued = (channel: WorkerChannel, call: PoolCall, frame: Frame) => void;
 
 interface Shard {
 	channel: WorkerChannel | undefined;
@@ -27,13 +30,15 @@ export class KeyedCalls {
 	readonly #count: number;
 	readonly #clock: Clock;
 	readonly #channels: () => readonly WorkerChannel[];
+	readonly #send: SendQueued;
 	#isLosing = false;
 
 	/** @param channels those that take new calls */
-	constructor(threads: number, clock: Clock, channels: () => readonly WorkerChannel[]) {
+	constructor(threads: number, clock: Clock, channels: () => readonly WorkerChannel[], send: SendQueued) {
 		this.#count = Math.max(1, threads);
 		this.#clock = clock;
 		this.#channels = channels;
+		this.#send = send;
 	}
 
 	/** How many calls wait for capacity. */
@@ -64,8 +69,7 @@ export class KeyedCalls {
 				const frame = shard.queue.frame();
 				if (!hasCapacity(shard, frame)) break;
 				shard.queue.shift();
-				leaveQueue(call, frame, this.#clock);
-				shard.channel!.call(call, frame);
+				this.#send(shard.channel!, call, frame);
 			}
 		}
 	}

@@ -7,7 +7,8 @@
  *     that function. So a queue of such calls needs the memory of one call per thread.
  */
 import type { Clock, Frame, PoolCall } from "@skein/kernel";
-import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
+import { CallQueue, enterQueue } from "./call-queue.js";
+import type { SendQueued } from "./keyed-calls.js";
 import type { WorkerChannel } from "./worker-channel.js";
 
 /** Chooses among the channels that have a free slot for a task of this call's function. */
@@ -18,10 +19,12 @@ export class LimitedCalls {
 	readonly #queues = new Map<number, CallQueue>();
 	readonly #clock: Clock;
 	readonly #pick: PickChannel;
+	readonly #send: SendQueued;
 
-	constructor(clock: Clock, pick: PickChannel) {
+	constructor(clock: Clock, pick: PickChannel, send: SendQueued) {
 		this.#clock = clock;
 		this.#pick = pick;
+		this.#send = send;
 	}
 
 	get queued(): number {
@@ -47,22 +50,21 @@ export class LimitedCalls {
 	/** Takes a call that has waited in another queue. */
 	take(call: PoolCall, frame: Frame): void {
 		this.queueOf(call.target).push(call, frame);
-		this.#send(this.queueOf(call.target));
+		this.#drain(this.queueOf(call.target));
 	}
 
 	/** Sends the calls for which there is a free slot now. */
 	pump(): void {
-		for (const queue of this.#queues.values()) this.#send(queue);
+		for (const queue of this.#queues.values()) this.#drain(queue);
 	}
 
-	#send(queue: CallQueue): void {
+	#drain(queue: CallQueue): void {
 		for (let call = queue.peek(); call !== undefined; call = queue.peek()) {
 			const frame = queue.frame();
 			const channel = this.#pick(call, frame);
 			if (channel?.fits(frame) !== true) return;
 			queue.shift();
-			leaveQueue(call, frame, this.#clock);
-			channel.call(call, frame);
+			this.#send(channel, call, frame);
 		}
 	}
 }

@@ -9,7 +9,7 @@ import type { Clock, FailingRunners, Frame, PoolCall } from "@skein/kernel";
 import type { WorkEstimate } from "../work-estimate.js";
 import { AdaptiveLimits, isExempt } from "./adaptive-limits.js";
 import { CallQueue, enterQueue, leaveQueue } from "./call-queue.js";
-import { KeyedCalls } from "./keyed-calls.js";
+import { KeyedCalls, type SendQueued } from "./keyed-calls.js";
 import { LimitedCalls } from "./limited-calls.js";
 import { MemoryLimits, waitLong } from "./memory-limits.js";
 import { MAX_CALLS_PER_CHANNEL, pickChannel } from "./pick-channel.js";
@@ -52,8 +52,8 @@ export class QueuedCalls {
 		this.memory = new MemoryLimits(options.adaptsLimits === true);
 		this.adaptive = options.adaptsLimits === true ? new AdaptiveLimits(clock) : undefined;
 		this.limit = tasks;
-		this.keyed = new KeyedCalls(threads, clock, () => this.channels);
-		this.#limited = new LimitedCalls(clock, (call, frame) => this.#pickAmongFew(call, frame));
+		this.keyed = new KeyedCalls(threads, clock, () => this.channels, this.#send);
+		this.#limited = new LimitedCalls(clock, (call, frame) => this.#pickAmongFew(call, frame), this.#send);
 		this.#options = options;
 	}
 
@@ -108,13 +108,11 @@ export class QueuedCalls {
 	pump(): void {
 		this.keyed.pump();
 		this.#limited.pump();
-		const { estimate, clock } = this.#options;
 		for (let call = this.#plain.peek(); call !== undefined; call = this.#plain.peek()) {
 			if (this.#options.refuse(call)) {
 				this.#plain.shift();
 				continue;
 			}
-			call.estimate = estimate.of(call.target);
 			const frame = this.#plain.frame();
 			const limits = this.memory.of[call.target];
 			if (limits !== undefined && waitLong(limits)) {
@@ -126,8 +124,7 @@ export class QueuedCalls {
 			const channel = limits === undefined ? this.#pick(call) : this.#pickWithinLimits(call, frame);
 			if (channel?.fits(frame) !== true) return;
 			this.#plain.shift();
-			leaveQueue(call, frame, clock);
-			channel.call(call, frame);
+			this.#send(channel, call, frame);
 		}
 	}
 
@@ -165,6 +162,14 @@ export class QueuedCalls {
 			return false;
 		});
 	}
+
+	/** With the estimate from the time of its submission, a burst for a function that had never run would be sent one call at a time. */
+	readonly #send: SendQueued = (channel, call, frame) => {
+		const { estimate, clock } = this.#options;
+		call.estimate = estimate.of(call.target);
+		leaveQueue(call, frame, clock);
+		channel.call(call, frame);
+	};
 
 	#pickAmongFew(call: PoolCall, frame: Frame): WorkerChannel | undefined {
 		const { target, tasks } = call;
