@@ -1,16 +1,18 @@
-// Tests a node that is told to stop just as it takes a due reminder from the store.
+// Tests a node that is told to stop just as it takes a due reminder from the store, in simulated time.
 import { setTimeout as wait } from "node:timers/promises";
-import { actor, actorOf, createRuntime, currentActor, type Runtime } from "skein";
-import type { StateStore } from "skein/extend";
-import { expect, it } from "vitest";
+import type { StateStore } from "@skein/kernel";
+import { stateStores } from "@skein/runtime/seam";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { actor, actorOf, currentActor } from "../src/index.js";
+import { createTestCluster } from "../src/testing.js";
 
-@actor()
 class Alarm {
 	async set(): Promise<void> {
-		await currentActor<Alarm>().remind("ring", "10ms");
+		await currentActor<Alarm>().remind("ring", "5s");
 	}
 	ring(): void {}
 }
+actor(Alarm, { id: "shutdown/Alarm", module: import.meta.url });
 
 /** A node writes this into a reminder while it calls the method. Other nodes then leave the reminder alone for a minute. */
 const isLeased = (bytes: Uint8Array): boolean => Buffer.from(bytes).includes('"call":{"by"');
@@ -28,7 +30,7 @@ it("a node that stops while it takes a reminder leaves it in the store without a
 			if ((saved.get(name)?.revision ?? 0) !== revision) return undefined;
 			saved.set(name, { bytes, revision: revision + 1 });
 			if (isLeased(bytes)) {
-				stopped ??= runtime.shutdown({ grace: "1m" });
+				stopped ??= cluster.runtimeOf("node-1")!.shutdown({ grace: "1m" });
 				await wait(LATENCY_MS);
 			}
 			return revision + 1;
@@ -38,9 +40,13 @@ it("a node that stops while it takes a reminder leaves it in the store without a
 			isClosed = true;
 		},
 	};
-	const runtime: Runtime = await createRuntime({ pool: { threads: 1 }, actors: { store } });
-	await runtime.run(() => actorOf(Alarm, "ann").set());
-	await expect.poll(() => stopped !== undefined).toBe(true);
+	// A simulated cluster has no option for its store.
+	const spy = vi.spyOn(stateStores, "find").mockReturnValue({ scheme: "memory", open: () => store });
+	onTestFinished(() => spy.mockRestore());
+	await using cluster = createTestCluster({ nodes: 1 });
+	await cluster.program.run(() => actorOf(Alarm, "ann").set());
+	await cluster.advance("2m");
+	expect(stopped).toBeDefined();
 	await stopped;
 	const tables = [...saved.values()].filter(({ bytes }) => Buffer.from(bytes).includes('"method":"ring"'));
 	expect(tables.map(({ bytes }) => isLeased(bytes))).toEqual([false]);
