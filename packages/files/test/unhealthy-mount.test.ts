@@ -2,12 +2,12 @@
 import { spawn } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { startObjectStore } from "./object-store.js";
 import type { WebServer } from "./web-server.js";
 
@@ -101,10 +101,19 @@ it.each(["fetch", "node:http"])(
 );
 
 it("a program that handles a signal reads on", async () => {
+	// This file exists while signals are sent, and grows by one byte for each.
+	const log = join(place, "signals");
+	const countSignals = (): number | undefined => statSync(log, { throwIfNoEntry: false })?.size;
+	let held = 0;
 	fault = (_, response) => {
+		const before = countSignals();
+		if (before === undefined) return false;
+		held += 1;
+		// The first of two further bytes may stand for a signal that was sent before this request.
+		const wasSignalled = (): boolean => (countSignals() ?? Number.POSITIVE_INFINITY) >= before + 2;
 		const { end } = response;
 		response.end = ((...words: Parameters<typeof end>) => {
-			setTimeout(() => end.apply(response, words), 30);
+			void vi.waitUntil(wasSignalled, { interval: 1, timeout: 60_000 }).then(() => end.apply(response, words));
 			return response;
 		}) as typeof end;
 		return false;
@@ -113,7 +122,12 @@ it("a program that handles a signal reads on", async () => {
 	const reads = `perl -e '
 		$SIG{USR1} = sub {};
 		my $reader = $$;
-		if (fork == 0) { while (getppid == $reader) { kill USR1 => $reader; select(undef, undef, undef, 0.003) } exit }
+		open(my $log, ">", "${log}") or die "open the log: $!\\n";
+		if (fork == 0) {
+			while (getppid == $reader) { kill USR1 => $reader; syswrite($log, "."); select(undef, undef, undef, 0.003) }
+			unlink "${log}";
+			exit;
+		}
 		for my $name (10 .. 21) {
 			-e $name or die "stat $name: $!\\n";
 			open(my $file, "<", $name) or die "open $name: $!\\n";
@@ -123,6 +137,7 @@ it("a program that handles a signal reads on", async () => {
 		$SIG{USR1} = "IGNORE";
 		print "read\\n"'`;
 	expect(await run(reads)).toEqual({ output: "read\nclosed\n", code: 0 });
+	expect(held).toBeGreaterThanOrEqual(FILES);
 });
 
 it("the first file of a large directory is opened without a list of the directory", async () => {
