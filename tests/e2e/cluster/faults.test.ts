@@ -1,18 +1,19 @@
-import { mkdtempSync } from "node:fs";
+import { existsSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, JoinError, type Runtime } from "skein";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { createGate } from "../../support/create-gate.js";
 import { type NodeProcess, startNode } from "../../support/start-node.js";
 import { neverRuns } from "../fixtures/ends-threads.js";
 import {
 	add,
-	careful,
+	blockUntil,
 	eatMemory,
 	exitThread,
-	hold,
 	sleep,
 	spin,
+	stoppableUntil,
 	untilAborted,
 	whereAmI,
 } from "../fixtures/functions.js";
@@ -58,10 +59,16 @@ describe("kill -9 of a node", () => {
 	});
 
 	it("retries the calls of an idempotent function elsewhere", async () => {
-		const handles = Array.from({ length: 40 }, () => program!.spawnFn(careful, 300));
+		const gate = createGate();
+		const handles = Array.from({ length: 40 }, () =>
+			program!.place().withRetries(3).spawnFn(stoppableUntil, gate.file),
+		);
+		// The only thread of the node begins calls in order.
+		await program!.place().onNode("a").spawnFn(whereAmI);
 		await nodes[0]!.kill();
+		gate.open();
 		const values = await Promise.all(handles);
-		expect(values).toHaveLength(40);
+		expect(values.map(({ node }) => node)).toEqual(handles.map(() => "b"));
 		expect(program!.metrics().retried).toBeGreaterThan(0);
 		expect(handles.every(({ status }) => status === "ok")).toBe(true);
 	});
@@ -79,13 +86,15 @@ describe("kill -9 of a node", () => {
 
 describe("a node that is told to stop", () => {
 	it("finishes what it runs and takes nothing new", async () => {
-		const handles = Array.from({ length: 4 }, () => program!.spawnFn(hold, 1_000));
-		const running = handles.find(({ node }) => node === "a")!;
-		for await (const _ of running.progress) break;
-		expect(await nodes[0]!.stop()).toBe(0);
-		expect(await Promise.all(handles)).toEqual(handles.map(() => 1_000));
-		expect(running.node).toBe("a");
-		expect((await program!.spawnFn(whereAmI)).node).toBe("b");
+		const [begun, gate] = [createGate(), createGate()];
+		const running = program!.place().onNode("a").spawnFn(blockUntil, begun.file, gate.file);
+		await expect.poll(() => existsSync(begun.file)).toBe(true);
+		const stopped = nodes[0]!.stop();
+		await expect.poll(() => program!.nodes().find(({ name }) => name === "a")?.draining).not.toBe(false);
+		for (let i = 0; i < 4; i += 1) expect((await program!.spawnFn(whereAmI)).node).toBe("b");
+		gate.open();
+		expect((await running.outcome()).status).toBe("ok");
+		expect(await stopped).toBe(0);
 	});
 });
 

@@ -1,18 +1,15 @@
 // Tests all placement options with two nodes in other processes: rules about other calls, priorities, preemption, and
 // how long a call waits.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { clusterOf, type TestCluster } from "../../support/cluster-of.js";
+import { createGate } from "../../support/create-gate.js";
 import {
 	add,
 	askNode,
 	careful,
 	leadGang,
 	sleep,
-	stoppable,
 	stoppableUntil,
 	waitForMars,
 	whereAmI,
@@ -33,14 +30,6 @@ const free = (name: string): number => program.nodes().find((node) => node.name 
 
 async function until(isTrue: () => boolean): Promise<void> {
 	while (!isTrue()) await new Promise((turn) => setImmediate(turn));
-}
-
-/** A call of `stoppableUntil` with this file runs until the gate is opened. */
-function createGate(): { readonly file: string; open(): void } {
-	const folder = mkdtempSync(join(tmpdir(), "skein-placement-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	const file = join(folder, "open");
-	return { file, open: () => writeFileSync(file, "") };
 }
 
 describe("calls whose placement depends on running calls", () => {
@@ -222,9 +211,16 @@ describe("a call of higher priority", () => {
 
 	it("waits for one that is not preemptible", async () => {
 		const all = program.place().inZone("eu-2").withResources({ slots: 2 });
-		const low = all.withPriority(1).spawnFn(stoppable, 100);
+		const gate = createGate();
+		const low = all.withPriority(1).spawnFn(stoppableUntil, gate.file);
+		// The only thread of the node begins calls in order. A call that has not begun may always be preempted.
+		await program.place().inZone("eu-2").spawnFn(add, 1, 1);
 		await until(() => free("b") === 0);
 		const high = all.withPriority(9).spawnFn(whereAmI);
+		// After this round trip, the node would have acted on a request to preempt.
+		await program.place().inZone("eu-2").spawnFn(add, 1, 1);
+		expect(high.status).toBe("pending");
+		gate.open();
 		expect(await low).toEqual({ node: "b", attempt: 0 });
 		expect((await high).node).toBe("b");
 	});
@@ -247,7 +243,8 @@ describe("a gang", () => {
 
 	it("waits as a whole for capacity, holds none while it waits, and runs then", async () => {
 		const held = program.place().inZone("eu-1").withResources({ slots: 2 });
-		const blocker = held.spawnFn(sleep, 200);
+		const gate = createGate();
+		const blocker = held.spawnFn(stoppableUntil, gate.file);
 		await until(() => free("a") === 0);
 		const gang = program
 			.place()
@@ -261,6 +258,8 @@ describe("a gang", () => {
 			);
 		expect(gang.map(({ status }) => status)).toEqual(["pending", "pending"]);
 		expect((await program.place().inZone("eu-2").withResources({ slots: 2 }).spawnFn(whereAmI)).node).toBe("b");
+		expect(gang.map(({ status }) => status)).toEqual(["pending", "pending"]);
+		gate.open();
 		await blocker;
 		expect((await nodesOf(gang)).sort()).toEqual(["a", "b"]);
 	});
@@ -298,12 +297,16 @@ describe("tenants of one program", () => {
 		const early = order.slice(0, 12);
 		expect(count(early, "big")).toBeGreaterThanOrEqual(8);
 		let max = 0;
-		const watch = setInterval(() => {
+		const measure = (): void => {
 			max = Math.max(max, 3 - shared.nodes()[0]!.free.slots!);
-		}, 1);
-		const bound = Array.from({ length: 6 }, () => one.withTenant("bound").spawnFn(sleep, 10));
-		await new Promise((turn) => setImmediate(turn));
+		};
+		const watch = setInterval(measure, 1);
+		const gate = createGate();
+		const bound = Array.from({ length: 6 }, () => one.withTenant("bound").spawnFn(stoppableUntil, gate.file));
+		await until(() => bound[0]!.node !== undefined);
+		measure();
 		expect(bound[3]!.explain().summary).toMatch(/^tenant "bound" is at its quota: slots 1 of 1; /);
+		gate.open();
 		await Promise.all(bound);
 		clearInterval(watch);
 		expect(max).toBe(1);

@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createRuntime } from "skein";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { createGate } from "../../support/create-gate.js";
 import { runCommand } from "../../support/run-command.js";
 import { CLI, fixture, type NodeProcess, startNode } from "../../support/start-node.js";
-import { add, sleep } from "../fixtures/functions.js";
+import { add, stoppableUntil } from "../fixtures/functions.js";
 
 const SECRET = "marker-of-a-secret-7f31";
 const cwd = fileURLToPath(new URL("../../..", import.meta.url));
@@ -86,14 +87,18 @@ it("a node reads a new secret at SIGHUP, and the calls that run there continue",
 		return program;
 	};
 	const old = await start(before);
-	const running = old.spawnFn(sleep, 3_000);
+	const gate = createGate();
+	const running = old.spawnFn(stoppableUntil, gate.file);
 	await expect.poll(() => running.status).not.toBe("pending");
+	// The only thread of the node begins calls in order.
+	await old.spawnFn(add, 1, 1);
 	write([after]);
 	child.kill("SIGHUP");
 	await vi.waitFor(() => expect(chunks.join("")).toContain("was read again"), 60_000);
 	expect(await (await start([after, before])).spawnFn(add, 1, 2)).toBe(3);
 	vi.spyOn(process, "emitWarning").mockReturnValue();
 	await expect((await start(before)).spawnFn(add, 1, 2)).rejects.toThrow(/a different `secret`/);
-	await running;
+	gate.open();
+	expect(await running).toEqual({ node: "served", attempt: 0 });
 	expect(chunks.join("")).not.toContain(after);
 });

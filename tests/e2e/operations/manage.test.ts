@@ -4,18 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createRuntime, type Runtime } from "skein";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createGate } from "../../support/create-gate.js";
 import { type CommandResult, runCommand } from "../../support/run-command.js";
 import { CLI, type NodeProcess, startNode } from "../../support/start-node.js";
-import {
-	add,
-	holdThread,
-	sleep,
-	stoppable,
-	stoppableUntil,
-	stuckAtFirst,
-	untilAborted,
-	whereAmI,
-} from "../fixtures/functions.js";
+import { add, holdThread, sleep, stoppableUntil, stuckAtFirst, untilAborted, whereAmI } from "../fixtures/functions.js";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-manage-"));
 let nodes: NodeProcess[];
@@ -40,10 +32,6 @@ const seen = (name: string) => program.nodes().find((node) => node.name === name
 async function until(isTrue: () => boolean): Promise<void> {
 	while (!isTrue()) await new Promise((turn) => setImmediate(turn));
 }
-/** Waits until each node has responded to a call. Earlier calls have then begun there. */
-const begun = async (): Promise<void> => {
-	while ((await where(6)).length < 2);
-};
 const where = async (count: number): Promise<string[]> => {
 	const runs = await Promise.all(Array.from({ length: count }, () => program.spawnFn(whereAmI)));
 	return [...new Set(runs.map(({ node }) => node))].sort();
@@ -179,10 +167,18 @@ describe("a NoExecute taint", () => {
 	it("is tolerated for a while by calls that say so", async () => {
 		const tolerations = [{ key: "brief", operator: "Exists", effect: "NoExecute", tolerationSeconds: 60 }] as const;
 		const tolerant = program.place().withTolerations(tolerations);
-		const handles = Array.from({ length: 4 }, () => tolerant.spawnFn(stoppable, 200));
-		await begun();
+		const gate = createGate();
+		const handles = await startOnBoth(() => tolerant.spawnFn(stoppableUntil, gate.file));
 		await program.changeNode("a", { addTaints: [{ key: "brief", effect: "NoExecute" }] });
-		expect((await Promise.all(handles)).map(({ attempt }) => attempt)).toEqual([0, 0, 0, 0]);
+		// After this round trip, the thread would have stopped the calls.
+		await program
+			.place()
+			.withTolerations([{ operator: "Exists" }])
+			.onNode("a")
+			.spawnFn(whereAmI);
+		gate.open();
+		const runs = (await Promise.all(handles)).map(({ node, attempt }) => `${node}${attempt}`);
+		expect(runs).toEqual(["a0", "a0", "a0", "b0", "b0", "b0"]);
 		await program.changeNode("a", { removeTaints: [{ key: "brief" }] });
 	});
 });
@@ -195,12 +191,16 @@ describe("skein cordon, drain and uncordon", () => {
 		expect((await skein("nodes")).stdout).toMatch(/^b +1 +0 +cordoned/m);
 		await skein("uncordon", "b");
 		await until(() => seen("b").taints.length === 0);
-		const running = await startOnBoth(() => program.spawnFn(sleep, 500));
-		const drained = await skein("drain", "b");
-		expect(drained.stdout).toBe("b is drained and accepts no new calls; undo this with `skein uncordon b`\n");
-		const onB = running.filter(({ node }) => node === "b");
-		expect(onB.every((handle) => handle.isFinished())).toBe(true);
-		expect(new Set(await Promise.all(running))).toEqual(new Set(["a", "b"]));
+		const gate = createGate();
+		const running = await startOnBoth(() => program.spawnFn(stoppableUntil, gate.file));
+		const drained = skein("drain", "b");
+		await until(() => seen("b").taints.length === 1);
+		// A drain that did not wait would end before this command, which has yet to start.
+		const first = await Promise.race([drained, skein("nodes")]);
+		gate.open();
+		expect(first.stdout).toMatch(/^b +1 +3 +cordoned/m);
+		expect((await drained).stdout).toBe("b is drained and accepts no new calls; undo this with `skein uncordon b`\n");
+		expect((await Promise.all(running)).map(({ node }) => node)).toEqual(["a", "a", "a", "b", "b", "b"]);
 		await skein("uncordon", "b");
 		await until(() => seen("b").taints.length === 0);
 		expect(await where(6)).toEqual(["a", "b"]);
