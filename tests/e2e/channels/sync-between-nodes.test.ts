@@ -103,7 +103,7 @@ it("locks that are held stay held when a node joins", async () => {
 		const onD = runtime.place().onNode("d");
 		expect(await Promise.all(names.map((name) => onD.spawnFn(isFree, name)))).toEqual(names.map(() => false));
 		for (const one of held) one.release();
-		expect(await onD.spawnFn(isFree, names[0]!)).toBe(true);
+		expect(await onD.spawnFn(enter, names[0]!)).toMatchObject({ node: "d" });
 		await late.stop();
 		nodes.delete("d");
 	});
