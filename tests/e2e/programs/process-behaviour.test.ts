@@ -56,9 +56,11 @@ describe("Ctrl-C", () => {
 		child.stdout.setEncoding("utf8").on("data", (piece: string) => {
 			stdout += piece;
 			if (stdout === "ready\n") signal(child);
+			// `skein run` passes signals on in order, so a second SIGINT would arrive before this one.
+			if (stdout === "ready\ninterrupted\n") child.kill("SIGTERM");
 		});
 		const [code] = await once(child, "close");
-		expect(stdout).toBe("ready\nsignals: 1\n");
+		expect(stdout).toBe("ready\ninterrupted\nsignals: 1\n");
 		expect(code).toBe(0);
 	});
 
