@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { createRuntime, type JoinHandle, type Runtime, spawnActor } from "skein";
 import { durable } from "skein/durable";
 import { type Shared, share } from "skein/objects";
@@ -228,9 +227,16 @@ it("what nobody refers to is freed in an idle program, unless a call uses it, an
 		expect.stringMatching(/^idle +1\.5 MiB +memory +a shared value +- +idle/),
 		expect.stringMatching(/^idle +1\.4 MiB +memory +\S+clean \(task \S+\) +- +idle/),
 	]);
-	held.length = 0;
-	await wait(7_000);
-	await expect.poll(rows, { timeout: 20_000 }).toEqual([expect.stringContaining("load (task")]);
+	// The command is not polled until then, because its requests would keep the program from being idle.
+	let left = held.length;
+	const collected = new FinalizationRegistry<undefined>(() => {
+		left -= 1;
+	});
+	while (held.length > 0) collected.register(held.pop() as object, undefined);
+	// A registry that is collected itself reports nothing.
+	held.push(collected);
+	await vi.waitUntil(() => left === 0, { interval: 500, timeout: 60_000 });
+	await expect.poll(rows).toEqual([expect.stringContaining("load (task")]);
 });
 
 it.each([
