@@ -24,11 +24,19 @@ export interface TestCluster {
 
 let clusters = 0;
 
-/** @param gpus the devices that each node has */
+export interface NodeOptions {
+	/** The devices that each node has. */
+	readonly gpus?: readonly { model: string; memory: string }[];
+	/** Further flags of `skein node`. Nodes in this process, over memory, do not get them. */
+	readonly flags?: readonly string[];
+	/** Whether the process of b has a as its seed. By default only the program has seeds. */
+	readonly isSeeded?: boolean;
+}
+
 export async function clusterOf(
 	transport: TransportName,
 	config: SkeinConfig = {},
-	gpus?: readonly { model: string; memory: string }[],
+	{ gpus, flags = [], isSeeded = false }: NodeOptions = {},
 ): Promise<TestCluster> {
 	clusters += 1;
 	const directory = mkdtempSync(join(tmpdir(), "skein-test-"));
@@ -52,7 +60,10 @@ export async function clusterOf(
 			const node = { name, labels: { zone }, resources: { slots: 2 }, ...(gpus && { gpus }) };
 			locals.push(await createRuntime({ transport: address(name), node, pool: { threads: 1 } }));
 		} else {
-			processes.push(await within(all, () => startNode(name, address(name), "--label", `zone=${zone}`)));
+			const seed = isSeeded ? processes.flatMap((node) => ["--seed", node.address]) : [];
+			processes.push(
+				await within(all, () => startNode(name, address(name), "--label", `zone=${zone}`, ...seed, ...flags)),
+			);
 		}
 	}
 	const seeds = [...processes.map((node) => node.address), ...locals.map((node) => node.address)];

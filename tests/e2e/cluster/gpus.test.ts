@@ -12,10 +12,11 @@ import { devices } from "../fixtures/functions.js";
 // Nodes in this process get their devices from the configuration, and others from a variable.
 describe.each(["memory", "nats"] as const)("over %s", (transport) => {
 	it("a task learns which devices it holds, and no two hold one", async ({ skip }) => {
-		const cluster = await clusterOf(transport, {}, [
+		const gpus = [
 			{ model: "H200", memory: "141Gi" },
 			{ model: "L4", memory: "24Gi" },
-		]);
+		];
+		const cluster = await clusterOf(transport, {}, { gpus });
 		if (cluster.missing !== undefined) skip(cluster.missing);
 		const { program } = cluster;
 		const calls = Array.from({ length: 30 }, () => program.place().onGpuNodes(1).spawnFn(devices, 5));
