@@ -164,27 +164,26 @@ it("W3 of two runs and a signal, the one wins that came first while no node ran"
 		expect(await run.result()).toBe(events[0]!.name);
 	}, CALM));
 
-const account = distributed({ idempotent: true }, async () => {
-	for (let sum = 0; ; ) {
-		const amount = await waitFor<number | "close">("book");
-		if (amount === "close") return sum;
-		sum += amount;
-	}
+const parcel = distributed({ idempotent: true }, async () => {
+	const scans: string[] = [];
+	while (scans.at(-1) !== "delivered") scans.push(await waitFor<string>("scan"));
+	return scans;
 });
-const payIn = distributed({ idempotent: true }, async (id: string) => {
-	await durableRun(id).signal("book", 100);
+const courier = distributed({ idempotent: true }, async (parcelId: string) => {
+	const scan = (place: string) => durableRun(parcelId).signal("scan", place);
+	await scan("depot");
 	await sleep("3s");
-	await step("more", () => durableRun(id).signal("book", 10));
+	await step("load", () => scan("van"));
 	await sleep("3s");
-	void durableRun(id).signal("book", 1);
+	void scan("street");
 });
 
 it("W4 each signal of a run arrives once: before a sleep, in a step, and without an await", () =>
 	explored(async () => {
-		const run = await durable().spawnFn(account);
-		await (await durable().spawnFn(payIn, run.id)).result();
-		await run.signal("book", "close");
-		expect(await run.result()).toBe(111);
+		const run = await durable().spawnFn(parcel);
+		await (await durable().spawnFn(courier, run.id)).result();
+		await run.signal("scan", "delivered");
+		expect(await run.result()).toEqual(["depot", "van", "street", "delivered"]);
 	}));
 
 const trip = distributed({ idempotent: true }, async (isNested: boolean) => {
