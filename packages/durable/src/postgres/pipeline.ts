@@ -53,7 +53,7 @@ export async function sendAll(
 		}
 		const sent = size + statement.text.length;
 		if (bytes + sent > MAX_ROUND_TRIP_BYTES) await flush();
-		const { name, isParsed } = prepared?.nameOf(statement) ?? UNNAMED;
+		const { name, isParsed } = prepared?.nameOf(statement.text, statement.parameters) ?? UNNAMED;
 		steps.push(isParsed ? { name, run: statement } : { name, parse: statement, run: statement });
 		bytes += sent;
 	}

@@ -2,7 +2,7 @@
  * The named statements of one connection that leads straight to the server. Parsing and planning cost more than most statements of
  * the store. Behind a pooler the next transaction may get another connection, so statements stay unnamed there.
  */
-import type { Statement } from "./pipeline.js";
+import type { Parameter } from "./wire-values.js";
 
 /** Some texts contain values. Those beyond this count stay unnamed. */
 const MAX_NAMES = 256;
@@ -29,7 +29,7 @@ export class PreparedStatements {
 	}
 
 	/** The caller must parse a statement that is new. */
-	nameOf({ text, parameters = [] }: Statement): StatementName {
+	nameOf(text: string, parameters: readonly Parameter[] = []): StatementName {
 		if (!IS_PLANNED.test(text)) return UNNAMED;
 		const key = `${parameters.map(({ type }) => type)} ${text}`;
 		const known = this.#names.get(key);
@@ -44,10 +44,10 @@ export class PreparedStatements {
 		for (const [key, { name }] of this.#names) if (names.includes(name)) this.#names.delete(key);
 	}
 
-	/** The statements with which a transaction drops the plans that are too old. */
-	expirePlans(now: number): readonly Statement[] {
-		if (now - this.#plannedAt < MAX_PLAN_AGE_MS) return [];
+	/** If this returns true, the plans are too old, and the caller must drop them. */
+	expirePlans(now: number): boolean {
+		if (now - this.#plannedAt < MAX_PLAN_AGE_MS) return false;
 		this.#plannedAt = now;
-		return [{ text: "DISCARD PLANS" }];
+		return true;
 	}
 }

@@ -67,7 +67,7 @@ export class Session {
 		if (pid !== this.#client.processID) return;
 		const prepared = preparedIn.get(this.#client);
 		if (prepared === undefined) preparedIn.set(this.#client, new PreparedStatements(now));
-		else this.defer(...prepared.expirePlans(now));
+		else if (prepared.expirePlans(now)) this.defer({ text: "DISCARD PLANS" });
 	}
 
 	/** If one of the statements fails, the next `send` rejects. */
