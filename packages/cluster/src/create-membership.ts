@@ -50,7 +50,7 @@ class GossipMembership implements Membership {
 			dial,
 			peers: () => this.peers(),
 			onLink,
-			onSilent: (one) => this.#gossip.doubt(one),
+			onSilent: (one) => this.#gossip.onSilent(one),
 			onRefused,
 			onMet: () => options.onChange(),
 		});

@@ -140,7 +140,7 @@ export class Gossip {
 	 * This is called when a node did not respond. Returns false if this node has learnt meanwhile that the other one has
 	 * ended.
 	 */
-	doubt({ instance }: MemberUpdate): boolean {
+	onSilent({ instance }: MemberUpdate): boolean {
 		if (this.roster.find(instance) === undefined) return false;
 		if (!this.isProgram) this.suspect(instance);
 		return true;

@@ -43,7 +43,7 @@ export interface Split {
 type Decision = "here" | "there" | "all";
 
 /** Changes of members that this side may not have seen. */
-interface Doubt {
+interface UnseenChanges {
 	/** Whether joining members may be up. */
 	readonly mayBeUp?: boolean;
 	/** Whether leaving members may be gone. */
@@ -86,7 +86,7 @@ class SplitView {
 	}
 
 	/** The members that count (S1). */
-	members({ mayBeUp = false, mayBeGone = false }: Doubt = {}): readonly SplitMember[] {
+	members({ mayBeUp = false, mayBeGone = false }: UnseenChanges = {}): readonly SplitMember[] {
 		const { role, members } = this.split;
 		return members.filter(({ status, roles }) => {
 			if (role !== undefined && !roles.includes(role)) return false;
@@ -94,17 +94,17 @@ class SplitView {
 		});
 	}
 
-	here(doubt?: Doubt): number {
-		return this.members(doubt).filter(({ name }) => this.isHere(name)).length;
+	here(unseen?: UnseenChanges): number {
+		return this.members(unseen).filter(({ name }) => this.isHere(name)).length;
 	}
 
-	there(doubt?: Doubt): number {
-		return this.members(doubt).length - this.here(doubt);
+	there(unseen?: UnseenChanges): number {
+		return this.members(unseen).length - this.here(unseen);
 	}
 
 	/** The member that comes first in this order. The result is undefined if no member counts. */
-	first(compare: (one: SplitMember, other: SplitMember) => number, doubt?: Doubt): SplitMember | undefined {
-		return this.members(doubt).toSorted(compare)[0];
+	first(compare: (one: SplitMember, other: SplitMember) => number, unseen?: UnseenChanges): SplitMember | undefined {
+		return this.members(unseen).toSorted(compare)[0];
 	}
 }
 
@@ -131,11 +131,11 @@ const DECISIONS: Readonly<Record<Split["strategy"], (view: SplitView) => Decisio
 	},
 	"keep-oldest": (view) => {
 		const { downIfAlone = true } = view.split;
-		const decide = (doubt: Doubt): Decision => {
-			const oldest = view.first(byAge, { ...doubt, mayBeUp: false });
+		const decide = (unseen: UnseenChanges): Decision => {
+			const oldest = view.first(byAge, { ...unseen, mayBeUp: false });
 			if (oldest === undefined) return "all";
 			const isHere = view.isHere(oldest.name);
-			const [own, other] = isHere ? [view.here(doubt), view.there(doubt)] : [view.there(doubt), view.here(doubt)];
+			const [own, other] = isHere ? [view.here(unseen), view.there(unseen)] : [view.there(unseen), view.here(unseen)];
 			const isAlone = downIfAlone && own === 1 && other >= 2;
 			return isHere === isAlone ? "here" : "there";
 		};
@@ -145,7 +145,7 @@ const DECISIONS: Readonly<Record<Split["strategy"], (view: SplitView) => Decisio
 };
 
 /** Applies S2. */
-const same = (decision: Decision, inDoubt: Decision): Decision => (decision === inDoubt ? decision : "all");
+const same = (decision: Decision, ifChanged: Decision): Decision => (decision === ifChanged ? decision : "all");
 
 /** Whether both sides could have a quorum, so that no side may continue. */
 function endsAll(view: SplitView): boolean {

@@ -127,7 +127,7 @@ export class Roster {
 		const late = now - this.nextAt;
 		// While this node was stalled, it could not receive a refutation. One may arrive now.
 		if (late > PROBE_INTERVAL_MS) {
-			this.#health.doubt(now);
+			this.#health.penalize(now);
 			for (const suspicion of this.#suspicions.values())
 				suspicion.excuse(late + SUSPICION_MULTIPLIER * PROBE_INTERVAL_MS);
 		}
@@ -175,7 +175,7 @@ export class Roster {
 	#refute({ status = "alive", incarnation = 0 }: MemberUpdate, now: number): void {
 		const own = this.self;
 		if (own === undefined || status === "alive" || incarnation < (own.incarnation ?? 0)) return;
-		this.#health.doubt(now);
+		this.#health.penalize(now);
 		this.#raise(own, incarnation);
 	}
 
@@ -206,11 +206,11 @@ const MAX_HEALTH_MULTIPLIER = 3;
  * a missing response is weaker evidence against another node. It gives them more time, as Lifeguard does.
  */
 class LocalHealth {
-	#doubts: number[] = [];
+	#penalties: number[] = [];
 
 	/** This is called when this node was late, or when another node has suspected it. */
-	doubt(now: number): void {
-		this.#doubts = [...this.#current(now), now].slice(-MAX_HEALTH_MULTIPLIER);
+	penalize(now: number): void {
+		this.#penalties = [...this.#current(now), now].slice(-MAX_HEALTH_MULTIPLIER);
 	}
 
 	/** By how much suspicions last longer now. 1 if nothing is wrong with this node. */
@@ -219,6 +219,6 @@ class LocalHealth {
 	}
 
 	#current(now: number): number[] {
-		return this.#doubts.filter((time) => now - time < HEALTH_WINDOW_MS);
+		return this.#penalties.filter((time) => now - time < HEALTH_WINDOW_MS);
 	}
 }
